@@ -14,6 +14,7 @@ namespace kvorum::base {
 namespace {
 
 constexpr auto kInterval = std::chrono::milliseconds(100);
+constexpr auto kLogInterval = std::chrono::milliseconds(2000);
 constexpr size_t kWidth = 30;
 
 }  // namespace
@@ -46,12 +47,14 @@ void Progress::begin(std::string what, uint64_t total, Unit unit) {
 }
 
 void Progress::reach(uint64_t done) {
-  if (!shown_) return;
+  if (!shown_ && !log_) return;
   const auto now = std::chrono::steady_clock::now();
-  if (now - drawn_at_ < kInterval) return;
+  if (now - drawn_at_ < (shown_ ? kInterval : kLogInterval)) return;
   drawn_at_ = now;
   const double seconds = std::chrono::duration<double>(now - begun_).count();
-  draw(progress_line(what_, done, total_, unit_, seconds));
+  const std::string line = progress_line(what_, done, total_, unit_, seconds);
+  if (shown_) return draw(line);
+  log_(line);
 }
 
 void Progress::draw(std::string_view line) {

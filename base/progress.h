@@ -4,8 +4,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace kvorum::base {
 
@@ -13,12 +15,14 @@ enum class Unit { kBytes, kKeys };
 
 class Progress {
  public:
-  // `shown` false: never anything.
+  // `shown` false: never a bar.
   explicit Progress(bool shown) : shown_(shown) {}
   ~Progress() { clear(); }
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
+  // Where no bar is shown, gives `log` a progress_line() every few seconds.
+  void log_with(std::function<void(std::string_view)> log) { log_ = std::move(log); }
   // Something of `total` units begins: "restore: the log".
   void begin(std::string what, uint64_t total, Unit unit = Unit::kBytes);
   // So much of it is done. Draws the first time, and then at most ten times a second.
@@ -30,6 +34,7 @@ class Progress {
 
  private:
   const bool shown_;
+  std::function<void(std::string_view)> log_;
   bool drawn_ = false;
   std::string what_;
   uint64_t total_ = 0;

@@ -55,6 +55,13 @@ groups:
         annotations:
           summary: "A write or sync of the log hangs at {{ $labels.instance }}"
 
+      - alert: KvorumArchiveLags
+        expr: kvorum_alarm{alarm="archive_lags"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} is behind; see INFO archive"
+
       - alert: KvorumSourceLost
         expr: kvorum_alarm{alarm="source_lost"} == 1
         for: 1m

@@ -1,5 +1,6 @@
 #include "server/commands/whole_node.h"
 
+#include "server/archive/handlers.h"
 #include "server/cluster/cluster_adapter.h"
 #include "server/commands/connection/client_line.h"
 #include "server/commands/scripting/scripts.h"
@@ -14,7 +15,8 @@ NodeParts whole_node() {
           .make_scripts = make_scripts,
           .describe_client = client_line,
           .make_regions = make_regions,
-          .make_migration = make_migration};
+          .make_migration = make_migration,
+          .make_archiver = make_archiver};
 }
 
 }  // namespace kvorum::server

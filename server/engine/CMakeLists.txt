@@ -4,6 +4,7 @@ kvorum_library(
   kvorum_engine
   kvorum_resp
   kvorum_storage
+  kvorum_archive
   kvorum_replication
   absl::flat_hash_map
   absl::flat_hash_set

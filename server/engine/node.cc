@@ -96,17 +96,21 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
                                        [this] { return shut_down_->in_progress(); }})),
       shut_down_(std::make_unique<ShutDown>(
           host, clock_, log_, *persistence_,
-          [this](bool patient) { return cluster_interface_->may_stop(patient); })),
+          [this](bool patient) {
+            return cluster_interface_->may_stop(patient) &&
+                   (!patient || std::ranges::all_of(participants_, &LoopParticipant::may_stop));
+          })),
       cluster_interface_(parts.make_cluster(*this)),
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       shared_options_(std::make_unique<SharedOptions>(*this)),
       regions_(parts.make_regions == nullptr ? nullptr : parts.make_regions(*this)),
       migration_(parts.make_migration == nullptr ? nullptr : parts.make_migration(*this)),
+      archiver_(parts.make_archiver == nullptr ? nullptr : parts.make_archiver(*this)),
       describe_client_(parts.describe_client),
       run_id_(random_hex(host, 40)) {
   cluster_handle_.implementation = cluster_interface_.get();
   keys_.changes().regions().implementation = regions_.get();
-  participants_ = {regions_.get(), migration_.get()};
+  participants_ = {regions_.get(), migration_.get(), archiver_.get()};
   std::erase(participants_, nullptr);
   next_session_id_ = first_client_id(options.values(), run_id_);
   refresh_clock();

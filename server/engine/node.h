@@ -61,6 +61,7 @@ struct NodeParts {
   std::string (*describe_client)(const Node& node, const Session& session) = nullptr;
   std::unique_ptr<RegionInterface> (*make_regions)(Node& node) = nullptr;
   std::unique_ptr<LoopParticipant> (*make_migration)(Node& node) = nullptr;
+  std::unique_ptr<LoopParticipant> (*make_archiver)(Node& node) = nullptr;
 };
 
 class Node {
@@ -170,6 +171,9 @@ class Node {
   LoopParticipant& migration() { return *migration_; }
   MigrationStatus& migration_status() { return keys_.changes().migration(); }
 
+  // REQUIRES: NodeParts::make_archiver was given.
+  LoopParticipant& archiver() { return *archiver_; }
+
   // --- Facts.
   // What CLIENT CONSISTENCY has set, or the option.
   Consistency consistency_of(const Session& session) const {
@@ -239,8 +243,8 @@ class Node {
   std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<SharedOptions> shared_options_;
   std::unique_ptr<RegionInterface> regions_;
-  std::unique_ptr<LoopParticipant> migration_;
-  std::vector<LoopParticipant*> participants_;  // those of the two that exist
+  std::unique_ptr<LoopParticipant> migration_, archiver_;
+  std::vector<LoopParticipant*> participants_;  // those of the three that exist
 
   decltype(NodeParts::describe_client) describe_client_;
 

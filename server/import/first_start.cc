@@ -108,6 +108,11 @@ absl::Status FirstStart::run(base::Progress& progress) {
                                    ? "it counts only with appendonly yes"
                                    : "with appendonly yes only append-only files count";
   if (path.empty()) return refuse(other, why);
+  if (!options_.restore_from.empty()) {
+    return absl::FailedPreconditionError(
+        base::concat("there are two sources of data, restore-from and ", path,
+                     ": remove the option, or move Redis's files away"));
+  }
   if (absl::Status status = may_begin_(); !status.ok()) return status;
   warn_unread(other, why);
   return import(path, progress);

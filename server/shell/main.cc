@@ -93,6 +93,22 @@ Server::Settings settings_for(const std::vector<std::string_view>& arguments,
   return settings;
 }
 
+// Returns the exit code. The founder of a cluster from `restore-from` runs two servers: the first
+// finds out that no node has data, and the second restores the archive.
+int serve(OptionTable& options, kvorum::storage::FileSystem& files, Server::Settings settings) {
+  kvorum::server::OomScore oom_score;
+  settings.oom_score = &oom_score;
+  for (;; settings.founder = true) {
+    Server server(options, files, settings);
+    absl::Status status;
+    const int exit_code = server.run(status);
+    if (server.ended_to_restore()) continue;
+    if (!status.ok()) kvorum::server::write_log(LogLevel::kError, view(status.message()));
+    kvorum::server::drain_log();
+    return status.ok() ? exit_code : fail(view(status.message()));
+  }
+}
+
 }  // namespace
 
 int main(int count, char** values) {
@@ -138,10 +154,5 @@ int main(int count, char** values) {
   if (!options.values().huge_pages) prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
   const kvorum::server::HugePages huge_pages(options.values().huge_pages);
   settings.service = &service;
-  Server server(options, failing_files ? *failing_files : *files, std::move(settings));
-  absl::Status status;
-  const int exit_code = server.run(status);
-  if (!status.ok()) kvorum::server::write_log(LogLevel::kError, view(status.message()));
-  kvorum::server::drain_log();
-  return status.ok() ? exit_code : fail(view(status.message()));
+  return serve(options, failing_files ? *failing_files : *files, std::move(settings));
 }

@@ -38,6 +38,12 @@ struct ArchiveChain {
   [[nodiscard]] bool can_restore_tip() const {
     return !spans.empty() && spans.back().last() == tip;
   }
+  // True if this is only a snapshot that was to begin the chain `later`. Its upload seemed to have
+  // failed, so a newer one was sent.
+  [[nodiscard]] bool is_first_attempt_at(const ArchiveChain& later) const {
+    return objects.size() == 1 && objects.front()->is_snapshot() &&
+           tip.may_precede(later.start()) && objects.front()->to == later.objects.front()->to;
+  }
 };
 
 // An interrupted upload, or an object that has lost its end. Never used.

@@ -15,6 +15,7 @@ const ArchiveChain* chain_before(const ArchiveFolder& folder, const ArchiveChain
   const ArchiveChain* newest = nullptr;
   for (const ArchiveChain& chain : folder.chains()) {
     if (!chain.tip.may_precede(later.start())) continue;
+    if (chain.is_first_attempt_at(later)) return &chain;
     if (chain.tip == later.objects.front()->to && !chain.spans.empty()) return &chain;
     if (newest == nullptr || (newest->spans.empty() && !chain.spans.empty())) newest = &chain;
   }

@@ -25,6 +25,7 @@ class LogObjectBuilder {
   // `after`: the record before the first one that will be added.
   explicit LogObjectBuilder(const RecordMark& after);
 
+  void reserve(size_t bytes) { bytes_.reserve(bytes); }
   // REQUIRES: it is the record after last().
   void add(const RecordView& record);
 

@@ -17,6 +17,11 @@ std::vector<const ArchiveChain*> own_chains(const ArchiveFolder& folder, const R
   std::vector<const ArchiveChain*> chains;
   for (const ArchiveChain* chain = chain_with_tip(folder, tip); chain != nullptr;) {
     chains.push_back(chain);
+    for (const ArchiveChain& each : folder.chains()) {
+      // A standalone node's may be all that is left of a copy of it.
+      if (each.is_first_attempt_at(*chain) && !each.objects.front()->writer.standalone)
+        chains.push_back(&each);
+    }
     const ArchiveChain* earlier = nullptr;
     for (const ArchiveObject* object : chain->objects) {
       if (earlier == nullptr && object->is_snapshot() && object->to.lsn < chain->start().lsn) {

@@ -24,7 +24,7 @@ constexpr int kRcloneNoFile = 4;
 
 // rclone's messages may quote credentials from its options, its configuration or a URL. So they are
 // never passed on: the first row that is found in them, in lower case, gives the reason.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 17> kRcloneReasons = {{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 18> kRcloneReasons = {{
     {"didn't find section in config", "the remote is not in rclone's configuration"},
     {"didn't find backend", "rclone does not know this kind of store"},
     {"nosuchbucket", "the bucket does not exist"},
@@ -39,6 +39,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 17> kRcloneR
     {"quota", "a quota is exceeded"},
     {"connection refused", "the connection is refused"},
     {"no such host", "the host name is unknown"},
+    {"loadcustomcabundle", "this rclone cannot use AWS_CA_BUNDLE: set RCLONE_CA_CERT instead"},
     {"x509", "the store's certificate is not trusted"},
     {"i/o timeout", "the store does not answer"},
     {"timeout awaiting", "the store does not answer"},

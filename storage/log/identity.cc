@@ -155,7 +155,9 @@ absl::Status check_empty(const std::string& path, const std::vector<std::string>
                          bool shared) {
   if (std::find(names.begin(), names.end(), kImportingName) != names.end()) {
     return absl::FailedPreconditionError(base::concat(
-        path, ": an import into this directory has not finished; run it again, or give a new one"));
+        path,
+        ": an import into this directory has not finished, or a start with restore-from; run it "
+        "again, or give a new one"));
   }
   for (const std::string& name : names) {
     if (is_ignored_file(name) || (shared && !is_data_file(name))) continue;

@@ -8,9 +8,30 @@
 #include "base/text.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
+#include "storage/log/restored_membership.h"
 #include "storage/log/segment.h"
+#include "storage/log/users_mark.h"
 
 namespace kvorum::storage {
+namespace {
+
+// An object of an archive (storage/archive/object_name.h), perhaps with a temporary suffix.
+bool is_download(std::string_view name) {
+  return (name.starts_with("snap-") && name.find(".kvs") != std::string_view::npos) ||
+         (name.starts_with("log-") && name.find(".kva") != std::string_view::npos);
+}
+
+// What an import or a restore writes before the identity.
+bool is_leftover(std::string_view name) {
+  if (is_snapshot_file(name) || is_download(name)) return true;
+  if (name.ends_with(".tmp")) name.remove_suffix(4);
+  return name == kUsersMarkName || name == kRestoredMembershipName || name == kRestoredFromName;
+}
+
+// What a node writes before its identity says that it is a member.
+bool is_birth_file(std::string_view name) { return name == "birth" || name == "birth.tmp"; }
+
+}  // namespace
 
 ImportDirectory::ImportDirectory(FileSystem& files, const std::string& path, bool first_start)
     : files_(files), path_(without_slashes(path)), first_start_(first_start) {}
@@ -19,10 +40,13 @@ absl::Status ImportDirectory::check_unused(bool shared) const {
   const auto names = files_.list(path_);
   if (!names.ok()) return absl::IsNotFound(names.status()) ? absl::OkStatus() : names.status();
   const bool interrupted = std::ranges::find(*names, kImportingName) != names->end();
+  const bool takes_over = takes_over_identity();
   for (const std::string& name : *names) {
     if (is_ignored_file(name) || name == kImportingName) continue;
-    if (interrupted && is_snapshot_file(name)) continue;
-    if (shared && name != kIdentityName && !is_data_file(name)) continue;
+    if (interrupted && is_leftover(name)) continue;
+    // The rclone of a killed server may have gone on downloading after the cleanup.
+    if (takes_over && (name == kIdentityName || is_birth_file(name) || is_download(name))) continue;
+    if (shared && name != kIdentityName && !is_data_file(name) && !is_download(name)) continue;
     return absl::AlreadyExistsError(base::concat(
         path_, ": exists and is not empty (", absl::CHexEscape(name), "); give a new directory"));
   }
@@ -48,11 +72,31 @@ absl::Status ImportDirectory::make_mark() const {
   return write_and_sync(**mark, "kvorum-wal\n");
 }
 
+bool ImportDirectory::takes_over_identity() const {
+  if (!first_start_) return false;
+  const auto identity = read_identity(files_, path_);
+  return identity.ok() && !is_member(*identity);
+}
+
+// The identity goes last: a file `birth` without one would look like data.
+// REQUIRES: check_unused() has passed under the lock.
+absl::Status ImportDirectory::remove_identity() const {
+  const auto names = files_.list(path_);
+  if (!names.ok()) return names.status();
+  if (std::ranges::find(*names, kIdentityName) == names->end()) return absl::OkStatus();
+  for (const std::string& name : *names) {
+    if (!is_birth_file(name)) continue;
+    if (absl::Status status = files_.remove(join_path(path_, name)); !status.ok()) return status;
+  }
+  if (absl::Status status = files_.sync_directory(path_); !status.ok()) return status;
+  return files_.remove(join_path(path_, kIdentityName));
+}
+
 absl::Status ImportDirectory::remove_leftovers() const {
   const auto names = files_.list(path_);
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
-    if (!is_snapshot_file(name) && name != kTemporaryIdentity) continue;
+    if (!is_leftover(name) && name != kTemporaryIdentity) continue;
     if (absl::Status status = files_.remove(join_path(path_, name)); !status.ok()) return status;
   }
   return files_.sync_directory(path_);
@@ -69,6 +113,7 @@ absl::Status ImportDirectory::begin(bool shared) {
   if (absl::Status status = check_unused(shared); !status.ok()) return status;
   lock_ = *std::move(lock);
   if (absl::Status status = make_mark(); !status.ok()) return status;
+  if (absl::Status status = remove_identity(); !status.ok()) return status;
   return remove_leftovers();
 }
 
@@ -84,7 +129,8 @@ absl::Status ImportDirectory::finish(const Identity& identity) {
 
 absl::Status ImportDirectory::discard() {
   if (lock_ == nullptr) return absl::OkStatus();
-  // If only the last sync has failed, the identity is there, and the directory is whole.
+  // If only the last sync has failed, or begin() has not got far, the identity is there, and the
+  // directory is whole.
   const auto identity = files_.open(join_path(path_, kIdentityName), OpenMode::kRead);
   if (!absl::IsNotFound(identity.status())) return identity.status();
   if (absl::Status status = remove_leftovers(); !status.ok()) return status;

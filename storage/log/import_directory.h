@@ -1,7 +1,7 @@
-// A data directory while an import makes it. It may be Redis's own directory, whose files stay as
-// they are. The file `importing` is there from the first step to the last: after a crash it shows
-// that a snapshot without an identity is only a leftover, and keeps a server from starting empty.
-// Blocks on the disk; one thread.
+// A data directory while an import makes it, or a server's restore from an archive. It may be
+// Redis's own directory, whose files stay as they are. The file `importing` is there from the first
+// step to the last: after a crash it shows that a snapshot without an identity is only a leftover,
+// and keeps a server from starting empty. Blocks on the disk; one thread.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,8 @@ namespace kvorum::storage {
 
 class ImportDirectory {
  public:
-  // `files` outlives this. `first_start`: a server imports, not kvorum-wal.
+  // `files` outlives this. `first_start`: a server imports, not kvorum-wal. It also takes over the
+  // directory of a node that has never been a member of a cluster.
   ImportDirectory(FileSystem& files, const std::string& path, bool first_start);
 
   // Creates and locks the directory, and cleans up after an interrupted import. `shared`: other
@@ -32,6 +33,8 @@ class ImportDirectory {
   absl::Status check_unused(bool shared) const;
   absl::Status check_mark_is_own() const;
   absl::Status make_mark() const;
+  bool takes_over_identity() const;
+  absl::Status remove_identity() const;
   absl::Status remove_leftovers() const;
 
   FileSystem& files_;

@@ -20,8 +20,7 @@ class ArchiveRestore {
 
   absl::Status load(const ArchiveRestoreOptions& options);
   // REQUIRES for both: load() was OK.
-  absl::StatusOr<RestoreReport> write_directory(const std::string& to,
-                                                const Incarnation& incarnation);
+  absl::StatusOr<RestoredFiles> write_files(const std::string& to, const Incarnation& incarnation);
   RestoredData take_data() { return replay_.take_data(); }
 
  private:
@@ -124,8 +123,8 @@ void ArchiveRestore::note_unfinished_end(const ArchiveHistory& history) {
   }
 }
 
-absl::StatusOr<RestoreReport> ArchiveRestore::write_directory(const std::string& to,
-                                                              const Incarnation& incarnation) {
+absl::StatusOr<RestoredFiles> ArchiveRestore::write_files(const std::string& to,
+                                                          const Incarnation& incarnation) {
   FileSystem& files = access_.files;
   absl::Status status = replay_.write(files, to, incarnation, identity_.node, /*as_member=*/false);
   const bool has_options = identity_.version >= kMembershipOptionsVersion && !standalone_ &&
@@ -136,9 +135,8 @@ absl::StatusOr<RestoreReport> ArchiveRestore::write_directory(const std::string&
   if (status.ok())
     status = save_restored_from(files, to, incarnation, {identity_.incarnation, last});
   identity_.incarnation = incarnation;
-  if (status.ok()) status = finish_restored_directory(files, to, identity_);
   if (!status.ok()) return status;
-  return report_;
+  return RestoredFiles{report_, identity_};
 }
 
 }  // namespace
@@ -149,12 +147,22 @@ absl::StatusOr<RestoreReport> restore_archive(ArchiveStore& store, FileSystem& f
                                               base::Progress& progress) {
   if (absl::Status status = begin_restored_directory(files, to); !status.ok()) return status;
   const ArchiveAccess access{store, files, to};
-  ArchiveRestore restore(access, progress);
-  const absl::Status loaded = restore.load(options);
-  auto report = loaded.ok() ? restore.write_directory(to, incarnation) : loaded;
+  const auto restored = restore_archive_files(access, options, incarnation, progress);
+  absl::Status status = restored.status();
+  if (status.ok()) status = finish_restored_directory(files, to, restored->identity);
   progress.clear();
-  if (!report.ok()) remove_restored_directory(files, to).IgnoreError();
-  return report;
+  if (status.ok()) return restored->report;
+  remove_restored_directory(files, to).IgnoreError();
+  return status;
+}
+
+absl::StatusOr<RestoredFiles> restore_archive_files(const ArchiveAccess& access,
+                                                    const ArchiveRestoreOptions& options,
+                                                    const Incarnation& incarnation,
+                                                    base::Progress& progress) {
+  ArchiveRestore restore(access, progress);
+  if (absl::Status status = restore.load(options); !status.ok()) return status;
+  return restore.write_files(access.scratch, incarnation);
 }
 
 absl::StatusOr<RestoredData> restore_archive_data(const ArchiveAccess& access,

@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "base/progress.h"
 #include "storage/archive/object_fetcher.h"
+#include "storage/log/identity.h"
 #include "storage/restore/point.h"
 #include "storage/restore/replay.h"
 
@@ -25,6 +26,16 @@ struct ArchiveRestoreOptions {
                                                             const std::string& to,
                                                             const Incarnation& incarnation,
                                                             base::Progress& progress);
+
+struct RestoredFiles {
+  RestoreReport report;
+  Identity identity;  // for finish_restored_directory()
+};
+
+// The same into `access.scratch`, for a caller that begins, finishes and cleans up the directory.
+[[nodiscard]] absl::StatusOr<RestoredFiles> restore_archive_files(
+    const ArchiveAccess& access, const ArchiveRestoreOptions& options,
+    const Incarnation& incarnation, base::Progress& progress);
 
 // The same, but in memory.
 [[nodiscard]] absl::StatusOr<RestoredData> restore_archive_data(

@@ -103,7 +103,9 @@ foreach(test IN ITEMS ${operating_tests}
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members lost_records.WholeCluster
                       live_reading.Healthy live_reading.Damaged
+                      archive.Directory archive.Remote archive_s3.S3
                       dump.Standalone dump.Members dump.LargeKeys
+                      archive_start.Standalone archive_start.Members
                       edited_files.Users edited_files.Options live_changes.UnderLoad
                       live_changes.ByRestarts live_changes.BadCertificate
                       live_changes.ReadOnlyFiles
@@ -115,6 +117,7 @@ foreach(test IN ITEMS ${operating_tests}
 endforeach()
 set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
 set_tests_properties(link_timeouts.Outage PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(archive_s3.S3 PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
 
 add_test(NAME equal_copy.more_seeds COMMAND ${Python3_EXECUTABLE} -B
                                             ${CMAKE_CURRENT_SOURCE_DIR}/equal_copy_test.py)

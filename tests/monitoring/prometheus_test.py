@@ -61,6 +61,7 @@ CASES = [
     ({'kvorum_alarm alarm="wrong_clock"': "1x120"}, "KvorumLastingAlarm"),
     ({'kvorum_alarm alarm="backup_failed"': "1x120"}, "KvorumLastingAlarm"),
     ({'kvorum_alarm alarm="sync_hung"': "1x120"}, "KvorumSyncHung"),
+    ({'kvorum_alarm alarm="archive_lags"': "1x120"}, "KvorumArchiveLags"),
     ({'kvorum_alarm alarm="source_lost"': "1x120"}, "KvorumSourceLost"),
     ({'kvorum_alarm alarm="replica_lags"': "1x120"}, "KvorumReaderLags"),
     ({'kvorum_alarm alarm="consumer_lags"': "1x120"}, "KvorumReaderLags"),

@@ -45,6 +45,7 @@ class TestHost : public Host, public Dialler {
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override {
     lanes_[static_cast<size_t>(lane)].push_back({std::move(work), std::move(done)});
   }
+  std::shared_ptr<storage::ArchiveStore> make_archive_store() override { return archive_store(); }
   void session_ready(Session& session) override { ready.push_back(&session); }
   Dialler& dialler(LinkKind kind) override {
     return kind == LinkKind::kPeer ? *this : Host::dialler(kind);
@@ -116,6 +117,7 @@ class TestHost : public Host, public Dialler {
   absl::Status rewrite_result;
   std::function<void()> rewrite_files = [] {};
   std::function<std::optional<OptionTable>()> read_files = [] { return std::nullopt; };
+  std::function<std::shared_ptr<storage::ArchiveStore>()> archive_store = [] { return nullptr; };
   int exit_code = -1;
 
  private:

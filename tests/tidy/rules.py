@@ -19,7 +19,7 @@ MAX_COLUMNS = 100
 BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
 BELOW_MIGRATION = ENGINE + ["server/cluster/", "server/regions/"]
-NODE = BELOW_MIGRATION + ["lua/", "server/migration/", "server/commands/"]
+NODE = BELOW_MIGRATION + ["lua/", "server/migration/", "server/archive/", "server/commands/"]
 BELOW_LOOP = [f"server/shell/{room}/" for room in "net logging process http".split()]
 # Each room may use those before it. The files of the folder itself may use all.
 ENGINE_ROOMS = "options host session log stats replies keys access persistence"
@@ -82,11 +82,13 @@ ARROWS = {
     "server/cluster/": ENGINE + ["server/cluster/"],
     **rooms("server/regions/", REGION_ROOMS, ENGINE + ["server/cluster/"]),
     **rooms("server/migration/", MIGRATION_ROOMS, BELOW_MIGRATION),
+    "server/archive/": ENGINE + ["server/archive/"],
     # Of the cluster only its own commands, for their rows, and what puts a whole node together.
     "server/commands/": ENGINE
     + [
         "lua/",
         "server/commands/",
+        "server/archive/handlers.h",
         "server/cluster/cluster_adapter.h",
         "server/cluster/commands/handlers.h",
         "server/cluster/commands/info_replication.h",

@@ -112,6 +112,7 @@ void Cluster::make_birth(replication::Membership seed, std::optional<peer::Birth
   Birth::Settings settings{identity_.node, identity_.instance, std::move(seed),
                            identity_.incarnation, identity_.hash_seed};
   settings.listens_until_us = node_.host().monotonic_us() + 2 * PeerLink::kMaxUnreachedBackoffUs;
+  settings.from_archive = !node_.options().values().restore_from.empty();
   Birth::Events events;
   events.send = [this](NodeId peer, const peer::Birth& offered) { send_to(peer, offered); };
   events.born = std::move(born);

@@ -59,6 +59,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   // Call it when the log is loaded and node.log() has started, as a follower.
   void start(ClusterStart start);
   bool forming() const { return birth_ != nullptr && !birth_->member(); }
+  bool restore_is_due() const { return birth_ != nullptr && birth_->restore_is_due(); }
   // What forming waits for, for the error of a client: "peers 2 3 to be up".
   std::string forming_waits_for() const;
   // It has no founding record, and no other member.

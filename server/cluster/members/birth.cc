@@ -103,11 +103,11 @@ void Birth::linked(const peer::Hello& theirs) {
   peer.linked = true;
   note(peer, theirs);
   offer(theirs.node, peer);
-  if (may_found()) found();
+  tick();
 }
 
 void Birth::tick() {
-  if (may_found()) found();
+  if (may_found() && !awaits_restore()) found();
 }
 
 void Birth::link_lost(NodeId node) { peers_[node].linked = false; }
@@ -196,6 +196,7 @@ absl::Status Birth::received(const peer::Birth& birth) {
   const replication::Member* self = founding->find(settings_.node);
   const bool bound = self != nullptr && self->voter && self->instance == settings_.instance;
   if (bound) {
+    if (awaits_restore()) return refuse_empty_cluster();
     if (absl::Status status = check_peers(*founding); !status.ok()) return status;
   }
   become(birth, /*as_learner=*/!bound);
@@ -214,6 +215,16 @@ absl::Status Birth::check_incarnations(const peer::Birth& birth) const {
                      node.value(), " is a member of ", peer::hex(peer.hello->incarnation)));
   }
   return absl::OkStatus();
+}
+
+absl::Status Birth::refuse_empty_cluster() {
+  if (!std::exchange(refused_empty_, true)) {
+    host_.log(LogLevel::kError,
+              "ALARM: an empty cluster was founded by a node without restore-from, and this node "
+              "does not join it. To restore, give all nodes that option and empty directories; to "
+              "join, start this node without it");
+  }
+  return absl::FailedPreconditionError("it offers an empty cluster, but restore-from is set here");
 }
 
 // The founder and this node must have the same list of peers, as both wait for "all configured
@@ -258,6 +269,10 @@ std::string Birth::waiting_for() const {
     if (peer.hello && !unborn(*peer.hello) && restored()) {
       return base::concat("node ", member.id.value(),
                           " to be started with an empty data directory");
+    }
+    if (peer.hello && !unborn(*peer.hello) && refused_empty_) {
+      return base::concat("node ", member.id.value(),
+                          " to be started with restore-from and an empty data directory");
     }
     if (peer.hello && !unborn(*peer.hello)) {
       return base::concat("a member of cluster incarnation ", peer::hex(peer.hello->incarnation),

@@ -26,6 +26,11 @@
 // have the lowest id. It is the only voter of its founding record, as only its log has what was
 // restored; the others are learners until they have caught up.
 //
+// A node with the option `restore-from` has no part in founding an empty cluster. Where it would
+// found one, its process restores the archive and starts again on the restored directory
+// (restore_is_due). It refuses a founding record that makes it a voter: only an empty cluster has
+// voters besides the founder.
+//
 // A standalone node that grows (growth.h) makes its founding record alone, and then only offers it.
 //
 // Belongs to the loop; no I/O.
@@ -76,6 +81,7 @@ class Birth {
     storage::Incarnation incarnation{};
     uint64_t hash_seed = 0;
     int64_t listens_until_us = 0;  // monotonic; no cluster is founded before
+    bool from_archive = false;     // the node has `restore-from`
   };
   struct Events {
     // Happens once: this node belongs to a cluster now. The owner makes it durable (save_birth,
@@ -106,6 +112,8 @@ class Birth {
 
   // durable() was called, or the node was a member from the start.
   bool member() const { return state_ == State::kMember; }
+  // This node would now found an empty cluster, but has to restore its archive instead.
+  bool restore_is_due() const { return awaits_restore() && may_found(); }
   // This process has heard every configured peer before that one was a member. So the cluster is
   // younger than the process, and no earlier one can have acknowledged anything in it.
   bool heard_all_uninitialised() const;
@@ -125,11 +133,13 @@ class Birth {
 
   void note(Peer& peer, const peer::Hello& theirs);
   bool restored() const { return settings_.incarnation != storage::Incarnation{}; }
+  bool awaits_restore() const { return settings_.from_archive && !restored(); }
   bool may_found() const;
   void found();
   void become(const peer::Birth& birth, bool as_learner);
   void offer(storage::NodeId node, const Peer& peer);
   absl::Status check_incarnations(const peer::Birth& birth) const;
+  absl::Status refuse_empty_cluster();
   absl::Status check_peers(const replication::Membership& founding) const;
 
   Host& host_;
@@ -138,6 +148,7 @@ class Birth {
   State state_ = State::kUnborn;
   std::optional<peer::Birth> birth_;  // unless kUnborn
   bool outdated_ = false;             // a backup of a standalone node that has grown since
+  bool refused_empty_ = false;        // refuse_empty_cluster() has raised its alarm
   std::map<storage::NodeId, Peer> peers_;
 };
 

@@ -13,6 +13,7 @@
 #include "server/engine/options/glob.h"
 #include "server/engine/shared_options.h"
 #include "server/regions/commands/handlers.h"
+#include "storage/archive/location.h"
 
 namespace kvorum::server {
 namespace {
@@ -46,6 +47,10 @@ void config_get_command(CommandContext& context) {
   OptionValues matching;
   OptionValues values = all_values(context.node.options());
   for (const Option& option : OptionTable::options()) {
+    if (option.section == "archive" && option.secret) {
+      std::string& location = values[std::string(option.name)];
+      if (!location.empty()) location = storage::parse_archive_location(location)->shown;
+    }
     if (!is_hidden_option(context, option)) continue;
     values.erase(std::string(option.name));
     values.erase(std::string(option.redis_name));

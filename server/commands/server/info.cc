@@ -1,5 +1,6 @@
 #include "server/commands/server/info.h"
 
+#include "server/archive/handlers.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/commands/info_replication.h"
 #include "server/commands/server/info_sections.h"
@@ -30,6 +31,7 @@ constexpr Section kSections[] = {
     {"replication", "Replication", true, write_replication_section},
     {"quorum", "Quorum", true, write_quorum_section},
     {"regions", "Regions", true, write_regions_section},
+    {"archive", "Archive", false, write_archive_section},
     {"settings", "Settings", false, write_settings_section},
     {"tls", "TLS", false, write_tls_section},
     {"cpu", "CPU", true, write_cpu_section},

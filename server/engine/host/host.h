@@ -19,8 +19,9 @@
 #include "storage/disk/types.h"
 
 namespace kvorum::storage {
+class ArchiveStore;
 class FileSystem;
-}
+}  // namespace kvorum::storage
 
 namespace kvorum::server {
 
@@ -29,8 +30,8 @@ struct LoadingProgress;
 enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
 
 // The background threads. Each runs its jobs one at a time, in order.
-enum class Lane : uint8_t { kWal, kBackground, kSync };
-inline constexpr size_t kLanes = 3;
+enum class Lane : uint8_t { kWal, kBackground, kSync, kArchiveLog, kArchiveBulk };
+inline constexpr size_t kLanes = 5;
 
 // Since the start, of clients and peers.
 struct NetworkBytes {
@@ -101,6 +102,8 @@ class Host : public SessionOwner {
   // Shows how far loading has come: as a line of the log, or as a bar on a terminal.
   virtual void show_loading(const LoadingProgress& progress) = 0;
   virtual storage::FileSystem& file_system() = 0;
+  // A store in place of the one that the option `archive` names; null: that one is used.
+  virtual std::shared_ptr<storage::ArchiveStore> make_archive_store() { return nullptr; }
   // Runs `work` on that background thread, then `done` on the loop.
   virtual void run(Lane lane, std::function<void()> work, std::function<void()> done) = 0;
   virtual Dialler& dialler(LinkKind kind) { return no_diallers_[static_cast<size_t>(kind)]; }

@@ -32,6 +32,9 @@ std::vector<OptionRow> region_rows();
 std::vector<OptionRow> migration_rows();
 // Validates replicaof.
 [[nodiscard]] absl::Status check_migration_value(const Option& option, std::string_view text);
+std::vector<OptionRow> archive_rows();
+// Validates the locations of [archive], and restore-until.
+[[nodiscard]] absl::Status check_archive_value(const Option& option, std::string_view text);
 std::vector<OptionRow> process_rows();
 // Validates the options of [process] that take several words.
 [[nodiscard]] absl::Status check_process_value(const Option& option, std::string_view text);

@@ -144,6 +144,11 @@ struct Options {
   uint64_t snapshot_changes = 1;
   std::vector<int64_t> snapshot_further_rules;  // seconds, changes, seconds, changes, …
   bool write_dump = true;
+  // [archive]
+  std::string archive;
+  int64_t archive_keep_for_s = int64_t{7} * 86'400;
+  int64_t archive_interval_s = 5;
+  std::string restore_from, restore_until, restore_history;
   // [limits]
   uint64_t max_bulk_bytes = 512 << 20;  // proto-max-bulk-len
   uint64_t max_query_bytes = 1 << 30;   // client-query-buffer-limit

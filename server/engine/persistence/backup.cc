@@ -9,11 +9,9 @@
 #include "storage/log/users_mark.h"
 
 namespace kvorum::server {
-namespace {
 
-// Runs on the background thread.
-absl::Status check_room(storage::FileSystem& files, const std::string& directory,
-                        const Backup::Room& room) {
+absl::Status Backup::check_room(storage::FileSystem& files, const std::string& directory,
+                                const Room& room) {
   const auto free = files.free_bytes(directory);
   if (!free.ok()) return absl::OkStatus();  // not known: try it
   const auto target = files.id_of(directory), log = files.id_of(room.log_directory);
@@ -24,8 +22,6 @@ absl::Status check_room(storage::FileSystem& files, const std::string& directory
       base::concat(directory, ": no space left on device for up to ", room.needed, " bytes: ", left,
                    beside_log ? " are left besides what the log needs" : " are free"));
 }
-
-}  // namespace
 
 Backup::Backup(Host& host, RecordLog& log)
     : host_(host), taker_(host, log, [this](const SnapshotTaker::Outcome& outcome) {

@@ -44,6 +44,10 @@ class Backup {
 
   Backup(Host& host, RecordLog& log);
 
+  // kResourceExhausted if `directory` lacks that room. Blocks on the disk.
+  [[nodiscard]] static absl::Status check_room(storage::FileSystem& files,
+                                               const std::string& directory, const Room& room);
+
   // Begins if there is room on the disk.
   // REQUIRES: !in_progress().
   void start(std::string directory, Room room, const storage::Identity& identity,

@@ -104,6 +104,10 @@ class Persistence {
   // Begins a snapshot of the keyspace as it is now, which is written in the background.
   // kUnavailable while one is in progress or loading.
   absl::Status start_snapshot();
+  // The same, unless one is in progress or has just failed. The caller may ask at each tick.
+  void want_snapshot() {
+    if (may_try_snapshot() && !events_.stopping()) start_snapshot().IgnoreError();
+  }
   bool snapshot_in_progress() const;
   // Gives up the snapshot or dump in progress, which does not count as a failure. If the node needs
   // one, it begins another. False: there is none, or it is as good as finished.

@@ -81,6 +81,13 @@ bool written_for_redis(const SplitArguments& split, const CommandLine& chosen,
 
 // Checks that involve more than one option.
 absl::Status check_together(const OptionTable& options) {
+  for (const std::string_view name : {"restore-until", "restore-history"}) {
+    const Option& detail = *OptionTable::find(name);
+    if (options.values().restore_from.empty() && !options.get(detail).empty()) {
+      return absl::InvalidArgumentError(
+          base::concat(options.origin(detail), ": ", name, " needs restore-from"));
+    }
+  }
   const std::optional<ClusterProblem> problem = check_cluster_options(options.values());
   if (!problem) return absl::OkStatus();
   const Option& option = *OptionTable::find(problem->option);

@@ -33,8 +33,8 @@ HttpResponse page_response(std::string_view path) {
 
 }  // namespace
 
-MetricsSite::MetricsSite(Host& host, std::function<void()> want_sample)
-    : host_(host), want_sample_(std::move(want_sample)), http_(host, *this) {
+MetricsSite::MetricsSite(Host& host, std::function<void()> want_sample, std::string_view not_ready)
+    : host_(host), want_sample_(std::move(want_sample)), not_ready_(not_ready), http_(host, *this) {
   CHECK_EQ(pthread_getcpuclockid(pthread_self(), &loop_cpu_clock_), 0);
 }
 

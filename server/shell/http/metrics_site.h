@@ -27,8 +27,9 @@ namespace kvorum::server {
 class MetricsSite final : private HttpHandler {
  public:
   // `want_sample` is called on the HTTP thread, and makes the loop call publish() soon. It is null
-  // while there is no node yet, during an import.
-  MetricsSite(Host& host, std::function<void()> want_sample);
+  // while there is no node yet, during an import or a restore. `not_ready`: see report().
+  MetricsSite(Host& host, std::function<void()> want_sample,
+              std::string_view not_ready = "importing");
 
   // REQUIRES: the options name a metrics port.
   absl::Status open(const Options& options);
@@ -60,7 +61,7 @@ class MetricsSite final : private HttpHandler {
   std::condition_variable published_;
   std::shared_ptr<const Sample> sample_ = std::make_shared<Sample>();
   bool sample_wanted_ = false;
-  std::string_view not_ready_ = "importing";
+  std::string_view not_ready_;
   int64_t reported_us_ = 0;  // 0: never
 
   // Used only on the HTTP thread.

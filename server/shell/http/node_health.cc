@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "server/archive/handlers.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
@@ -107,6 +108,7 @@ std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const Node
                                    const std::vector<MemberSample>& members) {
   const Cluster& cluster = cluster_of(node);
   const PersistenceFigures disk = node.persistence().figures();
+  const std::optional<ArchiveFigures> archive = archive_figures(node);
   const bool member = node.loaded() && !cluster.removed();
   const bool all_connected = std::all_of(members.begin(), members.end(),
                                          [](const MemberSample& each) { return each.connected; });
@@ -130,6 +132,8 @@ std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const Node
       {"snapshot_failed", "The last snapshot has failed.", !disk.snapshot_last_ok},
       {"backup_failed", "The last backup or dump has failed.",
        !disk.backup.last_ok || !disk.save.last_ok},
+      {"archive_lags", "The archive is behind, or its store fails: see INFO archive.",
+       archive.has_value() && archive->alarm},
       {"sync_hung", "A write or sync of the log hangs.", found.sync_hung},
       {"source_lost", "The source is not being followed: source_trouble in INFO says why.",
        has_lost_source(node)},

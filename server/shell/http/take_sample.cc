@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "server/archive/handlers.h"
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/keys/request_id_usage.h"
@@ -242,6 +243,20 @@ void sample_disk(Node& node, Sample& out) {
   }
 }
 
+void sample_archive(Node& node, Sample& out) {
+  const std::optional<ArchiveFigures> archive = archive_figures(node);
+  if (!archive.has_value()) return;
+  out.add("kvorum_archive_objects_total", archive->counts.objects, "Objects that were uploaded.");
+  out.add("kvorum_archive_bytes_total", archive->counts.bytes, "Their size.");
+  out.add("kvorum_archive_failures_total", archive->counts.failures, "Failed uses of the store.");
+  if (!archive->leads) return;
+  out.add("kvorum_archive_lag_seconds", from_us(1000 * archive->lag_ms),
+          "For how long the oldest write that the archive lacks has waited.");
+  if (!archive->age_ms.has_value()) return;
+  out.add("kvorum_archive_age_seconds", from_us(1000 * *archive->age_ms),
+          "The age of the newest archived write.");
+}
+
 void sample_failures(Node& node, const FailureWatch::Findings& found, Sample& out) {
   out.add("kvorum_wal_current_write_seconds", from_us(found.write_us),
           "For how long the log's current write and sync have been running.");
@@ -320,6 +335,7 @@ Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findi
   sample_clients(node, process, out);
   if (node.loaded()) sample_keyspace(node, out);
   sample_disk(node, out);
+  sample_archive(node, out);
   sample_failures(node, found, out);
   sample_process(node, process, out);
   return out;

@@ -21,6 +21,8 @@ constexpr size_t kFilesPerPeer = 5;
 constexpr size_t kRegionFiles = 64;
 // For each address of another region: the connection, and a second descriptor for it.
 constexpr size_t kFilesPerRegionAddress = 2;
+// For each of the two threads: the pipes of rclone, and the files that it reads.
+constexpr size_t kArchiveFiles = 24;
 
 }  // namespace
 
@@ -32,7 +34,7 @@ size_t own_files(const Options& options) {
       options.region_secret.empty() ? 0 : kRegionFiles + kFilesPerRegionAddress * addresses;
   return kOwnFiles + handshakes + MetricsPort::open_files(options) + regions +
          (expects_other_servers(options) ? kPeerSlots : 0) +
-         (peers > 1 ? kFilesPerPeer * peers : 0);
+         (options.archive.empty() ? 0 : kArchiveFiles) + (peers > 1 ? kFilesPerPeer * peers : 0);
 }
 
 uint64_t clients_beside(uint64_t own, uint64_t clients) {

@@ -21,6 +21,7 @@
 #include "server/shell/logging/logging.h"
 #include "server/shell/loop/open_files.h"
 #include "server/shell/loop/start_import.h"
+#include "server/shell/loop/start_restore.h"
 #include "server/shell/process/process_figures.h"
 #include "server/shell/process/signals.h"
 
@@ -28,8 +29,8 @@ namespace kvorum::server {
 
 namespace {
 
-constexpr std::array<const char*, kLanes> kLaneNames = {"kvorum-wal", "kvorum-snapshot",
-                                                        "kvorum-sync"};
+constexpr std::array<const char*, kLanes> kLaneNames = {
+    "kvorum-wal", "kvorum-snapshot", "kvorum-sync", "kvorum-archive", "kvorum-upload"};
 constexpr uint64_t kTickMs = 10;
 constexpr uint64_t kSoonMs = 1;
 constexpr int64_t kIdleCheckIntervalUs = 1'000'000;
@@ -78,7 +79,7 @@ Server::~Server() {
   CHECK_EQ(uv_loop_close(&loop_), 0);
   // Just before the node releases the lock: a script may start the next server once the file is
   // gone.
-  settings_.service->remove_pid_file();
+  if (!ends_to_restore_) settings_.service->remove_pid_file();
   // Before the diallers: a node that follows a source hangs up when it ends.
   metrics_port_ = nullptr;
   input_queue_ = nullptr;
@@ -92,12 +93,15 @@ int Server::run(absl::Status& status) {
   std::signal(SIGXFSZ, SIG_IGN);
   std::signal(SIGUSR2, SIG_IGN);
   ignore_reload_signals();
-  if (const absl::Status set = oom_score_.follow(options()); !set.ok()) {
+  if (const absl::Status set = settings_.oom_score->follow(options()); !set.ok()) {
     log(LogLevel::kWarning, base::concat("oom-score-adj: ", set.message()));
   }
   status = thread_choice_.find_default();
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
-  for (const char* name : kLaneNames) lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));
+  if (status.ok()) status = restore_before_start(*this, options(), settings_.founder);
+  const size_t lanes = options().archive.empty() ? static_cast<size_t>(Lane::kArchiveLog) : kLanes;
+  for (const char* name : std::span(kLaneNames).first(lanes))
+    lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));
   node_ = std::make_unique<Node>(options_, *this, whole_node());
   input_queue_ = std::make_unique<InputQueue>(&loop_, *node_, io_threads_);
   metrics_port_ = std::make_unique<MetricsPort>(&loop_, *node_);
@@ -110,6 +114,7 @@ int Server::run(absl::Status& status) {
     exit_code_ = 1;
   }
   close_everything();
+  if (got_stop_signal()) ends_to_restore_ = false;
   return exit_code_;
 }
 
@@ -298,6 +303,10 @@ void Server::tick() {
   } else {
     uv_idle_stop(&busy_);
   }
+  if (!stopped_ && cluster_of(*node_).restore_is_due()) {
+    log(LogLevel::kInfo, "no node has data: this one restores the archive, and founds the cluster");
+    stopped_ = ends_to_restore_ = true;
+  }
   const int64_t now_us = monotonic_us();
   if (options().maxmemory_clients != 0 &&
       now_us - last_memory_check_us_ >= kClientMemoryIntervalUs) {
@@ -366,12 +375,13 @@ int64_t Server::soon_us() const { return int64_t{kSoonMs} * 1000; }
 
 void Server::stopped(int exit_code) {
   stopped_ = true;
+  ends_to_restore_ = false;
   exit_code_ = exit_code;
 }
 
 void Server::close_everything() {
   // Not earlier: a stop may fail or be aborted, and systemd kills a server that announced one.
-  settings_.service->begin(ServicePhase::kStopping);
+  if (!ends_to_restore_) settings_.service->begin(ServicePhase::kStopping);
   listeners_.close();
   drain_output();
   handshakes_.close();
@@ -391,6 +401,7 @@ void Server::close_everything() {
   io_threads_.close();
   input_queue_->close();
   metrics_port_->close();
+  node_->archiver().close();
   for (const auto& lane : lanes_) lane->close();
   for (uv_handle_t* handle : own_handles()) uv_close(handle, nullptr);
   uv_run(&loop_, UV_RUN_DEFAULT);
@@ -532,7 +543,8 @@ ProcessFigures Server::process_figures() {
 }
 
 void Server::options_changed() {
-  oom_score_.follow(options()).IgnoreError();  // CONFIG SET or the start has reported it
+  // CONFIG SET or the start has reported an error.
+  settings_.oom_score->follow(options()).IgnoreError();
   look_at_open_files();
   for (DialledSockets& sockets : diallers_) sockets.follow_options();
   if (options().tls_refuse_plain_peers || options().region_tls) {

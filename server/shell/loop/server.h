@@ -47,7 +47,10 @@ class Server : public SystemHost {
     std::function<absl::Status(const OptionTable&)> rewrite_configuration;
     std::function<std::optional<OptionTable>()> read_configuration;
     std::function<void(const Options&)> options_changed;
-    Service* service = nullptr;  // required; outlives the server
+    // Both are required, and outlive the server.
+    Service* service = nullptr;
+    OomScore* oom_score = nullptr;
+    bool founder = false;  // the server before this one has ended to restore
   };
 
   // All of these outlive the server.
@@ -57,6 +60,9 @@ class Server : public SystemHost {
   // Opens the data directory and the sockets, then serves until it is stopped. Returns the process'
   // exit code. `status`: the error, if something could not be opened.
   int run(absl::Status& status);
+  // The node has ended because it has to found its cluster from `restore-from`. The process goes on
+  // with a new server, with Settings::founder, which restores the archive before it starts.
+  bool ended_to_restore() const { return ends_to_restore_; }
 
   // --- For connections.
   uv_loop_t* loop() { return &loop_; }
@@ -101,7 +107,7 @@ class Server : public SystemHost {
   void options_changed() override;
   absl::Status change_sockets(const Options& wanted) override;
   absl::Status change_oom_score(const Options& wanted) override {
-    return oom_score_.follow(wanted);
+    return settings_.oom_score->follow(wanted);
   }
   absl::Status rewrite_configuration() override;
   std::optional<OptionTable> read_configuration() override {
@@ -138,7 +144,6 @@ class Server : public SystemHost {
   uv_timer_t soon_;  // one tick, if the node wants it soon
   uv_idle_t busy_;   // active while the node has more to do: the loop does not block
   uv_signal_t terminate_, interrupt_, hang_up_, user_signal_;
-  OomScore oom_score_;
   std::vector<std::unique_ptr<LaneThread>> lanes_;  // by Lane
   std::unique_ptr<Node> node_;
   std::unique_ptr<InputQueue> input_queue_;
@@ -161,6 +166,7 @@ class Server : public SystemHost {
   bool signalled_ = false;  // a signal has asked it to stop
   bool script_busy_ = false;
   bool stopped_ = false;
+  bool ends_to_restore_ = false;
   int exit_code_ = 0;
 };
 

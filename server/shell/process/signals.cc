@@ -13,12 +13,14 @@
 #include "server/engine/node.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/shell/process/system_host.h"
+#include "storage/archive/store.h"
 
 namespace kvorum::server {
 namespace {
 
 std::atomic<void (*)(int)> libuv_signal_handler{nullptr};
 std::atomic<int> stop_signal_count{0};
+std::atomic<storage::ArchiveStore*> store_to_cancel{nullptr};
 
 void on_early_hang_up(int /*number*/) {
   const int saved_errno = errno;
@@ -30,6 +32,13 @@ void on_early_hang_up(int /*number*/) {
 void on_stop_signal(int number) {
   if (++stop_signal_count == 2) ::alarm(1);
   libuv_signal_handler.load()(number);
+}
+
+void on_cancel_signal(int /*number*/) {
+  if (storage::ArchiveStore* store = store_to_cancel.exchange(nullptr)) {
+    store->cancel();
+    ::alarm(1);
+  }
 }
 
 void on_stop_overdue(int /*number*/) { ::_exit(1); }
@@ -71,6 +80,19 @@ void force_exit_at_second_signal() {
 void cancel_forced_exit() {
   ::alarm(0);
   stop_signal_count.store(1);
+}
+
+bool got_stop_signal() { return stop_signal_count.load() != 0; }
+
+CancelAtStopSignal::CancelAtStopSignal(storage::ArchiveStore& store) {
+  store_to_cancel.store(&store);
+  std::signal(SIGALRM, on_stop_overdue);
+  for (const int number : {SIGTERM, SIGINT}) std::signal(number, on_cancel_signal);
+}
+
+CancelAtStopSignal::~CancelAtStopSignal() {
+  for (const int number : {SIGTERM, SIGINT}) std::signal(number, SIG_DFL);
+  store_to_cancel.store(nullptr);
 }
 
 }  // namespace kvorum::server

@@ -133,6 +133,7 @@ class ClusterFixture : public testing::Test {
       set(member, "cluster-secret", "secret");
       set(member, "peers", peers);
       for (const auto& [name, value] : settings) set(member, name, value);
+      prepare(member);
       open(member);
     }
   }
@@ -290,6 +291,8 @@ class ClusterFixture : public testing::Test {
       if (!member->background_stuck) moved |= member->host.run_one(Lane::kBackground);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kWal);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kSync);
+      moved |= member->host.run_one(Lane::kArchiveLog);
+      moved |= member->host.run_one(Lane::kArchiveBulk);
     }
     return moved;
   }
@@ -367,6 +370,7 @@ class ClusterFixture : public testing::Test {
   }
 
   NodeParts parts = whole_node();
+  std::function<void(Member&)> prepare = [](Member&) {};  // before its first start
   std::map<uint16_t, uint32_t> builds;  // by node: the newest version that an older build knows
   std::vector<std::unique_ptr<Member>> members;
   std::map<Way, Connection> connections;

@@ -74,7 +74,8 @@ class NodeFixture : public testing::Test {
     node->end_turn();
     const bool wal = host.run_one(Lane::kSync) || host.run_one(Lane::kWal);
     const bool background = host.run_one(Lane::kBackground);
-    return wal || background;
+    const bool archive = host.run_one(Lane::kArchiveLog) || host.run_one(Lane::kArchiveBulk);
+    return wal || background || archive;
   }
   void settle() {
     while (pump()) {

@@ -168,12 +168,18 @@ function showFigures({ figures, data_dir, fsync, errors, time }) {
     : !figures.kvorum_backups_total ? "none since the start"
     : `${bytes(figures.kvorum_backup_size_bytes)}, ` +
       `${age(time / 1000 - figures.kvorum_backup_timestamp_seconds)} ago`;
+  const archive =
+    figures.kvorum_archive_objects_total === undefined ? "off"
+    : figures.kvorum_archive_lag_seconds === undefined ? "written by the leader"
+    : figures.kvorum_archive_age_seconds === undefined ? "nothing yet"
+    : `newest write ${age(figures.kvorum_archive_age_seconds)} ago`;
   showList("disk", [
     ["Free", bytes(figures.kvorum_disk_free_bytes)],
     ["Room for the log", bytes(figures.kvorum_wal_room_bytes)],
     ["Log", bytes(figures.kvorum_wal_size_bytes)],
     ["Snapshot", snapshot],
     ["Last backup", backup],
+    ["Archive", archive],
     ["Directory", data_dir],
   ]);
   showList("log", [

@@ -1,0 +1,152 @@
+#include "server/archive/archive_jobs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/archive/archive.h"
+#include "storage/archive/origin.h"
+#include "storage/archive/snapshot_object.h"
+#include "storage/log/segment.h"
+
+namespace kvorum::server {
+namespace {
+
+using storage::ArchiveChain;
+using storage::ArchiveObject;
+using storage::RecordMark;
+
+bool is_gone_from_log(const absl::Status& status) {
+  return absl::IsNotFound(status) || absl::IsDataLoss(status);
+}
+
+absl::StatusOr<bool> log_has_record(storage::FileSystem& files, const storage::LogPlan& plan,
+                                    const RecordMark& mark) {
+  storage::LogReader::Slice slice;
+  absl::StatusOr<bool> found = storage::LogReader(files, plan, mark.lsn).read_some(1, slice);
+  if (!found.value_or(false)) return found;
+  std::string_view bytes = slice.bytes;
+  return RecordMark::of(storage::take_record(bytes).header) == mark;
+}
+
+}  // namespace
+
+absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan,
+                                                  storage::Lsn oldest) {
+  remove_old_downloads(plan.incarnation);
+  const auto folder = storage::read_archive_folder(access_, plan.incarnation);
+  if (!folder.ok()) return folder.status();
+  ArchiveSurvey found;
+  found.has_objects = !folder->objects().empty();
+  for (const storage::Continuation& each : storage::find_continuations(*folder)) {
+    if (each.tip.lsn < oldest) {
+      found.earlier.push_back(each);
+    } else if (!found.own.has_value() && each.tip.lsn <= plan.last.lsn) {
+      const absl::StatusOr<bool> own = log_has_record(access_.files, plan, each.tip);
+      if (own.value_or(false)) found.own = each;
+      if (is_gone_from_log(own.status())) {
+        found.earlier.push_back(each);
+      } else if (!own.ok()) {
+        return own.status();
+      }
+    }
+  }
+  return found;
+}
+
+absl::StatusOr<ArchiveObject> ArchiveJobs::upload_log(const LogUpload& upload) {
+  absl::Status status;
+  if (!unconfirmed_.has_value() || unconfirmed_->object.from != upload.after) {
+    unconfirmed_.reset();
+    status = read_object(upload);
+  }
+  if (!status.ok()) {
+    reader_ = nullptr;
+    return is_gone_from_log(status) ? absl::OutOfRangeError(status.message()) : status;
+  }
+  const ArchiveObject object = unconfirmed_->object;
+  status = check_room(object.bytes, upload.room);
+  if (status.ok()) status = store_->put(object.folder(), object.name(), unconfirmed_->bytes);
+  if (!status.ok()) return status;
+  unconfirmed_.reset();
+  return object;
+}
+
+absl::Status ArchiveJobs::read_object(const LogUpload& upload) {
+  constexpr size_t kObjectBytes = 15 << 20, kSliceBytes = 512 << 10;
+  const storage::Lsn first = upload.after.lsn.next();
+  const bool only_grown = std::exchange(truncations_, upload.truncations) == upload.truncations;
+  if (reader_ != nullptr && reader_->next() == first && only_grown) {
+    reader_->extend(upload.plan);
+  } else {
+    reader_ = std::make_unique<storage::LogReader>(access_.files, upload.plan, first);
+  }
+  storage::LogObjectBuilder builder(upload.after);
+  builder.reserve(kObjectBytes + kSliceBytes);  // growing would need twice the memory
+  storage::LogReader::Slice slice;
+  while (builder.bytes() < kObjectBytes) {
+    const absl::StatusOr<bool> more = reader_->read_some(kSliceBytes, slice);
+    if (!more.ok()) return more.status();
+    if (!*more) break;
+    for (std::string_view rest = slice.bytes; !rest.empty();)
+      builder.add(storage::take_record(rest));
+  }
+  if (builder.empty()) return absl::NotFoundError("the log does not go back that far");
+  // It would keep a buffer as large as the largest record.
+  if (builder.bytes() > 2 * kObjectBytes) reader_ = nullptr;
+  unconfirmed_ = std::move(builder).finish(upload.writer);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ArchiveObject> ArchiveJobs::upload_snapshot(const SnapshotUpload& upload) {
+  absl::Status status = check_room(upload.bytes, upload.room);
+  if (status.ok() && upload.chain_end == RecordMark()) {
+    status = storage::put_origin(*store_, access_.files, access_.scratch, upload.writer.incarnation,
+                                 upload.now_ms);
+  }
+  if (!status.ok()) return status;
+  return storage::put_snapshot(*store_, access_.files, upload.path, upload.writer,
+                               upload.chain_end);
+}
+
+absl::StatusOr<bool> ArchiveJobs::check_and_prune(const storage::Incarnation& incarnation,
+                                                  storage::PruneRequest request) {
+  const auto folder = storage::read_archive_folder(access_, incarnation);
+  if (!folder.ok()) return folder.status();
+  const auto has_tip = [&](const ArchiveChain& chain) {
+    return std::ranges::count(chain.objects, request.tip, &ArchiveObject::end) != 0;
+  };
+  const auto own = std::ranges::find_if(folder->chains(), has_tip);
+  if (own == folder->chains().end() || !own->can_restore_tip()) return false;
+  // Only this thread uploads this node's snapshots, so a newer one is that of a later leader. And a
+  // second chain is that of a copy of this node.
+  if (own->spans.back().snapshots.back()->from.lsn > request.tip.lsn ||
+      std::ranges::count_if(folder->chains(), has_tip) != 1) {
+    return true;
+  }
+  request.tip = own->tip;
+  const absl::StatusOr<uint64_t> removed = storage::prune_archive(*store_, *folder, request);
+  if (!removed.ok()) return removed.status();
+  return true;
+}
+
+// A crash may have left one.
+void ArchiveJobs::remove_old_downloads(const storage::Incarnation& incarnation) {
+  for (const std::string& name :
+       access_.files.list(access_.scratch).value_or(std::vector<std::string>())) {
+    const auto object =
+        storage::parse_object_name(incarnation, storage::without_upload_suffix(name));
+    if (object.has_value())
+      access_.files.remove(storage::join_path(access_.scratch, name)).IgnoreError();
+  }
+}
+
+// A directory may be on the log's disk, also by mistake: its own may not be mounted.
+absl::Status ArchiveJobs::check_room(uint64_t needed, uint64_t room) {
+  if (directory_.empty()) return absl::OkStatus();
+  const absl::Status status = access_.files.create_directory(directory_);
+  return status.ok()
+             ? Backup::check_room(access_.files, directory_, {access_.scratch, needed, room})
+             : status;
+}
+
+}  // namespace kvorum::server

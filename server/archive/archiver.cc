@@ -1,0 +1,335 @@
+#include "server/archive/archiver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "server/engine/log/disk_writer.h"
+#include "server/engine/persistence/cluster_storage.h"
+#include "storage/archive/directory_store.h"
+#include "storage/archive/rclone_store.h"
+#include "storage/disk/hlc.h"
+#include "storage/log/wal.h"
+
+namespace kvorum::server {
+namespace {
+
+using storage::ArchiveObject;
+using storage::Lsn;
+
+constexpr int64_t kSecondUs = 1'000'000;
+
+std::unique_ptr<ArchiveJobs> make_jobs(TaskContext& task, const storage::ArchiveLocation& place) {
+  storage::FileSystem& files = task.host.file_system();
+  std::shared_ptr<storage::ArchiveStore> store = task.host.make_archive_store();
+  const bool directory = store == nullptr && !place.remote;
+  if (directory) {
+    const auto writer_id = static_cast<uint32_t>(task.host.random());
+    store = storage::make_directory_store(files, place.text, writer_id);
+  }
+  if (store == nullptr) store = storage::make_rclone_store(files, place);
+  return std::make_unique<ArchiveJobs>(std::move(store), files, task.options.data_dir,
+                                       directory ? place.text : "");
+}
+
+}  // namespace
+
+Archiver::Archiver(TaskContext& task, Persistence& persistence)
+    : task_(task), persistence_(persistence), hold_(task.log) {
+  if (task.options.archive.empty()) return;
+  const auto location = storage::parse_archive_location(task.options.archive);
+  CHECK(location.ok()) << "the option table has checked it";
+  shown_ = location->shown;
+  log_.jobs = make_jobs(task, *location);
+  bulk_.jobs = make_jobs(task, *location);
+}
+
+bool Archiver::tick() {
+  constexpr int64_t kTickUs = 50'000;
+  if (shown_.empty() || !task_.cluster.status.started || now_us() < tick_us_) return false;
+  tick_us_ = now_us() + kTickUs;
+  const RecordLog& log = task_.log;
+  if (lead_.has_value() && (!log.leading() || log.term() != lead_->term)) lead_.reset();
+  if (!lead_.has_value() && log.leading()) {
+    lead_ = Leadership{
+        .term = log.term(), .current_us = now_us(), .uptime_offset_ms = -now_us() / 1000};
+    for (Worker* worker : {&log_, &bulk_}) note_outcome(*worker, absl::OkStatus());
+    log_.next_us = bulk_.next_us = 0;
+  }
+  const auto is_free = [&](const Worker& each) { return !each.busy && now_us() >= each.next_us; };
+  std::optional<Lsn> needed;
+  if (lead_.has_value()) {
+    note_progress();
+    if (stopping_ && log_.trouble.empty()) log_.next_us = 0;
+    if (is_free(log_)) lead_->surveyed ? upload_log() : survey();
+    if (is_free(bulk_) && lead_->surveyed && !stopping_) seek_snapshot();
+    if (is_free(bulk_) && !lead_->after_gap && now_us() >= lead_->check_us) check_and_prune();
+    if (lead_->lent != nullptr) needed = lead_->lent->lsn;
+    if (!lead_->after_gap) needed = lead_->tip.lsn;
+  }
+  hold_.tick(now_us(), needed, log_limit());
+  stopping_ = false;  // a stop can be aborted
+  return false;
+}
+
+bool Archiver::may_stop() {
+  stopping_ = true;
+  return !lead_.has_value() || lead_->after_gap || !log_.trouble.empty() ||
+         lead_->tip.lsn >= task_.log.commit().lsn;
+}
+
+void Archiver::close() {
+  if (shown_.empty()) return;
+  log_.jobs->cancel();
+  bulk_.jobs->cancel();
+}
+
+// --- Jobs.
+
+// `work` gets the worker's ArchiveJobs on its thread, and returns a StatusOr. `done` gets that on
+// the loop, unless the leadership has ended.
+template <typename Work, typename Done>
+void Archiver::run(Worker& worker, Work work, Done done) {
+  worker.busy = true;
+  auto result = std::make_shared<decltype(work(*worker.jobs))>();
+  task_.host.run(
+      worker.lane, [&jobs = *worker.jobs, work = std::move(work), result] { *result = work(jobs); },
+      [this, &worker, term = lead_->term, done = std::move(done), result] {
+        worker.busy = false;
+        if (!lead_.has_value() || lead_->term != term) return;
+        note_outcome(worker, result->status());
+        done(*result);
+      });
+}
+
+void Archiver::note_outcome(Worker& worker, const absl::Status& status) {
+  if (status.ok() || absl::IsOutOfRange(status)) {  // a gap is no fault of the store
+    worker.trouble.clear();
+    worker.pause_us = 0;
+    return;
+  }
+  ++counts_.failures;
+  if (worker.trouble.empty()) worker.failing_since_us = now_us();
+  const std::string_view reason = base::view(status.message());
+  if (worker.trouble.empty()) {
+    task_.host.log(LogLevel::kWarning, base::concat("cannot use the archive: ", reason));
+  }
+  worker.trouble = reason;
+  worker.pause_us = std::clamp(2 * worker.pause_us, kSecondUs, worker.longest_pause_us);
+  worker.next_us = now_us() + worker.pause_us;
+}
+
+storage::Position Archiver::uploadable() const {
+  storage::Wal& wal = task_.log.wal();
+  if (wal.surely_synced() >= task_.log.commit().lsn) return task_.log.commit();
+  wal.request_sync();
+  return wal.surely_synced() == wal.synced().lsn ? wal.synced() : storage::Position();
+}
+
+void Archiver::survey() {
+  // Only with a record of its own term has this node all that earlier leaders have uploaded.
+  const storage::Position last = uploadable();
+  if (last.term != lead_->term) return;
+  const Lsn oldest = task_.log.wal().oldest_lsn();
+  storage::LogPlan plan = task_.log.wal().plan(oldest);
+  plan.last = last;
+  run(
+      log_, [plan, oldest](ArchiveJobs& jobs) { return jobs.survey(plan, oldest); },
+      [this, oldest](const absl::StatusOr<ArchiveSurvey>& found) {
+        if (found.ok()) take_survey(*found, oldest);
+      });
+}
+
+void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
+  lead_->surveyed = true;
+  lead_->has_objects = found.has_objects;
+  if (found.own.has_value()) return continue_at(*found.own);
+  // In a cluster a term and an lsn name one record. Copies of a standalone node may share both.
+  const auto own = std::ranges::find_if(found.earlier, [this](const auto& each) {
+    return task_.cluster->storage().has_peers() &&
+           task_.cluster->quorum().term_at(each.tip.lsn) == each.tip.term;
+  });
+  if (own == found.earlier.end() || own->tip == lead_->tip) return;
+  continue_at(*own);
+  if (own->tip.lsn.next() != oldest) note_gap("this node's log does not go back that far");
+}
+
+void Archiver::continue_at(const storage::Continuation& found) {
+  lead_->tip = found.tip;
+  lead_->after_gap = false;
+  lead_->uptime_offset_ms =
+      std::max(lead_->uptime_offset_ms, static_cast<int64_t>(found.uptime_ms) - now_us() / 1000);
+  lead_->snapshot = found.newest_snapshot;
+  lead_->log_bytes = found.log_bytes_since;
+  lead_->lacks_snapshot = found.needs_snapshot;
+  lead_->wanted_cut = Lsn{0};
+}
+
+void Archiver::note_gap(std::string_view reason) {
+  task_.host.log(LogLevel::kError,
+                 base::concat("ALARM: the archive has a gap after lsn ", lead_->tip.lsn.value(),
+                              ", and begins anew with a snapshot: ", reason));
+  lead_->after_gap = true;
+  lead_->wanted_cut = Lsn{0};
+  lead_->lent = nullptr;
+}
+
+void Archiver::note_progress() {
+  Leadership& lead = *lead_;
+  const Lsn commit = task_.log.commit().lsn;
+  if (lead.tip.lsn >= commit || is_empty()) lead.current_us = now_us();
+  if (lead.tip.lsn < lead.goal) return;
+  lead.current_us = std::max(lead.current_us, lead.goal_us);
+  lead.goal = commit;
+  lead.goal_us = now_us();
+}
+
+void Archiver::upload_log() {
+  if (lead_->after_gap || lead_->tip.lsn >= task_.log.commit().lsn) return;
+  const storage::Position last = uploadable();
+  if (last.lsn <= lead_->tip.lsn) return;
+  LogUpload upload{lead_->tip, task_.log.wal().plan(lead_->tip.lsn.next()), task_.log.truncations(),
+                   writer(), persistence_.room_for_others()};
+  upload.plan.last = last;
+  log_.next_us = now_us() + task_.options.archive_interval_s * kSecondUs;
+  run(
+      log_, [upload = std::move(upload)](ArchiveJobs& jobs) { return jobs.upload_log(upload); },
+      [this, last, taken_us = now_us()](const absl::StatusOr<ArchiveObject>& object) {
+        if (absl::IsOutOfRange(object.status())) note_gap(base::view(object.status().message()));
+        if (!object.ok()) return;
+        lead_->tip = object->to;
+        lead_->log_bytes += object->bytes;
+        ++counts_.objects;
+        counts_.bytes += object->bytes;
+        if (object->to.lsn < last.lsn) log_.next_us = 0;
+        if (object->to.lsn == last.lsn) lead_->current_us = taken_us;
+      });
+}
+
+// Beyond this, a snapshot is cheaper to upload and to restore than the log.
+uint64_t Archiver::log_limit() const {
+  const uint64_t usual = task_.options.snapshot_wal_size;
+  const PublishedSnapshot* newest = persistence_.newest_snapshot();
+  return std::max(usual == 0 ? uint64_t{1} << 30 : usual, newest != nullptr ? newest->bytes : 0);
+}
+
+// A cluster that was started empty by mistake must not add a history, which a restore would have to
+// choose from.
+bool Archiver::is_empty() const {
+  if (!lead_->surveyed || lead_->has_objects || lead_->tip.lsn != Lsn{0}) return false;
+  return task_.keyspace().keys_of_clients() == 0 && !task_.keyspace().has_functions();
+}
+
+void Archiver::seek_snapshot() {
+  constexpr int64_t kDayS = 86'400;
+  Leadership& lead = *lead_;
+  const auto period_ms =
+      static_cast<uint64_t>(1000 * std::min(kDayS, task_.options.archive_keep_for_s));
+  const bool old =
+      lead.log_bytes != 0 && writer().uptime_ms >= lead.snapshot.writer.uptime_ms + period_ms;
+  // A long log soon makes the node take a snapshot anyway.
+  const bool urgent =
+      lead.after_gap || lead.lacks_snapshot || old || lead.log_bytes / 2 >= log_limit();
+  if (!urgent && lead.log_bytes < log_limit()) {
+    if (!bulk_.trouble.empty()) lead.check_us = 0;  // no snapshot will show that it has ended
+    return;
+  }
+  if (is_empty() || task_.cluster->storage().keyspace_differs()) return;
+  if (lead.wanted_cut == Lsn{0}) lead.wanted_cut = task_.log.commit().lsn;
+  if (lead.lent == nullptr) lead.lent = persistence_.lend_snapshot(lead.wanted_cut);
+  if (lead.lent == nullptr) {
+    if (urgent) persistence_.want_snapshot();
+  } else if (lead.lent->lsn <= (lead.after_gap ? uploadable().lsn : lead.tip.lsn)) {
+    upload_snapshot();
+  }
+}
+
+// The log waits for a chain's first snapshot, so that the archive never ends in records that cannot
+// be restored. A later one waits for the log, and names its end.
+void Archiver::upload_snapshot() {
+  const SnapshotUpload upload{lead_->lent->path,
+                              lead_->lent->bytes,
+                              lead_->tip,
+                              writer(),
+                              persistence_.room_for_others(),
+                              static_cast<uint64_t>(task_.clock.now_ms())};
+  run(
+      bulk_,
+      [upload, pin = lead_->lent](ArchiveJobs& jobs) { return jobs.upload_snapshot(upload); },
+      [this, first = lead_->after_gap,
+       log_bytes = lead_->log_bytes](const absl::StatusOr<ArchiveObject>& object) {
+        lead_->lent = nullptr;
+        if (!object.ok() && first) lead_->surveyed = false;  // it may have arrived
+        if (absl::IsDataLoss(object.status())) persistence_.want_snapshot();
+        if (!object.ok()) return;
+        task_.host.log(LogLevel::kInfo,
+                       base::concat("archived the snapshot at lsn ", object->from.lsn.value(), ": ",
+                                    object->bytes, " bytes"));
+        ++counts_.objects;
+        counts_.bytes += object->bytes;
+        if (first) {
+          lead_->tip = object->from;
+          lead_->after_gap = false;
+        }
+        lead_->snapshot = *object;
+        lead_->log_bytes -= log_bytes;
+        lead_->lacks_snapshot = false;
+        lead_->wanted_cut = Lsn{0};
+      });
+}
+
+void Archiver::check_and_prune() {
+  const int64_t keep_s = task_.options.archive_keep_for_s;
+  const storage::ArchiveWriter self = writer();
+  const storage::PruneRequest request{lead_->tip, static_cast<uint64_t>(keep_s) * 1000,
+                                      static_cast<uint64_t>(task_.clock.now_ms()), self.uptime_ms};
+  run(
+      bulk_,
+      [self, request](ArchiveJobs& jobs) {
+        return jobs.check_and_prune(self.incarnation, request);
+      },
+      [this,
+       pause_s = std::clamp<int64_t>(keep_s / 8, 1, 3600)](const absl::StatusOr<bool>& whole) {
+        if (!whole.ok()) return;
+        lead_->check_us = now_us() + pause_s * kSecondUs;
+        if (*whole || std::exchange(lead_->lacks_snapshot, true)) return;
+        task_.host.log(LogLevel::kError,
+                       "ALARM: objects are missing from the archive; it gets a new snapshot");
+      });
+}
+
+storage::ArchiveWriter Archiver::writer() const {
+  const storage::Identity& identity = task_.log.disk().identity();
+  return {identity.incarnation, std::max(identity.version, task_.cluster->storage().version()),
+          !task_.cluster->storage().has_peers(),
+          static_cast<uint64_t>(now_us() / 1000 + lead_->uptime_offset_ms)};
+}
+
+// --- Figures.
+
+std::optional<ArchiveFigures> Archiver::figures() const {
+  if (shown_.empty()) return std::nullopt;
+  ArchiveFigures figures{.location = shown_, .state = "standby", .counts = counts_};
+  if (!lead_.has_value()) return figures;
+  figures.leads = true;
+  figures.state = is_empty() ? "empty" : lead_->after_gap ? "starting" : "current";
+  figures.lsn = lead_->tip.lsn.value();
+  if (lead_->tip.lsn < task_.log.commit().lsn)
+    figures.lag_ms = (now_us() - lead_->current_us) / 1000;
+  if (figures.lsn != 0) {
+    const auto written_ms = storage::HybridLogicalClock::wall_ms(lead_->tip.hlc);
+    figures.age_ms = std::max<int64_t>(0, task_.clock.now_ms() - static_cast<int64_t>(written_ms));
+  }
+  const int64_t patience_ms = 1000 * (task_.options.archive_interval_s + 25);
+  figures.alarm = figures.lag_ms >= patience_ms;
+  for (const Worker* worker : {&bulk_, &log_}) {
+    if (worker->trouble.empty()) continue;
+    figures.state = "failing";
+    figures.trouble = worker->trouble;
+    figures.alarm |= (now_us() - worker->failing_since_us) / 1000 >= patience_ms;
+  }
+  return figures;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,91 @@
+// Keeps the archive current while this node leads: docs/operate/archive.md. It only takes positions
+// and decides; two background threads do the work, so that a long snapshot delays no record.
+// Belongs to the loop.
+//
+// Only records that are committed, and synced here, are uploaded. So a deposed leader's late upload
+// repeats what its successor writes, and a power cut takes back nothing that the archive has.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/archive/archive_hold.h"
+#include "server/archive/archive_jobs.h"
+#include "server/archive/handlers.h"
+#include "server/engine/keys/task_context.h"
+#include "server/engine/persistence/persistence.h"
+
+namespace kvorum::server {
+
+class Archiver final : public LoopParticipant {
+ public:
+  Archiver(TaskContext& task, Persistence& persistence);
+
+  bool tick() override;
+  bool may_stop() override;
+  void close() override;
+  [[nodiscard]] std::optional<ArchiveFigures> figures() const;
+
+ private:
+  struct Worker {
+    Lane lane;
+    int64_t longest_pause_us;  // after failures
+    std::unique_ptr<ArchiveJobs> jobs = {};
+    bool busy = false;
+    int64_t next_us = 0, pause_us = 0;  // monotonic, like the times below
+    std::string trouble = {};           // of its last job
+    int64_t failing_since_us = 0;
+  };
+  // What this node knows of the archive while it leads in one term.
+  struct Leadership {
+    storage::Term term{0};
+    // The archive has all that was committed at `current_us`, and at `goal_us` once it has `goal`.
+    int64_t current_us = 0, goal_us = 0;
+    storage::Lsn goal{0};
+    bool surveyed = false, has_objects = false;
+    // The newest archived record. With `after_gap` the log cannot go on from it, and it is zeros if
+    // there is none.
+    storage::RecordMark tip = {};
+    bool after_gap = true;
+    int64_t uptime_offset_ms =
+        0;  // added to the monotonic clock, it gives ArchiveWriter::uptime_ms
+    storage::ArchiveObject snapshot = {};  // the newest
+    uint64_t log_bytes = 0;                // since then
+    bool lacks_snapshot = false;
+    storage::Lsn wanted_cut{0};  // the next snapshot must have this record; 0: none is due
+    std::shared_ptr<const PublishedSnapshot> lent = {};  // is uploaded, or waits for the log
+    int64_t check_us = 0;
+  };
+
+  template <typename Work, typename Done>
+  void run(Worker& worker, Work work, Done done);
+  void note_outcome(Worker& worker, const absl::Status& status);
+  void survey();
+  void take_survey(const ArchiveSurvey& found, storage::Lsn oldest);
+  void continue_at(const storage::Continuation& found);
+  void note_gap(std::string_view reason);
+  void note_progress();
+  void upload_log();
+  void seek_snapshot();
+  void upload_snapshot();
+  void check_and_prune();
+  [[nodiscard]] storage::Position uploadable() const;
+  [[nodiscard]] bool is_empty() const;
+  [[nodiscard]] uint64_t log_limit() const;
+  [[nodiscard]] storage::ArchiveWriter writer() const;
+  [[nodiscard]] int64_t now_us() const { return task_.clock.monotonic_us(); }
+
+  TaskContext& task_;
+  Persistence& persistence_;
+  std::string shown_;  // the location without credentials; empty: there is no archive
+  ArchiveHold hold_;
+  Worker log_{Lane::kArchiveLog, 4'000'000}, bulk_{Lane::kArchiveBulk, 60'000'000};
+  std::optional<Leadership> lead_;
+  int64_t tick_us_ = 0;
+  bool stopping_ = false;
+  ArchiveFigures::Counts counts_;
+};
+
+}  // namespace kvorum::server

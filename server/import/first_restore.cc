@@ -1,0 +1,125 @@
+#include "server/import/first_restore.h"
+
+#include <cstdint>
+#include <string>
+
+#include "absl/strings/str_replace.h"
+#include "base/text.h"
+#include "server/import/directory_claim.h"
+#include "storage/archive/directory_store.h"
+#include "storage/archive/location.h"
+#include "storage/archive/rclone_store.h"
+#include "storage/log/directory_files.h"
+#include "storage/log/import_directory.h"
+#include "storage/log/segment.h"
+#include "storage/restore/archive_restore.h"
+
+namespace kvorum::server {
+namespace {
+
+// REQUIRES: the directory has no identity.
+absl::Status discard_interrupted_restore(storage::FileSystem& files, const Options& options) {
+  const std::string mark = storage::join_path(options.data_dir, storage::kImportingName);
+  absl::Status status = files.open(mark, storage::OpenMode::kRead).status();
+  if (!status.ok()) return absl::IsNotFound(status) ? absl::OkStatus() : status;
+  storage::ImportDirectory directory(files, options.data_dir, /*first_start=*/true);
+  status = directory.begin(options.data_dir_is_shared);
+  return status.ok() ? directory.discard() : status;
+}
+
+absl::StatusOr<storage::ArchiveRestoreOptions> what_to_restore(const Options& options) {
+  storage::ArchiveRestoreOptions what;
+  what.history = options.restore_history;
+  if (options.restore_until.empty()) return what;
+  const absl::StatusOr<storage::Point> until = storage::parse_point(options.restore_until);
+  if (!until.ok()) return until.status();
+  what.until = *until;
+  return what;
+}
+
+// REQUIRES: `directory` has begun.
+absl::StatusOr<storage::RestoreReport> fill_restored_directory(Host& host, const Options& options,
+                                                               storage::ArchiveStore& store,
+                                                               storage::ImportDirectory& directory,
+                                                               base::Progress& progress) {
+  const auto what = what_to_restore(options);
+  if (!what.ok()) return what.status();
+  storage::Incarnation incarnation{};
+  for (uint8_t& byte : incarnation) byte = static_cast<uint8_t>(host.random() >> 32);
+  const storage::ArchiveAccess access{store, host.file_system(),
+                                      storage::without_slashes(options.data_dir)};
+  const auto restored = storage::restore_archive_files(access, *what, incarnation, progress);
+  absl::Status status = restored.status();
+  if (status.ok()) status = write_claim(access.files, options);
+  if (status.ok()) status = directory.finish(restored->identity);
+  if (!status.ok()) return status;
+  return restored->report;
+}
+
+void log_restore_report(Host& host, const Options& options, const storage::RestoreReport& report) {
+  const std::string reached = storage::time_text(report.unix_ms);
+  for (const std::string& damage : report.passed_over) {
+    host.log(LogLevel::kWarning, base::concat("the restore has passed over ", damage));
+  }
+  if (report.input_ends_early) {
+    host.log(LogLevel::kWarning,
+             base::concat("the archive reaches only ", reached, ", not ", options.restore_until,
+                          ": any writes between these times are missing"));
+  }
+  host.log(LogLevel::kInfo,
+           base::concat("restored ", report.keys, " keys of history ", report.history,
+                        ", up to lsn ", report.position.lsn.value(), " of ", reached));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<storage::ArchiveStore>> prepare_first_restore(Host& host,
+                                                                             const Options& options,
+                                                                             bool founder) {
+  if (options.restore_from.empty()) return nullptr;
+  storage::FileSystem& files = host.file_system();
+  const auto identity = storage::read_identity(files, storage::without_slashes(options.data_dir));
+  if (!identity.ok() && !absl::IsNotFound(identity.status())) return identity.status();
+  if (identity.ok() && storage::is_member(*identity)) {
+    host.log(LogLevel::kInfo,
+             base::concat("restore-from is ignored: ", options.data_dir, " already has data"));
+    return nullptr;
+  }
+  if (options.peers.size() > 1 && !founder) {
+    if (identity.ok()) return nullptr;
+    if (absl::Status status = discard_interrupted_restore(files, options); !status.ok()) {
+      return status;
+    }
+    return nullptr;
+  }
+  // With keys it could not follow its source, and would take writes instead.
+  if (!options.replicaof.empty() && !base::equal_ignoring_case(options.replicaof[0], "no")) {
+    return absl::FailedPreconditionError(
+        "there are two sources of data, restore-from and replicaof: remove one of the options");
+  }
+  const auto location = storage::parse_archive_location(options.restore_from);
+  if (!location.ok()) return location.status();
+  if (location->remote) return storage::make_rclone_store(files, *location);
+  return storage::make_directory_store(files, location->text, /*writer_id=*/0);
+}
+
+absl::Status restore_at_first_start(Host& host, const Options& options,
+                                    storage::ArchiveStore& store, base::Progress& progress) {
+  host.log(LogLevel::kInfo, base::concat("first start: restoring from ", store.shown()));
+  storage::ImportDirectory directory(host.file_system(), options.data_dir, /*first_start=*/true);
+  absl::Status status = directory.begin(options.data_dir_is_shared);
+  if (status.ok()) {
+    const auto report = fill_restored_directory(host, options, store, directory, progress);
+    progress.clear();
+    status = report.status();
+    if (report.ok()) log_restore_report(host, options, *report);
+  }
+  if (status.ok()) return status;
+  directory.discard().IgnoreError();  // the next start removes what stays
+  // The library's advice names the flags of kvorum-wal.
+  const std::string reason = absl::StrReplaceAll(
+      status.message(), {{"--until ", "--restore-until "}, {"--history ", "--restore-history "}});
+  return {status.code(), base::concat("the archive cannot be restored: ", reason)};
+}
+
+}  // namespace kvorum::server

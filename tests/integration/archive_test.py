@@ -1,0 +1,189 @@
+"""The continuous archive on real servers. KVORUM_SERVER and KVORUM_WAL name the programs."""
+
+import datetime
+import os
+import shutil
+import threading
+import time
+import unittest
+from unittest import mock
+
+from lost_records_test import Region, Servers, wait_for, wal_tool
+
+
+class Writer(threading.Thread):
+    """Counts up through any node, and notes when each number was acknowledged."""
+
+    def __init__(self, nodes):
+        super().__init__()
+        self.nodes = nodes
+        self.acknowledged = []
+        self.ended = threading.Event()
+
+    def run(self):
+        while not self.ended.wait(0.005):
+            number = len(self.acknowledged)
+            for node in self.nodes:
+                try:
+                    node.ask("SET", number, "v" * 500)
+                except Exception:
+                    continue
+                self.acknowledged.append(time.time())
+                break
+
+    def end(self):
+        self.ended.set()
+        self.join()
+
+
+class Archives(Servers):
+    def begin(self, location, count, *flags, prefix=""):
+        cluster = Region("archived", [self.node(prefix + name) for name in "abc"[:count]])
+        cluster.add_flags("--archive", str(location), *flags)
+        cluster.start()
+        self.keys(cluster.nodes[0])
+        return cluster
+
+    def wait_until_current(self, cluster):
+        def is_current():
+            leader = cluster.leader()
+            last = leader.info("quorum")["last_lsn"]
+            return int(leader.info("archive").get("archive_lsn", 0)) >= int(last)
+
+        wait_for(is_current, "the archive has every record", 120)
+
+    def write_all_the_time(self, cluster):
+        writer = Writer(cluster.nodes)
+        writer.start()
+        self.addCleanup(writer.end)
+        return writer
+
+    def destroy(self, cluster):
+        for node in cluster.nodes:
+            node.kill()
+        for node in cluster.nodes:
+            shutil.rmtree(self.root / node.name)
+
+    def restored(self, location, name, *words):
+        result = wal_tool("restore", "--from", location, "--to", self.root / name, *words)
+        self.assertEqual(result.returncode, 0, result.stdout)
+        node = self.node(name)
+        node.start()
+        return self.keys(node)
+
+    def lose_everything(self, location, disturb=lambda: None):
+        """With the default interval: a failover under load, and then all machines are gone."""
+        cluster = self.begin(location, 3)
+        writer = self.write_all_the_time(cluster)
+        self.wait_for_objects(cluster, 1)
+        former = cluster.leader()
+        former.kill()
+        self.wait_for_objects(cluster, 1)
+        former.start()
+        disturb()
+        self.wait_for_objects(cluster, 2)
+        destroyed = time.time()
+        self.destroy(cluster)
+        writer.end()
+        verified = wal_tool("verify", location)
+        self.assertEqual(verified.returncode, 0, verified.stdout)
+        times = writer.acknowledged
+        self.assertGreaterEqual(self.restored(location, "newest"),
+                                sum(each < destroyed - 10 for each in times) + 1)
+        moment = datetime.datetime.fromtimestamp(times[200], datetime.UTC)
+        keys = self.restored(location, "earlier", "--until", moment.isoformat("T", "milliseconds"))
+        self.assertIn(keys, (200, 201, 202))
+        return cluster
+
+    def wait_for_objects(self, cluster, more):
+        def uploaded():
+            return int(cluster.leader().info("archive")["archive_uploaded_objects"])
+
+        wanted = uploaded() + more
+        wait_for(lambda: uploaded() >= wanted, "the leader uploads", 120)
+
+
+class Directory(Archives):
+    def test_a_destroyed_cluster_comes_back(self):
+        self.lose_everything(self.root / "archive")
+
+    def test_a_clean_stop_archives_the_last_writes_and_a_restart_goes_on(self):
+        archive = self.root / "archive"
+        cluster = self.begin(archive, 1, "--archive-interval", "3600", "--fsync", "never")
+        node, = cluster.nodes
+        self.write(node, "first")
+        wait_for(lambda: node.info("archive")["archive_state"] == "current", "it has a snapshot")
+        for prefix in ("second", "third"):
+            self.write(node, prefix)
+            self.write(node, prefix + " again")
+            node.stop()
+            node.start()
+            wait_for(lambda: node.info("archive")["archive_state"] == "current", "it goes on")
+        self.assertEqual(self.restored(archive, "restored"), 250)
+        self.assertEqual(len(list(archive.glob("*/snap-*"))), 1)
+
+    def test_other_clusters_harm_nothing(self):
+        archive = self.root / "archive"
+        flags = ("--archive-interval", "1", "--archive-keep-for", "1")
+        first = self.begin(archive, 1, *flags)
+        self.write(first.nodes[0])
+        self.wait_until_current(first)
+        first.nodes[0].stop()
+        objects = {path: path.read_bytes() for path in archive.glob("*/*")}
+        other = self.begin(archive, 1, *flags, prefix="other-")
+        wait_for(lambda: other.leader().info("archive")["archive_state"] == "empty", "it looks")
+        self.assertEqual(self.restored(archive, "beside-an-empty-one"), 50)
+
+        self.write_all_the_time(other)
+        own = wait_for(lambda: set(archive.glob("*/snap-*.kvs")) - set(objects), "it archives")
+        wait_for(lambda: not any(path.exists() for path in own), "it prunes its own snapshots")
+        self.assertEqual({path: path.read_bytes() for path in objects}, objects)
+        refused = wal_tool("restore", "--from", archive, "--to", self.root / "unclear")
+        self.assertIn("--history", refused.stdout)
+        history = next(iter(objects)).parent.name.removeprefix("history-")
+        self.assertEqual(self.restored(archive, "chosen", "--history", history), 50)
+
+    def test_a_store_that_cannot_be_written_stops_no_write(self):
+        (self.root / "archive").write_text("a file in the way")
+        cluster = self.begin(self.root / "archive", 1)
+        node, = cluster.nodes
+        self.write(node)
+        wait_for(lambda: node.info("archive")["archive_state"] == "failing", "it notices")
+        self.write(node, "more")
+        (self.root / "archive").unlink()
+        self.wait_until_current(cluster)
+        self.assertEqual(self.restored(self.root / "archive", "restored"), 100)
+
+
+class Remote(Archives):
+    def test_an_encrypted_remote_shows_neither_data_nor_credentials(self):
+        password = "HMt3gFjtfg0pmQgmkpa4PqeQEyfWOxE5"  # as `rclone obscure` prints one
+        location = f":crypt,remote='{self.root}/bucket',password={password}:shop"
+        cluster = self.begin(location, 1, "--archive-interval", "1")
+        node, = cluster.nodes
+        self.write(node, "confidential")
+        self.wait_until_current(cluster)
+        with self.assertRaisesRegex(Exception, "immutable"):
+            node.ask("CONFIG", "SET", "archive", "/elsewhere")
+        shown = repr([node.ask("CONFIG", "GET", "*"), node.ask("INFO", "everything"), node.log(),
+                      wal_tool("stats", location).stdout])
+        self.assertIn(":crypt", shown)
+        self.assertNotIn(password, shown)
+        stored = [path for path in (self.root / "bucket").rglob("*") if path.is_file()]
+        self.assertEqual({b"confidential" in path.read_bytes() for path in stored}, {False})
+        self.assertEqual(self.restored(location, "restored"), 50)
+
+    def test_a_stop_does_not_wait_for_a_store_that_hangs(self):
+        program = self.root / "bin" / "rclone"
+        program.parent.mkdir()
+        program.write_text(f"#!/bin/sh\ntouch {self.root}/called\nexec sleep 1000\n")
+        program.chmod(0o755)
+        with mock.patch.dict(os.environ, PATH=f"{program.parent}:{os.environ['PATH']}"):
+            node, = self.begin("hangs:bucket", 1).nodes
+        wait_for((self.root / "called").exists, "it asks the store")
+        self.write(node)
+        node.stop()
+
+
+if __name__ == "__main__":
+    unittest.main()

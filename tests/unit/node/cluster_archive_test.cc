@@ -1,0 +1,200 @@
+// The archiver of three nodes, against a store that fails, repeats and reorders.
+#include <random>
+
+#include "server/archive/handlers.h"
+#include "storage/archive/archive.h"
+#include "storage/log/wal.h"
+#include "storage/restore/archive_restore.h"
+#include "tests/support/faulty_store.h"
+#include "tests/unit/node/three_nodes.h"
+
+namespace kvorum::server {
+namespace {
+
+using Fault = storage::FaultyBucket::Fault;
+using testing::HasSubstr;
+
+class ClusterArchive : public ThreeNodes {
+ protected:
+  ~ClusterArchive() override {
+    for (auto& member : members) member->node.reset();  // before the bucket
+  }
+  void begin(std::vector<std::pair<std::string, std::string>> settings = {}) {
+    settings.emplace_back("archive", "bucket");
+    prepare = [this](Member& member) {
+      member.host.archive_store = [&] { return bucket.connect(member.host.disk); };
+    };
+    start_three(settings);
+  }
+  void write(size_t bytes = 1) {
+    ASSERT_TRUE(wait_for([&] { return leader() != nullptr; }));
+    const std::string key = std::to_string(++written);
+    ASSERT_EQ(say(*leader(), {"SET", key, std::string(bytes, 'v')}), "+OK\r\n");
+  }
+  ArchiveFigures figures() { return *archive_figures(*leader()->node); }
+  void wait_until_current(int64_t at_most_ms = 6000) {
+    ASSERT_TRUE(wait_for(
+        [&] {
+          return leader() != nullptr && figures().state == "current" &&
+                 figures().lsn == leader()->node->log().last().lsn.value();
+        },
+        at_most_ms));
+  }
+  storage::ArchiveAccess access() { return {*bucket.sound, bucket.disk, "."}; }
+  storage::ArchiveCatalog catalog() { return storage::read_archive_catalog(access()).value(); }
+  size_t restored_keys(const storage::Point& until = {}) {
+    base::Progress hidden(false);
+    const auto data = storage::restore_archive_data(access(), {"", until}, hidden);
+    EXPECT_TRUE(data.ok()) << data.status();
+    return data.ok() ? data->keyspace->size(0) : 0;
+  }
+  void expect_whole(size_t spans = 1) {
+    const storage::ArchiveCatalog found = catalog();
+    ASSERT_EQ(found.histories.size(), 1u);
+    EXPECT_EQ(found.histories[0].spans.size(), spans);
+    EXPECT_EQ(restored_keys(), written);
+  }
+  void trim_logs() {
+    for (int round = 0; round < 2; ++round) {
+      for (int i = 0; i < 8; ++i) write(30'000);
+      for (Member* member : alive()) say(*member, {"BGSAVE"});
+      run_ms(200);
+    }
+  }
+
+  storage::FaultyBucket bucket;
+  size_t written = 0;  // keys
+};
+
+TEST_F(ClusterArchive, AnEmptyOrIdleClusterUploadsNothing) {
+  begin();
+  run_ms(40'000);
+  EXPECT_EQ(bucket.puts, 0u);
+  EXPECT_EQ(figures().state, "empty");
+  EXPECT_FALSE(figures().alarm);
+  write();
+  run_ms(70'000);
+  const uint64_t puts = bucket.puts;
+  run_ms(130'000);
+  EXPECT_EQ(bucket.puts, puts);
+  EXPECT_FALSE(figures().alarm);
+  EXPECT_THAT(say(*asked, {"INFO", "archive"}), HasSubstr("archive_state:standby\r\n"));
+  expect_whole();
+}
+
+TEST_F(ClusterArchive, SteadyWritesTakeOneObjectInEachInterval) {
+  begin();
+  for (int i = 0; i < 300; ++i, run_ms(100)) {
+    write();
+    EXPECT_LT(figures().lag_ms, 5500);
+  }
+  EXPECT_LE(bucket.puts, 8u);
+  wait_until_current();
+  expect_whole();
+}
+
+TEST_F(ClusterArchive, ANewLeaderLeavesNoGapThoughItHasTakenSnapshots) {
+  begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
+  write();
+  wait_until_current();
+  bucket.draw_fault = [] { return Fault::kRefused; };
+  trim_logs();
+  kill(*leads);
+  bucket.draw_fault = [] { return Fault::kNone; };
+  write();
+  wait_until_current();
+  expect_whole();
+}
+
+TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndHoldsNoLogForEver) {
+  begin({{"segment-size", "64kb"},
+         {"snapshot-wal-size", "100kb"},
+         {"write-dump", "no"},
+         {"archive-keep-for", "200"}});
+  write();
+  wait_until_current();
+  const uint64_t archived = figures().lsn;
+  bucket.draw_fault = [] { return Fault::kRefused; };
+  trim_logs();
+  run_ms(80'000);
+  EXPECT_TRUE(figures().alarm);
+  EXPECT_THAT(say(*leads, {"INFO", "archive"}), HasSubstr("archive_trouble:bucket: no answer"));
+  trim_logs();
+  for (Member* member : alive())
+    EXPECT_GT(member->node->log().wal().oldest_lsn().value(), archived + 1);
+
+  bucket.draw_fault = [] { return Fault::kNone; };
+  wait_until_current(70'000);
+  EXPECT_FALSE(figures().alarm);
+  EXPECT_TRUE(has_logged(*leads, "the archive has a gap"));
+  expect_whole(/*spans=*/2);
+  run_ms(240'000);
+  expect_whole(/*spans=*/1);
+}
+
+TEST_F(ClusterArchive, PruningKeepsThePromisedMomentsWhenTheClocksJump) {
+  begin({{"archive-keep-for", "20"}, {"archive-interval", "1"}});
+  std::vector<storage::Lsn> lsns;
+  for (int second = 0; second < 90; ++second, run_ms(1000)) {
+    write();
+    lsns.push_back(leader()->node->log().last().lsn);
+    if (second != 80) continue;
+    for (Member* member : alive()) member->host.wall_now_us += int64_t{86'400} * 1'000'000;
+  }
+  wait_until_current();
+  EXPECT_EQ(restored_keys({.lsn = lsns[70], .unix_ms = {}}), 71u);
+  EXPECT_GT(catalog().histories[0].spans[0]->first().lsn, lsns[20]);
+}
+
+TEST_F(ClusterArchive, AnArchiveThatWasEmptiedGetsANewSnapshot) {
+  begin({{"archive-keep-for", "80"}});
+  write();
+  wait_until_current();
+  const ArchiveFigures before = figures();
+  const storage::ArchiveCatalog found = catalog();
+  for (const storage::ArchiveObject& each : found.folders[0].objects())
+    ASSERT_TRUE(bucket.sound->remove(each.folder(), std::vector{each.name()}).ok());
+  ASSERT_TRUE(wait_for([&] { return figures().counts.objects > before.counts.objects; }, 15'000));
+  EXPECT_TRUE(has_logged(*leads, "ALARM: objects are missing"));
+  expect_whole();
+}
+
+class DrawnArchive : public ClusterArchive, public testing::WithParamInterface<int> {};
+
+TEST_P(DrawnArchive, HasEveryAcknowledgedWriteWithoutAGap) {
+  std::mt19937 random(static_cast<unsigned>(GetParam()));
+  begin({{"segment-size", "64kb"},
+         {"snapshot-wal-size", "100kb"},
+         {"archive-interval", "1"},
+         {"archive-keep-for", random() % 2 == 0 ? "5" : "1000"},
+         {"fsync", random() % 2 == 0 ? "always" : "never"}});
+  bucket.draw_fault = [&] { return random() % 2 == 0 ? Fault::kNone : Fault(random() % 4); };
+  for (int step = 0; step < 60 && !HasFailure(); ++step) {
+    write(random() % 20'000);
+    run_ms(static_cast<int64_t>(random() % 500));
+    if (random() % 4 == 0) bucket.deliver_late(random());
+    if (random() % 8 != 0 || leader() == nullptr) continue;
+    Member& former = *leader();
+    if (random() % 2 == 0) {
+      isolate(former);
+      send(former, {{"SET", "never committed", "v"}});
+      run_ms(4000);
+      heal();
+    } else {
+      ASSERT_EQ(say(former, {"FAILOVER"}), "+OK\r\n");
+      run_ms(500);
+    }
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    say(*leader(), {"DEL", "never committed"});
+  }
+  bucket.draw_fault = [] { return Fault::kNone; };
+  wait_until_current(70'000);
+  expect_whole();
+  for (int late = 0; late < 100; ++late) bucket.deliver_late(0);
+  EXPECT_EQ(restored_keys(), written);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, DrawnArchive, testing::Range(0, 30));
+
+}  // namespace
+}  // namespace kvorum::server
