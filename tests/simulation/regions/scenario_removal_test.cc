@@ -3,7 +3,9 @@
 
 #include <string>
 
+#include "storage/log/directory_files.h"
 #include "storage/log/wal.h"
+#include "storage/restore/replay.h"
 #include "tests/simulation/regions/region_scenario.h"
 
 namespace kvorum::simulation {
@@ -110,11 +112,28 @@ TEST(RegionRemovalTest, AClusterThatHasLeftIgnoresWhateverItsFilesSayOfRegionJoi
   }
 }
 
+// Makes /restored of /backup, with a new incarnation, as kvorum-wal restore does.
+void restore_backup(storage::FileSystem& files) {
+  storage::Identity identity = storage::read_identity(files, "/backup").value();
+  ++identity.incarnation[0];
+  const std::vector<std::string> names = files.list("/backup").value();
+  const auto snapshot = storage::SnapshotReader::open(
+      files, "/backup/" + *std::ranges::find_if(names, storage::is_snapshot_file));
+  storage::RestoreReport report;
+  base::Progress hidden(false);
+  storage::Replay replay(report, hidden);
+  ASSERT_TRUE(replay.begin_with(*snapshot.value()).ok());
+  ASSERT_TRUE(storage::begin_restored_directory(files, "/restored").ok());
+  ASSERT_TRUE(replay.write(files, "/restored", identity.incarnation, identity.node, false).ok());
+  ASSERT_TRUE(storage::finish_restored_directory(files, "/restored", identity).ok());
+}
+
 TEST(RegionRemovalTest, TheLastRegionIgnoresRegionJoinAfterItWasRestoredAndHasLeft) {
   RegionScenario story({1, 1});
   remove_dead_primary(story);
   EXPECT_EQ(story.ask(kB, "BACKUP /backup"), "OK");
-  story.restart_with(kB, story.copy_files(kB, "/backup"));
+  restore_backup(story.node(kB).disk());
+  story.restart_with(kB, story.copy_files(kB, "/restored"));
   EXPECT_THAT(story.await(kB, "LLEN jobs", "-REMOVED"), StartsWith("-REMOVED"));
   EXPECT_EQ(story.ask(kB, "REGION LEAVE"), "OK");
   expect_to_serve_when_empty(story);
