@@ -7,7 +7,7 @@ list(FILTER simulation_sources EXCLUDE REGEX "_test\\.cc$|_main\\.cc$")
 if(KVORUM_FUZZ)
   # The simulated machines alone, without the checkers, which know only the simulator's own clients.
   list(FILTER simulation_sources INCLUDE REGEX
-       "/simulated_(connection|host|network|node|dialler)\\.cc$")
+       "/simulated_(bucket|connection|host|network|node|dialler)\\.cc$")
 endif()
 
 add_compile_options(-O1)

@@ -57,11 +57,15 @@ TEST(SeedTest, SeedsThatFailedOncePass) {
   for (const uint64_t seed : {615, 600629, 601441, 601735, 602588, 621012, 621370, 2601912, 3100098,
                               3201160, 3201367, 1225001411, 1232003571}) {
     Parameters parameters = Parameters::draw(seed);
-    parameters.change_consumers = 0;  // there were none, and they would change the course of events
+    // There were no consumers and no archive, and they would change the course of events.
+    parameters.change_consumers = 0;
+    parameters.archive_interval_s = 0;
     EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
   }
   for (const uint64_t seed : {1307, 1308, 3311146, 6400349, 6402142, 7400471}) {
-    EXPECT_EQ(Simulation(Parameters::draw(seed), /*print=*/false).run().failure, "") << seed;
+    Parameters parameters = Parameters::draw(seed);
+    parameters.archive_interval_s = 0;
+    EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
   }
 }
 

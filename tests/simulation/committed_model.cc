@@ -50,6 +50,18 @@ std::string CommittedModel::apply(std::string_view payload, storage::Stamp stamp
   return {};
 }
 
+storage::ModelContents CommittedModel::contents_at(uint64_t lsn) const {
+  storage::ModelContents contents;
+  Effect effect;
+  for (uint64_t at = 1; at <= lsn; ++at) {
+    std::string_view rest = payload(at);
+    while (!rest.empty() && storage::decode_effect(rest, effect)) {
+      storage::apply_to_model(effect, stamp(at), contents);
+    }
+  }
+  return contents;
+}
+
 void CommittedModel::remember(std::string_view key) {
   Version version{last(), std::nullopt};
   const auto found = contents_[0].find(std::string(key));

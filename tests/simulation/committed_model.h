@@ -25,6 +25,8 @@ class CommittedModel {
   uint64_t last() const { return records_.size(); }
   // All databases, as they are now.
   const storage::ModelContents& contents() const { return contents_; }
+  // As they were after that record. Slow: it replays the log.
+  storage::ModelContents contents_at(uint64_t lsn) const;
 
   // Whether a value with an expiry could be there, and whether it could be gone, when it was read.
   // By the true time: what the log says of it comes from the nodes' clocks.

@@ -92,6 +92,11 @@ enum class Fault : uint8_t {
   kScriptReadAtFollower,
   kMajorityServed,  // while the other nodes stayed down
   kSlowPreferredNode,
+  kStoreOutage,
+  kStoreCallFailed,
+  kStoreCallLate,
+  kArchivePruned,
+  kArchiveRestored,
   kFirstLoss,  // one for each DataLoss::Kind, in that order
   kCount = kFirstLoss + 10,
 };
@@ -180,6 +185,11 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "reading script at a follower",
     "majority served",
     "preferred node with a slow disk",
+    "outage of the archive's store",
+    "failed call of the store",
+    "late call of the store",
+    "archive pruned",
+    "archive restored",
     "old copy in a new directory",
     "old copy over the directory",
     "old copy of the changed files",

@@ -38,6 +38,13 @@ Term LogChecker::term_at(uint32_t node, uint64_t lsn) const {
   return lsn < log.terms.size() && lsn <= log.last ? log.terms[lsn] : Term{0};
 }
 
+bool LogChecker::is_committed(const RecordView& record) const {
+  const uint64_t lsn = record.header.lsn.value();
+  if (lsn == 0 || lsn > committed_.size()) return false;
+  const Known* known = find(lsn, committed_[lsn - 1]);
+  return known != nullptr && known->hash == hash_bytes(record.bytes);
+}
+
 void LogChecker::begin(uint32_t node, Position base) {
   Log& log = nodes_[node];
   const uint64_t lsn = base.lsn.value();

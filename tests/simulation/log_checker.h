@@ -66,6 +66,8 @@ class LogChecker {
   std::vector<Copy> copies_of(uint64_t token) const;
   uint64_t committed() const { return committed_.size(); }
   storage::Term committed_term(uint64_t lsn) const { return committed_[lsn - 1]; }
+  // Whether the committed log has these very bytes.
+  bool is_committed(const storage::RecordView& record) const;
   // Of all memberships that have been in any log.
   size_t fewest_voters() const { return fewest_voters_; }
   size_t most_voters() const { return most_voters_; }

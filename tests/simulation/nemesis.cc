@@ -7,6 +7,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "storage/log/wal.h"
 #include "tests/simulation/data_loss.h"
+#include "tests/simulation/simulated_bucket.h"
 
 namespace kvorum::simulation {
 
@@ -21,6 +22,7 @@ Nemesis::Nemesis(World& world, std::vector<std::unique_ptr<SimulatedNode>>& node
 void Nemesis::start() {
   active_ = true;
   upgrader_.start();
+  if (world_.bucket != nullptr) world_.bucket->start_faults();
   schedule_next();
 }
 
@@ -518,6 +520,7 @@ void Nemesis::heal() {
   active_ = false;
   changer_.stop();
   upgrader_.finish();
+  if (world_.bucket != nullptr) world_.bucket->heal();
   ++partitions_;
   world_.network.heal_partitions();
   world_.network.set_message_faults(false);

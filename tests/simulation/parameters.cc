@@ -113,6 +113,20 @@ void draw_everyday_events(Parameters& p) {
   if (p.nodes > 1 && random.one_in(3)) p.weight(Fault::kPriority) = 15;
 }
 
+void draw_archive(Parameters& p) {
+  Random random(p.seed ^ 0x61726368697665u);
+  // Not more: nodes with an archive keep a minute of log, so they seldom send a snapshot.
+  if (!random.one_in(5)) return;
+  p.archive_interval_s = random.one_in(4) ? random.between(2, 5) : 1;
+  if (!random.one_in(4)) p.archive_keep_for_s = random.between(1, 8);
+  p.store_call_us =
+      random.one_in(3) ? random.between(100'000, 800'000) : random.between(500, 50'000);
+  // Only a sound store gives no excuse for a gap.
+  if (random.one_in(3)) return;
+  p.store_faults_per_million = static_cast<uint64_t>(random.between(20'000, 400'000));
+  p.store_outages = random.one_in(2);
+}
+
 }  // namespace
 
 void Parameters::draw_sectors() {
@@ -188,6 +202,7 @@ Parameters Parameters::draw(uint64_t seed) {
   draw_further_clients(p, random);
   draw_losses_and_backups(p);
   draw_everyday_events(p);
+  draw_archive(p);
   p.draw_sectors();
   return p;
 }

@@ -57,6 +57,13 @@ struct Parameters {
   uint64_t disk_bytes = UINT64_MAX;  // that each machine has
   bool changes_owner = false;        // of all files before each start, as Kubernetes does
 
+  // The archive (simulated_bucket.h).
+  int64_t archive_interval_s = 0;  // 0: there is no archive
+  int64_t archive_keep_for_s = 3600;
+  int64_t store_call_us = 10'000;
+  uint64_t store_faults_per_million = 0;
+  bool store_outages = false;
+
   // The clients.
   int clients = 4;
   int request_clients = 0;   // request_client.h
@@ -86,6 +93,7 @@ struct Parameters {
   uint32_t first_build = storage::newest_version();
 
   int machines() const { return nodes + spares; }
+  bool has_archive() const { return archive_interval_s != 0; }
   bool begins_old() const { return first_build < storage::newest_version(); }
   // Most voters' clocks are right at any time, so keys have to expire on time. Not if machines may
   // be suspended: one that goes on may show a state as old as its clocks.

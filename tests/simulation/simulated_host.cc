@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "tests/simulation/simulated_bucket.h"
 #include "tests/simulation/simulated_node.h"
 #include "tests/simulation/world.h"
 
@@ -18,6 +19,9 @@ SimulatedHost::SimulatedHost(World& world, SimulatedNode& machine, uint64_t seed
                  {world, machine, LinkKind::kRegion},
                  {world, machine, LinkKind::kMigration}}} {
   newest = machine.build();
+  if (world.bucket != nullptr) {
+    archive_store = [this] { return world_.bucket->store().connect(machine_.disk()); };
+  }
 }
 
 int64_t SimulatedHost::wall_us() { return machine_.clock().wall_us(world_.now_us()); }
@@ -45,12 +49,17 @@ void SimulatedHost::run(server::Lane lane, std::function<void()> work, std::func
   if (!state.busy) start_job(lane);
 }
 
+int64_t SimulatedHost::store_delay_us(server::Lane lane) {
+  const bool calls_store = lane == server::Lane::kArchiveLog || lane == server::Lane::kArchiveBulk;
+  return calls_store && world_.bucket != nullptr ? world_.bucket->draw_delay_us() : 0;
+}
+
 void SimulatedHost::start_job(server::Lane lane) {
   lanes_[static_cast<size_t>(lane)].busy = true;
   // A sync promises nothing for writes that come after its start, so its delay follows its effect.
   const bool sync = lane == server::Lane::kSync;
-  machine_.after(sync ? 0 : machine_.disk_delay_us(lane == server::Lane::kWal),
-                 [this, lane] { perform(lane); });
+  const int64_t disk_us = sync ? 0 : machine_.disk_delay_us(lane == server::Lane::kWal);
+  machine_.after(disk_us + store_delay_us(lane), [this, lane] { perform(lane); });
 }
 
 void SimulatedHost::perform(server::Lane lane) {
@@ -58,7 +67,8 @@ void SimulatedHost::perform(server::Lane lane) {
   // The machine may have lost its power in this job, and this host with it.
   if (machine_.die_if_due()) return;
   const bool sync = lane == server::Lane::kSync;
-  machine_.after(machine_.disk_delay_us(/*wal=*/sync) / (sync ? 1 : 4),
+  const int64_t disk_us = machine_.disk_delay_us(/*wal=*/sync) / (sync ? 1 : 4);
+  machine_.after(disk_us + store_delay_us(lane),
                  [this, lane] { machine_.post([this, lane] { finish(lane); }); });
 }
 

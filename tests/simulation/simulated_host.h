@@ -50,6 +50,7 @@ class SimulatedHost final : public server::TestHost {
     std::deque<Job> jobs;
     bool busy = false;
   };
+  int64_t store_delay_us(server::Lane lane);
   void start_job(server::Lane lane);
   void perform(server::Lane lane);
   void finish(server::Lane lane);

@@ -68,6 +68,11 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
   // From the start: a node that is cut off cannot know of the very first change of users.
   if (parameters.users) options.user_lines.push_back({{"founder", "off"}, "simulation"});
   options.replica_priority = priority_.value_or(options.replica_priority);
+  if (parameters.has_archive() && build_ == storage::newest_version()) {
+    options.archive = "bucket";
+    options.archive_interval_s = parameters.archive_interval_s;
+    options.archive_keep_for_s = parameters.archive_keep_for_s;
+  }
   if (configure) configure(options);
   if (parameters.nodes == 1) return;
   options.cluster_id = "simulation";

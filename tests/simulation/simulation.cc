@@ -35,6 +35,11 @@ Simulation::Simulation(const Parameters& parameters, bool print)
                 [this](int64_t delay_us) { delivery_clients_.burst_before(delay_us); },
                 [this](SimulatedNode& machine) { take_checked_backup(world_, logs(), machine); }}) {
   world_.observer = this;
+  if (parameters.has_archive()) {
+    bucket_ = std::make_unique<SimulatedBucket>(world_);
+    world_.bucket = bucket_.get();
+    archive_ = std::make_unique<ArchiveChecker>(world_, logs(), *bucket_);
+  }
   records_.fewest_voters = [this] { return logs().fewest_voters(); };
   records_.most_voters = [this] { return logs().most_voters(); };
   for (int id = 1; id <= parameters.machines(); ++id) {
@@ -135,6 +140,7 @@ void Simulation::turn_ended(SimulatedNode& machine) {
   const uint64_t elections = world_.faults.of(Fault::kElection);
   observer_.turn_ended(machine);
   versions_.turn_ended(machine);
+  if (archive_ != nullptr) archive_->turn_ended(machine);
   if (progress_.has_value()) progress_->judge_doubt(machine);
   if (world_.parameters.judges_expiry()) {
     records_.collections.made_before(logs().committed(),
@@ -316,6 +322,22 @@ void Simulation::demand_changes() {
   }
 }
 
+void Simulation::demand_archive() {
+  if (archive_ == nullptr || world_.verdict.failed()) return;
+  // After failures, a leader waits up to a minute before it tries a snapshot again.
+  const int64_t patience_us = world_.parameters.heal_us + 60'000'000;
+  const uint64_t committed = logs().committed();
+  const auto is_current = [&] {
+    SimulatedNode* leading = leader();
+    return leading != nullptr && archive_->has_caught_up(*leading->node(), committed);
+  };
+  if (run_until(is_current, patience_us)) {
+    archive_->judge(*leader()->node());
+  } else if (!world_.verdict.failed()) {
+    world_.fail("healed, and the archive stays at lsn ", archive_->newest(), what_is_missing());
+  }
+}
+
 void Simulation::judge_tokens() {
   if (world_.parameters.nodes == 1) return;
   for (size_t i = 0; i < records_.operations.size(); ++i) {
@@ -456,6 +478,7 @@ Result Simulation::run() {
     demand_progress();
     if (world_.parameters.begins_old()) demand_upgrade();
     demand_changes();
+    demand_archive();
   }
   return judge();
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "storage/log/identity.h"
+#include "tests/simulation/archive_checker.h"
 #include "tests/simulation/caching_client.h"
 #include "tests/simulation/change_consumer.h"
 #include "tests/simulation/delivery_clients.h"
@@ -21,6 +22,7 @@
 #include "tests/simulation/progress_checker.h"
 #include "tests/simulation/request_client.h"
 #include "tests/simulation/request_subscriber.h"
+#include "tests/simulation/simulated_bucket.h"
 #include "tests/simulation/simulated_client.h"
 #include "tests/simulation/simulated_node.h"
 #include "tests/simulation/user_clients.h"
@@ -65,6 +67,8 @@ class Simulation final : public Observer {
   void demand_upgrade();
   // Demands that the consumers of the change stream get all that is committed by now.
   void demand_changes();
+  // Demands that the archive, if there is one, gets all that is committed by now.
+  void demand_archive();
   Result judge();
   // A running client that stays at this node, and asks for no more than a majority.
   SimulatedClient& add_majority_client(Endpoint node);
@@ -80,6 +84,9 @@ class Simulation final : public Observer {
   ClientRecords& records() { return records_; }
   DeliveryClients& delivery_clients() { return delivery_clients_; }
   NodeObserver& node_observer() { return observer_; }
+  // REQUIRES for both: the parameters have an archive.
+  SimulatedBucket& bucket() { return *bucket_; }
+  ArchiveChecker& archive() { return *archive_; }
 
  private:
   struct LeavingReply {
@@ -111,9 +118,11 @@ class Simulation final : public Observer {
   void judge_contents();
 
   World world_;
+  std::unique_ptr<SimulatedBucket> bucket_;  // outlives the nodes
   std::vector<std::unique_ptr<SimulatedNode>> nodes_;
   NodeObserver observer_;
   VersionChecker versions_;
+  std::unique_ptr<ArchiveChecker> archive_;
   Nemesis nemesis_;
   ClientRecords records_;
   std::vector<std::unique_ptr<SimulatedClient>> clients_;

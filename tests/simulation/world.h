@@ -19,6 +19,7 @@
 
 namespace kvorum::simulation {
 
+class SimulatedBucket;
 class SimulatedNode;
 
 // What the node knows about a reply to a client and the client does not.
@@ -73,6 +74,7 @@ struct World {
   FaultCounters faults;
   SimulatedNetwork network;
   Observer* observer = nullptr;
+  SimulatedBucket* bucket = nullptr;  // null: there is no archive
   Members members;
 
   // The true time of day.
