@@ -38,6 +38,7 @@ class Scale:
     election_minutes: float = 10
     cache_seconds: float = 20
     pause_rounds: int = 5
+    archive_interval_s: int = 5  # the server's default, and the length of a slice
     io_threads: int = 2  # in the section about them
     sweep_slices: int = 6
     sweep_slice_ms: int = 60
@@ -51,7 +52,7 @@ class Scale:
                      counted_requests=50_000, failovers=5, missed_records=100_000,
                      election_minutes=0.25, type_slices=4, cache_seconds=6, pause_rounds=1,
                      type_requests=9_600, absence_writes=300_000, sweep_slices=2,
-                     sweep_slice_ms=10, sweep_jobs=50)
+                     sweep_slice_ms=10, sweep_jobs=50, archive_interval_s=1)
 
 
 @dataclass
