@@ -254,6 +254,19 @@ class WayBack(MoveTest):
         self.check_follows(leader, old)
         self.assertEqual(syncs(old), 1)
 
+    def test_reads_of_expired_keys_do_not_close_the_way_back(self):
+        old, cluster = self.peer(), self.cluster(3)
+        leader = cluster.leader()
+        old.ask("SET", "k", "v")
+        self.follow(leader, old)
+        self.switch(old, leader)
+        leader.ask_all(["SET", "brief", "v", "PX", 3000], ["CLIENT", "PAUSE", 600_000, "WRITE"])
+        wait_for(lambda: old.ask("EXISTS", "brief"), "the old server has the key")
+        old.ask("REPLICAOF", "NO", "ONE")
+        wait_for(lambda: leader.ask("GET", "brief") is None, "a read removes the key")
+        leader.ask_all(["REPLICAOF", "127.0.0.1", old.port], ["CLIENT", "UNPAUSE"])
+        self.check_follows(leader, old)
+
 
 class Libraries(MoveTest):
     def start_program(self, key, command, nodes):

@@ -11,6 +11,21 @@
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
+namespace {
+
+// Reads remove what has expired even during a pause. A promoted replica does that by itself.
+bool is_write(const storage::Change& change) {
+  return change.event != "expired" && change.event != "hexpired";
+}
+
+struct WriteFinder final : storage::ChangeSink {
+  void add(const storage::Change& change) override { found |= is_write(change); }
+  bool wants_functions() const override { return true; }
+
+  bool found = false;
+};
+
+}  // namespace
 
 Feed::Feed(TaskContext& task, std::string id, storage::Lsn after, int64_t offset)
     : task_(task),
@@ -49,6 +64,7 @@ void Feed::add(const storage::Change& change) {
     resp::append_request(*out_, {"SELECT", std::to_string(*database_)});
   }
   ++commands_;
+  has_write_ |= is_write(change);
   resp::append_request(*out_, words);
 }
 
@@ -70,6 +86,7 @@ bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
   const LogScan::Stop stop = scan_->read(last, [&](const storage::RecordView& record) {
     const size_t begin = record_begin_ = out.size();
     commands_ = 0;
+    has_write_ = false;
     if (!commands.add(record)) failure_ = "a record of the log is malformed";
     if (commands_ > 1) {
       out.insert(begin, "*1\r\n$5\r\nMULTI\r\n");
@@ -78,7 +95,7 @@ bool Feed::write(std::string& out, size_t bytes, TimeSlice& time) {
     if (!failure_.empty()) out.resize(begin);
     const int64_t had = std::max<int64_t>(0, resumed_ - offset_);
     offset_ += static_cast<int64_t>(out.size() - begin);
-    if (commands_ > 0) last_write_offset_ = offset_;
+    if (has_write_) last_write_offset_ = offset_;
     out.erase(begin, static_cast<size_t>(had));
     if (offset_ - marks_.back().offset >= kBytesBetweenMarks) add_mark();
     return failure_.empty() && out.size() < enough && !sharing_changed() &&
@@ -111,7 +128,20 @@ storage::Lsn Feed::acknowledged_lsn() const {
 ReplicaWrites Feed::writes_at(int64_t offset) const {
   if (offset < last_write_offset_) return ReplicaWrites::kLacksSome;
   if (!failure_.empty()) return ReplicaWrites::kUnknown;
-  return position() < task_.log.last().lsn ? ReplicaWrites::kNotYetKnown : ReplicaWrites::kAll;
+  RecordLog& log = task_.log;
+  if (position() >= log.last().lsn) return ReplicaWrites::kAll;
+  if (position() < log.commit().lsn || position() < log.recent().base().lsn ||
+      log.recent().last() != log.last()) {
+    return ReplicaWrites::kNotYetKnown;
+  }
+  // Under steady reads of expired keys, some record is always uncommitted.
+  WriteFinder finder;
+  storage::EffectCommands commands(finder, shared_);
+  log.recent().for_each(position(), log.last().lsn, [&](const storage::RecordView& record) {
+    finder.found |= !commands.add(record);
+    return !finder.found;
+  });
+  return finder.found ? ReplicaWrites::kNotYetKnown : ReplicaWrites::kAll;
 }
 
 bool Feed::resume(std::string_view id, int64_t offset, std::string new_id) {

@@ -84,6 +84,7 @@ class Feed final : private storage::ChangeSink {
   // While a record is translated.
   std::string* out_ = nullptr;
   size_t record_begin_ = 0, commands_ = 0;
+  bool has_write_ = false;  // among those commands
 };
 
 }  // namespace kvorum::server

@@ -51,10 +51,10 @@ ReplicaWrites OutsideReplicas::writes_at(std::string_view id, int64_t offset) {
   for (const LeftFeed& each : left_) {
     if (!each.feed->matches(id, offset)) continue;
     if (each.feed->writes_at(offset) == ReplicaWrites::kNotYetKnown) {
-      // Reads on to the next write. If the replica returns, Feed::resume() generates it again.
+      // If the replica returns, Feed::resume() generates these bytes again.
       std::string unsent;
       TimeSlice time(node_.tasks().budget, kFeedSliceUs);
-      each.feed->write(unsent, /*bytes=*/1, time);
+      each.feed->write(unsent, /*bytes=*/1 << 20, time);
     }
     return each.feed->writes_at(offset);
   }
