@@ -163,8 +163,8 @@ class ValueDifference {
   // --- Hashes, sets and sorted sets. The put comes first: the key would go with its last element.
 
   void begin_elements() {
-    steps_.assign(2, {});
-    steps_.front().event = event_of_adding(to_.type());
+    steps_.assign(3, {});
+    steps_[0].event = steps_[1].event = event_of_adding(to_.type());
     steps_.back().event = event_of_taking(to_.type());
     spent_ = 0;
   }
@@ -174,7 +174,13 @@ class ValueDifference {
     const auto wanted = to_.elements_by_name(hash_seed_).find(name);
     if (wanted.at_end() ? old.at_end() : !old.at_end() && old.bytes() == wanted.bytes())
       return true;
-    std::string& change = (wanted.at_end() ? steps_.back() : steps_.front()).bytes;
+    // A Redis that gets the steps as ZADD sees no change between 0 and -0.
+    if (to_.type() == ValueType::kSortedSet && !old.at_end() && !wanted.at_end() &&
+        old.row().score == wanted.row().score) {
+      if (steps_[0].bytes.empty()) begin_put(steps_[0].bytes);
+      append_row({.name = name, .score = 1}, RowTail::kScore, steps_[0].bytes);
+    }
+    std::string& change = (wanted.at_end() ? steps_.back() : steps_[1]).bytes;
     if (change.empty()) {
       wanted.at_end() ? begin_take(change) : begin_put(change);
       spent_ += effect_bytes();

@@ -114,6 +114,15 @@ TEST(ValueDiffTest, AnotherExpiryIsOneEffect) {
   EXPECT_EQ(versions.store.effects[0].kind, EffectKind::kSetExpiry);
 }
 
+TEST(ValueDiffTest, AScoreThatOnlyChangesTheSignOfZeroPassesThroughAnotherOne) {
+  Store here, wanted;
+  here.change(store(ValueType::kSortedSet, {"a=-0", "b=2"}));
+  wanted.change(store(ValueType::kSortedSet, {"a=0", "b=2"}));
+  ASSERT_TRUE(follow(here, wanted.entry()));
+  EXPECT_TRUE(same_value(here.entry(), wanted.entry(), 1));
+  EXPECT_EQ(here.effects.size(), 2u);
+}
+
 TEST(ValueDiffTest, LatePushIsAnnouncedAsAPush) {
   Versions versions(large_value(ValueType::kList, 6));
   const std::vector<Change> changes = {of_list(kPushLeft, {"late"}), of_list(kPushLeft, {"own"})};
