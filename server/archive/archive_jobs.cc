@@ -101,7 +101,7 @@ absl::StatusOr<ArchiveObject> ArchiveJobs::upload_snapshot(const SnapshotUpload&
   absl::Status status = check_room(upload.bytes, upload.room);
   if (status.ok() && upload.chain_end == RecordMark()) {
     status = storage::put_origin(*store_, access_.files, access_.scratch, upload.writer.incarnation,
-                                 upload.now_ms);
+                                 upload.started_ms);
   }
   if (!status.ok()) return status;
   return storage::put_snapshot(*store_, access_.files, upload.path, upload.writer,

@@ -39,7 +39,7 @@ struct SnapshotUpload {
   storage::RecordMark chain_end;  // see put_snapshot()
   storage::ArchiveWriter writer;
   uint64_t room = 0;
-  uint64_t now_ms = 0;
+  uint64_t started_ms = 0;  // since when this process may have taken writes
 };
 
 class ArchiveJobs {

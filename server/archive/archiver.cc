@@ -36,7 +36,10 @@ std::unique_ptr<ArchiveJobs> make_jobs(TaskContext& task, const storage::Archive
 }  // namespace
 
 Archiver::Archiver(TaskContext& task, Persistence& persistence)
-    : task_(task), persistence_(persistence), hold_(task.log) {
+    : task_(task),
+      persistence_(persistence),
+      hold_(task.log),
+      started_us_(task.host.monotonic_us()) {
   if (task.options.archive.empty()) return;
   const auto location = storage::parse_archive_location(task.options.archive);
   CHECK(location.ok()) << "the option table has checked it";
@@ -61,26 +64,38 @@ bool Archiver::tick() {
   std::optional<Lsn> needed;
   if (lead_.has_value()) {
     note_progress();
-    if (stopping_ && log_.trouble.empty()) log_.next_us = 0;
+    const bool stopping = now_us() < stopping_until_us_;
+    if (stopping && log_.trouble.empty()) log_.next_us = 0;
     if (is_free(log_)) lead_->surveyed ? upload_log() : survey();
-    if (is_free(bulk_) && lead_->surveyed && !stopping_) seek_snapshot();
+    if (is_free(bulk_) && lead_->surveyed && !stopping) seek_snapshot();
     if (is_free(bulk_) && !lead_->after_gap && now_us() >= lead_->check_us) check_and_prune();
     if (lead_->lent != nullptr) needed = lead_->lent->lsn;
     if (!lead_->after_gap) needed = lead_->tip.lsn;
   }
   hold_.tick(now_us(), needed, log_limit());
-  stopping_ = false;  // a stop can be aborted
   return false;
 }
 
+// Uploads the last records at once. A leader hands over meanwhile, so that writes do not wait.
 bool Archiver::may_stop() {
-  stopping_ = true;
-  return !lead_.has_value() || lead_->after_gap || !log_.trouble.empty() ||
-         lead_->tip.lsn >= task_.log.commit().lsn;
+  if (now_us() >= stopping_until_us_) log_.next_us = 0;  // also after a failure, once
+  constexpr int64_t kAskedAgainUs = 500'000;             // otherwise the stop was aborted
+  stopping_until_us_ = now_us() + kAskedAgainUs;
+  tick_us_ = 0;
+  tick();
+  if (log_.busy) return false;
+  if (!lead_.has_value() || !log_.trouble.empty()) return true;
+  return lead_->surveyed && (lead_->after_gap || lead_->tip.lsn >= task_.log.commit().lsn);
 }
 
 void Archiver::close() {
   if (shown_.empty()) return;
+  if (lead_.has_value() && lead_->tip.lsn < task_.log.commit().lsn && !is_empty()) {
+    task_.host.log(
+        LogLevel::kWarning,
+        base::concat("stopping before the archive is complete: it may lack records up to lsn ",
+                     task_.log.commit().lsn.value()));
+  }
   log_.jobs->cancel();
   bulk_.jobs->cancel();
 }
@@ -248,12 +263,13 @@ void Archiver::seek_snapshot() {
 // The log waits for a chain's first snapshot, so that the archive never ends in records that cannot
 // be restored. A later one waits for the log, and names its end.
 void Archiver::upload_snapshot() {
-  const SnapshotUpload upload{lead_->lent->path,
-                              lead_->lent->bytes,
-                              lead_->tip,
-                              writer(),
-                              persistence_.room_for_others(),
-                              static_cast<uint64_t>(task_.clock.now_ms())};
+  const SnapshotUpload upload{
+      lead_->lent->path,
+      lead_->lent->bytes,
+      lead_->tip,
+      writer(),
+      persistence_.room_for_others(),
+      static_cast<uint64_t>(task_.clock.now_ms() - (now_us() - started_us_) / 1000)};
   run(
       bulk_,
       [upload, pin = lead_->lent](ArchiveJobs& jobs) { return jobs.upload_snapshot(upload); },

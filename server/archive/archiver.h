@@ -83,8 +83,8 @@ class Archiver final : public LoopParticipant {
   ArchiveHold hold_;
   Worker log_{Lane::kArchiveLog, 4'000'000}, bulk_{Lane::kArchiveBulk, 60'000'000};
   std::optional<Leadership> lead_;
-  int64_t tick_us_ = 0;
-  bool stopping_ = false;
+  const int64_t started_us_;
+  int64_t tick_us_ = 0, stopping_until_us_ = 0;
   ArchiveFigures::Counts counts_;
 };
 

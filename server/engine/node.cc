@@ -97,8 +97,10 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       shut_down_(std::make_unique<ShutDown>(
           host, clock_, log_, *persistence_,
           [this](bool patient) {
-            return cluster_interface_->may_stop(patient) &&
-                   (!patient || std::ranges::all_of(participants_, &LoopParticipant::may_stop));
+            // They are asked first, as the cluster hands leadership over.
+            const bool ready =
+                !patient || std::ranges::all_of(participants_, &LoopParticipant::may_stop);
+            return cluster_interface_->may_stop(patient) && ready;
           })),
       cluster_interface_(parts.make_cluster(*this)),
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),

@@ -70,7 +70,7 @@ struct ArchiveObject {
 struct ArchiveOrigin {
   Incarnation parent{};
   RecordMark last;       // the newest record that was restored
-  uint64_t unix_ms = 0;  // when the new incarnation began to archive
+  uint64_t unix_ms = 0;  // when its first archiving process started
 
   [[nodiscard]] std::string name() const;
   bool operator==(const ArchiveOrigin&) const = default;

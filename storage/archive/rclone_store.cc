@@ -192,6 +192,9 @@ class RcloneStore final : public ArchiveStore {
     call.arguments.insert(call.arguments.end(),
                           {"--ask-password=false", "--retries=1", "--low-level-retries=3",
                            "--contimeout=10s", "--timeout=30s"});
+    // The user's RCLONE_ variables could set these.
+    call.arguments.insert(call.arguments.end(),
+                          {"--dry-run=false", "--progress=false", "--interactive=false"});
     call.environment = {base::concat(kAliasVariable, "TYPE=alias"),
                         base::concat(kAliasVariable, "REMOTE=", location_.text)};
     const auto end = run_program(call, cancelled());
@@ -201,6 +204,9 @@ class RcloneStore final : public ArchiveStore {
     if (end->exit_code == 0) return absl::OkStatus();
     if (end->exit_code == kRcloneNoDirectory || end->exit_code == kRcloneNoFile) {
       return absl::NotFoundError(base::concat(shown(), ": no such bucket or directory"));
+    }
+    if (end->errors.find("failed to authenticate decrypted block") != std::string::npos) {
+      return absl::DataLossError(base::concat(shown(), ": an encrypted object is damaged"));
     }
     return absl::UnavailableError(base::concat(shown(), ": rclone ", *words.begin(),
                                                " failed with exit code ", end->exit_code, ": ",

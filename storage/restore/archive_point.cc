@@ -26,12 +26,20 @@ const ArchiveSpan* span_with(const ArchiveHistory& history, Lsn lsn) {
 }
 
 // A restored cluster's first snapshot has the time of the restored moment. But until the restore,
-// the writes after that moment went to its parent.
+// the writes after that moment went to its parent. Null: several histories have the lsn.
 const ArchiveHistory* history_at(const std::vector<const ArchiveHistory*>& line,
                                  const Point& point) {
   for (auto each = line.rbegin(); each != line.rend(); ++each) {
     const std::optional<ArchiveOrigin>& origin = (*each)->folder->origin();
-    if (point.lsn.has_value() && span_with(**each, *point.lsn) != nullptr) return *each;
+    const auto has_lsn = [&](const auto* history) {
+      return span_with(*history, *point.lsn) != nullptr;
+    };
+    if (point.lsn.has_value() && has_lsn(*each)) {
+      // After a restore, the same lsns name other records.
+      const bool twice =
+          std::any_of(std::next(each), line.rend(), has_lsn) && *point.lsn > origin->last.lsn;
+      return twice ? nullptr : *each;
+    }
     if (point.unix_ms.has_value() && (*each == line.front() || *point.unix_ms >= origin->unix_ms)) {
       return *each;
     }
@@ -44,7 +52,12 @@ absl::StatusOr<const ArchiveHistory*> choose_history(const ArchiveAccess& access
                                                      std::string_view id, const Point& point) {
   if (id.empty()) {
     const std::vector<const ArchiveHistory*> line = line_of_restores(catalog.histories);
-    if (!line.empty()) return history_at(line, point);
+    if (!line.empty()) {
+      if (const ArchiveHistory* history = history_at(line, point)) return history;
+      return absl::FailedPreconditionError(
+          base::concat(access.store.shown(),
+                       ": several histories have that lsn. Choose:", list_of_histories(catalog)));
+    }
   }
   const auto named = histories_named(access, catalog, id);
   if (!named.ok()) return named.status();

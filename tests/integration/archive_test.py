@@ -122,6 +122,16 @@ class Directory(Archives):
         self.assertEqual(self.restored(archive, "restored"), 250)
         self.assertEqual(len(list(archive.glob("*/snap-*"))), 1)
 
+    def test_a_leader_that_stops_archives_its_last_writes(self):
+        cluster = self.begin(self.root / "archive", 3, "--archive-interval", "3600")
+        leader = cluster.leader()
+        self.write(leader, "first")
+        wait_for(lambda: leader.info("archive")["archive_state"] == "current", "it has a snapshot")
+        self.write(leader, "last")
+        for node in sorted(cluster.nodes, key=lambda each: each is not leader):
+            node.stop()
+        self.assertEqual(self.restored(self.root / "archive", "restored"), 100)
+
     def test_other_clusters_harm_nothing(self):
         archive = self.root / "archive"
         flags = ("--archive-interval", "1", "--archive-keep-for", "1")
@@ -162,6 +172,7 @@ class Remote(Archives):
         cluster = self.begin(location, 1, "--archive-interval", "1")
         node, = cluster.nodes
         self.write(node, "confidential")
+        node.ask("SET", "confidential0", os.urandom(200_000))  # several blocks of the cipher
         self.wait_until_current(cluster)
         with self.assertRaisesRegex(Exception, "immutable"):
             node.ask("CONFIG", "SET", "archive", "/elsewhere")
@@ -172,6 +183,20 @@ class Remote(Archives):
         stored = [path for path in (self.root / "bucket").rglob("*") if path.is_file()]
         self.assertEqual({b"confidential" in path.read_bytes() for path in stored}, {False})
         self.assertEqual(self.restored(location, "restored"), 50)
+        node.stop()
+        largest = max(stored, key=lambda path: path.stat().st_size)
+        with largest.open("r+b") as file:
+            file.seek(1000)
+            file.write(bytes(20))
+        self.assertIn("an encrypted object is damaged", wal_tool("verify", location).stdout)
+
+    def test_variables_of_rclone_do_not_turn_uploads_off(self):
+        location = f":local:{self.root}/bucket"
+        with mock.patch.dict(os.environ, RCLONE_DRY_RUN="true", RCLONE_PROGRESS="true"):
+            cluster = self.begin(location, 1, "--archive-interval", "1")
+            self.write(cluster.nodes[0])
+            self.wait_until_current(cluster)
+            self.assertEqual(self.restored(location, "restored"), 50)
 
     def test_a_stop_does_not_wait_for_a_store_that_hangs(self):
         program = self.root / "bin" / "rclone"

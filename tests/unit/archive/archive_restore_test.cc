@@ -185,7 +185,8 @@ TEST_F(ArchiveRestoreTest, AlongALineOfRestoresTheHistoryWithTheMomentIsTaken) {
   child.put_log(*store_, 12, 15);
   EXPECT_EQ(restore(), "15 keys from 12");
   EXPECT_EQ(restore(at_second(113)), "13 keys from 12");
-  EXPECT_EQ(restore(at_lsn(14)), "14 keys from 12");
+  EXPECT_EQ(restore(at_lsn(12)), "12 keys from 12");
+  EXPECT_THAT(restore(at_lsn(14)), HasSubstr("several histories have that lsn"));
   EXPECT_EQ(restore(at_second(14)), "14 keys from 5");
   EXPECT_EQ(restore(at_lsn(22)), "22 keys from 5");
   // The parent still runs, so the child is a clone and does not replace it.
