@@ -17,6 +17,15 @@
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
+namespace {
+
+SettingValues digests_without(const FileSettings& settings, const std::vector<std::string>& names) {
+  SettingValues digests = fields_of(settings, &FileSetting::digest);
+  for (const std::string& name : names) digests.erase(name);
+  return digests;
+}
+
+}  // namespace
 
 FileEdits::FileEdits(Node& node, const ClusterView& cluster, uint64_t start,
                      ProposeMembership propose)
@@ -118,7 +127,14 @@ void FileEdits::review(SettingKind kind) {
     if (!is_held.contains(name)) use_own_value(kind, name, /*held=*/false);
   }
   for (const std::string& name : held) use_own_value(kind, name, /*held=*/true);
-  if (kind == kOptionSettings) tell_own_files();
+  if (kind == kOptionSettings) {
+    // Options are reviewed twice a second, and telling copies the digests of all users.
+    const NodeFiles& told = *peer_files_.linked().at(cluster_.identity().node);
+    if (told.own_options != digests_without(settings_[kind], held) ||
+        told.has_requirepass == node_.options().values().requirepass.empty()) {
+      tell_own_files();
+    }
+  }
   if (kind == kUserSettings && due_[kind].empty()) {
     node_.access().users().set_edited({});
     if (logins_wait_until_us_.has_value()) admit_logins();
@@ -233,9 +249,8 @@ void FileEdits::note_as_read(SettingKind kind, FileSettings settings) {
 void FileEdits::tell_own_files() {
   NodeFiles own{{fields_of(on_disk_[kUserSettings], &FileSetting::digest),
                  fields_of(on_disk_[kOptionSettings], &FileSetting::digest)},
-                fields_of(settings_[kOptionSettings], &FileSetting::digest),
+                digests_without(settings_[kOptionSettings], held_[kOptionSettings]),
                 !node_.options().values().requirepass.empty()};
-  for (const std::string& name : held_[kOptionSettings]) own.own_options.erase(name);
   peer_files_.set_own(std::move(own));
 }
 
