@@ -50,16 +50,22 @@ TEST(RegionRemovalTest, ARemovedPrimaryServesNoKeysUntilItLeaves) {
   EXPECT_EQ(story.ask(kA, "SETRANGE key 0 c"), "4");
 }
 
+// Region b, whose files name a in region-join, becomes the last region. It has one job.
+void remove_dead_primary(RegionScenario& story) {
+  story.site(kB).keeps_primary = true;
+  story.form();
+  EXPECT_EQ(story.ask(kA, "RPUSH jobs last"), "1");
+  EXPECT_EQ(story.await(kB, "LLEN jobs", "1"), "1");
+  for (const size_t site : {kA, kB}) story.outsider(site).stop_following();
+  story.node(kA).crash();
+  EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+  story.run_ms(2000);
+}
+
 TEST(RegionRemovalTest, AClusterThatHasLeftIgnoresRegionJoinWhenItIsEmpty) {
   for (const int nodes : {1, 3}) {
     RegionScenario story({1, nodes});
-    story.site(kB).keeps_primary = true;
-    story.form();
-    EXPECT_EQ(story.ask(kA, "RPUSH jobs last"), "1");
-    EXPECT_EQ(story.await(kB, "LLEN jobs", "1"), "1");
-    for (const size_t site : {kA, kB}) story.outsider(site).stop_following();
-    story.node(kA).crash();
-    EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
+    remove_dead_primary(story);
     EXPECT_EQ(story.await(kB, "REGION LEAVE", "OK"), "OK");
     EXPECT_EQ(story.ask(kB, "LPOP jobs"), "last");
     story.run_ms(1000);
@@ -74,18 +80,6 @@ TEST(RegionRemovalTest, AClusterThatHasLeftIgnoresRegionJoinWhenItIsEmpty) {
     story.run_ms(5000);
     EXPECT_EQ(story.ask(kB, "RPUSH jobs next"), "1");
   }
-}
-
-// Region b, whose files name a in region-join, becomes the last region. It has one job.
-void remove_dead_primary(RegionScenario& story) {
-  story.site(kB).keeps_primary = true;
-  story.form();
-  EXPECT_EQ(story.ask(kA, "RPUSH jobs last"), "1");
-  EXPECT_EQ(story.await(kB, "LLEN jobs", "1"), "1");
-  for (const size_t site : {kA, kB}) story.outsider(site).stop_following();
-  story.node(kA).crash();
-  EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
-  story.run_ms(2000);
 }
 
 void expect_to_serve_when_empty(RegionScenario& story) {
