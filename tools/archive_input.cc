@@ -7,16 +7,14 @@
 #include <system_error>
 
 #include "base/text.h"
-#include "storage/archive/directory_store.h"
-#include "storage/archive/location.h"
-#include "storage/archive/rclone_store.h"
+#include "storage/archive/archive.h"
 #include "storage/log/directory_files.h"
 
 namespace kvorum::tools {
 
 absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::open(storage::FileSystem& files,
                                                                  const std::string& path) {
-  std::unique_ptr<storage::ArchiveStore> store;
+  absl::StatusOr<storage::ArchiveLocation> location = storage::ArchiveLocation{false, path, path};
   if (const auto names = files.list(path); names.ok()) {
     const auto is_folder = [](const std::string& name) {
       return storage::parse_archive_folder_name(name).has_value();
@@ -25,15 +23,14 @@ absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::open(storage::FileSy
         std::ranges::none_of(*names, is_folder)) {
       return nullptr;
     }
-    store = storage::make_directory_store(files, path, /*writer_id=*/0);
   } else {
     if (files.id_of(path).ok() || path.find_first_of(":=") == std::string::npos) return nullptr;
-    const auto location = storage::parse_archive_location(path);
+    location = storage::parse_archive_location(path);
     if (!location.ok()) return location.status();
     if (!location->remote) return nullptr;
-    store = storage::make_rclone_store(files, *location);
   }
-  return std::unique_ptr<ArchiveInput>(new ArchiveInput(files, std::move(store)));
+  return std::unique_ptr<ArchiveInput>(
+      new ArchiveInput(files, storage::open_archive_store(files, *location)));
 }
 
 ArchiveInput::~ArchiveInput() {

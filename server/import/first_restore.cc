@@ -6,9 +6,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/text.h"
 #include "server/import/directory_claim.h"
-#include "storage/archive/directory_store.h"
-#include "storage/archive/location.h"
-#include "storage/archive/rclone_store.h"
+#include "storage/archive/archive.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/import_directory.h"
 #include "storage/log/segment.h"
@@ -99,8 +97,7 @@ absl::StatusOr<std::unique_ptr<storage::ArchiveStore>> prepare_first_restore(Hos
   }
   const auto location = storage::parse_archive_location(options.restore_from);
   if (!location.ok()) return location.status();
-  if (location->remote) return storage::make_rclone_store(files, *location);
-  return storage::make_directory_store(files, location->text, /*writer_id=*/0);
+  return storage::open_archive_store(files, *location);
 }
 
 absl::Status restore_at_first_start(Host& host, const Options& options,

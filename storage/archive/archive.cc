@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/archive/directory_store.h"
 #include "storage/archive/log_object.h"
+#include "storage/archive/rclone_store.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::storage {
@@ -29,6 +31,12 @@ absl::StatusOr<RecordMark> read_mark_in(const ArchiveAccess& access, const Archi
 }
 
 }  // namespace
+
+std::unique_ptr<ArchiveStore> open_archive_store(FileSystem& files, const ArchiveLocation& location,
+                                                 uint32_t writer_id) {
+  if (location.remote) return make_rclone_store(files, location);
+  return make_directory_store(files, location.text, writer_id);
+}
 
 absl::StatusOr<ArchiveFolder> read_archive_folder(const ArchiveAccess& access,
                                                   const Incarnation& incarnation) {

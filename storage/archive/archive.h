@@ -1,8 +1,9 @@
-// Lists and prunes an archive: the calls that join the pure catalog to a store. Blocks; one thread
-// at a time.
+// Opens, lists and prunes an archive: the calls that join the pure catalog to a store. Blocks; one
+// thread at a time.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -10,10 +11,17 @@
 #include "base/progress.h"
 #include "storage/archive/catalog.h"
 #include "storage/archive/history.h"
+#include "storage/archive/location.h"
 #include "storage/archive/object_fetcher.h"
 #include "storage/archive/pruning.h"
 
 namespace kvorum::storage {
+
+// A directory store or an rclone store. `writer_id`: see make_directory_store(); a reader needs
+// none.
+[[nodiscard]] std::unique_ptr<ArchiveStore> open_archive_store(FileSystem& files,
+                                                               const ArchiveLocation& location,
+                                                               uint32_t writer_id = 0);
 
 // One listing, and one download for each place where two chains overlap.
 [[nodiscard]] absl::StatusOr<ArchiveFolder> read_archive_folder(const ArchiveAccess& access,

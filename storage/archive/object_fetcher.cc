@@ -7,6 +7,7 @@
 #include "storage/archive/object_name.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/whole_file.h"
+#include "storage/log/import_directory.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::storage {
@@ -24,6 +25,14 @@ absl::Status ArchiveAccess::naming(const ArchiveObject& object, const std::strin
   const size_t at = text.find(path);
   if (at == std::string::npos) return status;
   return absl::Status(status.code(), text.replace(at, path.size(), shown(object)));
+}
+
+void ArchiveAccess::remove_downloads(absl::FunctionRef<bool(std::string_view)> chosen) const {
+  for (const std::string& name : files.list(scratch).value_or(std::vector<std::string>())) {
+    if (is_download(name) && chosen(without_upload_suffix(name))) {
+      files.remove(join_path(scratch, name)).IgnoreError();
+    }
+  }
 }
 
 absl::StatusOr<std::string> ObjectFetcher::next() {
@@ -49,7 +58,7 @@ absl::StatusOr<std::string> ObjectFetcher::next() {
 }
 
 absl::Status ObjectFetcher::fetch_batch() {
-  remove_downloads();
+  drop_batch();
   uint64_t bytes = 0;
   for (size_t i = next_; i < objects_.size() && batch_.size() < kFetchBatchObjects; ++i) {
     bytes += objects_[i]->bytes;
@@ -65,16 +74,13 @@ absl::Status ObjectFetcher::fetch_batch() {
   return absl::OkStatus();
 }
 
-void ObjectFetcher::remove_downloads() {
+// Only its own: another thread may download into the same directory.
+void ObjectFetcher::drop_batch() {
   if (access_.store.downloads() && !batch_.empty()) {
     std::ranges::sort(batch_);
-    // By a listing, as a download that was interrupted may have a temporary name.
-    const auto names = access_.files.list(access_.scratch);
-    for (const std::string& name : names.value_or(batch_)) {
-      if (std::binary_search(batch_.begin(), batch_.end(), without_upload_suffix(name))) {
-        access_.files.remove(join_path(access_.scratch, name)).IgnoreError();
-      }
-    }
+    access_.remove_downloads([this](std::string_view name) {
+      return std::binary_search(batch_.begin(), batch_.end(), name);
+    });
   }
   batch_.clear();
 }

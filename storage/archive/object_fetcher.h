@@ -5,8 +5,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "base/progress.h"
 #include "storage/archive/catalog.h"
@@ -27,6 +29,9 @@ struct ArchiveAccess {
   // `status`, with that path in place of the one of the object's download.
   [[nodiscard]] absl::Status naming(const ArchiveObject& object, const std::string& path,
                                     const absl::Status& status) const;
+  // Removes the chosen downloads from `scratch`, also unfinished ones. `chosen` gets an object's
+  // name.
+  void remove_downloads(absl::FunctionRef<bool(std::string_view)> chosen) const;
 };
 
 inline constexpr uint64_t kFetchBatchBytes = 256 << 20;
@@ -38,7 +43,7 @@ class ObjectFetcher {
   // REQUIRES: the objects are of one folder.
   ObjectFetcher(const ArchiveAccess& access, ObjectList objects, base::Progress& progress)
       : access_(access), objects_(std::move(objects)), progress_(progress) {}
-  ~ObjectFetcher() { remove_downloads(); }
+  ~ObjectFetcher() { drop_batch(); }
   ObjectFetcher(const ObjectFetcher&) = delete;
   ObjectFetcher& operator=(const ObjectFetcher&) = delete;
 
@@ -52,7 +57,7 @@ class ObjectFetcher {
 
  private:
   absl::Status fetch_batch();
-  void remove_downloads();
+  void drop_batch();
 
   const ArchiveAccess& access_;
   const ObjectList objects_;

@@ -15,12 +15,6 @@
 namespace kvorum::storage {
 namespace {
 
-// An object of an archive (storage/archive/object_name.h), perhaps with a temporary suffix.
-bool is_download(std::string_view name) {
-  return (name.starts_with("snap-") && name.find(".kvs") != std::string_view::npos) ||
-         (name.starts_with("log-") && name.find(".kva") != std::string_view::npos);
-}
-
 // What an import or a restore writes before the identity.
 bool is_leftover(std::string_view name) {
   if (is_snapshot_file(name) || is_download(name)) return true;
@@ -32,6 +26,11 @@ bool is_leftover(std::string_view name) {
 bool is_birth_file(std::string_view name) { return name == "birth" || name == "birth.tmp"; }
 
 }  // namespace
+
+bool is_download(std::string_view name) {
+  return (name.starts_with("snap-") && name.find(".kvs") != std::string_view::npos) ||
+         (name.starts_with("log-") && name.find(".kva") != std::string_view::npos);
+}
 
 ImportDirectory::ImportDirectory(FileSystem& files, const std::string& path, bool first_start)
     : files_(files), path_(without_slashes(path)), first_start_(first_start) {}

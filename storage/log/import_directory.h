@@ -6,12 +6,16 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "storage/disk/file_system.h"
 #include "storage/log/identity.h"
 
 namespace kvorum::storage {
+
+// An object of an archive (storage/archive/object_name.h), perhaps with a temporary suffix.
+[[nodiscard]] bool is_download(std::string_view name);
 
 class ImportDirectory {
  public:
