@@ -10,6 +10,7 @@
 #include "storage/log/segment.h"
 #include "storage/log/trust.h"
 #include "storage/snapshot/snapshot_file.h"
+#include "tools/log_cursor.h"
 #include "tools/segment_dump.h"
 
 namespace kvorum::tools {
@@ -120,11 +121,7 @@ absl::StatusOr<storage::SnapshotReport> verify_snapshot(storage::FileSystem& fil
 absl::Status verify_directory(storage::FileSystem& files, const std::string& directory,
                               const std::function<void(std::string_view)>& line,
                               std::string& warnings, base::Progress& progress) {
-  const auto identity = storage::read_identity(files, directory);
-  if (absl::IsNotFound(identity.status())) {
-    return absl::FailedPreconditionError(
-        base::concat(directory, ": not a kvorum data directory: it has no identity file"));
-  }
+  const auto identity = identity_of(files, directory);
   if (!identity.ok()) return identity.status();
   line(base::concat(storage::join_path(directory, "identity"), ": ok, node ",
                     identity->node.value(), ", boot ", identity->boot,

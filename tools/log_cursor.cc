@@ -1,8 +1,11 @@
 #include "tools/log_cursor.h"
 
+#include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "base/text.h"
+#include "storage/log/directory_files.h"
 #include "storage/log/recovery_segments.h"
 
 namespace kvorum::tools {
@@ -16,8 +19,14 @@ absl::StatusOr<storage::Identity> identity_of(storage::FileSystem& files,
                                               const std::string& directory) {
   auto identity = storage::read_identity(files, directory);
   if (!absl::IsNotFound(identity.status())) return identity;
-  return absl::FailedPreconditionError(
-      base::concat(directory, ": not a kvorum data directory: it has no identity file"));
+  const auto names = files.list(directory);
+  std::string_view cause =
+      "not a kvorum data directory or archive: it has no identity file and no history folder";
+  if (absl::IsNotFound(names.status())) cause = "no such directory";
+  if (names.ok() && std::ranges::all_of(*names, storage::is_ignored_file)) {
+    cause = "the directory is empty: no data or archive was written there, or it is not mounted";
+  }
+  return absl::FailedPreconditionError(base::concat(directory, ": ", cause));
 }
 
 absl::StatusOr<std::unique_ptr<LogCursor>> LogCursor::open(storage::FileSystem& files,

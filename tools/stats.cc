@@ -71,7 +71,8 @@ absl::Status Stats::add_directory(storage::FileSystem& files, const std::string&
     if (!status.ok() && !is_gone(files, path)) result.Update(status);
   }
   if (found) return result;
-  return absl::NotFoundError(base::concat(directory, ": no segments and no snapshots"));
+  return absl::NotFoundError(
+      base::concat(directory, ": no segments and no snapshots, and no history of an archive"));
 }
 
 absl::Status Stats::add_log_file(storage::FileSystem& files, const std::string& path, Files& kind,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/strip.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "storage/archive/object_name.h"
@@ -39,11 +40,14 @@ absl::StatusOr<std::string> ObjectFetcher::next() {
   CHECK_LT(next_, objects_.size());
   if (absl::Status status = access_.store.check_cancelled(); !status.ok()) return status;
   progress_.reach(passed_bytes_);
-  if (next_ == batch_end_) {
-    if (absl::Status status = fetch_batch(); !status.ok()) return status;
-  }
+  const absl::Status fetched = next_ < batch_end_ ? absl::OkStatus() : fetch_sound_batch();
+  if (!fetched.ok() && !absl::IsDataLoss(fetched)) return fetched;
   const ArchiveObject& object = *objects_[next_++];
   passed_bytes_ += object.bytes;
+  if (!fetched.ok()) {
+    const auto reason = absl::StripPrefix(fetched.message(), access_.store.shown());
+    return absl::DataLossError(base::concat(access_.shown(object), reason));
+  }
   if (object.writer.version > newest_version()) {
     return absl::FailedPreconditionError(
         base::concat(access_.shown(object), ": has format version ", object.writer.version,
@@ -57,10 +61,21 @@ absl::StatusOr<std::string> ObjectFetcher::next() {
       base::concat(access_.shown(object), ": was removed or changed since it was listed"));
 }
 
-absl::Status ObjectFetcher::fetch_batch() {
+// The store does not say which object of a batch is damaged. Halving finds it with few processes.
+absl::Status ObjectFetcher::fetch_sound_batch() {
+  while (true) {
+    const absl::Status status =
+        fetch_batch(next_ < suspect_end_ ? (suspect_end_ - next_ + 1) / 2 : kFetchBatchObjects);
+    if (!absl::IsDataLoss(status)) return status;
+    suspect_end_ = next_ + batch_.size();
+    if (batch_.size() == 1) return status;
+  }
+}
+
+absl::Status ObjectFetcher::fetch_batch(size_t most_objects) {
   drop_batch();
   uint64_t bytes = 0;
-  for (size_t i = next_; i < objects_.size() && batch_.size() < kFetchBatchObjects; ++i) {
+  for (size_t i = next_; i < objects_.size() && batch_.size() < most_objects; ++i) {
     bytes += objects_[i]->bytes;
     if (!batch_.empty() && bytes > kFetchBatchBytes) break;
     batch_.push_back(objects_[i]->name());

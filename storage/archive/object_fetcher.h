@@ -47,8 +47,9 @@ class ObjectFetcher {
   ObjectFetcher(const ObjectFetcher&) = delete;
   ObjectFetcher& operator=(const ObjectFetcher&) = delete;
 
-  // The path of the list's next object, valid until the next call. kDataLoss: it has vanished.
-  // kFailedPrecondition: this build is too old for it. REQUIRES: there is one.
+  // The path of the list's next object, valid until the next call. kDataLoss: it has vanished or
+  // cannot be decrypted; the call after that gives the object after it. kFailedPrecondition: this
+  // build is too old for it. REQUIRES: there is one.
   [[nodiscard]] absl::StatusOr<std::string> next();
   // For the bar: so much of that object is read.
   void reach(uint64_t bytes) {
@@ -56,7 +57,9 @@ class ObjectFetcher {
   }
 
  private:
-  absl::Status fetch_batch();
+  // kDataLoss: the next object itself is damaged.
+  absl::Status fetch_sound_batch();
+  absl::Status fetch_batch(size_t most_objects);
   void drop_batch();
 
   const ArchiveAccess& access_;
@@ -64,6 +67,7 @@ class ObjectFetcher {
   base::Progress& progress_;
   size_t next_ = 0;
   size_t batch_end_ = 0;
+  size_t suspect_end_ = 0;  // of the last batch that had a damaged object
   uint64_t passed_bytes_ = 0;
   std::vector<std::string> batch_;
   std::string directory_;  // of the batch

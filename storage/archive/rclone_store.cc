@@ -205,8 +205,14 @@ class RcloneStore final : public ArchiveStore {
     if (end->exit_code == kRcloneNoDirectory || end->exit_code == kRcloneNoFile) {
       return absl::NotFoundError(base::concat(shown(), ": no such bucket or directory"));
     }
-    if (end->errors.find("failed to authenticate decrypted block") != std::string::npos) {
+    const auto says = [&](const char* text) { return end->errors.find(text) != std::string::npos; };
+    if (says("failed to authenticate decrypted block") || says("not an encrypted file")) {
       return absl::DataLossError(base::concat(shown(), ": an encrypted object is damaged"));
+    }
+    // This is all that `crypt` says of damage in an object's last block of 64 KiB.
+    if ((*words.begin() == "cat" || *words.begin() == "copy") && says("unexpected EOF")) {
+      return absl::DataLossError(base::concat(
+          shown(), ": an encrypted object is damaged, or the connection broke (try again)"));
     }
     return absl::UnavailableError(base::concat(shown(), ": rclone ", *words.begin(),
                                                " failed with exit code ", end->exit_code, ": ",

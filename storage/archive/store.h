@@ -44,7 +44,8 @@ class ArchiveStore {
   // copies, also after an error. False: it returns the store's own directory.
   [[nodiscard]] virtual bool downloads() const = 0;
   // Makes the objects readable as files, and returns their directory. A missing object is no error:
-  // its file is missing or empty. `reach` may be told how many bytes have arrived.
+  // its file is missing or empty. kDataLoss: one of them cannot be decrypted. `reach` may be told
+  // how many bytes have arrived.
   [[nodiscard]] virtual absl::StatusOr<std::string> fetch(const std::string& folder,
                                                           std::span<const std::string> names,
                                                           const std::string& scratch,

@@ -209,6 +209,24 @@ class Remote(Archives):
         self.write(node)
         node.stop()
 
+    def test_damage_behind_crypt_is_named_with_the_last_whole_moment(self):
+        location = (f":crypt,remote='{self.root}/bucket',filename_encryption=off,"
+                    "password=HMt3gFjtfg0pmQgmkpa4PqeQEyfWOxE5:")
+        cluster = self.begin(location, 1, "--archive-interval", "1")
+        for prefix in "abcd":
+            self.write(cluster.nodes[0], prefix)
+            self.wait_until_current(cluster)
+        cluster.nodes[0].stop()
+        damaged = sorted(self.root.glob("bucket/*/log-*"))[-2]
+        contents = bytearray(damaged.read_bytes())
+        contents[-3] ^= 1
+        damaged.write_bytes(contents)
+        for words in (["verify"], ["restore", "--to", self.root / "new", "--from"]):
+            result = wal_tool(*words, location)
+            self.assertEqual(result.returncode, 1, result.stdout)
+            self.assertIn(f"{damaged.stem}: an encrypted object is damaged", result.stdout)
+            self.assertIn("can be restored: --until", result.stdout)
+
 
 if __name__ == "__main__":
     unittest.main()

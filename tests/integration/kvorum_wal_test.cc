@@ -337,7 +337,7 @@ TEST_F(KvorumWalTest, RestoreRefusesWhatItCannotDo) {
   refused(from + root_ + "/new --until 1970-01-01T00:00:00Z", 2,
           "goes back to lsn 1, of 1970-01-01T00:16:40.000Z, and not to 1970-01-01T00:00:00.000Z");
   refused(from + root_ + "/new --rejoin", 2, "of a node alone");
-  refused("--from " + root_ + "/nothing --to " + root_ + "/new", 2, "not a kvorum data directory");
+  refused("--from " + root_ + "/nothing --to " + root_ + "/new", 2, "no such directory");
   EXPECT_TRUE(std::filesystem::is_empty(root_ + "/new")) << "and left nothing behind";
   damage(segment_, 1024 + 300);  // in the second record of three
   refused(from + root_ + "/new", 1, "what is before it can be restored: --until 1");

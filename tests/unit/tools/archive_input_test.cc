@@ -95,6 +95,18 @@ TEST_F(ArchiveInputTest, StatsListTheMoments) {
   EXPECT_THAT(archive_stats_json(histories).str(), HasSubstr(R"("last_lsn":30,)"));
 }
 
+TEST_F(ArchiveInputTest, AMissingOrEmptyDirectoryIsCalledSo) {
+  RestoreOptions options;
+  options.from = "other";
+  options.to = "new";
+  const auto error = [&] { return restore(disk_, options, hidden_).status().ToString(); };
+  EXPECT_THAT(error(), HasSubstr("other: no such directory"));
+  ASSERT_TRUE(disk_.create_directory("other").ok());
+  EXPECT_THAT(error(), HasSubstr("other: the directory is empty"));
+  disk_.set_contents("other/notes", "x");
+  EXPECT_THAT(error(), HasSubstr("other: not a kvorum data directory or archive"));
+}
+
 TEST(ArchiveArguments, OnlyCommandsThatReadArchivesTakeAHistory) {
   EXPECT_EQ(parse_arguments({"verify", "a", "--history", "01"})->history, "01");
   EXPECT_FALSE(parse_arguments({"dump", "a", "--history", "01"}).ok());
