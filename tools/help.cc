@@ -65,7 +65,7 @@ constexpr std::array<CommandHelp, 7> kCommands = {{
 constexpr std::string_view kOfAllCommands = R"(
 verify, stats, restore and export also take an archive as DIR: a directory, or
 a remote of rclone such as NAME:PATH. stats then lists the moments that can be
-restored. If it has the histories of several clusters, --history ID chooses.
+restored. Of several histories the one in use is taken, or --history ID.
 
 --json   Prints JSON, one object per line. verify prints one for each path,
          dump prints many, and the other commands print one. An error is the

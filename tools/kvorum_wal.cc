@@ -58,6 +58,11 @@ bool is_directory(const std::string& path) {
   return std::filesystem::is_directory(path, error);
 }
 
+int64_t unix_now_ms() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
 storage::Incarnation random_incarnation() {
   std::random_device random;
   storage::Incarnation incarnation;
@@ -295,13 +300,14 @@ int Tool::restore_or_export() {
   options.until = arguments_.until;
   options.rejoin = arguments_.rejoin;
   options.incarnation = random_incarnation();
+  options.now_ms = static_cast<uint64_t>(unix_now_ms());
   const auto reader =
       arguments_.valkey ? storage::RdbReaderKind::kValkey : storage::RdbReaderKind::kRedis;
   const auto done = exports ? export_rdb(*files_, options, reader, progress_)
                             : restore(*files_, options, progress_);
   if (!done.ok()) return finish(done.status());
-  if (!done->lost_end.empty()) {
-    std::fprintf(stderr, "kvorum-wal: warning: %s\n", done->lost_end.c_str());
+  for (const std::string& warning : {done->history_warning, done->lost_end}) {
+    if (!warning.empty()) print_warning("warning: " + warning);
   }
   if (done->input_ends_early) {
     std::fprintf(stderr,
@@ -348,8 +354,7 @@ int Tool::import() {
   options.dry_run = arguments_.dry_run;
   options.skip_unsupported = arguments_.skip_unsupported;
   options.keep_expired = arguments_.keep_expired;
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  options.now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+  options.now_ms = unix_now_ms();
   options.incarnation = random_incarnation();
   std::random_device random;
   options.hash_seed = uint64_t{random()} << 32 | random();

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/archive/origin.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/identity.h"
 #include "storage/log/restored_membership.h"
@@ -148,10 +149,14 @@ absl::Status Restore::load() {
 }
 
 absl::StatusOr<RestoreReport> Restore::write_directory() {
+  const storage::ArchiveOrigin origin = replay_.origin(identity_.incarnation, options_.now_ms);
   if (!options_.rejoin) identity_.incarnation = options_.incarnation;
   absl::Status status =
       replay_.write(files_, options_.to, identity_.incarnation, identity_.node, options_.rejoin);
   if (status.ok()) status = options_.rejoin ? copy_birth() : keep_membership_options();
+  if (status.ok() && !options_.rejoin) {
+    status = storage::save_restored_from(files_, options_.to, identity_.incarnation, origin);
+  }
   if (status.ok()) status = finish_restored_directory(files_, options_.to, identity_);
   if (!status.ok()) return status;
   return report_;
@@ -395,8 +400,9 @@ absl::StatusOr<RestoreReport> restore(storage::FileSystem& files, const RestoreO
   const auto archive = archive_to_restore(files, options);
   if (!archive.ok()) return archive.status();
   if (*archive != nullptr) {
-    return storage::restore_archive((*archive)->store(), files, {options.history, options.until},
-                                    options.to, options.incarnation, progress);
+    return storage::restore_archive((*archive)->store(), files,
+                                    {options.history, options.until, options.now_ms}, options.to,
+                                    options.incarnation, progress);
   }
   // Refuse a wrong input before `to` is made.
   absl::Status status = Restore(files, options, progress).identify();

@@ -20,13 +20,14 @@ struct RestoreOptions {
   std::string to;
   // Snapshots of the same cluster, or directories with such, besides those in `from`.
   std::vector<std::string> snapshots;
-  std::string history;  // of an archive: an id or its beginning; empty: along the line of restores
+  std::string history;  // of an archive: an id or its beginning; empty: the one in use
   storage::Point until;
   // True: the directory is for a node of the cluster that `from` belongs to. It keeps that
   // incarnation, and only records known to be committed count. False: it founds a new cluster, with
   // the incarnation below.
   bool rejoin = false;
   storage::Incarnation incarnation{};  // of the new cluster; random
+  uint64_t now_ms = 0;                 // Unix time, for its origin
 };
 
 using storage::RestoredData;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "absl/strings/str_replace.h"
 #include "base/text.h"
@@ -25,8 +26,9 @@ absl::Status discard_interrupted_restore(storage::FileSystem& files, const Optio
   return status.ok() ? directory.discard() : status;
 }
 
-absl::StatusOr<storage::ArchiveRestoreOptions> what_to_restore(const Options& options) {
+absl::StatusOr<storage::ArchiveRestoreOptions> what_to_restore(Host& host, const Options& options) {
   storage::ArchiveRestoreOptions what;
+  what.now_ms = static_cast<uint64_t>(host.wall_us() / 1000);
   what.history = options.restore_history;
   if (options.restore_until.empty()) return what;
   const absl::StatusOr<storage::Point> until = storage::parse_point(options.restore_until);
@@ -40,7 +42,7 @@ absl::StatusOr<storage::RestoreReport> fill_restored_directory(Host& host, const
                                                                storage::ArchiveStore& store,
                                                                storage::ImportDirectory& directory,
                                                                base::Progress& progress) {
-  const auto what = what_to_restore(options);
+  const auto what = what_to_restore(host, options);
   if (!what.ok()) return what.status();
   storage::Incarnation incarnation{};
   for (uint8_t& byte : incarnation) byte = static_cast<uint8_t>(host.random() >> 32);
@@ -54,10 +56,19 @@ absl::StatusOr<storage::RestoreReport> fill_restored_directory(Host& host, const
   return restored->report;
 }
 
+// The library's advice names the flags of kvorum-wal.
+std::string with_server_flags(std::string_view text) {
+  return absl::StrReplaceAll(
+      std::string(text), {{"--until ", "--restore-until "}, {"--history ", "--restore-history "}});
+}
+
 void log_restore_report(Host& host, const Options& options, const storage::RestoreReport& report) {
   const std::string reached = storage::time_text(report.unix_ms);
   for (const std::string& damage : report.passed_over) {
     host.log(LogLevel::kWarning, base::concat("the restore has passed over ", damage));
+  }
+  if (!report.history_warning.empty()) {
+    host.log(LogLevel::kWarning, with_server_flags(report.history_warning));
   }
   if (report.input_ends_early) {
     host.log(LogLevel::kWarning,
@@ -113,10 +124,8 @@ absl::Status restore_at_first_start(Host& host, const Options& options,
   }
   if (status.ok()) return status;
   directory.discard().IgnoreError();  // the next start removes what stays
-  // The library's advice names the flags of kvorum-wal.
-  const std::string reason = absl::StrReplaceAll(
-      status.message(), {{"--until ", "--restore-until "}, {"--history ", "--restore-history "}});
-  return {status.code(), base::concat("the archive cannot be restored: ", reason)};
+  return {status.code(), base::concat("the archive cannot be restored: ",
+                                      with_server_flags(base::view(status.message())))};
 }
 
 }  // namespace kvorum::server

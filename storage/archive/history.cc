@@ -1,6 +1,8 @@
 #include "storage/archive/history.h"
 
 #include <algorithm>
+#include <optional>
+#include <ranges>
 #include <set>
 
 #include "base/text.h"
@@ -33,10 +35,29 @@ std::string suffix_of(const ArchiveFolder& folder, const ArchiveChain& chain) {
   return base::concat("-", (*own)->crc);
 }
 
-bool was_restored_from(const ArchiveHistory& child, const ArchiveHistory& parent) {
-  const std::optional<ArchiveOrigin>& origin = child.folder->origin();
-  return origin.has_value() && origin->parent == parent.folder->incarnation() &&
-         (parent.spans.empty() || parent.spans.back()->last_ms() <= origin->unix_ms);
+// The time of the newest write in the archived log; 0 if it has none.
+uint64_t last_logged_write_ms(const ArchiveHistory& history) {
+  for (const ArchiveChain* chain : std::views::reverse(history.chains)) {
+    for (const ArchiveObject* object : std::views::reverse(chain->objects)) {
+      if (object->write_ms != 0) return object->write_ms;
+    }
+  }
+  return 0;
+}
+
+// Nothing was written after this. A snapshot that begins a span may hold writes up to its time.
+uint64_t quiet_since_ms(const ArchiveHistory& history) {
+  const uint64_t snapshot_ms = history.spans.empty() ? 0 : history.spans.back()->first_ms();
+  return std::max({history.begun_ms(), snapshot_ms, last_logged_write_ms(history)});
+}
+
+bool supersedes(const ArchiveHistory& history, const ArchiveHistory& other) {
+  if (history.begun_ms() == other.begun_ms()) return false;
+  const uint64_t quiet_ms = quiet_since_ms(other);
+  if (history.begun_ms() > other.begun_ms()) return quiet_ms <= history.begun_ms();
+  // `other` was a test. The margin keeps one stray write to a replaced cluster from making it the
+  // choice again, and refuses two clusters that both wrote until the end.
+  return last_logged_write_ms(history) > quiet_ms + (quiet_ms - other.begun_ms());
 }
 
 }  // namespace
@@ -73,19 +94,40 @@ std::vector<ArchiveHistory> find_histories(const ArchiveFolder& folder) {
   return histories;
 }
 
-std::vector<const ArchiveHistory*> line_of_restores(const std::vector<ArchiveHistory>& histories) {
-  std::vector<const ArchiveHistory*> line;
-  for (const ArchiveHistory& history : histories) {
-    const auto is_parent = [&](const auto& each) { return was_restored_from(history, each); };
-    if (std::ranges::none_of(histories, is_parent)) line.push_back(&history);
+const ArchiveHistory* history_in_use(const std::vector<ArchiveHistory>& histories,
+                                     uint64_t unix_ms) {
+  if (histories.empty()) return nullptr;
+  const ArchiveHistory& oldest =
+      *std::ranges::min_element(histories, {}, &ArchiveHistory::begun_ms);
+  const Incarnation ancestor = writer_of(histories, oldest, Lsn{0});
+  std::vector<const ArchiveHistory*> candidates;
+  for (const ArchiveHistory& each : histories) {
+    if (writer_of(histories, each, Lsn{0}) != ancestor) return nullptr;
+    const bool is_oldest = each.begun_ms() == oldest.begun_ms();
+    if (is_oldest || each.folder->origin()->restored_ms <= unix_ms) candidates.push_back(&each);
   }
-  if (line.size() != 1) return {};
-  while (line.size() < histories.size()) {
-    const auto is_child = [&](const auto& each) { return was_restored_from(each, *line.back()); };
-    if (std::ranges::count_if(histories, is_child) != 1) return {};
-    line.push_back(&*std::ranges::find_if(histories, is_child));
+  for (const ArchiveHistory* history : candidates) {
+    const auto yields = [history](const ArchiveHistory* other) {
+      return other == history || supersedes(*history, *other);
+    };
+    if (std::ranges::all_of(candidates, yields)) return history;
   }
-  return line;
+  return nullptr;
+}
+
+Incarnation writer_of(const std::vector<ArchiveHistory>& histories, const ArchiveHistory& history,
+                      Lsn lsn) {
+  Incarnation writer = history.folder->incarnation();
+  // Bounded, as renamed folders could form a circle.
+  for (size_t step = 0; step < histories.size(); ++step) {
+    const auto found = std::ranges::find(
+        histories, writer, [](const ArchiveHistory& each) { return each.folder->incarnation(); });
+    if (found == histories.end()) break;
+    const std::optional<ArchiveOrigin>& origin = found->folder->origin();
+    if (!origin.has_value() || lsn > origin->last.lsn) break;
+    writer = origin->parent;
+  }
+  return writer;
 }
 
 }  // namespace kvorum::storage

@@ -18,15 +18,25 @@ struct ArchiveHistory {
   std::vector<const ArchiveSpan*> spans;    // of those chains
 
   [[nodiscard]] const RecordMark& tip() const { return chains.back()->tip; }
+  // When a restored cluster began to archive. 0: it was not restored.
+  [[nodiscard]] uint64_t begun_ms() const {
+    return folder->origin().has_value() ? folder->origin()->unix_ms : 0;
+  }
   // True if the archive names records after the last span, so that objects are missing.
   [[nodiscard]] bool lacks_end() const { return !chains.back()->can_restore_tip(); }
 };
 
 [[nodiscard]] std::vector<ArchiveHistory> find_histories(const ArchiveFolder& folder);
 
-// All histories, oldest first, if each was restored from the one before, which then wrote no more.
-// Otherwise empty: only the user knows which one is meant.
-[[nodiscard]] std::vector<const ArchiveHistory*> line_of_restores(
-    const std::vector<ArchiveHistory>& histories);
+// The history in use at that time: among those that had been restored by then, the one that has
+// replaced or outlived all others. Null: only the user knows which one is meant.
+// docs/internals/archive-format.md has the rule.
+[[nodiscard]] const ArchiveHistory* history_in_use(const std::vector<ArchiveHistory>& histories,
+                                                   uint64_t unix_ms = UINT64_MAX);
+
+// The incarnation that wrote this record of `history`: its own, or one that it was restored from.
+// For lsn 0 that is the oldest ancestor that the archive names.
+[[nodiscard]] Incarnation writer_of(const std::vector<ArchiveHistory>& histories,
+                                    const ArchiveHistory& history, Lsn lsn);
 
 }  // namespace kvorum::storage

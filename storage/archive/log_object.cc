@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
 #include "storage/disk/crc32c.h"
+#include "storage/keyspace/effect.h"
 
 namespace kvorum::storage {
 namespace {
@@ -23,14 +24,29 @@ std::string log_object_header(const ArchiveObject& object) {
   return header;
 }
 
-void extend_by_record(const RecordHeader& header, ArchiveObject& object) {
+void extend_by_record(const RecordView& record, ArchiveObject& object) {
+  const RecordHeader& header = record.header;
   const bool first = object.to == object.from;
   object.min_ms = first ? header.unix_ms() : std::min(object.min_ms, header.unix_ms());
   object.max_ms = std::max(object.max_ms, header.unix_ms());
+  if (is_client_write(record)) object.write_ms = header.unix_ms();
   object.to = RecordMark::of(header);
 }
 
 }  // namespace
+
+bool is_client_write(const RecordView& record) {
+  if (record.header.kind != RecordKind::kEffects) return false;
+  Effect effect;
+  for (std::string_view rest = record.payload; decode_effect(rest, effect);) {
+    const bool changes_no_key = effect.kind == EffectKind::kMerge ||
+                                effect.kind == EffectKind::kForgetTombstones ||
+                                effect.kind == EffectKind::kRegionNote;
+    if (changes_no_key || effect.expired || effect.evicted) continue;
+    if (effect.database < kDatabaseCount || effect.database == kAllDatabases) return true;
+  }
+  return false;
+}
 
 LogObjectBuilder::LogObjectBuilder(const RecordMark& after) {
   object_.from = object_.to = after;
@@ -39,7 +55,7 @@ LogObjectBuilder::LogObjectBuilder(const RecordMark& after) {
 
 void LogObjectBuilder::add(const RecordView& record) {
   CHECK_EQ(record.header.lsn, object_.to.lsn.next());
-  extend_by_record(record.header, object_);
+  extend_by_record(record, object_);
   bytes_ += record.bytes;
 }
 
@@ -104,7 +120,7 @@ absl::StatusOr<const RecordView*> LogObjectReader::next() {
         return damaged("a record is out of sequence");
       }
       unread_ = rest;
-      extend_by_record(record_.header, seen_);
+      extend_by_record(record_, seen_);
       return &record_;
     }
     if (error != RecordError::kTruncated || all_read) return damaged("a record is damaged");

@@ -14,12 +14,17 @@
 
 namespace kvorum::storage {
 
+// True if the record changes a key for a client. False for what an unused cluster logs by itself:
+// elections, expiries, evictions, heartbeats and other bookkeeping.
+[[nodiscard]] bool is_client_write(const RecordView& record);
+
 struct LogObject {
   ArchiveObject object;
   std::string bytes;
 };
 
-// Pure. add() only copies, so a loop may call it and leave finish() to another thread.
+// Pure. add() does little more than copy, so a loop may call it and leave finish() to another
+// thread.
 class LogObjectBuilder {
  public:
   // `after`: the record before the first one that will be added.

@@ -51,6 +51,7 @@ Incarnation incarnation_of(std::string_view digits) {
 bool is_possible(const ArchiveObject& object) {
   const RecordMark& end = object.end();
   if (!is_plausible(Position{end.term, end.lsn}) || object.min_ms > object.max_ms) return false;
+  if (object.write_ms > object.max_ms) return false;
   if (!object.is_snapshot()) return object.from.lsn < object.to.lsn;
   return object.from.lsn > Lsn{0};
 }
@@ -62,13 +63,15 @@ std::string ArchiveObject::folder() const { return archive_folder_name(writer.in
 std::string ArchiveObject::name() const {
   return base::concat(is_snapshot() ? "snap" : "log", mark_fields(from, kSortedLsnDigits),
                       mark_fields(to), hex_field(min_ms), hex_field(max_ms - min_ms),
+                      hex_field(write_ms == 0 ? 0 : max_ms - write_ms + 1),
                       hex_field(writer.uptime_ms), hex_field(bytes), hex_field(crc),
                       writer.standalone ? "-s" : "-m", writer.version,
                       is_snapshot() ? ".kvs" : ".kva");
 }
 
 std::string ArchiveOrigin::name() const {
-  return base::concat("origin-", hex(parent), mark_fields(last), hex_field(unix_ms), ".kvo");
+  return base::concat("origin-", hex(parent), mark_fields(last), hex_field(restored_ms),
+                      hex_field(unix_ms), ".kvo");
 }
 
 std::string archive_folder_name(const Incarnation& incarnation) {
@@ -85,27 +88,30 @@ std::optional<Incarnation> parse_archive_folder_name(std::string_view name) {
 std::optional<ArchiveObject> parse_object_name(const Incarnation& incarnation,
                                                std::string_view name) {
   const std::vector<std::string_view> fields = base::split(name, "-.");
-  if (fields.size() != 14) return std::nullopt;
+  if (fields.size() != 15) return std::nullopt;
   ArchiveObject object;
   object.kind = fields[0] == "snap" ? ArchiveObject::Kind::kSnapshot : ArchiveObject::Kind::kLog;
   object.from = mark_at(fields, 1);
   object.to = mark_at(fields, 4);
   object.min_ms = hex_value(fields[7]);
   object.max_ms = object.min_ms + hex_value(fields[8]);
-  object.bytes = hex_value(fields[10]);
-  object.crc = static_cast<uint32_t>(hex_value(fields[11]));
+  if (const uint64_t write = hex_value(fields[9]); write != 0)
+    object.write_ms = object.max_ms - (write - 1);
+  object.bytes = hex_value(fields[11]);
+  object.crc = static_cast<uint32_t>(hex_value(fields[12]));
   object.writer = {.incarnation = incarnation,
-                   .version = base::parse_integer<uint32_t>(fields[12].substr(1)).value_or(0),
-                   .standalone = fields[12].starts_with('s'),
-                   .uptime_ms = hex_value(fields[9])};
+                   .version = base::parse_integer<uint32_t>(fields[13].substr(1)).value_or(0),
+                   .standalone = fields[13].starts_with('s'),
+                   .uptime_ms = hex_value(fields[10])};
   if (!is_possible(object) || object.name() != name) return std::nullopt;
   return object;
 }
 
 std::optional<ArchiveOrigin> parse_origin_name(std::string_view name) {
   const std::vector<std::string_view> fields = base::split(name, "-.");
-  if (fields.size() != 7) return std::nullopt;
-  const ArchiveOrigin origin{incarnation_of(fields[1]), mark_at(fields, 2), hex_value(fields[5])};
+  if (fields.size() != 8) return std::nullopt;
+  const ArchiveOrigin origin{incarnation_of(fields[1]), mark_at(fields, 2), hex_value(fields[6]),
+                             hex_value(fields[5])};
   if (origin.name() != name) return std::nullopt;
   return origin;
 }

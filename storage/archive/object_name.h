@@ -57,6 +57,9 @@ struct ArchiveObject {
   uint64_t max_ms = 0;
   uint64_t bytes = 0;
   uint32_t crc = 0;  // of all bytes of a log object, or of a snapshot's info payload
+  // The time of its last record that is a write (is_client_write). 0: it has none, or is a
+  // snapshot.
+  uint64_t write_ms = 0;
 
   [[nodiscard]] bool is_snapshot() const { return kind == Kind::kSnapshot; }
   // The later of `from` and `to`.
@@ -69,8 +72,9 @@ struct ArchiveObject {
 // Says from where an incarnation was restored.
 struct ArchiveOrigin {
   Incarnation parent{};
-  RecordMark last;       // the newest record that was restored
-  uint64_t unix_ms = 0;  // when its first archiving process started
+  RecordMark last;           // the newest record that was restored
+  uint64_t unix_ms = 0;      // when its first archiving process started
+  uint64_t restored_ms = 0;  // when the restore ran; it may have served without an archive since
 
   [[nodiscard]] std::string name() const;
   bool operator==(const ArchiveOrigin&) const = default;

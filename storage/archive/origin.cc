@@ -1,5 +1,7 @@
 #include "storage/archive/origin.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/whole_file.h"
@@ -23,17 +25,27 @@ absl::Status save_restored_from(FileSystem& files, const std::string& directory,
                       origin_text(incarnation, origin));
 }
 
-absl::Status put_origin(ArchiveStore& store, FileSystem& files, const std::string& directory,
-                        const Incarnation& incarnation, uint64_t now_ms) {
-  const std::string path = join_path(directory, kRestoredFromName);
-  const auto text = read_file_start(files, path, 1024);
-  if (absl::IsNotFound(text.status())) return absl::OkStatus();
+absl::StatusOr<std::optional<ArchiveOrigin>> load_restored_from(FileSystem& files,
+                                                                const std::string& directory,
+                                                                const Incarnation& incarnation) {
+  const auto text = read_file_start(files, join_path(directory, kRestoredFromName), 1024);
+  if (absl::IsNotFound(text.status())) return std::optional<ArchiveOrigin>();
   if (!text.ok()) return text.status();
   auto origin = parse_origin_name(std::string_view(*text).substr(0, text->find('\n')));
-  if (!origin.has_value() || origin_text(incarnation, *origin) != *text) return absl::OkStatus();
-  origin->unix_ms = now_ms;
-  return store.put(archive_folder_name(incarnation), origin->name(),
-                   origin_text(incarnation, *origin));
+  if (origin.has_value() && origin_text(incarnation, *origin) != *text) origin.reset();
+  return origin;
+}
+
+absl::Status put_origin(ArchiveStore& store, FileSystem& files, const std::string& directory,
+                        const Incarnation& incarnation, uint64_t now_ms) {
+  const auto loaded = load_restored_from(files, directory, incarnation);
+  if (!loaded.ok() || !loaded->has_value()) return loaded.status();
+  ArchiveOrigin origin = **loaded;
+  origin.unix_ms = now_ms;
+  origin.restored_ms =
+      std::min(origin.restored_ms, now_ms);  // it may be of another machine's clock
+  return store.put(archive_folder_name(incarnation), origin.name(),
+                   origin_text(incarnation, origin));
 }
 
 }  // namespace kvorum::storage

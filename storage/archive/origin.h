@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "storage/archive/object_name.h"
 #include "storage/archive/store.h"
 #include "storage/disk/file_system.h"
@@ -17,9 +19,12 @@ namespace kvorum::storage {
                                               const Incarnation& incarnation,
                                               const ArchiveOrigin& origin);
 
-// Call it before the first snapshot, if the folder of `incarnation` has no origin. Does nothing
-// unless a restore from an archive has made the data directory for that incarnation, and its file
-// is sound.
+// Nothing unless a restore has made the directory for that incarnation, and its file is sound.
+[[nodiscard]] absl::StatusOr<std::optional<ArchiveOrigin>> load_restored_from(
+    FileSystem& files, const std::string& directory, const Incarnation& incarnation);
+
+// Uploads what load_restored_from() finds. Call it before the first snapshot, if the folder of
+// `incarnation` has no origin.
 [[nodiscard]] absl::Status put_origin(ArchiveStore& store, FileSystem& files,
                                       const std::string& directory, const Incarnation& incarnation,
                                       uint64_t now_ms);

@@ -1,7 +1,7 @@
 #include "storage/restore/archive_point.h"
 
 #include <algorithm>
-#include <optional>
+#include <iterator>
 
 #include "base/text.h"
 #include "storage/restore/moment_search.h"
@@ -25,48 +25,62 @@ const ArchiveSpan* span_with(const ArchiveHistory& history, Lsn lsn) {
   return found == history.spans.end() ? nullptr : *found;
 }
 
-// A restored cluster's first snapshot has the time of the restored moment. But until the restore,
-// the writes after that moment went to its parent. Null: several histories have the lsn.
-const ArchiveHistory* history_at(const std::vector<const ArchiveHistory*>& line,
-                                 const Point& point) {
-  for (auto each = line.rbegin(); each != line.rend(); ++each) {
-    const std::optional<ArchiveOrigin>& origin = (*each)->folder->origin();
-    const auto has_lsn = [&](const auto* history) {
-      return span_with(*history, *point.lsn) != nullptr;
-    };
-    if (point.lsn.has_value() && has_lsn(*each)) {
-      // After a restore, the same lsns name other records.
-      const bool twice =
-          std::any_of(std::next(each), line.rend(), has_lsn) && *point.lsn > origin->last.lsn;
-      return twice ? nullptr : *each;
-    }
-    if (point.unix_ms.has_value() && (*each == line.front() || *point.unix_ms >= origin->unix_ms)) {
-      return *each;
+absl::Status ask_for_history(const ArchiveAccess& access, const ArchiveCatalog& catalog,
+                             std::string_view reason) {
+  return absl::FailedPreconditionError(
+      base::concat(access.store.shown(), ": ", reason, ". Choose:", list_of_histories(catalog)));
+}
+
+// `preferred` if it has the lsn, or if none has. Null: it names several records, as it may after a
+// restore.
+const ArchiveHistory* history_with(const ArchiveCatalog& catalog, const ArchiveHistory& preferred,
+                                   Lsn lsn) {
+  const ArchiveHistory* found = span_with(preferred, lsn) != nullptr ? &preferred : nullptr;
+  for (const ArchiveHistory& each : catalog.histories) {
+    if (span_with(each, lsn) == nullptr) continue;
+    if (found == nullptr) found = &each;
+    if (found == &each) continue;
+    if (found->folder == each.folder ||
+        writer_of(catalog.histories, *found, lsn) != writer_of(catalog.histories, each, lsn)) {
+      return nullptr;
     }
   }
-  return line.back();
+  return found != nullptr ? found : &preferred;
+}
+
+absl::StatusOr<const ArchiveHistory*> default_history(const ArchiveAccess& access,
+                                                      const ArchiveCatalog& catalog,
+                                                      const Point& point) {
+  const uint64_t unix_ms = point.unix_ms.value_or(UINT64_MAX);
+  const ArchiveHistory* history = history_in_use(catalog.histories, unix_ms);
+  if (history == nullptr) {
+    return ask_for_history(
+        access, catalog,
+        "has the histories of unrelated clusters, or of copies that wrote at the same time");
+  }
+  if (point.lsn.has_value()) history = history_with(catalog, *history, *point.lsn);
+  if (history == nullptr)
+    return ask_for_history(access, catalog, "several histories have that lsn");
+  if (catalog.histories.size() == 1 || unix_ms >= history->begun_ms()) return history;
+  // The restored cluster may have served without `archive`, or the old one may still have served.
+  const uint64_t restored_ms = history->folder->origin()->restored_ms;
+  if (unix_ms < restored_ms) return history;  // before all histories
+  return ask_for_history(
+      access, catalog,
+      base::concat("history ", history->id, " was restored at ", time_text(restored_ms),
+                   ", but is archived only from ", time_text(history->begun_ms())));
 }
 
 absl::StatusOr<const ArchiveHistory*> choose_history(const ArchiveAccess& access,
                                                      const ArchiveCatalog& catalog,
                                                      std::string_view id, const Point& point) {
-  if (id.empty()) {
-    const std::vector<const ArchiveHistory*> line = line_of_restores(catalog.histories);
-    if (!line.empty()) {
-      if (const ArchiveHistory* history = history_at(line, point)) return history;
-      return absl::FailedPreconditionError(
-          base::concat(access.store.shown(),
-                       ": several histories have that lsn. Choose:", list_of_histories(catalog)));
-    }
-  }
+  if (id.empty()) return default_history(access, catalog, point);
   const auto named = histories_named(access, catalog, id);
   if (!named.ok()) return named.status();
   const auto exact = std::ranges::find(*named, id, &ArchiveHistory::id);
   if (exact != named->end()) return *exact;
   if (named->size() == 1) return named->front();
-  return absl::FailedPreconditionError(base::concat(
-      access.store.shown(), ": has the histories of several clusters, or of copies of one. Choose:",
-      list_of_histories(catalog)));
+  return ask_for_history(access, catalog, base::concat("several histories begin with ", id));
 }
 
 absl::Status pass_span(const ArchiveAccess& access, const ArchiveSpan& span, uint64_t unix_ms,
@@ -175,6 +189,23 @@ absl::StatusOr<std::vector<const ArchiveHistory*>> histories_named(const Archive
   if (!named.empty()) return named;
   return absl::NotFoundError(base::concat(access.store.shown(), ": has no history ", history,
                                           ", only:", list_of_histories(catalog)));
+}
+
+std::string choice_text(const ArchiveCatalog& catalog, const ArchiveHistory& chosen) {
+  const ArchiveHistory* other = nullptr;
+  for (const ArchiveHistory& each : catalog.histories) {
+    if (&each == &chosen || each.spans.empty()) continue;
+    if (other == nullptr || each.spans.back()->last_ms() > other->spans.back()->last_ms())
+      other = &each;
+  }
+  if (other == nullptr) return "";
+  const std::string begun = chosen.begun_ms() == 0 ? ""
+                                                   : ", of a restored cluster that began at " +
+                                                         time_text(chosen.begun_ms());
+  return base::concat(
+      "the archive has several histories, and the restore took ", chosen.id, begun,
+      ". If that is the wrong one, such as a test, restore again: the newest other is --history ",
+      other->id, ", which ends at ", time_text(other->spans.back()->last_ms()));
 }
 
 std::string span_text(const ArchiveSpan& span) {

@@ -20,7 +20,7 @@ struct ArchivePoint {
   bool before_next = false;  // a later record is known to be after the time wanted
 };
 
-// `history`: an id or its beginning; empty: along the line of restores.
+// `history`: an id or its beginning; empty: the one in use.
 // kFailedPrecondition: it is not clear which history is meant. kNotFound: the archive does not go
 // back to the point. kOutOfRange: it does not reach the point, or has the moment more than once.
 // kDataLoss: the point is in a gap.
@@ -33,6 +33,10 @@ struct ArchivePoint {
 // The histories whose id begins so. kNotFound, with a list of all: there is none.
 [[nodiscard]] absl::StatusOr<std::vector<const ArchiveHistory*>> histories_named(
     const ArchiveAccess& access, const ArchiveCatalog& catalog, std::string_view history);
+
+// A warning that names the alternative to `chosen`; empty if there is none. The archive cannot tell
+// a test restore beside an idle cluster from one that has replaced it.
+[[nodiscard]] std::string choice_text(const ArchiveCatalog& catalog, const ArchiveHistory& chosen);
 
 // "2026-11-21T10:00:00.000Z (lsn 5) to 2026-11-21T11:00:00.000Z (lsn 90)".
 [[nodiscard]] std::string span_text(const ArchiveSpan& span);

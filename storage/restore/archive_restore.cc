@@ -20,7 +20,8 @@ class ArchiveRestore {
 
   absl::Status load(const ArchiveRestoreOptions& options);
   // REQUIRES for both: load() was OK.
-  absl::StatusOr<RestoredFiles> write_files(const std::string& to, const Incarnation& incarnation);
+  absl::StatusOr<RestoredFiles> write_files(const std::string& to, const Incarnation& incarnation,
+                                            uint64_t now_ms);
   RestoredData take_data() { return replay_.take_data(); }
 
  private:
@@ -46,6 +47,7 @@ absl::Status ArchiveRestore::load(const ArchiveRestoreOptions& options) {
   if (absl::Status status = begin_with_snapshot(*point); !status.ok()) return status;
   if (absl::Status status = apply_log(*point); !status.ok()) return status;
   report_.history = point->history->id;
+  if (options.history.empty()) report_.history_warning = choice_text(*catalog, *point->history);
   report_.commit = report_.position.lsn;  // only committed records are archived
   report_.input_ends_early =
       report_.unix_ms < options.until.unix_ms.value_or(0) && !point->before_next;
@@ -124,16 +126,17 @@ void ArchiveRestore::note_unfinished_end(const ArchiveHistory& history) {
 }
 
 absl::StatusOr<RestoredFiles> ArchiveRestore::write_files(const std::string& to,
-                                                          const Incarnation& incarnation) {
+                                                          const Incarnation& incarnation,
+                                                          uint64_t now_ms) {
   FileSystem& files = access_.files;
   absl::Status status = replay_.write(files, to, incarnation, identity_.node, /*as_member=*/false);
   const bool has_options = identity_.version >= kMembershipOptionsVersion && !standalone_ &&
                            !replay_.membership().empty();
   if (status.ok() && has_options)
     status = save_restored_membership(files, to, replay_.membership());
-  const RecordMark last{report_.position.lsn, report_.position.term, replay_.hlc()};
   if (status.ok())
-    status = save_restored_from(files, to, incarnation, {identity_.incarnation, last});
+    status =
+        save_restored_from(files, to, incarnation, replay_.origin(identity_.incarnation, now_ms));
   identity_.incarnation = incarnation;
   if (!status.ok()) return status;
   return RestoredFiles{report_, identity_};
@@ -162,7 +165,7 @@ absl::StatusOr<RestoredFiles> restore_archive_files(const ArchiveAccess& access,
                                                     base::Progress& progress) {
   ArchiveRestore restore(access, progress);
   if (absl::Status status = restore.load(options); !status.ok()) return status;
-  return restore.write_files(access.scratch, incarnation);
+  return restore.write_files(access.scratch, incarnation, options.now_ms);
 }
 
 absl::StatusOr<RestoredData> restore_archive_data(const ArchiveAccess& access,

@@ -14,8 +14,9 @@
 namespace kvorum::storage {
 
 struct ArchiveRestoreOptions {
-  std::string history;  // an id or its beginning; empty: along the line of restores
+  std::string history;  // an id or its beginning; empty: the one in use
   Point until;
+  uint64_t now_ms = 0;  // Unix time, for the origin of the new cluster
 };
 
 // `incarnation`: of the new cluster; random. Downloads pass through `to`, which is empty after an

@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "base/progress.h"
+#include "storage/archive/object_name.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/keyspace.h"
@@ -32,7 +33,8 @@ struct RestoreReport {
   // `until` is a time after `unix_ms`, and the input does not show that nothing was written
   // between.
   bool input_ends_early = false;
-  std::string history;  // of an archive: the one that was read
+  std::string history;          // of an archive: the one that was read
+  std::string history_warning;  // it was chosen among several, and not by the user
 };
 
 struct RestoredData {
@@ -51,7 +53,12 @@ class Replay {
   // REQUIRES: it is the next record.
   void apply(const RecordView& record);
 
-  [[nodiscard]] Hlc hlc() const { return hlc_; }
+  // Of a new cluster that is made at `now_ms` from what was replayed.
+  [[nodiscard]] ArchiveOrigin origin(const Incarnation& parent, uint64_t now_ms) const {
+    return {.parent = parent,
+            .last = {report_.position.lsn, report_.position.term, hlc_},
+            .restored_ms = now_ms};
+  }
   [[nodiscard]] const std::string& membership() const { return membership_; }
 
   // Writes the snapshot, and the mark that says whether it has users. `as_member`: with the

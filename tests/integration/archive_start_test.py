@@ -7,7 +7,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from lost_records_test import Region, Servers, wait_for
+from lost_records_test import Region, Servers, wait_for, wal_tool
 
 from harness.servers import free_port
 
@@ -267,6 +267,43 @@ class Members(Archives):
         founder.command = usual
         founder.start()
         self.expect_keys(50)
+
+
+class Histories(Archives):
+    def test_a_restore_from_a_backup_replaces_the_old_history(self):
+        node, = self.begin(1)
+        node.ask("BACKUP", str(self.root / "backup"))
+        self.write(node, "unwanted")
+        self.write(node, "also unwanted")
+        self.wait_until_archived()
+        self.destroy()
+        result = wal_tool("restore", "--from", self.root / "backup", "--to", self.root / node.name)
+        self.assertEqual(result.returncode, 0, result.stdout)
+        node.start()
+        self.expect_keys(50)
+        self.write(node, "new")
+        self.wait_until_archived()
+        self.destroy()
+        node.start()
+        self.expect_keys(100)
+        self.assertIn("the newest other is --restore-history ", node.log())
+
+    def test_one_more_start_of_the_old_node_needs_no_choice(self):
+        node, = self.begin(1)
+        node.kill()
+        old = (self.root / node.name).rename(self.root / "old")
+        node.start()
+        self.expect_keys(50)
+        self.write(node, "new")
+        self.wait_until_archived()
+        self.destroy()
+        old.rename(self.root / node.name)
+        node.start()
+        self.expect_keys(50)
+        self.wait_until_archived()
+        self.destroy()
+        node.start()
+        self.expect_keys(100)
 
 
 if __name__ == "__main__":

@@ -43,8 +43,8 @@ class ArchiveRestoreTest : public testing::Test {
   std::string restore(const Point& until = {}, const std::string& history = "") {
     to_ = base::concat("new", ++restores_);
     base::Progress hidden(false);
-    const auto report =
-        restore_archive(*store_, disk_, {history, until}, to_, new_cluster(), hidden);
+    const auto report = restore_archive(*store_, disk_, {history, until, *at_second(100).unix_ms},
+                                        to_, new_cluster(), hidden);
     if (!report.ok()) {
       EXPECT_TRUE(disk_.list(to_)->empty());
       return report.status().ToString();
@@ -189,6 +189,9 @@ TEST_F(ArchiveRestoreTest, AlongALineOfRestoresTheHistoryWithTheMomentIsTaken) {
   EXPECT_THAT(restore(at_lsn(14)), HasSubstr("several histories have that lsn"));
   EXPECT_EQ(restore(at_second(14)), "14 keys from 5");
   EXPECT_EQ(restore(at_lsn(22)), "22 keys from 5");
+  // Between the restore and the child's first archiving process, either may have served.
+  EXPECT_EQ(restore(at_second(99)), "30 keys from 5");
+  EXPECT_THAT(restore(at_second(105)), HasSubstr("is archived only from 2023-11-15T12:01:52"));
   // The parent still runs, so the child is a clone and does not replace it.
   log_.now_ms = child.now_ms;
   log_.write(1);
@@ -209,6 +212,80 @@ TEST_F(ArchiveRestoreTest, PruningLeavesForeignFilesAndTheNewestMoments) {
   EXPECT_EQ(restore(at_lsn(25)), "25 keys from 25");
   EXPECT_EQ(restore(), "30 keys from 25");
   EXPECT_THAT(restore(at_lsn(24)), HasSubstr("goes back to lsn 25"));
+}
+
+// The original, cluster 1, has written until second 30.
+class HistoryChoiceTest : public ArchiveRestoreTest {
+ protected:
+  // A cluster that is restored from lsn 12 of `parent` at that second, and writes once a second.
+  void add_restored(uint8_t cluster, uint8_t parent, uint64_t second, int writes) {
+    ArchivedLog child(disk_, base::concat("child", int{cluster}), cluster);
+    child.write(12);
+    child.now_ms = *at_second(second).unix_ms;
+    ArchiveOrigin origin{{}, child.mark(12), child.now_ms, child.now_ms};
+    origin.parent.fill(parent);
+    ASSERT_TRUE(
+        store_->put(archive_folder_name(child.writer.incarnation), origin.name(), "x").ok());
+    child.write(writes);
+    child.put_snapshot(*store_, 12, 0);
+    if (writes > 0) child.put_log(*store_, 12, 12 + writes);
+  }
+  void original_logs_at(uint64_t second, bool write) {
+    log_.now_ms = *at_second(second - 1).unix_ms;
+    write ? log_.write(1) : log_.write_membership("");
+    log_.put_log(*store_, last_, last_ + 1);
+    ++last_;
+  }
+  // The beginning of the history's id.
+  std::string chosen(const Point& until = {}) {
+    const std::string result = restore(until);
+    if (result.find("Choose:") != std::string::npos) return "refused";
+    return result.find(" keys from ") != std::string::npos ? report_.history.substr(0, 2) : result;
+  }
+
+  uint64_t last_ = 30;
+};
+
+TEST_F(HistoryChoiceTest, TheLaterOfTwoRestoresReplacesTheEarlier) {
+  EXPECT_EQ(chosen(), "01");
+  EXPECT_EQ(report_.history_warning, "");
+  add_restored(4, 1, 100, 5);
+  add_restored(3, 1, 200, 0);
+  EXPECT_EQ(chosen(), "03");
+  EXPECT_THAT(report_.history_warning, HasSubstr("--history 0404"));
+  EXPECT_EQ(chosen(at_second(150)), "04");
+  EXPECT_EQ(chosen(at_second(20)), "01");
+  EXPECT_EQ(restore({}, "04"), "17 keys from 12");
+  EXPECT_EQ(report_.history_warning, "");
+}
+
+TEST_F(HistoryChoiceTest, AStartOfTheOldClusterChangesNothing) {
+  add_restored(3, 1, 100, 5);
+  original_logs_at(500, /*write=*/false);
+  EXPECT_EQ(chosen(), "03");
+}
+
+TEST_F(HistoryChoiceTest, TheOriginalIsTakenOnceItHasOutlivedATest) {
+  add_restored(3, 1, 100, 10);
+  original_logs_at(105, /*write=*/true);
+  EXPECT_EQ(chosen(), "refused");
+  original_logs_at(115, /*write=*/true);
+  EXPECT_EQ(chosen(), "refused");
+  original_logs_at(121, /*write=*/true);
+  EXPECT_EQ(chosen(), "01");
+  EXPECT_EQ(chosen(at_second(106)), "01");
+}
+
+TEST_F(HistoryChoiceTest, TheUserChoosesOnlyOnceAfterTwoClustersHaveWritten) {
+  add_restored(3, 1, 25, 10);
+  EXPECT_EQ(chosen(), "refused");
+  add_restored(4, 3, 100, 1);
+  EXPECT_EQ(chosen(), "04");
+}
+
+TEST_F(HistoryChoiceTest, ARestoreOfAnUnrelatedClusterReplacesNothing) {
+  add_restored(3, 9, 100, 5);
+  EXPECT_EQ(chosen(), "refused");
 }
 
 }  // namespace

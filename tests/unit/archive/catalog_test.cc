@@ -147,7 +147,7 @@ TEST_F(CatalogTest, CopiesThatWriteAtTheSameTimeAreTwoHistories) {
   leader_.put_log(30, 39);
   const ArchiveFolder folder = store_.folder();
   EXPECT_EQ(spans_of(folder), "5-39 | 5-33");
-  EXPECT_TRUE(line_of_restores(find_histories(folder)).empty());
+  EXPECT_EQ(history_in_use(find_histories(folder)), nullptr);
 }
 
 TEST_F(CatalogTest, AMissingObjectEndsTheSpanAndAsksForASnapshot) {

@@ -7,6 +7,7 @@
 #include "storage/archive/log_object.h"
 #include "storage/archive/object_name.h"
 #include "storage/archive/snapshot_object.h"
+#include "storage/keyspace/effect.h"
 #include "tests/support/archived_log.h"
 #include "tests/support/simulated_disk.h"
 
@@ -14,7 +15,7 @@ namespace kvorum::storage {
 namespace {
 
 constexpr std::string_view kGoldenLogName =
-    "log-0000000064-3-18bd2d9ea000000-6e-4-18bd2d9fd880002-18bd2d9ea01-1387-ea60-400-c0ffee-m14."
+    "log-0000000064-3-18bd2d9ea000000-6e-4-18bd2d9fd880002-18bd2d9ea01-1387-9-ea60-400-c0ffee-m14."
     "kva";
 
 ArchiveObject golden_log_object() {
@@ -24,7 +25,8 @@ ArchiveObject golden_log_object() {
           .min_ms = 0x18bd2d9ea01,
           .max_ms = 0x18bd2d9fd88,
           .bytes = 1024,
-          .crc = 0xc0ffee};
+          .crc = 0xc0ffee,
+          .write_ms = 0x18bd2d9fd80};
 }
 
 TEST(ObjectName, HasTheDocumentedText) {
@@ -34,12 +36,13 @@ TEST(ObjectName, HasTheDocumentedText) {
   object.kind = ArchiveObject::Kind::kSnapshot;
   object.writer.standalone = true;
   object.to = {};
+  object.write_ms = 0;
   object.max_ms = object.min_ms;
   EXPECT_EQ(object.name(),
-            "snap-0000000064-3-18bd2d9ea000000-0-0-0-18bd2d9ea01-0-ea60-400-c0ffee-s14.kvs");
+            "snap-0000000064-3-18bd2d9ea000000-0-0-0-18bd2d9ea01-0-0-ea60-400-c0ffee-s14.kvs");
   EXPECT_EQ(parse_object_name({}, object.name()), object);
-  ArchiveOrigin origin{{1, 2}, {Lsn{10}, Term{2}, Hlc{255}}, 16};
-  EXPECT_EQ(origin.name(), "origin-01020000000000000000000000000000-a-2-ff-10.kvo");
+  ArchiveOrigin origin{{1, 2}, {Lsn{10}, Term{2}, Hlc{255}}, 16, 12};
+  EXPECT_EQ(origin.name(), "origin-01020000000000000000000000000000-a-2-ff-c-10.kvo");
   EXPECT_EQ(parse_origin_name(origin.name()), origin);
   EXPECT_EQ(archive_folder_name(origin.parent), "history-01020000000000000000000000000000");
   EXPECT_EQ(parse_archive_folder_name(archive_folder_name(origin.parent)), origin.parent);
@@ -69,8 +72,25 @@ TEST(ObjectName, HasAtMost143CharactersAfterYearsOfWrites) {
                              .min_ms = 0x1ff'ffff'ffff,
                              .max_ms = 0x2ff'ffff'ffff,
                              .bytes = 0xffff'ffff,
-                             .crc = 0xffff'ffff};
+                             .crc = 0xffff'ffff,
+                             .write_ms = 0x2f0'0000'0001};
   EXPECT_LE(object.name().size(), 143u);
+}
+
+TEST(ClientWrite, IsNotWhatAnUnusedClusterLogsByItself) {
+  const auto is_write = [](const Effect& effect) {
+    std::string payload;
+    encode_effect(effect, payload);
+    RecordView record;
+    record.header.kind = RecordKind::kEffects;
+    record.payload = payload;
+    return is_client_write(record);
+  };
+  EXPECT_TRUE(is_write({.kind = EffectKind::kDelete, .key = "k"}));
+  EXPECT_TRUE(is_write({.kind = EffectKind::kFlush, .database = kAllDatabases}));
+  EXPECT_FALSE(is_write({.kind = EffectKind::kDelete, .expired = true, .key = "k"}));
+  EXPECT_FALSE(is_write({.kind = EffectKind::kSet, .database = kSystemDatabase, .key = "k"}));
+  EXPECT_FALSE(is_write({.kind = EffectKind::kRegionNote, .value = "heartbeat"}));
 }
 
 class LogObjectTest : public testing::Test {
@@ -102,6 +122,8 @@ TEST_F(LogObjectTest, IsAHeaderAndTheRecordsWithoutPadding) {
             "\0\0\xe8\x41\xda\xd2\x8b\x01"s);
   EXPECT_EQ(log.bytes.size(), 52 + kRecordHeaderBytes + 1);
   EXPECT_EQ(log.object.min_ms, ArchivedLog::kStartMs + 2000);
+  EXPECT_EQ(log.object.write_ms, 0u);
+  EXPECT_EQ(log_.log_object(0, 2).object.write_ms, ArchivedLog::kStartMs + 1000);
 }
 
 TEST_F(LogObjectTest, RecordsLargerThanOneReadComeBack) {
