@@ -1,6 +1,7 @@
 #include "server/archive/archive_hold.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/log/wal.h"
 
@@ -8,6 +9,9 @@ namespace kvorum::server {
 
 void ArchiveHold::tick(int64_t now_us, std::optional<storage::Lsn> needed, uint64_t most_bytes) {
   constexpr int64_t kSampleUs = 10'000'000, kLeastUs = 60'000'000, kMostUs = 600'000'000;
+  // Measuring the log takes a pass over all its segments.
+  if (std::exchange(needed_, needed) == needed && now_us < next_us_) return;
+  next_us_ = now_us + 1'000'000;
   const storage::Wal& wal = log_.wal();
   if (samples_.empty()) {
     samples_.push_back({now_us, wal.oldest_lsn()});

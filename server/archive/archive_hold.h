@@ -28,6 +28,8 @@ class ArchiveHold {
   RecordLog& log_;
   std::deque<Sample> samples_;  // oldest first
   LogPin pin_;
+  std::optional<storage::Lsn> needed_;  // at the last measurement
+  int64_t next_us_ = 0;                 // of the next one
 };
 
 }  // namespace kvorum::server

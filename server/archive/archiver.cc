@@ -52,23 +52,13 @@ bool Archiver::tick() {
   constexpr int64_t kTickUs = 50'000;
   if (shown_.empty() || !task_.cluster.status.started || now_us() < tick_us_) return false;
   tick_us_ = now_us() + kTickUs;
-  const RecordLog& log = task_.log;
-  if (lead_.has_value() && (!log.leading() || log.term() != lead_->term)) lead_.reset();
-  if (!lead_.has_value() && log.leading()) {
-    lead_ = Leadership{
-        .term = log.term(), .current_us = now_us(), .uptime_offset_ms = -now_us() / 1000};
-    for (Worker* worker : {&log_, &bulk_}) note_outcome(*worker, absl::OkStatus());
-    log_.next_us = bulk_.next_us = 0;
-  }
-  const auto is_free = [&](const Worker& each) { return !each.busy && now_us() >= each.next_us; };
+  follow_leadership();
   std::optional<Lsn> needed;
   if (lead_.has_value()) {
-    note_progress();
-    const bool stopping = now_us() < stopping_until_us_;
-    if (stopping && log_.trouble.empty()) log_.next_us = 0;
-    if (is_free(log_)) lead_->surveyed ? upload_log() : survey();
-    if (is_free(bulk_) && lead_->surveyed && !stopping) seek_snapshot();
-    if (is_free(bulk_) && !lead_->after_gap && now_us() >= lead_->check_us) check_and_prune();
+    const Lsn commit = task_.log.commit().lsn;
+    lead_->lag.note(now_us(), commit, is_empty() ? commit : lead_->tip.lsn);
+    start_log_job();
+    start_bulk_job();
     if (lead_->lent != nullptr) needed = lead_->lent->lsn;
     if (!lead_->after_gap) needed = lead_->tip.lsn;
   }
@@ -76,13 +66,33 @@ bool Archiver::tick() {
   return false;
 }
 
-// Uploads the last records at once. A leader hands over meanwhile, so that writes do not wait.
+void Archiver::follow_leadership() {
+  const RecordLog& log = task_.log;
+  if (lead_.has_value() && (!log.leading() || log.term() != lead_->term)) lead_.reset();
+  if (lead_.has_value() || !log.leading()) return;
+  lead_ = Leadership{.term = log.term(), .uptime_offset_ms = -now_us() / 1000};
+  for (Worker* worker : {&log_, &bulk_}) note_outcome(*worker, absl::OkStatus());
+  log_.next_us = bulk_.next_us = 0;
+}
+
+void Archiver::start_log_job() {
+  if (stopping() && log_.trouble.empty()) log_.next_us = 0;
+  if (is_free(log_)) lead_->surveyed ? upload_log() : survey();
+}
+
+void Archiver::start_bulk_job() {
+  if (is_free(bulk_) && lead_->surveyed && !stopping()) seek_snapshot();
+  if (is_free(bulk_) && !lead_->after_gap && now_us() >= lead_->check_us) check_and_prune();
+}
+
+// Starts the last upload at once, as a leader hands over meanwhile so that writes do not wait.
 bool Archiver::may_stop() {
-  if (now_us() >= stopping_until_us_) log_.next_us = 0;  // also after a failure, once
-  constexpr int64_t kAskedAgainUs = 500'000;             // otherwise the stop was aborted
+  constexpr int64_t kAskedAgainUs = 500'000;  // otherwise the stop was aborted
+  if (shown_.empty() || !task_.cluster.status.started) return true;
+  if (!stopping()) log_.next_us = 0;  // also after a failure, once
   stopping_until_us_ = now_us() + kAskedAgainUs;
-  tick_us_ = 0;
-  tick();
+  follow_leadership();
+  if (lead_.has_value()) start_log_job();
   if (log_.busy) return false;
   if (!lead_.has_value() || !log_.trouble.empty()) return true;
   return lead_->surveyed && (lead_->after_gap || lead_->tip.lsn >= task_.log.commit().lsn);
@@ -190,16 +200,6 @@ void Archiver::note_gap(std::string_view reason) {
   lead_->lent = nullptr;
 }
 
-void Archiver::note_progress() {
-  Leadership& lead = *lead_;
-  const Lsn commit = task_.log.commit().lsn;
-  if (lead.tip.lsn >= commit || is_empty()) lead.current_us = now_us();
-  if (lead.tip.lsn < lead.goal) return;
-  lead.current_us = std::max(lead.current_us, lead.goal_us);
-  lead.goal = commit;
-  lead.goal_us = now_us();
-}
-
 void Archiver::upload_log() {
   if (lead_->after_gap || lead_->tip.lsn >= task_.log.commit().lsn) return;
   const storage::Position last = uploadable();
@@ -210,7 +210,7 @@ void Archiver::upload_log() {
   log_.next_us = now_us() + task_.options.archive_interval_s * kSecondUs;
   run(
       log_, [upload = std::move(upload)](ArchiveJobs& jobs) { return jobs.upload_log(upload); },
-      [this, last, taken_us = now_us()](const absl::StatusOr<ArchiveObject>& object) {
+      [this, last](const absl::StatusOr<ArchiveObject>& object) {
         if (absl::IsOutOfRange(object.status())) note_gap(base::view(object.status().message()));
         if (!object.ok()) return;
         lead_->tip = object->to;
@@ -218,7 +218,6 @@ void Archiver::upload_log() {
         ++counts_.objects;
         counts_.bytes += object->bytes;
         if (object->to.lsn < last.lsn) log_.next_us = 0;
-        if (object->to.lsn == last.lsn) lead_->current_us = taken_us;
       });
 }
 
@@ -331,8 +330,7 @@ std::optional<ArchiveFigures> Archiver::figures() const {
   figures.leads = true;
   figures.state = is_empty() ? "empty" : lead_->after_gap ? "starting" : "current";
   figures.lsn = lead_->tip.lsn.value();
-  if (lead_->tip.lsn < task_.log.commit().lsn)
-    figures.lag_ms = (now_us() - lead_->current_us) / 1000;
+  figures.lag_ms = lead_->lag.lag_ms(now_us(), lead_->tip.lsn);
   if (figures.lsn != 0) {
     const auto written_ms = storage::HybridLogicalClock::wall_ms(lead_->tip.hlc);
     figures.age_ms = std::max<int64_t>(0, task_.clock.now_ms() - static_cast<int64_t>(written_ms));

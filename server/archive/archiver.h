@@ -13,6 +13,7 @@
 
 #include "server/archive/archive_hold.h"
 #include "server/archive/archive_jobs.h"
+#include "server/archive/archive_lag.h"
 #include "server/archive/handlers.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/persistence.h"
@@ -41,16 +42,14 @@ class Archiver final : public LoopParticipant {
   // What this node knows of the archive while it leads in one term.
   struct Leadership {
     storage::Term term{0};
-    // The archive has all that was committed at `current_us`, and at `goal_us` once it has `goal`.
-    int64_t current_us = 0, goal_us = 0;
-    storage::Lsn goal{0};
+    ArchiveLag lag = {};
     bool surveyed = false, has_objects = false;
     // The newest archived record. With `after_gap` the log cannot go on from it, and it is zeros if
     // there is none.
     storage::RecordMark tip = {};
     bool after_gap = true;
-    int64_t uptime_offset_ms =
-        0;  // added to the monotonic clock, it gives ArchiveWriter::uptime_ms
+    // Added to the monotonic clock, it gives ArchiveWriter::uptime_ms.
+    int64_t uptime_offset_ms = 0;
     storage::ArchiveObject snapshot = {};  // the newest
     uint64_t log_bytes = 0;                // since then
     bool lacks_snapshot = false;
@@ -59,6 +58,9 @@ class Archiver final : public LoopParticipant {
     int64_t check_us = 0;
   };
 
+  void follow_leadership();
+  void start_log_job();
+  void start_bulk_job();
   template <typename Work, typename Done>
   void run(Worker& worker, Work work, Done done);
   void note_outcome(Worker& worker, const absl::Status& status);
@@ -66,7 +68,6 @@ class Archiver final : public LoopParticipant {
   void take_survey(const ArchiveSurvey& found, storage::Lsn oldest);
   void continue_at(const storage::Continuation& found);
   void note_gap(std::string_view reason);
-  void note_progress();
   void upload_log();
   void seek_snapshot();
   void upload_snapshot();
@@ -75,6 +76,10 @@ class Archiver final : public LoopParticipant {
   [[nodiscard]] bool is_empty() const;
   [[nodiscard]] uint64_t log_limit() const;
   [[nodiscard]] storage::ArchiveWriter writer() const;
+  [[nodiscard]] bool is_free(const Worker& worker) const {
+    return !worker.busy && now_us() >= worker.next_us;
+  }
+  [[nodiscard]] bool stopping() const { return now_us() < stopping_until_us_; }
   [[nodiscard]] int64_t now_us() const { return task_.clock.monotonic_us(); }
 
   TaskContext& task_;

@@ -1,6 +1,7 @@
 // The archiver of three nodes, against a store that fails, repeats and reorders.
 #include <random>
 
+#include "server/archive/archive_lag.h"
 #include "server/archive/handlers.h"
 #include "storage/archive/archive.h"
 #include "storage/log/wal.h"
@@ -157,6 +158,18 @@ TEST_F(ClusterArchive, AnArchiveThatWasEmptiedGetsANewSnapshot) {
   ASSERT_TRUE(wait_for([&] { return figures().counts.objects > before.counts.objects; }, 15'000));
   EXPECT_TRUE(has_logged(*leads, "ALARM: objects are missing"));
   expect_whole();
+}
+
+TEST(ArchiveLagTest, IsTheWaitOfTheOldestMissingRecord) {
+  using storage::Lsn;
+  ArchiveLag lag;
+  for (uint64_t second = 1; second <= 3600; ++second)
+    lag.note(static_cast<int64_t>(second) * 1'000'000, Lsn{second}, Lsn{0});
+  const int64_t now_us = 3'601'000'000;
+  EXPECT_EQ(lag.lag_ms(now_us, Lsn{0}), 3'600'000);
+  EXPECT_GE(lag.lag_ms(now_us, Lsn{3590}), 10'000);
+  EXPECT_LE(lag.lag_ms(now_us, Lsn{3590}), 18'000);
+  EXPECT_EQ(lag.lag_ms(now_us, Lsn{3600}), 0);
 }
 
 class DrawnArchive : public ClusterArchive, public testing::WithParamInterface<int> {};
