@@ -202,8 +202,11 @@ void Archiver::note_gap(std::string_view reason) {
 
 void Archiver::upload_log() {
   if (lead_->after_gap || lead_->tip.lsn >= task_.log.commit().lsn) return;
+  if (lead_->sync_goal == Lsn{0}) lead_->sync_goal = task_.log.commit().lsn;
   const storage::Position last = uploadable();
-  if (last.lsn <= lead_->tip.lsn) return;
+  // A leader that stops cannot wait for the sync: it is handing over.
+  if (last.lsn <= lead_->tip.lsn || (last.lsn < lead_->sync_goal && !stopping())) return;
+  lead_->sync_goal = Lsn{0};
   LogUpload upload{lead_->tip, task_.log.wal().plan(lead_->tip.lsn.next()), task_.log.truncations(),
                    writer(), persistence_.room_for_others()};
   upload.plan.last = last;

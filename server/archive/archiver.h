@@ -48,6 +48,7 @@ class Archiver final : public LoopParticipant {
     // there is none.
     storage::RecordMark tip = {};
     bool after_gap = true;
+    storage::Lsn sync_goal{0};  // a due upload waits until this record is synced; 0: none does
     // Added to the monotonic clock, it gives ArchiveWriter::uptime_ms.
     int64_t uptime_offset_ms = 0;
     storage::ArchiveObject snapshot = {};  // the newest

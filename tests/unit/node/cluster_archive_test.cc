@@ -94,6 +94,19 @@ TEST_F(ClusterArchive, SteadyWritesTakeOneObjectInEachInterval) {
   expect_whole();
 }
 
+TEST_F(ClusterArchive, WithoutFsyncNoWriteWaitsForASecondInterval) {
+  begin({{"fsync", "never"}});
+  write();
+  wait_until_current();
+  std::vector<uint64_t> lsns;
+  for (size_t i = 0; i < 300; ++i, run_ms(100)) {
+    write();
+    lsns.push_back(leader()->node->log().last().lsn.value());
+    ASSERT_GE(figures().lsn, i < 55 ? uint64_t{0} : lsns[i - 55]);
+  }
+  EXPECT_LE(bucket.puts, 9u);
+}
+
 TEST_F(ClusterArchive, ANewLeaderLeavesNoGapThoughItHasTakenSnapshots) {
   begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
   write();
