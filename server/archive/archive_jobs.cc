@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/archive/idle_record.h"
 #include "storage/archive/archive.h"
 #include "storage/archive/origin.h"
 #include "storage/archive/snapshot_object.h"
@@ -14,6 +15,8 @@ namespace {
 using storage::ArchiveChain;
 using storage::ArchiveObject;
 using storage::RecordMark;
+
+constexpr size_t kLogObjectBytes = 15 << 20, kLogSliceBytes = 512 << 10;
 
 bool is_gone_from_log(const absl::Status& status) {
   return absl::IsNotFound(status) || absl::IsDataLoss(status);
@@ -53,47 +56,58 @@ absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan,
   return found;
 }
 
-absl::StatusOr<ArchiveObject> ArchiveJobs::upload_log(const LogUpload& upload) {
-  absl::Status status;
-  if (!unconfirmed_.has_value() || unconfirmed_->object.from != upload.after) {
+absl::StatusOr<LogProgress> ArchiveJobs::upload_log(const LogUpload& upload) {
+  if (std::exchange(after_, upload.after) != upload.after) {
+    builder_.reset();
     unconfirmed_.reset();
-    status = read_object(upload);
   }
-  if (!status.ok()) {
-    reader_ = nullptr;
-    return is_gone_from_log(status) ? absl::OutOfRangeError(status.message()) : status;
+  if (!unconfirmed_.has_value()) {
+    if (const absl::Status status = read_records(upload); !status.ok()) {
+      reader_ = nullptr;
+      builder_.reset();
+      return is_gone_from_log(status) ? absl::OutOfRangeError(status.message()) : status;
+    }
+    if (!has_writes_ && !upload.flush && builder_->bytes() < kLogObjectBytes) {
+      return LogProgress{.last = builder_->last().lsn};
+    }
+    unconfirmed_ = std::move(*builder_).finish(upload.writer);
+    builder_.reset();
   }
   const ArchiveObject object = unconfirmed_->object;
-  status = check_room(object.bytes, upload.room);
+  absl::Status status = check_room(object.bytes, upload.room);
   if (status.ok()) status = store_->put(object.folder(), object.name(), unconfirmed_->bytes);
   if (!status.ok()) return status;
   unconfirmed_.reset();
-  return object;
+  return LogProgress{object.to.lsn, object, has_writes_};
 }
 
-absl::Status ArchiveJobs::read_object(const LogUpload& upload) {
-  constexpr size_t kObjectBytes = 15 << 20, kSliceBytes = 512 << 10;
-  const storage::Lsn first = upload.after.lsn.next();
+absl::Status ArchiveJobs::read_records(const LogUpload& upload) {
+  if (!builder_.has_value()) {
+    builder_.emplace(upload.after);
+    builder_->reserve(kLogObjectBytes + kLogSliceBytes);  // growing would need twice the memory
+    has_writes_ = false;
+  }
+  const storage::Lsn first = builder_->last().lsn.next();
   const bool only_grown = std::exchange(truncations_, upload.truncations) == upload.truncations;
   if (reader_ != nullptr && reader_->next() == first && only_grown) {
     reader_->extend(upload.plan);
   } else {
     reader_ = std::make_unique<storage::LogReader>(access_.files, upload.plan, first);
   }
-  storage::LogObjectBuilder builder(upload.after);
-  builder.reserve(kObjectBytes + kSliceBytes);  // growing would need twice the memory
   storage::LogReader::Slice slice;
-  while (builder.bytes() < kObjectBytes) {
-    const absl::StatusOr<bool> more = reader_->read_some(kSliceBytes, slice);
+  while (builder_->bytes() < kLogObjectBytes) {
+    const absl::StatusOr<bool> more = reader_->read_some(kLogSliceBytes, slice);
     if (!more.ok()) return more.status();
     if (!*more) break;
-    for (std::string_view rest = slice.bytes; !rest.empty();)
-      builder.add(storage::take_record(rest));
+    for (std::string_view rest = slice.bytes; !rest.empty();) {
+      const storage::RecordView record = storage::take_record(rest);
+      has_writes_ = has_writes_ || !is_idle_record(record);
+      builder_->add(record);
+    }
   }
-  if (builder.empty()) return absl::NotFoundError("the log does not go back that far");
+  if (builder_->empty()) return absl::NotFoundError("the log does not go back that far");
   // It would keep a buffer as large as the largest record.
-  if (builder.bytes() > 2 * kObjectBytes) reader_ = nullptr;
-  unconfirmed_ = std::move(builder).finish(upload.writer);
+  if (builder_->bytes() > 2 * kLogObjectBytes) reader_ = nullptr;
   return absl::OkStatus();
 }
 

@@ -30,7 +30,14 @@ struct LogUpload {
   // LogUploads with the same value see a log that has only grown.
   uint64_t truncations = 0;
   storage::ArchiveWriter writer;
-  uint64_t room = 0;  // on the log's disk
+  uint64_t room = 0;   // on the log's disk
+  bool flush = false;  // upload also if all records are idle (idle_record.h)
+};
+
+struct LogProgress {
+  storage::Lsn last{0};  // every record up to here is archived, or idle
+  std::optional<storage::ArchiveObject> object = {};  // if one was uploaded
+  bool had_writes = false;                            // not all of its records were idle
 };
 
 struct SnapshotUpload {
@@ -54,8 +61,8 @@ class ArchiveJobs {
   // `plan` has the whole log, which begins with the record `oldest`.
   [[nodiscard]] absl::StatusOr<ArchiveSurvey> survey(const storage::LogPlan& plan,
                                                      storage::Lsn oldest);
-  // Uploads one object. kOutOfRange: the log no longer has its records.
-  [[nodiscard]] absl::StatusOr<storage::ArchiveObject> upload_log(const LogUpload& upload);
+  // Uploads at most one object. kOutOfRange: the log no longer has its records.
+  [[nodiscard]] absl::StatusOr<LogProgress> upload_log(const LogUpload& upload);
   [[nodiscard]] absl::StatusOr<storage::ArchiveObject> upload_snapshot(
       const SnapshotUpload& upload);
   // Prunes the chain that has the record `request.tip`, which may have grown since. False: that
@@ -65,7 +72,7 @@ class ArchiveJobs {
   void cancel() { store_->cancel(); }
 
  private:
-  absl::Status read_object(const LogUpload& upload);
+  absl::Status read_records(const LogUpload& upload);
   void remove_old_downloads(const storage::Incarnation& incarnation);
   absl::Status check_room(uint64_t needed, uint64_t room);
 
@@ -75,6 +82,10 @@ class ArchiveJobs {
   // Kept between uploads, as a new reader has to search its segment.
   std::unique_ptr<storage::LogReader> reader_;
   uint64_t truncations_ = 0;
+  // The next object, which begins after `after_`. Idle records wait here for a write.
+  std::optional<storage::LogObjectBuilder> builder_;
+  storage::RecordMark after_;
+  bool has_writes_ = false;
   // A failed upload may have arrived. The same object again leaves no overlap in the archive.
   std::optional<storage::LogObject> unconfirmed_;
 };

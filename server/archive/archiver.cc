@@ -56,7 +56,7 @@ bool Archiver::tick() {
   std::optional<Lsn> needed;
   if (lead_.has_value()) {
     const Lsn commit = task_.log.commit().lsn;
-    lead_->lag.note(now_us(), commit, is_empty() ? commit : lead_->tip.lsn);
+    lead_->lag.note(now_us(), commit, is_empty() ? commit : lead_->covered());
     start_log_job();
     start_bulk_job();
     if (lead_->lent != nullptr) needed = lead_->lent->lsn;
@@ -95,12 +95,12 @@ bool Archiver::may_stop() {
   if (lead_.has_value()) start_log_job();
   if (log_.busy) return false;
   if (!lead_.has_value() || !log_.trouble.empty()) return true;
-  return lead_->surveyed && (lead_->after_gap || lead_->tip.lsn >= task_.log.commit().lsn);
+  return lead_->surveyed && (lead_->after_gap || lead_->covered() >= task_.log.commit().lsn);
 }
 
 void Archiver::close() {
   if (shown_.empty()) return;
-  if (lead_.has_value() && lead_->tip.lsn < task_.log.commit().lsn && !is_empty()) {
+  if (lead_.has_value() && lead_->covered() < task_.log.commit().lsn && !is_empty()) {
     task_.host.log(
         LogLevel::kWarning,
         base::concat("stopping before the archive is complete: it may lack records up to lsn ",
@@ -196,32 +196,50 @@ void Archiver::note_gap(std::string_view reason) {
                  base::concat("ALARM: the archive has a gap after lsn ", lead_->tip.lsn.value(),
                               ", and begins anew with a snapshot: ", reason));
   lead_->after_gap = true;
+  lead_->idle_until = Lsn{0};
   lead_->wanted_cut = Lsn{0};
   lead_->lent = nullptr;
 }
 
 void Archiver::upload_log() {
-  if (lead_->after_gap || lead_->tip.lsn >= task_.log.commit().lsn) return;
-  if (lead_->sync_goal == Lsn{0}) lead_->sync_goal = task_.log.commit().lsn;
+  Leadership& lead = *lead_;
+  const Lsn commit = task_.log.commit().lsn;
+  // Idle records wait for a write, unless a snapshot waits for them, or a node may soon drop them.
+  const bool flush =
+      (lead.lent != nullptr && lead.lent->lsn > lead.tip.lsn) || hold_.may_lose_soon(lead.tip.lsn);
+  const bool due = (flush ? lead.tip.lsn : lead.covered()) < commit;
+  if (lead.after_gap || !due) return;
+  if (lead.sync_goal == Lsn{0}) lead.sync_goal = commit;
   const storage::Position last = uploadable();
   // A leader that stops cannot wait for the sync: it is handing over.
-  if (last.lsn <= lead_->tip.lsn || (last.lsn < lead_->sync_goal && !stopping())) return;
-  lead_->sync_goal = Lsn{0};
-  LogUpload upload{lead_->tip, task_.log.wal().plan(lead_->tip.lsn.next()), task_.log.truncations(),
-                   writer(), persistence_.room_for_others()};
+  if (last.lsn <= lead.tip.lsn || (last.lsn < lead.sync_goal && !stopping())) return;
+  lead.sync_goal = Lsn{0};
+  LogUpload upload{.after = lead.tip,
+                   .plan = task_.log.wal().plan(lead.tip.lsn.next()),
+                   .truncations = task_.log.truncations(),
+                   .writer = writer(),
+                   .room = persistence_.room_for_others(),
+                   .flush = flush};
   upload.plan.last = last;
   log_.next_us = now_us() + task_.options.archive_interval_s * kSecondUs;
   run(
       log_, [upload = std::move(upload)](ArchiveJobs& jobs) { return jobs.upload_log(upload); },
-      [this, last](const absl::StatusOr<ArchiveObject>& object) {
-        if (absl::IsOutOfRange(object.status())) note_gap(base::view(object.status().message()));
-        if (!object.ok()) return;
-        lead_->tip = object->to;
-        lead_->log_bytes += object->bytes;
-        ++counts_.objects;
-        counts_.bytes += object->bytes;
-        if (object->to.lsn < last.lsn) log_.next_us = 0;
+      [this, last](const absl::StatusOr<LogProgress>& progress) {
+        if (absl::IsOutOfRange(progress.status()))
+          note_gap(base::view(progress.status().message()));
+        if (progress.ok()) take_progress(*progress, last.lsn);
       });
+}
+
+void Archiver::take_progress(const LogProgress& progress, Lsn wanted) {
+  lead_->idle_until = progress.last;
+  // Only an upload of all waiting writes begins an interval.
+  if (!progress.had_writes || progress.last < wanted) log_.next_us = 0;
+  if (!progress.object.has_value()) return;
+  lead_->tip = progress.object->to;
+  lead_->log_bytes += progress.object->bytes;
+  ++counts_.objects;
+  counts_.bytes += progress.object->bytes;
 }
 
 // Beyond this, a snapshot is cheaper to upload and to restore than the log.
@@ -332,8 +350,8 @@ std::optional<ArchiveFigures> Archiver::figures() const {
   if (!lead_.has_value()) return figures;
   figures.leads = true;
   figures.state = is_empty() ? "empty" : lead_->after_gap ? "starting" : "current";
-  figures.lsn = lead_->tip.lsn.value();
-  figures.lag_ms = lead_->lag.lag_ms(now_us(), lead_->tip.lsn);
+  figures.lsn = lead_->covered().value();
+  figures.lag_ms = lead_->lag.lag_ms(now_us(), lead_->covered());
   if (figures.lsn != 0) {
     const auto written_ms = storage::HybridLogicalClock::wall_ms(lead_->tip.hlc);
     figures.age_ms = std::max<int64_t>(0, task_.clock.now_ms() - static_cast<int64_t>(written_ms));

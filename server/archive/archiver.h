@@ -6,6 +6,7 @@
 // repeats what its successor writes, and a power cut takes back nothing that the archive has.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -48,7 +49,8 @@ class Archiver final : public LoopParticipant {
     // there is none.
     storage::RecordMark tip = {};
     bool after_gap = true;
-    storage::Lsn sync_goal{0};  // a due upload waits until this record is synced; 0: none does
+    storage::Lsn idle_until{0};  // the records after the tip, up to here, are idle (idle_record.h)
+    storage::Lsn sync_goal{0};   // a due upload waits until this record is synced; 0: none does
     // Added to the monotonic clock, it gives ArchiveWriter::uptime_ms.
     int64_t uptime_offset_ms = 0;
     storage::ArchiveObject snapshot = {};  // the newest
@@ -57,6 +59,9 @@ class Archiver final : public LoopParticipant {
     storage::Lsn wanted_cut{0};  // the next snapshot must have this record; 0: none is due
     std::shared_ptr<const PublishedSnapshot> lent = {};  // is uploaded, or waits for the log
     int64_t check_us = 0;
+
+    // The archive has every write up to this record.
+    [[nodiscard]] storage::Lsn covered() const { return std::max(tip.lsn, idle_until); }
   };
 
   void follow_leadership();
@@ -70,6 +75,7 @@ class Archiver final : public LoopParticipant {
   void continue_at(const storage::Continuation& found);
   void note_gap(std::string_view reason);
   void upload_log();
+  void take_progress(const LogProgress& progress, storage::Lsn wanted);
   void seek_snapshot();
   void upload_snapshot();
   void check_and_prune();

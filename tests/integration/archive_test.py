@@ -9,6 +9,7 @@ import unittest
 from unittest import mock
 
 from lost_records_test import Region, Servers, wait_for, wal_tool
+from harness.regions import Regions
 
 
 class Writer(threading.Thread):
@@ -131,6 +132,26 @@ class Directory(Archives):
         for node in sorted(cluster.nodes, key=lambda each: each is not leader):
             node.stop()
         self.assertEqual(self.restored(self.root / "archive", "restored"), 100)
+
+    def test_the_heartbeats_of_a_region_wait_for_a_write(self):
+        archive = self.root / "archive"
+        with Regions(f"{os.environ['KVORUM_SERVER']} --port {{port}} --data-dir {{dir}} "
+                     f"--archive {archive} --archive-interval 1", directory=self.root) as regions:
+            region = regions.add("east", 1)
+            region.start()
+            node, = region.nodes
+            wait_for(lambda: node.ask("REGION", "CREATE"), "it is a region")
+            wait_for(lambda: node.ask("SET", "first", 1), "it takes writes")
+
+            def objects_after_heartbeats():
+                lsn = int(node.info("quorum")["last_lsn"]) + 4
+                wait_for(lambda: int(node.info("archive")["archive_lsn"]) >= lsn, "heartbeats")
+                return int(node.info("archive")["archive_uploaded_objects"])
+
+            objects = objects_after_heartbeats()
+            self.assertEqual(objects_after_heartbeats(), objects)
+            node.ask("SET", "second", 2)
+            self.assertEqual(objects_after_heartbeats(), objects + 1)
 
     def test_other_clusters_harm_nothing(self):
         archive = self.root / "archive"

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/progress.h"
 #include "base/text.h"
+#include "server/archive/handlers.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/log/record_log.h"
 #include "storage/archive/archive.h"
@@ -212,7 +213,14 @@ void ArchiveChecker::judge_restore(std::optional<storage::Lsn> until,
 bool ArchiveChecker::has_caught_up(server::Node& leader, uint64_t committed) const {
   // A cluster without keys begins no archive.
   if (newest_ == 0) return leader.keyspace().keys_of_clients() == 0;
-  return knows_log() ? newest_ >= committed : newest_ == leader.log().last().lsn.value();
+  const uint64_t wanted = knows_log() ? committed : leader.log().last().lsn.value();
+  if (knows_log() ? newest_ >= wanted : newest_ == wanted) return true;
+  // The leader may hold back records that change nothing. judge() checks that of a standalone node.
+  const auto figures = server::archive_figures(leader);
+  if (!figures.has_value() || figures->lsn < wanted) return false;
+  if (!knows_log()) return true;
+  const storage::ModelContents archived = logs_.model().contents_at(newest_);
+  return archived == logs_.model().contents_at(wanted);
 }
 
 void ArchiveChecker::judge(server::Node& leader) {

@@ -37,7 +37,7 @@ class ArchiveChecker {
   // Of the history that was written last: the newest lsn that can be restored, and its spans.
   uint64_t newest() const { return newest_; }
   size_t spans() const { return spans_.size(); }
-  // Whether the archive has the record `committed`; of a standalone node, its whole log.
+  // Whether the archive has every write up to `committed`; of a standalone node, of its whole log.
   bool has_caught_up(server::Node& leader, uint64_t committed) const;
   // Lets the late calls arrive, and restores. REQUIRES: has_caught_up().
   void judge(server::Node& leader);

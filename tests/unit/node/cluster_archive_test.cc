@@ -3,6 +3,7 @@
 
 #include "server/archive/archive_lag.h"
 #include "server/archive/handlers.h"
+#include "server/archive/idle_record.h"
 #include "storage/archive/archive.h"
 #include "storage/log/wal.h"
 #include "storage/restore/archive_restore.h"
@@ -80,6 +81,24 @@ TEST_F(ClusterArchive, AnEmptyOrIdleClusterUploadsNothing) {
   EXPECT_EQ(bucket.puts, puts);
   EXPECT_FALSE(figures().alarm);
   EXPECT_THAT(say(*asked, {"INFO", "archive"}), HasSubstr("archive_state:standby\r\n"));
+  expect_whole();
+}
+
+TEST_F(ClusterArchive, ANoOpIsNoLagAndIsUploadedBeforeAFollowerMayDropIt) {
+  begin();
+  write();
+  run_ms(70'000);
+  write();  // takes the digest record along
+  wait_until_current();
+  const uint64_t puts = bucket.puts;
+  ASSERT_EQ(say(*leader(), {"FAILOVER"}), "+OK\r\n");
+  run_ms(280'000);
+  EXPECT_EQ(bucket.puts, puts);
+  EXPECT_EQ(figures().lag_ms, 0);
+  EXPECT_FALSE(figures().alarm);
+  run_ms(40'000);
+  EXPECT_EQ(bucket.puts, puts + 1);
+  EXPECT_EQ(catalog().histories[0].tip().lsn, leader()->node->log().last().lsn);
   expect_whole();
 }
 
@@ -183,6 +202,30 @@ TEST(ArchiveLagTest, IsTheWaitOfTheOldestMissingRecord) {
   EXPECT_GE(lag.lag_ms(now_us, Lsn{3590}), 10'000);
   EXPECT_LE(lag.lag_ms(now_us, Lsn{3590}), 18'000);
   EXPECT_EQ(lag.lag_ms(now_us, Lsn{3600}), 0);
+}
+
+TEST(IdleRecordTest, OnlyBookkeepingIsIdle) {
+  using storage::Effect;
+  const auto is_idle = [](const std::vector<Effect>& effects) {
+    std::string payload;
+    for (const Effect& effect : effects) storage::encode_effect(effect, payload);
+    storage::RecordView record;
+    record.header.kind = storage::RecordKind::kEffects;
+    record.payload = payload;
+    return is_idle_record(record);
+  };
+  const auto system_key = [](std::string_view key, std::string_view value) {
+    return Effect{.database = storage::kSystemDatabase, .key = key, .value = value};
+  };
+  const Effect note{.kind = storage::EffectKind::kRegionNote, .value = "\1"};
+  EXPECT_TRUE(is_idle({system_key("regions-progress", "p"), note}));
+  EXPECT_FALSE(is_idle({Effect{.key = "regions-progress", .value = "p"}, note}));
+  EXPECT_FALSE(is_idle({system_key("options", "maxmemory 1")}));
+  EXPECT_FALSE(
+      is_idle({Effect{.kind = storage::EffectKind::kFlush, .database = storage::kAllDatabases}}));
+  EXPECT_TRUE(is_idle({system_key("source", "following a:1 id 114 0 0 100 a:1")}));
+  EXPECT_FALSE(is_idle({system_key("source", "following a:1 id 100 0 0 100 a:1")}));
+  EXPECT_FALSE(is_idle({system_key("source", "ended a:1 id 114 0 7 100 a:1")}));
 }
 
 class DrawnArchive : public ClusterArchive, public testing::WithParamInterface<int> {};
