@@ -7,6 +7,7 @@
 #include "storage/archive/archive.h"
 #include "storage/archive/origin.h"
 #include "storage/archive/snapshot_object.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
@@ -78,7 +79,32 @@ absl::StatusOr<LogProgress> ArchiveJobs::upload_log(const LogUpload& upload) {
   if (status.ok()) status = store_->put(object.folder(), object.name(), unconfirmed_->bytes);
   if (!status.ok()) return status;
   unconfirmed_.reset();
-  return LogProgress{object.to.lsn, object, has_writes_};
+  return LogProgress{object.to.lsn, object, has_writes_,
+                     may_have_lost_objects(object, upload.now_us)};
+}
+
+// A put succeeds in an emptied store too, and a listing is too expensive to follow each one.
+bool ArchiveJobs::may_have_lost_objects(const ArchiveObject& newest, int64_t now_us) {
+  constexpr int64_t kRemoteProbeUs = 300'000'000;
+  if (now_us < next_probe_us_) return false;
+  if (store_->downloads()) next_probe_us_ = now_us + kRemoteProbeUs;
+  const bool unproven = !witness_.has_value() || is_missing(*witness_);
+  if (unproven || newest.bytes <= witness_->bytes) witness_ = newest;
+  return unproven;
+}
+
+// False if the store does not answer: the next put reports that.
+bool ArchiveJobs::is_missing(const ArchiveObject& object) {
+  const std::string name = object.name();
+  const auto directory =
+      store_->fetch(object.folder(), {&name, 1}, access_.scratch, [](uint64_t) {});
+  const bool missing =
+      directory.ok() &&
+      storage::size_of_file(access_.files, storage::join_path(*directory, name)).value_or(0) !=
+          object.bytes;
+  if (store_->downloads())
+    access_.files.remove(storage::join_path(access_.scratch, name)).IgnoreError();
+  return missing;
 }
 
 absl::Status ArchiveJobs::read_records(const LogUpload& upload) {

@@ -32,12 +32,14 @@ struct LogUpload {
   storage::ArchiveWriter writer;
   uint64_t room = 0;   // on the log's disk
   bool flush = false;  // upload also if all records are idle (idle_record.h)
+  int64_t now_us = 0;  // monotonic
 };
 
 struct LogProgress {
   storage::Lsn last{0};  // every record up to here is archived, or idle
   std::optional<storage::ArchiveObject> object = {};  // if one was uploaded
   bool had_writes = false;                            // not all of its records were idle
+  bool needs_check = false;  // earlier objects may be gone: only a listing can tell
 };
 
 struct SnapshotUpload {
@@ -73,6 +75,8 @@ class ArchiveJobs {
 
  private:
   absl::Status read_records(const LogUpload& upload);
+  [[nodiscard]] bool may_have_lost_objects(const storage::ArchiveObject& newest, int64_t now_us);
+  [[nodiscard]] bool is_missing(const storage::ArchiveObject& object);
   void remove_old_downloads(const storage::Incarnation& incarnation);
   absl::Status check_room(uint64_t needed, uint64_t room);
 
@@ -88,6 +92,9 @@ class ArchiveJobs {
   bool has_writes_ = false;
   // A failed upload may have arrived. The same object again leaves no overlap in the archive.
   std::optional<storage::LogObject> unconfirmed_;
+  // A small object that was uploaded earlier. While it is there, nobody has emptied the store.
+  std::optional<storage::ArchiveObject> witness_;
+  int64_t next_probe_us_ = 0;
 };
 
 }  // namespace kvorum::server

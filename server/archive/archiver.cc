@@ -82,7 +82,9 @@ void Archiver::start_log_job() {
 
 void Archiver::start_bulk_job() {
   if (is_free(bulk_) && lead_->surveyed && !stopping()) seek_snapshot();
-  if (is_free(bulk_) && !lead_->after_gap && now_us() >= lead_->check_us) check_and_prune();
+  if (!is_free(bulk_) || lead_->after_gap) return;
+  if (std::exchange(lead_->needs_check, false)) lead_->check_us = 0;
+  if (now_us() >= lead_->check_us) check_and_prune();
 }
 
 // Starts the last upload at once, as a leader hands over meanwhile so that writes do not wait.
@@ -219,7 +221,8 @@ void Archiver::upload_log() {
                    .truncations = task_.log.truncations(),
                    .writer = writer(),
                    .room = persistence_.room_for_others(),
-                   .flush = flush};
+                   .flush = flush,
+                   .now_us = now_us()};
   upload.plan.last = last;
   log_.next_us = now_us() + task_.options.archive_interval_s * kSecondUs;
   run(
@@ -233,6 +236,7 @@ void Archiver::upload_log() {
 
 void Archiver::take_progress(const LogProgress& progress, Lsn wanted) {
   lead_->idle_until = progress.last;
+  lead_->needs_check |= progress.needs_check;
   // Only an upload of all waiting writes begins an interval.
   if (!progress.had_writes || progress.last < wanted) log_.next_us = 0;
   if (!progress.object.has_value()) return;
@@ -349,7 +353,8 @@ std::optional<ArchiveFigures> Archiver::figures() const {
   ArchiveFigures figures{.location = shown_, .state = "standby", .counts = counts_};
   if (!lead_.has_value()) return figures;
   figures.leads = true;
-  figures.state = is_empty() ? "empty" : lead_->after_gap ? "starting" : "current";
+  const bool restorable = !lead_->after_gap && !lead_->lacks_snapshot;
+  figures.state = is_empty() ? "empty" : restorable ? "current" : "starting";
   figures.lsn = lead_->covered().value();
   figures.lag_ms = lead_->lag.lag_ms(now_us(), lead_->covered());
   if (figures.lsn != 0) {

@@ -59,6 +59,7 @@ class Archiver final : public LoopParticipant {
     storage::Lsn wanted_cut{0};  // the next snapshot must have this record; 0: none is due
     std::shared_ptr<const PublishedSnapshot> lent = {};  // is uploaded, or waits for the log
     int64_t check_us = 0;
+    bool needs_check = false;  // also before `check_us`
 
     // The archive has every write up to this record.
     [[nodiscard]] storage::Lsn covered() const { return std::max(tip.lsn, idle_until); }

@@ -174,6 +174,20 @@ class Directory(Archives):
         history = next(iter(objects)).parent.name.removeprefix("history-")
         self.assertEqual(self.restored(archive, "chosen", "--history", history), 50)
 
+    def test_the_next_upload_notices_that_the_directory_was_emptied(self):
+        archive = self.root / "archive"
+        cluster = self.begin(archive, 1, "--archive-interval", "1")
+        node, = cluster.nodes
+        for prefix in ("first", "second", "third"):
+            self.write(node, prefix)
+            self.wait_until_current(cluster)
+        shutil.rmtree(archive)
+        self.write(node, "fourth")
+        wait_for(lambda: "ALARM: objects are missing" in node.log(), "it notices")
+        wait_for(lambda: node.info("archive")["archive_state"] == "current", "it has a snapshot")
+        self.wait_until_current(cluster)
+        self.assertEqual(self.restored(archive, "restored"), 200)
+
     def test_a_store_that_cannot_be_written_stops_no_write(self):
         (self.root / "archive").write_text("a file in the way")
         cluster = self.begin(self.root / "archive", 1)

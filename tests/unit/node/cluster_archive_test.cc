@@ -192,6 +192,22 @@ TEST_F(ClusterArchive, AnArchiveThatWasEmptiedGetsANewSnapshot) {
   expect_whole();
 }
 
+TEST_F(ClusterArchive, UploadsNoticeWithinMinutesThatARemoteWasEmptied) {
+  begin();
+  for (int i = 0; i < 2; ++i) {
+    write();
+    wait_until_current();
+  }
+  run_ms(1000);
+  const storage::ArchiveCatalog found = catalog();
+  for (const storage::ArchiveObject& each : found.folders[0].objects())
+    ASSERT_TRUE(bucket.sound->remove(each.folder(), std::vector{each.name()}).ok());
+  for (int i = 0; i < 32; ++i, run_ms(10'000)) write();
+  EXPECT_TRUE(has_logged(*leads, "ALARM: objects are missing"));
+  wait_until_current();
+  EXPECT_EQ(restored_keys(), written);
+}
+
 TEST(ArchiveLagTest, IsTheWaitOfTheOldestMissingRecord) {
   using storage::Lsn;
   ArchiveLag lag;
