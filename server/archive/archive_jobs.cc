@@ -8,6 +8,7 @@
 #include "storage/archive/origin.h"
 #include "storage/archive/snapshot_object.h"
 #include "storage/disk/whole_file.h"
+#include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
@@ -40,7 +41,9 @@ absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan,
   const auto folder = storage::read_archive_folder(access_, plan.incarnation);
   if (!folder.ok()) return folder.status();
   ArchiveSurvey found;
-  found.has_objects = !folder->objects().empty();
+  found.has_history =
+      !folder->objects().empty() ||
+      access_.files.id_of(storage::join_path(access_.scratch, storage::kRestoredFromName)).ok();
   for (const storage::Continuation& each : storage::find_continuations(*folder)) {
     if (each.tip.lsn < oldest) {
       found.earlier.push_back(each);

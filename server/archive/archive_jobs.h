@@ -21,7 +21,8 @@ namespace kvorum::server {
 struct ArchiveSurvey {
   std::optional<storage::Continuation> own;    // its tip is a record in this node's log
   std::vector<storage::Continuation> earlier;  // their tips are older than that log
-  bool has_objects = false;
+  // The folder has objects, or the cluster was restored from an archive.
+  bool has_history = false;
 };
 
 struct LogUpload {

@@ -170,7 +170,7 @@ void Archiver::survey() {
 
 void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   lead_->surveyed = true;
-  lead_->has_objects = found.has_objects;
+  lead_->has_history = found.has_history;
   if (found.own.has_value()) return continue_at(*found.own);
   // In a cluster a term and an lsn name one record. Copies of a standalone node may share both.
   const auto own = std::ranges::find_if(found.earlier, [this](const auto& each) {
@@ -254,9 +254,9 @@ uint64_t Archiver::log_limit() const {
 }
 
 // A cluster that was started empty by mistake must not add a history, which a restore would have to
-// choose from.
+// choose from. A restored one must, even without keys, or a restore would take its parent.
 bool Archiver::is_empty() const {
-  if (!lead_->surveyed || lead_->has_objects || lead_->tip.lsn != Lsn{0}) return false;
+  if (!lead_->surveyed || lead_->has_history || lead_->tip.lsn != Lsn{0}) return false;
   return task_.keyspace().keys_of_clients() == 0 && !task_.keyspace().has_functions();
 }
 

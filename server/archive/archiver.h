@@ -44,7 +44,7 @@ class Archiver final : public LoopParticipant {
   struct Leadership {
     storage::Term term{0};
     ArchiveLag lag = {};
-    bool surveyed = false, has_objects = false;
+    bool surveyed = false, has_history = false;
     // The newest archived record. With `after_gap` the log cannot go on from it, and it is zeros if
     // there is none.
     storage::RecordMark tip = {};

@@ -133,6 +133,19 @@ class Directory(Archives):
             node.stop()
         self.assertEqual(self.restored(self.root / "archive", "restored"), 100)
 
+    def test_a_restored_cluster_without_keys_archives(self):
+        archive = self.root / "archive"
+        first = self.begin(archive, 1, "--archive-interval", "1")
+        self.write(first.nodes[0])
+        self.wait_until_current(first)
+        first.nodes[0].ask("FLUSHALL")
+        self.wait_until_current(first)
+        self.destroy(first)
+        result = wal_tool("restore", "--from", archive, "--to", self.root / "second-a")
+        self.assertEqual(result.returncode, 0, result.stdout)
+        self.wait_until_current(self.begin(archive, 1, prefix="second-"))
+        self.assertEqual(len(list(archive.glob("history-*"))), 2)
+
     def test_the_heartbeats_of_a_region_wait_for_a_write(self):
         archive = self.root / "archive"
         with Regions(f"{os.environ['KVORUM_SERVER']} --port {{port}} --data-dir {{dir}} "
