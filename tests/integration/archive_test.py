@@ -3,6 +3,7 @@
 import datetime
 import os
 import shutil
+import subprocess
 import threading
 import time
 import unittest
@@ -200,6 +201,20 @@ class Directory(Archives):
         wait_for(lambda: node.info("archive")["archive_state"] == "current", "it has a snapshot")
         self.wait_until_current(cluster)
         self.assertEqual(self.restored(archive, "restored"), 200)
+
+    def test_an_archive_inside_the_data_directory_is_refused(self):
+        data = self.root / "data"
+        data.mkdir()
+        (self.root / "link").symlink_to(data)
+        for location in (data, "data/archive/", self.root / "link" / "archive"):
+            result = subprocess.run(
+                [os.path.abspath(os.environ["KVORUM_SERVER"]), "--port", "0", "--unix-socket", "s",
+                 "--data-dir", data, "--archive", location],
+                cwd=self.root, capture_output=True, text=True, timeout=30)
+            self.assertEqual(result.returncode, 1)
+            self.assertIn("is inside the data directory", result.stderr)
+        self.assertEqual(list(data.iterdir()), [])
+        self.begin(self.root / "a-archive", 1)  # only its name begins like the directory `a`
 
     def test_a_store_that_cannot_be_written_stops_no_write(self):
         (self.root / "archive").write_text("a file in the way")

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <filesystem>
 #include <utility>
 
 #include "base/check.h"
@@ -24,6 +25,7 @@
 #include "server/shell/loop/start_restore.h"
 #include "server/shell/process/process_figures.h"
 #include "server/shell/process/signals.h"
+#include "storage/archive/location.h"
 
 namespace kvorum::server {
 
@@ -42,6 +44,23 @@ constexpr int64_t kDrainUs = 1'000'000, kLongestDrainUs = 10'000'000;
 constexpr int64_t kHttpLogIntervalUs = 60'000'000;
 // How long a connection beyond maxclients may take to say HELLO before it is refused.
 constexpr int64_t kUnprovenUs = 1'000'000;
+
+// Follows links. Neither directory needs to exist yet.
+absl::Status check_archive_is_outside(const Options& options) {
+  namespace fs = std::filesystem;
+  const auto location = storage::parse_archive_location(options.archive);
+  if (!location.ok() || location->remote) return absl::OkStatus();
+  const auto resolve = [](const std::string& path) {
+    std::error_code error;
+    const fs::path absolute = fs::absolute(path, error);
+    const fs::path resolved = fs::weakly_canonical(absolute, error);
+    return ((error ? absolute.lexically_normal() : resolved) / "").string();
+  };
+  if (!resolve(location->text).starts_with(resolve(options.data_dir))) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      base::concat("the archive ", location->shown, " is inside the data directory ",
+                   options.data_dir, ", and would be lost with it: choose a place outside"));
+}
 
 constexpr std::string_view kProtectedModeError =
     "-DENIED kvorum is running in protected mode because protected mode is enabled and no password "
@@ -97,6 +116,7 @@ int Server::run(absl::Status& status) {
     log(LogLevel::kWarning, base::concat("oom-score-adj: ", set.message()));
   }
   status = thread_choice_.find_default();
+  if (status.ok()) status = check_archive_is_outside(options());
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
   if (status.ok()) status = restore_before_start(*this, options(), settings_.founder);
   const size_t lanes = options().archive.empty() ? static_cast<size_t>(Lane::kArchiveLog) : kLanes;
