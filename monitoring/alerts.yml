@@ -62,6 +62,17 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.instance }} is behind; see INFO archive"
 
+      # Every node with the option has the first metric, and only a leader with it the second.
+      - alert: KvorumLeaderDoesNotArchive
+        expr: >-
+          (count by (job) (kvorum_archive_objects_total)
+          unless count by (job) (kvorum_archive_lag_seconds))
+          and on (job) kvorum_role{role="leader"} == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The leader of {{ $labels.job }} lacks the option archive, which other nodes have"
+
       - alert: KvorumSourceLost
         expr: kvorum_alarm{alarm="source_lost"} == 1
         for: 1m

@@ -62,6 +62,8 @@ CASES = [
     ({'kvorum_alarm alarm="backup_failed"': "1x120"}, "KvorumLastingAlarm"),
     ({'kvorum_alarm alarm="sync_hung"': "1x120"}, "KvorumSyncHung"),
     ({'kvorum_alarm alarm="archive_lags"': "1x120"}, "KvorumArchiveLags"),
+    ({"kvorum_archive_objects_total": "0x120", "kvorum_archive_lag_seconds": "0x120"}, None),
+    ({"kvorum_archive_objects_total": "0x120"}, "KvorumLeaderDoesNotArchive"),
     ({'kvorum_alarm alarm="source_lost"': "1x120"}, "KvorumSourceLost"),
     ({'kvorum_alarm alarm="replica_lags"': "1x120"}, "KvorumReaderLags"),
     ({'kvorum_alarm alarm="consumer_lags"': "1x120"}, "KvorumReaderLags"),
@@ -165,7 +167,9 @@ class RealCluster(Scraped):
                        check=True, capture_output=True)
         nodes[0].flags += ["--tls-port", str(free_port()), "--tls-key-file", key,
                            "--tls-cert-file", certificate, "--tls-ca-cert-file", certificate]
+        archive = temporary_directory(self)
         for node in nodes:
+            node.flags += ["--archive", str(archive)]
             node.start()
         leader = leader_among(nodes)
         self.start_prometheus(nodes)
