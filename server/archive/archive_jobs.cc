@@ -37,7 +37,7 @@ absl::StatusOr<bool> log_has_record(storage::FileSystem& files, const storage::L
 
 absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan,
                                                   storage::Lsn oldest) {
-  remove_old_downloads(plan.incarnation);
+  access_.remove_downloads([](std::string_view) { return true; });  // left by a crash
   const auto folder = storage::read_archive_folder(access_, plan.incarnation);
   if (!folder.ok()) return folder.status();
   ArchiveSurvey found;
@@ -170,17 +170,6 @@ absl::StatusOr<bool> ArchiveJobs::check_and_prune(const storage::Incarnation& in
   const absl::StatusOr<uint64_t> removed = storage::prune_archive(*store_, *folder, request);
   if (!removed.ok()) return removed.status();
   return true;
-}
-
-// A crash may have left one.
-void ArchiveJobs::remove_old_downloads(const storage::Incarnation& incarnation) {
-  for (const std::string& name :
-       access_.files.list(access_.scratch).value_or(std::vector<std::string>())) {
-    const auto object =
-        storage::parse_object_name(incarnation, storage::without_upload_suffix(name));
-    if (object.has_value())
-      access_.files.remove(storage::join_path(access_.scratch, name)).IgnoreError();
-  }
 }
 
 // A directory may be on the log's disk, also by mistake: its own may not be mounted.

@@ -78,7 +78,6 @@ class ArchiveJobs {
   absl::Status read_records(const LogUpload& upload);
   [[nodiscard]] bool may_have_lost_objects(const storage::ArchiveObject& newest, int64_t now_us);
   [[nodiscard]] bool is_missing(const storage::ArchiveObject& object);
-  void remove_old_downloads(const storage::Incarnation& incarnation);
   absl::Status check_room(uint64_t needed, uint64_t room);
 
   const std::shared_ptr<storage::ArchiveStore> store_;

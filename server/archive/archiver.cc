@@ -7,8 +7,7 @@
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/cluster_storage.h"
-#include "storage/archive/directory_store.h"
-#include "storage/archive/rclone_store.h"
+#include "storage/archive/archive.h"
 #include "storage/disk/hlc.h"
 #include "storage/log/wal.h"
 
@@ -24,11 +23,9 @@ std::unique_ptr<ArchiveJobs> make_jobs(TaskContext& task, const storage::Archive
   storage::FileSystem& files = task.host.file_system();
   std::shared_ptr<storage::ArchiveStore> store = task.host.make_archive_store();
   const bool directory = store == nullptr && !place.remote;
-  if (directory) {
-    const auto writer_id = static_cast<uint32_t>(task.host.random());
-    store = storage::make_directory_store(files, place.text, writer_id);
+  if (store == nullptr) {
+    store = storage::open_archive_store(files, place, static_cast<uint32_t>(task.host.random()));
   }
-  if (store == nullptr) store = storage::make_rclone_store(files, place);
   return std::make_unique<ArchiveJobs>(std::move(store), files, task.options.data_dir,
                                        directory ? place.text : "");
 }

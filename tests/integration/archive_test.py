@@ -159,7 +159,8 @@ class Directory(Archives):
 
             def objects_after_heartbeats():
                 lsn = int(node.info("quorum")["last_lsn"]) + 4
-                wait_for(lambda: int(node.info("archive")["archive_lsn"]) >= lsn, "heartbeats")
+                wait_for(lambda: int(node.info("archive").get("archive_lsn", 0)) >= lsn,
+                         "heartbeats")
                 return int(node.info("archive")["archive_uploaded_objects"])
 
             objects = objects_after_heartbeats()
