@@ -37,7 +37,7 @@ bool log_lacks_room(Node& node, const Session& session, const Command& command,
   uint64_t bytes = command.flags & kExec ? session.multi.bytes : 0;
   for (const std::string_view argument : arguments) bytes += argument.size();
   return node.persistence().must_wait_for_room(bytes) ||
-         node.log().uncommitted_bytes() > node.options().values().max_uncommitted_bytes;
+         node.log().waiting_bytes() > node.options().values().max_uncommitted_bytes;
 }
 
 enum class Verdict : uint8_t { kRun, kHold };

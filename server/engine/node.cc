@@ -389,8 +389,8 @@ bool Node::may_write(WriteNeed need) {
   }
   const bool leaving = shut_down_->in_progress() || cluster.transferring;
   if (leaving && !(need.of_migrate && migration_status().delays_leaving)) return false;
-  const bool awaits_commit = cluster.changes_write_rules ||
-                             log_.uncommitted_bytes() > options_.values().max_uncommitted_bytes;
+  const bool awaits_commit =
+      cluster.changes_write_rules || log_.waiting_bytes() > options_.values().max_uncommitted_bytes;
   const bool paused = (migration_status().holds_writes && !need.of_migrate) ||
                       (awaits_commit && !need.despite_uncommitted) ||
                       client_pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone;

@@ -319,6 +319,10 @@ void RecordLog::commit_to(Position commit) {
   if (leading_) forget_committed();
 }
 
+size_t RecordLog::waiting_bytes() const {
+  return std::max(uncommitted_bytes_, leading_ ? wal_->queued_bytes() : 0);
+}
+
 void RecordLog::count(Uncommitted& record, size_t record_bytes) {
   record.record_bytes = record_bytes;
   record.bytes = record_bytes + record.inverse.memory_bytes() + kRecordOverheadBytes;

@@ -159,6 +159,9 @@ class RecordLog {
   storage::Lsn newest_swap() const { return newest_swap_; }
   // Of records and inverses that are not committed, or committed and not applied.
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }
+  // What max-uncommitted-bytes limits. Followers can commit records that wait for a slower disk
+  // here, and those take memory too.
+  size_t waiting_bytes() const;
   // Leading: of the records alone, which have to be sent and written.
   size_t uncommitted_record_bytes() const { return uncommitted_record_bytes_; }
 
