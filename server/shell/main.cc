@@ -20,9 +20,12 @@
 #include "server/shell/config/command_line.h"
 #include "server/shell/config/config_rewrite.h"
 #include "server/shell/config/help.h"
+#include "server/shell/config/memory_limit.h"
+#include "server/shell/config/option_dir.h"
 #include "server/shell/logging/logging.h"
 #include "server/shell/loop/server.h"
 #include "server/shell/process/huge_pages.h"
+#include "server/shell/process/process_figures.h"
 #include "server/shell/process/service.h"
 #include "server/shell/start_report.h"
 #include "storage/disk/fail_point.h"
@@ -70,7 +73,8 @@ std::string absolute_path(const char* path) {
 // REQUIRES: the working directory is still that of the start.
 Server::Settings settings_for(const std::vector<std::string_view>& arguments,
                               const CommandLine& command_line,
-                              const kvorum::server::ConfigFiles& files) {
+                              const kvorum::server::Options& options,
+                              const kvorum::server::SystemConfigFiles& files) {
   Server::Settings settings;
   settings.commit = kvorum::base::built_commit();
   settings.executable = absolute_path("/proc/self/exe");
@@ -80,6 +84,12 @@ Server::Settings settings_for(const std::vector<std::string_view>& arguments,
     const auto read = read_command_line(arguments, table, files, kvorum::server::this_machine());
     return read.ok() ? std::optional(std::move(table)) : std::nullopt;
   };
+  if (!options.option_dir.empty()) {
+    // With a copy of `files`, as another thread calls it.
+    settings.read_option_dir = [files, path = options.option_dir] {
+      return read_option_dir(files, path);
+    };
+  }
   if (command_line.config_file.empty()) return settings;
   settings.config_file = absolute_path(command_line.config_file.c_str());
   // Not resolved: the file may be a symbolic link that gets another target.
@@ -128,10 +138,14 @@ int main(int count, char** values) {
     std::cout << version << "\n";
     return 0;
   }
-  Server::Settings settings = settings_for(arguments, *command_line, config_files);
+  Server::Settings settings =
+      settings_for(arguments, *command_line, options.values(), config_files);
   const std::string& directory = command_line->notes.working_directory;
   if (!directory.empty() && chdir(directory.c_str()) != 0) {
     return fail(concat("cannot use ", directory, ": ", std::strerror(errno)));
+  }
+  if (const auto delay_ms = kvorum::server::allocator_delay_ms(options.values())) {
+    kvorum::server::set_allocator_delay(*delay_ms);
   }
   kvorum::server::Service service(options.values());
   if (const std::optional<int> exit_code = service.daemonize()) return *exit_code;

@@ -249,6 +249,11 @@ void OptionTable::set_origin(const Option& option, std::vector<std::string> orig
 
 bool OptionTable::has_origin(const Option& option) const { return origins_.contains(option.name); }
 
+bool OptionTable::belongs_in_file(const Option& option) const {
+  const auto derived = derived_.find(option.name);
+  return !option.is_for_one_run() && (derived == derived_.end() || derived->second != get(option));
+}
+
 std::string OptionTable::origin(const Option& option, size_t element) const {
   const auto found = origins_.find(option.name);
   if (found == origins_.end() || found->second.empty()) return "the default";

@@ -50,6 +50,13 @@ std::vector<Row> node_rows() {
       {{"node", "maxclients", "", kInteger, true, false, 1, 1'000'000, "",
         "Maximum number of client connections."},
        &Options::maxclients},
+      {{"node", "option-dir", "", kString, false, false, 0, 0, "",
+        "Directory with one file for each option, such as a secret. Changes apply while running."},
+       &Options::option_dir},
+      {{"node", "memory-limit", "", kBytes, false, false, 0, kNoLimit, "",
+        "Memory of the container, from which maxmemory and the buffers get their defaults; 0: "
+        "none."},
+       &Options::memory_limit},
       {{"node", "maxmemory", "", kBytes, true, false, 0, kNoLimit, "",
         "Memory limit for data. Above it, keys are evicted or writes get -OOM; 0: no limit."},
        &Options::maxmemory},
@@ -266,7 +273,7 @@ std::vector<Row> wal_rows() {
         "Bytes of extra log to keep, with the snapshot before it."},
        &Options::keep_bytes},
       {{"wal", "max-uncommitted-bytes", "", kBytes, true, false, kMiB, kNoLimit, "",
-        "Maximum uncommitted log; above it, writes wait."},
+        "Maximum log that is uncommitted, or waits for the leader's disk; above it, writes wait."},
        &Options::max_uncommitted_bytes},
   };
 }

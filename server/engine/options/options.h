@@ -43,6 +43,8 @@ struct Options {
   bool protected_mode = true;
   std::string requirepass;
   int64_t maxclients = 10000;
+  std::string option_dir;
+  uint64_t memory_limit = 0;
   uint64_t maxmemory = 0;
   std::string maxmemory_policy = "noeviction";
   int64_t maxmemory_samples = 5;
@@ -270,9 +272,15 @@ class OptionTable {
   // "the default" where nothing set it.
   std::string origin(const Option& option, size_t element = 0) const;
 
+  // Notes that the present value was derived from another option: memory-limit or option-dir.
+  void mark_derived(const Option& option) { derived_[option.name] = get(option); }
+  // False if CONFIG REWRITE leaves the option out. A derived value would be pinned by the file.
+  [[nodiscard]] bool belongs_in_file(const Option& option) const;
+
  private:
   Options values_;
   std::map<std::string_view, std::vector<std::string>> origins_;  // by name
+  std::map<std::string_view, std::string> derived_;               // by name
 };
 
 }  // namespace kvorum::server

@@ -10,6 +10,8 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/shell/config/config_file.h"
 #include "server/shell/config/flags.h"
+#include "server/shell/config/memory_limit.h"
+#include "server/shell/config/option_dir.h"
 
 namespace kvorum::server {
 
@@ -122,8 +124,10 @@ absl::StatusOr<CommandLine> read_command_line(std::span<const std::string_view> 
   for (const Directive& flag : split->flags) {
     if (status.ok() && flag.name != "config") status = reader.apply(flag);
   }
+  if (status.ok()) status = apply_option_dir(files, options);
   if (status.ok())
     status = reader.finish(written_for_redis(*split, result, reader, options.values(), machine));
+  if (status.ok()) status = apply_memory_limit(options);
   if (status.ok()) status = check_together(options);
   if (!status.ok()) return status;
   result.notes = reader.notes();

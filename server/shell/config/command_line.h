@@ -30,9 +30,9 @@ enum class Machine : uint8_t { kHost, kContainer };
 [[nodiscard]] Machine this_machine();
 
 // Reads the file, which is the first argument or what --config names, then standard input if `-`
-// asks for it, then applies the flags (config/flags.h), which override both. Then checks the
-// options against each other. An error names the flag, or the file and line; for an unknown option
-// also a valid name that is near.
+// asks for it, then applies the flags (config/flags.h), which override both, and then
+// option-dir and memory-limit. Then checks the options against each other. An error names the flag,
+// or the file and line; for an unknown option also a valid name that is near.
 [[nodiscard]] absl::StatusOr<CommandLine> read_command_line(
     std::span<const std::string_view> arguments, OptionTable& options, const ConfigFiles& files,
     Machine machine = Machine::kHost);

@@ -100,7 +100,7 @@ std::vector<Replacement> replacements(std::string_view text, const toml::table& 
   std::vector<Replacement> all;
   std::vector<std::pair<std::string_view, std::vector<std::string>>> missing;  // by section
   for (const Option& option : OptionTable::options()) {
-    if (option.is_for_one_run() || before.get(option) == options.get(option)) continue;
+    if (!options.belongs_in_file(option) || before.get(option) == options.get(option)) continue;
     const std::string written = toml_value(option, options);
     if (const toml::node* value = file[option.section][option.key()].node()) {
       const toml::source_region& where = value->source();
@@ -175,7 +175,7 @@ absl::StatusOr<std::string> rewrite_config(std::string_view text, const std::str
   OptionTable after;
   const bool valid = read_config(result, name, after).ok();
   const bool same = std::ranges::all_of(OptionTable::options(), [&](const Option& each) {
-    return each.is_for_one_run() || after.get(each) == options.get(each);
+    return !options.belongs_in_file(each) || after.get(each) == options.get(each);
   });
   if (valid && same) return result;
   return absl::InvalidArgumentError(

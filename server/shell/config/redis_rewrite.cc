@@ -60,7 +60,7 @@ class RedisRewriter {
     }
     OptionSet differing;
     for (const Option& option : OptionTable::options()) {
-      if (option.is_for_one_run()) continue;
+      if (!options_.belongs_in_file(option)) continue;
       if (read.get(option) != options_.get(option)) differing.insert(&option);
     }
     return differing;

@@ -100,6 +100,7 @@ Server::~Server() {
   // gone.
   if (!ends_to_restore_) settings_.service->remove_pid_file();
   // Before the diallers: a node that follows a source hangs up when it ends.
+  option_watch_ = nullptr;
   metrics_port_ = nullptr;
   input_queue_ = nullptr;
   node_ = nullptr;
@@ -125,6 +126,7 @@ int Server::run(absl::Status& status) {
   node_ = std::make_unique<Node>(options_, *this, whole_node());
   input_queue_ = std::make_unique<InputQueue>(&loop_, *node_, io_threads_);
   metrics_port_ = std::make_unique<MetricsPort>(&loop_, *node_);
+  option_watch_ = std::make_unique<OptionWatch>(*node_, settings_.read_option_dir);
   const base::KeepAlive keep_alive([this] { cluster_of(*node_).keep_alive(); });
   start_loop_handles();
   if (status.ok()) status = open();
@@ -313,6 +315,7 @@ void Server::tick() {
   io_threads_.post();  // replies do not wait for the work below
   listeners_.tick();
   certificates_.tick();
+  option_watch_->tick();
   handshakes_.tick();
   metrics_port_->tick();
   input_queue_->tick();

@@ -27,6 +27,7 @@
 #include "server/shell/loop/dialled_sockets.h"
 #include "server/shell/loop/input_queue.h"
 #include "server/shell/loop/lane.h"
+#include "server/shell/loop/option_watch.h"
 #include "server/shell/loop/peer_admission.h"
 #include "server/shell/loop/thread_choice.h"
 #include "server/shell/net/listener.h"
@@ -46,6 +47,7 @@ class Server : public SystemHost {
     std::string config_file;  // empty: none was given
     std::function<absl::Status(const OptionTable&)> rewrite_configuration;
     std::function<std::optional<OptionTable>()> read_configuration;
+    OptionWatch::ReadFiles read_option_dir;
     std::function<void(const Options&)> options_changed;
     // Both are required, and outlive the server.
     Service* service = nullptr;
@@ -148,6 +150,7 @@ class Server : public SystemHost {
   std::unique_ptr<Node> node_;
   std::unique_ptr<InputQueue> input_queue_;
   std::unique_ptr<MetricsPort> metrics_port_;
+  std::unique_ptr<OptionWatch> option_watch_;
   Listeners listeners_;
   CertificateWatch certificates_;
   TlsHandshakes handshakes_;

@@ -92,6 +92,15 @@ void purge_allocator() {
           0);
 }
 
+void set_allocator_delay(int64_t delay_ms) {
+  if (mallctl == nullptr) return;
+  ssize_t value = delay_ms;
+  // The first is for arenas that are yet to be made.
+  for (const char* name : {"arenas.dirty_decay_ms", "arena.0.dirty_decay_ms"}) {
+    mallctl(name, nullptr, nullptr, &value, sizeof(value));
+  }
+}
+
 std::string read_allocator_report() {
   if (malloc_stats_print == nullptr) return "Stats not supported for the current allocator";
   std::string report;

@@ -12,5 +12,8 @@ ProcessFigures read_process_figures();
 // See Host.
 void purge_allocator();
 std::string read_allocator_report();
+// The allocator gives freed memory back to the system within this time. Call it before other
+// threads allocate.
+void set_allocator_delay(int64_t delay_ms);
 
 }  // namespace kvorum::server

@@ -1,0 +1,93 @@
+#include "server/shell/config/memory_limit.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "server/engine/options/byte_amount.h"
+#include "storage/archive/location.h"
+
+namespace kvorum::server {
+namespace {
+
+constexpr int64_t kMebibyte = 1 << 20;
+// Memory that no option limits: the program, its threads, and the blocks of a snapshot and a dump.
+constexpr int64_t kProcessBytes = 32 * kMebibyte;
+constexpr int64_t kArchiveBytes = 32 * kMebibyte;
+constexpr int64_t kRcloneBytes = 96 * kMebibyte;
+constexpr int64_t kLeastSharedBytes = 64 * kMebibyte;
+
+struct MemoryShare {
+  std::string_view option;
+  int64_t per_mille;  // of the limit without the fixed part
+};
+
+constexpr MemoryShare kMemoryShares[] = {
+    // The data can be there twice: a snapshot keeps what writes replace until the disk has it, and
+    // a follower that receives a snapshot keeps its old data until the end.
+    {"maxmemory", 400},
+    {"maxmemory-clients", 120},
+    // Counted once, but held in the disk's queue and for the followers too.
+    {"max-uncommitted-bytes", 20},
+    {"backlog-size", 10},
+    {"request-id-memory", 40},
+    {"region-history-memory", 20},
+    {"script-memory-limit", 80},
+    {"script-cache-size", 10},
+};
+
+int64_t fixed_memory_bytes(const Options& options) {
+  const auto is_remote = [](const std::string& location) {
+    return !location.empty() && storage::parse_archive_location(location)->remote;
+  };
+  // A restore has ended before the node serves, so it needs nothing here.
+  return kProcessBytes + (options.archive.empty() ? 0 : kArchiveBytes) +
+         (is_remote(options.archive) ? kRcloneBytes : 0);
+}
+
+absl::Status bad_memory_limit(const OptionTable& options, std::string_view why) {
+  return absl::InvalidArgumentError(base::concat(
+      options.origin(*OptionTable::find("memory-limit")), ": memory-limit ",
+      bytes_text(static_cast<int64_t>(options.values().memory_limit)), " is too small: ", why));
+}
+
+}  // namespace
+
+absl::Status apply_memory_limit(OptionTable& options) {
+  const auto limit = static_cast<int64_t>(options.values().memory_limit);
+  if (limit == 0) return absl::OkStatus();
+  const int64_t fixed = fixed_memory_bytes(options.values());
+  if (limit < fixed + kLeastSharedBytes) {
+    return bad_memory_limit(options, base::concat("a node with these options needs at least ",
+                                                  bytes_text(fixed + kLeastSharedBytes)));
+  }
+  if (static_cast<int64_t>(options.values().maxmemory) > limit - fixed) {
+    return bad_memory_limit(
+        options, base::concat("a node needs ", bytes_text(fixed), " beside its maxmemory"));
+  }
+  for (const MemoryShare& share : kMemoryShares) {
+    const Option& option = *OptionTable::find(share.option);
+    if (options.has_origin(option)) continue;
+    int64_t bytes = std::max((limit - fixed) / 1000 * share.per_mille / kMebibyte, int64_t{1});
+    bytes *= kMebibyte;
+    // A large container is no reason for larger buffers. 0 means no limit.
+    const int64_t usual = *base::parse_integer<int64_t>(OptionTable::default_value(option));
+    if (usual != 0 && usual <= bytes) continue;
+    CHECK(options.set(option, std::to_string(bytes)).ok()) << option.name;
+    options.set_origin(option, {"memory-limit"});
+    options.mark_derived(option);
+  }
+  return absl::OkStatus();
+}
+
+// What is freed in this time is a small part of the limit, even at 500 MB/s.
+std::optional<int64_t> allocator_delay_ms(const Options& options) {
+  constexpr int64_t kUsualMs = 10'000;
+  const int64_t delay_ms = static_cast<int64_t>(options.memory_limit) / kMebibyte / 4;
+  if (options.memory_limit == 0 || delay_ms >= kUsualMs) return std::nullopt;
+  return delay_ms;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,19 @@
+// Fits a node into a container's memory: the option memory-limit. Pure functions, any thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "server/engine/options/options.h"
+
+namespace kvorum::server {
+
+// Sets maxmemory and the sizes of the buffers, except those that were given. An error if the limit
+// is too small for a node, or for the given maxmemory.
+[[nodiscard]] absl::Status apply_memory_limit(OptionTable& options);
+
+// How long the allocator may keep freed memory, which counts against the limit. Nullopt: as usual.
+[[nodiscard]] std::optional<int64_t> allocator_delay_ms(const Options& options);
+
+}  // namespace kvorum::server

@@ -1,0 +1,102 @@
+#include "server/shell/loop/option_watch.h"
+
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "server/engine/options/membership_options.h"
+#include "server/engine/shared_options.h"
+
+namespace kvorum::server {
+namespace {
+
+constexpr int64_t kOptionLookIntervalUs = 1'000'000;
+// A file that is being written may look whole. So a change counts once it has lasted this long.
+constexpr int64_t kOptionSettleUs = 250'000;
+
+// The option that holds the old value of a secret; empty if there is none.
+std::string previous_secret_of(const Option& option) {
+  if (option.name != "cluster-secret" && option.name != "region-secret") return {};
+  return base::concat(option.section, "-previous-secret");
+}
+
+}  // namespace
+
+OptionWatch::OptionWatch(Node& node, ReadFiles read) : node_(node), read_(std::move(read)) {
+  for (const Option& option : OptionTable::options()) {
+    applied_.emplace(option.name, node.options().get(option));
+  }
+}
+
+void OptionWatch::tick() {
+  if (read_ == nullptr || looking_) return;
+  const int64_t now_us = node_.host().monotonic_us();
+  if (now_us < look_at_us_) return;
+  end_overlaps(now_us);
+  looking_ = true;
+  const auto files = std::make_shared<absl::StatusOr<OptionValues>>();
+  node_.host().run(
+      Lane::kBackground, [files, read = read_] { *files = read(); },
+      [this, files] { looked(*files); });
+}
+
+void OptionWatch::looked(const absl::StatusOr<OptionValues>& files) {
+  looking_ = false;
+  const bool settled = !files.ok() || std::exchange(seen_, *files) == *files;
+  look_at_us_ = node_.host().monotonic_us() + (settled ? kOptionLookIntervalUs : kOptionSettleUs);
+  if (!settled) return;
+  std::set<std::string> troubles;
+  if (!files.ok()) troubles.emplace(files.status().message());
+  for (const auto& [name, value] : files.value_or(OptionValues())) {
+    if (applied_.at(name) == value) continue;
+    const std::string trouble = apply(*OptionTable::find(name), *files);
+    if (!trouble.empty()) troubles.insert(base::concat(name, ": ", trouble));
+  }
+  for (const std::string& trouble : troubles) {
+    if (troubles_.contains(trouble)) continue;
+    node_.host().log(LogLevel::kWarning,
+                     base::concat("a change in option-dir is not applied: ", trouble));
+  }
+  troubles_ = std::move(troubles);
+}
+
+std::string OptionWatch::apply(const Option& option, const OptionValues& files) {
+  if (!option.changeable || is_shared(option) || is_membership_option(option.name)) {
+    return "it takes a restart";
+  }
+  const std::string name(option.name), previous = previous_secret_of(option);
+  const std::string before = node_.options().get(option);
+  OptionValues values = {{name, files.at(name)}};
+  const bool replaces_secret = !previous.empty() && before != files.at(name);
+  if (replaces_secret) values[previous] = files.contains(previous) ? files.at(previous) : before;
+  if (std::string trouble = set(values); !trouble.empty()) return trouble;
+  if (replaces_secret && !files.contains(previous)) {
+    overlaps_[previous] = {before, node_.host().monotonic_us() + kSecretOverlapUs};
+  }
+  applied_[name] = files.at(name);
+  node_.host().log(LogLevel::kInfo, base::concat(name, " has changed in option-dir"));
+  return {};
+}
+
+std::string OptionWatch::set(const OptionValues& values) {
+  std::vector<std::string_view> command = {"config", "set"};
+  for (const auto& [name, value] : values) command.insert(command.end(), {name, value});
+  if (std::string error = node_.shared_options().refusal_of(command); !error.empty()) return error;
+  const OptionChanges changes = read_option_changes(node_.options(), command, OptionScope::kNode);
+  if (!changes.error.empty()) return changes.error;
+  if (std::string error = node_.shared_options().set_own(changes.own); !error.empty()) return error;
+  for (const auto& [name, value] : values) node_.options().mark_derived(*OptionTable::find(name));
+  return {};
+}
+
+void OptionWatch::end_overlaps(int64_t now_us) {
+  std::erase_if(overlaps_, [&](const auto& each) {
+    const auto& [name, overlap] = each;
+    if (node_.options().get(*OptionTable::find(name)) != overlap.secret) return true;  // replaced
+    return now_us >= overlap.until_us && set({{name, ""}}).empty();
+  });
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,52 @@
+// Applies changes of the files in option-dir to the running node, as CONFIG SET would. Loop thread
+// only; the files are read on the background thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "server/engine/node.h"
+#include "server/engine/option_changes.h"
+
+namespace kvorum::server {
+
+class OptionWatch {
+ public:
+  // The other nodes get a new secret at other times, so the old one stays valid for so long.
+  static constexpr int64_t kSecretOverlapUs = 600'000'000;
+  using ReadFiles = std::function<absl::StatusOr<OptionValues>()>;
+
+  // `read`: null if there is no directory. REQUIRES: the node's options are those of the start.
+  OptionWatch(Node& node, ReadFiles read);
+
+  // Call every few milliseconds.
+  void tick();
+
+ private:
+  // An old secret that this class has put into an option.
+  struct Overlap {
+    std::string secret;
+    int64_t until_us = 0;
+  };
+
+  void looked(const absl::StatusOr<OptionValues>& files);
+  // These return what speaks against the change, or nothing.
+  std::string apply(const Option& option, const OptionValues& files);
+  std::string set(const OptionValues& values);
+  void end_overlaps(int64_t now_us);
+
+  Node& node_;
+  const ReadFiles read_;
+  bool looking_ = false;  // a job is on the background thread
+  int64_t look_at_us_ = 0;
+  OptionValues seen_;     // at the last look
+  OptionValues applied_;  // of all options: only a changed file undoes a CONFIG SET
+  std::map<std::string, Overlap> overlaps_;  // by the option that holds it
+  std::set<std::string> troubles_;           // at the last look; each is logged once
+};
+
+}  // namespace kvorum::server
