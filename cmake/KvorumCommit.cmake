@@ -10,7 +10,7 @@ add_custom_target(
   VERBATIM)
 
 # The programs that name it (base/build.h).
-foreach(program IN ITEMS kvorum-server kvorum-wal kvorum-compare)
+foreach(program IN ITEMS kvorum-server kvorum-wal kvorum-compare kvorum-ctl)
   target_sources(${program} PRIVATE ${KVORUM_COMMIT_SOURCE})
   add_dependencies(${program} kvorum_commit)
 endforeach()

@@ -1,5 +1,5 @@
 # What `cmake --install` installs, and the Debian package of it: docs/operate/installation.md.
-install(TARGETS kvorum-server kvorum-wal kvorum-compare RUNTIME DESTINATION bin)
+install(TARGETS kvorum-server kvorum-wal kvorum-compare kvorum-ctl RUNTIME DESTINATION bin)
 install(FILES kvorum.sysusers DESTINATION lib/sysusers.d RENAME kvorum.conf)
 install(FILES ../README.md DESTINATION share/doc/kvorum)
 install(DIRECTORY ../docs DESTINATION share/doc/kvorum

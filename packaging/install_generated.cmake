@@ -36,7 +36,7 @@ endmacro()
 
 server_help_as_roff("${built_programs}/kvorum-server" usage description options)
 install_configured(man/kvorum-server.1.in kvorum-server.1 "${prefix}/share/man/man1")
-foreach(tool IN ITEMS kvorum-wal kvorum-compare)
+foreach(tool IN ITEMS kvorum-wal kvorum-compare kvorum-ctl)
   tool_help_as_roff("${built_programs}/${tool}" usage description)
   install_configured(man/${tool}.1.in ${tool}.1 "${prefix}/share/man/man1")
 endforeach()

@@ -6,4 +6,6 @@ target_link_libraries(kvorum_wal_parts PUBLIC kvorum_import kvorum_restore nlohm
                       PRIVATE CLI11::CLI11)
 kvorum_program(kvorum-wal kvorum_wal.cc kvorum_wal_parts)
 
+add_subdirectory(client)
 add_subdirectory(compare)
+add_subdirectory(ctl)

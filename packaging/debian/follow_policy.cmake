@@ -8,6 +8,7 @@ configure_file("${CMAKE_CURRENT_LIST_DIR}/lintian-overrides"
                "${root}/usr/share/lintian/overrides/kvorum" COPYONLY)
 execute_process(COMMAND gzip -9n changelog ../../man/man1/kvorum-server.1
                         ../../man/man1/kvorum-wal.1 ../../man/man1/kvorum-compare.1
+                        ../../man/man1/kvorum-ctl.1
                 WORKING_DIRECTORY "${documents}" COMMAND_ERROR_IS_FATAL ANY)
 
 # Whatever the builder's umask is. postinst opens /etc/kvorum to the server.

@@ -35,8 +35,9 @@ If the leader dies, another node takes over, and no acknowledged write is
 lost. Clients and tools for Redis work with it, and can ask any node.
 
 This package has the server, its systemd unit, kvorum-wal, which verifies,
-restores and imports data, and kvorum-compare, which compares a running
-Redis with the kvorum that follows it.]])
+restores and imports data, kvorum-compare, which compares a running Redis
+with the kvorum that follows it, and kvorum-ctl, which checks a cluster and
+changes its members.]])
 # Strips the programs, and puts their symbols into kvorum-dbgsym_*.ddeb.
 set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)
 set(CPACK_PRE_BUILD_SCRIPTS "${CMAKE_CURRENT_LIST_DIR}/follow_policy.cmake")

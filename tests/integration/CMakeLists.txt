@@ -78,7 +78,8 @@ foreach(class IN ITEMS Tls Rights ClusterInUse Join Garbage Misconfiguration)
 endforeach()
 
 set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE:kvorum-wal>
-             KVORUM_COMPARE=$<TARGET_FILE:kvorum-compare> KVORUM_SANITIZED=${sanitized}
+             KVORUM_COMPARE=$<TARGET_FILE:kvorum-compare> KVORUM_CTL=$<TARGET_FILE:kvorum-ctl>
+             KVORUM_SANITIZED=${sanitized}
              KVORUM_QUOTA_LIBRARY=$<TARGET_FILE:kvorum_quota>
              KVORUM_SYSLOG_LIBRARY=$<TARGET_FILE:kvorum_syslog>
              KVORUM_CLOCK_LIBRARY=$<TARGET_FILE:kvorum_shifted_clock>)
@@ -104,6 +105,7 @@ foreach(test IN ITEMS ${operating_tests}
                       lost_records.Members lost_records.WholeCluster
                       live_reading.Healthy live_reading.Damaged
                       archive.Directory archive.Remote archive_s3.S3
+                      option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       dump.Standalone dump.Members dump.LargeKeys
                       archive_start.Standalone archive_start.Members
                       edited_files.Users edited_files.Options live_changes.UnderLoad

@@ -69,7 +69,7 @@ class InstallTest(InDirectory):
     def test_manual_pages_have_all_of_the_help(self):
         self.install(self.top)
         for program, left_out in (("kvorum-server", r"^.*\n\nusage:"), ("kvorum-wal", "^usage:"),
-                                  ("kvorum-compare", "^usage:")):
+                                  ("kvorum-compare", "^usage:"), ("kvorum-ctl", "^usage:")):
             page = (self.top / f"share/man/man1/{program}.1").read_text()
             self.assertNotRegex(page, r"@\w+@|\n\n|\n  (?! )")
             page = re.sub(r"\\f[BR]|\\[&:]|^\.(TP|PP|SS)", "", page, flags=re.MULTILINE)

@@ -1,3 +1,2 @@
-kvorum_library(kvorum_comparison kvorum_base kvorum_resp absl::status absl::statusor absl::strings
-               CLI11::CLI11 OpenSSL::SSL)
+kvorum_library(kvorum_comparison kvorum_tool_client absl::statusor absl::strings)
 kvorum_program(kvorum-compare main.cc kvorum_comparison)

@@ -3,67 +3,8 @@
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
-#include <cerrno>
-#include <cstdlib>
-#include <fstream>
-#include <system_error>
-
-#include "base/text.h"
 
 namespace kvorum::compare {
-namespace {
-
-void add_server_options(CLI::App& app, ServerOptions& server, std::string& password_file) {
-  const std::string prefix = "--" + server.role;
-  app.add_option(prefix + "-user", server.user);
-  app.add_option(prefix + "-password-file", password_file);
-  app.add_flag(prefix + "-tls", server.tls);
-  app.add_option(prefix + "-cacert", server.ca_file);
-  CLI::Option* const certificate = app.add_option(prefix + "-cert", server.certificate_file);
-  app.add_option(prefix + "-key", server.key_file)->needs(certificate);
-  app.add_option(prefix + "-tls-name", server.tls_name);
-}
-
-absl::Status complete_server(ServerOptions& server, const std::string& password_file) {
-  const size_t colon = server.address.rfind(':');
-  if (server.address.find('@') != std::string::npos) {  // not repeated: it may have a password
-    return absl::InvalidArgumentError(
-        base::concat("the ", server.role, " has to be HOST:PORT, without a user or a password"));
-  }
-  if (colon != std::string::npos) {
-    server.host = server.address.substr(0, colon);
-    server.port = server.address.substr(colon + 1);
-  }
-  if (server.host.starts_with('[') && server.host.ends_with(']')) {
-    server.host = server.host.substr(1, server.host.size() - 2);
-  }
-  if (server.host.empty() || server.host.find('/') != std::string::npos ||
-      base::parse_integer<uint16_t>(server.port).value_or(0) == 0) {
-    return absl::InvalidArgumentError(
-        base::concat("the ", server.role, " has to be HOST:PORT, not '", server.address, "'"));
-  }
-  server.tls |= !server.ca_file.empty() || !server.certificate_file.empty();
-  server.tls |= !server.tls_name.empty();
-  if (server.tls_name.empty()) server.tls_name = server.host;
-  if (server.key_file.empty()) server.key_file = server.certificate_file;
-  if (password_file.empty()) {
-    if (const char* value = secure_getenv(password_variable(server).c_str())) {
-      server.password = value;
-    }
-    return absl::OkStatus();
-  }
-  errno = 0;
-  std::ifstream file(password_file);
-  if (!std::getline(file, server.password)) {
-    return absl::InvalidArgumentError(
-        base::concat("cannot read a password from ", password_file, ": ",
-                     errno == 0 ? "it is empty" : std::generic_category().message(errno)));
-  }
-  if (server.password.ends_with('\r')) server.password.pop_back();
-  return absl::OkStatus();
-}
-
-}  // namespace
 
 const std::string_view kHelp =
     R"(usage: kvorum-compare [OPTION]... SOURCE COPY
@@ -107,16 +48,11 @@ exit status: 0 equal, 1 something is different, 2 wrong usage, or the comparison
 3 nothing is different, but some keys are unsettled
 )";
 
-std::string password_variable(const ServerOptions& server) {
-  return base::concat("KVORUM_", base::upper(server.role), "_PASSWORD");
-}
-
 absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   constexpr int kYearS = 365 * 24 * 3600;
   Options options;
   options.source.role = "source";
   options.copy.role = "copy";
-  std::string source_password_file, copy_password_file;
   int64_t patience_s = options.patience.count(), timeout_s = options.timeout.count();
   CLI::App app;
   app.allow_extras();
@@ -126,8 +62,8 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   app.add_option("--match", options.pattern);
   app.add_option("--patience", patience_s)->check(CLI::Range(0, kYearS));
   app.add_option("--timeout", timeout_s)->check(CLI::Range(1, kYearS));
-  add_server_options(app, options.source, source_password_file);
-  add_server_options(app, options.copy, copy_password_file);
+  client::add_server_flags(app, options.source);
+  client::add_server_flags(app, options.copy);
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // it takes the last first
   } catch (const CLI::ParseError& error) {
@@ -148,8 +84,8 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   options.copy.address = addresses[1];
   options.patience = std::chrono::seconds(patience_s);
   options.timeout = std::chrono::seconds(timeout_s);
-  absl::Status status = complete_server(options.source, source_password_file);
-  status.Update(complete_server(options.copy, copy_password_file));
+  absl::Status status = client::complete_server(options.source);
+  status.Update(client::complete_server(options.copy));
   if (!status.ok()) return status;
   return options;
 }

@@ -7,17 +7,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "tools/client/server_options.h"
 
 namespace kvorum::compare {
 
-struct ServerOptions {
-  std::string role;     // "source" or "copy", as in the names of its options
-  std::string address;  // as it was given
-  std::string host, port;
-  std::string user, password;
-  bool tls = false;
-  std::string ca_file, certificate_file, key_file, tls_name;
-};
+using client::ServerOptions;
 
 struct Options {
   bool help = false;
@@ -29,8 +23,6 @@ struct Options {
 };
 
 [[nodiscard]] absl::StatusOr<Options> parse_options(const std::vector<std::string>& words);
-// The name of the environment variable, such as "KVORUM_SOURCE_PASSWORD".
-[[nodiscard]] std::string password_variable(const ServerOptions& server);
 
 extern const std::string_view kHelp;
 

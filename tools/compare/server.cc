@@ -58,7 +58,7 @@ void Server::log_in() {
     status_ = absl::UnavailableError(base::concat(
         status_.message(), " (if that is a TLS port, give --", options_.role, "-tls)"));
   } else if (is_error_of(reply, {"NOAUTH"})) {
-    fail(base::concat("it needs a password: set ", password_variable(options_), ", or give --",
+    fail(base::concat("it needs a password: set ", options_.password_variable(), ", or give --",
                       options_.role, "-password-file"));
   } else if (is_error(reply) && command.front() == "AUTH") {
     fail("it refuses the login: " + shown(reply.text));

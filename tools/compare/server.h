@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "resp/reply_reader.h"
-#include "tools/compare/connection.h"
+#include "tools/client/connection.h"
 #include "tools/compare/options.h"
 
 namespace kvorum::compare {
@@ -59,7 +59,7 @@ class Server {
 
   const ServerOptions options_;
   const std::chrono::seconds timeout_;
-  Connection connection_;
+  client::Connection connection_;
   Abilities abilities_;
   absl::Status status_;
 };

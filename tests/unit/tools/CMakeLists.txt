@@ -1,1 +1,1 @@
-kvorum_test(tools_test unit kvorum_wal_parts kvorum_test_support)
+kvorum_test(tools_test unit kvorum_control kvorum_wal_parts kvorum_test_support)

@@ -1,4 +1,4 @@
-#include "tools/compare/connection.h"
+#include "tools/client/connection.h"
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -20,7 +20,7 @@
 
 #include "base/text.h"
 
-namespace kvorum::compare {
+namespace kvorum::client {
 namespace {
 
 absl::Status system_failure(int error) {
@@ -126,7 +126,7 @@ absl::Status Connection::start_tls(const ServerOptions& server) {
     if (const long verdict = SSL_get_verify_result(tls); verdict != X509_V_OK) {
       return absl::UnavailableError(
           base::concat("its certificate is refused: ", X509_verify_cert_error_string(verdict),
-                       " (see --", server.role, "-cacert and --", server.role, "-tls-name)"));
+                       " (see ", server.flag("cacert"), " and ", server.flag("tls-name"), ")"));
     }
     int events = 0;
     absl::Status status = note_retry(events);
@@ -157,9 +157,28 @@ absl::Status Connection::note_retry(int& events) const {
 }
 
 // Reads while it writes: a server may stop reading until its replies are taken.
+absl::Status Connection::transfer(std::string_view& unsent,
+                                  absl::FunctionRef<void(std::string_view)> received) {
+  std::array<char, size_t{64} << 10> room;
+  int events = 0;
+  size_t written = 0, read = 0;
+  absl::Status writing;
+  if (!unsent.empty()) {
+    const size_t bytes = std::min(unsent.size(), room.size());
+    if (BIO_write_ex(stream_, unsent.data(), bytes, &written) != 1) writing = note_retry(events);
+    unsent.remove_prefix(written);
+  }
+  if (BIO_read_ex(stream_, room.data(), room.size(), &read) == 1) {
+    received({room.data(), read});
+    return absl::OkStatus();
+  }
+  absl::Status status = note_retry(events);  // an alert says more than a failed write
+  status.Update(writing);
+  return status.ok() && written == 0 ? wait_for(events) : status;
+}
+
 absl::Status Connection::exchange(std::string_view requests, size_t count,
                                   std::vector<resp::Reply>& replies) {
-  std::array<char, size_t{64} << 10> room;
   while (count > 0) {
     resp::Reply reply;
     const resp::ReplyReader::Result result = reader_.next(reply);
@@ -172,26 +191,10 @@ absl::Status Connection::exchange(std::string_view requests, size_t count,
       --count;
       continue;
     }
-    int events = 0;
-    size_t written = 0, read = 0;
-    absl::Status writing;
-    if (!requests.empty()) {
-      const size_t bytes = std::min(requests.size(), room.size());
-      if (BIO_write_ex(stream_, requests.data(), bytes, &written) != 1) {
-        writing = note_retry(events);
-      }
-      requests.remove_prefix(written);
-    }
-    if (BIO_read_ex(stream_, room.data(), room.size(), &read) == 1) {
-      reader_.feed({room.data(), read});
-      continue;
-    }
-    absl::Status status = note_retry(events);  // an alert says more than a failed write
-    status.Update(writing);
-    if (status.ok() && written == 0) status = wait_for(events);
+    absl::Status status = transfer(requests, [&](std::string_view bytes) { reader_.feed(bytes); });
     if (!status.ok()) return status;
   }
   return absl::OkStatus();
 }
 
-}  // namespace kvorum::compare
+}  // namespace kvorum::client

@@ -9,11 +9,12 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "resp/reply_reader.h"
-#include "tools/compare/options.h"
+#include "tools/client/server_options.h"
 
-namespace kvorum::compare {
+namespace kvorum::client {
 
 class Connection {
  public:
@@ -25,6 +26,8 @@ class Connection {
   absl::Status open(const ServerOptions& server);
   // Sends the requests and appends their `count` replies. An error leaves the connection unusable.
   absl::Status exchange(std::string_view requests, size_t count, std::vector<resp::Reply>& replies);
+  // One step of an exchange in any protocol: sends some of `unsent`, or passes on what has arrived.
+  absl::Status transfer(std::string_view& unsent, absl::FunctionRef<void(std::string_view)> received);
 
  private:
   absl::Status connect(const ServerOptions& server);
@@ -39,4 +42,4 @@ class Connection {
   resp::ReplyReader reader_;
 };
 
-}  // namespace kvorum::compare
+}  // namespace kvorum::client

@@ -1,0 +1,65 @@
+"""kvorum-ctl with real servers; see container_fixture.py."""
+
+import unittest
+
+from container_fixture import ContainerTest
+from migration_fixture import free_port, wait_for
+
+
+class Members(ContainerTest):
+    def resize(self, count):
+        self.ctl("members", self.peer_list(count))
+        self.run_first(count)
+
+    def test_a_standalone_node_grows_shrinks_and_grows_over_its_old_directories(self):
+        self.make_nodes(5)
+        self.run_first(1)
+        self.start_writer()
+        self.resize(3)
+        self.resize(5)
+        wait_for(lambda: self.nodes[4].ask("REPLICAOF", "NO", "ONE"), "the last node leads")
+        self.resize(3)
+        self.resize(5)
+        self.check_no_write_is_lost()
+
+    def test_a_shrink_that_would_lose_the_majority_or_the_quorum_changes_nothing(self):
+        self.make_nodes(5)
+        self.run_first(5)
+        self.nodes[0].ask("CONFIG", "SET", "write-quorum", 4)
+        self.assertIn("need 4 voters",
+                      self.ctl("members", "--timeout", "0", self.peer_list(3), code=1))
+        self.nodes[0].ask("CONFIG", "SET", "write-quorum", "majority")
+        self.nodes[1].stop()
+        self.nodes[2].stop()
+        wait_for(lambda: str(self.nodes[0].ask("MEMBER", "LIST")).count("lost") == 2, "two are lost")
+        self.assertIn("node 2 is lost; node 3 is lost",
+                      self.ctl("members", "--timeout", "2", self.peer_list(3), code=1))
+        self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 5)
+        self.assertIn("node 2 is lost", self.ctl("check", "--timeout", "0", code=1))
+
+    def test_a_cluster_that_is_down_blocks_only_a_change_of_the_list(self):
+        self.make_nodes(3)
+        self.assertIn("not changing", self.ctl("members", self.peer_list(3)))
+        self.put(self.nodes, "peers", self.peer_list(3))
+        self.assertIn("not changing", self.ctl("members", self.peer_list(3)))
+        self.assertIn("cannot connect",
+                      self.ctl("members", "--timeout", "0", self.peer_list(2), code=1))
+
+
+class Ready(ContainerTest):
+    def test_it_gives_the_nodes_reason_until_the_cluster_has_formed(self):
+        self.make_nodes(2)
+        port = str(free_port())
+        self.assertIn(f"port {port}: cannot connect", self.ctl("ready", port, code=1))
+        self.nodes[0].command += ["--metrics-port", port]
+        self.put(self.nodes, "peers", self.peer_list(2))
+        self.nodes[0].start()
+        wait_for(lambda: "not ready: the cluster is forming" in self.ctl("ready", port, code=1),
+                 "it waits for its peer")
+        self.run_first(2)
+        self.assertEqual(self.ctl("ready", port), "")
+        self.assertIn("PORT is a number", self.ctl("ready", "http", code=2))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,73 @@
+"""Changes in option-dir reach running nodes; see container_fixture.py."""
+
+import contextlib
+import dataclasses
+import unittest
+
+from container_fixture import ContainerTest
+from migration_fixture import value_of, wait_for
+
+from harness.servers import ServerFailure  # isort: skip
+
+
+class Secrets(ContainerTest):
+    def test_new_secrets_arrive_node_by_node_and_no_client_is_disturbed(self):
+        self.make_nodes(3)
+        self.run_first(3)
+        clients = [self.enterContext(contextlib.closing(node.endpoint.connect()))
+                   for node in self.nodes]
+        count = 0
+        for secret in ("second", "third"):
+            for node in self.nodes:
+                self.put([node], "requirepass", secret)
+                self.put([node], "cluster-secret", f"{secret} secret")
+                old = node.endpoint
+                node.endpoint = dataclasses.replace(old, password=secret)
+                self.wait_for_option(node, "cluster-secret", f"{secret} secret")
+                with self.assertRaisesRegex(ServerFailure, "WRONGPASS"):
+                    old.connect()
+                for client in clients:
+                    count += 1
+                    self.assertEqual(value_of(client.command("INCR", "count")), count)
+        for node in self.nodes:
+            self.assertNotIn("third", node.log())
+            node.stop()
+            self.run_first(3)
+
+    def wait_for_option(self, node, name, value):
+        def is_set():
+            with contextlib.suppress(ServerFailure):  # it still has the old password
+                return node.ask("CONFIG", "GET", name)[1] == value.encode()
+        wait_for(is_set, f"{node.name} has the new {name}")
+
+    def test_a_node_that_has_the_old_secret_can_restart_meanwhile(self):
+        self.make_nodes(3)
+        self.run_first(3)
+        self.put(self.nodes[:2], "cluster-secret", "second secret")
+        for node in self.nodes[:2]:
+            self.wait_for_option(node, "cluster-secret", "second secret")
+        self.nodes[2].stop()
+        self.run_first(3)
+
+    def test_a_bad_change_is_logged_and_the_node_keeps_its_options(self):
+        self.make_nodes(1)
+        self.run_first(1)
+        node, = self.nodes
+        self.put([node], "requirepass", "")
+        self.wait_for_line(node, "requirepass: it is empty")
+        self.assertEqual(node.ask("CONFIG", "GET", "requirepass")[1], b"first")
+        self.put([node], "requirepass", "first")
+        self.put([node], "databases", "4")
+        self.put([node], "timeout", "100")
+        self.wait_for_option(node, "timeout", "100")
+        self.wait_for_line(node, "databases: it takes a restart")
+        # Only a change of its own file undoes a command.
+        node.ask("CONFIG", "SET", "timeout", 200)
+        self.put([node], "maxclients", "50")
+        self.wait_for_option(node, "maxclients", "50")
+        self.assertEqual(node.ask("CONFIG", "GET", "timeout")[1], b"200")
+        self.assertEqual(node.log().count("it takes a restart"), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,107 @@
+// The steps by which kvorum-ctl changes the members.
+#include "tools/ctl/member_plan.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+
+namespace kvorum::ctl {
+namespace {
+
+using Member = ClusterState::Member;
+using testing::HasSubstr;
+
+PeerList first_nodes(int count) {
+  PeerList list;
+  for (int id = 1; id <= count; ++id) list[id] = "node" + std::to_string(id) + ":6379";
+  return list;
+}
+
+// A letter for each member: Leader, voter, down (a voter), catching up, never seen.
+ClusterState cluster_of(std::string_view letters) {
+  ClusterState cluster;
+  for (const char letter : letters) {
+    const bool learns = letter == 'c' || letter == 'n';
+    cluster.members.push_back({std::ssize(cluster.members) + 1,
+                               letter == 'L' ? "leader"
+                               : learns      ? "learner"
+                                             : "voter",
+                               letter == 'd'   ? "lost"
+                               : letter == 'n' ? "never-seen"
+                                               : "online"});
+  }
+  return cluster;
+}
+
+bool has_majority(const ClusterState& cluster) {
+  const auto learners = std::ranges::count(cluster.members, "learner", &Member::role);
+  return std::ranges::count_if(cluster.members, &Member::is_online_voter) >
+         (std::ssize(cluster.members) - learners) / 2;
+}
+
+std::string next_step(std::string_view letters, int wanted, int64_t least_voters = 1) {
+  ClusterState cluster = cluster_of(letters);
+  cluster.least_voters = least_voters;
+  const absl::StatusOr<Command> command = next_member_command(cluster, first_nodes(wanted));
+  if (!command.ok()) return std::string(command.status().message());
+  return command->empty() ? "" : (*command)[1] + " " + (*command)[2];
+}
+
+TEST(MemberPlanTest, AddsWhatIsMissingAndRemovesTheLeaderLast) {
+  EXPECT_EQ(next_step("Lvv", 3), "");
+  EXPECT_EQ(next_step("Lvd", 5), "ADD 4");
+  EXPECT_EQ(next_step("vvvLv", 3), "REMOVE 5");
+  EXPECT_EQ(next_step("Lvvvn", 3), "REMOVE 5");
+}
+
+TEST(MemberPlanTest, ARefusalNamesItsCause) {
+  EXPECT_EQ(
+      next_step("Ldcvv", 3),
+      "no node is removed: of the 3 nodes that would remain, 2 must be reachable and have the "
+      "data; node 2 is lost; node 3 is not yet a voter");
+  EXPECT_THAT(next_step("Lvvvv", 3, 4), HasSubstr("need 4 voters, and 3 would remain"));
+  EXPECT_THAT(next_step("Lvdvv", 3, 3), HasSubstr("3 must be reachable"));
+  EXPECT_THAT(next_step("Lvv", 1), HasSubstr("cannot shrink to one node"));
+}
+
+// Returns whether it was refused.
+bool shrink_and_check_steps(ClusterState cluster, int wanted) {
+  for (bool first = true;; first = false) {
+    const absl::StatusOr<Command> command = next_member_command(cluster, first_nodes(wanted));
+    EXPECT_TRUE(command.ok() || first);
+    if (!command.ok() || command->empty()) return !command.ok();
+    std::erase_if(cluster.members,
+                  [&](const Member& each) { return std::to_string(each.id) == (*command)[2]; });
+    EXPECT_TRUE(has_majority(cluster));
+  }
+}
+
+TEST(MemberPlanTest, EveryShrinkIsRefusedAtOnceOrKeepsAMajorityThroughout) {
+  constexpr int kNodes = 6, kKinds = 4;
+  int refused = 0, done = 0;
+  for (int states = 0; states < 1 << (2 * kNodes); ++states) {
+    std::string letters;
+    for (int rest = states; std::ssize(letters) < kNodes; rest /= kKinds)
+      letters += "vdcn"[rest % kKinds];
+    if (!has_majority(cluster_of(letters))) continue;
+    letters[letters.rfind('v')] = 'L';
+    SCOPED_TRACE(letters);
+    for (int wanted = 2; wanted < kNodes; ++wanted) {
+      ++(shrink_and_check_steps(cluster_of(letters), wanted) ? refused : done);
+    }
+  }
+  EXPECT_GT(refused, 0);
+  EXPECT_GT(done, 0);
+}
+
+TEST(MemberPlanTest, AListWithAMistakeIsRefused) {
+  EXPECT_EQ(peer_list_text(*parse_peer_list("2=[::1]:7 1=a:1\n")), "1=a:1,2=[::1]:7");
+  for (const char* text : {"", "a:1", "0=a:1", "1=a", "1=a:1,1=b:1", "1=a:1,2=a:1"}) {
+    EXPECT_FALSE(parse_peer_list(text).ok()) << text;
+  }
+}
+
+}  // namespace
+}  // namespace kvorum::ctl

@@ -1,0 +1,73 @@
+#include "tools/client/server_options.h"
+
+#include <CLI/App.hpp>
+#include <CLI/Config.hpp>
+#include <CLI/Formatter.hpp>
+#include <cerrno>
+#include <cstdlib>
+#include <fstream>
+#include <system_error>
+
+#include "base/text.h"
+
+namespace kvorum::client {
+
+std::string ServerOptions::flag(std::string_view name) const {
+  return base::concat("--", role, role.empty() ? "" : "-", name);
+}
+
+std::string ServerOptions::password_variable() const {
+  return base::concat("KVORUM_", base::upper(role), role.empty() ? "" : "_", "PASSWORD");
+}
+
+void add_server_flags(CLI::App& app, ServerOptions& server) {
+  app.add_option(server.flag("user"), server.user);
+  app.add_option(server.flag("password-file"), server.password_file);
+  app.add_flag(server.flag("tls"), server.tls);
+  app.add_option(server.flag("cacert"), server.ca_file);
+  CLI::Option* const certificate = app.add_option(server.flag("cert"), server.certificate_file);
+  app.add_option(server.flag("key"), server.key_file)->needs(certificate);
+  app.add_option(server.flag("tls-name"), server.tls_name);
+}
+
+absl::Status complete_server(ServerOptions& server) {
+  const std::string_view what = server.role.empty() ? "address" : std::string_view(server.role);
+  const size_t colon = server.address.rfind(':');
+  if (server.address.find('@') != std::string::npos) {  // not repeated: it may have a password
+    return absl::InvalidArgumentError(
+        base::concat("the ", what, " has to be HOST:PORT, without a user or a password"));
+  }
+  if (colon != std::string::npos) {
+    server.host = server.address.substr(0, colon);
+    server.port = server.address.substr(colon + 1);
+  }
+  if (server.host.starts_with('[') && server.host.ends_with(']')) {
+    server.host = server.host.substr(1, server.host.size() - 2);
+  }
+  if (server.host.empty() || server.host.find('/') != std::string::npos ||
+      base::parse_integer<uint16_t>(server.port).value_or(0) == 0) {
+    return absl::InvalidArgumentError(
+        base::concat("the ", what, " has to be HOST:PORT, not '", server.address, "'"));
+  }
+  server.tls |= !server.ca_file.empty() || !server.certificate_file.empty();
+  server.tls |= !server.tls_name.empty();
+  if (server.tls_name.empty()) server.tls_name = server.host;
+  if (server.key_file.empty()) server.key_file = server.certificate_file;
+  if (server.password_file.empty()) {
+    if (const char* value = secure_getenv(server.password_variable().c_str())) {
+      server.password = value;
+    }
+    return absl::OkStatus();
+  }
+  errno = 0;
+  std::ifstream file(server.password_file);
+  if (!std::getline(file, server.password)) {
+    return absl::InvalidArgumentError(
+        base::concat("cannot read a password from ", server.password_file, ": ",
+                     errno == 0 ? "it is empty" : std::generic_category().message(errno)));
+  }
+  if (server.password.ends_with('\r')) server.password.pop_back();
+  return absl::OkStatus();
+}
+
+}  // namespace kvorum::client

@@ -1,0 +1,84 @@
+#include "tools/ctl/member_plan.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+
+namespace kvorum::ctl {
+namespace {
+
+using Member = ClusterState::Member;
+
+const Member* find_member(const ClusterState& cluster, int64_t id) {
+  const auto found = std::ranges::find(cluster.members, id, &Member::id);
+  return found == cluster.members.end() ? nullptr : &*found;
+}
+
+// One phrase for each node of `wanted` that is not a reachable voter.
+std::vector<std::string> unfit_nodes(const ClusterState& cluster, const PeerList& wanted) {
+  std::vector<std::string> phrases;
+  for (const auto& [id, address] : wanted) {
+    const Member* member = find_member(cluster, id);
+    if (member != nullptr && member->is_online_voter()) continue;
+    phrases.push_back(base::concat("node ", id, " is ",
+                                   member == nullptr           ? "no member"
+                                   : member->state != "online" ? member->state
+                                                               : "not yet a voter"));
+  }
+  return phrases;
+}
+
+absl::Status check_removal(const ClusterState& cluster, const PeerList& wanted) {
+  const auto refused = [](const auto&... parts) {
+    return absl::FailedPreconditionError(base::concat("no node is removed: ", parts...));
+  };
+  if (wanted.size() == 1) {
+    return refused("a cluster cannot shrink to one node; restore a backup into a standalone one");
+  }
+  if (std::ssize(wanted) < cluster.least_voters) {
+    return refused("write-quorum and min-replicas-to-write need ", cluster.least_voters,
+                   " voters, and ", wanted.size(), " would remain");
+  }
+  const std::vector<std::string> unfit = unfit_nodes(cluster, wanted);
+  const int64_t fit = std::ssize(wanted) - std::ssize(unfit);
+  const int64_t needed = std::max(std::ssize(wanted) / 2 + 1, cluster.least_voters);
+  if (fit >= needed) return absl::OkStatus();
+  std::string reasons;
+  for (const std::string& phrase : unfit) reasons += base::concat("; ", phrase);
+  return refused("of the ", wanted.size(), " nodes that would remain, ", needed,
+                 " must be reachable and have the data", reasons);
+}
+
+}  // namespace
+
+absl::StatusOr<Command> next_member_command(const ClusterState& cluster, const PeerList& wanted) {
+  for (const auto& [id, address] : wanted) {
+    if (find_member(cluster, id) == nullptr)
+      return Command{"MEMBER", "ADD", std::to_string(id), address};
+  }
+  // Those that are of no use go first, so that each step keeps a reachable majority. The leader
+  // goes last, so that there is at most one election.
+  const auto use = [](const Member& member) {
+    return member.role == "leader" ? 2 : member.is_online_voter() ? 1 : 0;
+  };
+  const Member* first = nullptr;
+  for (const Member& member : cluster.members) {
+    if (wanted.contains(member.id)) continue;
+    if (first == nullptr || use(member) < use(*first)) first = &member;
+  }
+  if (first == nullptr) return Command();
+  if (absl::Status status = check_removal(cluster, wanted); !status.ok()) return status;
+  return Command{"MEMBER", "REMOVE", std::to_string(first->id)};
+}
+
+absl::Status check_members(const ClusterState& cluster, const PeerList& wanted) {
+  const std::vector<std::string> unfit = unfit_nodes(cluster, wanted);
+  if (!unfit.empty()) return absl::UnavailableError(unfit.front());
+  for (const Member& member : cluster.members) {
+    if (wanted.contains(member.id)) continue;
+    return absl::UnavailableError(base::concat("node ", member.id, " is a member too"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace kvorum::ctl

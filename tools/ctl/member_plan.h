@@ -1,0 +1,36 @@
+// Decides which MEMBER commands bring a cluster to a list of nodes. Pure, any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "tools/ctl/peer_list.h"
+
+namespace kvorum::ctl {
+
+using Command = std::vector<std::string>;
+
+// What the leader reports.
+struct ClusterState {
+  struct Member {
+    int64_t id = 0;
+    std::string role, state;  // as in MEMBER LIST
+
+    [[nodiscard]] bool is_online_voter() const { return role != "learner" && state == "online"; }
+  };
+  std::vector<Member> members;
+  // Voters without which writes are refused, by write-quorum and min-replicas-to-write.
+  int64_t least_voters = 1;
+};
+
+// The next command; empty if the members are those of `wanted`. kFailedPrecondition if a removal is
+// needed and not safe. That is judged by where all steps end, so none is made in vain.
+[[nodiscard]] absl::StatusOr<Command> next_member_command(const ClusterState& cluster,
+                                                          const PeerList& wanted);
+
+// An error unless the members are those of `wanted`, and all are reachable voters.
+[[nodiscard]] absl::Status check_members(const ClusterState& cluster, const PeerList& wanted);
+
+}  // namespace kvorum::ctl

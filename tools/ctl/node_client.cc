@@ -1,0 +1,96 @@
+#include "tools/ctl/node_client.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "resp/request.h"
+
+namespace kvorum::ctl {
+namespace {
+
+// Longer than a command waits for a leader, by default.
+constexpr std::chrono::seconds kNodeSilence{7};
+
+ClusterState::Member member_of(const resp::Reply& fields) {
+  ClusterState::Member member;
+  for (size_t i = 0; i + 1 < fields.elements.size(); i += 2) {
+    const std::string& name = fields.elements[i].text;
+    const resp::Reply& value = fields.elements[i + 1];
+    if (name == "id") member.id = value.integer;
+    if (name == "role") member.role = value.text;
+    if (name == "state") member.state = value.text;
+  }
+  return member;
+}
+
+}  // namespace
+
+NodeClient::NodeClient(std::string address)
+    : address_(std::move(address)),
+      connection_(std::make_unique<client::Connection>(kNodeSilence)) {}
+
+absl::StatusOr<NodeClient> NodeClient::open(client::ServerOptions login,
+                                            const std::string& address) {
+  login.address = address;
+  if (absl::Status status = client::complete_server(login); !status.ok()) return status;
+  NodeClient node(address);
+  if (const absl::Status status = node.connection_->open(login); !status.ok()) {
+    return absl::UnavailableError(base::concat(address, ": ", status.message()));
+  }
+  Command command = {"PING"};
+  if (!login.password.empty()) command = {"AUTH", login.password};
+  if (!login.user.empty()) command = {"AUTH", login.user, login.password};
+  const absl::Status status = node.ask(command).status();
+  if (!status.ok()) return status;
+  return node;
+}
+
+absl::StatusOr<resp::Reply> NodeClient::ask(const Command& command) {
+  std::string request;
+  const std::vector<std::string_view> words(command.begin(), command.end());
+  resp::append_request(request, words);
+  std::vector<resp::Reply> replies;
+  if (const absl::Status status = connection_->exchange(request, 1, replies); !status.ok()) {
+    return absl::UnavailableError(base::concat(address_, ": ", status.message()));
+  }
+  resp::Reply& reply = replies.front();
+  if (reply.type != resp::Reply::Type::kError) return std::move(reply);
+  // Not among these is WRONGPASS: a new password reaches the nodes one by one.
+  const bool lasts = reply.text.starts_with("ERR") || reply.text.starts_with("NOPERM") ||
+                     reply.text.starts_with("NOAUTH");
+  return absl::Status(
+      lasts ? absl::StatusCode::kFailedPrecondition : absl::StatusCode::kUnavailable,
+      base::concat(address_, ": ", reply.text));
+}
+
+absl::StatusOr<int64_t> NodeClient::read_number_option(const std::string& name) {
+  const absl::StatusOr<resp::Reply> reply = ask({"CONFIG", "GET", name});
+  if (!reply.ok()) return reply.status();
+  if (reply->elements.empty()) return 0;
+  return base::parse_integer<int64_t>(reply->elements.back().text).value_or(0);
+}
+
+absl::StatusOr<ClusterState> NodeClient::read_cluster() {
+  const absl::StatusOr<resp::Reply> list = ask({"MEMBER", "LIST"});
+  if (!list.ok()) return list.status();
+  ClusterState cluster;
+  for (const resp::Reply& each : list->elements) cluster.members.push_back(member_of(each));
+  using Member = ClusterState::Member;
+  // A node that cannot reach the leader answers by itself, and knows nothing of the others.
+  if (std::ranges::count(cluster.members, "leader", &Member::role) == 0 ||
+      std::ranges::count(cluster.members, "unknown", &Member::state) != 0) {
+    return absl::UnavailableError(base::concat(address_, ": it has no leader"));
+  }
+  const absl::StatusOr<int64_t> quorum = read_number_option("write-quorum");
+  if (!quorum.ok()) return quorum.status();
+  const absl::StatusOr<int64_t> replicas = read_number_option("min-replicas-to-write");
+  if (!replicas.ok()) return replicas.status();
+  cluster.least_voters = std::max(*quorum, *replicas + 1);
+  return cluster;
+}
+
+}  // namespace kvorum::ctl

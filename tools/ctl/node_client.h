@@ -1,0 +1,34 @@
+// A connection to one node, logged in. Every call blocks. Errors begin with the node's address, and
+// are kUnavailable where another attempt may succeed.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "tools/client/connection.h"
+#include "tools/ctl/member_plan.h"
+
+namespace kvorum::ctl {
+
+class NodeClient {
+ public:
+  // Reads the password anew, as its file may have been replaced.
+  [[nodiscard]] static absl::StatusOr<NodeClient> open(client::ServerOptions login,
+                                                       const std::string& address);
+
+  // An error reply is an error.
+  [[nodiscard]] absl::StatusOr<resp::Reply> ask(const Command& command);
+  // An error unless the answer is the leader's.
+  [[nodiscard]] absl::StatusOr<ClusterState> read_cluster();
+
+ private:
+  explicit NodeClient(std::string address);
+  // 0 if the option's value is a word, such as "majority".
+  [[nodiscard]] absl::StatusOr<int64_t> read_number_option(const std::string& name);
+
+  std::string address_;
+  std::unique_ptr<client::Connection> connection_;
+};
+
+}  // namespace kvorum::ctl

@@ -1,0 +1,138 @@
+#include "tools/ctl/options.h"
+
+#include <CLI/App.hpp>
+#include <CLI/Config.hpp>
+#include <CLI/Formatter.hpp>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <system_error>
+
+#include "base/text.h"
+
+namespace kvorum::ctl {
+namespace {
+
+using Action = Options::Action;
+
+bool is_missing(const std::string& path) {
+  std::error_code error;
+  return !std::filesystem::exists(path, error) && !error;
+}
+
+// `words`: the command, and its argument if there is one.
+absl::Status read_command(const std::vector<std::string>& words, Options& options) {
+  if (words.empty() || words.size() > 2) {
+    return absl::InvalidArgumentError("it needs one command, with at most one argument");
+  }
+  if (words[0] == "ready") {
+    options.action = Action::kReady;
+    if (words.size() == 1) return absl::OkStatus();
+    options.metrics_port = base::parse_integer<uint16_t>(words[1]).value_or(0);
+    if (options.metrics_port != 0) return absl::OkStatus();
+    return absl::InvalidArgumentError("PORT is a number from 1 to 65535");
+  }
+  if (words[0] != "members" && words[0] != "check") {
+    return absl::InvalidArgumentError("the commands are ready, members and check");
+  }
+  options.action = words[0] == "members" ? Action::kMembers : Action::kCheck;
+  if (words.size() == 1) {
+    if (options.action == Action::kCheck && !options.option_dir.empty()) return absl::OkStatus();
+    return absl::InvalidArgumentError(words[0] + " needs a LIST");
+  }
+  absl::StatusOr<PeerList> nodes = parse_peer_list(words[1]);
+  if (nodes.ok()) options.nodes = *nodes;
+  return nodes.status();
+}
+
+}  // namespace
+
+const std::string_view kHelp =
+    R"(usage: kvorum-ctl ready [PORT]
+       kvorum-ctl members [OPTION]... LIST
+       kvorum-ctl check [OPTION]... [LIST]
+       kvorum-ctl --help | --version
+
+Does for a cluster what its containers need. LIST has the form of the server's option peers:
+1=a:6379,2=b:6379,3=c:6379.
+
+ready  asks the node on this machine whether it can serve clients, at its metrics PORT. Without
+         PORT it asks at 9121, and if that is closed, whether port 6379 answers PING.
+
+members  makes the members of the cluster equal to LIST. A node that it adds can be started later,
+         and votes when it has caught up. It removes nothing unless a majority of LIST are
+         reachable voters, and LIST is long enough for write-quorum and min-replicas-to-write.
+
+check  waits until the nodes of LIST are the members, and each is a reachable voter, takes the
+         password and serves a linearizable read.
+
+--option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
+         and its file peers is the LIST of check. For members, peers lists the present nodes. If
+         that is missing, or equal to LIST, a cluster that does not answer is no error.
+
+--timeout  SECONDS to wait for a leader, a login or a node. Default: 180.
+
+--user  NAME to log in with.
+
+--password-file  FILE whose first line is the password. Without it, the password is taken from
+         KVORUM_PASSWORD.
+
+--tls  connects with TLS. Each of the next options turns that on too.
+
+--cacert  FILE of the authorities to trust, in place of the system's.
+
+--cert  FILE with the client's certificate, and its key unless --key FILE is given.
+
+--tls-name  NAME that the nodes' certificates have, if that is not their host.
+
+exit status: 0 done, 1 refused, failed or not ready, 2 wrong usage
+)";
+
+absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
+  constexpr int kYearS = 365 * 24 * 3600;
+  Options options;
+  bool help = false, version = false;
+  int64_t timeout_s = options.timeout.count();
+  CLI::App app;
+  app.allow_extras();
+  app.set_help_flag();
+  app.add_flag("-h,--help", help);
+  app.add_flag("--version", version);
+  app.add_option("--option-dir", options.option_dir)->check(CLI::ExistingDirectory);
+  app.add_option("--timeout", timeout_s)->check(CLI::Range(0, kYearS));
+  client::add_server_flags(app, options.login);
+  try {
+    app.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // it takes the last first
+  } catch (const CLI::ParseError& error) {
+    return absl::InvalidArgumentError(error.what());
+  }
+  const std::vector<std::string> rest = app.remaining();
+  for (const std::string& word : rest) {
+    if (!word.starts_with('-')) continue;
+    return absl::InvalidArgumentError("unknown option '" + word.substr(0, word.find('=')) + "'");
+  }
+  options.action = version ? Action::kVersion : Action::kHelp;
+  if (help || version) return options;
+  options.timeout = std::chrono::seconds(timeout_s);
+  const std::string password_file = options.option_dir + "/requirepass";
+  if (!options.option_dir.empty() && options.login.password_file.empty() &&
+      !is_missing(password_file)) {
+    options.login.password_file = password_file;
+  }
+  if (absl::Status status = read_command(rest, options); !status.ok()) return status;
+  return options;
+}
+
+absl::StatusOr<PeerList> read_present_peers(const Options& options) {
+  const std::string path = options.option_dir + "/peers";
+  if (options.option_dir.empty() || is_missing(path)) return PeerList();
+  std::ifstream file(path);
+  if (!file) return absl::InvalidArgumentError("cannot read " + path);
+  std::ostringstream text;
+  text << file.rdbuf();
+  absl::StatusOr<PeerList> peers = parse_peer_list(text.str());
+  if (peers.ok()) return peers;
+  return absl::InvalidArgumentError(base::concat(path, ": ", peers.status().message()));
+}
+
+}  // namespace kvorum::ctl
