@@ -141,6 +141,10 @@ void expect_no_vote_from(Scenario& story, Endpoint copied, const Files& copy, bo
   story.run_ms(500);
   if (story.leader() == copied) story.hand_over();
   const Endpoint leader = story.leader(), behind = other_than(leader, copied);
+  // With this record `behind` stores that the membership is committed. Otherwise it would not tell
+  // `copied` of it after a restart, and a copy that is a learner by its own log refuses any vote.
+  EXPECT_EQ(story.client(leader).ask({"SET", "key", "earlier"}), "OK");
+  story.run_ms(200);
   story.crash(behind);
   EXPECT_EQ(story.client(leader).ask({"SET", "key", "value"}), "OK");
   story.crash(leader);
