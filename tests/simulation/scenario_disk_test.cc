@@ -65,6 +65,37 @@ TEST_F(ScenarioDiskTest, APreferredNodeWithASlowDiskCausesFewElections) {
   story_.expect_recovery();
 }
 
+// The disk keeps up with the log, but stalls whenever its node is told to campaign. Writes wait
+// until the leader gives up, and then the late campaign deposes that leader.
+TEST_F(ScenarioDiskTest, APreferredNodeThatFailsToTakeOverIsAskedEverMoreRarely) {
+  const Endpoint preferred = story_.follower(1);
+  const storage::Term before = replica_of(story_, story_.leader()).term();
+  const World& world = story_.simulation().world();
+  ScenarioClient client = story_.client(story_.follower(0));
+  client.listen([](const std::string& reply) { EXPECT_EQ(reply, "OK"); });
+  story_.node(preferred).set_option("replica-priority", "1");
+  const auto is_told = [&] {
+    return story_.leader() != 0 && replica_of(story_, story_.leader()).transfer_announced();
+  };
+  int stalls = 0;
+  for (const int64_t end_us = world.now_us() + 60 * kSecondUs; world.now_us() < end_us;) {
+    const bool told = step_until(story_, is_told, kSecondUs / 10);
+    ASSERT_EQ(world.verdict.text(), "");
+    client.send({"SET", "key", "value"});
+    if (!told) continue;
+    story_.node(preferred).stick_disk(world.now_us() + kSecondUs);
+    story_.run_ms(1000);
+    ++stalls;
+  }
+  story_.wait_for_leader();
+  EXPECT_GE(stalls, 2);
+  // Pauses of 10, 20 and 40 s leave room for three attempts, and each costs two terms.
+  EXPECT_LE(replica_of(story_, story_.leader()).term().value() - before.value(), 6u);
+  EXPECT_TRUE(
+      story_.simulation().run_until([&] { return story_.leader() == preferred; }, 30 * kSecondUs));
+  story_.expect_recovery();
+}
+
 // Nothing can be committed without its disk, whichever node leads.
 TEST_F(ScenarioDiskTest, ALeaderNeededForAMajorityStays) {
   const Endpoint leader = story_.leader();
