@@ -131,6 +131,7 @@ TEST(RegionMergingTest, ACounterGetsNoExpiryWhileAnOverwriteMayBeOnItsWay) {
   open_unseen_window(story);
   EXPECT_EQ(story.ask(kA, "SET arrived 1"), "OK");
   story.isolate(kB);
+  story.run_ms(5000);  // its links end: an open one would deliver the SET at reconnect()
   EXPECT_EQ(story.ask(kB, "SET k 500"), "OK");
   story.run_ms(100);
   EXPECT_EQ(story.ask(kC, "INCR k"), "1");
@@ -138,6 +139,7 @@ TEST(RegionMergingTest, ACounterGetsNoExpiryWhileAnOverwriteMayBeOnItsWay) {
   story.isolate(kB);
   EXPECT_EQ(story.await(kC, "GET arrived", "1"), "1");
   story.run_ms(300);
+  ASSERT_EQ(story.ask(kC, "GET k"), "1") << "the SET has to be on its way still";
   expect_lasting_counter(story, "501");
 }
 
