@@ -288,6 +288,31 @@ TEST(RegionTurnoverTest, HealthyNodesAreRemovedWhileAnotherIsDown) {
   story.expect_agreement();
 }
 
+// Regions b and c are removed before they have heard of d's first record. The dead joiner e keeps
+// both removals from completing.
+TEST(RegionTurnoverTest, RemovedRegionsThatNeverReportAJoinDoNotKeepTheMajorityLarge) {
+  RegionScenario story({1, 1, 1, 1, 1}, use_majorities);
+  story.form(3);
+  judge_only_replies(story);
+  story.node(kC).power_cut();  // the copies wait for it
+  for (const size_t joiner : {kD, kE}) {
+    story.site(joiner).start();
+    ASSERT_TRUE(story.eventually([&] { return story.figures(kB).others.size() == joiner; }));
+  }
+  story.node(kE).power_cut();
+  story.isolate(kD);
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE c"), "OK");
+  story.run_ms(500);
+  EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
+  story.node(kB).power_cut();
+  story.reconnect();
+  story.run_ms(5000);
+  EXPECT_EQ(story.ask(kA, "REGION REMOVE b"), "OK");
+  story.run_ms(5000);
+  EXPECT_EQ(story.ask(kA, "INCR key"), "2");
+  EXPECT_EQ(story.ask(kD, "INCR key"), "3");
+}
+
 TEST(RegionTurnoverTest, AMinorityDoesNotBecomeAMajorityByRemovalsThatTheRestHasNotHeardOf) {
   RegionScenario story({1, 1, 1, 1, 1}, use_majorities);
   story.form();
