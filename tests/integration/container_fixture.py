@@ -28,7 +28,8 @@ class ContainerTest(MigrationTest):
             (self.options_of(node) / name).write_text(value + "\n")
 
     def peer_list(self, count):
-        return ",".join(f"{i}=127.0.0.1:{node.port}" for i, node in enumerate(self.nodes[:count], 1))
+        return ",".join(f"{i}=127.0.0.1:{node.port}"
+                        for i, node in enumerate(self.nodes[:count], 1))
 
     def run_first(self, count):
         """As a new value of `replicas` does it."""

@@ -31,7 +31,8 @@ class Members(ContainerTest):
         self.nodes[0].ask("CONFIG", "SET", "write-quorum", "majority")
         self.nodes[1].stop()
         self.nodes[2].stop()
-        wait_for(lambda: str(self.nodes[0].ask("MEMBER", "LIST")).count("lost") == 2, "two are lost")
+        wait_for(lambda: str(self.nodes[0].ask("MEMBER", "LIST")).count("lost") == 2,
+                 "two are lost")
         self.assertIn("node 2 is lost; node 3 is lost",
                       self.ctl("members", "--timeout", "2", self.peer_list(3), code=1))
         self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 5)
