@@ -1,0 +1,74 @@
+{{/*
+The `spec` of a pod that runs kvorum-ctl. Takes (list ROOT SUBCOMMAND ARGUMENT...).
+
+A hook before an upgrade or a rollback meets the nodes in a neighbouring stage of tls.mode. So it
+uses TLS from `peers` on, whose neighbours both accept TLS, and plain text before that.
+*/}}
+{{- define "kvorum.hookPodSpec" -}}
+{{- $root := first . -}}
+{{- $tls := ge (include "kvorum.tlsStage" $root | int) 2 -}}
+restartPolicy: Never
+{{ include "kvorum.podSpec" $root }}
+containers:
+  - name: {{ index . 1 }}
+    {{- include "kvorum.container" $root | nindent 4 }}
+    command: [kvorum-ctl]
+    args:
+      - {{ index . 1 }}
+      - --option-dir
+      - /run/kvorum/options
+      {{- if $tls }}
+      - --cacert
+      - /run/kvorum/tls/ca.crt
+      - --cert
+      - /run/kvorum/tls/tls.crt
+      - --key
+      - /run/kvorum/tls/tls.key
+      - --tls-name
+      - {{ $root.Values.tls.serverName | default (include "kvorum.clientHost" $root) | quote }}
+      {{- end }}
+      {{- range slice . 2 }}
+      - {{ include "kvorum.text" . | quote }}
+      {{- end }}
+    resources:
+      requests: {cpu: 50m, memory: 64Mi}
+      limits: {memory: 64Mi}
+    volumeMounts:
+      - {name: options, mountPath: /run/kvorum/options, readOnly: true}
+      {{- if $tls }}
+      - {name: tls, mountPath: /run/kvorum/tls, readOnly: true}
+      {{- end }}
+volumes:
+  {{- include "kvorum.optionsVolume" (list $root true) | nindent 2 }}
+  {{- if $tls }}
+  {{- include "kvorum.tlsVolume" $root | nindent 2 }}
+  {{- end }}
+{{- end -}}
+
+{{/* A Job that runs kvorum-ctl. Takes (list HOOKS ROOT SUBCOMMAND ARGUMENT...). */}}
+{{- define "kvorum.hookJob" -}}
+{{- $root := index . 1 -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "kvorum.metadata" (list $root (printf "-%s" (index . 2))) | nindent 2 }}
+  annotations:
+    helm.sh/hook: {{ first . }}
+    # A failed Job stays for its log, until the next attempt.
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  # A pod that could not start in time must not act after helm has given up.
+  activeDeadlineSeconds: {{ add $root.Values.hookTimeoutSeconds 45 }}
+  template:
+    metadata:
+      labels:
+        {{- include "kvorum.podLabels" (list $root "hook") | nindent 8 }}
+      {{- with $root.Values.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      {{- include "kvorum.hookPodSpec" (rest .) | nindent 6 }}
+{{- end -}}

@@ -1,0 +1,68 @@
+{{/* At most 52 characters: a StatefulSet adds 11 to its name in a label, which may have 63. */}}
+{{- define "kvorum.name" -}}
+{{- $name := .Release.Name | replace "." "-" -}}
+{{- if not (contains "kvorum" $name) -}}
+  {{- $name = printf "%s-kvorum" $name -}}
+{{- end -}}
+{{- if gt (len $name) 52 -}}
+  {{- $name = printf "%s-%s" (trunc 43 $name | trimSuffix "-") (sha256sum $name | trunc 8) -}}
+{{- end -}}
+{{- .Values.fullnameOverride | default $name -}}
+{{- end -}}
+
+{{- define "kvorum.clientHost" -}}
+{{ include "kvorum.name" . }}.{{ .Release.Namespace }}.svc
+{{- end -}}
+
+{{/* The value of the option `peers`. */}}
+{{- define "kvorum.peers" -}}
+{{- $peers := list -}}
+{{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 -}}
+  {{- $host := printf "%s-%d.%s.svc" (include "kvorum.name" $) $id $.Release.Namespace -}}
+  {{- $peers = append $peers (printf "%d=%s:6379" $id $host) -}}
+{{- end -}}
+{{- join "," $peers -}}
+{{- end -}}
+
+{{- define "kvorum.image" -}}
+{{ .Values.image.repository }}:{{ include "kvorum.text" (.Values.image.tag | default .Chart.AppVersion) }}
+{{- end -}}
+
+{{/* Selects the nodes and the hooks. */}}
+{{- define "kvorum.releaseSelector" -}}
+app.kubernetes.io/name: kvorum
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "kvorum.nodeSelector" -}}
+{{ include "kvorum.releaseSelector" . }}
+app.kubernetes.io/component: node
+{{- end -}}
+
+{{- define "kvorum.labels" -}}
+{{ include "kvorum.releaseSelector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | replace "+" "_" | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | quote }}
+{{- end -}}
+
+{{/* Takes (list ROOT SUFFIX [LABELS]). The chart's own labels override those in LABELS. */}}
+{{- define "kvorum.metadata" -}}
+{{- $root := first . -}}
+{{- $labels := include "kvorum.labels" $root | fromYaml -}}
+{{- range slice . 2 -}}
+  {{- $labels = merge $labels . -}}
+{{- end -}}
+name: {{ include "kvorum.name" $root }}{{ index . 1 }}
+namespace: {{ $root.Release.Namespace | quote }}
+labels:
+  {{- toYaml $labels | nindent 2 }}
+{{- end -}}
+
+{{- define "kvorum.passwordKey" -}}
+{{ ternary "requirepass" .Values.auth.passwordKey (empty .Values.auth.existingSecret) }}
+{{- end -}}
+
+{{- define "kvorum.clusterSecretKey" -}}
+{{ ternary "cluster-secret" .Values.auth.clusterSecretKey (empty .Values.auth.existingSecret) }}
+{{- end -}}

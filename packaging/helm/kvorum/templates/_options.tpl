@@ -1,0 +1,103 @@
+{{/* A value as kvorum reads it. Helm would print the number 1000000 as 1e+06. */}}
+{{- define "kvorum.text" -}}
+{{- if kindIs "string" . -}}
+  {{- . -}}
+{{- else if kindIs "bool" . -}}
+  {{- ternary "yes" "no" . -}}
+{{- else -}}
+  {{- toJson . -}}
+{{- end -}}
+{{- end -}}
+
+{{/* 0 without TLS, and 1 to 3 for the values of tls.mode. */}}
+{{- define "kvorum.tlsStage" -}}
+{{- if .Values.tls.secretName -}}
+  {{- get (dict "accept" 1 "peers" 2 "only" 3) .Values.tls.mode -}}
+{{- else -}}
+  0
+{{- end -}}
+{{- end -}}
+
+{{- define "kvorum.archive" -}}
+{{- if .Values.archive.existingClaim -}}
+  {{- printf "/archive/%s" (.Values.archive.location | default (include "kvorum.name" .)) | clean -}}
+{{- else -}}
+  {{- .Values.archive.location -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "kvorum.aclfile" -}}
+{{- range .Values.users -}}
+user {{ regexReplaceAll "^user\\s+" (trim .) "" }}
+{{ end -}}
+{{- end -}}
+
+{{/*
+The server's flags. Nothing here may depend on `replicas` or on the secrets: those reach running
+nodes through the option directory, whereas a changed flag restarts every pod.
+*/}}
+{{- define "kvorum.serverArguments" -}}
+- --id=$(POD_INDEX)
+- {{ printf "--cluster-id=%s" (.Values.clusterId | default (include "kvorum.name" .)) | quote }}
+- --option-dir=/run/kvorum/options
+- --data-dir=/data/data
+- --bind=* -::*
+- --unix-socket=/tmp/kvorum.sock
+- --metrics-port=9121
+- --metrics-bind=* -::*
+{{- if (include "kvorum.resources" . | fromYaml).limits.memory }}
+- --memory-limit=$(MEMORY_LIMIT)
+{{- end }}
+{{- if or .Values.users .Values.existingUsersSecret }}
+- --aclfile=/run/kvorum/users/aclfile
+{{- end }}
+{{- include "kvorum.tlsArguments" . }}
+{{- include "kvorum.archiveArguments" . }}
+{{- include "kvorum.settingsArguments" . }}
+{{- end -}}
+
+{{- define "kvorum.tlsArguments" -}}
+{{- $stage := include "kvorum.tlsStage" . | int -}}
+{{- if ge $stage 1 }}
+- --tls-cert-file=/run/kvorum/tls/tls.crt
+- --tls-key-file=/run/kvorum/tls/tls.key
+- --tls-ca-cert-file=/run/kvorum/tls/ca.crt
+- --tls-auth-clients={{ ternary "yes" "optional" .Values.tls.requireClientCertificates }}
+{{- end }}
+{{- if ge $stage 2 }}
+- --tls-replication=yes
+{{- end }}
+{{- if ge $stage 3 }}
+- --tls-refuse-plain-peers=yes
+- --tls-port=6379
+- --port=0
+{{- end }}
+{{- end -}}
+
+{{- define "kvorum.archiveArguments" -}}
+{{- with include "kvorum.archive" . }}
+- {{ printf "--archive=%s" . | quote }}
+{{- if $.Values.archive.restore }}
+- {{ printf "--restore-from=%s" . | quote }}
+{{- with $.Values.archive.restoreUntil }}
+- {{ printf "--restore-until=%s" (include "kvorum.text" .) | quote }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "kvorum.settingsArguments" -}}
+{{- range $name, $value := .Values.settings }}
+{{- if kindIs "invalid" $value }}
+{{- else if not (kindIs "slice" $value) }}
+- {{ printf "--%s=%s" $name (include "kvorum.text" $value) | quote }}
+{{- else if $value }}
+{{- range ternary $value (list $value) (kindIs "slice" (first $value)) }}
+- --{{ $name }}
+{{- range . }}
+- {{ include "kvorum.text" . | quote }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end -}}

@@ -1,0 +1,86 @@
+{{/* Takes (list ROOT COMPONENT). No label has the chart's version, which alone restarts nothing. */}}
+{{- define "kvorum.podLabels" -}}
+{{- $root := first . -}}
+{{- $labels := include "kvorum.releaseSelector" $root | fromYaml -}}
+{{- $_ := set $labels "app.kubernetes.io/component" (last .) -}}
+{{- merge $labels $root.Values.podLabels | toYaml -}}
+{{- end -}}
+
+{{/* The fields that the pods of nodes and hooks share. */}}
+{{- define "kvorum.podSpec" -}}
+automountServiceAccountToken: false
+# Service links would add variables that begin with KVORUM_.
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $.Values $field }}
+{{ dict $field . | toYaml }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* The fields that the containers of nodes and hooks share. */}}
+{{- define "kvorum.container" -}}
+image: {{ include "kvorum.image" . | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end -}}
+
+{{/* A node's `resources`, with the defaults that values.yaml describes. */}}
+{{- define "kvorum.resources" -}}
+{{- $requests := .Values.resources.requests | default dict | deepCopy -}}
+{{- $limits := .Values.resources.limits | default dict | deepCopy -}}
+{{- if not (or $requests.cpu $limits.cpu) -}}
+  {{- $_ := set $requests "cpu" (ternary "100m" "1" .Values.trial) -}}
+{{- end -}}
+{{- if not $requests.memory -}}
+  {{- $_ := set $limits "memory" ($limits.memory | default (ternary "256Mi" "1Gi" .Values.trial)) -}}
+  {{- $_ := set $requests "memory" $limits.memory -}}
+{{- end -}}
+{{- dict "requests" $requests "limits" $limits | toYaml -}}
+{{- end -}}
+
+{{/*
+The option directory. Takes (list ROOT OPTIONAL). A hook's sources are optional, because Argo CD
+runs the pre-upgrade hook before the first sync too.
+*/}}
+{{- define "kvorum.optionsVolume" -}}
+{{- $root := first . -}}
+{{- $auth := $root.Values.auth -}}
+{{- $name := include "kvorum.name" $root -}}
+- name: options
+  projected:
+    defaultMode: 288  # 0440
+    sources:
+      {{- with $root.Values.secretSettings }}
+      - secret:
+          name: {{ . | quote }}
+          optional: {{ last $ }}
+      {{- end }}
+      - secret:
+          name: {{ $auth.existingSecret | default $name | quote }}
+          optional: {{ last . }}
+          items:
+            - {key: {{ include "kvorum.passwordKey" $root | quote }}, path: requirepass}
+            - {key: {{ include "kvorum.clusterSecretKey" $root | quote }}, path: cluster-secret}
+      - configMap:
+          name: {{ $name }}-peers
+          optional: {{ last . }}
+{{- end -}}
+
+{{- define "kvorum.tlsVolume" -}}
+- name: tls
+  secret:
+    secretName: {{ .Values.tls.secretName | quote }}
+    defaultMode: 288  # 0440
+{{- end -}}

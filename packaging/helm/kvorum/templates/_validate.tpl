@@ -1,0 +1,79 @@
+{{/* Refuses values that values.schema.json cannot judge, or not with a helpful message. */}}
+{{- define "kvorum.validate" -}}
+{{- if not (regexMatch "^[a-z]" (include "kvorum.name" .)) -}}
+  {{- fail "A Service's name must begin with a letter: rename the release, or set fullnameOverride" -}}
+{{- end -}}
+{{- if and .Values.auth.password .Values.auth.existingSecret -}}
+  {{- fail "Set either auth.password or auth.existingSecret" -}}
+{{- end -}}
+{{- if and .Values.users .Values.existingUsersSecret -}}
+  {{- fail "Set either users or existingUsersSecret" -}}
+{{- end -}}
+{{- if regexMatch "(?m)^user [\"']?default[\"']?(\\s|$)" (include "kvorum.aclfile" .) -}}
+  {{- fail "users cannot change the user default, with which the hooks log in: set auth.password" -}}
+{{- end -}}
+{{- include "kvorum.validateArchive" . -}}
+{{- include "kvorum.validateSettings" . -}}
+{{- include "kvorum.validateTlsStage" . -}}
+{{- end -}}
+
+{{- define "kvorum.validateArchive" -}}
+{{- $archive := .Values.archive -}}
+{{- if and $archive.restore (not (include "kvorum.archive" .)) -}}
+  {{- fail "archive.restore needs archive.location or archive.existingClaim" -}}
+{{- end -}}
+{{- if and $archive.restoreUntil (not $archive.restore) -}}
+  {{- fail "archive.restoreUntil needs archive.restore" -}}
+{{- end -}}
+{{- $isRemote := regexMatch "^[^/]*:" $archive.location -}}
+{{- if and $archive.existingClaim $isRemote -}}
+  {{- fail "With archive.existingClaim, archive.location is a folder in that volume, not a remote" -}}
+{{- end -}}
+{{- if and $archive.location (not $archive.existingClaim) (not $isRemote) -}}
+  {{- fail "archive.location is a directory, so it needs archive.existingClaim" -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "kvorum.validateSettings" -}}
+{{- $owners := dict
+  "replicas" (list "id" "peers")
+  "clusterId" (list "cluster-id")
+  "auth" (list "requirepass" "cluster-secret" "cluster-previous-secret")
+  "users" (list "user" "aclfile")
+  "resources" (list "memory-limit")
+  "persistence" (list "data-dir" "dir")
+  "archive" (list "archive" "restore-from" "restore-until")
+  "tls" (list "tls-port" "tls-cert-file" "tls-key-file" "tls-ca-cert-file" "tls-auth-clients"
+    "tls-replication" "tls-cluster" "tls-refuse-plain-peers")
+-}}
+{{- $fixed := list "port" "bind" "metrics-port" "metrics-bind" "unix-socket" "unixsocket"
+  "option-dir" "config" "daemonize"
+-}}
+{{- range $name, $_ := .Values.settings -}}
+  {{- if has $name $fixed -}}
+    {{- fail (printf "settings.%s is set by the chart, and cannot be changed" $name) -}}
+  {{- end -}}
+  {{- range $owner, $names := $owners -}}
+    {{- if has $name $names -}}
+      {{- fail (printf "settings.%s is set by the chart: use the value %s" $name $owner) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+Nodes that are two stages apart cannot connect, so the rolling update would stall at its first pod.
+A cluster without a ready pod has nothing to lose, and may need the jump for its repair.
+*/}}
+{{- define "kvorum.validateTlsStage" -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.name" .) -}}
+{{- if gt (dig "status" "readyReplicas" 0 $running | int) 0 -}}
+  {{- $from := dig "metadata" "annotations" "kvorum/tls-stage" "0" $running | int -}}
+  {{- $to := include "kvorum.tlsStage" . | int -}}
+  {{- if or (gt $to (add1 $from)) (gt $from (add1 $to)) -}}
+    {{- $next := ternary (add1 $from) (sub $from 1) (gt $to $from) -}}
+    {{- $mode := index (list "" "accept" "peers" "only") $next -}}
+    {{- fail (printf "A running cluster changes TLS one stage at a time: first upgrade with tls.secretName and tls.mode=%s" $mode) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,6 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "kvorum.metadata" (list . "-peers") | nindent 2 }}
+data:
+  peers: {{ include "kvorum.peers" . | quote }}

@@ -1,0 +1,45 @@
+# For clients. Any node takes any command.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "kvorum.metadata" (list . "") | nindent 2 }}
+  {{- with .Values.service.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ .Values.service.type }}
+  selector:
+    {{- include "kvorum.nodeSelector" . | nindent 4 }}
+  ports:
+    - {name: redis, port: 6379, targetPort: redis}
+---
+# Governs the StatefulSet, and lists every node for Prometheus.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "kvorum.metadata" (list . "-nodes" (include "kvorum.nodeSelector" . | fromYaml)) | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "kvorum.nodeSelector" . | nindent 4 }}
+  ports:
+    - {name: redis, port: 6379, targetPort: redis}
+    - {name: metrics, port: 9121, targetPort: metrics}
+{{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 }}
+---
+# One node's address. A pod's own DNS name would point to its old address until caches expire.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "kvorum.metadata" (list $ (printf "-%d" $id)) | nindent 2 }}
+spec:
+  # No node is ready before the nodes have found each other.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "kvorum.nodeSelector" $ | nindent 4 }}
+    apps.kubernetes.io/pod-index: {{ quote $id }}
+  ports:
+    - {name: redis, port: 6379, targetPort: redis}
+{{- end }}

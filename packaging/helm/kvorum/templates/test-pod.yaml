@@ -1,0 +1,13 @@
+apiVersion: v1
+kind: Pod
+metadata:
+  name: {{ include "kvorum.name" . }}-test
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "kvorum.podLabels" (list . "hook") | nindent 4 }}
+  annotations:
+    # The pod stays after a success too, for `helm test --logs`.
+    {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
+    {{- merge $hook .Values.podAnnotations | toYaml | nindent 4 }}
+spec:
+  {{- include "kvorum.hookPodSpec" (list . "check" "--timeout" .Values.hookTimeoutSeconds) | nindent 2 }}

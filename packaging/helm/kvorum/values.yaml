@@ -1,0 +1,142 @@
+image:
+  repository: kvorum
+  # Empty: the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+# As in a pod: [{name: my-registry}]
+imagePullSecrets: []
+
+# The number of nodes. Three tolerate the loss of one, and five the loss of two. Change it with
+# `helm upgrade`, which also changes the cluster's members. `kubectl scale` does not.
+replicas: 3
+
+# For one small machine: the nodes may share a machine, and each requests 100m of CPU and 256Mi.
+trial: false
+
+# The name of the client Service, and the prefix of all other names. Empty: the release's name,
+# followed by "-kvorum" unless it contains that word.
+fullnameOverride: ""
+# The option cluster-id, which is also the master name for Sentinel clients. Empty: the name above.
+# It is stored in the volumes, so it cannot change later.
+clusterId: ""
+
+# The password of the user `default`, and the secret with which nodes authenticate each other.
+# Both are generated at the installation and kept over upgrades. Running nodes take new ones within
+# about a minute, without a restart. `helm rollback` brings back those of that revision.
+auth:
+  # Used instead of a generated password.
+  password: ""
+  # Raise this number to generate new secrets. A lower number changes nothing.
+  generation: 1
+  # Your own Secret with both. Required where the chart is only rendered, as by Argo CD: every
+  # rendering would generate new secrets. To switch a running cluster, copy both values into it.
+  existingSecret: ""
+  passwordKey: requirepass
+  clusterSecretKey: cluster-secret
+
+# ACL rules, one user each. A change restarts the pods in turn. The user `default` cannot be
+# changed, because the chart's hooks log in with it.
+#   - shop on >a-password ~shop:* &* +@all -@dangerous
+users: []
+# Instead of `users`: your own Secret with the key `aclfile`. It must not change `default` either.
+# After you edit it, restart the pods or send ACL LOAD.
+existingUsersSecret: ""
+
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt; empty: no TLS. All nodes share the certificate, which
+  # needs the usages serverAuth and clientAuth. A renewed one is loaded without a restart.
+  secretName: ""
+  # accept: the port takes both TLS and plain text.
+  # peers:  in addition, the nodes connect to each other with TLS.
+  # only:   plain text is refused.
+  # Move a running cluster through these in order, with one upgrade each, and let each finish.
+  # Switch the clients before the last.
+  mode: only
+  # With false, a client needs only its password.
+  requireClientCertificates: true
+  # A name in the certificate, which the hooks verify. Empty: NAME.NAMESPACE.svc, the client Service.
+  # Sentinel and Redis Cluster clients also connect to NAME-1.NAMESPACE.svc and so on.
+  serverName: ""
+
+# A continuous backup outside the cluster.
+archive:
+  # A remote of rclone, such as s3:my-bucket/shop. With existingClaim, a folder in that volume.
+  location: ""
+  # A Secret with rclone's environment: RCLONE_CONFIG_S3_TYPE and so on.
+  envSecret: ""
+  # A PersistentVolumeClaim that all nodes can mount (ReadWriteMany), for an archive in a directory.
+  existingClaim: ""
+  # Start from the archive if no node has data. Do not set it at a first installation: with an
+  # empty archive the nodes exit.
+  restore: false
+  # The last lsn or time to restore, such as "2026-11-21T10:00:00Z". Empty: the archive's end.
+  # Remove it afterwards, or the next restore uses it too.
+  restoreUntil: ""
+
+# Any other option of kvorum-server, by its flag's name. A change restarts the pods in turn.
+# A list gives a flag several values, and a list of lists repeats the flag.
+#   maxmemory-policy: allkeys-lru
+#   region-sources: [a.example:6379, b.example:6379]
+#   rename-command: [[KEYS, ""], [FLUSHALL, ""]]
+settings: {}
+# A Secret whose keys are further options, such as masterauth or region-secret. Running nodes take
+# its changes without a restart.
+secretSettings: ""
+
+# As in a container. Without a value for CPU, a node requests 1. Without one for memory, it has a
+# limit of 1Gi. The memory request defaults to the limit, and maxmemory follows from the limit, which
+# must be at least 128Mi, or 256Mi with rclone. For no limit, give only requests.memory.
+resources: {}
+
+# Kubernetes does not let an upgrade change size or storageClass. Scaling down keeps the volumes.
+persistence:
+  size: 10Gi
+  # Empty: the default class.
+  storageClass: ""
+  # With true, `helm uninstall` deletes the volumes and their data.
+  deleteWithRelease: false
+
+# The Service for clients. Any node takes any command.
+service:
+  type: ClusterIP
+  annotations: {}
+
+# Each needs its operator or Grafana's sidecar, which select by these labels.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  interval: 15s
+# The rules and the dashboard cover all kvorum clusters, so enable them in one release only.
+prometheusRule:
+  enabled: false
+  labels: {}
+dashboard:
+  enabled: false
+  labels:
+    grafana_dashboard: "1"
+
+# Restricts incoming connections. The nodes and the hooks are always let in. Both lists have the
+# form of `from` in a NetworkPolicy, except that an empty list admits nobody.
+networkPolicy:
+  enabled: false
+  # Who may reach port 6379, including other regions. Default: the pods of this namespace.
+  clients:
+    - podSelector: {}
+  # Who may reach the metrics port. Default: the pods of all namespaces.
+  metrics:
+    - namespaceSelector: {}
+
+# How long `helm test` and the hooks wait for the nodes. Keep it a minute below helm's --timeout.
+hookTimeoutSeconds: 240
+
+# These apply to the nodes and to the hooks.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
+
+# These apply only to the nodes.
+extraEnv: []
+# An existing account, for example one that grants access to the archive's bucket.
+serviceAccountName: ""

@@ -1,0 +1,240 @@
+"""Lints and renders the Helm chart. What needs a running cluster is in tests/kubernetes."""
+
+import base64
+import json
+import os
+import shutil
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+import yaml
+
+ROOT = Path(__file__).resolve().parents[2]
+CHART = ROOT / "packaging/helm/kvorum"
+SKIPPED = 77
+EVERYTHING = {
+    "replicas": 5,
+    "imagePullSecrets": [{"name": "registry"}],
+    "users": ["shop on >secret ~shop:* +@all"],
+    "tls": {"secretName": "certificate"},
+    "archive": {"location": "s3:bucket/shop", "envSecret": "rclone", "restore": True},
+    "settings": {"maxmemory-policy": "allkeys-lru"},
+    "secretSettings": "more",
+    "serviceMonitor": {"enabled": True, "labels": {"release": "prometheus"}},
+    "prometheusRule": {"enabled": True},
+    "dashboard": {"enabled": True},
+    "networkPolicy": {"enabled": True, "clients": [], "metrics": []},
+    "nodeSelector": {"disk": "fast"},
+    "tolerations": [{"operator": "Exists"}],
+    "priorityClassName": "high",
+    "serviceAccountName": "archiver",
+    "podLabels": {"team": "shop", "app.kubernetes.io/component": "node"},
+    "podAnnotations": {"note": "text"},
+    "extraEnv": [{"name": "TZ", "value": "UTC"}],
+}
+
+
+def helm(values, *arguments):
+    command = ["helm", *arguments, CHART, "--kube-version=1.30.0", "--namespace=ns", "--values=-"]
+    return subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
+
+
+class Rendered:
+    def __init__(self, values, release="kvorum"):
+        result = helm(values, "template", release)
+        assert result.returncode == 0, result.stderr
+        self.objects = [each for each in yaml.safe_load_all(result.stdout) if each]
+        self.template = self.one("StatefulSet")["spec"]["template"]
+        self.server = self.template["spec"]["containers"][0]
+        self.flags = self.server["args"]
+        self.hooks = [self.one("Job")["spec"]["template"], self.one("Pod")]
+
+    def all(self, kind):
+        return [each for each in self.objects if each["kind"] == kind]
+
+    def one(self, kind, name=None):
+        (found,) = [each for each in self.all(kind) if name in (None, each["metadata"]["name"])]
+        return found
+
+
+def selects(selector, target):
+    return selector.items() <= target["metadata"]["labels"].items()
+
+
+def option_sources(pod):
+    (volume,) = [each for each in pod["spec"]["volumes"] if each["name"] == "options"]
+    return [source for each in volume["projected"]["sources"] for source in each.values()]
+
+
+class Chart(unittest.TestCase):
+    def test_lint_finds_nothing(self):
+        for values in ({}, {"trial": True, "replicas": 1}, EVERYTHING):
+            result = helm(values, "lint", "--strict")
+            self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+
+    def test_version_is_the_projects(self):
+        chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
+        version = os.environ.get("KVORUM_VERSION", chart["version"])
+        self.assertEqual((chart["version"], chart["appVersion"]), (version, version))
+
+    def test_every_peer_has_a_service_for_its_pod(self):
+        chart = Rendered({"replicas": 2})
+        peers = "1=kvorum-1.ns.svc:6379,2=kvorum-2.ns.svc:6379"
+        self.assertEqual(chart.one("ConfigMap")["data"], {"peers": peers})
+        self.assertEqual(chart.hooks[0]["spec"]["containers"][0]["args"][-1], peers)
+        for number in "12":
+            service = chart.one("Service", f"kvorum-{number}")["spec"]
+            self.assertEqual(service["selector"]["apps.kubernetes.io/pod-index"], number)
+            self.assertTrue(service["publishNotReadyAddresses"])
+
+    def test_replicas_and_secrets_restart_no_pod(self):
+        changed = {"replicas": 5, "auth": {"password": "new", "generation": 2}}
+        self.assertEqual(Rendered({}).template, Rendered(changed).template)
+
+    def test_changed_users_restart_the_pods(self):
+        chart = Rendered({"users": ["a on >1", "user b on >2"]})
+        aclfile = chart.one("Secret", "kvorum-users")["data"]["aclfile"]
+        self.assertEqual(base64.b64decode(aclfile), b"user a on >1\nuser b on >2\n")
+        self.assertNotEqual(chart.template, Rendered({"users": ["a on >1"]}).template)
+
+    def test_secrets_are_generated_unless_given(self):
+        first, second = (Rendered({"auth": {"password": "p"}}).one("Secret") for _ in range(2))
+        self.assertEqual(base64.b64decode(first["data"]["requirepass"]), b"p")
+        self.assertNotEqual(first["data"]["cluster-secret"], second["data"]["cluster-secret"])
+
+    def test_existing_secret_makes_rendering_repeatable(self):
+        values = {"auth": {"existingSecret": "own", "passwordKey": "p", "clusterSecretKey": "c"}}
+        chart = Rendered(values)
+        self.assertEqual(chart.objects, Rendered(values).objects)
+        source = option_sources(chart.template)[0]
+        self.assertEqual(source["name"], "own")
+        self.assertEqual({item["path"]: item["key"] for item in source["items"]},
+                         {"requirepass": "p", "cluster-secret": "c"})
+
+    def test_only_hooks_start_without_their_options(self):
+        chart = Rendered(EVERYTHING)
+        self.assertEqual([each["optional"] for each in option_sources(chart.template)], [False] * 3)
+        self.assertEqual([each["optional"] for each in option_sources(chart.hooks[0])], [True] * 3)
+
+    def test_hooks_match_only_the_network_policy(self):
+        chart = Rendered(EVERYTHING)
+        selectors = [each["spec"]["selector"] for each in chart.all("Service")]
+        for kind in ("PodDisruptionBudget", "StatefulSet", "ServiceMonitor"):
+            selectors.append(chart.one(kind)["spec"]["selector"]["matchLabels"])
+        (rule,) = chart.one("NetworkPolicy")["spec"]["ingress"]
+        (admitted,) = rule["from"]
+        for hook in chart.hooks:
+            self.assertEqual([each for each in selectors if selects(each, hook)], [])
+        for pod in (*chart.hooks, chart.template):
+            self.assertTrue(selects(admitted["podSelector"]["matchLabels"], pod))
+
+    def test_every_mount_has_a_volume(self):
+        claim = {"archive": {"existingClaim": "backups"}, "existingUsersSecret": "users"}
+        for chart in map(Rendered, ({}, EVERYTHING, claim)):
+            for pod in (chart.template, *chart.hooks):
+                mounts = {each["name"] for each in pod["spec"]["containers"][0]["volumeMounts"]}
+                volumes = {each["name"] for each in pod["spec"]["volumes"]}
+                self.assertEqual(mounts - {"data"}, volumes)
+
+    def test_only_a_trial_shares_machines(self):
+        for trial in (False, True):
+            spreading = Rendered({"trial": trial}).template["spec"]["affinity"]["podAntiAffinity"]
+            self.assertEqual("requiredDuringSchedulingIgnoredDuringExecution" in spreading,
+                             not trial)
+
+    def test_memory_request_and_flag_follow_the_limit(self):
+        for values, request, limit in (
+            ({}, "1Gi", "1Gi"),
+            ({"trial": True}, "256Mi", "256Mi"),
+            ({"trial": True, "resources": {"limits": {"memory": "4Gi"}}}, "4Gi", "4Gi"),
+            ({"resources": {"requests": {"memory": "2Gi"}}}, "2Gi", None),
+        ):
+            chart = Rendered(values)
+            self.assertEqual(chart.server["resources"]["requests"]["memory"], request)
+            self.assertEqual(chart.server["resources"]["limits"].get("memory"), limit)
+            self.assertEqual("--memory-limit=$(MEMORY_LIMIT)" in chart.flags, bool(limit))
+
+    def test_tls_stages(self):
+        for mode, between_nodes, only in (
+            ("accept", False, False), ("peers", True, False), ("only", True, True)
+        ):
+            chart = Rendered({"tls": {"secretName": "certificate", "mode": mode}})
+            self.assertIn("--tls-auth-clients=yes", chart.flags)
+            self.assertEqual("--tls-replication=yes" in chart.flags, between_nodes)
+            self.assertEqual("--port=0" in chart.flags, only)
+            for hook in chart.hooks:
+                arguments = hook["spec"]["containers"][0]["args"]
+                self.assertEqual("kvorum.ns.svc" in arguments, between_nodes)
+
+    def test_archive_in_a_claim_is_restored_until_an_lsn(self):
+        archive = {"existingClaim": "backups", "restore": True, "restoreUntil": 12000000}
+        self.assertEqual(Rendered({"archive": archive}).flags[-3:], [
+            "--archive=/archive/kvorum", "--restore-from=/archive/kvorum",
+            "--restore-until=12000000"])
+
+    def test_settings_become_flags(self):
+        settings = {"a": 10000000000, "b": False, "c": "", "d": ["x", 1000000], "e": None, "f": 0,
+                    "g": [["KEYS", ""], ["DEBUG", "d"]], "h": []}
+        usual = len(Rendered({}).flags)
+        self.assertEqual(Rendered({"settings": settings}).flags[usual:], [
+            "--a=10000000000", "--b=no", "--c=", "--d", "x", "1000000", "--f=0",
+            "--g", "KEYS", "", "--g", "DEBUG", "d"])
+
+    def test_settings_cannot_repeat_a_flag_of_the_chart(self):
+        for flag in Rendered({**EVERYTHING, "settings": {}}).flags:
+            name = flag[2:].partition("=")[0]
+            result = helm({"settings": {name: "1"}}, "template", "kvorum")
+            self.assertIn(f"settings.{name} is set by the chart", result.stderr)
+
+    def test_wrong_values_are_refused_with_a_reason(self):
+        for values, reason in (
+            ({"replica": 3}, "replica"),
+            ({"replicas": 0}, "replicas"),
+            ({"tls": {"secret": "x"}}, "secret"),
+            ({"tls": {"mode": "on"}}, "mode"),
+            ({"users": ["default off"]}, "the user default"),
+            ({"users": ["a on", " user  default nopass"]}, "the user default"),
+            ({"users": ["a on\nuser default off"]}, "users"),
+            ({"users": ["a on"], "existingUsersSecret": "x"}, "either users or"),
+            ({"auth": {"password": "p", "existingSecret": "x"}}, "either auth.password or"),
+            ({"archive": {"restore": True}}, "needs archive.location"),
+            ({"archive": {"location": "s3:b", "restoreUntil": 5}}, "needs archive.restore"),
+            ({"archive": {"location": "/backups"}}, "needs archive.existingClaim"),
+            ({"archive": {"location": "s3:b", "existingClaim": "x"}}, "not a remote"),
+        ):
+            with self.subTest(values):
+                result = helm(values, "template", "kvorum")
+                self.assertNotEqual(result.returncode, 0)
+                self.assertIn(reason, result.stderr)
+
+    def test_long_release_names_fit_and_stay_distinct(self):
+        charts = [Rendered(EVERYTHING, "r" * 52 + last) for last in "ab"]
+        names = [{each["metadata"]["name"] for each in chart.objects} for chart in charts]
+        self.assertEqual(names[0] & names[1], set())
+        self.assertLessEqual(max(map(len, names[0])), 63)
+        self.assertLessEqual(len(charts[0].one("StatefulSet")["metadata"]["name"]), 52)
+
+    def test_each_node_is_scraped_once_in_a_kvorum_job(self):
+        chart = Rendered({**EVERYTHING, "fullnameOverride": "cache"})
+        monitor = chart.one("ServiceMonitor")["spec"]
+        scraped = [each["metadata"]["name"] for each in chart.all("Service")
+                   if selects(monitor["selector"]["matchLabels"], each)]
+        self.assertEqual(scraped, ["cache-nodes"])
+        job = monitor["endpoints"][0]["relabelings"][0]
+        self.assertEqual((job["targetLabel"], job["replacement"]), ("job", "kvorum/ns/cache"))
+
+    def test_rules_and_dashboard_are_those_of_the_tree(self):
+        chart = Rendered(EVERYTHING)
+        self.assertEqual(chart.one("PrometheusRule")["spec"],
+                         yaml.safe_load((ROOT / "monitoring/alerts.yml").read_text()))
+        self.assertEqual(chart.one("ConfigMap", "kvorum-dashboard")["data"]["kvorum.json"],
+                         (ROOT / "monitoring/grafana-dashboard.json").read_text())
+
+
+if __name__ == "__main__":
+    if not shutil.which("helm"):
+        print("Skipped: there is no helm in PATH.")
+        sys.exit(SKIPPED)
+    unittest.main()
