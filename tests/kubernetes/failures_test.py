@@ -1,0 +1,53 @@
+"""Pods and volumes are lost under load."""
+
+import json
+
+from fixture import KubernetesTest
+from namespace import wait_until
+
+
+class Failures(KubernetesTest):
+    def test_no_acknowledged_write_is_lost(self):
+        self.install_under_load()
+        for name, failure in (
+            ("killed leader", self.kill_leader),
+            ("evicted leader", self.evict_leader),
+            ("deleted volume", self.delete_volume),
+            ("all pods deleted", self.delete_all_pods),
+        ):
+            with self.step(name):
+                failure()
+                self.wait_for_voters(3)
+        self.release.helm("test")
+
+    def kill_leader(self):
+        leader = self.leader()
+        self.namespace.signal(leader, "KILL")
+        wait_until("the leader has restarted", lambda: self.namespace.nodes()[leader]["status"]
+                   ["containerStatuses"][0]["restartCount"])
+
+    def evict(self, pod):
+        path = f"/api/v1/namespaces/{self.namespace.name}/pods/{pod}/eviction"
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}
+        return self.namespace.kubectl("create", "--raw", path, "--filename=-",
+                                      text_in=json.dumps(eviction), check=False)
+
+    def evict_leader(self):
+        wait_until("the budget allows an eviction",
+                   lambda: self.namespace.get("pdb", "kvorum")["status"]["disruptionsAllowed"])
+        leader = self.leader()
+        follower = min(set(self.namespace.nodes()) - {leader})
+        first = self.evict(leader)
+        self.assertEqual(first.returncode, 0, first.stderr)
+        self.assertIn("disruption budget", self.evict(follower).stderr)
+
+    def delete_volume(self):
+        leader = self.leader()
+        claim = f"persistentvolumeclaim/data-{leader}"
+        volume = self.namespace.get(claim)["spec"]["volumeName"]
+        self.namespace.kubectl("delete", claim, f"pod/{leader}")
+        self.namespace.wait_for_nodes(3)
+        self.assertNotEqual(self.namespace.get(claim)["spec"]["volumeName"], volume)
+
+    def delete_all_pods(self):
+        self.namespace.kubectl("delete", "pods", *self.namespace.nodes())

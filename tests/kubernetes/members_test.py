@@ -1,0 +1,41 @@
+"""The members follow `replicas`, unless that would lose the cluster."""
+
+from fixture import KubernetesTest
+
+
+class Members(KubernetesTest):
+    def scale(self, name, replicas):
+        with self.step(name):
+            self.release.upgrade(replicas=replicas)
+            self.wait_for_voters(replicas)
+
+    def test_shrinking_to_a_node_that_is_down_is_refused(self):
+        self.install_under_load()
+        with self.step("refused shrink"):
+            self.namespace.signal("kvorum-1", "STOP")
+            try:
+                self.release.refused_upgrade(replicas=1)
+            finally:
+                self.namespace.signal("kvorum-1", "CONT")
+            reason = self.namespace.kubectl("logs", "job/kvorum-members").stdout.strip()
+            print(f"    the reason: {reason}")
+            self.assertTrue(reason)
+            self.wait_for_voters(3)
+        self.scale("the same shrink with all nodes up", 1)
+
+    def test_growing_again_over_retained_volumes_and_rolling_back(self):
+        self.install_under_load()
+        self.scale("grow", 5)
+        self.scale("shrink", 3)
+        self.assertEqual(len(self.namespace.get("persistentvolumeclaims")["items"]), 5)
+        self.scale("grow again", 5)
+        self.release.helm("test")
+        with self.step("roll back"):
+            self.release.helm("rollback", "--wait")
+            self.wait_for_voters(3)
+
+    def test_one_node_grows_to_three(self):
+        self.install_under_load(replicas=1)
+        self.release.helm("test")
+        self.scale("grow", 3)
+        self.release.helm("test")
