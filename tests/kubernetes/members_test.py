@@ -9,19 +9,19 @@ class Members(KubernetesTest):
             self.release.upgrade(replicas=replicas)
             self.wait_for_voters(replicas)
 
-    def test_shrinking_to_a_node_that_is_down_is_refused(self):
+    def test_shrinking_without_a_majority_is_refused(self):
         self.install_under_load()
         with self.step("refused shrink"):
             self.namespace.signal("kvorum-1", "STOP")
             try:
-                self.release.refused_upgrade(replicas=1)
+                self.release.refused_upgrade(replicas=2)
             finally:
                 self.namespace.signal("kvorum-1", "CONT")
             reason = self.namespace.kubectl("logs", "job/kvorum-members").stdout.strip()
             print(f"    the reason: {reason}")
             self.assertTrue(reason)
             self.wait_for_voters(3)
-        self.scale("the same shrink with all nodes up", 1)
+        self.scale("the same shrink with all nodes up", 2)
 
     def test_growing_again_over_retained_volumes_and_rolling_back(self):
         self.install_under_load()

@@ -8,6 +8,7 @@ imagePullSecrets: []
 
 # The number of nodes. Three tolerate the loss of one, and five the loss of two. Change it with
 # `helm upgrade`, which also changes the cluster's members. `kubectl scale` does not.
+# One node can grow, but a cluster cannot shrink to one.
 replicas: 3
 
 # For one small machine: the nodes may share a machine, and each requests 100m of CPU and 256Mi.
