@@ -153,6 +153,8 @@ TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndHoldsNoLogForEver) {
   EXPECT_TRUE(figures().alarm);
   EXPECT_THAT(say(*leads, {"INFO", "archive"}), HasSubstr("archive_trouble:bucket: no answer"));
   trim_logs();
+  run_ms(1000);  // the hold measures the log once a second
+  trim_logs();
   for (Member* member : alive())
     EXPECT_GT(member->node->log().wal().oldest_lsn().value(), archived + 1);
 
