@@ -16,7 +16,7 @@ constexpr int kUsualMetricsPort = 9121, kUsualClientPort = 6379;
 
 absl::Status open_local(client::Connection& connection, int port) {
   client::ServerOptions server;
-  server.host = "localhost";
+  server.host = "127.0.0.1";
   server.port = std::to_string(port);
   const absl::Status status = connection.open(server);
   if (status.ok()) return status;
