@@ -148,6 +148,7 @@ class Chart(unittest.TestCase):
         for values, request, limit in (
             ({}, "1Gi", "1Gi"),
             ({"trial": True}, "256Mi", "256Mi"),
+            ({"trial": True, "archive": {"location": "s3:bucket"}}, "512Mi", "512Mi"),
             ({"trial": True, "resources": {"limits": {"memory": "4Gi"}}}, "4Gi", "4Gi"),
             ({"resources": {"requests": {"memory": "2Gi"}}}, "2Gi", None),
         ):

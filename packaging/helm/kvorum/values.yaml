@@ -11,7 +11,8 @@ imagePullSecrets: []
 # One node can grow, but a cluster cannot shrink to one.
 replicas: 3
 
-# For one small machine: the nodes may share a machine, and each requests 100m of CPU and 256Mi.
+# For one small machine: the nodes may share a machine, and each requests 100m of CPU and 256Mi
+# (512Mi with rclone).
 trial: false
 
 # The name of the client Service, and the prefix of all other names. Empty: the release's name,
@@ -86,7 +87,8 @@ secretSettings: ""
 
 # As in a container. Without a value for CPU, a node requests 1. Without one for memory, it has a
 # limit of 1Gi. The memory request defaults to the limit, and maxmemory follows from the limit, which
-# must be at least 128Mi, or 256Mi with rclone. For no limit, give only requests.memory.
+# must be at least 128Mi, 160Mi with an archive, or 320Mi with rclone.
+# For no limit, give only requests.memory.
 resources: {}
 
 # Kubernetes does not let an upgrade change size or storageClass. Scaling down keeps the volumes.

@@ -15,8 +15,8 @@ namespace {
 constexpr int64_t kMebibyte = 1 << 20;
 // Memory that no option limits: the program, its threads, and the blocks of a snapshot and a dump.
 constexpr int64_t kProcessBytes = 32 * kMebibyte;
-constexpr int64_t kArchiveBytes = 32 * kMebibyte;
-constexpr int64_t kRcloneBytes = 96 * kMebibyte;
+// Both are largest while they list a week of objects.
+constexpr int64_t kArchiveBytes = 64 * kMebibyte, kRcloneBytes = 160 * kMebibyte;
 constexpr int64_t kLeastSharedBytes = 64 * kMebibyte;
 
 struct MemoryShare {

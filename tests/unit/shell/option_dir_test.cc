@@ -96,7 +96,7 @@ TEST_F(MemoryLimit, GivenValuesStayAlsoIfTheyAreTheDefault) {
 TEST_F(MemoryLimit, ALimitThatIsTooSmallIsRefused) {
   EXPECT_THAT(start({"--memory-limit", "256"}), HasSubstr("needs at least 96mb"));
   EXPECT_THAT(start({"--memory-limit", "128mb", "--archive", "s3:bucket"}),
-              HasSubstr("needs at least 224mb"));
+              HasSubstr("needs at least 320mb"));
   EXPECT_THAT(start({"--memory-limit", "1gb", "--maxmemory", "1gb"}),
               HasSubstr("a node needs 32mb beside its maxmemory"));
 }

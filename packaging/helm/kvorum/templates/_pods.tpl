@@ -44,7 +44,8 @@ securityContext:
   {{- $_ := set $requests "cpu" (ternary "100m" "1" .Values.trial) -}}
 {{- end -}}
 {{- if not $requests.memory -}}
-  {{- $_ := set $limits "memory" ($limits.memory | default (ternary "256Mi" "1Gi" .Values.trial)) -}}
+  {{- $small := ternary "512Mi" "256Mi" (contains ":" .Values.archive.location) -}}
+  {{- $_ := set $limits "memory" ($limits.memory | default (ternary $small "1Gi" .Values.trial)) -}}
   {{- $_ := set $requests "memory" $limits.memory -}}
 {{- end -}}
 {{- dict "requests" $requests "limits" $limits | toYaml -}}
