@@ -1,4 +1,7 @@
 # Three nodes. The Secret "kvorum" has to exist, with the key kvorum.toml: see docs/operate/installation.md.
+# The Secret "kvorum-options" is optional. Its keys are options, such as requirepass and
+# cluster-secret. They override kvorum.toml, and running nodes take their changes.
+# To change the number of nodes, use the Helm chart instead.
 
 # For clients. Any node takes any command.
 apiVersion: v1
@@ -11,20 +14,55 @@ spec:
   ports:
     - {name: redis, port: 6379}
 ---
-# Gives each pod a name that outlasts its address.
+# Governs the StatefulSet, and lists every node for Prometheus.
 apiVersion: v1
 kind: Service
 metadata:
   name: kvorum-nodes
 spec:
   clusterIP: None
-  # No node is ready before the nodes have found each other.
   publishNotReadyAddresses: true
   selector:
     app.kubernetes.io/name: kvorum
   ports:
     - {name: redis, port: 6379}
     - {name: metrics, port: 9121}
+---
+# One fixed address for each node. A pod's own DNS name would point to its old address until
+# caches expire.
+apiVersion: v1
+kind: Service
+metadata:
+  name: kvorum-0
+spec:
+  # No node is ready before the nodes have found each other.
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: kvorum-0
+  ports:
+    - {name: redis, port: 6379}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: kvorum-1
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: kvorum-1
+  ports:
+    - {name: redis, port: 6379}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: kvorum-2
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: kvorum-2
+  ports:
+    - {name: redis, port: 6379}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -80,10 +118,10 @@ spec:
             - -c
             # The pod kvorum-0 is node 1.
             - |
-              domain=kvorum-nodes.$POD_NAMESPACE.svc
+              domain=$POD_NAMESPACE.svc
               exec kvorum-server --config /run/secrets/kvorum/kvorum.toml \
                 --id $((${POD_NAME##*-} + 1)) --bind '*' '-::*' --data-dir /data/data \
-                --cluster-id main \
+                --cluster-id main --option-dir /run/kvorum/options \
                 --peers "1=kvorum-0.$domain:6379" \
                 --peers "2=kvorum-1.$domain:6379" \
                 --peers "3=kvorum-2.$domain:6379" \
@@ -109,7 +147,7 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 3
           resources:
-            requests: {cpu: "1", memory: 1Gi}
+            requests: {cpu: 500m, memory: 1Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -117,11 +155,19 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: secrets, mountPath: /run/secrets/kvorum, readOnly: true}
+            - {name: options, mountPath: /run/kvorum/options, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
         - name: secrets
           secret:
             secretName: kvorum
             defaultMode: 288  # 0440
+        - name: options
+          secret:
+            secretName: kvorum-options
+            optional: true
+            defaultMode: 288  # 0440
+        - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata:
         name: data

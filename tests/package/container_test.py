@@ -2,6 +2,7 @@
 on a bare system, and each container is an overlay over that, with a network namespace."""
 
 import functools
+import json
 import re
 import shutil
 import unittest
@@ -16,6 +17,7 @@ from systems import Switch, System
 EXAMPLES = SOURCE / "packaging/container"
 PASSWORD = "for clients"
 SECRETS = f'node.requirepass = "{PASSWORD}"\ncluster.secret = "for nodes"\n'
+OPTION_DIR = "/run/kvorum/options"
 
 
 @functools.cache
@@ -34,6 +36,29 @@ def image():
     return system
 
 
+def without_variables(text):
+    """A Compose file as it is read when no variable is set."""
+    return re.sub(r"\$(\$)|\$\{\w+:-(.*?)\}", lambda found: found[1] or found[2], text)
+
+
+class ImageTest(unittest.TestCase):
+    def test_has_the_tools(self):
+        image().run("redis-cli", "--version")
+        image().run("rclone", "version")
+        self.assertTrue(image().path("/etc/ssl/certs/ca-certificates.crt").exists())
+
+    def test_is_healthy_only_while_the_server_runs(self):
+        system, user = System(lower=image().root), last_stage()["USER"]
+        Switch().connect(system, "10.0.0.1")
+        check = json.loads(last_stage()["HEALTHCHECK"].partition(" CMD ")[2])
+        self.assertEqual(system.start(user, check).wait(30), 1)
+        server = system.start(user, [*json.loads(last_stage()["ENTRYPOINT"]),
+                                     "--data-dir=/data/data", "--requirepass", PASSWORD])
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+        wait_for("health", lambda: system.start(user, check).wait(30) == 0)
+
+
 class Containers(unittest.TestCase):
     """Three of them, with read-only roots. `names` are those that the engine's DNS would know."""
 
@@ -47,6 +72,7 @@ class Containers(unittest.TestCase):
             self.switch.connect(system, f"10.0.0.{number}")
             system.path(secrets_path).parent.mkdir(parents=True)
             system.path(secrets_path).write_text(SECRETS)
+            system.path(OPTION_DIR).mkdir(parents=True)
             system.path("/etc/hosts").touch()
             for writable in (system.path(last_stage()["VOLUME"]), system.path("/etc/hosts")):
                 run("mount", "--bind", writable, writable)
@@ -70,7 +96,9 @@ class Containers(unittest.TestCase):
 
 class ComposeTest(Containers):
     def setUp(self):
-        services = yaml.safe_load((EXAMPLES / "compose.yaml").read_text())["services"]
+        document = yaml.safe_load(without_variables((EXAMPLES / "compose.yaml").read_text()))
+        services = {name: service for name, service in document["services"].items()
+                    if service.get("deploy") != {"replicas": "0"}}
         self.services = list(services.values())
         self.make(list(services), f"/run/secrets/{self.services[0]['secrets'][0]['target']}")
         self.publish_names()
@@ -81,8 +109,8 @@ class ComposeTest(Containers):
             last_stage()["USER"], service["entrypoint"] + service["command"])
 
     def is_healthy(self, index):
-        _, *command = self.services[index]["healthcheck"]["test"]
-        return self.systems[index].start(last_stage()["USER"], command).wait(30) == 0
+        _, line = self.services[index]["healthcheck"]["test"]
+        return self.systems[index].start(last_stage()["USER"], ["sh", "-c", line]).wait(30) == 0
 
     def test_the_services_form_a_cluster(self):
         for index in range(3):
@@ -108,8 +136,7 @@ class StatefulSetTest(Containers):
         self.user = "{runAsUser}:{runAsGroup}".format(**spec["template"]["spec"]["securityContext"])
         self.container, = spec["template"]["spec"]["containers"]
         mounts = {each["name"]: each["mountPath"] for each in self.container["volumeMounts"]}
-        self.make([f"{pod}.{spec['serviceName']}.shop.svc" for pod in self.pods],
-                  f"{mounts['secrets']}/kvorum.toml")
+        self.make([f"{pod}.shop.svc" for pod in self.pods], f"{mounts['secrets']}/kvorum.toml")
 
     def start(self, index):
         fields = {"metadata.name": self.pods[index], "metadata.namespace": "shop"}
@@ -119,7 +146,7 @@ class StatefulSetTest(Containers):
                                                           variables)
 
     def start_all(self):
-        """As in Kubernetes, the pods run before their names are known or corrected."""
+        """The pods run before their names are known or corrected."""
         for index in range(3):
             self.start(index)
         for system in self.systems:
