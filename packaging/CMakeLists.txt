@@ -6,6 +6,10 @@ install(DIRECTORY ../docs DESTINATION share/doc/kvorum
         FILES_MATCHING PATTERN *.md PATTERN *.svg PATTERN *.png)
 install(FILES container/Containerfile container/compose.yaml container/kubernetes.yaml
         DESTINATION share/doc/kvorum/packaging/container)
+# In the chart these two files are links to monitoring/.
+install(DIRECTORY helm DESTINATION share/doc/kvorum/packaging PATTERN files EXCLUDE)
+install(FILES ../monitoring/alerts.yml ../monitoring/grafana-dashboard.json
+        DESTINATION share/doc/kvorum/packaging/helm/kvorum/files)
 install(FILES ../monitoring/alerts.yml ../monitoring/grafana-dashboard.json DESTINATION share/kvorum)
 install(PROGRAMS ../scripts/certificates DESTINATION share/kvorum)
 

@@ -1,5 +1,5 @@
 # Three nodes on one machine, at 127.0.0.1:7000, 7001 and 7002, with metrics at 7100, 7101 and 7102.
-# Only the first variable is required. See docs/operate/installation.md.
+# Only the first variable is required. See docs/operate/containers.md.
 #
 #   KVORUM_SECRETS       a TOML file with the password and the cluster's secret
 #   KVORUM_IMAGE         the image, if it is not kvorum:local

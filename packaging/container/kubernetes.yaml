@@ -1,4 +1,4 @@
-# Three nodes. The Secret "kvorum" has to exist, with the key kvorum.toml: see docs/operate/installation.md.
+# Three nodes. The Secret "kvorum" has to exist, with the key kvorum.toml: see docs/operate/containers.md.
 # The Secret "kvorum-options" is optional. Its keys are options, such as requirepass and
 # cluster-secret. They override kvorum.toml, and running nodes take their changes.
 # To change the number of nodes, use the Helm chart instead.

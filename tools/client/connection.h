@@ -27,7 +27,8 @@ class Connection {
   // Sends the requests and appends their `count` replies. An error leaves the connection unusable.
   absl::Status exchange(std::string_view requests, size_t count, std::vector<resp::Reply>& replies);
   // One step of an exchange in any protocol: sends some of `unsent`, or passes on what has arrived.
-  absl::Status transfer(std::string_view& unsent, absl::FunctionRef<void(std::string_view)> received);
+  absl::Status transfer(std::string_view& unsent,
+                        absl::FunctionRef<void(std::string_view)> received);
 
  private:
   absl::Status connect(const ServerOptions& server);
