@@ -56,8 +56,8 @@ bool Archiver::tick() {
     lead_->lag.note(now_us(), commit, is_empty() ? commit : lead_->covered());
     start_log_job();
     start_bulk_job();
-    if (lead_->lent != nullptr) needed = lead_->lent->lsn;
-    if (!lead_->after_gap) needed = lead_->tip.lsn;
+    if (lead_->snapshot_to_upload != nullptr) needed = lead_->snapshot_to_upload->lsn;
+    if (!lead_->needs_new_chain) needed = lead_->tip.lsn;
   }
   hold_.tick(now_us(), needed, log_limit());
   return false;
@@ -79,7 +79,7 @@ void Archiver::start_log_job() {
 
 void Archiver::start_bulk_job() {
   if (is_free(bulk_) && lead_->surveyed && !stopping()) seek_snapshot();
-  if (!is_free(bulk_) || lead_->after_gap) return;
+  if (!is_free(bulk_) || lead_->needs_new_chain) return;
   if (std::exchange(lead_->needs_check, false)) lead_->check_us = 0;
   if (now_us() >= lead_->check_us) check_and_prune();
 }
@@ -94,7 +94,7 @@ bool Archiver::may_stop() {
   if (lead_.has_value()) start_log_job();
   if (log_.busy) return false;
   if (!lead_.has_value() || !log_.trouble.empty()) return true;
-  return lead_->surveyed && (lead_->after_gap || lead_->covered() >= task_.log.commit().lsn);
+  return lead_->surveyed && (lead_->needs_new_chain || lead_->covered() >= task_.log.commit().lsn);
 }
 
 void Archiver::close() {
@@ -181,7 +181,7 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
 
 void Archiver::continue_at(const storage::Continuation& found) {
   lead_->tip = found.tip;
-  lead_->after_gap = false;
+  lead_->needs_new_chain = false;
   lead_->uptime_offset_ms =
       std::max(lead_->uptime_offset_ms, static_cast<int64_t>(found.uptime_ms) - now_us() / 1000);
   lead_->snapshot = found.newest_snapshot;
@@ -194,10 +194,10 @@ void Archiver::note_gap(std::string_view reason) {
   task_.host.log(LogLevel::kError,
                  base::concat("ALARM: the archive has a gap after lsn ", lead_->tip.lsn.value(),
                               ", and begins anew with a snapshot: ", reason));
-  lead_->after_gap = true;
+  lead_->needs_new_chain = true;
   lead_->idle_until = Lsn{0};
   lead_->wanted_cut = Lsn{0};
-  lead_->lent = nullptr;
+  lead_->snapshot_to_upload = nullptr;
 }
 
 void Archiver::upload_log() {
@@ -205,9 +205,10 @@ void Archiver::upload_log() {
   const Lsn commit = task_.log.commit().lsn;
   // Idle records wait for a write, unless a snapshot waits for them, or a node may soon drop them.
   const bool flush =
-      (lead.lent != nullptr && lead.lent->lsn > lead.tip.lsn) || hold_.may_lose_soon(lead.tip.lsn);
+      (lead.snapshot_to_upload != nullptr && lead.snapshot_to_upload->lsn > lead.tip.lsn) ||
+      hold_.may_lose_soon(lead.tip.lsn);
   const bool due = (flush ? lead.tip.lsn : lead.covered()) < commit;
-  if (lead.after_gap || !due) return;
+  if (lead.needs_new_chain || !due) return;
   if (lead.sync_goal == Lsn{0}) lead.sync_goal = commit;
   const storage::Position last = uploadable();
   // A leader that stops cannot wait for the sync: it is handing over.
@@ -266,17 +267,20 @@ void Archiver::seek_snapshot() {
       lead.log_bytes != 0 && writer().uptime_ms >= lead.snapshot.writer.uptime_ms + period_ms;
   // A long log soon makes the node take a snapshot anyway.
   const bool urgent =
-      lead.after_gap || lead.lacks_snapshot || old || lead.log_bytes / 2 >= log_limit();
+      lead.needs_new_chain || lead.lacks_snapshot || old || lead.log_bytes / 2 >= log_limit();
   if (!urgent && lead.log_bytes < log_limit()) {
-    if (!bulk_.trouble.empty()) lead.check_us = 0;  // no snapshot will show that it has ended
+    // No upload is due that would clear the error, so list the archive now.
+    if (!bulk_.trouble.empty()) lead.check_us = 0;
     return;
   }
   if (is_empty() || task_.cluster->storage().keyspace_differs()) return;
   if (lead.wanted_cut == Lsn{0}) lead.wanted_cut = task_.log.commit().lsn;
-  if (lead.lent == nullptr) lead.lent = persistence_.lend_snapshot(lead.wanted_cut);
-  if (lead.lent == nullptr) {
+  if (lead.snapshot_to_upload == nullptr)
+    lead.snapshot_to_upload = persistence_.lend_snapshot(lead.wanted_cut);
+  if (lead.snapshot_to_upload == nullptr) {
     if (urgent) persistence_.want_snapshot();
-  } else if (lead.lent->lsn <= (lead.after_gap ? uploadable().lsn : lead.tip.lsn)) {
+  } else if (lead.snapshot_to_upload->lsn <=
+             (lead.needs_new_chain ? uploadable().lsn : lead.tip.lsn)) {
     upload_snapshot();
   }
 }
@@ -285,18 +289,20 @@ void Archiver::seek_snapshot() {
 // be restored. A later one waits for the log, and names its end.
 void Archiver::upload_snapshot() {
   const SnapshotUpload upload{
-      lead_->lent->path,
-      lead_->lent->bytes,
+      lead_->snapshot_to_upload->path,
+      lead_->snapshot_to_upload->bytes,
       lead_->tip,
       writer(),
       persistence_.room_for_others(),
       static_cast<uint64_t>(task_.clock.now_ms() - (now_us() - started_us_) / 1000)};
   run(
       bulk_,
-      [upload, pin = lead_->lent](ArchiveJobs& jobs) { return jobs.upload_snapshot(upload); },
-      [this, first = lead_->after_gap,
+      [upload, pin = lead_->snapshot_to_upload](ArchiveJobs& jobs) {
+        return jobs.upload_snapshot(upload);
+      },
+      [this, first = lead_->needs_new_chain,
        log_bytes = lead_->log_bytes](const absl::StatusOr<ArchiveObject>& object) {
-        lead_->lent = nullptr;
+        lead_->snapshot_to_upload = nullptr;
         if (!object.ok() && first) lead_->surveyed = false;  // it may have arrived
         if (absl::IsDataLoss(object.status())) persistence_.want_snapshot();
         if (!object.ok()) return;
@@ -307,7 +313,7 @@ void Archiver::upload_snapshot() {
         counts_.bytes += object->bytes;
         if (first) {
           lead_->tip = object->from;
-          lead_->after_gap = false;
+          lead_->needs_new_chain = false;
         }
         lead_->snapshot = *object;
         lead_->log_bytes -= log_bytes;
@@ -350,7 +356,7 @@ std::optional<ArchiveFigures> Archiver::figures() const {
   ArchiveFigures figures{.location = shown_, .state = "standby", .counts = counts_};
   if (!lead_.has_value()) return figures;
   figures.leads = true;
-  const bool restorable = !lead_->after_gap && !lead_->lacks_snapshot;
+  const bool restorable = !lead_->needs_new_chain && !lead_->lacks_snapshot;
   figures.state = is_empty() ? "empty" : restorable ? "current" : "starting";
   figures.lsn = lead_->covered().value();
   figures.lag_ms = lead_->lag.lag_ms(now_us(), lead_->covered());

@@ -45,10 +45,10 @@ class Archiver final : public LoopParticipant {
     storage::Term term{0};
     ArchiveLag lag = {};
     bool surveyed = false, has_history = false;
-    // The newest archived record. With `after_gap` the log cannot go on from it, and it is zeros if
-    // there is none.
+    // The newest archived record. With `needs_new_chain` the log cannot go on from it, and it is
+    // zeros if there is none.
     storage::RecordMark tip = {};
-    bool after_gap = true;
+    bool needs_new_chain = true;
     storage::Lsn idle_until{0};  // the records after the tip, up to here, are idle (idle_record.h)
     storage::Lsn sync_goal{0};   // a due upload waits until this record is synced; 0: none does
     // Added to the monotonic clock, it gives ArchiveWriter::uptime_ms.
@@ -57,7 +57,8 @@ class Archiver final : public LoopParticipant {
     uint64_t log_bytes = 0;                // since then
     bool lacks_snapshot = false;
     storage::Lsn wanted_cut{0};  // the next snapshot must have this record; 0: none is due
-    std::shared_ptr<const PublishedSnapshot> lent = {};  // is uploaded, or waits for the log
+    // Is being uploaded, or waits for the log.
+    std::shared_ptr<const PublishedSnapshot> snapshot_to_upload = {};
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`
 
