@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "storage/archive/origin.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/identity.h"
 #include "storage/log/restored_membership.h"
@@ -149,14 +148,13 @@ absl::Status Restore::load() {
 }
 
 absl::StatusOr<RestoreReport> Restore::write_directory() {
-  const storage::ArchiveOrigin origin = replay_.origin(identity_.incarnation, options_.now_ms);
-  if (!options_.rejoin) identity_.incarnation = options_.incarnation;
+  if (!options_.rejoin) {
+    replay_.note_origin(identity_, options_.incarnation, options_.now_ms);
+    identity_.incarnation = options_.incarnation;
+  }
   absl::Status status =
       replay_.write(files_, options_.to, identity_.incarnation, identity_.node, options_.rejoin);
   if (status.ok()) status = options_.rejoin ? copy_birth() : keep_membership_options();
-  if (status.ok() && !options_.rejoin) {
-    status = storage::save_restored_from(files_, options_.to, identity_.incarnation, origin);
-  }
   if (status.ok()) status = finish_restored_directory(files_, options_.to, identity_);
   if (!status.ok()) return status;
   return report_;

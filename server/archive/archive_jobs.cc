@@ -8,7 +8,6 @@
 #include "storage/archive/origin.h"
 #include "storage/archive/snapshot_object.h"
 #include "storage/disk/whole_file.h"
-#include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
@@ -35,15 +34,22 @@ absl::StatusOr<bool> log_has_record(storage::FileSystem& files, const storage::L
 
 }  // namespace
 
-absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan,
-                                                  storage::Lsn oldest) {
+absl::StatusOr<storage::ArchiveFolder> ArchiveJobs::read_own_folder(
+    const storage::Incarnation& incarnation, const OwnOrigin& origin) {
+  auto folder = storage::read_archive_folder(access_, incarnation);
+  if (!folder.ok() || !origin.has_value()) return folder;
+  const absl::Status status = storage::put_missing_origin(*store_, *folder, *origin);
+  if (!status.ok()) return status;
+  return folder;
+}
+
+absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan, storage::Lsn oldest,
+                                                  const OwnOrigin& origin) {
   access_.remove_downloads([](std::string_view) { return true; });  // left by a crash
-  const auto folder = storage::read_archive_folder(access_, plan.incarnation);
+  const auto folder = read_own_folder(plan.incarnation, origin);
   if (!folder.ok()) return folder.status();
   ArchiveSurvey found;
-  found.has_history =
-      !folder->objects().empty() ||
-      access_.files.id_of(storage::join_path(access_.scratch, storage::kRestoredFromName)).ok();
+  found.has_history = !folder->objects().empty() || origin.has_value();
   for (const storage::Continuation& each : storage::find_continuations(*folder)) {
     if (each.tip.lsn < oldest) {
       found.earlier.push_back(each);
@@ -141,19 +147,16 @@ absl::Status ArchiveJobs::read_records(const LogUpload& upload) {
 }
 
 absl::StatusOr<ArchiveObject> ArchiveJobs::upload_snapshot(const SnapshotUpload& upload) {
-  absl::Status status = check_room(upload.bytes, upload.room);
-  if (status.ok() && upload.chain_end == RecordMark()) {
-    status = storage::put_origin(*store_, access_.files, access_.scratch, upload.writer.incarnation,
-                                 upload.started_ms);
-  }
+  const absl::Status status = check_room(upload.bytes, upload.room);
   if (!status.ok()) return status;
   return storage::put_snapshot(*store_, access_.files, upload.path, upload.writer,
                                upload.chain_end);
 }
 
 absl::StatusOr<bool> ArchiveJobs::check_and_prune(const storage::Incarnation& incarnation,
-                                                  storage::PruneRequest request) {
-  const auto folder = storage::read_archive_folder(access_, incarnation);
+                                                  storage::PruneRequest request,
+                                                  const OwnOrigin& origin) {
+  const auto folder = read_own_folder(incarnation, origin);
   if (!folder.ok()) return folder.status();
   const auto has_tip = [&](const ArchiveChain& chain) {
     return std::ranges::count(chain.objects, request.tip, &ArchiveObject::end) != 0;

@@ -21,8 +21,7 @@ namespace kvorum::server {
 struct ArchiveSurvey {
   std::optional<storage::Continuation> own;    // its tip is a record in this node's log
   std::vector<storage::Continuation> earlier;  // their tips are older than that log
-  // The folder has objects, or the cluster was restored from an archive.
-  bool has_history = false;
+  bool has_history = false;  // the folder has objects, or the cluster was restored
 };
 
 struct LogUpload {
@@ -49,8 +48,10 @@ struct SnapshotUpload {
   storage::RecordMark chain_end;  // see put_snapshot()
   storage::ArchiveWriter writer;
   uint64_t room = 0;
-  uint64_t started_ms = 0;  // since when this process may have taken writes
 };
+
+// Of a restored cluster. The jobs that list its folder upload it if it is missing there.
+using OwnOrigin = std::optional<storage::ArchiveOrigin>;
 
 class ArchiveJobs {
  public:
@@ -63,7 +64,7 @@ class ArchiveJobs {
 
   // `plan` has the whole log, which begins with the record `oldest`.
   [[nodiscard]] absl::StatusOr<ArchiveSurvey> survey(const storage::LogPlan& plan,
-                                                     storage::Lsn oldest);
+                                                     storage::Lsn oldest, const OwnOrigin& origin);
   // Uploads at most one object. kOutOfRange: the log no longer has its records.
   [[nodiscard]] absl::StatusOr<LogProgress> upload_log(const LogUpload& upload);
   [[nodiscard]] absl::StatusOr<storage::ArchiveObject> upload_snapshot(
@@ -71,10 +72,13 @@ class ArchiveJobs {
   // Prunes the chain that has the record `request.tip`, which may have grown since. False: that
   // chain is missing, or cannot be restored to its end.
   [[nodiscard]] absl::StatusOr<bool> check_and_prune(const storage::Incarnation& incarnation,
-                                                     storage::PruneRequest request);
+                                                     storage::PruneRequest request,
+                                                     const OwnOrigin& origin);
   void cancel() { store_->cancel(); }
 
  private:
+  absl::StatusOr<storage::ArchiveFolder> read_own_folder(const storage::Incarnation& incarnation,
+                                                         const OwnOrigin& origin);
   absl::Status read_records(const LogUpload& upload);
   [[nodiscard]] bool may_have_lost_objects(const storage::ArchiveObject& newest, int64_t now_us);
   [[nodiscard]] bool is_missing(const storage::ArchiveObject& object);

@@ -8,7 +8,9 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "storage/archive/archive.h"
+#include "storage/archive/origin.h"
 #include "storage/disk/hlc.h"
+#include "storage/keyspace/system_string.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
@@ -159,7 +161,10 @@ void Archiver::survey() {
   storage::LogPlan plan = task_.log.wal().plan(oldest);
   plan.last = last;
   run(
-      log_, [plan, oldest](ArchiveJobs& jobs) { return jobs.survey(plan, oldest); },
+      log_,
+      [plan, oldest, origin = own_origin()](ArchiveJobs& jobs) {
+        return jobs.survey(plan, oldest, origin);
+      },
       [this, oldest](const absl::StatusOr<ArchiveSurvey>& found) {
         if (found.ok()) take_survey(*found, oldest);
       });
@@ -288,13 +293,8 @@ void Archiver::seek_snapshot() {
 // The log waits for a chain's first snapshot, so that the archive never ends in records that cannot
 // be restored. A later one waits for the log, and names its end.
 void Archiver::upload_snapshot() {
-  const SnapshotUpload upload{
-      lead_->snapshot_to_upload->path,
-      lead_->snapshot_to_upload->bytes,
-      lead_->tip,
-      writer(),
-      persistence_.room_for_others(),
-      static_cast<uint64_t>(task_.clock.now_ms() - (now_us() - started_us_) / 1000)};
+  const SnapshotUpload upload{lead_->snapshot_to_upload->path, lead_->snapshot_to_upload->bytes,
+                              lead_->tip, writer(), persistence_.room_for_others()};
   run(
       bulk_,
       [upload, pin = lead_->snapshot_to_upload](ArchiveJobs& jobs) {
@@ -329,8 +329,8 @@ void Archiver::check_and_prune() {
                                       static_cast<uint64_t>(task_.clock.now_ms()), self.uptime_ms};
   run(
       bulk_,
-      [self, request](ArchiveJobs& jobs) {
-        return jobs.check_and_prune(self.incarnation, request);
+      [self, request, origin = own_origin()](ArchiveJobs& jobs) {
+        return jobs.check_and_prune(self.incarnation, request, origin);
       },
       [this,
        pause_s = std::clamp<int64_t>(keep_s / 8, 1, 3600)](const absl::StatusOr<bool>& whole) {
@@ -347,6 +347,16 @@ storage::ArchiveWriter Archiver::writer() const {
   return {identity.incarnation, std::max(identity.version, task_.cluster->storage().version()),
           !task_.cluster->storage().has_peers(),
           static_cast<uint64_t>(now_us() / 1000 + lead_->uptime_offset_ms)};
+}
+
+OwnOrigin Archiver::own_origin() const {
+  OwnOrigin origin = storage::parse_origin_text(
+      task_.log.disk().identity().incarnation,
+      storage::system_string(task_.keyspace(), storage::kRestoredFromKey));
+  // The cluster may have taken writes since this process started.
+  const int64_t started_ms = task_.clock.now_ms() - (now_us() - started_us_) / 1000;
+  if (origin.has_value()) origin->unix_ms = static_cast<uint64_t>(started_ms);
+  return origin;
 }
 
 // --- Figures.

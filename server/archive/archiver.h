@@ -85,6 +85,7 @@ class Archiver final : public LoopParticipant {
   [[nodiscard]] bool is_empty() const;
   [[nodiscard]] uint64_t log_limit() const;
   [[nodiscard]] storage::ArchiveWriter writer() const;
+  [[nodiscard]] OwnOrigin own_origin() const;
   [[nodiscard]] bool is_free(const Worker& worker) const {
     return !worker.busy && now_us() >= worker.next_us;
   }

@@ -1,32 +1,29 @@
-// Carries the origin of a restored directory to the archive: the restore leaves the file
-// `restored-from`, and the archiver makes an object of it. Blocks; any thread.
+// Carries the origin of a restored cluster to the archive. The restore puts it into the system
+// database, so that every node has it, and the leader makes an object of it. Any thread.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
+#include "storage/archive/catalog.h"
 #include "storage/archive/object_name.h"
 #include "storage/archive/store.h"
-#include "storage/disk/file_system.h"
 
 namespace kvorum::storage {
 
-// `incarnation`: the new one. `origin.unix_ms` is not used.
-[[nodiscard]] absl::Status save_restored_from(FileSystem& files, const std::string& directory,
-                                              const Incarnation& incarnation,
-                                              const ArchiveOrigin& origin);
+inline constexpr std::string_view kRestoredFromKey = "restored-from";
 
-// Nothing unless a restore has made the directory for that incarnation, and its file is sound.
-[[nodiscard]] absl::StatusOr<std::optional<ArchiveOrigin>> load_restored_from(
-    FileSystem& files, const std::string& directory, const Incarnation& incarnation);
+// The value of that key, and the contents of the object. `incarnation`: the new one.
+[[nodiscard]] std::string origin_text(const Incarnation& incarnation, const ArchiveOrigin& origin);
+// Nothing unless origin_text() has made `text` for that incarnation.
+[[nodiscard]] std::optional<ArchiveOrigin> parse_origin_text(const Incarnation& incarnation,
+                                                             std::string_view text);
 
-// Uploads what load_restored_from() finds. Call it before the first snapshot, if the folder of
-// `incarnation` has no origin.
-[[nodiscard]] absl::Status put_origin(ArchiveStore& store, FileSystem& files,
-                                      const std::string& directory, const Incarnation& incarnation,
-                                      uint64_t now_ms);
+// Uploads `origin` if `folder` has none, with a time no later than its oldest object. Blocks.
+[[nodiscard]] absl::Status put_missing_origin(ArchiveStore& store, const ArchiveFolder& folder,
+                                              ArchiveOrigin origin);
 
 }  // namespace kvorum::storage

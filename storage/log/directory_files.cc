@@ -30,7 +30,7 @@ bool is_data_file(std::string_view name) {
                                                          "damaged-", "orphaned-", "offered-"};
   const auto begins = [name](std::string_view prefix) { return name.starts_with(prefix); };
   return name == "birth" || name == kUsersMarkName || name == kLastCopyName ||
-         name == kRestoredMembershipName || name == kRestoredFromName || is_snapshot_file(name) ||
+         name == kRestoredMembershipName || is_snapshot_file(name) ||
          (name.ends_with(".wal") && std::ranges::any_of(kPrefixes, begins));
 }
 

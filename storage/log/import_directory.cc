@@ -19,7 +19,7 @@ namespace {
 bool is_leftover(std::string_view name) {
   if (is_snapshot_file(name) || is_download(name)) return true;
   if (name.ends_with(".tmp")) name.remove_suffix(4);
-  return name == kUsersMarkName || name == kRestoredMembershipName || name == kRestoredFromName;
+  return name == kUsersMarkName || name == kRestoredMembershipName;
 }
 
 // What a node writes before its identity says that it is a member.

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "storage/archive/archive.h"
-#include "storage/archive/origin.h"
 #include "storage/archive/snapshot_object.h"
 #include "storage/log/identity.h"
 #include "storage/log/restored_membership.h"
@@ -129,14 +128,12 @@ absl::StatusOr<RestoredFiles> ArchiveRestore::write_files(const std::string& to,
                                                           const Incarnation& incarnation,
                                                           uint64_t now_ms) {
   FileSystem& files = access_.files;
+  replay_.note_origin(identity_, incarnation, now_ms);
   absl::Status status = replay_.write(files, to, incarnation, identity_.node, /*as_member=*/false);
   const bool has_options = identity_.version >= kMembershipOptionsVersion && !standalone_ &&
                            !replay_.membership().empty();
   if (status.ok() && has_options)
     status = save_restored_membership(files, to, replay_.membership());
-  if (status.ok())
-    status =
-        save_restored_from(files, to, incarnation, replay_.origin(identity_.incarnation, now_ms));
   identity_.incarnation = incarnation;
   if (!status.ok()) return status;
   return RestoredFiles{report_, identity_};

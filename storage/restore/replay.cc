@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "storage/archive/origin.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/keyspace/effect.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/log/users_mark.h"
@@ -49,6 +52,18 @@ void Replay::apply(const RecordView& record) {
   report_.unix_ms = header.unix_ms();
   ++report_.records;
   hlc_ = header.stamp.hlc;
+}
+
+void Replay::note_origin(const Identity& parent, const Incarnation& incarnation, uint64_t now_ms) {
+  if (parent.version < kSystemDatabaseVersion) return;
+  const ArchiveOrigin origin{.parent = parent.incarnation,
+                             .last = {report_.position.lsn, report_.position.term, hlc_},
+                             .restored_ms = now_ms};
+  const std::string text = origin_text(incarnation, origin);
+  std::string payload;
+  encode_effect({.database = kSystemDatabase, .key = kRestoredFromKey, .value = text}, payload);
+  Inverse inverse;
+  keyspace_->apply_record(payload, {hlc_, parent.node}, inverse);
 }
 
 absl::Status Replay::write(FileSystem& files, const std::string& directory,

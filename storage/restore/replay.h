@@ -10,10 +10,10 @@
 
 #include "absl/status/status.h"
 #include "base/progress.h"
-#include "storage/archive/object_name.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/keyspace.h"
+#include "storage/log/identity.h"
 #include "storage/log/record.h"
 #include "storage/snapshot/snapshot_reader.h"
 
@@ -53,12 +53,9 @@ class Replay {
   // REQUIRES: it is the next record.
   void apply(const RecordView& record);
 
-  // Of a new cluster that is made at `now_ms` from what was replayed.
-  [[nodiscard]] ArchiveOrigin origin(const Incarnation& parent, uint64_t now_ms) const {
-    return {.parent = parent,
-            .last = {report_.position.lsn, report_.position.term, hlc_},
-            .restored_ms = now_ms};
-  }
+  // Notes in the keyspace that the cluster `incarnation` is restored from `parent` at `now_ms`.
+  // Does nothing if the parent's version has no system database. REQUIRES: no apply() follows.
+  void note_origin(const Identity& parent, const Incarnation& incarnation, uint64_t now_ms);
   [[nodiscard]] const std::string& membership() const { return membership_; }
 
   // Writes the snapshot, and the mark that says whether it has users. `as_member`: with the

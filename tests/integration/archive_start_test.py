@@ -204,6 +204,29 @@ class Members(Archives):
             self.write(self.cluster.leader(), f"round{times}-")
             self.wait_until_archived()
 
+    def test_any_leader_uploads_the_origin_and_replaces_a_lost_one(self):
+        founder, *others = self.begin(3)
+        self.destroy()
+        earlier = set(self.archive.iterdir())
+        founder.command += ["--archive", ""]
+        self.cluster.start()
+        self.expect_keys(50)
+        self.wait_for_voters()
+        founder.stop()
+        wait_for(lambda: any(node.info("quorum")["node_role"] == "leader" for node in others),
+                 "another node leads")
+        self.write(self.cluster.leader(), "new")
+        self.wait_until_archived()
+        folder, = set(self.archive.iterdir()) - earlier
+        self.assertEqual(len(list(folder.glob("origin-*.kvo"))), 1)
+        folder.rename(self.root / "lost")
+        self.write(self.cluster.leader(), "more")
+        wait_for(lambda: list(folder.glob("snap-*.kvs")), "it uploads a new snapshot")
+        self.wait_until_archived()
+        self.destroy()
+        self.cluster.start()
+        self.expect_keys(150)
+
     def test_a_wiped_node_joins_and_a_restarted_one_keeps_its_data(self):
         lowest, second, _ = self.begin(3)
         self.destroy(lowest)

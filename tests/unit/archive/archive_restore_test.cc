@@ -10,8 +10,10 @@
 #include "storage/archive/archive.h"
 #include "storage/archive/directory_store.h"
 #include "storage/archive/origin.h"
+#include "storage/keyspace/system_string.h"
 #include "storage/log/identity.h"
 #include "storage/log/restored_membership.h"
+#include "storage/snapshot/snapshot_file.h"
 #include "tests/support/archived_log.h"
 #include "tests/support/simulated_disk.h"
 
@@ -51,6 +53,16 @@ class ArchiveRestoreTest : public testing::Test {
     }
     report_ = *report;
     return base::concat(report->keys, " keys from ", report->base.value());
+  }
+  // What the snapshot of the last restore tells a node of that cluster.
+  std::optional<ArchiveOrigin> restored_origin(uint64_t cut, const Incarnation& incarnation) {
+    const auto reader = SnapshotReader::open(disk_, to_ + "/" + snapshot_name(Lsn{cut}));
+    RestoreReport report;
+    base::Progress hidden(false);
+    Replay replay(report, hidden);
+    if (!reader.ok() || !replay.begin_with(**reader).ok()) return std::nullopt;
+    const RestoredData data = replay.take_data();
+    return parse_origin_text(incarnation, system_string(*data.keyspace, kRestoredFromKey));
   }
   static Incarnation new_cluster() {
     Incarnation incarnation;
@@ -179,7 +191,11 @@ TEST_F(ArchiveRestoreTest, AlongALineOfRestoresTheHistoryWithTheMomentIsTaken) {
   ArchivedLog child(disk_, "child", 2);
   child.write(12);
   child.now_ms += 100'000;
-  ASSERT_TRUE(put_origin(*store_, disk_, to_, new_cluster(), child.now_ms).ok());
+  std::optional<ArchiveOrigin> origin = restored_origin(12, new_cluster());
+  ASSERT_TRUE(origin.has_value());
+  EXPECT_FALSE(restored_origin(12, log_.writer.incarnation).has_value());
+  origin->unix_ms = child.now_ms;
+  ASSERT_TRUE(put_missing_origin(*store_, ArchiveFolder(new_cluster()), *origin).ok());
   child.write(3);
   child.put_snapshot(*store_, 12, 0);
   child.put_log(*store_, 12, 15);
@@ -197,6 +213,17 @@ TEST_F(ArchiveRestoreTest, AlongALineOfRestoresTheHistoryWithTheMomentIsTaken) {
   log_.write(1);
   log_.put_log(*store_, 30, 31);
   EXPECT_THAT(restore(), HasSubstr("Choose:"));
+}
+
+TEST_F(ArchiveRestoreTest, ALateOriginIsUploadedOnceAndDatedByTheOldestObject) {
+  const auto list = [&] {
+    return read_archive_folder({*store_, disk_, ""}, log_.writer.incarnation).value();
+  };
+  for (const uint64_t second : {100u, 3u}) {
+    const ArchiveOrigin origin{new_cluster(), log_.mark(1), *at_second(second).unix_ms, 1};
+    ASSERT_TRUE(put_missing_origin(*store_, list(), origin).ok());
+    EXPECT_EQ(list().origin().value().unix_ms, first_snapshot_.min_ms);
+  }
 }
 
 TEST_F(ArchiveRestoreTest, PruningLeavesForeignFilesAndTheNewestMoments) {

@@ -128,7 +128,7 @@ TEST_F(RcloneTest, ARestoreFetchesManyObjectsWithOneProcess) {
   EXPECT_EQ(report->keys, 40u);
   EXPECT_EQ(*read_whole_file(*files_, root_ + "/script.calls"), "lsf\nlsf\ncat\ncopy\n");
   EXPECT_THAT(*files_->list(root_ + "/new"),
-              testing::ElementsAre("identity", "restored-from", "snapshot-0000000000000028.kvs"));
+              testing::ElementsAre("identity", "snapshot-0000000000000028.kvs"));
 }
 
 TEST_F(RcloneTest, CredentialsAreInNoArgumentAndNoError) {
