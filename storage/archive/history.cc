@@ -54,10 +54,11 @@ uint64_t quiet_since_ms(const ArchiveHistory& history) {
 bool supersedes(const ArchiveHistory& history, const ArchiveHistory& other) {
   if (history.begun_ms() == other.begun_ms()) return false;
   const uint64_t quiet_ms = quiet_since_ms(other);
-  if (history.begun_ms() > other.begun_ms()) return quiet_ms <= history.begun_ms();
-  // `other` was a test. The margin keeps one stray write to a replaced cluster from making it the
-  // choice again, and refuses two clusters that both wrote until the end.
-  return last_logged_write_ms(history) > quiet_ms + (quiet_ms - other.begun_ms());
+  if (quiet_ms <= history.begun_ms()) return true;
+  // Both were written: `other` was a test, or got stray writes after it was replaced. The margin
+  // refuses two clusters that both wrote until the end.
+  const uint64_t side_by_side_ms = quiet_ms - std::max(history.begun_ms(), other.begun_ms());
+  return last_logged_write_ms(history) > quiet_ms + side_by_side_ms;
 }
 
 }  // namespace

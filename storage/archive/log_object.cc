@@ -42,7 +42,8 @@ bool is_client_write(const RecordView& record) {
     const bool changes_no_key = effect.kind == EffectKind::kMerge ||
                                 effect.kind == EffectKind::kForgetTombstones ||
                                 effect.kind == EffectKind::kRegionNote;
-    if (changes_no_key || effect.expired || effect.evicted) continue;
+    const bool expired = effect.expired || effect.event == CollectionEvent::kHashExpired;
+    if (changes_no_key || expired || effect.evicted) continue;
     if (effect.database < kDatabaseCount || effect.database == kAllDatabases) return true;
   }
   return false;

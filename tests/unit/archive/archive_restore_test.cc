@@ -303,6 +303,12 @@ TEST_F(HistoryChoiceTest, TheOriginalIsTakenOnceItHasOutlivedATest) {
   EXPECT_EQ(chosen(at_second(106)), "01");
 }
 
+TEST_F(HistoryChoiceTest, AReplacementOutlivesAStrayWriteToTheOriginal) {
+  add_restored(3, 1, 100, 10);
+  original_logs_at(104, /*write=*/true);
+  EXPECT_EQ(chosen(), "03");
+}
+
 TEST_F(HistoryChoiceTest, TheUserChoosesOnlyOnceAfterTwoClustersHaveWritten) {
   add_restored(3, 1, 25, 10);
   EXPECT_EQ(chosen(), "refused");

@@ -90,6 +90,10 @@ TEST(ClientWrite, IsNotWhatAnUnusedClusterLogsByItself) {
   EXPECT_TRUE(is_write({.kind = EffectKind::kFlush, .database = kAllDatabases}));
   EXPECT_FALSE(is_write({.kind = EffectKind::kDelete, .expired = true, .key = "k"}));
   EXPECT_FALSE(is_write({.kind = EffectKind::kSet, .database = kSystemDatabase, .key = "k"}));
+  Effect change{.kind = EffectKind::kChange, .type = ValueType::kHash, .key = "k", .value = "c"};
+  EXPECT_TRUE(is_write(change));
+  change.event = CollectionEvent::kHashExpired;
+  EXPECT_FALSE(is_write(change));
   EXPECT_FALSE(is_write({.kind = EffectKind::kRegionNote, .value = "heartbeat"}));
 }
 
