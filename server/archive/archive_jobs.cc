@@ -149,8 +149,8 @@ absl::Status ArchiveJobs::read_records(const LogUpload& upload) {
 absl::StatusOr<ArchiveObject> ArchiveJobs::upload_snapshot(const SnapshotUpload& upload) {
   const absl::Status status = check_room(upload.bytes, upload.room);
   if (!status.ok()) return status;
-  return storage::put_snapshot(*store_, access_.files, upload.path, upload.writer,
-                               upload.chain_end);
+  return storage::put_snapshot(*store_, access_.files, upload.path, upload.writer, upload.chain_end,
+                               upload.write_ms);
 }
 
 absl::StatusOr<bool> ArchiveJobs::check_and_prune(const storage::Incarnation& incarnation,

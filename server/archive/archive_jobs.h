@@ -48,6 +48,7 @@ struct SnapshotUpload {
   storage::RecordMark chain_end;  // see put_snapshot()
   storage::ArchiveWriter writer;
   uint64_t room = 0;
+  uint64_t write_ms = 0;  // see put_snapshot()
 };
 
 // Of a restored cluster. The jobs that list its folder upload it if it is missing there.

@@ -191,6 +191,7 @@ void Archiver::continue_at(const storage::Continuation& found) {
       std::max(lead_->uptime_offset_ms, static_cast<int64_t>(found.uptime_ms) - now_us() / 1000);
   lead_->snapshot = found.newest_snapshot;
   lead_->log_bytes = found.log_bytes_since;
+  lead_->write_ms = found.write_ms;
   lead_->lacks_snapshot = found.needs_snapshot;
   lead_->wanted_cut = Lsn{0};
 }
@@ -244,6 +245,7 @@ void Archiver::take_progress(const LogProgress& progress, Lsn wanted) {
   if (!progress.had_writes || progress.last < wanted) log_.next_us = 0;
   if (!progress.object.has_value()) return;
   lead_->tip = progress.object->to;
+  if (progress.object->write_ms != 0) lead_->write_ms = progress.object->write_ms;
   lead_->log_bytes += progress.object->bytes;
   ++counts_.objects;
   counts_.bytes += progress.object->bytes;
@@ -293,8 +295,12 @@ void Archiver::seek_snapshot() {
 // The log waits for a chain's first snapshot, so that the archive never ends in records that cannot
 // be restored. A later one waits for the log, and names its end.
 void Archiver::upload_snapshot() {
-  const SnapshotUpload upload{lead_->snapshot_to_upload->path, lead_->snapshot_to_upload->bytes,
-                              lead_->tip, writer(), persistence_.room_for_others()};
+  const SnapshotUpload upload{lead_->snapshot_to_upload->path,
+                              lead_->snapshot_to_upload->bytes,
+                              lead_->tip,
+                              writer(),
+                              persistence_.room_for_others(),
+                              lead_->write_ms};
   run(
       bulk_,
       [upload, pin = lead_->snapshot_to_upload](ArchiveJobs& jobs) {

@@ -55,6 +55,7 @@ class Archiver final : public LoopParticipant {
     int64_t uptime_offset_ms = 0;
     storage::ArchiveObject snapshot = {};  // the newest
     uint64_t log_bytes = 0;                // since then
+    uint64_t write_ms = 0;                 // of the newest write in the archived log
     bool lacks_snapshot = false;
     storage::Lsn wanted_cut{0};  // the next snapshot must have this record; 0: none is due
     // Is being uploaded, or waits for the log.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -78,6 +79,16 @@ std::vector<ArchiveSpan> find_spans(const ObjectList& objects) {
 
 uint64_t ArchiveSpan::last_ms() const {
   return std::max(snapshots.back()->max_ms, logs.empty() ? 0 : logs.back()->max_ms);
+}
+
+uint64_t ArchiveChain::last_write_ms() const {
+  uint64_t write_ms = 0;
+  for (const ArchiveObject* object : std::views::reverse(objects)) {
+    write_ms = std::max(write_ms, object->write_ms);
+    // A snapshot is not enough: the log object that contains its cut may have a later write.
+    if (object->write_ms != 0 && !object->is_snapshot()) break;
+  }
+  return write_ms;
 }
 
 void ArchiveFolder::add(std::string_view name, uint64_t bytes) {

@@ -38,6 +38,8 @@ struct ArchiveChain {
   [[nodiscard]] bool can_restore_tip() const {
     return !spans.empty() && spans.back().last() == tip;
   }
+  // The time of the newest write that its objects name; 0 if there is none.
+  [[nodiscard]] uint64_t last_write_ms() const;
   // True if this is only a snapshot that was to begin the chain `later`. Its upload seemed to have
   // failed, so a newer one was sent.
   [[nodiscard]] bool is_first_attempt_at(const ArchiveChain& later) const {

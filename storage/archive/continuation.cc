@@ -9,6 +9,7 @@ std::vector<Continuation> find_continuations(const ArchiveFolder& folder) {
   for (const ArchiveChain& chain : folder.chains()) {
     Continuation& next = found.emplace_back();
     next.tip = chain.tip;
+    next.write_ms = chain.last_write_ms();
     next.needs_snapshot = !chain.can_restore_tip();
     if (!chain.spans.empty()) next.newest_snapshot = *chain.spans.back().snapshots.back();
     for (const ArchiveObject* object : chain.objects) {

@@ -38,9 +38,7 @@ std::string suffix_of(const ArchiveFolder& folder, const ArchiveChain& chain) {
 // The time of the newest write in the archived log; 0 if it has none.
 uint64_t last_logged_write_ms(const ArchiveHistory& history) {
   for (const ArchiveChain* chain : std::views::reverse(history.chains)) {
-    for (const ArchiveObject* object : std::views::reverse(chain->objects)) {
-      if (object->write_ms != 0) return object->write_ms;
-    }
+    if (const uint64_t write_ms = chain->last_write_ms(); write_ms != 0) return write_ms;
   }
   return 0;
 }

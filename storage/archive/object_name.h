@@ -57,8 +57,8 @@ struct ArchiveObject {
   uint64_t max_ms = 0;
   uint64_t bytes = 0;
   uint32_t crc = 0;  // of all bytes of a log object, or of a snapshot's info payload
-  // The time of its last record that is a write (is_client_write). 0: it has none, or is a
-  // snapshot.
+  // The time of its last record that is a write (is_client_write). 0: it has none. A snapshot
+  // repeats that of the log before it, so that pruning does not lose it.
   uint64_t write_ms = 0;
 
   [[nodiscard]] bool is_snapshot() const { return kind == Kind::kSnapshot; }

@@ -1,5 +1,7 @@
 #include "storage/archive/snapshot_object.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "storage/disk/crc32c.h"
 
@@ -7,7 +9,7 @@ namespace kvorum::storage {
 namespace {
 
 ArchiveObject describe_snapshot(const SnapshotReader& reader, ArchiveWriter writer,
-                                const RecordMark& chain_end) {
+                                const RecordMark& chain_end, uint64_t write_ms) {
   const SnapshotInfo& info = reader.info();
   writer.incarnation = info.incarnation;
   return {.kind = ArchiveObject::Kind::kSnapshot,
@@ -17,17 +19,18 @@ ArchiveObject describe_snapshot(const SnapshotReader& reader, ArchiveWriter writ
           .min_ms = info.wall_ms,
           .max_ms = info.wall_ms,
           .bytes = reader.file_bytes(),
-          .crc = crc32c(encode_snapshot_info(info))};
+          .crc = crc32c(encode_snapshot_info(info)),
+          .write_ms = std::min(write_ms, info.wall_ms)};
 }
 
 }  // namespace
 
 absl::StatusOr<ArchiveObject> put_snapshot(ArchiveStore& store, FileSystem& files,
                                            const std::string& path, const ArchiveWriter& writer,
-                                           const RecordMark& chain_end) {
+                                           const RecordMark& chain_end, uint64_t write_ms) {
   const auto reader = SnapshotReader::open(files, path);
   if (!reader.ok()) return reader.status();
-  ArchiveObject object = describe_snapshot(**reader, writer, chain_end);
+  ArchiveObject object = describe_snapshot(**reader, writer, chain_end, write_ms);
   if (object.writer != writer || object.from.lsn == Lsn{0}) {
     return absl::FailedPreconditionError(
         base::concat(path, ": a snapshot of another cluster, or of no record"));
@@ -52,7 +55,8 @@ absl::StatusOr<std::unique_ptr<SnapshotReader>> open_snapshot_object(FileSystem&
   if (absl::IsFailedPrecondition(reader.status())) {
     return absl::DataLossError(reader.status().message());
   }
-  if (!reader.ok() || describe_snapshot(**reader, object.writer, object.to) == object) {
+  if (!reader.ok() ||
+      describe_snapshot(**reader, object.writer, object.to, object.write_ms) == object) {
     return reader;
   }
   return absl::DataLossError(

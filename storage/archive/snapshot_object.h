@@ -15,11 +15,13 @@ namespace kvorum::storage {
 
 // Checks every block of the file, as pruning will rely on it, and uploads it. `chain_end`: the
 // newest record that the caller knows to be both in its own log and in the archive; zeros for none.
+// `write_ms`: the time of the last write in the archived log, if known.
 // REQUIRES: the file is not reused meanwhile. kDataLoss: it is damaged. Else as ArchiveStore.
 [[nodiscard]] absl::StatusOr<ArchiveObject> put_snapshot(ArchiveStore& store, FileSystem& files,
                                                          const std::string& path,
                                                          const ArchiveWriter& writer,
-                                                         const RecordMark& chain_end);
+                                                         const RecordMark& chain_end,
+                                                         uint64_t write_ms = 0);
 
 // Opens a fetched snapshot. kDataLoss: it is damaged, or is not what `object` says.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<SnapshotReader>> open_snapshot_object(

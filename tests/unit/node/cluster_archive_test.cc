@@ -181,6 +181,22 @@ TEST_F(ClusterArchive, PruningKeepsThePromisedMomentsWhenTheClocksJump) {
   EXPECT_GT(catalog().histories[0].spans[0]->first().lsn, lsns[20]);
 }
 
+TEST_F(ClusterArchive, TheTimeOfTheLastWriteSurvivesPruning) {
+  begin({{"archive-keep-for", "20"}, {"archive-interval", "1"}});
+  for (int i = 0; i < 2; ++i) {
+    write();
+    wait_until_current();
+  }
+  const uint64_t write_ms = catalog().histories.at(0).chains.back()->last_write_ms();
+  ASSERT_NE(write_ms, 0u);
+  run_ms(100'000);
+  const storage::ArchiveCatalog found = catalog();
+  for (const storage::ArchiveObject& each : found.folders[0].objects())
+    EXPECT_TRUE(each.is_snapshot() || each.write_ms == 0) << each.name();
+  EXPECT_EQ(found.histories.at(0).chains.back()->last_write_ms(), write_ms);
+  expect_whole();
+}
+
 TEST_F(ClusterArchive, AnArchiveThatWasEmptiedGetsANewSnapshot) {
   begin({{"archive-keep-for", "80"}});
   write();
