@@ -192,7 +192,11 @@ void Archiver::continue_at(const storage::Continuation& found) {
   lead_->snapshot = found.newest_snapshot;
   lead_->log_bytes = found.log_bytes_since;
   lead_->write_ms = found.write_ms;
-  lead_->lacks_snapshot = found.needs_snapshot;
+  if (!found.needs_snapshot) {
+    lead_->lacks_snapshot_since_us.reset();
+  } else if (!lead_->lacks_snapshot()) {
+    lead_->lacks_snapshot_since_us = now_us();
+  }
   lead_->wanted_cut = Lsn{0};
 }
 
@@ -274,7 +278,7 @@ void Archiver::seek_snapshot() {
       lead.log_bytes != 0 && writer().uptime_ms >= lead.snapshot.writer.uptime_ms + period_ms;
   // A long log soon makes the node take a snapshot anyway.
   const bool urgent =
-      lead.needs_new_chain || lead.lacks_snapshot || old || lead.log_bytes / 2 >= log_limit();
+      lead.needs_new_chain || lead.lacks_snapshot() || old || lead.log_bytes / 2 >= log_limit();
   if (!urgent && lead.log_bytes < log_limit()) {
     // No upload is due that would clear the error, so list the archive now.
     if (!bulk_.trouble.empty()) lead.check_us = 0;
@@ -323,7 +327,7 @@ void Archiver::upload_snapshot() {
         }
         lead_->snapshot = *object;
         lead_->log_bytes -= log_bytes;
-        lead_->lacks_snapshot = false;
+        lead_->lacks_snapshot_since_us.reset();
         lead_->wanted_cut = Lsn{0};
       });
 }
@@ -342,7 +346,8 @@ void Archiver::check_and_prune() {
        pause_s = std::clamp<int64_t>(keep_s / 8, 1, 3600)](const absl::StatusOr<bool>& whole) {
         if (!whole.ok()) return;
         lead_->check_us = now_us() + pause_s * kSecondUs;
-        if (*whole || std::exchange(lead_->lacks_snapshot, true)) return;
+        if (*whole || lead_->lacks_snapshot()) return;
+        lead_->lacks_snapshot_since_us = now_us();
         task_.host.log(LogLevel::kError,
                        "ALARM: objects are missing from the archive; it gets a new snapshot");
       });
@@ -372,10 +377,14 @@ std::optional<ArchiveFigures> Archiver::figures() const {
   ArchiveFigures figures{.location = shown_, .state = "standby", .counts = counts_};
   if (!lead_.has_value()) return figures;
   figures.leads = true;
-  const bool restorable = !lead_->needs_new_chain && !lead_->lacks_snapshot;
+  const bool restorable = !lead_->needs_new_chain && !lead_->lacks_snapshot();
   figures.state = is_empty() ? "empty" : restorable ? "current" : "starting";
   figures.lsn = lead_->covered().value();
   figures.lag_ms = lead_->lag.lag_ms(now_us(), lead_->covered());
+  if (lead_->lacks_snapshot()) {  // the log that is uploaded meanwhile cannot be restored
+    figures.lag_ms =
+        std::max<int64_t>(figures.lag_ms, (now_us() - *lead_->lacks_snapshot_since_us) / 1000);
+  }
   if (figures.lsn != 0) {
     const auto written_ms = storage::HybridLogicalClock::wall_ms(lead_->tip.hlc);
     figures.age_ms = std::max<int64_t>(0, task_.clock.now_ms() - static_cast<int64_t>(written_ms));

@@ -56,13 +56,15 @@ class Archiver final : public LoopParticipant {
     storage::ArchiveObject snapshot = {};  // the newest
     uint64_t log_bytes = 0;                // since then
     uint64_t write_ms = 0;                 // of the newest write in the archived log
-    bool lacks_snapshot = false;
+    // Set while the tip cannot be restored, because objects are missing.
+    std::optional<int64_t> lacks_snapshot_since_us = {};
     storage::Lsn wanted_cut{0};  // the next snapshot must have this record; 0: none is due
     // Is being uploaded, or waits for the log.
     std::shared_ptr<const PublishedSnapshot> snapshot_to_upload = {};
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`
 
+    [[nodiscard]] bool lacks_snapshot() const { return lacks_snapshot_since_us.has_value(); }
     // The archive has every write up to this record.
     [[nodiscard]] storage::Lsn covered() const { return std::max(tip.lsn, idle_until); }
   };

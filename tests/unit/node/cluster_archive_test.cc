@@ -210,6 +210,27 @@ TEST_F(ClusterArchive, AnArchiveThatWasEmptiedGetsANewSnapshot) {
   expect_whole();
 }
 
+TEST_F(ClusterArchive, TheWaitForASnapshotAfterALossCountsAsLag) {
+  begin({{"archive-keep-for", "80"}});
+  write();
+  wait_until_current();
+  bool refuse = false;
+  bucket.on_put = [&](const std::string&, const std::string& name, std::string_view) {
+    refuse = name.starts_with("snap-");
+  };
+  bucket.draw_fault = [&] { return std::exchange(refuse, false) ? Fault::kRefused : Fault::kNone; };
+  const storage::ArchiveCatalog found = catalog();
+  for (const storage::ArchiveObject& each : found.folders[0].objects())
+    ASSERT_TRUE(bucket.sound->remove(each.folder(), std::vector{each.name()}).ok());
+  ASSERT_TRUE(wait_for([&] { return has_logged(*leads, "ALARM: objects are missing"); }, 15'000));
+  run_ms(31'000);
+  EXPECT_GE(figures().lag_ms, 30'000);
+  EXPECT_TRUE(figures().alarm);
+  bucket.on_put = nullptr;
+  wait_until_current(70'000);
+  EXPECT_EQ(figures().lag_ms, 0);
+}
+
 TEST_F(ClusterArchive, UploadsNoticeWithinMinutesThatARemoteWasEmptied) {
   begin();
   for (int i = 0; i < 2; ++i) {
