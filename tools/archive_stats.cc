@@ -1,6 +1,7 @@
 #include "tools/archive_stats.h"
 
 #include "base/text.h"
+#include "storage/archive/pruning.h"
 #include "storage/log/identity.h"
 #include "storage/restore/archive_point.h"
 
@@ -41,6 +42,7 @@ std::string archive_stats_text(std::span<const storage::ArchiveHistory* const> h
                          "\n  log objects: ", logs.objects, ", ", logs.bytes, " bytes");
     for (const storage::ArchiveSpan* span : history->spans) {
       text += "\n  can be restored: " + storage::span_text(*span);
+      if (storage::is_never_pruned(*history, *span)) text += ", never pruned";
     }
     if (history->lacks_end()) {
       text += base::concat("\n  objects are missing: the log went on to lsn ",
@@ -68,6 +70,7 @@ JsonObject archive_stats_json(std::span<const storage::ArchiveHistory* const> hi
       JsonObject each;
       each.number("first_lsn", span->first().lsn.value()).number("first_unix_ms", span->first_ms());
       each.number("last_lsn", span->last().lsn.value()).number("last_unix_ms", span->last_ms());
+      each.flag("never_pruned", storage::is_never_pruned(*history, *span));
       spans.json(each);
     }
     list.json(object.json("restorable", spans).flag("lacks_end", history->lacks_end()));

@@ -80,6 +80,9 @@ void Archiver::start_log_job() {
 }
 
 void Archiver::start_bulk_job() {
+  // A store that was mounted during the pause after a failure may have a chain to go on with.
+  const bool survey_is_stale = lead_->surveyed && lead_->surveyed_us < bulk_.next_us;
+  if (is_free(bulk_) && lead_->needs_new_chain && survey_is_stale) survey_again();
   if (is_free(bulk_) && lead_->surveyed && !stopping()) seek_snapshot();
   if (!is_free(bulk_) || lead_->needs_new_chain) return;
   if (std::exchange(lead_->needs_check, false)) lead_->check_us = 0;
@@ -170,8 +173,14 @@ void Archiver::survey() {
       });
 }
 
+void Archiver::survey_again() {
+  lead_->surveyed = false;
+  log_.next_us = 0;
+}
+
 void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   lead_->surveyed = true;
+  lead_->surveyed_us = now_us();
   lead_->has_history = found.has_history;
   if (found.own.has_value()) return continue_at(*found.own);
   // In a cluster a term and an lsn name one record. Copies of a standalone node may share both.
@@ -179,9 +188,15 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
     return task_.cluster->storage().has_peers() &&
            task_.cluster->quorum().term_at(each.tip.lsn) == each.tip.term;
   });
-  if (own == found.earlier.end() || own->tip == lead_->tip) return;
+  constexpr std::string_view kReason = "this node's log does not go back that far";
+  if (own == found.earlier.end()) {
+    if (!found.earlier.empty() && !lead_->gap_logged)
+      log_gap(found.earlier.front().tip.lsn, kReason);
+    return;
+  }
+  if (own->tip == lead_->tip) return;
   continue_at(*own);
-  if (own->tip.lsn.next() != oldest) note_gap("this node's log does not go back that far");
+  if (own->tip.lsn.next() != oldest) note_gap(kReason);
 }
 
 void Archiver::continue_at(const storage::Continuation& found) {
@@ -200,10 +215,15 @@ void Archiver::continue_at(const storage::Continuation& found) {
   lead_->wanted_cut = Lsn{0};
 }
 
-void Archiver::note_gap(std::string_view reason) {
+void Archiver::log_gap(Lsn after, std::string_view reason) {
+  lead_->gap_logged = true;
   task_.host.log(LogLevel::kError,
-                 base::concat("ALARM: the archive has a gap after lsn ", lead_->tip.lsn.value(),
+                 base::concat("ALARM: the archive has a gap after lsn ", after.value(),
                               ", and begins anew with a snapshot: ", reason));
+}
+
+void Archiver::note_gap(std::string_view reason) {
+  log_gap(lead_->tip.lsn, reason);
   lead_->needs_new_chain = true;
   lead_->idle_until = Lsn{0};
   lead_->wanted_cut = Lsn{0};
@@ -313,7 +333,7 @@ void Archiver::upload_snapshot() {
       [this, first = lead_->needs_new_chain,
        log_bytes = lead_->log_bytes](const absl::StatusOr<ArchiveObject>& object) {
         lead_->snapshot_to_upload = nullptr;
-        if (!object.ok() && first) lead_->surveyed = false;  // it may have arrived
+        if (!object.ok() && first) survey_again();  // it may have arrived
         if (absl::IsDataLoss(object.status())) persistence_.want_snapshot();
         if (!object.ok()) return;
         task_.host.log(LogLevel::kInfo,

@@ -44,7 +44,8 @@ class Archiver final : public LoopParticipant {
   struct Leadership {
     storage::Term term{0};
     ArchiveLag lag = {};
-    bool surveyed = false, has_history = false;
+    bool surveyed = false, has_history = false, gap_logged = false;
+    int64_t surveyed_us = 0;
     // The newest archived record. With `needs_new_chain` the log cannot go on from it, and it is
     // zeros if there is none.
     storage::RecordMark tip = {};
@@ -76,8 +77,10 @@ class Archiver final : public LoopParticipant {
   void run(Worker& worker, Work work, Done done);
   void note_outcome(Worker& worker, const absl::Status& status);
   void survey();
+  void survey_again();
   void take_survey(const ArchiveSurvey& found, storage::Lsn oldest);
   void continue_at(const storage::Continuation& found);
+  void log_gap(storage::Lsn after, std::string_view reason);
   void note_gap(std::string_view reason);
   void upload_log();
   void take_progress(const LogProgress& progress, storage::Lsn wanted);

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "storage/archive/history.h"
-
 namespace kvorum::storage {
 namespace {
 
@@ -103,6 +101,13 @@ std::vector<ObjectList> plan_pruning(const ArchiveFolder& folder, const PruneReq
   logs.erase(std::unique(logs.begin(), logs.end()), logs.end());
   if (!logs.empty()) steps.push_back(std::move(logs));
   return steps;
+}
+
+bool is_never_pruned(const ArchiveHistory& history, const ArchiveSpan& span) {
+  for (const ArchiveChain* chain : own_chains(*history.folder, history.tip())) {
+    if (std::ranges::binary_search(chain->objects, span.snapshots.front())) return false;
+  }
+  return true;
 }
 
 std::vector<std::string> obsolete_uploads(const ArchiveFolder& folder,

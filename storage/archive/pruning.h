@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "storage/archive/catalog.h"
+#include "storage/archive/history.h"
 
 namespace kvorum::storage {
 
@@ -21,6 +22,9 @@ struct PruneRequest {
 // succeeded. Nothing if no chain ends at the caller's tip: then somebody else has gone on.
 [[nodiscard]] std::vector<ObjectList> plan_pruning(const ArchiveFolder& folder,
                                                    const PruneRequest& request);
+
+// True if the leader of `history` cannot prove that `span` is of its own log, and so leaves it.
+[[nodiscard]] bool is_never_pruned(const ArchiveHistory& history, const ArchiveSpan& span);
 
 // The leftovers of interrupted uploads that are older than what plan_pruning() keeps.
 [[nodiscard]] std::vector<std::string> obsolete_uploads(const ArchiveFolder& folder,

@@ -228,6 +228,54 @@ class Directory(Archives):
         self.wait_until_current(cluster)
         self.assertEqual(self.restored(self.root / "archive", "restored"), 100)
 
+    def test_a_directory_that_is_mounted_late_gets_no_gap(self):
+        archive = self.root / "archive"
+        cluster = self.begin(archive, 1, "--archive-interval", "1")
+        node, = cluster.nodes
+        self.write(node)
+        self.wait_until_current(cluster)
+        node.stop()
+        away = archive.rename(self.root / "away")
+        archive.write_text("a file in the way")
+        node.start()
+        self.keys(node)
+        self.write(node, "more")
+        wait_for(lambda: node.info("archive")["archive_state"] == "failing", "it notices")
+        time.sleep(0.3)  # into the pause before the retry, which nothing shows
+        archive.unlink()
+        away.rename(archive)
+        self.wait_until_current(cluster)
+        self.assertEqual(wal_tool("stats", archive).stdout.count("can be restored"), 1)
+        self.assertEqual(self.restored(archive, "restored"), 100)
+
+    def test_a_gap_after_a_run_without_the_option_is_logged_and_marked(self):
+        archive = self.root / "archive"
+        cluster = self.begin(archive, 1, "--archive-interval", "1", "--segment-size", "1mb")
+        node, = cluster.nodes
+        self.write(node)
+        self.wait_until_current(cluster)
+        node.stop()
+        usual, node.command = node.command, node.command + ["--archive", ""]
+        oldest = min((self.root / node.name).glob("*.kvw"))
+        node.start()
+        self.keys(node)
+
+        def has_dropped_the_log():
+            for _ in range(20):
+                node.ask("SET", "large", os.urandom(100_000))
+            node.ask("SAVE")
+            return not oldest.exists()
+
+        wait_for(has_dropped_the_log, "the archived log is gone")
+        has_dropped_the_log()
+        node.stop()
+        node.command = usual
+        node.start()
+        self.keys(node)
+        self.wait_until_current(cluster)
+        self.assertEqual(node.log().count("ALARM: the archive has a gap"), 1)
+        self.assertEqual(wal_tool("stats", archive).stdout.count("never pruned"), 1)
+
 
 class Remote(Archives):
     def test_an_encrypted_remote_shows_neither_data_nor_credentials(self):

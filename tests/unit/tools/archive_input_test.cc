@@ -95,6 +95,19 @@ TEST_F(ArchiveInputTest, StatsListTheMoments) {
   EXPECT_THAT(archive_stats_json(histories).str(), HasSubstr(R"("last_lsn":30,)"));
 }
 
+TEST_F(ArchiveInputTest, StatsMarkWhatIsNeverPruned) {
+  const auto stats = [&] {
+    const auto catalog = storage::read_archive_catalog(access_);
+    return archive_stats_text(std::vector{&catalog->histories.at(0)});
+  };
+  EXPECT_THAT(stats(), testing::Not(HasSubstr("never pruned")));
+  log_.put_snapshot(*store_, 40, 0);  // names no earlier chain
+  log_.write(1);
+  log_.put_log(*store_, 40, 41);
+  EXPECT_THAT(stats(), HasSubstr("(lsn 30), never pruned\n"));
+  EXPECT_THAT(stats(), testing::EndsWith("(lsn 41)"));
+}
+
 TEST_F(ArchiveInputTest, AMissingOrEmptyDirectoryIsCalledSo) {
   RestoreOptions options;
   options.from = "other";
