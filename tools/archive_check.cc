@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "base/text.h"
 #include "storage/archive/archive.h"
@@ -10,6 +12,23 @@
 
 namespace kvorum::tools {
 namespace {
+
+// True if `object` is gone from `folder` in the way that pruning removes it: a later snapshot is
+// there, and no earlier one leads to it.
+bool was_pruned(const storage::ArchiveObject& object, const storage::ArchiveFolder& folder) {
+  const auto same_start =
+      std::ranges::equal_range(folder.objects(), object.from, {}, &storage::ArchiveObject::from);
+  if (std::ranges::count(same_start, object) != 0) return false;
+  const storage::Lsn last = object.is_snapshot() ? object.from.lsn : object.to.lsn;
+  bool replaced = false;
+  for (const storage::ArchiveChain& chain : folder.chains()) {
+    for (const storage::ArchiveSpan& span : chain.spans) {
+      if (span.first().lsn <= object.from.lsn && object.from.lsn <= span.last().lsn) return false;
+      replaced = replaced || span.first().lsn >= last;
+    }
+  }
+  return replaced;
+}
 
 class HistoryCheck {
  public:
@@ -27,15 +46,12 @@ class HistoryCheck {
       absl::Status status =
           object->is_snapshot() ? check_snapshot(fetcher, *object) : check_log(fetcher, *object);
       if (status.ok()) continue;
-      if (!absl::IsDataLoss(status)) return status;
-      if (whole_ == storage::Lsn{0}) {
-        note_fault(base::view(status.message()));
-      } else {
-        note_fault(base::concat(status.message(), storage::last_whole_text(whole_, whole_ms_)));
-      }
+      if (!absl::IsDataLoss(status) && !absl::IsNotFound(status)) return status;
+      const std::string hint =
+          whole_ == storage::Lsn{0} ? "" : storage::last_whole_text(whole_, whole_ms_);
+      unreadable_.emplace_back(object, base::concat(status.message(), hint));
     }
-    check_gaps();
-    if (!first_fault_.ok()) return first_fault_;
+    if (absl::Status status = report_faults(); !status.ok()) return status;
     for (const storage::ArchiveSpan* span : history_.spans) {
       line_(base::concat("history ", history_.id, ": ok from ", storage::span_text(*span)));
     }
@@ -43,6 +59,35 @@ class HistoryCheck {
   }
 
  private:
+  // The leader may have pruned during the check or the listing, so a second listing must confirm
+  // each fault.
+  absl::Status report_faults() {
+    const std::vector<std::string> gaps = find_gaps(history_);
+    if (unreadable_.empty() && gaps.empty()) return absl::OkStatus();
+    const auto folder = storage::read_archive_folder(access_, history_.folder->incarnation());
+    if (!folder.ok()) return folder.status();
+    size_t pruned = 0;
+    for (const auto& [object, text] : unreadable_) {
+      if (was_pruned(*object, *folder)) {
+        ++pruned;
+      } else {
+        note_fault(text);
+      }
+    }
+    if (pruned != 0) {
+      line_(base::concat("history ", history_.id, ": ", pruned,
+                         " of its oldest objects were pruned during the check"));
+    }
+    const std::vector<storage::ArchiveHistory> now = storage::find_histories(*folder);
+    const auto has_gaps = [this](const storage::ArchiveHistory& each) {
+      return !find_gaps(each).empty();
+    };
+    if (now.empty() || std::ranges::any_of(now, has_gaps)) {
+      for (const std::string& text : gaps) note_fault(text);
+    }
+    return first_fault_;
+  }
+
   absl::Status check_snapshot(storage::ObjectFetcher& fetcher,
                               const storage::ArchiveObject& object) {
     const auto path = fetcher.next();
@@ -73,23 +118,24 @@ class HistoryCheck {
   }
 
   // After an outage an archive goes on with a snapshot. Log in a gap shows that objects were lost.
-  void check_gaps() {
-    if (history_.spans.empty()) {
-      return note_fault(
-          base::concat(access_.store.shown(), ": history ", history_.id, " has no snapshot"));
+  std::vector<std::string> find_gaps(const storage::ArchiveHistory& history) const {
+    if (history.spans.empty()) {
+      return {base::concat(access_.store.shown(), ": history ", history.id, " has no snapshot")};
     }
-    for (size_t i = 0; i < history_.spans.size(); ++i) {
-      const storage::ArchiveSpan& span = *history_.spans[i];
+    std::vector<std::string> gaps;
+    for (size_t i = 0; i < history.spans.size(); ++i) {
+      const storage::ArchiveSpan& span = *history.spans[i];
       const auto is_in_gap = [&](const storage::ArchiveObject& object) {
         return !object.is_snapshot() && span.last().may_precede(object.from) &&
-               object.from.may_precede(history_.spans[i + 1]->first());
+               object.from.may_precede(history.spans[i + 1]->first());
       };
-      const bool is_last = i + 1 == history_.spans.size();
-      if (is_last ? history_.lacks_end()
-                  : std::ranges::any_of(history_.folder->objects(), is_in_gap)) {
-        note_fault(base::view(storage::missing_after(access_, history_, span).message()));
+      const bool is_last = i + 1 == history.spans.size();
+      if (is_last ? history.lacks_end()
+                  : std::ranges::any_of(history.folder->objects(), is_in_gap)) {
+        gaps.emplace_back(base::view(storage::missing_after(access_, history, span).message()));
       }
     }
+    return gaps;
   }
 
   void note_fault(std::string_view text) {
@@ -102,6 +148,7 @@ class HistoryCheck {
   const std::function<void(std::string_view)>& line_;
   base::Progress& progress_;
   storage::ObjectList objects_;
+  std::vector<std::pair<const storage::ArchiveObject*, std::string>> unreadable_;  // and why
   storage::Lsn whole_{0};  // the newest record that the objects checked so far can restore
   uint64_t whole_ms_ = 0;
   absl::Status first_fault_;

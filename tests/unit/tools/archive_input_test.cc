@@ -86,6 +86,22 @@ TEST_F(ArchiveInputTest, VerifyNamesAMissingObject) {
               HasSubstr("DATA_LOSS: archive: the log after lsn 10 is missing"));
 }
 
+TEST_F(ArchiveInputTest, VerifyIgnoresOnlyWhatWasPrunedMeanwhile) {
+  // The report on the first history comes between the listing and the check of this one.
+  storage::ArchivedLog second(disk_, "second", 2);
+  second.write(30);
+  const storage::ArchiveObject snapshot = second.put_snapshot(*store_, 5, 0);
+  const storage::ArchiveObject log = second.put_log(*store_, 5, 20);
+  second.put_snapshot(*store_, 20, 20);
+  const auto verify_while_removing = [&](const std::vector<std::string>& names) {
+    const auto line = [&](std::string_view) { store_->remove(log.folder(), names).IgnoreError(); };
+    return verify_archive(access_, "", line, hidden_);
+  };
+  EXPECT_TRUE(absl::IsDataLoss(verify_while_removing({log.name()})));
+  second.put_log(*store_, 5, 20);
+  EXPECT_TRUE(verify_while_removing({snapshot.name(), log.name()}).ok());
+}
+
 TEST_F(ArchiveInputTest, StatsListTheMoments) {
   const auto catalog = storage::read_archive_catalog(access_);
   const std::vector histories = {&catalog->histories.at(0)};
