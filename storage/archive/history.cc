@@ -4,7 +4,9 @@
 #include <optional>
 #include <ranges>
 #include <set>
+#include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "storage/log/identity.h"
 
@@ -59,6 +61,39 @@ bool supersedes(const ArchiveHistory& history, const ArchiveHistory& other) {
   return last_logged_write_ms(history) > quiet_ms + side_by_side_ms;
 }
 
+using HistoryList = std::vector<const ArchiveHistory*>;
+
+// The oldest, and those that had been restored by that time.
+HistoryList candidates_at(const std::vector<ArchiveHistory>& histories, uint64_t unix_ms) {
+  const uint64_t oldest_ms =
+      std::ranges::min_element(histories, {}, &ArchiveHistory::begun_ms)->begun_ms();
+  HistoryList candidates;
+  for (const ArchiveHistory& each : histories) {
+    if (each.begun_ms() == oldest_ms || each.folder->origin()->restored_ms <= unix_ms) {
+      candidates.push_back(&each);
+    }
+  }
+  return candidates;
+}
+
+// A candidate that `history` does not supersede; null if there is none.
+const ArchiveHistory* rival_of(const ArchiveHistory& history, const HistoryList& candidates) {
+  for (const ArchiveHistory* other : candidates) {
+    if (other != &history && !supersedes(history, *other)) return other;
+  }
+  return nullptr;
+}
+
+// Since when two histories are known to exist side by side. Copies share their older objects.
+uint64_t parted_ms(const ArchiveHistory& one, const ArchiveHistory& other) {
+  if (one.folder != other.folder) return std::max(one.begun_ms(), other.begun_ms());
+  uint64_t unix_ms = one.folder->objects().front().min_ms;
+  for (const ArchiveObject* object : one.chains.back()->objects) {
+    if (std::ranges::binary_search(other.chains.back()->objects, object)) unix_ms = object->max_ms;
+  }
+  return unix_ms;
+}
+
 }  // namespace
 
 std::vector<ArchiveHistory> find_histories(const ArchiveFolder& folder) {
@@ -95,23 +130,35 @@ std::vector<ArchiveHistory> find_histories(const ArchiveFolder& folder) {
 
 const ArchiveHistory* history_in_use(const std::vector<ArchiveHistory>& histories,
                                      uint64_t unix_ms) {
-  if (histories.empty()) return nullptr;
-  const ArchiveHistory& oldest =
-      *std::ranges::min_element(histories, {}, &ArchiveHistory::begun_ms);
-  const Incarnation ancestor = writer_of(histories, oldest, Lsn{0});
-  std::vector<const ArchiveHistory*> candidates;
-  for (const ArchiveHistory& each : histories) {
-    if (writer_of(histories, each, Lsn{0}) != ancestor) return nullptr;
-    const bool is_oldest = each.begun_ms() == oldest.begun_ms();
-    if (is_oldest || each.folder->origin()->restored_ms <= unix_ms) candidates.push_back(&each);
-  }
+  if (histories.empty() || unrelated_history(histories) != nullptr) return nullptr;
+  const HistoryList candidates = candidates_at(histories, unix_ms);
   for (const ArchiveHistory* history : candidates) {
-    const auto yields = [history](const ArchiveHistory* other) {
-      return other == history || supersedes(*history, *other);
-    };
-    if (std::ranges::all_of(candidates, yields)) return history;
+    if (rival_of(*history, candidates) == nullptr) return history;
   }
   return nullptr;
+}
+
+const ArchiveHistory* unrelated_history(const std::vector<ArchiveHistory>& histories) {
+  std::set<Incarnation> present, ancestors;
+  for (const ArchiveHistory& each : histories) {
+    present.insert(each.folder->incarnation());
+    ancestors.insert(writer_of(histories, each, Lsn{0}));
+  }
+  if (ancestors.size() <= 1) return nullptr;
+  return &*std::ranges::max_element(histories, {}, [&present](const ArchiveHistory& each) {
+    const std::optional<ArchiveOrigin>& origin = each.folder->origin();
+    const bool lacks_parent = !origin.has_value() || !present.contains(origin->parent);
+    return std::pair(lacks_parent, each.tip().hlc.value());
+  });
+}
+
+RivalHistories find_rivals(const std::vector<ArchiveHistory>& histories, uint64_t unix_ms) {
+  const HistoryList candidates = candidates_at(histories, unix_ms);
+  const ArchiveHistory* newest = *std::ranges::max_element(
+      candidates, {}, [](const ArchiveHistory* each) { return quiet_since_ms(*each); });
+  const ArchiveHistory* rival = rival_of(*newest, candidates);
+  CHECK(rival != nullptr) << "a history that supersedes all others is the one in use";
+  return {newest, rival, parted_ms(*newest, *rival)};
 }
 
 Incarnation writer_of(const std::vector<ArchiveHistory>& histories, const ArchiveHistory& history,

@@ -34,6 +34,20 @@ struct ArchiveHistory {
 [[nodiscard]] const ArchiveHistory* history_in_use(const std::vector<ArchiveHistory>& histories,
                                                    uint64_t unix_ms = UINT64_MAX);
 
+// Null if all histories have one ancestor. Else the newest whose parent is unknown, or is not among
+// them.
+[[nodiscard]] const ArchiveHistory* unrelated_history(const std::vector<ArchiveHistory>& histories);
+
+// Two histories that were both written after `since_ms`.
+struct RivalHistories {
+  const ArchiveHistory* one = nullptr;
+  const ArchiveHistory* other = nullptr;
+  uint64_t since_ms = 0;
+};
+// REQUIRES: there are histories, and both history_in_use() and unrelated_history() give null.
+[[nodiscard]] RivalHistories find_rivals(const std::vector<ArchiveHistory>& histories,
+                                         uint64_t unix_ms);
+
 // The incarnation that wrote this record of `history`: its own, or one that it was restored from.
 // For lsn 0 that is the oldest ancestor that the archive names.
 [[nodiscard]] Incarnation writer_of(const std::vector<ArchiveHistory>& histories,

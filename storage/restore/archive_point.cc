@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/text.h"
+#include "storage/log/identity.h"
 #include "storage/restore/moment_search.h"
 
 namespace kvorum::storage {
@@ -48,16 +49,28 @@ const ArchiveHistory* history_with(const ArchiveCatalog& catalog, const ArchiveH
   return found != nullptr ? found : &preferred;
 }
 
+std::string why_none_is_in_use(const ArchiveCatalog& catalog, uint64_t unix_ms) {
+  const ArchiveHistory* unrelated = unrelated_history(catalog.histories);
+  if (unrelated == nullptr) {
+    const RivalHistories rivals = find_rivals(catalog.histories, unix_ms);
+    return base::concat("histories ", rivals.one->id, " and ", rivals.other->id,
+                        " were both written after ", time_text(rivals.since_ms));
+  }
+  if (const auto& origin = unrelated->folder->origin()) {
+    return base::concat("history ", unrelated->id, " was restored from ", hex(origin->parent),
+                        ", which is not in the archive");
+  }
+  return base::concat("history ", unrelated->id,
+                      " does not say which cluster it was restored from");
+}
+
 absl::StatusOr<const ArchiveHistory*> default_history(const ArchiveAccess& access,
                                                       const ArchiveCatalog& catalog,
                                                       const Point& point) {
   const uint64_t unix_ms = point.unix_ms.value_or(UINT64_MAX);
   const ArchiveHistory* history = history_in_use(catalog.histories, unix_ms);
-  if (history == nullptr) {
-    return ask_for_history(
-        access, catalog,
-        "has the histories of unrelated clusters, or of copies that wrote at the same time");
-  }
+  if (history == nullptr)
+    return ask_for_history(access, catalog, why_none_is_in_use(catalog, unix_ms));
   if (point.lsn.has_value()) history = history_with(catalog, *history, *point.lsn);
   if (history == nullptr)
     return ask_for_history(access, catalog, "several histories have that lsn");

@@ -319,6 +319,16 @@ TEST_F(HistoryChoiceTest, TheUserChoosesOnlyOnceAfterTwoClustersHaveWritten) {
 TEST_F(HistoryChoiceTest, ARestoreOfAnUnrelatedClusterReplacesNothing) {
   add_restored(3, 9, 100, 5);
   EXPECT_EQ(chosen(), "refused");
+  EXPECT_THAT(restore(), HasSubstr("0909, which is not in the archive"));
+}
+
+TEST_F(HistoryChoiceTest, TheErrorNamesItsCause) {
+  add_restored(3, 1, 25, 10);
+  EXPECT_THAT(restore(), HasSubstr("0101 were both written after 2023-11-15T12:00:25.000Z"));
+  ArchivedLog other(disk_, "other", 5);
+  other.write(50);
+  other.put_snapshot(*store_, 50, 0);
+  EXPECT_THAT(restore(), HasSubstr("0505 does not say which cluster it was restored from"));
 }
 
 }  // namespace
