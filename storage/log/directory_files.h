@@ -26,7 +26,6 @@ inline constexpr std::string_view kDumpChecksumName = "kvorum-dump";
 inline constexpr std::string_view kUnfinishedDumpName = "kvorum-dump.tmp";
 // What the node's configuration said when it was last read.
 inline constexpr std::string_view kSettingsReadName = "settings-read";
-// Names the archived history that the directory was restored from.
 // Exists in the root of a fresh ext4 volume.
 inline constexpr std::string_view kLostAndFoundName = "lost+found";
 

@@ -256,7 +256,7 @@ class Directory(Archives):
         self.wait_until_current(cluster)
         node.stop()
         usual, node.command = node.command, node.command + ["--archive", ""]
-        oldest = min((self.root / node.name).glob("*.kvw"))
+        oldest = min((self.root / node.name).glob("segment-*.wal"))
         node.start()
         self.keys(node)
 

@@ -56,7 +56,7 @@ class ArchiveRestoreTest : public testing::Test {
   }
   // What the snapshot of the last restore tells a node of that cluster.
   std::optional<ArchiveOrigin> restored_origin(uint64_t cut, const Incarnation& incarnation) {
-    const auto reader = SnapshotReader::open(disk_, to_ + "/" + snapshot_name(Lsn{cut}));
+    const auto reader = SnapshotReader::open(disk_, snapshot_path(to_, Lsn{cut}));
     RestoreReport report;
     base::Progress hidden(false);
     Replay replay(report, hidden);
