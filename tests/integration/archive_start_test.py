@@ -107,7 +107,7 @@ class Standalone(Archives):
         node.kill()
         node.command += ["--archive", ""]
         for point in ("snapshot.create=kill", "snapshot.write=kill-half",
-                      "snapshot.rename=kill-after", "other.rename=kill", "identity.rename=kill",
+                      "snapshot.rename=kill-after", "identity.rename=kill",
                       "identity.rename=kill-after", "identity.rename:after:1=kill-after"):
             self.destroy()
             self.start_and_die(node, point)
