@@ -148,10 +148,8 @@ absl::Status Restore::load() {
 }
 
 absl::StatusOr<RestoreReport> Restore::write_directory() {
-  if (!options_.rejoin) {
-    replay_.note_origin(identity_, options_.incarnation, options_.now_ms);
-    identity_.incarnation = options_.incarnation;
-  }
+  // No origin is noted, as for an archive: scripts compare the digest with that of the source.
+  if (!options_.rejoin) identity_.incarnation = options_.incarnation;
   absl::Status status =
       replay_.write(files_, options_.to, identity_.incarnation, identity_.node, options_.rejoin);
   if (status.ok()) status = options_.rejoin ? copy_birth() : keep_membership_options();

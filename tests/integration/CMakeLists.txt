@@ -107,7 +107,7 @@ foreach(test IN ITEMS ${operating_tests}
                       archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       dump.Standalone dump.Members dump.LargeKeys
-                      archive_start.Standalone archive_start.Members
+                      archive_start.Standalone archive_start.Members archive_start.Histories
                       edited_files.Users edited_files.Options live_changes.UnderLoad
                       live_changes.ByRestarts live_changes.BadCertificate
                       live_changes.ReadOnlyFiles

@@ -293,9 +293,11 @@ class Members(Archives):
 
 
 class Histories(Archives):
-    def test_a_restore_from_a_backup_replaces_the_old_history(self):
+    def test_a_restore_from_a_backup_keeps_the_digest_and_needs_a_choice_later(self):
         node, = self.begin(1)
         node.ask("BACKUP", str(self.root / "backup"))
+        digest = node.info("quorum")["digest"]
+        old, = self.archive.iterdir()
         self.write(node, "unwanted")
         self.write(node, "also unwanted")
         self.wait_until_archived()
@@ -304,12 +306,15 @@ class Histories(Archives):
         self.assertEqual(result.returncode, 0, result.stdout)
         node.start()
         self.expect_keys(50)
+        self.assertEqual(node.info("quorum")["digest"], digest)
         self.write(node, "new")
         self.wait_until_archived()
         self.destroy()
+        self.expect_refusal(node, "does not say which cluster it was restored from")
+        new, = set(self.archive.iterdir()) - {old}
+        self.cluster.add_flags("--restore-history", new.name.removeprefix("history-"))
         node.start()
         self.expect_keys(100)
-        self.assertIn("the newest other is --restore-history ", node.log())
 
     def test_one_more_start_of_the_old_node_needs_no_choice(self):
         node, = self.begin(1)
