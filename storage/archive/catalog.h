@@ -2,6 +2,7 @@
 // docs/internals/archive-format.md explains the terms. Pure, any thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -43,8 +44,10 @@ struct ArchiveChain {
   // True if this is only a snapshot that was to begin the chain `later`. Its upload seemed to have
   // failed, so a newer one was sent.
   [[nodiscard]] bool is_first_attempt_at(const ArchiveChain& later) const {
-    return objects.size() == 1 && objects.front()->is_snapshot() &&
-           tip.may_precede(later.start()) && objects.front()->to == later.objects.front()->to;
+    // The same snapshot may have been sent several times.
+    return tip.may_precede(later.start()) && std::ranges::all_of(objects, [&](const auto* each) {
+             return each->is_snapshot() && each->to == later.objects.front()->to;
+           });
   }
 };
 

@@ -116,14 +116,16 @@ TEST(ScenarioArchiveTest, AnUnconfirmedSnapshotAfterAGapIsNoSecondHistory) {
   SimulatedBucket& bucket = story.simulation().bucket();
   story.elect();
   outlast_archive_hold(story);
-  // The log object that was read before the gap has to get through first.
+  // The store works until the first snapshot is sent.
+  const auto check_put = bucket.store().on_put;
+  bucket.store().on_put = [&](const auto& folder, const auto& name, std::string_view bytes) {
+    check_put(folder, name, bytes);
+    if (name.starts_with("snap-")) bucket.fail_every_call(StoreFault::kAnswerLost);
+  };
   bucket.heal();
-  const uint64_t puts = bucket.store().puts;
-  ASSERT_TRUE(step_until(
-      story, [&] { return bucket.store().puts > puts; }, 10 * kSecondUs));
-  bucket.fail_every_call(StoreFault::kAnswerLost);
   ArchiveChecker& archive = story.simulation().archive();
   ASSERT_TRUE(story.simulation().run_until([&] { return archive.spans() == 2; }, 70 * kSecondUs));
+  bucket.store().on_put = check_put;
   bucket.fail_every_call(StoreFault::kRefused);
   write_past_snapshots(story);
   bucket.heal();

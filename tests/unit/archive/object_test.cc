@@ -90,7 +90,8 @@ TEST(ClientWrite, IsNotWhatAnUnusedClusterLogsByItself) {
   EXPECT_TRUE(is_write({.kind = EffectKind::kFlush, .database = kAllDatabases}));
   EXPECT_FALSE(is_write({.kind = EffectKind::kDelete, .expired = true, .key = "k"}));
   EXPECT_FALSE(is_write({.kind = EffectKind::kSet, .database = kSystemDatabase, .key = "k"}));
-  Effect change{.kind = EffectKind::kChange, .type = ValueType::kHash, .key = "k", .value = "c"};
+  Effect change{
+      .kind = EffectKind::kChange, .type = ValueType::kHash, .key = "k", .value = "\2\1f"};
   EXPECT_TRUE(is_write(change));
   change.event = CollectionEvent::kHashExpired;
   EXPECT_FALSE(is_write(change));

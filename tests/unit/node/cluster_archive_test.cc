@@ -52,7 +52,9 @@ class ClusterArchive : public ThreeNodes {
   }
   void expect_whole(size_t spans = 1) {
     const storage::ArchiveCatalog found = catalog();
-    ASSERT_EQ(found.histories.size(), 1u);
+    std::string names;
+    for (const auto& object : found.folders[0].objects()) names += object.name() + "\n";
+    ASSERT_EQ(found.histories.size(), 1u) << names;
     EXPECT_EQ(found.histories[0].spans.size(), spans);
     EXPECT_EQ(restored_keys(), written);
   }
@@ -152,8 +154,9 @@ TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndHoldsNoLogForEver) {
   run_ms(80'000);
   EXPECT_TRUE(figures().alarm);
   EXPECT_THAT(say(*leads, {"INFO", "archive"}), HasSubstr("archive_trouble:bucket: no answer"));
-  trim_logs();
-  run_ms(1000);  // the hold measures the log once a second
+  // The log is held while it is no larger than a snapshot.
+  for (int i = 0; i < 10; ++i) say(*leads, {"SET", "1", std::string(30'000, 'w')});
+  run_ms(1000);
   trim_logs();
   for (Member* member : alive())
     EXPECT_GT(member->node->log().wal().oldest_lsn().value(), archived + 1);
