@@ -42,10 +42,13 @@ class ContainerTest(MigrationTest):
                 node.start()
         self.assertIn("all nodes vote", self.ctl("check"))
 
-    def ctl(self, *words, code=0):
+    def run_ctl(self, *words):
         directory = [] if words[0] == "ready" else ["--option-dir", self.options_of(self.nodes[0])]
-        done = subprocess.run([os.environ["KVORUM_CTL"], *words, *directory], text=True,
+        return subprocess.run([os.environ["KVORUM_CTL"], *words, *directory], text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def ctl(self, *words, code=0):
+        done = self.run_ctl(*words)
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 

@@ -38,11 +38,13 @@ class Members(ContainerTest):
         self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 5)
         self.assertIn("node 2 is lost", self.ctl("check", "--timeout", "0", code=1))
 
-    def test_a_cluster_that_is_down_blocks_only_a_change_of_the_list(self):
+    def test_a_cluster_that_is_down_blocks_only_a_removal(self):
         self.make_nodes(3)
-        self.assertIn("not changing", self.ctl("members", self.peer_list(3)))
+        self.assertIn("stay as they are", self.ctl("members", self.peer_list(3)))
+        self.put(self.nodes, "peers", self.peer_list(2))
+        self.assertIn("stay as they are", self.ctl("members", "--timeout", "0", self.peer_list(3)))
         self.put(self.nodes, "peers", self.peer_list(3))
-        self.assertIn("not changing", self.ctl("members", self.peer_list(3)))
+        self.assertIn("stay as they are", self.ctl("members", self.peer_list(3)))
         self.assertIn("cannot connect",
                       self.ctl("members", "--timeout", "0", self.peer_list(2), code=1))
 
@@ -55,10 +57,10 @@ class Ready(ContainerTest):
         self.nodes[0].command += ["--metrics-port", port]
         self.put(self.nodes, "peers", self.peer_list(2))
         self.nodes[0].start()
-        wait_for(lambda: "not ready: the cluster is forming" in self.ctl("ready", port, code=1),
-                 "it waits for its peer")
+        forming = "kvorum-ctl: not ready: the cluster is forming\n"
+        wait_for(lambda: self.ctl("ready", port, code=1) == forming, "it waits for its peer")
         self.run_first(2)
-        self.assertEqual(self.ctl("ready", port), "")
+        wait_for(lambda: self.run_ctl("ready", port).returncode == 0, "it is ready")
         self.assertIn("PORT is a number", self.ctl("ready", "http", code=2))
 
 

@@ -66,6 +66,7 @@ absl::Status complete_server(ServerOptions& server) {
         base::concat("cannot read a password from ", server.password_file, ": ",
                      errno == 0 ? "it is empty" : std::generic_category().message(errno)));
   }
+  if (server.password.starts_with("\xef\xbb\xbf")) server.password.erase(0, 3);  // byte order mark
   if (server.password.ends_with('\r')) server.password.pop_back();
   return absl::OkStatus();
 }

@@ -100,12 +100,18 @@ absl::Status change_members(const Options& options) {
       if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
     }
   }
-  // The installation may be the first, or the one that repairs the cluster. Neither must be
-  // blocked.
-  if (!options.option_dir.empty() && (present->empty() || *present == options.nodes)) {
-    const absl::Status status = reach_cluster(options, addresses).status();
+  // Only a removal needs a leader. Any other run may be the first of Argo CD, or belong to the
+  // upgrade that repairs the cluster, and must not block that.
+  const bool removes = std::ranges::any_of(
+      *present, [&](const auto& each) { return !options.nodes.contains(each.first); });
+  const bool needs_leader = options.option_dir.empty() || removes;
+  if (!needs_leader) {
+    const bool adds = !present->empty() && *present != options.nodes;
+    const absl::Status status = keep_trying(adds ? options.timeout : seconds(0), [&] {
+      return reach_cluster(options, addresses).status();
+    });
     if (!status.ok()) {
-      say(base::concat("the list is not changing, and no leader answers: ", status.message()));
+      say(base::concat("no leader answers, so the members stay as they are: ", status.message()));
       return absl::OkStatus();
     }
   }

@@ -35,13 +35,13 @@ absl::Status check_removal(const ClusterState& cluster, const PeerList& wanted) 
   if (wanted.size() == 1) {
     return refused("a cluster cannot shrink to one node; restore a backup into a standalone one");
   }
-  if (std::ssize(wanted) < cluster.least_voters) {
-    return refused("write-quorum and min-replicas-to-write need ", cluster.least_voters,
+  if (std::ssize(wanted) < cluster.min_voters) {
+    return refused("write-quorum and min-replicas-to-write need ", cluster.min_voters,
                    " voters, and ", wanted.size(), " would remain");
   }
   const std::vector<std::string> unfit = unfit_nodes(cluster, wanted);
   const int64_t fit = std::ssize(wanted) - std::ssize(unfit);
-  const int64_t needed = std::max(std::ssize(wanted) / 2 + 1, cluster.least_voters);
+  const int64_t needed = std::max(std::ssize(wanted) / 2 + 1, cluster.min_voters);
   if (fit >= needed) return absl::OkStatus();
   std::string reasons;
   for (const std::string& phrase : unfit) reasons += base::concat("; ", phrase);
@@ -56,15 +56,15 @@ absl::StatusOr<Command> next_member_command(const ClusterState& cluster, const P
     if (find_member(cluster, id) == nullptr)
       return Command{"MEMBER", "ADD", std::to_string(id), address};
   }
-  // Those that are of no use go first, so that each step keeps a reachable majority. The leader
-  // goes last, so that there is at most one election.
-  const auto use = [](const Member& member) {
+  // Removes learners and unreachable nodes first, so that each step keeps a reachable majority. The
+  // leader goes last, so that there is at most one election.
+  const auto removal_order = [](const Member& member) {
     return member.role == "leader" ? 2 : member.is_online_voter() ? 1 : 0;
   };
   const Member* first = nullptr;
   for (const Member& member : cluster.members) {
     if (wanted.contains(member.id)) continue;
-    if (first == nullptr || use(member) < use(*first)) first = &member;
+    if (first == nullptr || removal_order(member) < removal_order(*first)) first = &member;
   }
   if (first == nullptr) return Command();
   if (absl::Status status = check_removal(cluster, wanted); !status.ok()) return status;

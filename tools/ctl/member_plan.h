@@ -22,7 +22,7 @@ struct ClusterState {
   };
   std::vector<Member> members;
   // Voters without which writes are refused, by write-quorum and min-replicas-to-write.
-  int64_t least_voters = 1;
+  int64_t min_voters = 1;
 };
 
 // The next command; empty if the members are those of `wanted`. kFailedPrecondition if a removal is

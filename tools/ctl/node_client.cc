@@ -89,7 +89,7 @@ absl::StatusOr<ClusterState> NodeClient::read_cluster() {
   if (!quorum.ok()) return quorum.status();
   const absl::StatusOr<int64_t> replicas = read_number_option("min-replicas-to-write");
   if (!replicas.ok()) return replicas.status();
-  cluster.least_voters = std::max(*quorum, *replicas + 1);
+  cluster.min_voters = std::max(*quorum, *replicas + 1);
   return cluster;
 }
 

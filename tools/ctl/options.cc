@@ -67,8 +67,8 @@ check  waits until the nodes of LIST are the members, and each is a reachable vo
          password and serves a linearizable read.
 
 --option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
-         and its file peers is the LIST of check. For members, peers lists the present nodes. If
-         that is missing, or equal to LIST, a cluster that does not answer is no error.
+         and its file peers is the LIST of check. For members, peers lists the present nodes.
+         Unless LIST lacks one of them, a cluster that does not answer is no error.
 
 --timeout  SECONDS to wait for a leader, a login or a node. Default: 180.
 

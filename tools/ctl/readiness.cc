@@ -35,7 +35,7 @@ absl::Status ask_metrics_port(client::Connection& connection) {
   if (!answer.starts_with("HTTP/")) return absl::UnavailableError("that is not the metrics port");
   const std::vector<std::string_view> lines = base::split(answer, "\r\n");
   if (lines.front().find(" 200 ") != std::string_view::npos) return absl::OkStatus();
-  return absl::UnavailableError(base::concat("not ready: ", lines.back()));
+  return absl::UnavailableError(std::string(lines.back()));
 }
 
 // It has no password, so NOAUTH is as good as PONG.

@@ -81,8 +81,8 @@ archive:
 #   region-sources: [a.example:6379, b.example:6379]
 #   rename-command: [[KEYS, ""], [FLUSHALL, ""]]
 settings: {}
-# A Secret whose keys are further options, such as masterauth or region-secret. Running nodes take
-# its changes without a restart.
+# A Secret whose keys are further options, such as masterauth or region-secret. Running nodes apply
+# changed secrets. Cluster-wide options need a restart.
 secretSettings: ""
 
 # As in a container. Without a value for CPU, a node requests 1. Without one for memory, it has a

@@ -41,9 +41,9 @@ bool has_majority(const ClusterState& cluster) {
          (std::ssize(cluster.members) - learners) / 2;
 }
 
-std::string next_step(std::string_view letters, int wanted, int64_t least_voters = 1) {
+std::string next_step(std::string_view letters, int wanted, int64_t min_voters = 1) {
   ClusterState cluster = cluster_of(letters);
-  cluster.least_voters = least_voters;
+  cluster.min_voters = min_voters;
   const absl::StatusOr<Command> command = next_member_command(cluster, first_nodes(wanted));
   if (!command.ok()) return std::string(command.status().message());
   return command->empty() ? "" : (*command)[1] + " " + (*command)[2];

@@ -6,6 +6,12 @@
 {{- if and .Values.auth.password .Values.auth.existingSecret -}}
   {{- fail "Set either auth.password or auth.existingSecret" -}}
 {{- end -}}
+{{- if eq .Values.auth.existingSecret (include "kvorum.name" .) -}}
+  {{- $stored := lookup "v1" "Secret" .Release.Namespace .Values.auth.existingSecret -}}
+  {{- if dig "metadata" "annotations" "kvorum/generation" "" $stored -}}
+    {{- fail "auth.existingSecret names the chart's own Secret, which helm would delete: copy it to another name" -}}
+  {{- end -}}
+{{- end -}}
 {{- if and .Values.users .Values.existingUsersSecret -}}
   {{- fail "Set either users or existingUsersSecret" -}}
 {{- end -}}
@@ -70,6 +76,10 @@ A cluster without a ready pod has nothing to lose, and may need the jump for its
 {{- if gt (dig "status" "readyReplicas" 0 $running | int) 0 -}}
   {{- $from := dig "metadata" "annotations" "kvorum/tls-stage" "0" $running | int -}}
   {{- $to := include "kvorum.tlsStage" . | int -}}
+  {{- $rolling := ne (dig "status" "currentRevision" "" $running) (dig "status" "updateRevision" "" $running) -}}
+  {{- if and $rolling (gt $to $from) -}}
+    {{- fail "The pods are still being replaced: let that finish before the next stage of TLS" -}}
+  {{- end -}}
   {{- if or (gt $to (add1 $from)) (gt $from (add1 $to)) -}}
     {{- $next := ternary (add1 $from) (sub $from 1) (gt $to $from) -}}
     {{- $mode := index (list "" "accept" "peers" "only") $next -}}

@@ -1,5 +1,6 @@
 {{- /*
 Changes the members before the pods. Nodes that leave must still run for their removal, and new
 pods are not ready until they are members, so with --wait a later hook would never start.
+An installation needs it only over volumes that were kept from a release with more nodes.
 */ -}}
-{{ include "kvorum.hookJob" (list "pre-upgrade,pre-rollback" . "members" (include "kvorum.peers" .)) }}
+{{ include "kvorum.hookJob" (list "post-install,pre-upgrade,pre-rollback" . "members" "--timeout" .Values.hookTimeoutSeconds (include "kvorum.peers" .)) }}
