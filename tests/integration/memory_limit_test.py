@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from container_fixture import ContainerTest
-from migration_fixture import Refused
+from migration_fixture import Refused, wait_for
 
 LIMIT_MB = 128
 SANITIZED = os.environ.get("KVORUM_SANITIZED") == "1"
@@ -37,6 +37,58 @@ class UnderLoad(ContainerTest):
         self.assertGreater(sum(int(node.info("stats")["evicted_keys"]) for node in self.nodes), 0)
         if not SANITIZED:  # a sanitizer takes more than the data
             self.assertLess(max(map(peak_mb, self.nodes)), LIMIT_MB)
+
+    def test_a_follower_catches_up_from_the_log(self):
+        self.make_nodes(3, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory-policy", "allkeys-lru")
+        self.run_first(3)
+        self.nodes[2].stop()
+        with contextlib.closing(wait_for(self.serving_connection, "a leader")) as connection:
+            for number in range(5000):
+                self.assertFalse(connection.command("SET", number, "v" * 30_000).is_error)
+        self.run_first(3)
+        if not SANITIZED:
+            self.assertLess(peak_mb(self.nodes[2]), LIMIT_MB * 3 / 4)
+
+    def serving_connection(self):
+        self.nodes[0].ask("SET", "key", "value")
+        return self.nodes[0].endpoint.connect()
+
+
+class Changes(ContainerTest):
+    def restart(self, node, limit):
+        node.stop()
+        node.command += ["--memory-limit", limit]
+        self.run_first(3)
+
+    def expect_maxmemory(self, mebibytes):
+        for node in self.nodes:
+            wait_for(lambda: int(node.ask("CONFIG", "GET", "maxmemory")[1]) == mebibytes << 20,
+                     f"{node.name} has {mebibytes} MiB")
+            self.assertNotIn("alarm=1", node.ask("INFO", "settings").decode())
+
+    def test_the_smallest_limit_counts_and_a_command_outlasts_new_limits(self):
+        self.make_nodes(3, "--memory-limit", "128mb")
+        self.run_first(3)
+        for node in self.nodes:
+            self.expect_maxmemory(38)
+            self.restart(node, "1gb")
+        self.expect_maxmemory(396)
+        self.restart(self.nodes[0], "256mb")
+        self.expect_maxmemory(89)
+        self.nodes[1].ask("CONFIG", "SET", "maxmemory", "100mb")
+        self.restart(self.nodes[0], "512mb")
+        self.expect_maxmemory(100)
+        self.nodes[1].ask("CONFIG", "SET", "maxmemory", "own")
+        self.expect_maxmemory(191)
+
+    def test_one_command_cannot_fill_the_memory(self):
+        self.make_nodes(1, "--memory-limit", "128mb")
+        self.run_first(1)
+        node, = self.nodes
+        script = "for i = 1, 100000 do redis.call('SET', i, string.rep('v', 1000)) end"
+        for command in (("SETBIT", "key", 2**31, 1), ("EVAL", script, 0)):
+            self.assertRaises(Refused, node.ask, *command)
+        self.assertEqual(node.ask("DBSIZE"), 0)
 
 
 if __name__ == "__main__":

@@ -67,6 +67,9 @@ class Secrets(ContainerTest):
         self.wait_for_option(node, "maxclients", "50")
         self.assertEqual(node.ask("CONFIG", "GET", "timeout")[1], b"200")
         self.assertEqual(node.log().count("it takes a restart"), 1)
+        node.ask("ACL", "SETUSER", "default", ">another")
+        self.put([node], "requirepass", "second")
+        self.wait_for_line(node, "requirepass: an ACL rule has given the user default")
 
 
 if __name__ == "__main__":

@@ -65,8 +65,8 @@ Cluster::Cluster(Node& node)
                   node.tracking(), node.access().users(),
                   [this](int64_t read_us) { return driver_.confirm_leadership(read_us); }),
       shipper_(
-          node.host(), log_, [this](NodeId peer) { return member_links_.member_link(peer); },
-          [this] { end_turn(); }),
+          node.host(), node.options().values(), log_,
+          [this](NodeId peer) { return member_links_.member_link(peer); }, [this] { end_turn(); }),
       snapshots_(*this, member_links_, node.host(), node.options().values(), clock_, log_,
                  node.keys(), node.persistence(),
                  {.sent = std::bind_front(&Cluster::snapshot_sent, this),

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/cluster/settings/default_maxmemory.h"
 #include "server/cluster/settings/edit_history.h"
 #include "server/cluster/settings/risky_edits.h"
 #include "server/engine/access/access.h"
@@ -29,7 +30,11 @@ SettingValues digests_without(const FileSettings& settings, const std::vector<st
 
 FileEdits::FileEdits(Node& node, const ClusterView& cluster, uint64_t start,
                      ProposeMembership propose)
-    : node_(node), cluster_(cluster), propose_(std::move(propose)), peer_files_(cluster, start) {
+    : node_(node),
+      cluster_(cluster),
+      propose_(std::move(propose)),
+      peer_files_(cluster, start),
+      fitting_maxmemory_(default_maxmemory(node.options())) {
   settings_[kOptionSettings] = settings_in(node.options());
 }
 
@@ -112,7 +117,7 @@ void FileEdits::use_own_value(SettingKind kind, const std::string& name, bool he
   const auto line = settings_[kind].find(name);
   if (!is_shared(option)) return;
   node_.shared_options().set_own_value(option, held || line == settings_[kind].end()
-                                                   ? OptionTable::default_value(option)
+                                                   ? node_.options().own_default(option)
                                                    : line->second.value);
 }
 
@@ -163,6 +168,7 @@ void FileEdits::tick() {
     history_outdated_ = true;
     review_us_ = 0;
   }
+  if (fitting_maxmemory_ != 0) set_default_maxmemory(node_, peer_files_.least_fitting_maxmemory());
   // Only then does this node know which users and options are in force.
   const bool caught_up = cluster_.leader() != storage::kNobody &&
                          node_.log().applied().term == cluster_.term() &&
@@ -250,7 +256,8 @@ void FileEdits::tell_own_files() {
   NodeFiles own{{fields_of(on_disk_[kUserSettings], &FileSetting::digest),
                  fields_of(on_disk_[kOptionSettings], &FileSetting::digest)},
                 digests_without(settings_[kOptionSettings], held_[kOptionSettings]),
-                !node_.options().values().requirepass.empty()};
+                !node_.options().values().requirepass.empty(),
+                fitting_maxmemory_};
   peer_files_.set_own(std::move(own));
 }
 

@@ -85,6 +85,7 @@ class FileEdits {
   int64_t started_us_ = 0, review_us_ = 0;  // monotonic, like the times below
 
   PeerFiles peer_files_;
+  const uint64_t fitting_maxmemory_;  // see NodeFiles
   std::map<std::pair<storage::NodeId, bool>, peer::Edits> received_;
   std::optional<storage::Stamp> history_stamp_;
   bool history_outdated_ = true;  // it may lack what peer_files_ says

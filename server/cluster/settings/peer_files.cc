@@ -18,7 +18,8 @@ void PeerFiles::tell_peers() {
     const NodeFiles& own = files_[cluster_.identity().node];
     link->send_bulk(peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
                                 pack_settings(own.on_disk[kOptionSettings]),
-                                pack_settings(own.own_options), own.has_requirepass});
+                                pack_settings(own.own_options), own.has_requirepass,
+                                own.fitting_maxmemory});
     return true;
   });
 }
@@ -27,9 +28,22 @@ void PeerFiles::receive(storage::NodeId from, const peer::Files& files) {
   auto users = unpack_settings(files.users), options = unpack_settings(files.options),
        own = unpack_settings(files.own_options);
   if (!users.has_value() || !options.has_value() || !own.has_value()) return;
-  files_[from] = {{*std::move(users), *std::move(options)}, *std::move(own), files.has_requirepass};
+  files_[from] = {{*std::move(users), *std::move(options)},
+                  *std::move(own),
+                  files.has_requirepass,
+                  files.fitting_maxmemory};
   if (std::exchange(starts_[from], files.start) != files.start) started_[from] = &files_[from];
   changed_ = true;
+}
+
+uint64_t PeerFiles::least_fitting_maxmemory() const {
+  uint64_t least = 0;
+  for (const auto& [id, files] : files_) {
+    const bool counts = id == cluster_.identity().node || cluster_.membership().find(id) != nullptr;
+    if (!counts || files.fitting_maxmemory == 0) continue;
+    if (least == 0 || files.fitting_maxmemory < least) least = files.fitting_maxmemory;
+  }
+  return least;
 }
 
 FilesOfNodes PeerFiles::linked() const {

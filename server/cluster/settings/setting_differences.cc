@@ -45,7 +45,7 @@ void FileComparison::compare_options() {
                             ? member
                             : node.shared_options().has_clusters_value(option.name);
     if (!logged && (!is_shared(option) || node.cluster_status().members == 1)) continue;
-    const std::string usual = digest_of_setting(OptionTable::default_value(option));
+    const std::string usual = digest_of_setting(node.options().own_default(option));
     const auto or_default = [&](std::string_view digest) {
       return digest == kNoSetting ? usual : std::string(digest);
     };

@@ -1,5 +1,6 @@
 #include "server/cluster/shipping/shipper.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text.h"
@@ -14,13 +15,18 @@ using storage::Lsn;
 using storage::NodeId;
 
 namespace {
-// How much of the segments one background job reads: enough to be worth the job.
-constexpr size_t kSliceBytes = 512 * 1024;
+
+// How much of the segments one background job reads: enough to be worth the job. The follower holds
+// up to 64 slices until its disk has them, so they shrink with max-uncommitted-bytes.
+size_t shipped_slice_bytes(const Options& options) {
+  return std::clamp<size_t>(options.max_uncommitted_bytes / 64, 32 << 10, 512 << 10);
+}
+
 }  // namespace
 
-Shipper::Shipper(Host& host, RecordLog& log, std::function<PeerLink*(NodeId)> link,
-                 std::function<void()> read)
-    : host_(host), log_(log), link_(std::move(link)), read_(std::move(read)) {}
+Shipper::Shipper(Host& host, const Options& options, RecordLog& log,
+                 std::function<PeerLink*(NodeId)> link, std::function<void()> read)
+    : host_(host), options_(options), log_(log), link_(std::move(link)), read_(std::move(read)) {}
 
 void Shipper::ship(Replica& replica) {
   for (const auto& [follower, progress] : replica.progress()) {
@@ -72,7 +78,7 @@ bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
   }
   storage::LogReader::Slice* const slice = catchup->take_slice();
   if (slice == nullptr || slice->first != shipment.first || slice->last.lsn > shipment.last) {
-    catchup->begin(host_, log_.wal(), shipment.first, kSliceBytes, read_);
+    catchup->begin(host_, log_.wal(), shipment.first, shipped_slice_bytes(options_), read_);
     return false;
   }
   const Message message = replica.append_message(follower, shipment, slice->last.lsn);

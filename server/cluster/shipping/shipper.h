@@ -14,6 +14,7 @@
 #include "server/cluster/links/peer_link.h"
 #include "server/engine/host/host.h"
 #include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 
@@ -23,8 +24,8 @@ class Shipper {
  public:
   // All of these outlive it. `link` gives the link to a peer if messages may be sent; `read` is
   // called when a slice has been read: ship() again.
-  Shipper(Host& host, RecordLog& log, std::function<PeerLink*(storage::NodeId)> link,
-          std::function<void()> read);
+  Shipper(Host& host, const Options& options, RecordLog& log,
+          std::function<PeerLink*(storage::NodeId)> link, std::function<void()> read);
 
   // Sends every follower what it may be sent now. REQUIRES: replica.leading().
   void ship(replication::Replica& replica);
@@ -40,6 +41,7 @@ class Shipper {
                       const replication::Shipment& shipment);
 
   Host& host_;
+  const Options& options_;
   RecordLog& log_;
   const std::function<PeerLink*(storage::NodeId)> link_;
   const std::function<void()> read_;

@@ -144,6 +144,7 @@ Message decode_files(FieldReader& fields, const storage::Incarnation&) {
   files.options = fields.bytes("options");
   files.own_options = fields.bytes("own options");
   files.has_requirepass = fields.flag("has requirepass");
+  files.fitting_maxmemory = fields.number<uint64_t>("fitting maxmemory");
   return files;
 }
 

@@ -115,6 +115,7 @@ struct Files {
   uint64_t start = 0;                       // as in Hello
   std::string users, options, own_options;  // see pack_settings
   bool has_requirepass = false;
+  uint64_t fitting_maxmemory = 0;
 };
 
 // A node's files have changed since it last read them (file_edits.h).

@@ -182,7 +182,7 @@ struct Encode {
   }
   std::string operator()(const Files& files) const {
     return encode_fields(kFiles, files.start, files.users, files.options, files.own_options,
-                         files.has_requirepass);
+                         files.has_requirepass, files.fitting_maxmemory);
   }
   std::string operator()(const Edits& edits) const {
     return encode_fields(kEdits, edits.of_users, edits.serial, edits.digests_before, edits.values,

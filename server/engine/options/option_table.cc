@@ -239,8 +239,17 @@ absl::Status OptionTable::set(const Option& option, std::string_view text) {
   return std::visit(Setter{option, text, values_}, row_of(option).field);
 }
 
+void OptionTable::set_own_default(const Option& option, std::string text) {
+  own_defaults_[option.name] = std::move(text);
+}
+
+std::string OptionTable::own_default(const Option& option) const {
+  const auto found = own_defaults_.find(option.name);
+  return found == own_defaults_.end() ? default_value(option) : found->second;
+}
+
 bool OptionTable::is_default(const Option& option) const {
-  return get(option) == default_value(option);
+  return get(option) == own_default(option);
 }
 
 void OptionTable::set_origin(const Option& option, std::vector<std::string> origin) {
@@ -250,8 +259,11 @@ void OptionTable::set_origin(const Option& option, std::vector<std::string> orig
 bool OptionTable::has_origin(const Option& option) const { return origins_.contains(option.name); }
 
 bool OptionTable::belongs_in_file(const Option& option) const {
-  const auto derived = derived_.find(option.name);
-  return !option.is_for_one_run() && (derived == derived_.end() || derived->second != get(option));
+  const auto has_value = [&](const auto& values) {
+    const auto found = values.find(option.name);
+    return found != values.end() && found->second == get(option);
+  };
+  return !option.is_for_one_run() && !has_value(own_defaults_) && !has_value(from_directory_);
 }
 
 std::string OptionTable::origin(const Option& option, size_t element) const {

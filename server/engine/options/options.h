@@ -263,6 +263,9 @@ class OptionTable {
   void set_data_dir_shared(bool shared) { values_.data_dir_is_shared = shared; }
   void set_default_io_threads(int64_t threads) { values_.default_io_threads = threads; }
 
+  // Gives this node another default, as memory-limit does. The value in force does not change.
+  void set_own_default(const Option& option, std::string text);
+  std::string own_default(const Option& option) const;
   bool is_default(const Option& option) const;
 
   // Where the value comes from, for messages: "node.toml:7", "--peers". One for each element of a
@@ -272,15 +275,15 @@ class OptionTable {
   // "the default" where nothing set it.
   std::string origin(const Option& option, size_t element = 0) const;
 
-  // Notes that the present value was derived from another option: memory-limit or option-dir.
-  void mark_derived(const Option& option) { derived_[option.name] = get(option); }
-  // False if CONFIG REWRITE leaves the option out. A derived value would be pinned by the file.
+  // Notes that the present value comes from option-dir.
+  void mark_from_directory(const Option& option) { from_directory_[option.name] = get(option); }
+  // False if CONFIG REWRITE leaves the option out, as its value must go on following its source.
   [[nodiscard]] bool belongs_in_file(const Option& option) const;
 
  private:
   Options values_;
-  std::map<std::string_view, std::vector<std::string>> origins_;  // by name
-  std::map<std::string_view, std::string> derived_;               // by name
+  std::map<std::string_view, std::vector<std::string>> origins_;           // by name
+  std::map<std::string_view, std::string> own_defaults_, from_directory_;  // by name
 };
 
 }  // namespace kvorum::server

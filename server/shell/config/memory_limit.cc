@@ -21,7 +21,8 @@ constexpr int64_t kLeastSharedBytes = 64 * kMebibyte;
 
 struct MemoryShare {
   std::string_view option;
-  int64_t per_mille;  // of the limit without the fixed part
+  int64_t per_mille;       // of the limit without the fixed part
+  int64_t unit_bytes = 1;  // what one unit of the option takes
 };
 
 constexpr MemoryShare kMemoryShares[] = {
@@ -36,6 +37,11 @@ constexpr MemoryShare kMemoryShares[] = {
     {"region-history-memory", 20},
     {"script-memory-limit", 80},
     {"script-cache-size", 10},
+    {"tracking-table-max-keys", 40, 256},
+    // One command may exceed maxmemory, on all nodes and at each replay of the log.
+    {"max-bulk-bytes", 80},
+    {"max-record-bytes", 80},
+    {"max-reply-bytes", 120},
 };
 
 int64_t fixed_memory_bytes(const Options& options) {
@@ -70,14 +76,14 @@ absl::Status apply_memory_limit(OptionTable& options) {
   for (const MemoryShare& share : kMemoryShares) {
     const Option& option = *OptionTable::find(share.option);
     if (options.has_origin(option)) continue;
-    int64_t bytes = std::max((limit - fixed) / 1000 * share.per_mille / kMebibyte, int64_t{1});
-    bytes *= kMebibyte;
+    const int64_t mebibytes = (limit - fixed) / 1000 * share.per_mille / kMebibyte;
+    const int64_t value = std::max(mebibytes, int64_t{1}) * kMebibyte / share.unit_bytes;
     // A large container is no reason for larger buffers. 0 means no limit.
     const int64_t usual = *base::parse_integer<int64_t>(OptionTable::default_value(option));
-    if (usual != 0 && usual <= bytes) continue;
-    CHECK(options.set(option, std::to_string(bytes)).ok()) << option.name;
-    options.set_origin(option, {"memory-limit"});
-    options.mark_derived(option);
+    if (usual != 0 && usual <= value) continue;
+    CHECK(options.set(option, std::to_string(value)).ok()) << option.name;
+    // A default, so that a new limit is no edit that applies to the whole cluster at once.
+    options.set_own_default(option, options.get(option));
   }
   return absl::OkStatus();
 }

@@ -9,8 +9,8 @@
 
 namespace kvorum::server {
 
-// Sets maxmemory and the sizes of the buffers, except those that were given. An error if the limit
-// is too small for a node, or for the given maxmemory.
+// Sets the defaults of maxmemory and of the buffers, for those that were not given. An error if the
+// limit is too small for a node, or for the given maxmemory.
 [[nodiscard]] absl::Status apply_memory_limit(OptionTable& options);
 
 // How long the allocator may keep freed memory, which counts against the limit. Nullopt: as usual.

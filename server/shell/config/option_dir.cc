@@ -68,7 +68,7 @@ absl::Status apply_option_dir(const ConfigFiles& files, OptionTable& options) {
   for (const auto& [name, value] : *values) {
     const Option& option = *OptionTable::find(name);
     options.set_origin(option, {path_below(directory, name)});
-    options.mark_derived(option);
+    options.mark_from_directory(option);
   }
   return absl::OkStatus();
 }

@@ -12,7 +12,7 @@
 namespace kvorum::server {
 namespace {
 
-constexpr int64_t kOptionLookIntervalUs = 1'000'000;
+constexpr int64_t kOptionReadIntervalUs = 1'000'000;
 // A file that is being written may look whole. So a change counts once it has lasted this long.
 constexpr int64_t kOptionSettleUs = 250'000;
 
@@ -31,35 +31,35 @@ OptionWatch::OptionWatch(Node& node, ReadFiles read) : node_(node), read_(std::m
 }
 
 void OptionWatch::tick() {
-  if (read_ == nullptr || looking_) return;
+  if (read_ == nullptr || reading_) return;
   const int64_t now_us = node_.host().monotonic_us();
-  if (now_us < look_at_us_) return;
+  if (now_us < read_at_us_) return;
   end_overlaps(now_us);
-  looking_ = true;
+  reading_ = true;
   const auto files = std::make_shared<absl::StatusOr<OptionValues>>();
   node_.host().run(
       Lane::kBackground, [files, read = read_] { *files = read(); },
-      [this, files] { looked(*files); });
+      [this, files] { apply_changed_files(*files); });
 }
 
-void OptionWatch::looked(const absl::StatusOr<OptionValues>& files) {
-  looking_ = false;
+void OptionWatch::apply_changed_files(const absl::StatusOr<OptionValues>& files) {
+  reading_ = false;
   const bool settled = !files.ok() || std::exchange(seen_, *files) == *files;
-  look_at_us_ = node_.host().monotonic_us() + (settled ? kOptionLookIntervalUs : kOptionSettleUs);
+  read_at_us_ = node_.host().monotonic_us() + (settled ? kOptionReadIntervalUs : kOptionSettleUs);
   if (!settled) return;
-  std::set<std::string> troubles;
-  if (!files.ok()) troubles.emplace(files.status().message());
+  std::set<std::string> errors;
+  if (!files.ok()) errors.emplace(files.status().message());
   for (const auto& [name, value] : files.value_or(OptionValues())) {
     if (applied_.at(name) == value) continue;
-    const std::string trouble = apply(*OptionTable::find(name), *files);
-    if (!trouble.empty()) troubles.insert(base::concat(name, ": ", trouble));
+    const std::string error = apply(*OptionTable::find(name), *files);
+    if (!error.empty()) errors.insert(base::concat(name, ": ", error));
   }
-  for (const std::string& trouble : troubles) {
-    if (troubles_.contains(trouble)) continue;
+  for (const std::string& error : errors) {
+    if (errors_.contains(error)) continue;
     node_.host().log(LogLevel::kWarning,
-                     base::concat("a change in option-dir is not applied: ", trouble));
+                     base::concat("a change in option-dir is not applied: ", error));
   }
-  troubles_ = std::move(troubles);
+  errors_ = std::move(errors);
 }
 
 std::string OptionWatch::apply(const Option& option, const OptionValues& files) {
@@ -71,7 +71,7 @@ std::string OptionWatch::apply(const Option& option, const OptionValues& files) 
   OptionValues values = {{name, files.at(name)}};
   const bool replaces_secret = !previous.empty() && before != files.at(name);
   if (replaces_secret) values[previous] = files.contains(previous) ? files.at(previous) : before;
-  if (std::string trouble = set(values); !trouble.empty()) return trouble;
+  if (std::string error = set(values); !error.empty()) return error;
   if (replaces_secret && !files.contains(previous)) {
     overlaps_[previous] = {before, node_.host().monotonic_us() + kSecretOverlapUs};
   }
@@ -84,10 +84,14 @@ std::string OptionWatch::set(const OptionValues& values) {
   std::vector<std::string_view> command = {"config", "set"};
   for (const auto& [name, value] : values) command.insert(command.end(), {name, value});
   if (std::string error = node_.shared_options().refusal_of(command); !error.empty()) return error;
+  if (node_.shared_options().logged_password(command).has_value()) {
+    return "an ACL rule has given the user default other passwords";
+  }
   const OptionChanges changes = read_option_changes(node_.options(), command, OptionScope::kNode);
   if (!changes.error.empty()) return changes.error;
   if (std::string error = node_.shared_options().set_own(changes.own); !error.empty()) return error;
-  for (const auto& [name, value] : values) node_.options().mark_derived(*OptionTable::find(name));
+  for (const auto& [name, value] : values)
+    node_.options().mark_from_directory(*OptionTable::find(name));
   return {};
 }
 

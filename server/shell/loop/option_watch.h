@@ -33,20 +33,20 @@ class OptionWatch {
     int64_t until_us = 0;
   };
 
-  void looked(const absl::StatusOr<OptionValues>& files);
-  // These return what speaks against the change, or nothing.
+  void apply_changed_files(const absl::StatusOr<OptionValues>& files);
+  // These return the error, or an empty string.
   std::string apply(const Option& option, const OptionValues& files);
   std::string set(const OptionValues& values);
   void end_overlaps(int64_t now_us);
 
   Node& node_;
   const ReadFiles read_;
-  bool looking_ = false;  // a job is on the background thread
-  int64_t look_at_us_ = 0;
-  OptionValues seen_;     // at the last look
+  bool reading_ = false;  // a job is on the background thread
+  int64_t read_at_us_ = 0;
+  OptionValues seen_;     // at the last reading
   OptionValues applied_;  // of all options: only a changed file undoes a CONFIG SET
   std::map<std::string, Overlap> overlaps_;  // by the option that holds it
-  std::set<std::string> troubles_;           // at the last look; each is logged once
+  std::set<std::string> errors_;             // at the last reading; each is logged once
 };
 
 }  // namespace kvorum::server

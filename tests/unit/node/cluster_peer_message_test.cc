@@ -171,7 +171,7 @@ std::vector<Golden> other_messages() {
       {Standing{10, Term{7}, {storage::NodeId{3}}}, "REPLCONF STANDING 10 7 1 3 1"},
       {Leaderless{{{0xab}, true, {Term{7}, Lsn{41}}, {Term{7}, Lsn{43}}, false, true}},
        "REPLCONF LEADERLESS ab000000000000000000000000000000 1 7 41 7 43 0 1"},
-      {Files{5, "users", "options", "own", true}, "REPLCONF FILES 5 users options own 1"},
+      {Files{5, "users", "options", "own", true, 64}, "REPLCONF FILES 5 users options own 1 64"},
       {Edits{true, 9, "old", "new"}, "REPLCONF EDITS 1 9 old new 0"},
       {Edited{9, {Term{7}, Lsn{43}}, "done"}, "REPLCONF EDITED 9 7 43 done"},
       {SnapshotWanted{Lsn{41}}, "REPLCONF SNAPSHOT-WANTED 41"},
