@@ -16,9 +16,10 @@ namespace {
 // True if `object` is gone from `folder` in the way that pruning removes it: a later snapshot is
 // there, and no earlier one leads to it.
 bool was_pruned(const storage::ArchiveObject& object, const storage::ArchiveFolder& folder) {
-  const auto same_start =
-      std::ranges::equal_range(folder.objects(), object.from, {}, &storage::ArchiveObject::from);
-  if (std::ranges::count(same_start, object) != 0) return false;
+  const auto& all = folder.objects();
+  const auto first = std::ranges::lower_bound(all, object.from, {}, &storage::ArchiveObject::from);
+  const auto end = std::ranges::upper_bound(all, object.from, {}, &storage::ArchiveObject::from);
+  if (std::find(first, end, object) != end) return false;
   const storage::Lsn last = object.is_snapshot() ? object.from.lsn : object.to.lsn;
   bool replaced = false;
   for (const storage::ArchiveChain& chain : folder.chains()) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <ranges>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -83,7 +82,8 @@ uint64_t ArchiveSpan::last_ms() const {
 
 uint64_t ArchiveChain::last_write_ms() const {
   uint64_t write_ms = 0;
-  for (const ArchiveObject* object : std::views::reverse(objects)) {
+  for (auto each = objects.rbegin(); each != objects.rend(); ++each) {
+    const ArchiveObject* object = *each;
     write_ms = std::max(write_ms, object->write_ms);
     // A snapshot is not enough: the log object that contains its cut may have a later write.
     if (object->write_ms != 0 && !object->is_snapshot()) break;

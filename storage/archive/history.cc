@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <ranges>
 #include <set>
 #include <utility>
 
@@ -39,7 +38,8 @@ std::string suffix_of(const ArchiveFolder& folder, const ArchiveChain& chain) {
 
 // The time of the newest write in the archived log; 0 if it has none.
 uint64_t last_logged_write_ms(const ArchiveHistory& history) {
-  for (const ArchiveChain* chain : std::views::reverse(history.chains)) {
+  for (auto each = history.chains.rbegin(); each != history.chains.rend(); ++each) {
+    const ArchiveChain* chain = *each;
     if (const uint64_t write_ms = chain->last_write_ms(); write_ms != 0) return write_ms;
   }
   return 0;

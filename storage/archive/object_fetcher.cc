@@ -64,7 +64,7 @@ absl::StatusOr<std::string> ObjectFetcher::next() {
 // The store does not say which object of a batch is damaged. Halving finds it with few processes.
 absl::Status ObjectFetcher::fetch_sound_batch() {
   while (true) {
-    const absl::Status status =
+    absl::Status status =
         fetch_batch(next_ < suspect_end_ ? (suspect_end_ - next_ + 1) / 2 : kFetchBatchObjects);
     if (!absl::IsDataLoss(status)) return status;
     suspect_end_ = next_ + batch_.size();

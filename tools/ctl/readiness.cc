@@ -18,7 +18,7 @@ absl::Status open_local(client::Connection& connection, int port) {
   client::ServerOptions server;
   server.host = "127.0.0.1";
   server.port = std::to_string(port);
-  const absl::Status status = connection.open(server);
+  absl::Status status = connection.open(server);
   if (status.ok()) return status;
   return absl::UnavailableError(base::concat("port ", port, ": ", status.message()));
 }

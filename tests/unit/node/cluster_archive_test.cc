@@ -316,7 +316,13 @@ TEST_P(DrawnArchive, HasEveryAcknowledgedWriteWithoutAGap) {
   }
   bucket.draw_fault = [] { return Fault::kNone; };
   wait_until_current(70'000);
-  expect_whole();
+  // A first snapshot that seemed to have failed may arrive late. It is a moment before the log.
+  const storage::ArchiveCatalog found = catalog();
+  const auto& chains = found.folders[0].chains();
+  const auto is_first_attempt = [&](const auto& each) {
+    return each.is_first_attempt_at(chains[0]);
+  };
+  expect_whole(/*spans=*/1 + static_cast<size_t>(std::ranges::count_if(chains, is_first_attempt)));
   for (int late = 0; late < 100; ++late) bucket.deliver_late(0);
   EXPECT_EQ(restored_keys(), written);
 }
