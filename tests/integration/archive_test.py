@@ -240,8 +240,9 @@ class Directory(Archives):
         node.start()
         self.keys(node)
         self.write(node, "more")
-        wait_for(lambda: node.info("archive")["archive_state"] == "failing", "it notices")
-        time.sleep(0.3)  # into the pause before the retry, which nothing shows
+        # The pause after the third failure is 4 s. A mount between a listing and the upload that
+        # follows it does leave a gap.
+        wait_for(lambda: node.info("archive")["archive_failures"] == "3", "it has failed thrice")
         archive.unlink()
         away.rename(archive)
         self.wait_until_current(cluster)
