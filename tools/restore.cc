@@ -148,7 +148,8 @@ absl::Status Restore::load() {
 }
 
 absl::StatusOr<RestoreReport> Restore::write_directory() {
-  // No origin is noted, as for an archive: scripts compare the digest with that of the source.
+  // Only a restore from an archive notes its origin. Here that key would change the digest, which
+  // scripts may compare with that of the source.
   if (!options_.rejoin) identity_.incarnation = options_.incarnation;
   absl::Status status =
       replay_.write(files_, options_.to, identity_.incarnation, identity_.node, options_.rejoin);

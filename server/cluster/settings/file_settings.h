@@ -38,8 +38,8 @@ struct NodeFiles {
   ByKind<SettingValues> on_disk;  // when it last read its files
   SettingValues own_options;      // that it runs with
   bool has_requirepass = false;
-  uint64_t fitting_maxmemory =
-      0;  // what its memory-limit gives; 0: it has none, or maxmemory is given
+  // What its memory-limit gives. 0: it has no such limit, or maxmemory is given.
+  uint64_t fitting_maxmemory = 0;
   bool operator==(const NodeFiles&) const = default;
 };
 using FilesOfNodes = std::map<storage::NodeId, const NodeFiles*>;

@@ -7,17 +7,19 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/options/byte_amount.h"
+#include "server/engine/options/option_row.h"
 #include "storage/archive/location.h"
 
 namespace kvorum::server {
 namespace {
 
-constexpr int64_t kMebibyte = 1 << 20;
+using option_limits::kMiB;
+
 // Memory that no option limits: the program, its threads, and the blocks of a snapshot and a dump.
-constexpr int64_t kProcessBytes = 32 * kMebibyte;
+constexpr int64_t kProcessBytes = 32 * kMiB;
 // Both are largest while they list a week of objects.
-constexpr int64_t kArchiveBytes = 64 * kMebibyte, kRcloneBytes = 160 * kMebibyte;
-constexpr int64_t kLeastSharedBytes = 64 * kMebibyte;
+constexpr int64_t kArchiveBytes = 64 * kMiB, kRcloneBytes = 160 * kMiB;
+constexpr int64_t kLeastSharedBytes = 64 * kMiB;
 
 struct MemoryShare {
   std::string_view option;
@@ -45,12 +47,9 @@ constexpr MemoryShare kMemoryShares[] = {
 };
 
 int64_t fixed_memory_bytes(const Options& options) {
-  const auto is_remote = [](const std::string& location) {
-    return !location.empty() && storage::parse_archive_location(location)->remote;
-  };
-  // A restore has ended before the node serves, so it needs nothing here.
-  return kProcessBytes + (options.archive.empty() ? 0 : kArchiveBytes) +
-         (is_remote(options.archive) ? kRcloneBytes : 0);
+  if (options.archive.empty()) return kProcessBytes;
+  const bool remote = storage::parse_archive_location(options.archive)->remote;
+  return kProcessBytes + kArchiveBytes + (remote ? kRcloneBytes : 0);
 }
 
 absl::Status bad_memory_limit(const OptionTable& options, std::string_view why) {
@@ -76,8 +75,8 @@ absl::Status apply_memory_limit(OptionTable& options) {
   for (const MemoryShare& share : kMemoryShares) {
     const Option& option = *OptionTable::find(share.option);
     if (options.has_origin(option)) continue;
-    const int64_t mebibytes = (limit - fixed) / 1000 * share.per_mille / kMebibyte;
-    const int64_t value = std::max(mebibytes, int64_t{1}) * kMebibyte / share.unit_bytes;
+    const int64_t mebibytes = (limit - fixed) / 1000 * share.per_mille / kMiB;
+    const int64_t value = std::max(mebibytes, int64_t{1}) * kMiB / share.unit_bytes;
     // A large container is no reason for larger buffers. 0 means no limit.
     const int64_t usual = *base::parse_integer<int64_t>(OptionTable::default_value(option));
     if (usual != 0 && usual <= value) continue;
@@ -91,7 +90,7 @@ absl::Status apply_memory_limit(OptionTable& options) {
 // What is freed in this time is a small part of the limit, even at 500 MB/s.
 std::optional<int64_t> allocator_delay_ms(const Options& options) {
   constexpr int64_t kUsualMs = 10'000;
-  const int64_t delay_ms = static_cast<int64_t>(options.memory_limit) / kMebibyte / 4;
+  const int64_t delay_ms = static_cast<int64_t>(options.memory_limit) / kMiB / 4;
   if (options.memory_limit == 0 || delay_ms >= kUsualMs) return std::nullopt;
   return delay_ms;
 }

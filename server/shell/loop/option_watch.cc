@@ -15,6 +15,8 @@ namespace {
 constexpr int64_t kOptionReadIntervalUs = 1'000'000;
 // A file that is being written may look whole. So a change counts once it has lasted this long.
 constexpr int64_t kOptionSettleUs = 250'000;
+// The other nodes get a new secret at other times, so the old one stays valid for so long.
+constexpr int64_t kSecretOverlapUs = 600'000'000;
 
 // The option that holds the old value of a secret; empty if there is none.
 std::string previous_secret_of(const Option& option) {

@@ -16,8 +16,6 @@ namespace kvorum::server {
 
 class OptionWatch {
  public:
-  // The other nodes get a new secret at other times, so the old one stays valid for so long.
-  static constexpr int64_t kSecretOverlapUs = 600'000'000;
   using ReadFiles = std::function<absl::StatusOr<OptionValues>()>;
 
   // `read`: null if there is no directory. REQUIRES: the node's options are those of the start.

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <csignal>
-#include <filesystem>
 #include <utility>
 
 #include "base/check.h"
@@ -20,12 +19,12 @@
 #include "server/engine/replies/pubsub.h"
 #include "server/import/directory_claim.h"
 #include "server/shell/logging/logging.h"
+#include "server/shell/loop/archive_place.h"
 #include "server/shell/loop/open_files.h"
 #include "server/shell/loop/start_import.h"
 #include "server/shell/loop/start_restore.h"
 #include "server/shell/process/process_figures.h"
 #include "server/shell/process/signals.h"
-#include "storage/archive/location.h"
 
 namespace kvorum::server {
 
@@ -44,23 +43,6 @@ constexpr int64_t kDrainUs = 1'000'000, kLongestDrainUs = 10'000'000;
 constexpr int64_t kHttpLogIntervalUs = 60'000'000;
 // How long a connection beyond maxclients may take to say HELLO before it is refused.
 constexpr int64_t kUnprovenUs = 1'000'000;
-
-// Follows links. Neither directory needs to exist yet.
-absl::Status check_archive_is_outside(const Options& options) {
-  namespace fs = std::filesystem;
-  const auto location = storage::parse_archive_location(options.archive);
-  if (!location.ok() || location->remote) return absl::OkStatus();
-  const auto resolve = [](const std::string& path) {
-    std::error_code error;
-    const fs::path absolute = fs::absolute(path, error);
-    const fs::path resolved = fs::weakly_canonical(absolute, error);
-    return ((error ? absolute.lexically_normal() : resolved) / "").string();
-  };
-  if (!resolve(location->text).starts_with(resolve(options.data_dir))) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      base::concat("the archive ", location->shown, " is inside the data directory ",
-                   options.data_dir, ", and would be lost with it: choose a place outside"));
-}
 
 constexpr std::string_view kProtectedModeError =
     "-DENIED kvorum is running in protected mode because protected mode is enabled and no password "
