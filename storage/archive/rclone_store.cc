@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
@@ -109,8 +110,10 @@ class RcloneStore final : public ArchiveStore {
   absl::StatusOr<std::string> fetch(const std::string& folder, std::span<const std::string> names,
                                     const std::string& scratch, Reach reach) override {
     const absl::Status status =
-        unless_not_found(names.size() == 1 ? download_one(folder, names[0], scratch, reach)
+        unless_not_found(names.size() == 1 ? download_or_judge(folder, names[0], scratch, reach)
                                            : download_many(folder, names, scratch));
+    // The caller then asks for fewer objects.
+    if (absl::IsOutOfRange(status)) return damaged();
     if (!status.ok()) return status;
     return scratch;
   }
@@ -135,6 +138,29 @@ class RcloneStore final : public ArchiveStore {
     return run({"copyto", "--size-only", "--copy-links", "--s3-no-check-bucket", "/dev/stdin",
                 base::concat(kAlias, folder, "/", name)},
                std::move(call));
+  }
+
+  absl::Status damaged() const {
+    return absl::DataLossError(base::concat(shown(), ": an encrypted object is damaged"));
+  }
+
+  // rclone says the same of a broken connection as `crypt` of damage in an object's last block of
+  // 64 KiB. Only damage ends every attempt at the same byte.
+  absl::Status download_or_judge(const std::string& folder, const std::string& name,
+                                 const std::string& scratch, Reach reach) {
+    constexpr int kAttempts = 3;
+    std::set<uint64_t> ends;
+    for (int i = 0; i < kAttempts; ++i) {
+      uint64_t end = 0;
+      absl::Status status = download_one(folder, name, scratch, [&](uint64_t bytes) {
+        end = bytes;
+        reach(bytes);
+      });
+      if (!absl::IsOutOfRange(status)) return status;
+      ends.insert(end);
+    }
+    if (ends.size() == 1) return damaged();
+    return absl::UnavailableError(base::concat(shown(), ": the connection breaks again and again"));
   }
 
   // Through a pipe, so that a large snapshot shows its progress.
@@ -207,12 +233,10 @@ class RcloneStore final : public ArchiveStore {
     }
     const auto says = [&](const char* text) { return end->errors.find(text) != std::string::npos; };
     if (says("failed to authenticate decrypted block") || says("not an encrypted file")) {
-      return absl::DataLossError(base::concat(shown(), ": an encrypted object is damaged"));
+      return damaged();
     }
-    // This is all that `crypt` says of damage in an object's last block of 64 KiB.
     if ((*words.begin() == "cat" || *words.begin() == "copy") && says("unexpected EOF")) {
-      return absl::DataLossError(base::concat(
-          shown(), ": an encrypted object is damaged, or the connection broke (try again)"));
+      return absl::OutOfRangeError("a download ended early");
     }
     return absl::UnavailableError(base::concat(shown(), ": rclone ", *words.begin(),
                                                " failed with exit code ", end->exit_code, ": ",

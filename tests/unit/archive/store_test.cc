@@ -143,6 +143,18 @@ TEST_F(RcloneTest, CredentialsAreInNoArgumentAndNoError) {
   EXPECT_THAT(words, Not(HasSubstr("hunter2")));
 }
 
+TEST_F(RcloneTest, ADownloadThatEndsEarlyIsDamageOnlyIfItAlwaysEndsThere) {
+  const std::string cut = "echo unexpected EOF >&2; exit 1\n";
+  const auto fetch = [&](const std::string& text) {
+    return remote(":local:" + root_, script(text))
+        ->fetch("f", std::vector<std::string>{"a.kva"}, root_ + "/scratch", [](uint64_t) {})
+        .status();
+  };
+  EXPECT_TRUE(fetch("mkdir \"$0.once\" || exit 0; " + cut).ok());
+  EXPECT_TRUE(absl::IsUnavailable(fetch("echo >> \"$0.more\"; cat \"$0.more\"; " + cut)));
+  EXPECT_TRUE(absl::IsDataLoss(fetch("echo same; " + cut)));
+}
+
 TEST_F(RcloneTest, AStoreThatHangsIsGivenUp) {
   RcloneOptions options = script("exec sleep 1000\n");
   options.call_ms = 50;
