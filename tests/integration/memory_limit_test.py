@@ -81,6 +81,19 @@ class Changes(ContainerTest):
         self.nodes[1].ask("CONFIG", "SET", "maxmemory", "own")
         self.expect_maxmemory(191)
 
+    def test_a_maxmemory_that_comes_with_a_new_limit_waits_for_the_last_node(self):
+        self.make_nodes(3, "--memory-limit", "128mb", "--maxmemory", "38mb")
+        self.run_first(3)
+        for node in self.nodes[:2]:
+            node.command += ["--maxmemory", "190mb"]
+            self.restart(node, "512mb")
+            wait_for(lambda: "wait, and are not in force: maxmemory" in node.log(), "it is held")
+            self.assertEqual({each.info("memory")["maxmemory"] for each in self.nodes},
+                             {str(38 << 20)})
+        self.nodes[2].command += ["--maxmemory", "190mb"]
+        self.restart(self.nodes[2], "512mb")
+        self.expect_maxmemory(190)
+
     def test_one_command_cannot_fill_the_memory(self):
         self.make_nodes(1, "--memory-limit", "128mb")
         self.run_first(1)

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/settings/default_maxmemory.h"
 #include "server/cluster/settings/edit_history.h"
 #include "server/cluster/settings/risky_edits.h"
 #include "server/engine/access/access.h"
@@ -34,7 +33,9 @@ FileEdits::FileEdits(Node& node, const ClusterView& cluster, uint64_t start,
       cluster_(cluster),
       propose_(std::move(propose)),
       peer_files_(cluster, start),
-      fitting_maxmemory_(default_maxmemory(node.options())) {
+      fitting_maxmemory_(*base::parse_integer<uint64_t>(
+          node.options().own_default(*OptionTable::find("maxmemory")))),
+      default_maxmemory_(fitting_maxmemory_) {
   settings_[kOptionSettings] = settings_in(node.options());
 }
 
@@ -121,6 +122,19 @@ void FileEdits::use_own_value(SettingKind kind, const std::string& name, bool he
                                                    : line->second.value);
 }
 
+// Every node holds all data, so the default of maxmemory is the smallest that any member's
+// memory-limit gives. A limit that is raised node by node counts when all have it.
+void FileEdits::follow_smallest_limit() {
+  const uint64_t bytes = peer_files_.least_fitting_maxmemory();
+  if (bytes == 0 || std::exchange(default_maxmemory_, bytes) == bytes) return;
+  const std::string name = "maxmemory";
+  node_.options().set_own_default(*OptionTable::find(name), std::to_string(bytes));
+  use_own_value(kOptionSettings, name, std::ranges::count(held_[kOptionSettings], name) != 0);
+  node_.host().log(
+      LogLevel::kInfo,
+      base::concat("by the members' smallest memory-limit, the default of maxmemory is ", bytes));
+}
+
 // Sorts the edits into those that are due and those that are held.
 void FileEdits::review(SettingKind kind) {
   due_[kind] = edited_names(kind, read_[kind].settings, settings_[kind]);
@@ -168,7 +182,7 @@ void FileEdits::tick() {
     history_outdated_ = true;
     review_us_ = 0;
   }
-  if (fitting_maxmemory_ != 0) set_default_maxmemory(node_, peer_files_.least_fitting_maxmemory());
+  if (fitting_maxmemory_ != 0) follow_smallest_limit();
   // Only then does this node know which users and options are in force.
   const bool caught_up = cluster_.leader() != storage::kNobody &&
                          node_.log().applied().term == cluster_.term() &&

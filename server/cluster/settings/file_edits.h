@@ -59,6 +59,7 @@ class FileEdits {
   const ByKind<FileSettings>& read_files_again();
   void take_edits_of(const FilesOfNodes& started);
   void use_own_value(SettingKind kind, const std::string& name, bool held);
+  void follow_smallest_limit();
   void review(SettingKind kind);
   FileSettings settings_without(SettingKind kind, const Names& edits) const;
   void begin_report(SettingKind kind, FileSettings settings, bool only_note);
@@ -86,6 +87,7 @@ class FileEdits {
 
   PeerFiles peer_files_;
   const uint64_t fitting_maxmemory_;  // see NodeFiles
+  uint64_t default_maxmemory_;
   std::map<std::pair<storage::NodeId, bool>, peer::Edits> received_;
   std::optional<storage::Stamp> history_stamp_;
   bool history_outdated_ = true;  // it may lack what peer_files_ says

@@ -38,7 +38,7 @@ struct NodeFiles {
   ByKind<SettingValues> on_disk;  // when it last read its files
   SettingValues own_options;      // that it runs with
   bool has_requirepass = false;
-  // What its memory-limit gives. 0: it has no such limit, or maxmemory is given.
+  // What its memory-limit gives. 0: it has no such limit.
   uint64_t fitting_maxmemory = 0;
   bool operator==(const NodeFiles&) const = default;
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "server/cluster/settings/edit_history.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
@@ -102,6 +103,17 @@ bool stops_service(Node& node, const ClusterView& cluster, const Option& option,
          (wanted.maxmemory != 0 && wanted.maxmemory < kLeastMemory);
 }
 
+// While memory-limit is raised node by node, a maxmemory for the new limit would kill the others.
+bool outgrows_other_nodes(const ClusterView& cluster, const FilesOfNodes& files,
+                          const std::string& maxmemory) {
+  const uint64_t wanted = base::parse_integer<uint64_t>(maxmemory).value_or(0);
+  const uint64_t own = files.at(cluster.identity().node)->fitting_maxmemory;
+  return std::ranges::any_of(files, [&](const auto& each) {
+    const uint64_t fitting = each.second->fitting_maxmemory;
+    return fitting != 0 && fitting < own && (wanted == 0 || fitting < wanted);
+  });
+}
+
 Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
                     const FileSettings& options, const std::string& name) {
   if (is_membership_option(name)) {
@@ -116,9 +128,10 @@ Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& 
   const Option& option = *OptionTable::find(name);
   const bool confirmed = node.shared_options().has_clusters_value(name) &&
                          node.options().get(option) == line->second.value;
-  return !confirmed && stops_service(node, cluster, option, line->second.value)
-             ? Risk::kNeedsMajority
-             : Risk::kNone;
+  if (confirmed) return Risk::kNone;
+  const std::string& value = line->second.value;
+  if (name == "maxmemory" && outgrows_other_nodes(cluster, files, value)) return Risk::kMustWait;
+  return stops_service(node, cluster, option, value) ? Risk::kNeedsMajority : Risk::kNone;
 }
 
 size_t voters_that_agree(Node& node, const ClusterView& cluster, const FilesOfNodes& files,

@@ -74,15 +74,15 @@ absl::Status apply_memory_limit(OptionTable& options) {
   }
   for (const MemoryShare& share : kMemoryShares) {
     const Option& option = *OptionTable::find(share.option);
-    if (options.has_origin(option)) continue;
     const int64_t mebibytes = (limit - fixed) / 1000 * share.per_mille / kMiB;
     const int64_t value = std::max(mebibytes, int64_t{1}) * kMiB / share.unit_bytes;
     // A large container is no reason for larger buffers. 0 means no limit.
     const int64_t usual = *base::parse_integer<int64_t>(OptionTable::default_value(option));
     if (usual != 0 && usual <= value) continue;
-    CHECK(options.set(option, std::to_string(value)).ok()) << option.name;
+    const std::string text = std::to_string(value);
+    if (!options.has_origin(option)) CHECK(options.set(option, text).ok()) << option.name;
     // A default, so that a new limit is no edit that applies to the whole cluster at once.
-    options.set_own_default(option, options.get(option));
+    options.set_own_default(option, text);
   }
   return absl::OkStatus();
 }
