@@ -39,7 +39,10 @@ class TestHost : public Host, public Dialler {
   std::array<uint8_t, 16> kernel_boot() override { return {1}; }
   uint32_t newest_version() const override { return newest; }
   uint64_t (*lane_clock_us())() override { return nullptr; }
-  void log(LogLevel, std::string_view message) override { log_lines.emplace_back(message); }
+  void log(LogLevel level, std::string_view message) override {
+    log_lines.emplace_back(message);
+    if (level == LogLevel::kWarning) warnings.emplace_back(message);
+  }
   void show_loading(const LoadingProgress&) override {}
   storage::FileSystem& file_system() override { return disk; }
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override {
@@ -104,7 +107,7 @@ class TestHost : public Host, public Dialler {
   int64_t monotonic_now_us = 1'000'000;
   int64_t stopwatch_now_us = 0, us_per_look = 50;
   uint64_t random_state = 42;
-  std::vector<std::string> log_lines;
+  std::vector<std::string> log_lines, warnings;
   std::vector<Session*> ready;
   std::map<storage::NodeId, Connection> connections;
   bool socket_takes_all = true;

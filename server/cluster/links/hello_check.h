@@ -27,6 +27,7 @@ inline constexpr std::string_view kOtherIncarnation = "cluster incarnation";
 
 // All that a node without the secret is told.
 inline constexpr std::string_view kWrongSecret = "wrong cluster secret";
+inline constexpr std::string_view kStillLoading = "this node is still loading";
 // The refusal of a former member begins with this.
 inline constexpr std::string_view kRemoved = "REMOVED ";
 // The error line that refuses the node, without its '-': "NOAUTH wrong cluster secret",

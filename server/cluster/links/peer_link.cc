@@ -29,7 +29,8 @@ PeerLink::PeerLink(Host& host, Identity identity, Events events)
       channel_(host, LinkKind::kPeer, identity.peer.value(), *this),
       identity_(std::move(identity)),
       events_(std::move(events)),
-      logged_(identity_.addresses.size()) {}
+      logged_(identity_.addresses.size()),
+      down_since_us_(host.monotonic_us()) {}
 
 void PeerLink::tick(int64_t now_us) {
   switch (state_) {
@@ -37,7 +38,7 @@ void PeerLink::tick(int64_t now_us) {
       if (now_us >= dial_at_us_) dial(now_us);
       return;
     case State::kDialling:
-      if (now_us >= deadline_us_) fail("connecting took too long");
+      if (now_us >= deadline_us_) miss("connecting took too long");
       return;
     case State::kHandshake:
       if (now_us >= deadline_us_) fail("no answer to HELLO");
@@ -144,6 +145,7 @@ void PeerLink::prove(std::string_view challenge) {
 
 void PeerLink::refused(std::string_view error) {
   if (state_ == State::kHandshake) {
+    if (error.ends_with(peer::kStillLoading)) return fail("it is still loading", LogLevel::kInfo);
     // A build that knows challenges does not say this before it has seen a proof.
     if (step_ == Step::kAskedForChallenge && error.ends_with(peer::kWrongSecret)) {
       return wait_for_older_build();
@@ -217,15 +219,20 @@ void PeerLink::come_up(const peer::Hello& theirs) {
   if (events_.ready) events_.ready(theirs);
 }
 
-void PeerLink::fail(std::string_view reason) {
-  log_once(reason);
+void PeerLink::fail(std::string_view reason, LogLevel level) {
+  log_once(reason, level);
   go_down(reason);
+}
+
+void PeerLink::miss(std::string_view reason) {
+  const bool lasts = !ready() && host_.monotonic_us() - down_since_us_ >= kRestartUs;
+  fail(reason, lasts ? LogLevel::kWarning : LogLevel::kInfo);
 }
 
 // The same reason at every attempt is told once for each address.
 void PeerLink::log_once(std::string_view reason, LogLevel level) {
-  if (logged_[address_] == reason) return;
-  logged_[address_] = reason;
+  std::pair line{std::string(reason), level};
+  if (std::exchange(logged_[address_], line) == line) return;
   host_.log(level, base::concat("peer ", identity_.peer.value(), " (", address(), "): ", reason));
 }
 
@@ -239,6 +246,7 @@ void PeerLink::go_down(std::string_view reason) {
   }
   if (address_ == 0) retried_first_ = false;
   const int64_t now_us = host_.monotonic_us();
+  if (was_ready) down_since_us_ = now_us;
   if (was_ready && now_us - ready_at_us_ >= kProvenAfterUs) backoff_.reset();
   const bool unreached =
       state_ == State::kDialling || reason.find(peer::kOtherIncarnation) != std::string_view::npos;

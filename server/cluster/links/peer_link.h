@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -33,6 +34,7 @@ class PeerLink final : public ChannelListener {
   // with an empty directory has to be dialled before it founds a second cluster (birth.h).
   static constexpr int64_t kMaxUnreachedBackoffUs = 200'000;
   static constexpr int64_t kOlderBuildWaitUs = 5'000'000;  // longer than its backoff
+  static constexpr int64_t kRestartUs = 30'000'000;  // a shorter absence is no cause for a warning
   static constexpr int64_t kProvenAfterUs =
       1'000'000;                                      // ready for so long: the backoff begins anew
   static constexpr size_t kHostBytes = 128 * 1024;    // at a time; the rest waits here
@@ -104,7 +106,7 @@ class PeerLink final : public ChannelListener {
   void connected() override;
   void received(std::string_view bytes) override;  // HELLO's answer, errors
   void sent() override;
-  void closed(std::string_view reason) override { fail(reason); }
+  void closed(std::string_view reason) override { miss(reason); }
 
   // Its address, or the one that was tried last.
   const std::string& address() const { return identity_.addresses[address_]; }
@@ -152,9 +154,11 @@ class PeerLink final : public ChannelListener {
   absl::Status check(const resp::Reply& reply, peer::Hello& theirs);
   void come_up(const peer::Hello& theirs);
   // Hangs up, unless the connection is gone already, and says why, once.
-  void fail(std::string_view reason);
+  void fail(std::string_view reason, LogLevel level = LogLevel::kWarning);
+  // The same, for a reason that the peer's restart gives too.
+  void miss(std::string_view reason);
   void go_down(std::string_view reason);
-  void log_once(std::string_view reason, LogLevel level = LogLevel::kWarning);
+  void log_once(std::string_view reason, LogLevel level);
 
   void enqueue(Bulk bulk);
   void pump();
@@ -174,12 +178,13 @@ class PeerLink final : public ChannelListener {
   std::optional<peer::Proof> proof_;  // at Step::kProved
   uint32_t version_ = 0;
   std::string last_error_;
-  // For each address the reason that was logged last; empty: the link has been up since.
-  std::vector<std::string> logged_;
+  // For each address what was logged last; no reason: the link has been up since.
+  std::vector<std::pair<std::string, LogLevel>> logged_;
   peer::PeerSightings sightings_;
   int64_t dial_at_us_ = 0;
   int64_t deadline_us_ = 0;  // of connecting, of the handshake
   int64_t ready_at_us_ = 0;
+  int64_t down_since_us_;
   Backoff backoff_{kMinBackoffUs, 2, kMaxBackoffUs};
 
   std::deque<std::string> control_;

@@ -55,8 +55,12 @@ std::optional<peer::Hello> Handshake::receive(Session& session, resp::Arguments 
   // A standalone node has no secret to ask for, and one that is still loading does not know which
   // cluster it belongs to.
   if (!founded && links_.all().empty()) {
-    refuse(session, peer::Hello(),
-           absl::UnavailableError("this node belongs to no cluster, or is still loading"));
+    if (cluster_.started()) {
+      refuse(session, peer::Hello(), absl::UnavailableError("this node belongs to no cluster"));
+    } else {
+      session.writer().error(base::concat("ERR ", peer::kStillLoading));
+      session.close_when_sent();
+    }
     return std::nullopt;
   }
   // Until the secret is right, nothing else is decoded.

@@ -275,6 +275,22 @@ TEST_F(PeerLinkTest, TheSameReasonIsLoggedOnce) {
   EXPECT_EQ(lines("peer 2 (127.0.0.1:7001): no route to host"), 2);  // it was up in between
 }
 
+TEST_F(PeerLinkTest, AnAbsenceGivesAWarningOnlyIfItOutlastsARestart) {
+  come_up();
+  tick(10 * PeerLink::kRestartUs);
+  link.closed("it closed the connection");
+  dial();
+  link.received("-ERR this node is still loading\r\n");
+  dial();
+  link.closed("connection refused");
+  EXPECT_THAT(host.warnings, ElementsAre());
+  for (int i = 0; i < 3; ++i) {
+    tick(PeerLink::kRestartUs);
+    link.closed("connection refused");
+  }
+  EXPECT_THAT(host.warnings, ElementsAre("peer 2 (127.0.0.1:7001): connection refused"));
+}
+
 TEST_F(PeerLinkTest, ANewIdentityIsSaidInANewConnection) {
   come_up();
   Hello ours = hello_of(1);

@@ -150,7 +150,10 @@ TEST_F(LoneNodeTest, ANodeAloneLetsNoPeerIn) {
   node = std::make_unique<Node>(options, host, whole_node());
   ASSERT_TRUE(node->start().ok());
   ASSERT_FALSE(node->loaded());
+  host.monotonic_now_us += 60'000'000;
+  host.warnings.clear();
   EXPECT_THAT(say(*node, hello), HasSubstr("still loading"));
+  EXPECT_THAT(host.warnings, testing::IsEmpty());
 }
 
 }  // namespace
