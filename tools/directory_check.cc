@@ -33,7 +33,8 @@ absl::Status verify_snapshots(storage::FileSystem& files, const std::string& dir
     }
     cut = report->info.position;
     line(base::concat(name.path, ": ok, up to lsn ", cut.lsn.value(), ", ",
-                      report->info.client_keys(), " keys, ", report->bytes, " bytes"));
+                      report->info.client_keys(), " keys, ", report->bytes, " bytes, term ",
+                      cut.term.value()));
   }
   return result;
 }

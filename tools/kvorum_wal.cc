@@ -232,7 +232,8 @@ absl::Status Tool::verify_file(const std::string& path,
     const auto snapshot = verify_snapshot(*files_, path, progress_);
     if (!snapshot.ok()) return snapshot.status();
     line(base::concat(path, ": ok, up to lsn ", snapshot->info.position.lsn.value(), ", ",
-                      snapshot->info.client_keys(), " keys"));
+                      snapshot->info.client_keys(), " keys, term ",
+                      snapshot->info.position.term.value()));
     return absl::OkStatus();
   }
   LogVisitor nobody;

@@ -310,6 +310,8 @@ TEST_F(KvorumWalTest, RestoreTakesTheRecordsUpToThePoint) {
   EXPECT_THAT(output.text, HasSubstr(to + ": restored up to lsn 2 of term 1, of "
                                           "1970-01-01T00:16:40.000Z: 1 keys, from the log's "
                                           "beginning and 2 records"));
+  EXPECT_THAT(run("verify " + to).text,
+              testing::ContainsRegex("ok, up to lsn 2, 1 keys, [0-9]+ bytes, term 1"));
   EXPECT_EQ(std::filesystem::last_write_time(segment_), before);
   EXPECT_EQ(run("verify " + to).status, 0);
   const Identity identity = *read_identity(*files_, to);
