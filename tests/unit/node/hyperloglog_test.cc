@@ -70,19 +70,27 @@ TEST(Sketch, AnyBytesAreReadOrRefused) {
   for (int i = 0; i < 200; ++i) {
     (void)sketch::add(text, sketch::mark_of(std::to_string(i)), kMaxSparseBytes);
   }
+  int read = 0, refused = 0;
   for (size_t at = 16; at < text.size(); ++at) {
     for (const char byte : {'\x00', '\x3f', '\x7f', '\x80', '\xff'}) {
       std::string damaged = text.substr(0, text.size() - at % 3);
       if (at >= damaged.size()) continue;
       damaged[at] = byte;
       sketch::Registers registers = {};
-      if (sketch::raise(registers, damaged)) (void)sketch::estimate(registers);
+      const bool whole = sketch::raise(registers, damaged);
+      ++(whole ? read : refused);
+      if (whole) (void)sketch::estimate(registers);
       (void)sketch::describe_runs(damaged);
       for (int i = 0; i < 20; ++i) {
-        (void)sketch::add(damaged, sketch::mark_of(std::to_string(i * 1000)), kMaxSparseBytes);
+        const sketch::Added added =
+            sketch::add(damaged, sketch::mark_of(std::to_string(i * 1000)), kMaxSparseBytes);
+        EXPECT_FALSE(whole && added == sketch::Added::kDamaged) << at;
       }
+      EXPECT_EQ(sketch::raise(registers, damaged), whole) << at;
     }
   }
+  EXPECT_GT(read, 0);
+  EXPECT_GT(refused, 0);
 }
 
 TEST_F(HyperLogLogCommands, OneElementMakesASmallRecord) {

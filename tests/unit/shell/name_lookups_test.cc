@@ -8,6 +8,7 @@
 #include <memory>
 #include <semaphore>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace kvorum::server {
@@ -77,7 +78,14 @@ TEST_F(NameLookupsTest, ANameIsAskedForOnceHoweverOftenItIsWanted) {
 }
 
 TEST_F(NameLookupsTest, TheEndDoesNotWaitForHangingLookups) {
-  look_up("hangs");  // the destructor of the fixture would hang, too
+  NameLookups lookups(&loop_, resolve);
+  bool answered = false;
+  lookups.look_up("hangs", "80", [&](int, const auto&) { answered = true; });
+  while (asked == 0) std::this_thread::yield();
+  lookups.close();
+  uv_run(&loop_, UV_RUN_NOWAIT);
+  EXPECT_FALSE(answered);
+  may_answer.release();
 }
 
 }  // namespace

@@ -419,12 +419,17 @@ TEST_F(KeyspaceTest, MemoryReturnsToWhereItWas) {
 }
 
 TEST_F(KeyspaceTest, InverseMayOutliveTheKeyspace) {
+  const std::string value(100'000, 'v');
   Inverse inverse;
   {
     Keyspace keyspace(kSeed);
-    keyspace.apply(set_effect("k", "v"), stamp_at(1), inverse);
-    keyspace.apply(database_effect(EffectKind::kFlush, 0), stamp_at(2), inverse);
+    keyspace.apply(set_effect("k", value), stamp_at(1), inverse);
+    keyspace.apply(set_effect("k", "v"), stamp_at(2), inverse);
+    keyspace.apply(database_effect(EffectKind::kFlush, 0), stamp_at(3), inverse);
   }
+  EXPECT_GE(inverse.memory_bytes(), value.size());
+  inverse = Inverse();
+  EXPECT_TRUE(inverse.empty());
 }
 
 }  // namespace
