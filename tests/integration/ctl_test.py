@@ -38,15 +38,23 @@ class Members(ContainerTest):
         self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 5)
         self.assertIn("node 2 is lost", self.ctl("check", "--timeout", "0", code=1))
 
-    def test_a_cluster_that_is_down_blocks_only_a_removal(self):
+    def test_a_cluster_that_is_down_blocks_only_a_change_of_members(self):
         self.make_nodes(3)
         self.assertIn("stay as they are", self.ctl("members", self.peer_list(3)))
-        self.put(self.nodes, "peers", self.peer_list(2))
-        self.assertIn("stay as they are", self.ctl("members", "--timeout", "0", self.peer_list(3)))
-        self.put(self.nodes, "peers", self.peer_list(3))
-        self.assertIn("stay as they are", self.ctl("members", self.peer_list(3)))
-        self.assertIn("cannot connect",
-                      self.ctl("members", "--timeout", "0", self.peer_list(2), code=1))
+        for present, wanted, code in ((3, 3, 0), (2, 3, 1), (3, 2, 1)):
+            self.put(self.nodes, "peers", self.peer_list(present))
+            output = self.ctl("members", "--timeout", "0", self.peer_list(wanted), code=code)
+            self.assertIn("cannot connect", output)
+
+    def test_restarts_wait_for_a_node_that_is_down_even_without_config(self):
+        self.make_nodes(3, "--rename-command", "CONFIG", "")
+        self.run_first(3)
+        self.nodes[0].stop()
+        wait_for(lambda: "lost" in str(self.nodes[1].ask("MEMBER", "LIST")), "one is lost")
+        self.assertIn("would leave no majority; node 1 is lost",
+                      self.ctl("members", "--timeout", "2", self.peer_list(3), code=1))
+        self.run_first(3)
+        self.assertIn("the members are", self.ctl("members", self.peer_list(3)))
 
 
 class Ready(ContainerTest):

@@ -31,10 +31,14 @@ class Release:
         """Each argument replaces one top-level value, and the others stay."""
         self._deploy("upgrade", changes)
 
+    def start_upgrade(self, **changes):
+        """Does not wait for the pods, and does not keep the changes for later upgrades."""
+        return self.helm("upgrade", CHART, "--values=-", check=False,
+                         text_in=json.dumps({**self.values, **changes}))
+
     def refused_upgrade(self, **changes):
         """Returns what helm says."""
-        result = self.helm("upgrade", CHART, "--values=-", check=False,
-                           text_in=json.dumps({**self.values, **changes}))
+        result = self.start_upgrade(**changes)
         assert result.returncode != 0, f"the upgrade to {changes} was not refused"
         return result.stderr
 

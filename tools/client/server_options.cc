@@ -30,7 +30,7 @@ void add_server_flags(CLI::App& app, ServerOptions& server) {
   app.add_option(server.flag("tls-name"), server.tls_name);
 }
 
-absl::Status complete_server(ServerOptions& server) {
+absl::Status split_address(ServerOptions& server) {
   const std::string_view what = server.role.empty() ? "address" : std::string_view(server.role);
   const size_t colon = server.address.rfind(':');
   if (server.address.find('@') != std::string::npos) {  // not repeated: it may have a password
@@ -49,6 +49,11 @@ absl::Status complete_server(ServerOptions& server) {
     return absl::InvalidArgumentError(
         base::concat("the ", what, " has to be HOST:PORT, not '", server.address, "'"));
   }
+  return absl::OkStatus();
+}
+
+absl::Status complete_server(ServerOptions& server) {
+  if (absl::Status status = split_address(server); !status.ok()) return status;
   server.tls |= !server.ca_file.empty() || !server.certificate_file.empty();
   server.tls |= !server.tls_name.empty();
   if (server.tls_name.empty()) server.tls_name = server.host;

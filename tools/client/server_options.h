@@ -28,6 +28,8 @@ struct ServerOptions {
 
 // `server` outlives `app`.
 void add_server_flags(CLI::App& app, ServerOptions& server);
+// Sets `host` and `port`.
+[[nodiscard]] absl::Status split_address(ServerOptions& server);
 // Splits the address, fills in what follows from other flags, and reads the password.
 [[nodiscard]] absl::Status complete_server(ServerOptions& server);
 

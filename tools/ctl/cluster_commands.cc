@@ -100,14 +100,13 @@ absl::Status change_members(const Options& options) {
       if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
     }
   }
-  // Only a removal needs a leader. Any other run may be the first of Argo CD, or belong to the
-  // upgrade that repairs the cluster, and must not block that.
-  const bool removes = std::ranges::any_of(
-      *present, [&](const auto& each) { return !options.nodes.contains(each.first); });
-  const bool needs_leader = options.option_dir.empty() || removes;
-  if (!needs_leader) {
-    const bool adds = !present->empty() && *present != options.nodes;
-    const absl::Status status = keep_trying(adds ? options.timeout : seconds(0), [&] {
+  // A run that changes no list may be the first of Argo CD, or belong to the upgrade that repairs
+  // the cluster, and must not block that.
+  const bool same_list = present->empty() || *present == options.nodes;
+  const bool before_restarts = !options.option_dir.empty() && same_list;
+  if (before_restarts) {
+    const seconds patience = present->empty() ? seconds(0) : kShortPatience;
+    const absl::Status status = keep_trying(std::min(patience, options.timeout), [&] {
       return reach_cluster(options, addresses).status();
     });
     if (!status.ok()) {
@@ -117,8 +116,13 @@ absl::Status change_members(const Options& options) {
   }
   absl::Status status =
       keep_trying(options.timeout, [&] { return make_member_steps(options, addresses); });
-  if (status.ok()) say("the members are " + peer_list_text(options.nodes));
-  return status;
+  if (!status.ok()) return status;
+  say("the members are " + peer_list_text(options.nodes));
+  if (!before_restarts) return status;
+  return keep_trying(options.timeout, [&] {
+    const absl::StatusOr<ReachedCluster> cluster = reach_cluster(options, addresses);
+    return cluster.ok() ? check_restarts(cluster->state) : cluster.status();
+  });
 }
 
 absl::Status check_cluster(const Options& options) {

@@ -71,6 +71,24 @@ absl::StatusOr<Command> next_member_command(const ClusterState& cluster, const P
   return Command{"MEMBER", "REMOVE", std::to_string(first->id)};
 }
 
+absl::Status check_restarts(const ClusterState& cluster) {
+  int64_t voters = 0, last_online = 0;
+  for (const Member& member : cluster.members) {
+    if (member.role != "learner") ++voters;
+    if (member.is_online_voter()) last_online = std::max(last_online, member.id);
+  }
+  int64_t remaining = voters - 1;
+  std::string reasons;
+  for (const Member& member : cluster.members) {
+    if (member.role == "learner" || member.is_online_voter() || member.id > last_online) continue;
+    --remaining;
+    reasons += base::concat("; node ", member.id, " is ", member.state);
+  }
+  if (reasons.empty() || remaining > voters / 2) return absl::OkStatus();
+  return absl::UnavailableError(
+      base::concat("a restart of node ", last_online, " would leave no majority", reasons));
+}
+
 absl::Status check_members(const ClusterState& cluster, const PeerList& wanted) {
   const std::vector<std::string> unfit = unfit_nodes(cluster, wanted);
   if (!unfit.empty()) return absl::UnavailableError(unfit.front());

@@ -30,6 +30,10 @@ struct ClusterState {
 [[nodiscard]] absl::StatusOr<Command> next_member_command(const ClusterState& cluster,
                                                           const PeerList& wanted);
 
+// kUnavailable if a rolling update would stop writes. Kubernetes restarts the highest id first, and
+// waits for each node that it has reached, but does not look at the lower ones.
+[[nodiscard]] absl::Status check_restarts(const ClusterState& cluster);
+
 // An error unless the members are those of `wanted`, and all are reachable voters.
 [[nodiscard]] absl::Status check_members(const ClusterState& cluster, const PeerList& wanted);
 

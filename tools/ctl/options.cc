@@ -68,7 +68,8 @@ check  waits until the nodes of LIST are the members, and each is a reachable vo
 
 --option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
          and its file peers is the LIST of check. For members, peers lists the present nodes.
-         Unless LIST lacks one of them, a cluster that does not answer is no error.
+         If LIST is the same, a cluster that does not answer is no error, but one is that would lose
+         its majority while the nodes restart, the highest id first.
 
 --timeout  SECONDS to wait for a leader, a login or a node. Default: 180.
 

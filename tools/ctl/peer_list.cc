@@ -16,7 +16,7 @@ absl::StatusOr<PeerList> parse_peer_list(std::string_view text) {
     }
     client::ServerOptions server;
     server.address = peer.substr(equals + 1);
-    if (absl::Status status = client::complete_server(server); !status.ok()) return status;
+    if (absl::Status status = client::split_address(server); !status.ok()) return status;
     for (const auto& [other_id, address] : peers) {
       if (other_id != id && address != server.address) continue;
       return absl::InvalidArgumentError(

@@ -66,6 +66,15 @@ TEST(MemberPlanTest, ARefusalNamesItsCause) {
   EXPECT_THAT(next_step("Lvv", 1), HasSubstr("cannot shrink to one node"));
 }
 
+TEST(MemberPlanTest, RestartsWaitOnlyForNodesThatWouldCostTheMajority) {
+  for (const char* letters : {"L", "Lv", "Lvv", "Lvd", "Lcc", "dvLvv", "dvLvd", "Lvvdd"}) {
+    EXPECT_TRUE(check_restarts(cluster_of(letters)).ok()) << letters;
+  }
+  EXPECT_EQ(check_restarts(cluster_of("dLv")).message(),
+            "a restart of node 3 would leave no majority; node 1 is lost");
+  EXPECT_FALSE(check_restarts(cluster_of("dLdvv")).ok());
+}
+
 // Returns whether it was refused.
 bool shrink_and_check_steps(ClusterState cluster, int wanted) {
   for (bool first = true;; first = false) {

@@ -1,0 +1,37 @@
+"""Upgrades that would do harm are refused, and one that has failed is rolled back."""
+
+from fixture import KubernetesTest
+from namespace import is_ready, wait_until
+
+
+class Upgrades(KubernetesTest):
+    def test_harmful_upgrades_leave_the_cluster_serving(self):
+        self.install_under_load(hookTimeoutSeconds=20)
+        self.assertIn("the chart's own Secret",
+                      self.release.refused_upgrade(auth={"existingSecret": "kvorum"}))
+        with self.step("upgrade while a pod hangs"):
+            self.upgrade_while_a_pod_hangs()
+        with self.step("bad setting and rollback"):
+            self.roll_back_a_bad_setting()
+        self.release.helm("test")
+
+    def upgrade_while_a_pod_hangs(self):
+        containers = self.namespace.containers()
+        self.namespace.signal("kvorum-1", "STOP")
+        try:
+            wait_until("it is not ready", lambda: not is_ready(self.namespace.nodes()["kvorum-1"]))
+            self.release.refused_upgrade(podAnnotations={"restart": "now"})
+        finally:
+            self.namespace.signal("kvorum-1", "CONT")
+        self.assertIn("would leave no majority",
+                      self.namespace.kubectl("logs", "job/kvorum-members").stdout)
+        self.assertEqual(self.namespace.containers()["kvorum-3"], containers["kvorum-3"])
+        self.wait_for_voters(3)
+
+    def roll_back_a_bad_setting(self):
+        self.release.upgrade()
+        self.release.start_upgrade(settings={"no-such-option": 1})
+        wait_until("the last pod has exited", lambda: "no-such-option" in self.namespace.kubectl(
+            "logs", "kvorum-3", check=False).stdout)
+        self.release.helm("rollback", "--wait")
+        self.wait_for_voters(3)
