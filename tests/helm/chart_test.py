@@ -19,7 +19,7 @@ EVERYTHING = {
     "imagePullSecrets": [{"name": "registry"}],
     "users": ["shop on >secret ~shop:* +@all"],
     "tls": {"secretName": "certificate"},
-    "archive": {"location": "s3:bucket/shop", "envSecret": "rclone", "restore": True},
+    "archive": {"location": "s3:bucket/shop", "envSecret": "rclone", "restoreFrom": "s3:old"},
     "settings": {"maxmemory-policy": "allkeys-lru"},
     "secretSettings": "more",
     "serviceMonitor": {"enabled": True, "labels": {"release": "prometheus"}},
@@ -32,6 +32,8 @@ EVERYTHING = {
     "serviceAccountName": "archiver",
     "podLabels": {"team": "shop", "app.kubernetes.io/component": "node"},
     "podAnnotations": {"note": "text"},
+    "extraVolumes": [{"name": "more", "emptyDir": {}}],
+    "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}],
     "extraEnv": [{"name": "TZ", "value": "UTC"}],
 }
 
@@ -170,18 +172,33 @@ class Chart(unittest.TestCase):
                 self.assertEqual("kvorum.ns.svc" in arguments, between_nodes)
 
     def test_archive_in_a_claim_is_restored_until_an_lsn(self):
-        archive = {"existingClaim": "backups", "restore": True, "restoreUntil": 12000000}
+        archive = {"existingClaim": "backups", "restoreFrom": "kvorum", "restoreUntil": 12000000}
         self.assertEqual(Rendered({"archive": archive}).flags[-3:], [
             "--archive=/archive/kvorum", "--restore-from=/archive/kvorum",
             "--restore-until=12000000"])
 
+    def test_a_copy_for_tests_does_not_write_to_its_archive(self):
+        flags = Rendered({"archive": {"restoreFrom": "s3:shop"}}).flags
+        self.assertEqual([each for each in flags if "s3:" in each], ["--restore-from=s3:shop"])
+
+    def test_pods_can_be_fitted_to_a_platform(self):
+        chart = Rendered({"podSecurityContext": {"runAsUser": None},
+                          "podAnnotations": {"sidecar": "yes"},
+                          "hookAnnotations": {"sidecar": "no"}})
+        pods = (chart.template, *chart.hooks)
+        self.assertEqual([pod["metadata"]["annotations"]["sidecar"] for pod in pods],
+                         ["yes", "no", "no"])
+        for pod in pods:
+            self.assertNotIn("runAsUser", pod["spec"]["securityContext"])
+            self.assertTrue(pod["spec"]["securityContext"]["runAsNonRoot"])
+
     def test_settings_become_flags(self):
         settings = {"a": 10000000000, "b": False, "c": "", "d": ["x", 1000000], "e": None, "f": 0,
-                    "g": [["KEYS", ""], ["DEBUG", "d"]], "h": []}
+                    "g": [["KEYS", ""], ["DEBUG", "d"]], "h": [], "i": "$(POD_INDEX)"}
         usual = len(Rendered({}).flags)
         self.assertEqual(Rendered({"settings": settings}).flags[usual:], [
             "--a=10000000000", "--b=no", "--c=", "--d", "x", "1000000", "--f=0",
-            "--g", "KEYS", "", "--g", "DEBUG", "d"])
+            "--g", "KEYS", "", "--g", "DEBUG", "d", "--i=$$(POD_INDEX)"])
 
     def test_settings_cannot_repeat_a_flag_of_the_chart(self):
         for flag in Rendered({**EVERYTHING, "settings": {}}).flags:
@@ -200,7 +217,7 @@ class Chart(unittest.TestCase):
             ({"users": ["a on\nuser default off"]}, "users"),
             ({"users": ["a on"], "existingUsersSecret": "x"}, "either users or"),
             ({"auth": {"password": "p", "existingSecret": "x"}}, "either auth.password or"),
-            ({"archive": {"restore": True}}, "needs archive.location"),
+            ({"archive": {"restoreFrom": "shop"}}, "restoreFrom is a directory"),
             ({"archive": {"location": "s3:b", "restoreUntil": 5}}, "needs archive.restore"),
             ({"archive": {"location": "/backups"}}, "needs archive.existingClaim"),
             ({"archive": {"location": "s3:b", "existingClaim": "x"}}, "not a remote"),

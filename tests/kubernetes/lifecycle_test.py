@@ -72,7 +72,8 @@ class Lifecycle(KubernetesTest):
         wait_until("the volumes are deleted",
                    lambda: not self.namespace.get("persistentvolumeclaims")["items"])
         self.writers.stop()
-        self.release.install(archive={**self.release.values["archive"], "restore": True})
+        archive = self.release.values["archive"]
+        self.release.install(archive={**archive, "restoreFrom": archive["location"]})
         self.writers.reconnect(self.namespace.service_address(), password=self.release.password())
         missing = self.writers.missing()
         lost_seconds = destroyed - min([destroyed, *missing.values()])

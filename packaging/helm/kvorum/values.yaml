@@ -62,15 +62,16 @@ tls:
 
 # A continuous backup outside the cluster.
 archive:
-  # A remote of rclone, such as s3:my-bucket/shop. With existingClaim, a folder in that volume.
+  # A remote of rclone, such as s3:my-bucket/shop. With existingClaim, a folder in that volume,
+  # by default the Service's name.
   location: ""
   # A Secret with rclone's environment: RCLONE_CONFIG_S3_TYPE and so on.
   envSecret: ""
   # A PersistentVolumeClaim that all nodes can mount (ReadWriteMany), for an archive in a directory.
   existingClaim: ""
-  # Start from the archive if no node has data. Do not set it at a first installation: with an
-  # empty archive the nodes exit.
-  restore: false
+  # An archive to start from if no node has data, in the form of `location`. If that holds
+  # nothing, the nodes exit. A copy for tests needs a `location` of its own, or none.
+  restoreFrom: ""
   # The last lsn or time to restore, such as "2026-11-21T10:00:00Z". Empty: the archive's end.
   # Remove it afterwards, or the next restore uses it too.
   restoreUntil: ""
@@ -138,8 +139,20 @@ tolerations: []
 priorityClassName: ""
 podLabels: {}
 podAnnotations: {}
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+# These override podAnnotations for the hooks, for example to keep out a sidecar that never ends.
+hookAnnotations: {}
 
 # These apply only to the nodes.
 extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
 # An existing account, for example one that grants access to the archive's bucket.
 serviceAccountName: ""

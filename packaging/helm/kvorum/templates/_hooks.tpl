@@ -65,7 +65,7 @@ spec:
     metadata:
       labels:
         {{- include "kvorum.podLabels" (list $root "hook") | nindent 8 }}
-      {{- with $root.Values.podAnnotations }}
+      {{- with merge (dict) $root.Values.hookAnnotations $root.Values.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
       {{- end }}

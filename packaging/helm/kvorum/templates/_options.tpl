@@ -52,8 +52,9 @@ nodes through the option directory, whereas a changed flag restarts every pod.
 - --aclfile=/run/kvorum/users/aclfile
 {{- end }}
 {{- include "kvorum.tlsArguments" . }}
-{{- include "kvorum.archiveArguments" . }}
-{{- include "kvorum.settingsArguments" . }}
+{{- /* The kubelet expands $(NAME), and takes $$ for $. */}}
+{{- include "kvorum.archiveArguments" . | replace "$" "$$" }}
+{{- include "kvorum.settingsArguments" . | replace "$" "$$" }}
 {{- end -}}
 
 {{- define "kvorum.tlsArguments" -}}
@@ -77,12 +78,13 @@ nodes through the option directory, whereas a changed flag restarts every pod.
 {{- define "kvorum.archiveArguments" -}}
 {{- with include "kvorum.archive" . }}
 - {{ printf "--archive=%s" . | quote }}
-{{- if $.Values.archive.restore }}
-- {{ printf "--restore-from=%s" . | quote }}
-{{- with $.Values.archive.restoreUntil }}
+{{- end }}
+{{- with .Values.archive.restoreFrom }}
+{{- $from := ternary . (printf "/archive/%s" . | clean) (empty $.Values.archive.existingClaim) }}
+- {{ printf "--restore-from=%s" $from | quote }}
+{{- end }}
+{{- with .Values.archive.restoreUntil }}
 - {{ printf "--restore-until=%s" (include "kvorum.text" .) | quote }}
-{{- end }}
-{{- end }}
 {{- end }}
 {{- end -}}
 

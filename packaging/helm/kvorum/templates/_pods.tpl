@@ -12,12 +12,7 @@ automountServiceAccountToken: false
 # Service links would add variables that begin with KVORUM_.
 enableServiceLinks: false
 securityContext:
-  runAsNonRoot: true
-  runAsUser: 999
-  runAsGroup: 999
-  fsGroup: 999
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with get $.Values $field }}
 {{ dict $field . | toYaml }}
@@ -44,7 +39,7 @@ securityContext:
   {{- $_ := set $requests "cpu" (ternary "100m" "1" .Values.trial) -}}
 {{- end -}}
 {{- if not $requests.memory -}}
-  {{- $small := ternary "512Mi" "256Mi" (contains ":" .Values.archive.location) -}}
+  {{- $small := ternary "512Mi" "256Mi" (contains ":" (print .Values.archive.location .Values.archive.restoreFrom)) -}}
   {{- $_ := set $limits "memory" ($limits.memory | default (ternary $small "1Gi" .Values.trial)) -}}
   {{- $_ := set $requests "memory" $limits.memory -}}
 {{- end -}}

@@ -25,18 +25,17 @@
 
 {{- define "kvorum.validateArchive" -}}
 {{- $archive := .Values.archive -}}
-{{- if and $archive.restore (not (include "kvorum.archive" .)) -}}
-  {{- fail "archive.restore needs archive.location or archive.existingClaim" -}}
+{{- if and $archive.restoreUntil (not $archive.restoreFrom) -}}
+  {{- fail "archive.restoreUntil needs archive.restoreFrom" -}}
 {{- end -}}
-{{- if and $archive.restoreUntil (not $archive.restore) -}}
-  {{- fail "archive.restoreUntil needs archive.restore" -}}
-{{- end -}}
-{{- $isRemote := regexMatch "^[^/]*:" $archive.location -}}
-{{- if and $archive.existingClaim $isRemote -}}
-  {{- fail "With archive.existingClaim, archive.location is a folder in that volume, not a remote" -}}
-{{- end -}}
-{{- if and $archive.location (not $archive.existingClaim) (not $isRemote) -}}
-  {{- fail "archive.location is a directory, so it needs archive.existingClaim" -}}
+{{- range $name, $location := pick $archive "location" "restoreFrom" -}}
+  {{- $isRemote := regexMatch "^[^/]*:" $location -}}
+  {{- if and $archive.existingClaim $isRemote -}}
+    {{- fail (printf "With archive.existingClaim, archive.%s is a folder in that volume, not a remote" $name) -}}
+  {{- end -}}
+  {{- if and $location (not $archive.existingClaim) (not $isRemote) -}}
+    {{- fail (printf "archive.%s is a directory, so it needs archive.existingClaim" $name) -}}
+  {{- end -}}
 {{- end -}}
 {{- end -}}
 

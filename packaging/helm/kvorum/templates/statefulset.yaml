@@ -118,6 +118,9 @@ spec:
             {{- if .Values.archive.existingClaim }}
             - {name: archive, mountPath: /archive}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
         {{- include "kvorum.optionsVolume" (list . false) | nindent 8 }}
@@ -133,6 +136,9 @@ spec:
         {{- with .Values.archive.existingClaim }}
         - name: archive
           persistentVolumeClaim: {claimName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
