@@ -50,14 +50,15 @@ TEST(SeedTest, TheFirstSeedsBreakNoPromise) {
   EXPECT_GT(result.operations, 1'000u);
 }
 
-// Four of these seeds also have a scenario or a checker's test: 600629, 601441, 601735 and 602588.
-// Seed 621012 has none yet: a leader restarts, and a node that follows it does not know it as a
-// member. In seed 615 an empty node fills its small disk while it catches up.
+// Worlds with rare sequences of events, which have to pass all checkers. For example, an empty node
+// catches up on a small disk (615), a follower does not know its restarted leader as a member
+// (621012), damage removes a membership (621370), a leader removes itself while a read waits
+// (3311146), and a node is killed inside its first write (7400471).
 TEST(SeedTest, SeedsThatFailedOncePass) {
   for (const uint64_t seed : {615, 600629, 601441, 601735, 602588, 621012, 621370, 2601912, 3100098,
                               3201160, 3201367, 1225001411, 1232003571}) {
     Parameters parameters = Parameters::draw(seed);
-    // There were no consumers and no archive, and they would change the course of events.
+    // Consumers or an archive would change the course of events.
     parameters.change_consumers = 0;
     parameters.archive_interval_s = 0;
     EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;

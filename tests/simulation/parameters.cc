@@ -193,7 +193,7 @@ Parameters Parameters::draw(uint64_t seed) {
     p.weight(Fault::kMemberChange) *= 4;  // few strikes find a possible change
   }
   p.other_databases = random.one_in(2);
-  // Drawn last, so that most seeds from before still run as they did.
+  // Drawn last, so that it does not change what a seed draws above.
   draw_merging(p, random);
   if (random.one_in(2)) p.soon_us = 1000;
   p.lonely_leaders = p.nodes > 3 && random.one_in(2);

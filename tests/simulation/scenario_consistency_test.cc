@@ -64,7 +64,7 @@ TEST_F(ScenarioConsistencyTest, ADeposedLeaderAnswersNoReadIndex) {
   story.expect_recovery();
 }
 
-// Seed 1226003390: SETNX was told that a key exists which the next leader had deleted.
+// SETNX must not be told that a key exists which the next leader has deleted.
 TEST_F(ScenarioConsistencyTest, AWriteThatChangesNothingIsConfirmedOnTheLevelPrefixToo) {
   Scenario story(3, [](Parameters& parameters) { parameters.lease_based_reads = false; });
   ASSERT_NO_FATAL_FAILURE(elect(story));

@@ -280,9 +280,9 @@ TEST(ScenarioElectionTest, ExecAnswersNilIfTheLeaderChangedSinceWatch) {
   story.expect_recovery();
 }
 
-// Found by chaos: TIMEOUT-NOW and replies come on different connections. So the answer to WATCH may
-// arrive from the deposed leader when the client's own node has become the leader. That node has
-// not seen what changed the key in between.
+// TIMEOUT-NOW and replies come on different connections. So the answer to WATCH may arrive from the
+// deposed leader when the client's own node has become the leader. That node has not seen what
+// changed the key in between.
 TEST(ScenarioElectionTest, ExecAnswersNilIfWatchIsAnsweredAfterBecomingLeader) {
   Scenario story(3, rare_elections);
   story.elect();

@@ -110,9 +110,8 @@ TEST_F(ScenarioMembersTest, ATruncatedMembershipIsNoLongerInForce) {
   story.expect_recovery();
 }
 
-// Seed 315442: only this node's log removes the node that is the leader now, so the address of that
-// one was in no membership that it knew. It could not answer the leader, and never got the records
-// that it had missed.
+// Only this node's log removes the node that is the leader now. It still needs that leader's
+// address, to answer it and get the records that it has missed.
 TEST_F(ScenarioMembersTest, AnUncommittedRemovalOfTheNextLeaderDoesNotCutItOff) {
   Scenario story(3);
   story.elect();

@@ -14,8 +14,8 @@ namespace {
 constexpr std::string_view kCountAndPublish =
     "redis.call('INCR', 'n') redis.call('PUBLISH', 'c', ARGV[1]) return 1";
 
-// Found by seed 3201160: the node made the message wait for its record, and looked up how long in a
-// membership that it did not have yet.
+// The time that a message waits for its record comes from the membership, which a loading node does
+// not have yet.
 TEST(ScenarioStartingNodeTest, ANodeThatStillLoadsTakesAMessage) {
   Scenario story(3);
   story.elect();
@@ -35,8 +35,8 @@ TEST(ScenarioStartingNodeTest, ANodeThatStillLoadsTakesAMessage) {
   story.expect_recovery();
 }
 
-// Found by seed 3201367: a follower's time lags by the delay of heartbeats, so the record seemed to
-// have been made after the subscription.
+// A follower's time lags by the delay of heartbeats, so an old record can seem to have been made
+// after the subscription.
 TEST(ScenarioStartingNodeTest, AMessageFromBeforeItsStartDoesNotFollowLaterOnes) {
   Scenario story(3, [](Parameters& parameters) { parameters.snapshot_wal_bytes = 8 << 20; });
   story.elect();

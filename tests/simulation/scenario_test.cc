@@ -95,8 +95,8 @@ TEST(ScenarioTest, ExecAnswersNilIfTheLeaderChangedSinceWatch) {
   story.expect_recovery();
 }
 
-// Found by seed 255: a node whose cluster was not born yet answered WATCH by itself, and EXEC went
-// to the leader, which knew of no watch.
+// Before the bootstrap a node must not answer WATCH by itself: EXEC would go to the leader, which
+// knows of no watch.
 TEST(ScenarioTest, NothingIsWatchedBeforeTheClusterIsBorn) {
   Scenario story(3);
   story.start(1);
@@ -119,8 +119,8 @@ TEST(ScenarioTest, AClientOfASlowFollowerSeesItsOwnWrites) {
   story.expect_recovery();
 }
 
-// Found by seed 63: a leader that had stepped down refused forwarded commands, and each refusal
-// counted as a sign of life of a leader.
+// A leader that has stepped down refuses forwarded commands. A refusal must not count as contact
+// with a leader.
 TEST(ScenarioTest, ALeaderThatHasSteppedDownIsReplacedThoughCommandsAreSentToIt) {
   Scenario story(3);
   story.elect();
@@ -159,8 +159,8 @@ TEST(ScenarioTest, ANodeThatWasAwayForLongIsSentASnapshot) {
   EXPECT_GT(story.simulation().world().faults.of(Fault::kLogReplaced), 0u);
 }
 
-// Found by seed 5044: the stopping node waited for a commit, which needs a leader, but a stopping
-// node does not campaign.
+// The stopping node must not wait for a commit: that needs a leader, and a stopping node does not
+// campaign.
 TEST(ScenarioTest, ALoneNodeThatIsStoppedBeforeItLeadsStops) {
   Scenario story(1);
   story.elect();
