@@ -49,7 +49,7 @@ class HistoryCheck {
       if (status.ok()) continue;
       if (!absl::IsDataLoss(status) && !absl::IsNotFound(status)) return status;
       const std::string hint =
-          whole_ == storage::Lsn{0} ? "" : storage::last_whole_text(whole_, whole_ms_);
+          whole_.lsn == storage::Lsn{0} ? "" : storage::last_whole_text(whole_.lsn, whole_.unix_ms);
       unreadable_.emplace_back(object, base::concat(status.message(), hint));
     }
     if (absl::Status status = report_faults(); !status.ok()) return status;
@@ -60,6 +60,11 @@ class HistoryCheck {
   }
 
  private:
+  struct Moment {
+    storage::Lsn lsn{0};
+    uint64_t unix_ms = 0;
+  };
+
   // The leader may have pruned during the check or the listing, so a second listing must confirm
   // each fault.
   absl::Status report_faults() {
@@ -98,22 +103,19 @@ class HistoryCheck {
       const auto reach = [&](uint64_t bytes, uint64_t /*total*/) { fetcher.reach(bytes); };
       status = storage::verify_snapshot(access_.files, *path, reach).status();
     }
-    if (status.ok() && object.from.lsn > whole_) {
-      whole_ = object.from.lsn;
-      whole_ms_ = object.max_ms;
+    if (status.ok() && object.from.lsn > whole_.lsn) {
+      // The log object that contains the cut comes before the snapshot in the list.
+      whole_ = read_.lsn > object.from.lsn ? read_ : Moment{object.from.lsn, object.max_ms};
     }
-    return access_.naming(object, *path, status);
+    return access_.with_object_path(object, *path, status);
   }
 
   absl::Status check_log(storage::ObjectFetcher& fetcher, const storage::ArchiveObject& object) {
-    // A snapshot whose cut is inside an object comes after it in the list.
-    const bool continues = whole_ > storage::Lsn{0} && object.from.lsn <= whole_;
+    const bool continues = whole_.lsn > storage::Lsn{0} && object.from.lsn <= whole_.lsn;
     return storage::read_next_log(access_, fetcher, object, [&](const storage::RecordView& record) {
-      const storage::Lsn lsn = record.header.lsn;
-      if (continues && lsn > whole_) {
-        whole_ = lsn;
-        whole_ms_ = record.header.unix_ms();
-      }
+      const Moment moment{record.header.lsn, record.header.unix_ms()};
+      if (moment.lsn > read_.lsn) read_ = moment;
+      if (continues && moment.lsn > whole_.lsn) whole_ = moment;
       return true;
     });
   }
@@ -150,8 +152,8 @@ class HistoryCheck {
   base::Progress& progress_;
   storage::ObjectList objects_;
   std::vector<std::pair<const storage::ArchiveObject*, std::string>> unreadable_;  // and why
-  storage::Lsn whole_{0};  // the newest record that the objects checked so far can restore
-  uint64_t whole_ms_ = 0;
+  Moment whole_;  // the newest record that the objects checked so far can restore
+  Moment read_;   // the newest sound record in their log
   absl::Status first_fault_;
 };
 

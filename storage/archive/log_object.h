@@ -23,8 +23,7 @@ struct LogObject {
   std::string bytes;
 };
 
-// Pure. add() does little more than copy, so a loop may call it and leave finish() to another
-// thread.
+// Pure.
 class LogObjectBuilder {
  public:
   // `after`: the record before the first one that will be added.

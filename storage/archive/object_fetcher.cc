@@ -20,8 +20,8 @@ std::string ArchiveAccess::shown(const ArchiveObject& object) const {
   return join_path(folder, object.name());
 }
 
-absl::Status ArchiveAccess::naming(const ArchiveObject& object, const std::string& path,
-                                   const absl::Status& status) const {
+absl::Status ArchiveAccess::with_object_path(const ArchiveObject& object, const std::string& path,
+                                             const absl::Status& status) const {
   std::string text(status.message());
   const size_t at = text.find(path);
   if (at == std::string::npos) return status;

@@ -1,4 +1,4 @@
-// Brings the objects of a list within reach, in order and in batches: a remote needs few processes
+// Fetches the objects of a list, in order and in batches: a remote needs few processes
 // for them, and little temporary space. Blocks; one thread.
 #pragma once
 
@@ -27,8 +27,8 @@ struct ArchiveAccess {
   // An object's path for messages.
   [[nodiscard]] std::string shown(const ArchiveObject& object) const;
   // `status`, with that path in place of the one of the object's download.
-  [[nodiscard]] absl::Status naming(const ArchiveObject& object, const std::string& path,
-                                    const absl::Status& status) const;
+  [[nodiscard]] absl::Status with_object_path(const ArchiveObject& object, const std::string& path,
+                                              const absl::Status& status) const;
   // Removes the chosen downloads from `scratch`, also unfinished ones. `chosen` gets an object's
   // name.
   void remove_downloads(absl::FunctionRef<bool(std::string_view)> chosen) const;

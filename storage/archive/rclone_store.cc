@@ -110,7 +110,7 @@ class RcloneStore final : public ArchiveStore {
   absl::StatusOr<std::string> fetch(const std::string& folder, std::span<const std::string> names,
                                     const std::string& scratch, Reach reach) override {
     const absl::Status status =
-        unless_not_found(names.size() == 1 ? download_or_judge(folder, names[0], scratch, reach)
+        unless_not_found(names.size() == 1 ? download_with_retries(folder, names[0], scratch, reach)
                                            : download_many(folder, names, scratch));
     // The caller then asks for fewer objects.
     if (absl::IsOutOfRange(status)) return damaged();
@@ -140,14 +140,14 @@ class RcloneStore final : public ArchiveStore {
                std::move(call));
   }
 
-  absl::Status damaged() const {
-    return absl::DataLossError(base::concat(shown(), ": an encrypted object is damaged"));
+  absl::Status damaged(std::string_view doubt = "") const {
+    return absl::DataLossError(base::concat(shown(), ": an encrypted object is damaged", doubt));
   }
 
   // rclone says the same of a broken connection as `crypt` of damage in an object's last block of
-  // 64 KiB. Only damage ends every attempt at the same byte.
-  absl::Status download_or_judge(const std::string& folder, const std::string& name,
-                                 const std::string& scratch, Reach reach) {
+  // 64 KiB. Damage ends every attempt at the same byte, which a connection rarely does.
+  absl::Status download_with_retries(const std::string& folder, const std::string& name,
+                                     const std::string& scratch, Reach reach) {
     constexpr int kAttempts = 3;
     std::set<uint64_t> ends;
     for (int i = 0; i < kAttempts; ++i) {
@@ -159,7 +159,7 @@ class RcloneStore final : public ArchiveStore {
       if (!absl::IsOutOfRange(status)) return status;
       ends.insert(end);
     }
-    if (ends.size() == 1) return damaged();
+    if (ends.size() == 1) return damaged(", or the connection always breaks at the same byte");
     return absl::UnavailableError(base::concat(shown(), ": the connection breaks again and again"));
   }
 

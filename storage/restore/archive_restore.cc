@@ -77,7 +77,7 @@ absl::Status ArchiveRestore::load_snapshot(const ArchiveObject& object) {
   const auto path = fetcher.next();
   if (!path.ok()) return path.status();
   const auto reader = open_snapshot_object(access_.files, *path, object);
-  if (!reader.ok()) return access_.naming(object, *path, reader.status());
+  if (!reader.ok()) return access_.with_object_path(object, *path, reader.status());
   const SnapshotInfo& info = (*reader)->info();
   identity_.version = object.writer.version;
   identity_.node = info.node;
@@ -85,7 +85,7 @@ absl::Status ArchiveRestore::load_snapshot(const ArchiveObject& object) {
   identity_.hash_seed = info.hash_seed;
   identity_.partition_count = kPartitionCount;
   standalone_ = object.writer.standalone;
-  return access_.naming(object, *path, replay_.begin_with(**reader));
+  return access_.with_object_path(object, *path, replay_.begin_with(**reader));
 }
 
 absl::Status ArchiveRestore::apply_log(const ArchivePoint& point) {

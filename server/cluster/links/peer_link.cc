@@ -38,7 +38,7 @@ void PeerLink::tick(int64_t now_us) {
       if (now_us >= dial_at_us_) dial(now_us);
       return;
     case State::kDialling:
-      if (now_us >= deadline_us_) miss("connecting took too long");
+      if (now_us >= deadline_us_) fail_unreachable("connecting took too long");
       return;
     case State::kHandshake:
       if (now_us >= deadline_us_) fail("no answer to HELLO");
@@ -224,7 +224,7 @@ void PeerLink::fail(std::string_view reason, LogLevel level) {
   go_down(reason);
 }
 
-void PeerLink::miss(std::string_view reason) {
+void PeerLink::fail_unreachable(std::string_view reason) {
   const bool lasts = !ready() && host_.monotonic_us() - down_since_us_ >= kRestartUs;
   fail(reason, lasts ? LogLevel::kWarning : LogLevel::kInfo);
 }

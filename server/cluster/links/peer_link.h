@@ -106,7 +106,7 @@ class PeerLink final : public ChannelListener {
   void connected() override;
   void received(std::string_view bytes) override;  // HELLO's answer, errors
   void sent() override;
-  void closed(std::string_view reason) override { miss(reason); }
+  void closed(std::string_view reason) override { fail_unreachable(reason); }
 
   // Its address, or the one that was tried last.
   const std::string& address() const { return identity_.addresses[address_]; }
@@ -155,8 +155,8 @@ class PeerLink final : public ChannelListener {
   void come_up(const peer::Hello& theirs);
   // Hangs up, unless the connection is gone already, and says why, once.
   void fail(std::string_view reason, LogLevel level = LogLevel::kWarning);
-  // The same, for a reason that the peer's restart gives too.
-  void miss(std::string_view reason);
+  // Like fail(), but warns only after kRestartUs: the peer may just be restarting.
+  void fail_unreachable(std::string_view reason);
   void go_down(std::string_view reason);
   void log_once(std::string_view reason, LogLevel level);
 

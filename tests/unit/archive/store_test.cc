@@ -153,6 +153,7 @@ TEST_F(RcloneTest, ADownloadThatEndsEarlyIsDamageOnlyIfItAlwaysEndsThere) {
   EXPECT_TRUE(fetch("mkdir \"$0.once\" || exit 0; " + cut).ok());
   EXPECT_TRUE(absl::IsUnavailable(fetch("echo >> \"$0.more\"; cat \"$0.more\"; " + cut)));
   EXPECT_TRUE(absl::IsDataLoss(fetch("echo same; " + cut)));
+  EXPECT_THAT(fetch(cut).ToString(), HasSubstr("damaged, or the connection"));
 }
 
 TEST_F(RcloneTest, AStoreThatHangsIsGivenUp) {

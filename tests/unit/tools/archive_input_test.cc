@@ -80,6 +80,18 @@ TEST_F(ArchiveInputTest, VerifyNamesDamage) {
   EXPECT_THAT(lines_, HasSubstr("--until 19,"));
 }
 
+TEST_F(ArchiveInputTest, VerifyFollowsTheLogFromACutInsideAnObject) {
+  storage::ArchivedLog pruned(disk_, "pruned", 2);
+  pruned.write(40);
+  pruned.put_log(*store_, 10, 20);
+  pruned.put_snapshot(*store_, 15, 20);
+  pruned.put_log(*store_, 20, 30);
+  const std::string last = access_.shown(pruned.put_log(*store_, 30, 40));
+  disk_.flip_bit(last, disk_.contents(last).size() - 1, 0);
+  EXPECT_TRUE(absl::IsDataLoss(verify()));
+  EXPECT_THAT(lines_, HasSubstr("--until 39,"));
+}
+
 TEST_F(ArchiveInputTest, VerifyNamesAMissingObject) {
   ASSERT_TRUE(disk_.remove(middle_).ok());
   EXPECT_THAT(verify().ToString(),
