@@ -45,7 +45,10 @@ absl::StatusOr<storage::ArchiveFolder> ArchiveJobs::read_own_folder(
 
 absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan, storage::Lsn oldest,
                                                   const OwnOrigin& origin) {
-  access_.remove_downloads([](std::string_view) { return true; });  // left by a crash
+  // A crash may have left downloads. At later surveys the other thread may be using some.
+  if (!std::exchange(removed_downloads_, true)) {
+    access_.remove_downloads([](std::string_view) { return true; });
+  }
   const auto folder = read_own_folder(plan.incarnation, origin);
   if (!folder.ok()) return folder.status();
   ArchiveSurvey found;

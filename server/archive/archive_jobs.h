@@ -88,6 +88,7 @@ class ArchiveJobs {
   const std::shared_ptr<storage::ArchiveStore> store_;
   const storage::ArchiveAccess access_;
   const std::string directory_;
+  bool removed_downloads_ = false;
   // Kept between uploads, as a new reader has to search its segment.
   std::unique_ptr<storage::LogReader> reader_;
   uint64_t truncations_ = 0;

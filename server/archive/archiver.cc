@@ -406,7 +406,9 @@ std::optional<ArchiveFigures> Archiver::figures() const {
         std::max<int64_t>(figures.lag_ms, (now_us() - *lead_->lacks_snapshot_since_us) / 1000);
   }
   if (figures.lsn != 0) {
-    const auto written_ms = storage::HybridLogicalClock::wall_ms(lead_->tip.hlc);
+    const uint64_t written_ms = lead_->write_ms != 0
+                                    ? lead_->write_ms
+                                    : storage::HybridLogicalClock::wall_ms(lead_->tip.hlc);
     figures.age_ms = std::max<int64_t>(0, task_.clock.now_ms() - static_cast<int64_t>(written_ms));
   }
   const int64_t patience_ms = 1000 * (task_.options.archive_interval_s + 25);

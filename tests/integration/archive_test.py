@@ -166,7 +166,10 @@ class Directory(Archives):
             objects = objects_after_heartbeats()
             self.assertEqual(objects_after_heartbeats(), objects)
             node.ask("SET", "second", 2)
+            written = time.time()
             self.assertEqual(objects_after_heartbeats(), objects + 1)
+            least_ms = int((time.time() - written) * 1000) - 1
+            self.assertGreaterEqual(int(node.info("archive")["archive_age_ms"]), least_ms)
 
     def test_other_clusters_harm_nothing(self):
         archive = self.root / "archive"
