@@ -133,7 +133,8 @@ class Chart(unittest.TestCase):
             self.assertTrue(selects(admitted["podSelector"]["matchLabels"], pod))
 
     def test_every_mount_has_a_volume(self):
-        claim = {"archive": {"existingClaim": "backups"}, "existingUsersSecret": "users"}
+        claim = {"archive": {"existingClaim": "backups", "location": "shop"},
+                 "existingUsersSecret": "users"}
         for chart in map(Rendered, ({}, EVERYTHING, claim)):
             for pod in (chart.template, *chart.hooks):
                 mounts = {each["name"] for each in pod["spec"]["containers"][0]["volumeMounts"]}
@@ -172,7 +173,8 @@ class Chart(unittest.TestCase):
                 self.assertEqual("kvorum.ns.svc" in arguments, between_nodes)
 
     def test_archive_in_a_claim_is_restored_until_an_lsn(self):
-        archive = {"existingClaim": "backups", "restoreFrom": "kvorum", "restoreUntil": 12000000}
+        archive = {"existingClaim": "backups", "location": "kvorum", "restoreFrom": "kvorum",
+                   "restoreUntil": 12000000}
         self.assertEqual(Rendered({"archive": archive}).flags[-3:], [
             "--archive=/archive/kvorum", "--restore-from=/archive/kvorum",
             "--restore-until=12000000"])
@@ -180,6 +182,9 @@ class Chart(unittest.TestCase):
     def test_a_copy_for_tests_does_not_write_to_its_archive(self):
         flags = Rendered({"archive": {"restoreFrom": "s3:shop"}}).flags
         self.assertEqual([each for each in flags if "s3:" in each], ["--restore-from=s3:shop"])
+        flags = Rendered({"archive": {"existingClaim": "backups", "restoreFrom": "kvorum"}}).flags
+        self.assertEqual([each for each in flags if "archive" in each],
+                         ["--restore-from=/archive/kvorum"])
 
     def test_pods_can_be_fitted_to_a_platform(self):
         chart = Rendered({"podSecurityContext": {"runAsUser": None},
@@ -219,6 +224,7 @@ class Chart(unittest.TestCase):
             ({"auth": {"password": "p", "existingSecret": "x"}}, "either auth.password or"),
             ({"archive": {"restoreFrom": "shop"}}, "restoreFrom is a directory"),
             ({"archive": {"location": "s3:b", "restoreUntil": 5}}, "needs archive.restore"),
+            ({"archive": {"existingClaim": "x"}}, "needs archive.location"),
             ({"archive": {"location": "/backups"}}, "needs archive.existingClaim"),
             ({"archive": {"location": "s3:b", "existingClaim": "x"}}, "not a remote"),
         ):

@@ -19,7 +19,7 @@ class Memory(KubernetesTest):
         # Only the load's keys expire, so the writers' keys are never evicted.
         self.install_under_load(settings={"maxmemory-policy": "volatile-lru"},
                                 resources={"limits": {"memory": f"{LIMIT_MB}Mi"}},
-                                archive={"existingClaim": "archive"})
+                                archive={"existingClaim": "archive", "location": "kvorum"})
         containers = self.namespace.containers()
         nodes = [self.node(pod) for pod in containers]
         with self.step("three times the limit, with BGSAVE"):

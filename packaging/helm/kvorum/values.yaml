@@ -62,8 +62,7 @@ tls:
 
 # A continuous backup outside the cluster.
 archive:
-  # A remote of rclone, such as s3:my-bucket/shop. With existingClaim, a folder in that volume,
-  # by default the Service's name.
+  # A remote of rclone, such as s3:my-bucket/shop. With existingClaim, a folder in that volume.
   location: ""
   # A Secret with rclone's environment: RCLONE_CONFIG_S3_TYPE and so on.
   envSecret: ""

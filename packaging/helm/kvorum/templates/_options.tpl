@@ -19,8 +19,8 @@
 {{- end -}}
 
 {{- define "kvorum.archive" -}}
-{{- if .Values.archive.existingClaim -}}
-  {{- printf "/archive/%s" (.Values.archive.location | default (include "kvorum.name" .)) | clean -}}
+{{- if and .Values.archive.existingClaim .Values.archive.location -}}
+  {{- printf "/archive/%s" .Values.archive.location | clean -}}
 {{- else -}}
   {{- .Values.archive.location -}}
 {{- end -}}

@@ -28,6 +28,9 @@
 {{- if and $archive.restoreUntil (not $archive.restoreFrom) -}}
   {{- fail "archive.restoreUntil needs archive.restoreFrom" -}}
 {{- end -}}
+{{- if and $archive.existingClaim (not $archive.location) (not $archive.restoreFrom) -}}
+  {{- fail "archive.existingClaim needs archive.location, a folder in that volume" -}}
+{{- end -}}
 {{- range $name, $location := pick $archive "location" "restoreFrom" -}}
   {{- $isRemote := regexMatch "^[^/]*:" $location -}}
   {{- if and $archive.existingClaim $isRemote -}}
