@@ -1,0 +1,56 @@
+"""The checklist's HAProxy in front of production nodes."""
+
+import re
+import signal
+from pathlib import Path
+
+from fixture import ManualTest, leader_of, of_page, wait_for, wait_for_output
+
+CLIENT = ("redis-cli -h 10.0.0.4 --tls --cacert tls/ca.crt --cert tls/client.crt "
+          "--key tls/client.key --user shop --pass replace-shop-password --no-auth-warning")
+
+
+class Balancer(ManualTest):
+    def start_balancer(self, section, nodes):
+        self.front = self.machine(4)
+        self.hand_certificates(nodes[0], self.front)
+        # The section `global` needs a second user.
+        debians = Path("/etc/haproxy/haproxy.cfg").read_text()
+        defaults = re.search(r"^defaults\n(\s.*\n)*", debians, re.M)[0]
+        self.front.write("haproxy.cfg", defaults + section)
+        return self.serve(self.front, "haproxy -f haproxy.cfg -n 100", CLIENT)
+
+    def block_a_client_at_each(self, nodes):
+        clients = {}
+        for _ in nodes:
+            name = f"shop:jobs:{len(self.front.programs)}"
+            client = self.front.start(f"{CLIENT} blpop {name} 0")
+            node = wait_for("the client at another node", lambda: next((
+                node for node in nodes if node not in clients
+                and "cmd=blpop" in node.send("CLIENT LIST TYPE normal")), None))
+            clients[node] = client, name
+        return clients
+
+    def expect_loss_costs_only_its_clients(self, nodes, lose):
+        clients = self.block_a_client_at_each(nodes)
+        leader = leader_of(nodes)
+        lose(leader)
+        self.assertNotEqual(clients.pop(leader)[0].process.wait(60), 0)
+        for client, name in clients.values():
+            self.front.run(f"{CLIENT} rpush {name} job; {CLIENT} incr shop:count")
+            wait_for_output(client, "\njob\n")
+        return leader
+
+    @of_page("operate/checklist.md")
+    def test_checklist(self, page):
+        nodes = self.production_cluster('metrics.bind = ["*"]', more_hosts="10.0.0.4")
+        self.assertEqual([nodes[0].option(name) for name in ("fsync", "write-quorum")],
+                         ["always", "majority"])
+        balancer = self.start_balancer(page["listen kvorum"], nodes)
+        lost = self.expect_loss_costs_only_its_clients(nodes, lambda node: node.set_cable("down"))
+        lost.set_cable("up")
+        lost.restart()
+        wait_for_output(balancer, "is UP")
+        self.expect_loss_costs_only_its_clients(
+            nodes, lambda node: node.service.stop(signal.SIGKILL))
+        self.assertEqual(self.front.run(f"{CLIENT} get shop:count"), '"4"\n')

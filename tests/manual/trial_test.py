@@ -1,0 +1,55 @@
+"""The pages that begin with scripts/run."""
+
+from fixture import ManualTest, of_page, wait_for_output, wait_to_see
+from pages import Page, split_transcript, with_any_numbers
+
+
+class Trial(ManualTest):
+    @of_page("../README.md")
+    def test_readme(self, page):
+        self.play(self.trial_cluster(page.lines("scripts/run")[0]), page["greeting hello"])
+        for fragment, name in (("docker", "containers"), ("--archive", "archive")):
+            tested = "".join(Page(f"operate/{name}.md").untried).splitlines()
+            self.assertLessEqual(set(page.lines(fragment)), set(tested))
+
+    @of_page("getting-started.md")
+    def test_getting_started(self, page):
+        machine = self.checkout()
+        command, pattern = split_transcript(page["kvorum runs"])
+        wait_for_output(machine.start(command), with_any_numbers(pattern))
+        self.play(machine, page["set greeting"])
+        self.play(machine, page["replicaof no one"])
+        machine.write("counter.py", page["import time"])
+        shown = self.play(machine, page["kill -9"], any_numbers=True)
+        self.assertEqual([int(line.split()[0]) for line in shown.splitlines()], [*range(1, 41)])
+        wait_for_output(machine.start(split_transcript(page["--only 2"])[0]), "runs")
+        self.play(machine, page["get visits"])
+        self.play(machine, page["emulate-redis-cluster"])
+        self.assertEqual(machine.run("python3", typed=page["RedisCluster"]), "41\n")
+        self.play(machine, page["kvorum-wal dump"])
+
+    @of_page("operate/regions.md")
+    def test_regions(self, page):
+        start, *writes, read = page.lines("--regions 3")
+        trial = self.trial_cluster(start)
+        trial.run("\n".join(writes))
+        wait_to_see(trial, read, '"2"')
+        trial.programs[0].stop()
+
+        machine = self.machine(1)
+        self.serve(machine, "kvorum-server --port 7000", "redis-cli -p 7000")
+        machine.run(page["openssl rand"] + page["region create"])
+        for line, port in zip(page.lines("--region-join"), (7100, 7200)):
+            last = self.serve(machine, line, f"redis-cli -p {port}")
+        machine.run(page["region share"] + page["region home"])
+        wait_to_see(machine, "redis-cli -p 7100 -n 1 set a 1", "OK")
+        self.assertEqual(machine.run("redis-cli -p 7100", page["INCR limit"]), "(integer) 1\n" * 2)
+        self.assertEqual(machine.run(page["region conflicts"]), "(empty array)\n")
+        self.assertEqual(machine.run(page["CLIENT TOKEN"]), 'OK\n"book"\n')
+        machine.run(page["region remove"])
+        wait_to_see(machine, "redis-cli -p 7000 get cart", "REMOVED")
+        last.stop()
+        machine.write("node.toml", page["[region]"])
+        self.serve(machine, f"{line} --config node.toml", "redis-cli -p 7200")
+        self.assertEqual(machine.run("redis-cli -p 7200 config get 'region-*-quorum'")
+                         .count("majority"), 2)
