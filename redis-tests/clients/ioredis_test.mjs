@@ -1,7 +1,7 @@
 // ioredis. Started by client_programs.py.
 
 import assert from 'node:assert/strict';
-import Redis from 'ioredis';
+import Redis from '#ioredis';
 import {
   allBytes,
   Inbox,

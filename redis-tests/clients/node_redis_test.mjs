@@ -1,7 +1,7 @@
 // node-redis (the npm package `redis`), in RESP2 and RESP3. Started by client_programs.py.
 
 import assert from 'node:assert/strict';
-import { createClient, RESP_TYPES } from 'redis';
+import { createClient, RESP_TYPES } from '#redis';
 import {
   allBytes,
   Inbox,

@@ -1,6 +1,6 @@
 // ioredis's client for Redis Cluster adds 0, 1, 2 ... to a set. Started by redis_cluster_test.py.
 
-import Redis from 'ioredis';
+import Redis from '#ioredis';
 import { count, readOptions } from './load.mjs';
 
 const { port, key } = readOptions();

@@ -1,7 +1,7 @@
 // ioredis counts at one node; it sends again by itself what a lost connection left unanswered.
 // Started by rolling_restart_test.py.
 
-import Redis from 'ioredis';
+import Redis from '#ioredis';
 import { count, readOptions } from './load.mjs';
 
 const { port, key } = readOptions();

@@ -2,7 +2,7 @@
 // unanswered, and what a server that is starting refuses, it gives back to the program, which asks
 // again. Started by rolling_restart_test.py.
 
-import { createClient, SocketClosedUnexpectedlyError } from 'redis';
+import { createClient, SocketClosedUnexpectedlyError } from '#redis';
 import { count, readOptions } from './load.mjs';
 
 const { port, key } = readOptions();

@@ -1,7 +1,7 @@
 // Plain, delayed and prioritized jobs, each added twice under one id. A job runs again only if its
 // node dies and BullMQ declares it stalled or failed, and is completed once.
 import assert from "node:assert/strict";
-import { FlowProducer, Queue, QueueEvents, Worker } from "bullmq";
+import { FlowProducer, Queue, QueueEvents, Worker } from "#bullmq";
 import { OWN_NODES_DIE, URLS, connect, note, noteError, run, until } from "./steps.mjs";
 
 const [first, second] = URLS.map((url) => ({

@@ -1,8 +1,8 @@
 // For scripts/bench: prints how many jobs a second are added and completed.
 //
 //   node bullmq_rate.mjs PORT JOBS
-import { Queue, Worker } from "bullmq";
-import Redis from "ioredis";
+import { Queue, Worker } from "#bullmq";
+import Redis from "#ioredis";
 
 const AT_ONCE = 20;
 const [port, jobs] = process.argv.slice(2).map(Number);

@@ -4,7 +4,7 @@ import { createServer, get } from "node:http";
 import { text } from "node:stream/consumers";
 import { RedisStore } from "connect-redis";
 import session from "express-session";
-import { createClient } from "redis";
+import { createClient } from "#redis";
 
 function serve(request, response, error, noteError) {
   function answer(failure) {
@@ -20,7 +20,8 @@ function serve(request, response, error, noteError) {
 
 // Returns a function that sends a request to the new server.
 export async function startServer(url, noteError) {
-  const client = await createClient({ url }).on("error", noteError).connect();
+  const options = { url, maintNotifications: "disabled" }; // see connect() in steps.mjs
+  const client = await createClient(options).on("error", noteError).connect();
   const store = new RedisStore({ client });
   const sessions = session({ store, secret: "test", resave: false, saveUninitialized: false });
   const server = createServer((request, response) =>

@@ -2,7 +2,7 @@
 import { AssertionError } from "node:assert";
 import { appendFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import Redis from "ioredis";
+import Redis from "#ioredis";
 
 export const URLS = [process.env.FIRST_URL, process.env.SECOND_URL];
 export const OWN_NODES_DIE = process.env.OWN_NODES_DIE === "yes";
@@ -15,8 +15,9 @@ export function note(kind, text) {
 export const noteError = (error) => note("error", error);
 
 // By default ioredis sends a command again after a lost connection, and it may be executed twice.
+// Version 6 also tries CLIENT MAINT_NOTIFICATIONS and ignores the error, but the trial counts it.
 export function connect(url, options = OWN_NODES_DIE ? { maxRetriesPerRequest: 0 } : {}) {
-  return new Redis(url, options).on("error", noteError);
+  return new Redis(url, { ...options, maintNotifications: "disabled" }).on("error", noteError);
 }
 
 export async function until(condition) {

@@ -1,6 +1,6 @@
 // ioredis asks the nodes for the master. See README.md.
 
-import Redis from 'ioredis';
+import Redis from '#ioredis';
 import { addNumbers, key, name, password, sentinels, tls, username } from './common.mjs';
 
 const client = new Redis({

@@ -1,6 +1,6 @@
 // node-redis asks the nodes for the master. See README.md.
 
-import { createSentinel } from 'redis';
+import { createSentinel } from '#redis';
 import { addNumbers, key, name, password, sentinels, tls, username } from './common.mjs';
 
 const options = { username, password, socket: tls ? { tls: true, ...tls } : {} };

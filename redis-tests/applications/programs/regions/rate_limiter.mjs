@@ -1,6 +1,6 @@
 // The limit counts the requests of both regions, also those that were made at the same moment.
 import assert from "node:assert/strict";
-import Redis from "ioredis";
+import Redis from "#ioredis";
 import { RateLimiterRedis } from "rate-limiter-flexible";
 import { URLS, arrived } from "./two_regions.mjs";
 

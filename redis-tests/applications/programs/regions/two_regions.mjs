@@ -1,6 +1,6 @@
 // A node of each region; ../../regions_test.py starts them.
 import assert from "node:assert/strict";
-import Redis from "ioredis";
+import Redis from "#ioredis";
 
 export const URLS = [process.env.FIRST_URL, process.env.SECOND_URL];
 const observers = URLS.map((url) => new Redis(url));
