@@ -10,9 +10,8 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
-from typing import Callable, List, Optional, Set
+from typing import Any, Callable, List, Optional, Set
 
-from harness.connection import Connection
 from harness.processes import spawn
 from harness.servers import START_TIMEOUT_S, STOP_TIMEOUT_S, Endpoint, ServerFailure
 
@@ -41,13 +40,13 @@ def eventually(condition: Callable[[], bool], what: str, timeout_s: float) -> No
 
 
 class StartedCluster:
-    """Nodes are counted from 0."""
+    """Nodes are counted from 0. `login` has the fields of Endpoint that the nodes require."""
 
-    def __init__(self, command_template: str) -> None:
+    def __init__(self, command_template: str, **login: Any) -> None:
         self._template = command_template
         self._directory = Path(tempfile.mkdtemp(prefix="redis-tests-cluster-"))
         self._processes: List[Optional[subprocess.Popen]] = [None] * NODES
-        self.endpoints = [Endpoint("127.0.0.1", port) for port in lasting_ports()]
+        self.endpoints = [Endpoint("127.0.0.1", port, **login) for port in lasting_ports()]
         try:
             for node in range(NODES):
                 self._launch(node)
@@ -76,14 +75,13 @@ class StartedCluster:
 
     def ask(self, node: int, *words: str) -> Optional[bytes]:
         """The bulk string, or None for anything else and where there is no connection."""
-        endpoint = self.endpoints[node]
         try:
-            connection = Connection(endpoint.host, endpoint.port)
+            connection = self.endpoints[node].connect()
             try:
                 body = connection.command(*words).body
             finally:
                 connection.close()
-        except OSError:
+        except (OSError, ServerFailure):
             return None
         return body if isinstance(body, bytes) else None
 

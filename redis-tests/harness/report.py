@@ -1,10 +1,11 @@
 """One line per test, the details of a failure under it, and the totals."""
 
+import contextlib
 import multiprocessing.connection
 import os
 import re
 import sys
-from typing import Dict, Iterable, List, Optional
+from typing import Dict, Iterable, Iterator, List, Optional
 
 from harness.time_limit import TIMEOUT_S, ForkedTest, Test, problem_and_seconds
 
@@ -19,19 +20,39 @@ class Report:
         self._timeout_s = timeout_s
         self._only = only
         self._left_out = left_out
+        self._prefix = ""
+        self._missing: Optional[str] = None
+        self._not_run = False
         self.passed = 0
         self.failed: List[str] = []
 
+    @contextlib.contextmanager
+    def group(self, prefix: str, missing: Optional[str]) -> Iterator[None]:
+        """Puts `prefix` before each name. If something is `missing`, no test of the group runs,
+        and one line says so if any was asked for."""
+        self._prefix, self._missing, self._not_run = prefix, missing, False
+        try:
+            yield
+        finally:
+            self._prefix, self._missing = "", None
+        if self._not_run:
+            print(f"not run: {prefix}: {missing}")
+
     def wants(self, name: str) -> bool:
+        name = self._prefix + name
         if self._left_out and re.search(self._left_out, name):
             return False
-        return self._only is None or self._only in name
+        if self._only is not None and self._only not in name:
+            return False
+        self._not_run = self._missing is not None
+        return not self._not_run
 
     def wants_any(self, names: Iterable[str]) -> bool:
         return any(self.wants(name) for name in names)
 
     def add(self, name: str, problem: Optional[str], seconds: Optional[float] = None) -> None:
         """Counts one test. `problem` is None for a pass, else the text shown under the line."""
+        name = self._prefix + name
         took = "" if seconds is None else f" ({seconds:.2f} s)"
         if problem is None:
             self.passed += 1

@@ -28,12 +28,13 @@ class Endpoint:
     port: int
     password: Optional[str] = None
     tls: Optional[ssl.SSLContext] = None
+    user: Optional[str] = None
 
     def connect(self) -> Connection:
         """A new connection, authenticated when there is a password."""
         connection = Connection(self.host, self.port, tls=self.tls)
         if self.password:
-            reply = connection.command("AUTH", self.password)
+            reply = connection.command("AUTH", *filter(None, (self.user, self.password)))
             if reply.is_error:
                 raise ServerFailure(f"AUTH at {self.host}:{self.port} answered {reply.show()}")
         return connection

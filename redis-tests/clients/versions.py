@@ -1,0 +1,47 @@
+"""Which versions of the client libraries a test runs with. See "Library versions" in README.md."""
+
+import os
+import shutil
+import subprocess
+from typing import Dict, List, NamedTuple, Optional
+
+DEBIAN_PYTHON = "/usr/bin/python3"
+PYTHON_CHECK = "import celery, redis, rq; assert redis.VERSION >= (7, 4)"
+
+
+class Versions(NamedTuple):
+    """Other versions are chosen by replacing the interpreter at the start of a command."""
+
+    prefix: str = ""  # of the tests' names
+    interpreter: str = ""
+    replacement: str = ""
+    missing: Optional[str] = None  # why the tests cannot run on this machine
+
+    def covers(self, command: str) -> bool:
+        return command.startswith(self.interpreter)
+
+    def adapt(self, command: str) -> str:
+        return self.replacement + command.removeprefix(self.interpreter)
+
+    def select(self, commands: Dict[str, str]) -> Dict[str, str]:
+        """Leaves out the programs of other languages."""
+        return {name: self.adapt(each) for name, each in commands.items() if self.covers(each)}
+
+
+OLDER = Versions()
+
+
+def newest_python() -> Versions:
+    versions = Versions("newest-python/", DEBIAN_PYTHON)
+    for folder in os.environ.get("KVORUM_PEERS", "").split(":"):
+        if python := shutil.which("python3", path=folder):
+            check = subprocess.run([python, "-c", PYTHON_CHECK], capture_output=True, check=False)
+            if check.returncode == 0:
+                return versions._replace(replacement=os.path.abspath(python))
+    return versions._replace(
+        missing="no python3 with redis-py 7.4 or later, Celery and RQ in KVORUM_PEERS"
+    )
+
+
+def all_versions() -> List[Versions]:
+    return [OLDER, Versions("newest-node/", "node", "node --conditions=newest"), newest_python()]
