@@ -9,9 +9,10 @@ from pathlib import Path
 from typing import Callable, List, Sequence
 
 from applications import promises_test
-from applications.catalog import APPLICATIONS, Application
+from applications.catalog import APPLICATIONS, Application, applications_with
 from applications.running import Running
 from clients.client_programs import install_node_packages
+from clients.versions import OLDER, Versions
 from harness.cluster import NODES, StartedCluster
 from harness.report import Report
 from harness.servers import Endpoint, ServerFailure, StartedServer
@@ -33,7 +34,7 @@ class Trial(contextlib.ExitStack):
     def start(self, nodes: Sequence[Endpoint], own_nodes_die: bool = False) -> None:
         folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="redis-tests-")))
         for application in self._applications:
-            first = APPLICATIONS.index(application)
+            first = [each.name for each in APPLICATIONS].index(application.name)
             pair = [nodes[index % len(nodes)] for index in (first, first + 1)]
             self.running.append(Running(application, pair, folder, own_nodes_die))
             self.callback(self.running[-1].end)
@@ -141,8 +142,9 @@ def while_own_nodes_die(trial: Trial, server_command: str) -> None:
     trial.finish()
 
 
-def run(report: Report, server_command: str) -> None:
-    report.run("harness/promises", promises_test.check)
+def run(report: Report, server_command: str, versions: Versions) -> None:
+    if versions == OLDER:
+        report.run("harness/promises", promises_test.check)
     settings = {"one-node": on_one_node}
     if "kvorum-server" in server_command:
         settings |= {
@@ -152,7 +154,7 @@ def run(report: Report, server_command: str) -> None:
         }
     for setting, play in settings.items():
         prefix = f"applications/{setting}/"
-        wanted = [each for each in APPLICATIONS if report.wants(prefix + each.name)]
+        wanted = [each for each in applications_with(versions) if report.wants(prefix + each.name)]
         if not wanted:
             continue
         if problem := install_node_packages():

@@ -1,8 +1,9 @@
 """The applications. docs/develop/applications.md gives the reason for each promise."""
 
-from typing import NamedTuple, Optional
+from typing import List, NamedTuple, Optional
 
 from applications.promises import Promise
+from clients.versions import OLDER, Versions
 
 PYTHON = "/usr/bin/python3 -B"
 RUBY = "/usr/bin/ruby"
@@ -20,6 +21,8 @@ class Application(NamedTuple):
     options_if_own_nodes_die: str = ""  # of the worker
     # When its connection breaks; it is started again then.
     worker_may_exit: bool = False
+    # Needs a package that is not installed beside the newest libraries.
+    older_only: bool = False
 
 
 APPLICATIONS = [
@@ -47,16 +50,26 @@ APPLICATIONS = [
         f"{PYTHON} rq_jobs.py",
         Promise(lost=1, backlog=True),
         delivers=True,
-        worker=f"{PYTHON} /usr/bin/rq worker --quiet --url $SECOND_URL $QUEUE",
+        worker=f"{PYTHON} -m rq.cli worker --quiet --url $SECOND_URL $QUEUE",
         options_if_own_nodes_die="--worker-class rq.SimpleWorker",  # quick with the backlog
         worker_may_exit=True,
     ),
-    Application("django-cache", f"{PYTHON} django_cache.py"),
+    Application("django-cache", f"{PYTHON} django_cache.py", older_only=True),
     Application("rails-cache", f"{RUBY} rails_cache.rb"),
     Application("express-session", "node express_session.mjs"),
     Application("socket.io", "node socket_io.mjs", Promise(lost=None), delivers=True),
     Application("rate-limiter-flexible", "node rate_limiter.mjs"),
-    Application("limits", f"{PYTHON} moving_window.py"),
+    Application("limits", f"{PYTHON} moving_window.py", older_only=True),
     Application("redlock", "node redlock.mjs"),
     Application("redis-py-lock", f"{PYTHON} redis_py_lock.py"),
 ]
+
+
+def applications_with(versions: Versions) -> List[Application]:
+    return [
+        each._replace(
+            program=versions.adapt(each.program), worker=each.worker and versions.adapt(each.worker)
+        )
+        for each in APPLICATIONS
+        if versions.covers(each.program) and (versions == OLDER or not each.older_only)
+    ]

@@ -18,7 +18,8 @@ def connect(port: int) -> RedisCluster:
         host="127.0.0.1",
         port=port,
         read_from_replicas=True,
-        cluster_error_retry_attempts=50,
+        # Version 7.4 does not pause after a refused connection, so an election takes many attempts.
+        cluster_error_retry_attempts=5000,
         # Version 4.3 fails, with Redis too, when it asks a node for the slots that it has lost.
         dynamic_startup_nodes=False,
     )

@@ -8,17 +8,18 @@ import contextlib
 import json
 import subprocess
 from pathlib import Path
-from typing import Dict, Optional
+from typing import Dict, Iterable, Optional
 
 from clients.client_programs import install_node_packages, run_command
+from clients.versions import Versions
 from harness.cluster import NODES, StartedCluster, eventually
 from harness.processes import spawn
 from harness.report import Report
 
 HERE = Path(__file__).resolve().parent
 LIBRARIES = {
-    "python3-redis": ["/usr/bin/python3", str(HERE / "python_redis_cluster_load.py")],
-    "ioredis": ["node", str(HERE / "ioredis_cluster_load.mjs")],
+    "python3-redis": "/usr/bin/python3 python_redis_cluster_load.py",
+    "ioredis": "node ioredis_cluster_load.mjs",
 }
 # No election but the one that the test causes, even on a busy machine.
 OPTIONS = " --emulate-redis-cluster yes --election-timeout-ms 1000"
@@ -39,8 +40,8 @@ def members(cluster: StartedCluster, node: int, library: str) -> int:
     return replies[-1].integer()
 
 
-def wait_for_progress(cluster: StartedCluster, node: int) -> None:
-    for library in LIBRARIES:
+def wait_for_progress(cluster: StartedCluster, node: int, libraries: Iterable[str]) -> None:
+    for library in libraries:
         wanted = members(cluster, node, library) + PROGRESS
         eventually(
             lambda library=library, wanted=wanted: members(cluster, node, library) >= wanted,
@@ -59,7 +60,7 @@ def judge(cluster: StartedCluster, node: int, loads: Dict[str, subprocess.Popen]
     return "\n".join(problems) or None
 
 
-def through_failover(server_command: str) -> Optional[str]:
+def through_failover(server_command: str, versions: Versions) -> Optional[str]:
     if problem := install_node_packages():
         return problem
     with contextlib.ExitStack() as cleanup:
@@ -69,21 +70,22 @@ def through_failover(server_command: str) -> Optional[str]:
         survivor = (leader + 1) % NODES
         port = cluster.endpoints[survivor].port
         loads = {}
-        for library, words in LIBRARIES.items():
+        for library, command in versions.select(LIBRARIES).items():
             loads[library] = spawn(
-                [*words, "--port", str(port), "--key", library],
+                [*command.split(), "--port", str(port), "--key", library],
+                cwd=HERE,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.DEVNULL,  # redis-py logs each lost connection
             )
             cleanup.callback(loads[library].kill)
-        wait_for_progress(cluster, survivor)
+        wait_for_progress(cluster, survivor, loads)
         if problem := run_command(["redis-cli", "--cluster", "check", f"127.0.0.1:{port}"]):
             return problem
         cluster.kill(leader)
-        wait_for_progress(cluster, survivor)
+        wait_for_progress(cluster, survivor, loads)
         return judge(cluster, survivor, loads)
 
 
-def run(report: Report, server_command: str) -> None:
-    report.run("cluster/redis-cluster-clients", lambda: through_failover(server_command))
+def run(report: Report, server_command: str, versions: Versions) -> None:
+    report.run("cluster/redis-cluster-clients", lambda: through_failover(server_command, versions))

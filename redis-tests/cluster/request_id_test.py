@@ -1,31 +1,39 @@
-"""The retries that docs/develop/retries.md shows, through a proxy that spoils every first answer.
+"""The recipes of docs/develop/retries.md: through lost answers, and without a leader.
 
-It does so only after the request was executed, so each retry would count twice without its id.
+The libraries' own resends are off, so that each retry is the recipe's.
 """
 
+import contextlib
 import re
 import subprocess
+import threading
+from functools import partial
 from pathlib import Path
-from typing import List, Optional
+from typing import Iterator, List
 
-from clients.client_programs import install_node_packages
-from harness.altering_proxy import AlteringProxy
-from harness.cluster import NODES, StartedCluster
+from clients.versions import Versions
+from cluster.probes import PATIENCE_S, call, expect, on_new_cluster
+from harness.altering_proxy import Alter, AlteringProxy
+from harness.cluster import NODES, StartedCluster, eventually
+from harness.processes import spawn
 from harness.report import Report
+from manual import pages
 
 HERE = Path(__file__).resolve().parent
-DOCUMENT = HERE.parent.parent / "docs/develop/retries.md"
 PROGRAMS = {
-    "python3-redis": ("/usr/bin/python3", HERE / "python_redis_retry.py"),
-    "ioredis": ("node", HERE / "ioredis_retry.mjs"),
+    "python3-redis": "/usr/bin/python3 python_redis_retry.py",
+    "ioredis": "node ioredis_retry.mjs",
 }
 # A round is a command and a transaction.
-FAULTS = ["cut", "cut", "timeout", "timeout", "cut", "failover"]
+FAULTS = ["cut", "cut", "TIMEOUT", "TIMEOUT", "TRYAGAIN", "TRYAGAIN", "CLUSTERDOWN", "CLUSTERDOWN"]
+FAULTS += ["NOREPLICAS", "NOREPLICAS", "LOADING", "LOADING", "cut", "failover"]
 ROUNDS = len(FAULTS) // 2
 ANSWER = re.compile(rb"(\*3\r\n\+OK\r\n)?(^:-?\d+\r\n)+\Z", re.MULTILINE)
 
 
 class Spoiler:
+    """Spoils every first answer. The request was executed, so a retry without id counts twice."""
+
     def __init__(self, cluster: StartedCluster, leader: int) -> None:
         self.faults: List[str] = list(FAULTS)
         self._cluster = cluster
@@ -39,36 +47,83 @@ class Spoiler:
         if not self._retry_is_due:
             return data
         fault = self.faults.pop(0)
-        if fault == "timeout":
-            return ANSWER.sub(b"-TIMEOUT outcome unknown\r\n", data)
+        if fault.isupper():
+            return ANSWER.sub(f"-{fault} from the proxy\r\n".encode(), data)
         if fault == "failover":
             self._cluster.kill(self._leader)
         raise ConnectionResetError()
 
 
-def check(server_command: str, interpreter: str, program: Path) -> Optional[str]:
-    example = re.search(r"example: begin\n(.*)\n\S+ example: end", program.read_text(), re.DOTALL)
-    if example is None or example[1] not in DOCUMENT.read_text():
-        return f"{DOCUMENT.name} does not show the example of {program.name}"
-    if interpreter == "node" and (problem := install_node_packages()):
-        return problem
-    cluster = StartedCluster(server_command)
-    try:
-        leader = cluster.leader()
-        asked = (leader + 1) % NODES
-        spoiler = Spoiler(cluster, leader)
-        with AlteringProxy(cluster.endpoints[asked], spoiler.alter) as proxy:
-            words = [interpreter, str(program), str(proxy.endpoint.port), str(ROUNDS)]
-            result = subprocess.run(words, capture_output=True, text=True, timeout=120, check=False)
-        expected = "".join(f"10 0 {10 * (number + 1)}\n" for number in range(ROUNDS))
-        if result.stdout != expected or spoiler.faults:
-            return f"faults left: {spoiler.faults}; answers:\n{result.stdout}{result.stderr}"
-        bob = cluster.ask(asked, "GET", "bob")
-        return None if bob == b"%d" % (10 * ROUNDS) else f"bob has {bob!r}"
-    finally:
-        cluster.end()
+@contextlib.contextmanager
+def running_recipe(
+    command: str, cluster: StartedCluster, node: int, alter: Alter
+) -> Iterator[subprocess.Popen]:
+    """At the end, waits for the program and checks that each write has counted once."""
+    with pages.program_folder() as folder, AlteringProxy(cluster.endpoints[node], alter) as proxy:
+        words, port = command.split(), proxy.endpoint.port
+        pages.write_program(HERE / words[-1], folder, port)
+        words += [str(port), str(ROUNDS)]
+        with spawn(words, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
+            try:
+                yield process
+                answers = process.communicate(timeout=120)[0].splitlines()
+            finally:
+                process.kill()
+    expect("answers", answers, [f"10 0 {10 * (number + 1)}" for number in range(ROUNDS)])
+    expect("bob", cluster.ask(node, "GET", "bob"), b"%d" % (10 * ROUNDS))
 
 
-def run(report: Report, server_command: str) -> None:
-    for library, program in PROGRAMS.items():
-        report.run(f"cluster/request-ids/{library}", lambda p=program: check(server_command, *p))
+def lost_answers(command: str, cluster: StartedCluster) -> None:
+    leader = cluster.leader()
+    spoiler = Spoiler(cluster, leader)
+    with running_recipe(command, cluster, (leader + 1) % NODES, spoiler.alter):
+        pass
+    expect("faults left", spoiler.faults, [])
+
+
+class Outages:
+    """Holds back the answer to the first command, so that the transaction meets an outage too."""
+
+    def __init__(self) -> None:
+        self.refusals = 0
+        self.answered = threading.Event()
+        self.released = threading.Event()
+
+    def alter(self, data: bytes) -> bytes:
+        self.refusals += b"CLUSTERDOWN" in data
+        if ANSWER.search(data):
+            self.answered.set()
+            self.released.wait(PATIENCE_S)
+        return data
+
+    def wait_for_retries(self, process: subprocess.Popen) -> None:
+        wanted = self.refusals + 6  # more than the replies of one transaction
+        eventually(
+            lambda: self.refusals >= wanted or process.poll() is not None, "no retries", PATIENCE_S
+        )
+        expect("exit code without a leader", process.poll(), None)
+
+
+def without_a_leader(command: str, cluster: StartedCluster) -> None:
+    node, other = cluster.followers()
+    leader = cluster.leader()
+    for each in range(NODES):  # every node has joined before the outage
+        call(cluster, each, "SET", "bob", 0)
+    cluster.kill(other)
+    cluster.kill(leader)
+    outages = Outages()
+    with running_recipe(command, cluster, node, outages.alter) as process:
+        outages.wait_for_retries(process)
+        cluster.start(other)
+        expect("the command was answered", outages.answered.wait(PATIENCE_S), True)
+        cluster.kill(other)
+        outages.released.set()
+        outages.wait_for_retries(process)
+        cluster.start(other)
+
+
+def run(report: Report, server_command: str, versions: Versions) -> None:
+    for library, command in versions.select(PROGRAMS).items():
+        for name, body in ("lost-answers", lost_answers), ("no-leader", without_a_leader):
+            test = on_new_cluster(server_command, partial(body, command))
+            report.run(f"cluster/request-ids/{name}/{library}", test)

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Dict, List, NamedTuple, Optional
 
 from clients.client_programs import install_node_packages
+from clients.versions import Versions
 from harness.cluster import NODES, StartedCluster, eventually
 from harness.processes import spawn
 from harness.report import Report
@@ -18,9 +19,9 @@ from harness.report import Report
 HERE = Path(__file__).resolve().parent
 NAME = "cluster/rolling-restart/{}"
 LIBRARIES = {
-    "python3-redis": ["/usr/bin/python3", str(HERE / "python_redis_load.py")],
-    "ioredis": ["node", str(HERE / "ioredis_load.mjs")],
-    "node-redis": ["node", str(HERE / "node_redis_load.mjs")],
+    "python3-redis": "/usr/bin/python3 python_redis_load.py",
+    "ioredis": "node ioredis_load.mjs",
+    "node-redis": "node node_redis_load.mjs",
 }
 # Each load counts so far between two events, so that each event finds it at work.
 PROGRESS = 20
@@ -35,14 +36,15 @@ class Load(NamedTuple):
     process: subprocess.Popen
 
 
-def start_loads(cluster: StartedCluster, libraries: List[str]) -> List[Load]:
+def start_loads(cluster: StartedCluster, libraries: Dict[str, str]) -> List[Load]:
     loads = []
     for library in libraries:
         for node, endpoint in enumerate(cluster.endpoints):
             key = f"{library}:{node}"
-            words = [*LIBRARIES[library], "--port", str(endpoint.port), "--key", key]
+            words = [*libraries[library].split(), "--port", str(endpoint.port), "--key", key]
             process = spawn(
                 words,
+                cwd=HERE,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT,
@@ -111,8 +113,10 @@ def restart_all(cluster: StartedCluster, loads: List[Load]) -> Dict[str, str]:
     return problems
 
 
-def run(report: Report, server_command: str) -> None:
-    libraries = [library for library in LIBRARIES if report.wants(NAME.format(library))]
+def run(report: Report, server_command: str, versions: Versions) -> None:
+    libraries = versions.select(
+        {name: command for name, command in LIBRARIES.items() if report.wants(NAME.format(name))}
+    )
     if not libraries:
         return
     problems: Dict[str, str] = {}
@@ -128,7 +132,7 @@ def run(report: Report, server_command: str) -> None:
                 load.process.kill()
             cluster.end()
 
-    problem = install_node_packages() if libraries != ["python3-redis"] else None
+    problem = install_node_packages() if list(libraries) != ["python3-redis"] else None
     problem = problem or report.problem_of(play)
     for library in libraries:
         report.add(NAME.format(library), problem or problems.get(library) or None)

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Callable, Dict, Iterator, Optional, Sequence, Set
 
 from clients.client_programs import install_node_packages
+from clients.versions import Versions
 from cluster.probes import PATIENCE_S, Wrong, call, expect, on_new_cluster, text
 from harness.cluster import NODES, StartedCluster, eventually
 from harness.processes import spawn
@@ -39,7 +40,11 @@ class Libraries:
     """The programs of programs/, and a worker for Sidekiq."""
 
     def __init__(
-        self, cluster: StartedCluster, cleanup: contextlib.ExitStack, login: Dict[str, str]
+        self,
+        cluster: StartedCluster,
+        versions: Versions,
+        cleanup: contextlib.ExitStack,
+        login: Dict[str, str],
     ) -> None:
         self._cluster = cluster
         self._login = login
@@ -48,8 +53,9 @@ class Libraries:
         # The leader comes first, so that each library also loses the Sentinel that it uses.
         nodes = [cluster.endpoints[node] for node in (cluster.leader(), *cluster.followers())]
         self._sentinels = ",".join(f"{node.host}:{node.port}" for node in nodes)
-        self._programs = {key: self._start(key, command) for key, command in LIBRARIES.items()}
-        self._worker = self._start("sidekiq", WORKER)
+        commands = versions.select(LIBRARIES)
+        self._programs = {key: self._start(key, command) for key, command in commands.items()}
+        self._workers = [self._start("sidekiq", WORKER)] if "sidekiq" in commands else []
 
     def _start(self, key: str, command: str) -> subprocess.Popen:
         process = spawn(
@@ -77,7 +83,7 @@ class Libraries:
 
     def _wait(self, condition: Callable[[], bool], what: str) -> None:
         def checked() -> bool:
-            if any(process.poll() for process in (*self._programs.values(), self._worker)):
+            if any(process.poll() for process in (*self._programs.values(), *self._workers)):
                 raise ServerFailure("a program has failed")
             return condition()
 
@@ -91,14 +97,14 @@ class Libraries:
         return len(self._numbers(key)) > count
 
     def wait_for_progress(self) -> None:
-        before = {key: len(self._numbers(key)) for key in LIBRARIES}
+        before = {key: len(self._numbers(key)) for key in self._programs}
         for key, count in before.items():
             self._wait(partial(self._has_more, key, count + PROGRESS), f"{key} does not go on")
 
     def wait_for_listeners(self) -> None:
         def at_leader() -> bool:
             clients = text(call(self._cluster, self._cluster.leader(), "CLIENT", "LIST"))
-            return all(f" name={key} " in clients for key in LISTENERS)
+            return all(f" name={key} " in clients for key in LISTENERS if key in self._programs)
 
         self._wait(at_leader, f"{LISTENERS} have not moved to the new leader")
 
@@ -108,7 +114,7 @@ class Libraries:
             result = json.loads(process.communicate(timeout=PATIENCE_S)[0].splitlines()[-1])
             expect(f"errors of {key}", result["errors"], [])
             answered[key] = set(range(result["answered"]))
-        jobs = answered.pop("sidekiq")
+        jobs = answered.pop("sidekiq", set())
         for key, numbers in answered.items():
             expect(f"lost writes of {key}", numbers - self._numbers(key), set())
         kept = call(self._cluster, self._cluster.leader(), "LRANGE", "queue:sidekiq-kept", 0, -1)
@@ -120,26 +126,26 @@ class Libraries:
 
 @contextlib.contextmanager
 def at_work(
-    cluster: StartedCluster, kills: int, login: Optional[Dict[str, str]] = None
+    cluster: StartedCluster, versions: Versions, kills: int, login: Optional[Dict[str, str]] = None
 ) -> Iterator[Libraries]:
     if problem := install_node_packages():
         raise ServerFailure(problem)
     with contextlib.ExitStack() as cleanup:
-        libraries = Libraries(cluster, cleanup, login or {})
+        libraries = Libraries(cluster, versions, cleanup, login or {})
         libraries.wait_for_progress()
         yield libraries
         libraries.finish(kills)
 
 
-def killed_leader(cluster: StartedCluster) -> None:
-    with at_work(cluster, kills=1) as libraries:
+def killed_leader(cluster: StartedCluster, versions: Versions) -> None:
+    with at_work(cluster, versions, kills=1) as libraries:
         cluster.kill(cluster.leader())
         libraries.wait_for_progress()
 
 
-def each_leader_ends(cluster: StartedCluster, ways: Sequence[str]) -> None:
+def each_leader_ends(cluster: StartedCluster, versions: Versions, ways: Sequence[str]) -> None:
     """The libraries have to keep, or find again, the nodes that come back."""
-    with at_work(cluster, kills=ways.count("kill")) as libraries:
+    with at_work(cluster, versions, kills=ways.count("kill")) as libraries:
         for way in ways:
             leader = cluster.leader()
             (cluster.kill if way == "kill" else cluster.stop)(leader)
@@ -148,8 +154,8 @@ def each_leader_ends(cluster: StartedCluster, ways: Sequence[str]) -> None:
             libraries.wait_for_progress()
 
 
-def failover_at_each_node(cluster: StartedCluster) -> None:
-    with at_work(cluster, kills=0) as libraries:
+def failover_at_each_node(cluster: StartedCluster, versions: Versions) -> None:
+    with at_work(cluster, versions, kills=0) as libraries:
         for steps_from_leader in range(NODES):
             before = cluster.leader()
             asked = (before + steps_from_leader) % NODES
@@ -159,11 +165,11 @@ def failover_at_each_node(cluster: StartedCluster) -> None:
             libraries.wait_for_progress()
 
 
-def with_the_manuals_rights(cluster: StartedCluster) -> None:
+def with_the_manuals_rights(cluster: StartedCluster, versions: Versions) -> None:
     """Libraries hide some denials, so the nodes are asked for them."""
     rights = re.findall(r"### Rights\n.*?```\n(.*?)```", MANUAL.read_text(), re.DOTALL)[0].split()
     call(cluster, cluster.leader(), "ACL", "SETUSER", "app", "on", ">pw", *DATA_RIGHTS, *rights)
-    with at_work(cluster, 0, {"REDIS_USER": "app", "REDIS_PASSWORD": "pw"}) as libraries:
+    with at_work(cluster, versions, 0, {"REDIS_USER": "app", "REDIS_PASSWORD": "pw"}) as libraries:
         before = cluster.leader()
         call(cluster, before, "SENTINEL", "FAILOVER", NAME)
         eventually(lambda: cluster.leader() != before, "no new leader", PATIENCE_S)
@@ -174,17 +180,17 @@ def with_the_manuals_rights(cluster: StartedCluster) -> None:
         expect("denials", [denial.show() for denial in denials], [])
 
 
-def tests(server_command: str) -> Dict[str, Test]:
-    command = server_command + OPTIONS
+def tests(server_command: str, versions: Versions) -> Dict[str, Test]:
+    def test(body: Callable[..., None], options: str = "") -> Test:
+        return on_new_cluster(server_command + OPTIONS + options, partial(body, versions=versions))
+
     ways = ["kill", "stop"] * 2
     return {
-        "sentinel/libraries/killed-leader": on_new_cluster(command, killed_leader),
-        "sentinel/libraries/kills-and-stops": on_new_cluster(
-            command, partial(each_leader_ends, ways=ways)
-        ),
-        "sentinel/libraries/failover": on_new_cluster(command, failover_at_each_node),
-        "sentinel/libraries/rights": on_new_cluster(command, with_the_manuals_rights),
-        "sentinel/libraries/appear-as-master": on_new_cluster(
-            command + " --appear-as-master yes", partial(each_leader_ends, ways=ways[:2])
+        "sentinel/libraries/killed-leader": test(killed_leader),
+        "sentinel/libraries/kills-and-stops": test(partial(each_leader_ends, ways=ways)),
+        "sentinel/libraries/failover": test(failover_at_each_node),
+        "sentinel/libraries/rights": test(with_the_manuals_rights),
+        "sentinel/libraries/appear-as-master": test(
+            partial(each_leader_ends, ways=ways[:2]), " --appear-as-master yes"
         ),
     }

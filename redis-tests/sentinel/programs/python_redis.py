@@ -34,7 +34,8 @@ def main() -> int:
     addresses = [address.rpartition(":") for address in os.environ["SENTINELS"].split(",")]
     sentinel = Sentinel(
         [(host, int(port)) for host, _, port in addresses],
-        sentinel_kwargs=connection_options(),
+        # By default, version 7.4 tries a dead Sentinel for seconds before it asks the next one.
+        sentinel_kwargs={**connection_options(), "retry": None},
         **connection_options(),
     )
     master = sentinel.master_for(os.environ["SENTINEL_NAME"], client_name=key)

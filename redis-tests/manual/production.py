@@ -1,0 +1,50 @@
+"""Three nodes on loopback with the users and TLS settings of installation.md's production node."""
+
+import json
+import re
+import shlex
+import ssl
+import subprocess
+import tomllib
+from pathlib import Path
+from typing import Any, Dict
+
+from harness.cluster import StartedCluster
+from manual.pages import DOCS, block_with
+
+
+def settings() -> Dict[str, Any]:
+    return tomllib.loads(block_with("operate/installation.md", "toml", "[users]"))
+
+
+def password_of(user: str) -> str:
+    (rules,) = [each for each in settings()["users"]["user"] if each.startswith(f"{user} ")]
+    return re.findall(r" >(\S+)", rules)[0]
+
+
+def configuration(folder: Path) -> str:
+    """StartedCluster adds the ids, addresses and data directories."""
+    page = settings()
+    lines = ["[node]", 'bind = ["127.0.0.1"]', "port = 0"]
+    for section in ("cluster", "users", "tls"):
+        lines.append(f"[{section}]")
+        for key, value in page[section].items():
+            if key not in ("id", "peers", "port"):
+                lines.append(f"{key} = {json.dumps(value)}")
+    return "\n".join(lines).replace("/etc/kvorum/tls", str(folder))
+
+
+def start_cluster(server_command: str, folder: Path) -> StartedCluster:
+    """Leaves the certificates in `folder`. The client's common name is `shop`."""
+    script = DOCS.parent / "scripts/certificates"
+    subprocess.run([script, "--dir", folder, "--client", "shop"], check=True, capture_output=True)
+    tls = ssl.create_default_context(cafile=folder / "ca.crt")
+    tls.check_hostname = False
+    tls.load_cert_chain(
+        (folder / "shop.crt").rename(folder / "client.crt"),
+        (folder / "shop.key").rename(folder / "client.key"),
+    )
+    file = folder / "kvorum.toml"
+    file.write_text(configuration(folder))
+    command = f"{server_command.replace('--port', '--tls-port')} --config {shlex.quote(str(file))}"
+    return StartedCluster(command, tls=tls, user="admin", password=password_of("admin"))
