@@ -4,7 +4,7 @@ import re
 import signal
 from pathlib import Path
 
-from fixture import ManualTest, leader_of, of_page, wait_for, wait_for_output
+from fixture import ManualTest, leader_of, of_page, wait_for, wait_for_output, wait_to_see
 
 CLIENT = ("redis-cli -h 10.0.0.4 --tls --cacert tls/ca.crt --cert tls/client.crt "
           "--key tls/client.key --user shop --pass replace-shop-password --no-auth-warning")
@@ -36,6 +36,8 @@ class Balancer(ManualTest):
         leader = leader_of(nodes)
         lose(leader)
         self.assertNotEqual(clients.pop(leader)[0].process.wait(60), 0)
+        for node in clients:
+            wait_to_see(node, "kvorum-cli set elected yes", "OK")
         for client, name in clients.values():
             self.front.run(f"{CLIENT} rpush {name} job; {CLIENT} incr shop:count")
             wait_for_output(client, "\njob\n")
@@ -43,13 +45,14 @@ class Balancer(ManualTest):
 
     @of_page("operate/checklist.md")
     def test_checklist(self, page):
-        nodes = self.production_cluster('metrics.bind = ["*"]', more_hosts="10.0.0.4")
+        nodes = self.production_cluster('metrics.bind = ["*"]', more_hosts="10.0.0.4", timing="")
         self.assertEqual([nodes[0].option(name) for name in ("fsync", "write-quorum")],
                          ["always", "majority"])
         balancer = self.start_balancer(page["listen kvorum"], nodes)
         lost = self.expect_loss_costs_only_its_clients(nodes, lambda node: node.set_cable("down"))
+        lost.service.stop(signal.SIGKILL)
         lost.set_cable("up")
-        lost.restart()
+        lost.start_service()
         wait_for_output(balancer, "is UP")
         self.expect_loss_costs_only_its_clients(
             nodes, lambda node: node.service.stop(signal.SIGKILL))

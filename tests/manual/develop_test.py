@@ -56,7 +56,7 @@ class Develop(ManualTest):
         self.assertIn("user:1", self.node.send(syntax))
         self.assertIn("other", self.node.send(page["GRACE 8"].replace("position", "OLDEST")))
         seen = self.node.send(page["ACL SETUSER"] + "SET product:1 a\n"
-                              "AUTH indexer 'a long password'\nCHANGES OLDEST")
+                              "AUTH indexer 'a long password'\nCHANGES OLDEST BLOCK 0")
         self.assertIn("product:1", seen)
         self.assertNotIn("user:1", seen)
         self.expect_setting(self.node, page["[wal]"], "keep-for", "3600")

@@ -19,6 +19,7 @@ from common import wait_for  # noqa: E402
 
 CONFIGURATION = "/etc/kvorum/kvorum.toml"
 LOG = "/var/log/kvorum/kvorum.log"
+STEADY = "cluster.election-timeout-ms = 1400"  # a busy machine causes no election
 tested_pages = set()
 
 
@@ -109,14 +110,14 @@ class ManualTest(unittest.TestCase):
         print(f"--- {machine.address}\n{log}")
         self.assertNotRegex(log, "Sanitizer|runtime error")
 
-    def production_cluster(self, settings="", more_hosts="", page=None):
+    def production_cluster(self, settings="", more_hosts="", page=None, timing=STEADY):
         page = page or Page("operate/installation.md")
         nodes = [self.machine(number, Node) for number in (1, 2, 3)]
         nodes[0].run(f"{page['/certificates'].strip()} {more_hosts}")
         for number, node in enumerate(nodes, 1):
             self.hand_certificates(nodes[0], node)
             node.write(CONFIGURATION, page["[users]"])
-            node.edit(f"node.id = {number}\n{settings}")
+            node.edit(f"node.id = {number}\n{timing}\n{settings}")
             node.write("/usr/local/sbin/kvorum-cli", page["#!/bin/sh"], 0o700)
             node.run(page["install -m 640"].replace("systemctl enable --now kvorum", ""))
         for node in nodes:

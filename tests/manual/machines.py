@@ -16,7 +16,6 @@ from pages import ROOT
 PROGRAMS = Path(os.environ.get("KVORUM_PROGRAMS", ROOT / "build/release")).resolve()
 SKIPPED = 77
 UNSHARE = ["unshare", "--map-root-user", "--net", "--pid", "--mount-proc", "--kill-child"]
-ADD_BRIDGE = "ip link add switch up type bridge"
 HOSTS = "127.0.0.1 localhost\n10.0.0.5 new\n10.0.0.6 old\n10.0.0.7 other\n"
 # A machine has its own copy of these folders, with links to all entries but the named ones.
 OWN_ENTRIES = {
@@ -27,18 +26,20 @@ OWN_ENTRIES = {
     "var/lib": ["kvorum", "redis"],
     "var/log": ["kvorum", "redis"],
 }
+PASSED_ON = [f"{name}={value}" for name, value in os.environ.items()
+             if name.endswith("SAN_OPTIONS") or name == "KVORUM_IO_THREADS"]
 numbers = itertools.count()
 
 
 def enter_own_namespaces():
     """Starts this program again as the first process of new namespaces."""
     if "KVORUM_IN_NAMESPACES" not in os.environ:
-        if subprocess.run([*UNSHARE, *ADD_BRIDGE.split()]).returncode != 0:
+        if subprocess.run([*UNSHARE, "true"]).returncode != 0:
             sys.exit(SKIPPED)
         os.environ["KVORUM_IN_NAMESPACES"] = "yes"
         os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, "-B", *sys.argv])
     assert os.getpid() == 1
-    subprocess.run(ADD_BRIDGE.split(), check=True)
+    subprocess.run("ip link add switch up type bridge".split(), check=True)
 
 
 class Program:
@@ -67,6 +68,7 @@ class Machine:
         steps = [f"mount --rbind / {shlex.quote(str(root))}/run/real"]
         steps += [f"mount --rbind {shlex.quote(str(root / name))} /{name}"
                   for name in ("run", *OWN_ENTRIES)]
+        steps.append("mount -o remount,bind,ro /run/real")
         self._holder = subprocess.Popen(
             ["unshare", "--net", "--mount", "sh", "-ec", ";".join([*steps, "echo", "exec cat"])],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -99,9 +101,9 @@ class Machine:
         self.path(name).chmod(mode)
 
     def _shell(self, script):
-        return ["nsenter", f"--target={self._holder.pid}", "--net", "--mount", "env",
+        return ["nsenter", f"--target={self._holder.pid}", "--net", "--mount", "env", "-i",
                 f"HOME={self.path('.')}", f"PATH=/usr/local/sbin:{PROGRAMS}:/usr/sbin:/usr/bin",
-                "no_proxy=*", "bash", "--norc", "-ec",
+                *PASSED_ON, "bash", "--norc", "-ec",
                 f"cd; [ ! -e .variables ] || . ./.variables; set -a\n{script}"]
 
     def run(self, script, typed="", check=True):

@@ -30,14 +30,14 @@ class Operate(ManualTest):
 
     @of_page("operate/troubleshooting.md")
     def test_troubleshooting(self, page):
-        node, *others = self.production_cluster()
+        node, *others = self.production_cluster(timing="")
         for other in others:
             other.set_cable("down")
         wait_to_see(node, page["ALARM"], "(?s)leader_id:0.*ALARM: no leader")
 
     @of_page("operate/upgrading.md")
     def test_upgrading(self, page):
-        nodes = self.production_cluster("cluster.election-timeout-ms = 1500")
+        nodes = self.production_cluster()
         self.assertRegex(nodes[0].run(page["--version"]), r"\d\.\d.*\ncluster_version:\d+")
         for node in nodes:
             node.restart()
