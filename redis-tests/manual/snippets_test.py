@@ -1,7 +1,8 @@
 """The snippets of docs/develop/applications.md, at a follower of a production cluster.
 
 Each program of programs/ reads keys from its input, one on a line. It increments each with the
-snippet's client, and prints one line: the new value, or `error` and the reason.
+snippet's client, and prints one line: the new value, or `error` and the reason. The ioredis program
+sends BLPOP instead if the key ends in `:queue`.
 """
 
 import contextlib
@@ -17,7 +18,7 @@ from typing import Dict, List, Optional
 
 from clients.versions import OLDER, Versions
 from cluster import request_id_test
-from cluster.probes import PATIENCE_S, Wrong, call, expect
+from cluster.probes import PATIENCE_S, Wrong, call, expect, text
 from harness.altering_proxy import AlteringProxy
 from harness.cluster import STALL_S, StartedCluster, eventually
 from harness.processes import spawn
@@ -137,6 +138,19 @@ class Trial:
         self.expect_working("after a broken connection")
         self._expect_counted_once("dropped")
 
+    def abandon_pop(self) -> None:
+        """ioredis's commandTimeout alone leaves the pop waiting, and the next element is lost."""
+
+        def nobody_waits() -> bool:
+            return "blocked_clients:0" in text(call(self._cluster, self._node, "INFO", "clients"))
+
+        for client in self._clients:
+            if client.name == "ioredis":
+                client.increment("queue")
+                expect("a pop past the timeout", client.result().split()[0], "error")
+                eventually(nobody_waits, "the abandoned pop still waits", PATIENCE_S)
+        self.expect_working("after an abandoned pop")
+
     def kill_leader(self) -> None:
         leader = (self._node + 1) % len(self._cluster.endpoints)
         self._cluster.make_leader(leader)
@@ -160,6 +174,7 @@ def count_once(server_command: str, commands: Dict[str, str]) -> None:
         trial.expect_working("after the login")
         trial.pause_node()
         trial.drop_replies()
+        trial.abandon_pop()
         trial.kill_leader()
 
 

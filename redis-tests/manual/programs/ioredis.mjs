@@ -8,5 +8,6 @@ const password = process.env.PASSWORD;
 // From develop/applications.md: the block with "new Redis("
 
 for await (const key of createInterface({ input: process.stdin })) {
-  console.log(await client.incr(key).then(String, (error) => `error ${error}`));
+  const reply = key.endsWith(':queue') ? client.blpop(key, 0) : client.incr(key);
+  console.log(await reply.then(String, (error) => `error ${error}`));
 }
