@@ -10,6 +10,7 @@ import select
 import sys
 import traceback
 
+import redis
 from redis.cluster import RedisCluster
 
 
@@ -19,7 +20,7 @@ def connect(port: int) -> RedisCluster:
         port=port,
         read_from_replicas=True,
         # Version 7.4 does not pause after a refused connection, so an election takes many attempts.
-        cluster_error_retry_attempts=5000,
+        cluster_error_retry_attempts=5000 if redis.VERSION >= (7,) else 50,
         # Version 4.3 fails, with Redis too, when it asks a node for the slots that it has lost.
         dynamic_startup_nodes=False,
     )
