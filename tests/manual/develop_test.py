@@ -63,6 +63,7 @@ class Develop(ManualTest):
 
     @of_page("develop/sentinel.md")
     def test_sentinel(self, page):
+        self.expect_setting(self.node, 'cluster.sentinel-name = "other"', "sentinel-name", "other")
         self.expect_setting(self.node, page["[cluster]"], "sentinel-name", "mymaster")
         self.play(self.node, as_operator(page["get-master-addr"]), any_numbers=True)
         self.assertIn("6379", self.node.send(

@@ -165,6 +165,7 @@ class ManualTest(unittest.TestCase):
         return shown
 
     def expect_setting(self, node, toml, option, value):
+        self.assertNotEqual(node.option(option), value, "the example has nothing to change")
         node.edit(toml)
         node.restart()
         wait_for(f"{option} {value}", lambda: node.option(option) == value)

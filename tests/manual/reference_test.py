@@ -30,7 +30,10 @@ class Reference(ManualTest):
     @of_page("reference/configuration.md")
     def test_configuration(self, page):
         self.try_ways_to_start(page)
-        self.expect_setting(self.node, page["[tls]"], "tls-replication", "yes")
+        self.node.edit("tls.replication = false")
+        self.node.edit(page["[tls]"])
+        self.node.restart()
+        self.assertEqual(self.node.option("tls-replication"), "yes")
         for_all, own = (line.partition("#")[0] for line in page.lines("maxmemory own"))
         self.node.send(for_all)
         text = self.node.path(CONFIGURATION).read_text()
