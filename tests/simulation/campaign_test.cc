@@ -54,7 +54,7 @@ TEST(SeedTest, TheFirstSeedsBreakNoPromise) {
 // catches up on a small disk (615), a follower does not know its restarted leader as a member
 // (621012), damage removes a membership (621370), a leader removes itself while a read waits
 // (3311146), and a node is killed inside its first write (7400471).
-TEST(SeedTest, SeedsThatFailedOncePass) {
+TEST(SeedTest, SeedsOfRareCasesPass) {
   for (const uint64_t seed : {615, 600629, 601441, 601735, 602588, 621012, 621370, 2601912, 3100098,
                               3201160, 3201367, 1225001411, 1232003571}) {
     Parameters parameters = Parameters::draw(seed);

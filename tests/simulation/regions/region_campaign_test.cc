@@ -44,7 +44,7 @@ TEST(RegionSeedTest, TheFirstSeedsBreakNoPromise) {
   EXPECT_GT(run_region_seeds(1, 8).operations, 1000u);
 }
 
-TEST(RegionSeedTest, SeedsThatFailedOncePass) {
+TEST(RegionSeedTest, SeedsOfRareCasesPass) {
   // A removed node on a full disk kept links over which it sent nothing.
   EXPECT_GT(run_region_seeds(64260, 1).operations, 0u);
   // A rebuild listed a change as refused that its own region had overwritten.
