@@ -106,7 +106,7 @@ foreach(test IN ITEMS ${operating_tests}
                       live_reading.Healthy live_reading.Damaged
                       archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
-                      memory_limit.Changes
+                      memory_limit.CatchUp memory_limit.Changes
                       dump.Standalone dump.Members dump.LargeKeys
                       archive_start.Standalone archive_start.Members archive_start.Histories
                       edited_files.Users edited_files.Options live_changes.UnderLoad

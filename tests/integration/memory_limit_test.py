@@ -38,13 +38,17 @@ class UnderLoad(ContainerTest):
         if not SANITIZED:  # a sanitizer takes more than the data
             self.assertLess(max(map(peak_mb, self.nodes)), LIMIT_MB)
 
+
+class CatchUp(ContainerTest):
     def test_a_follower_catches_up_from_the_log(self):
         self.make_nodes(3, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory-policy", "allkeys-lru")
         self.run_first(3)
         self.nodes[2].stop()
         with contextlib.closing(wait_for(self.serving_connection, "a leader")) as connection:
-            for number in range(5000):
-                self.assertFalse(connection.command("SET", number, "v" * 30_000).is_error)
+            for first in range(0, 5000, 20):  # in pipelines, so that they share their syncs
+                for number in range(first, first + 20):
+                    connection.send(b"SET", b"%d" % number, b"v" * 30_000)
+                self.assertEqual([connection.read().body for _ in range(20)], [b"OK"] * 20)
         self.run_first(3)
         if not SANITIZED:
             self.assertLess(peak_mb(self.nodes[2]), LIMIT_MB * 3 / 4)
