@@ -70,7 +70,7 @@ def running_recipe(
             finally:
                 process.kill()
     expect("answers", answers, [f"10 0 {10 * (number + 1)}" for number in range(ROUNDS)])
-    expect("bob", cluster.ask(node, "GET", "bob"), b"%d" % (10 * ROUNDS))
+    expect("bob", cluster.ask(node, "GET", "shop:bob"), b"%d" % (10 * ROUNDS))
 
 
 def lost_answers(command: str, cluster: StartedCluster) -> None:
@@ -108,7 +108,7 @@ def without_a_leader(command: str, cluster: StartedCluster) -> None:
     node, other = cluster.followers()
     leader = cluster.leader()
     for each in range(NODES):  # every node has joined before the outage
-        call(cluster, each, "SET", "bob", 0)
+        call(cluster, each, "SET", "shop:bob", 0)
     cluster.kill(other)
     cluster.kill(leader)
     outages = Outages()

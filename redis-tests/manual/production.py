@@ -17,9 +17,13 @@ def settings() -> Dict[str, Any]:
     return tomllib.loads(block_with("operate/installation.md", "toml", "[users]"))
 
 
-def password_of(user: str) -> str:
+def rules_of(user: str) -> str:
     (rules,) = [each for each in settings()["users"]["user"] if each.startswith(f"{user} ")]
-    return re.findall(r" >(\S+)", rules)[0]
+    return rules.removeprefix(user)
+
+
+def password_of(user: str) -> str:
+    return re.findall(r" >(\S+)", rules_of(user))[0]
 
 
 def configuration(folder: Path) -> str:

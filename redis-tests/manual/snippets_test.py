@@ -1,6 +1,6 @@
 """The snippets of docs/develop/applications.md, at a follower of a production cluster.
 
-Each program of programs/ reads keys from its input, one on a line. It increments each with the
+Each of its programs reads keys from its input, one on a line. It increments each with the
 snippet's client, and prints one line: the new value, or `error` and the reason. The ioredis program
 sends BLPOP instead if the key ends in `:queue`.
 """
@@ -8,25 +8,19 @@ sends BLPOP instead if the key ends in `:queue`.
 import contextlib
 import os
 import re
-import select
 import signal
-import subprocess
 import time
 from functools import partial
-from pathlib import Path
 from typing import Dict, List, Optional
 
 from clients.versions import OLDER, Versions
-from cluster import request_id_test
 from cluster.probes import PATIENCE_S, Wrong, call, expect, text
-from harness.altering_proxy import AlteringProxy
 from harness.cluster import STALL_S, StartedCluster, eventually
-from harness.processes import spawn
 from harness.report import Report
-from harness.servers import Endpoint
 from manual import pages, production
+from manual.advice_test import JOBS, SUBSCRIBERS
+from manual.client import PROGRAMS, Client
 
-PROGRAMS = Path(__file__).resolve().parent / "programs"
 LIBRARIES = {
     "redis-py": "/usr/bin/python3 python_redis.py",
     "ioredis": "node ioredis.mjs",
@@ -36,57 +30,6 @@ LIBRARIES = {
 }
 GO = {"go-redis": "go go_redis.go"}
 PAUSE_S = 3.0  # longer than the snippets' timeouts
-
-
-def build_go(source: Path) -> Path:
-    """Debian has only go-redis 5. The snippet marks the line that it does not understand."""
-    source.write_text(re.sub(r".*// omit in version 5\n", "", source.read_text()))
-    environment = {**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode"}
-    subprocess.run(["go", "build", source.name], cwd=source.parent, env=environment, check=True)
-    return source.with_suffix("")
-
-
-class Client:
-    """One program, behind a proxy that can close its connection in place of the next reply."""
-
-    def __init__(
-        self, name: str, command: str, node: Endpoint, folder: Path, cleanup: contextlib.ExitStack
-    ) -> None:
-        self.name = name
-        self.drop_next_reply = False
-        proxy = cleanup.enter_context(AlteringProxy(node, self._alter))
-        words = command.split()
-        pages.write_program(PROGRAMS / words[-1], folder, proxy.endpoint.port)
-        self._log = folder / f"{name}.log"
-        self._process = spawn(
-            [build_go(folder / words[-1])] if name in GO else words,
-            cwd=folder,
-            env={**os.environ, "PASSWORD": production.password_of("shop")},
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-            stderr=cleanup.enter_context(self._log.open("w")),
-            bufsize=0,
-        )
-        cleanup.callback(self._process.wait)
-        cleanup.callback(self._process.kill)
-
-    def _alter(self, data: bytes) -> bytes:
-        if self.drop_next_reply:
-            self.drop_next_reply = False
-            raise ConnectionResetError()
-        return data
-
-    def key(self, counter: str) -> str:
-        return f"shop:{self.name}:{counter}"
-
-    def increment(self, counter: str) -> None:
-        self._process.stdin.write(f"{self.key(counter)}\n".encode())
-
-    def result(self) -> str:
-        ready = select.select([self._process.stdout], [], [], PATIENCE_S)[0]
-        if not ready or not (line := self._process.stdout.readline()):
-            raise Wrong(f"{self.name} printed nothing\n{self._log.read_text()[-1500:]}")
-        return line.decode().strip()
 
 
 class Trial:
@@ -179,8 +122,8 @@ def count_once(server_command: str, commands: Dict[str, str]) -> None:
 
 
 def every_block_has_a_program() -> Optional[str]:
-    files = [PROGRAMS / each.split()[-1] for each in (LIBRARIES | GO).values()]
-    files += [request_id_test.HERE / each.split()[-1] for each in request_id_test.PROGRAMS.values()]
+    commands = [each for group in (LIBRARIES, GO, JOBS, SUBSCRIBERS) for each in group.values()]
+    files = [PROGRAMS / each.split()[-1] for each in commands]
     sources = "".join(map(pages.filled_in, files))
     for page in ("develop/applications.md", "develop/retries.md"):
         for block in pages.blocks(page, r"(?!toml|conf|console|text|sh)\w+"):

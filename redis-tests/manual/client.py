@@ -1,0 +1,67 @@
+"""A running program of programs/, with the manual's blocks filled in."""
+
+import contextlib
+import os
+import re
+import select
+import subprocess
+from pathlib import Path
+
+from cluster.probes import PATIENCE_S, Wrong
+from harness.altering_proxy import AlteringProxy
+from harness.processes import spawn
+from harness.servers import Endpoint
+from manual import pages, production
+
+PROGRAMS = Path(__file__).resolve().parent / "programs"
+
+
+def build_go(source: Path) -> Path:
+    """Debian has only go-redis 5. The snippet marks the line that it does not understand."""
+    source.write_text(re.sub(r".*// omit in version 5\n", "", source.read_text()))
+    environment = {**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode"}
+    subprocess.run(["go", "build", source.name], cwd=source.parent, env=environment, check=True)
+    return source.with_suffix("")
+
+
+class Client:
+    """One program, behind a proxy that can close its connection in place of the next reply."""
+
+    def __init__(
+        self, name: str, command: str, node: Endpoint, folder: Path, cleanup: contextlib.ExitStack
+    ) -> None:
+        self.name = name
+        self.drop_next_reply = False
+        proxy = cleanup.enter_context(AlteringProxy(node, self._alter))
+        words = command.split()
+        pages.write_program(PROGRAMS / words[-1], folder, proxy.endpoint.port)
+        self._log = folder / f"{name}.log"
+        self._process = spawn(
+            [build_go(folder / words[-1])] if words[0] == "go" else words,
+            cwd=folder,
+            env={**os.environ, "PASSWORD": production.password_of("shop")},
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=cleanup.enter_context(self._log.open("w")),
+            bufsize=0,
+        )
+        cleanup.callback(self._process.wait)
+        cleanup.callback(self._process.kill)
+
+    def _alter(self, data: bytes) -> bytes:
+        if self.drop_next_reply:
+            self.drop_next_reply = False
+            raise ConnectionResetError()
+        return data
+
+    def key(self, counter: str) -> str:
+        return f"shop:{self.name}:{counter}"
+
+    def increment(self, counter: str) -> None:
+        self._process.stdin.write(f"{self.key(counter)}\n".encode())
+
+    def result(self) -> str:
+        ready = select.select([self._process.stdout], [], [], PATIENCE_S)[0]
+        if not ready or not (line := self._process.stdout.readline()):
+            raise Wrong(f"{self.name} printed nothing\n{self._log.read_text()[-1500:]}")
+        return line.decode().strip()
