@@ -50,6 +50,11 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
     host_.log(LogLevel::kInfo,
               "a restored data directory: its cluster is founded anew when all other nodes "
               "are up with empty ones");
+  } else if (!names_peers(options_)) {
+    return absl::FailedPreconditionError(
+        base::concat(directory_->path,
+                     ": this directory was made for a cluster that it has not joined yet; list "
+                     "the other nodes in peers, or empty it for a standalone node"));
   } else {
     host_.log(LogLevel::kInfo, "not a member of a cluster yet: waiting for its other nodes");
   }

@@ -1,5 +1,6 @@
 """kvorum-ctl with real servers; see container_fixture.py."""
 
+import subprocess
 import unittest
 
 from container_fixture import ContainerTest
@@ -53,8 +54,30 @@ class Members(ContainerTest):
         wait_for(lambda: "lost" in str(self.nodes[1].ask("MEMBER", "LIST")), "one is lost")
         self.assertIn("would leave no majority; node 1 is lost",
                       self.ctl("members", "--timeout", "2", self.peer_list(3), code=1))
+        wrong_login = ["--user", "nobody", "--timeout", "0"]
+        self.assertIn("WRONGPASS", self.ctl("members", *wrong_login, self.peer_list(3), code=1))
         self.run_first(3)
         self.assertIn("the members are", self.ctl("members", self.peer_list(3)))
+
+    def test_restarts_wait_for_the_write_quorum(self):
+        self.make_nodes(5, "--write-quorum", "4")
+        self.run_first(5)
+        self.nodes[0].stop()
+        wait_for(lambda: "lost" in str(self.nodes[1].ask("MEMBER", "LIST")), "one is lost")
+        self.assertIn("would leave no write quorum; node 1 is lost",
+                      self.ctl("members", "--timeout", "2", self.peer_list(5), code=1))
+
+    def test_a_node_that_waited_for_peers_says_why_it_cannot_start_alone(self):
+        self.make_nodes(3)
+        self.put(self.nodes, "peers", self.peer_list(3))
+        self.nodes[0].start()
+        wait_for(lambda: "waiting for its other nodes" in self.nodes[0].log(), "it waits")
+        self.nodes[0].stop()
+        self.put(self.nodes, "peers", self.peer_list(1))
+        alone = subprocess.run(self.nodes[0].command, capture_output=True, text=True, timeout=60)
+        self.assertEqual(alone.returncode, 1)
+        self.assertIn("a cluster that it has not joined", alone.stdout + alone.stderr)
+        self.run_first(3)
 
 
 class Ready(ContainerTest):

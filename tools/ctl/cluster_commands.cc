@@ -21,22 +21,24 @@ using std::chrono::seconds;
 using std::chrono::steady_clock;
 
 // Long enough for an election, or for a node that is just restarting.
-constexpr seconds kShortPatience{10};
+constexpr seconds kShortTimeout{10};
 
 void say(std::string_view line) { std::cout << line << '\n' << std::flush; }
 
-// Repeats `attempt` while it fails with kUnavailable, and for a short time after a refusal.
-absl::Status keep_trying(seconds patience, absl::FunctionRef<absl::Status()> attempt) {
+// Repeats `attempt` while a node is unavailable or may still lack a new password, and for a short
+// time after a refusal.
+absl::Status keep_trying(seconds timeout, absl::FunctionRef<absl::Status()> attempt) {
   const steady_clock::time_point begin = steady_clock::now();
-  absl::Status said;
+  absl::Status last_said;
   for (;;) {
     absl::Status status = attempt();
     const auto waited = steady_clock::now() - begin;
     // A refusal may rest on a node that is about to return.
-    const bool may_pass = absl::IsUnavailable(status) ||
-                          (absl::IsFailedPrecondition(status) && waited < kShortPatience);
-    if (!may_pass || waited >= patience) return status;
-    if (std::exchange(said, status) != status) say(base::concat("waiting: ", status.message()));
+    const bool retry = absl::IsUnavailable(status) || absl::IsUnauthenticated(status) ||
+                       (absl::IsFailedPrecondition(status) && waited < kShortTimeout);
+    if (!retry || waited >= timeout) return status;
+    if (std::exchange(last_said, status) != status)
+      say(base::concat("waiting: ", status.message()));
     std::this_thread::sleep_for(std::chrono::milliseconds(500));
   }
 }
@@ -46,17 +48,17 @@ struct ReachedCluster {
   ClusterState state;
 };
 
-// Through the first node that has a leader.
+// Through the first node that has a leader. kUnavailable only if all nodes are.
 absl::StatusOr<ReachedCluster> reach_cluster(const Options& options,
                                              const std::vector<std::string>& addresses) {
-  absl::Status first_error;
+  absl::Status unavailable, refusal;
   for (const std::string& address : addresses) {
     absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
     absl::StatusOr<ClusterState> state = node.ok() ? node->read_cluster() : node.status();
     if (state.ok()) return ReachedCluster{*std::move(node), *std::move(state)};
-    first_error.Update(state.status());
+    (absl::IsUnavailable(state.status()) ? unavailable : refusal).Update(state.status());
   }
-  return first_error;
+  return refusal.ok() ? unavailable : refusal;
 }
 
 // Each step is chosen by what the leader reports then, so an interrupted run can be repeated.
@@ -100,16 +102,16 @@ absl::Status change_members(const Options& options) {
       if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
     }
   }
-  // A run that changes no list may be the first of Argo CD, or belong to the upgrade that repairs
-  // the cluster, and must not block that.
+  // If the list is unchanged, a cluster that is down is no error: this may be Argo CD's first sync,
+  // or the upgrade that repairs it.
   const bool same_list = present->empty() || *present == options.nodes;
   const bool before_restarts = !options.option_dir.empty() && same_list;
   if (before_restarts) {
-    const seconds patience = present->empty() ? seconds(0) : kShortPatience;
-    const absl::Status status = keep_trying(std::min(patience, options.timeout), [&] {
+    const seconds timeout = present->empty() ? seconds(0) : kShortTimeout;
+    const absl::Status status = keep_trying(std::min(timeout, options.timeout), [&] {
       return reach_cluster(options, addresses).status();
     });
-    if (!status.ok()) {
+    if (absl::IsUnavailable(status)) {
       say(base::concat("no leader answers, so the members stay as they are: ", status.message()));
       return absl::OkStatus();
     }

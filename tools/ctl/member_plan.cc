@@ -21,7 +21,7 @@ std::vector<std::string> unfit_nodes(const ClusterState& cluster, const PeerList
     const Member* member = find_member(cluster, id);
     if (member != nullptr && member->is_online_voter()) continue;
     phrases.push_back(base::concat("node ", id, " is ",
-                                   member == nullptr           ? "no member"
+                                   member == nullptr           ? "not a member"
                                    : member->state != "online" ? member->state
                                                                : "not yet a voter"));
   }
@@ -84,9 +84,10 @@ absl::Status check_restarts(const ClusterState& cluster) {
     --remaining;
     reasons += base::concat("; node ", member.id, " is ", member.state);
   }
-  if (reasons.empty() || remaining > voters / 2) return absl::OkStatus();
-  return absl::UnavailableError(
-      base::concat("a restart of node ", last_online, " would leave no majority", reasons));
+  const bool majority = remaining > voters / 2;
+  if (reasons.empty() || (majority && remaining >= cluster.min_voters)) return absl::OkStatus();
+  return absl::UnavailableError(base::concat("a restart of node ", last_online, " would leave no ",
+                                             majority ? "write quorum" : "majority", reasons));
 }
 
 absl::Status check_members(const ClusterState& cluster, const PeerList& wanted) {
@@ -94,7 +95,8 @@ absl::Status check_members(const ClusterState& cluster, const PeerList& wanted) 
   if (!unfit.empty()) return absl::UnavailableError(unfit.front());
   for (const Member& member : cluster.members) {
     if (wanted.contains(member.id)) continue;
-    return absl::UnavailableError(base::concat("node ", member.id, " is a member too"));
+    return absl::UnavailableError(
+        base::concat("node ", member.id, " is a member, but not in the list"));
   }
   return absl::OkStatus();
 }

@@ -26,7 +26,7 @@ struct ClusterState {
 };
 
 // The next command; empty if the members are those of `wanted`. kFailedPrecondition if a removal is
-// needed and not safe. That is judged by where all steps end, so none is made in vain.
+// needed and not safe. Safety is checked for the final list, before the first removal.
 [[nodiscard]] absl::StatusOr<Command> next_member_command(const ClusterState& cluster,
                                                           const PeerList& wanted);
 

@@ -13,7 +13,7 @@ namespace kvorum::ctl {
 namespace {
 
 // Longer than a command waits for a leader, by default.
-constexpr std::chrono::seconds kNodeSilence{7};
+constexpr std::chrono::seconds kReplyTimeout{7};
 
 ClusterState::Member member_of(const resp::Reply& fields) {
   ClusterState::Member member;
@@ -27,11 +27,18 @@ ClusterState::Member member_of(const resp::Reply& fields) {
   return member;
 }
 
+absl::StatusCode code_of_error(std::string_view text) {
+  if (text.starts_with("WRONGPASS")) return absl::StatusCode::kUnauthenticated;
+  const bool refused =
+      text.starts_with("ERR") || text.starts_with("NOPERM") || text.starts_with("NOAUTH");
+  return refused ? absl::StatusCode::kFailedPrecondition : absl::StatusCode::kUnavailable;
+}
+
 }  // namespace
 
 NodeClient::NodeClient(std::string address)
     : address_(std::move(address)),
-      connection_(std::make_unique<client::Connection>(kNodeSilence)) {}
+      connection_(std::make_unique<client::Connection>(kReplyTimeout)) {}
 
 absl::StatusOr<NodeClient> NodeClient::open(client::ServerOptions login,
                                             const std::string& address) {
@@ -59,12 +66,7 @@ absl::StatusOr<resp::Reply> NodeClient::ask(const Command& command) {
   }
   resp::Reply& reply = replies.front();
   if (reply.type != resp::Reply::Type::kError) return std::move(reply);
-  // Not among these is WRONGPASS: a new password reaches the nodes one by one.
-  const bool lasts = reply.text.starts_with("ERR") || reply.text.starts_with("NOPERM") ||
-                     reply.text.starts_with("NOAUTH");
-  return absl::Status(
-      lasts ? absl::StatusCode::kFailedPrecondition : absl::StatusCode::kUnavailable,
-      base::concat(address_, ": ", reply.text));
+  return absl::Status(code_of_error(reply.text), base::concat(address_, ": ", reply.text));
 }
 
 absl::StatusOr<int64_t> NodeClient::read_number_option(const std::string& name) {

@@ -1,5 +1,5 @@
 // A connection to one node, logged in. Every call blocks. Errors begin with the node's address, and
-// are kUnavailable where another attempt may succeed.
+// are kUnavailable if the node is down or has no leader, and kUnauthenticated for a wrong password.
 #pragma once
 
 #include <memory>

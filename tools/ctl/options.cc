@@ -53,7 +53,7 @@ const std::string_view kHelp =
        kvorum-ctl check [OPTION]... [LIST]
        kvorum-ctl --help | --version
 
-Does for a cluster what its containers need. LIST has the form of the server's option peers:
+Checks a node or a cluster, and changes the members. LIST has the form of the server's option peers:
 1=a:6379,2=b:6379,3=c:6379.
 
 ready  asks the node on this machine whether it can serve clients, at its metrics PORT. Without
@@ -67,9 +67,9 @@ check  waits until the nodes of LIST are the members, and each is a reachable vo
          password and serves a linearizable read.
 
 --option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
-         and its file peers is the LIST of check. For members, peers lists the present nodes.
-         If LIST is the same, a cluster that does not answer is no error, but one is that would lose
-         its majority while the nodes restart, the highest id first.
+         and its file peers lists the current nodes, which are the default LIST of check. If peers
+         is missing or equals LIST, members prepares a rolling update: it succeeds if no leader
+         answers, and fails if restarting the nodes, highest id first, would stop the writes.
 
 --timeout  SECONDS to wait for a leader, a login or a node. Default: 180.
 

@@ -51,7 +51,7 @@ std::vector<Row> node_rows() {
         "Maximum number of client connections."},
        &Options::maxclients},
       {{"node", "option-dir", "", kString, false, false, 0, 0, "",
-        "Directory with one file for each option, such as a secret. Changes apply while running."},
+        "Directory with one file for each option, such as a secret. New secrets need no restart."},
        &Options::option_dir},
       {{"node", "memory-limit", "", kBytes, false, false, 0, kNoLimit, "",
         "Memory of the container, from which maxmemory and the buffers get their defaults; 0: "

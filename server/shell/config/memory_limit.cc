@@ -81,7 +81,7 @@ absl::Status apply_memory_limit(OptionTable& options) {
     if (usual != 0 && usual <= value) continue;
     const std::string text = std::to_string(value);
     if (!options.has_origin(option)) CHECK(options.set(option, text).ok()) << option.name;
-    // A default, so that a new limit is no edit that applies to the whole cluster at once.
+    // Set as a default, because an edited value would apply to all nodes at once.
     options.set_own_default(option, text);
   }
   return absl::OkStatus();

@@ -30,7 +30,7 @@ absl::Status add_option_file(const ConfigFiles& files, const std::string& path,
   const std::string_view value = value_of_file(*text);
   // A file that was cut short, or filled from an unset variable, must not open the node to all.
   if (value.empty() && option->secret && !option->name.ends_with("previous-secret")) {
-    return absl::InvalidArgumentError("it is empty; remove it to have none");
+    return absl::InvalidArgumentError("it is empty; remove the file to run without this secret");
   }
   OptionTable scratch;
   if (absl::Status status = scratch.set(*option, value); !status.ok()) return status;
