@@ -5,7 +5,7 @@
 #   KVORUM_IMAGE         the image, if it is not kvorum:local
 #   KVORUM_MEMORY        each node's memory limit, such as 512mb; maxmemory follows from it
 #   KVORUM_OPTIONS       a directory with one file for each option, such as requirepass,
-#                        cluster-secret or peers; running nodes take its changes
+#                        cluster-secret or peers; running nodes apply new secrets
 #   KVORUM_FIVE          1 also starts nodes 4 and 5, which the file peers must list
 #   KVORUM_ARCHIVE       the archive: /archive, or a remote of rclone
 #   KVORUM_RESTORE_FROM  the archive to start from if no node has data

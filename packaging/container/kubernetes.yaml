@@ -1,6 +1,6 @@
 # Three nodes. The Secret "kvorum" has to exist, with the key kvorum.toml: see docs/operate/containers.md.
 # The Secret "kvorum-options" is optional. Its keys are options, such as requirepass and
-# cluster-secret. They override kvorum.toml, and running nodes take their changes.
+# cluster-secret. They override kvorum.toml, and running nodes apply new secrets.
 # To change the number of nodes, use the Helm chart instead.
 
 # For clients. Any node takes any command.
@@ -80,7 +80,7 @@ metadata:
   name: kvorum
 spec:
   serviceName: kvorum-nodes
-  # Changing this number does not change the members: that takes --peers and MEMBER ADD or REMOVE.
+  # Do not change this number: the members would not follow.
   replicas: 3
   # One pod alone never becomes ready, so all are started at once. Updates still go one by one.
   podManagementPolicy: Parallel

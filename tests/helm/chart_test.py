@@ -102,7 +102,8 @@ class Chart(unittest.TestCase):
         self.assertNotEqual(chart.template, Rendered({"users": ["a on >1"]}).template)
 
     def test_secrets_are_generated_unless_given(self):
-        first, second = (Rendered({"auth": {"password": "p"}}).one("Secret") for _ in range(2))
+        first, second = (Rendered({"auth": {"password": "p"}}).one("Secret", "kvorum")
+                         for _ in range(2))
         self.assertEqual(base64.b64decode(first["data"]["requirepass"]), b"p")
         self.assertNotEqual(first["data"]["cluster-secret"], second["data"]["cluster-secret"])
 
@@ -119,6 +120,9 @@ class Chart(unittest.TestCase):
         chart = Rendered(EVERYTHING)
         self.assertEqual([each["optional"] for each in option_sources(chart.template)], [False] * 3)
         self.assertEqual([each["optional"] for each in option_sources(chart.hooks[0])], [True] * 3)
+        for pod, optional in ((chart.template, False), (chart.hooks[0], True)):
+            (tls,) = [each for each in pod["spec"]["volumes"] if each["name"] == "tls"]
+            self.assertEqual(tls["secret"]["optional"], optional)
 
     def test_hooks_match_only_the_network_policy(self):
         chart = Rendered(EVERYTHING)

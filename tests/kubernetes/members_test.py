@@ -17,9 +17,8 @@ class Members(KubernetesTest):
                 self.release.refused_upgrade(replicas=2)
             finally:
                 self.namespace.signal("kvorum-1", "CONT")
-            reason = self.namespace.kubectl("logs", "job/kvorum-members").stdout.strip()
-            print(f"    the reason: {reason}")
-            self.assertTrue(reason)
+            reason = self.namespace.kubectl("logs", "job/kvorum-members").stdout
+            self.assertIn("no node is removed", reason)
             self.wait_for_voters(3)
         self.scale("the same shrink with all nodes up", 2)
 
@@ -34,8 +33,11 @@ class Members(KubernetesTest):
             self.release.helm("rollback", "--wait")
             self.wait_for_voters(3)
 
-    def test_one_node_grows_to_three(self):
-        self.install_under_load(replicas=1)
+    def test_one_node_loses_its_last_user_and_grows_to_three(self):
+        self.install_under_load(replicas=1, users=["shop on >password"])
         self.release.helm("test")
+        with self.step("remove the last user"):
+            self.release.upgrade(users=[])
+        self.assertEqual(self.node("kvorum-1").acl_users(), ["default"])
         self.scale("grow", 3)
         self.release.helm("test")

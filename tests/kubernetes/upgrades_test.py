@@ -9,6 +9,10 @@ class Upgrades(KubernetesTest):
         self.install_under_load(hookTimeoutSeconds=20)
         self.assertIn("the chart's own Secret",
                       self.release.refused_upgrade(auth={"existingSecret": "kvorum"}))
+        self.namespace.create_secret("echoed", {"requirepass": "password\n"})
+        self.assertIn("line end", self.release.refused_upgrade(auth={"existingSecret": "echoed"}))
+        self.assertIn("cannot change the volumes",
+                      self.release.refused_upgrade(replicas=2, persistence={"size": "20Gi"}))
         with self.step("upgrade while a pod hangs"):
             self.upgrade_while_a_pod_hangs()
         with self.step("bad setting and rollback"):
@@ -29,9 +33,8 @@ class Upgrades(KubernetesTest):
         self.wait_for_voters(3)
 
     def roll_back_a_bad_setting(self):
-        self.release.upgrade()
         self.release.start_upgrade(settings={"no-such-option": 1})
         wait_until("the last pod has exited", lambda: "no-such-option" in self.namespace.kubectl(
             "logs", "kvorum-3", check=False).stdout)
-        self.release.helm("rollback", "--wait")
+        self.release.helm("rollback", "1", "--wait")
         self.wait_for_voters(3)

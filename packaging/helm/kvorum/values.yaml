@@ -87,7 +87,7 @@ secretSettings: ""
 
 # As in a container. Without a value for CPU, a node requests 1. Without one for memory, it has a
 # limit of 1Gi. The memory request defaults to the limit, and maxmemory follows from the limit, which
-# must be at least 128Mi, 160Mi with an archive, or 320Mi with rclone.
+# must be at least 96Mi, 160Mi with an archive, or 320Mi with rclone, also for restoreFrom.
 # For no limit, give only requests.memory.
 resources: {}
 
@@ -136,6 +136,8 @@ hookTimeoutSeconds: 240
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
+# An existing account, for example one that grants access to the archive's bucket.
+serviceAccountName: ""
 podLabels: {}
 podAnnotations: {}
 # On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
@@ -153,5 +155,3 @@ hookAnnotations: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
-# An existing account, for example one that grants access to the archive's bucket.
-serviceAccountName: ""

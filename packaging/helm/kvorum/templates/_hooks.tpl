@@ -1,8 +1,8 @@
 {{/*
 The `spec` of a pod that runs kvorum-ctl. Takes (list ROOT SUBCOMMAND ARGUMENT...).
 
-A hook before an upgrade or a rollback meets the nodes in a neighbouring stage of tls.mode. So it
-uses TLS from `peers` on, whose neighbours both accept TLS, and plain text before that.
+The nodes may be one tls.mode ahead of the hook, or behind it. So it uses TLS for `peers` and `only`,
+and plain text otherwise.
 */}}
 {{- define "kvorum.hookPodSpec" -}}
 {{- $root := first . -}}
@@ -32,7 +32,7 @@ containers:
       {{- end }}
     resources:
       requests: {cpu: 50m, memory: 64Mi}
-      limits: {memory: 64Mi}
+      limits: {cpu: 200m, memory: 64Mi}
     volumeMounts:
       - {name: options, mountPath: /run/kvorum/options, readOnly: true}
       {{- if $tls }}
@@ -41,7 +41,7 @@ containers:
 volumes:
   {{- include "kvorum.optionsVolume" (list $root true) | nindent 2 }}
   {{- if $tls }}
-  {{- include "kvorum.tlsVolume" $root | nindent 2 }}
+  {{- include "kvorum.tlsVolume" (list $root true) | nindent 2 }}
   {{- end }}
 {{- end -}}
 

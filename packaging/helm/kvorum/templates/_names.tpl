@@ -34,7 +34,7 @@ app.kubernetes.io/name: kvorum
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
-{{- define "kvorum.nodeSelector" -}}
+{{- define "kvorum.nodeLabels" -}}
 {{ include "kvorum.releaseSelector" . }}
 app.kubernetes.io/component: node
 {{- end -}}

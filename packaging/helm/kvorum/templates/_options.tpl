@@ -48,9 +48,7 @@ nodes through the option directory, whereas a changed flag restarts every pod.
 {{- if (include "kvorum.resources" . | fromYaml).limits.memory }}
 - --memory-limit=$(MEMORY_LIMIT)
 {{- end }}
-{{- if or .Values.users .Values.existingUsersSecret }}
 - --aclfile=/run/kvorum/users/aclfile
-{{- end }}
 {{- include "kvorum.tlsArguments" . }}
 {{- /* The kubelet expands $(NAME), and takes $$ for $. */}}
 {{- include "kvorum.archiveArguments" . | replace "$" "$$" }}

@@ -1,4 +1,4 @@
-{{/* Takes (list ROOT COMPONENT). No label has the chart's version, which alone restarts nothing. */}}
+{{/* Takes (list ROOT COMPONENT). Without the chart's version, so that a new one restarts no pod. */}}
 {{- define "kvorum.podLabels" -}}
 {{- $root := first . -}}
 {{- $labels := include "kvorum.releaseSelector" $root | fromYaml -}}
@@ -13,7 +13,7 @@ automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
   {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
 {{- with get $.Values $field }}
 {{ dict $field . | toYaml }}
 {{- end }}
@@ -74,9 +74,11 @@ runs the pre-upgrade hook before the first sync too.
           optional: {{ last . }}
 {{- end -}}
 
+{{/* Takes (list ROOT OPTIONAL), for the same reason. */}}
 {{- define "kvorum.tlsVolume" -}}
 - name: tls
   secret:
-    secretName: {{ .Values.tls.secretName | quote }}
+    secretName: {{ (first .).Values.tls.secretName | quote }}
+    optional: {{ last . }}
     defaultMode: 288  # 0440
 {{- end -}}

@@ -21,6 +21,33 @@
 {{- include "kvorum.validateArchive" . -}}
 {{- include "kvorum.validateSettings" . -}}
 {{- include "kvorum.validateTlsStage" . -}}
+{{- include "kvorum.validatePassword" . -}}
+{{- include "kvorum.validateVolumes" . -}}
+{{- end -}}
+
+{{/* The nodes drop a final line end, but clients that read the same Secret would send it. */}}
+{{- define "kvorum.validatePassword" -}}
+{{- $password := .Values.auth.password -}}
+{{- with .Values.auth.existingSecret -}}
+  {{- $password = lookup "v1" "Secret" $.Release.Namespace . | dig "data" $.Values.auth.passwordKey "" | b64dec -}}
+{{- end -}}
+{{- if regexMatch "[\r\n]" (toString $password) -}}
+  {{- fail "The password has a line end: write it with printf or echo -n" -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "kvorum.volumeValues" -}}
+{{- pick .Values.persistence "size" "storageClass" | toJson -}}
+{{- end -}}
+
+{{/* Kubernetes refuses this too, but only after the hook has changed the members. */}}
+{{- define "kvorum.validateVolumes" -}}
+{{- $wanted := include "kvorum.volumeValues" . -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.name" .) -}}
+{{- $installed := dig "metadata" "annotations" "kvorum/volumes" $wanted $running -}}
+{{- if ne $installed $wanted -}}
+  {{- fail (printf "An upgrade cannot change the volumes: keep persistence at %s" $installed) -}}
+{{- end -}}
 {{- end -}}
 
 {{- define "kvorum.validateArchive" -}}

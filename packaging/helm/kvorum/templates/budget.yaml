@@ -6,4 +6,4 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      {{- include "kvorum.nodeSelector" . | nindent 6 }}
+      {{- include "kvorum.nodeLabels" . | nindent 6 }}

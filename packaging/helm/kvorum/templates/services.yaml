@@ -10,7 +10,7 @@ metadata:
 spec:
   type: {{ .Values.service.type }}
   selector:
-    {{- include "kvorum.nodeSelector" . | nindent 4 }}
+    {{- include "kvorum.nodeLabels" . | nindent 4 }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}
 ---
@@ -18,12 +18,12 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "kvorum.metadata" (list . "-nodes" (include "kvorum.nodeSelector" . | fromYaml)) | nindent 2 }}
+  {{- include "kvorum.metadata" (list . "-nodes" (include "kvorum.nodeLabels" . | fromYaml)) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    {{- include "kvorum.nodeSelector" . | nindent 4 }}
+    {{- include "kvorum.nodeLabels" . | nindent 4 }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}
     - {name: metrics, port: 9121, targetPort: metrics}
@@ -38,7 +38,7 @@ spec:
   # No node is ready before the nodes have found each other.
   publishNotReadyAddresses: true
   selector:
-    {{- include "kvorum.nodeSelector" $ | nindent 4 }}
+    {{- include "kvorum.nodeLabels" $ | nindent 4 }}
     apps.kubernetes.io/pod-index: {{ quote $id }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}

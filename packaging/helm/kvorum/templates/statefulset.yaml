@@ -1,7 +1,6 @@
 {{- include "kvorum.validate" . -}}
 {{- $name := include "kvorum.name" . -}}
 {{- $resources := include "kvorum.resources" . | fromYaml -}}
-{{- $hasUsers := or .Values.users .Values.existingUsersSecret -}}
 {{- $annotations := deepCopy .Values.podAnnotations -}}
 {{- if .Values.users -}}
   {{- $_ := set $annotations "kvorum/users-checksum" (include "kvorum.aclfile" . | sha256sum) -}}
@@ -12,6 +11,7 @@ metadata:
   {{- include "kvorum.metadata" (list . "") | nindent 2 }}
   annotations:
     kvorum/tls-stage: {{ include "kvorum.tlsStage" . | quote }}
+    kvorum/volumes: {{ include "kvorum.volumeValues" . | quote }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.replicas }}
@@ -25,7 +25,7 @@ spec:
     whenDeleted: {{ ternary "Delete" "Retain" .Values.persistence.deleteWithRelease }}
   selector:
     matchLabels:
-      {{- include "kvorum.nodeSelector" . | nindent 6 }}
+      {{- include "kvorum.nodeLabels" . | nindent 6 }}
   template:
     metadata:
       labels:
@@ -36,9 +36,6 @@ spec:
       {{- end }}
     spec:
       {{- include "kvorum.podSpec" . | nindent 6 }}
-      {{- with .Values.serviceAccountName }}
-      serviceAccountName: {{ quote . }}
-      {{- end }}
       terminationGracePeriodSeconds: 120
       affinity:
         podAntiAffinity:
@@ -47,7 +44,7 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels:
-                  {{- include "kvorum.nodeSelector" . | nindent 18 }}
+                  {{- include "kvorum.nodeLabels" . | nindent 18 }}
           {{- end }}
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
@@ -55,7 +52,7 @@ spec:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
                   matchLabels:
-                    {{- include "kvorum.nodeSelector" . | nindent 20 }}
+                    {{- include "kvorum.nodeLabels" . | nindent 20 }}
       containers:
         - name: kvorum
           {{- include "kvorum.container" . | nindent 10 }}
@@ -109,9 +106,7 @@ spec:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
             - {name: options, mountPath: /run/kvorum/options, readOnly: true}
-            {{- if $hasUsers }}
             - {name: users, mountPath: /run/kvorum/users, readOnly: true}
-            {{- end }}
             {{- if .Values.tls.secretName }}
             - {name: tls, mountPath: /run/kvorum/tls, readOnly: true}
             {{- end }}
@@ -124,14 +119,12 @@ spec:
       volumes:
         - {name: tmp, emptyDir: {}}
         {{- include "kvorum.optionsVolume" (list . false) | nindent 8 }}
-        {{- if $hasUsers }}
         - name: users
           secret:
             secretName: {{ .Values.existingUsersSecret | default (printf "%s-users" $name) | quote }}
             defaultMode: 288  # 0440
-        {{- end }}
         {{- if .Values.tls.secretName }}
-        {{- include "kvorum.tlsVolume" . | nindent 8 }}
+        {{- include "kvorum.tlsVolume" (list . false) | nindent 8 }}
         {{- end }}
         {{- with .Values.archive.existingClaim }}
         - name: archive
