@@ -1,9 +1,8 @@
-"""packaging/container/compose.yaml under podman-compose, with the Containerfile's last stage."""
+"""packaging/container/compose.yaml under podman-compose."""
 
 import json
 import os
 import shutil
-import tarfile
 import tempfile
 import unittest
 import urllib.request
@@ -11,8 +10,10 @@ from pathlib import Path
 
 import redis
 
-import image
+import podman
+from manual import Shell
 from namespace import run, wait_until
+from podman import is_healthy
 from release import ROOT
 from writers import Writers, connect
 
@@ -23,37 +24,21 @@ OPTIONS = "/run/kvorum/options"
 
 
 def setUpModule():
-    script = ROOT / "tests/kubernetes/podman-env"
-    variables = run("bash", "-ec", '. "$0" >&2; env -0', script).stdout
-    os.environ.update(each.split("=", 1) for each in variables.split("\0") if each)
-    with tempfile.TemporaryDirectory() as name:
-        context = Path(name)
-        write_package(context / "kvorum_0_all.deb")
-        last_stage = (EXAMPLES / "Containerfile").read_text().rpartition("\nFROM ")[2]
-        (context / "Containerfile").write_text(
-            f"FROM scratch AS build\nCOPY *.deb /packages/\nFROM {last_stage}")
-        run("podman", "build", "--format=docker", "--pull-never", "--tag=kvorum:local", context)
-
-
-def write_package(path):
-    """Only the programs under test. The base image has what apt would have to download."""
-    with tempfile.TemporaryDirectory() as name, tarfile.open(ROOT / "image.tar") as archive:
-        with tarfile.open(fileobj=archive.extractfile("programs.tar")) as layer:
-            layer.extractall(name, [layer.getmember(f"usr/bin/{each}") for each in image.PROGRAMS])
-        os.chmod(name, 0o755)
-        Path(name, "DEBIAN").mkdir()
-        Path(name, "DEBIAN/control").write_text(
-            "Package: kvorum\nVersion: 0\nArchitecture: all\nMaintainer: test\nDescription: test\n")
-        run("dpkg-deb", "-Znone", "--build", name, path)
+    """Takes the image from scripts/package, which here neither compiles nor runs cpack."""
+    podman.set_up()
+    with Shell() as shell:
+        podman.write_package(shell.home / "kvorum_1.deb")
+        shell.write_script("scripts/optimize", "mkdir -p build/package")
+        shell.write_script("bin/cpack", "cp ~/kvorum_1.deb . && touch kvorum-dbgsym_1.ddeb")
+        shell.type("PATH=~/bin:$PATH scripts/package --image --chart out", "cd out",
+                   "sha256sum kvorum_* *.ddeb *.tar *.tgz | cmp - SHA256SUMS",
+                   "helm template kvorum kvorum-1.2.3.tgz | grep kvorum:1.2.3",
+                   "podman rmi kvorum:1.2.3", "podman load --input kvorum-image-1.2.3.tar",
+                   "podman tag kvorum:1.2.3 kvorum:local")
 
 
 def container(node):
     return f"kvorum_kvorum-{node}_1"
-
-
-def is_healthy(name):
-    """Without systemd, podman runs no health check by itself."""
-    return run("podman", "healthcheck", "run", name, check=False).returncode == 0
 
 
 def logs_in(client):

@@ -2,13 +2,17 @@
 
 import json
 
+import image
 from fixture import KubernetesTest
+from manual import CONTAINERS
 from namespace import wait_until
 
 
 class Failures(KubernetesTest):
     def test_no_acknowledged_write_is_lost(self):
-        self.install_under_load()
+        self.shell.type(CONTAINERS["helm install"].replace("REGISTRY/kvorum", image.REPOSITORY)
+                        .replace("TAG", f"{image.TAGS[0]},image.pullPolicy=Never,trial=true"))
+        self.start_writers(password=self.release.password())
         for name, failure in (
             ("killed leader", self.kill_leader),
             ("evicted leader", self.evict_leader),
@@ -45,7 +49,7 @@ class Failures(KubernetesTest):
         leader = self.leader()
         claim = f"persistentvolumeclaim/data-{leader}"
         volume = self.namespace.get(claim)["spec"]["volumeName"]
-        self.namespace.kubectl("delete", claim, f"pod/{leader}")
+        self.shell.type(CONTAINERS["kubectl delete"].replace("kvorum-2", leader))
         self.namespace.wait_for_nodes(3)
         self.assertNotEqual(self.namespace.get(claim)["spec"]["volumeName"], volume)
 

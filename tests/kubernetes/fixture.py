@@ -7,6 +7,7 @@ import unittest
 
 import redis
 
+from manual import Shell
 from namespace import Namespace, wait_until
 from release import Release
 from writers import Writers, connect
@@ -20,6 +21,8 @@ class KubernetesTest(unittest.TestCase):
         self.namespace = Namespace(f"test-{next(NUMBERS)}")
         self.addCleanup(self.namespace.delete)
         self.release = Release(self.namespace)
+        self.shell = self.enterContext(Shell())
+        self.shell.type(f"kubectl config set-context --current --namespace {self.namespace.name}")
 
     def _callTestMethod(self, method):
         """Shows the pods of a failed test before they are deleted."""

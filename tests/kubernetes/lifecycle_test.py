@@ -3,9 +3,11 @@
 import time
 
 import redis
+import yaml
 
 import image
 from fixture import KubernetesTest
+from manual import CONTAINERS
 from namespace import wait_until
 from release import image_values
 from writers import connect
@@ -32,7 +34,7 @@ class Lifecycle(KubernetesTest):
 
         for replicas in (5, 3):
             with self.step(f"{replicas} replicas"):
-                self.release.upgrade(replicas=replicas)
+                self.shell.type(CONTAINERS["helm upgrade"].replace("=5", f"={replicas}"))
                 self.wait_for_voters(replicas)
         self.assertEqual(self.release.secrets(), secrets)
         self.change_secrets()
@@ -40,15 +42,15 @@ class Lifecycle(KubernetesTest):
         self.destroy_and_restore()
 
     def start_store(self):
-        """Starts a WebDAV server outside the release. Returns the chart's values for it."""
+        """Starts a WebDAV server as the manual's remote. Returns the chart's values for it."""
         self.namespace.kubectl(
             "run", "store", f"--image={image.REPOSITORY}:{image.TAGS[0]}",
             "--image-pull-policy=Never", "--port=8080", "--expose", "--command", "--",
             "rclone", "serve", "webdav", "--addr=:8080", "/data")
         self.namespace.kubectl("wait", "--for=condition=Ready", "pod/store", "--timeout=120s")
-        self.namespace.create_secret("rclone", {"RCLONE_CONFIG_STORE_TYPE": "webdav",
-                                                "RCLONE_CONFIG_STORE_URL": "http://store:8080"})
-        return {"location": "store:shop", "envSecret": "rclone"}
+        self.namespace.create_secret("rclone", {"RCLONE_CONFIG_S3_TYPE": "webdav",
+                                                "RCLONE_CONFIG_S3_URL": "http://store:8080"})
+        return yaml.safe_load(CONTAINERS["envSecret"])["archive"]
 
     def change_secrets(self):
         address = self.namespace.service_address()

@@ -43,7 +43,8 @@ class Release:
         return result.stderr
 
     def secrets(self):
-        data = self.namespace.get("secret", "kvorum")["data"]
+        name = self.values.get("auth", {}).get("existingSecret", "kvorum")
+        data = self.namespace.get("secret", name)["data"]
         return {key: base64.b64decode(value).decode() for key, value in data.items()}
 
     def password(self):
