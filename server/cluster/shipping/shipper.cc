@@ -1,6 +1,5 @@
 #include "server/cluster/shipping/shipper.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/text.h"
@@ -16,11 +15,9 @@ using storage::NodeId;
 
 namespace {
 
-// How much of the segments one background job reads: enough to be worth the job. The follower holds
-// up to 64 slices until its disk has them, so they shrink with max-uncommitted-bytes.
-size_t shipped_slice_bytes(const Options& options) {
-  return std::clamp<size_t>(options.max_uncommitted_bytes / 64, 32 << 10, 512 << 10);
-}
+// How much of the segments one background job reads. A follower gets at most one such slice in a
+// turn of the loop, and has to gain on the clients' writes.
+constexpr size_t kShippedSliceBytes = 512 << 10;
 
 }  // namespace
 
@@ -60,6 +57,9 @@ bool Shipper::ship_recent(Replica& replica, NodeId follower, PeerLink& link,
 
 bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
                              const Shipment& shipment) {
+  // The follower holds the slices in memory until its disk has them.
+  const uint64_t held_bytes = replica.progress().at(follower).inflight * kShippedSliceBytes;
+  if (held_bytes > options_.max_uncommitted_bytes) return false;
   std::shared_ptr<SegmentReader>& catchup = catchups_[follower];
   if (catchup == nullptr) catchup = std::make_shared<SegmentReader>();
   if (catchup->busy()) return false;
@@ -78,7 +78,7 @@ bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
   }
   storage::LogReader::Slice* const slice = catchup->take_slice();
   if (slice == nullptr || slice->first != shipment.first || slice->last.lsn > shipment.last) {
-    catchup->begin(host_, log_.wal(), shipment.first, shipped_slice_bytes(options_), read_);
+    catchup->begin(host_, log_.wal(), shipment.first, kShippedSliceBytes, read_);
     return false;
   }
   const Message message = replica.append_message(follower, shipment, slice->last.lsn);
