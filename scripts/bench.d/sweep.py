@@ -108,16 +108,23 @@ def loads_of(policy: str, rows: Sequence[Row]) -> list[Row]:
             and not row.label.startswith((MEAN, WORST))]
 
 
+def mean_row(section: str, label: str, rows: Sequence[Row], goal: Goal | None = None) -> Row:
+    mean = statistics.geometric_mean(map(speed, rows))
+    behind = sum(speed(row) < NOT_BEHIND for row in rows)
+    return Row(section, label, "", mean, 1, Spread.of([mean]), higher_is_better=True, goal=goal,
+               note=f"behind in {behind} of {len(rows)} rows")
+
+
 def summary(rows: Sequence[Row]) -> Iterator[Row]:
+    for section in (READS, *POLICIES):
+        own = [row for row in rows if row.section == section]
+        if len(own) > 1:
+            yield mean_row(section, f"{MEAN} of {'reads' if section == READS else 'writes'}", own)
     for policy in POLICIES:
         counted = loads_of(policy, rows)
         if len(counted) < 2 or all(row.section == READS for row in counted):
             continue
-        mean = statistics.geometric_mean(map(speed, counted))
-        behind = sum(speed(row) < NOT_BEHIND for row in counted)
-        yield Row(policy, MEAN, "", mean, 1, Spread.of([mean]), higher_is_better=True,
-                  goal=Goal("ratio", at_least=1.4),
-                  note=f"behind in {behind} of {len(counted)} rows")
+        yield mean_row(policy, MEAN, counted, Goal("ratio", at_least=1.4))
         worst = min(counted, key=speed)
         yield replace(worst, section=policy, label=WORST + worst.label, goal=None)
 

@@ -38,6 +38,11 @@ SCRIPTS = {
     "loop of 10,000": "local sum = 0 for i = 1, 10000 do sum = sum + i % 7 end return sum",
     "sort 2,000": "local t = {} for i = 1, 2000 do t[i] = i * 7919 % 2003 end "
                   "table.sort(t) return t[1]",
+    "sort 500 records": "local t = {} for i = 1, 500 do t[i] = {id = i, score = i * 613 % 509} end "
+                        "table.sort(t, function(a, b) return a.score > b.score end) return t[1].id",
+    "text": "local t = {} for name, value in string.rep('size=12&colour=red&', 50)"
+            ":gmatch('(%a+)=(%w+)') do t[#t + 1] = string.format('%s:%s', name:upper(), value) end "
+            "return (table.concat(t, ' '):gsub('%d+', '#'))",
 }
 
 
@@ -110,9 +115,24 @@ def sets_of_other_members() -> Iterator[DataSet]:
             write("SUNIONSTORE result c other", clients=4)])
 
 
+def mixed_lengths() -> Iterator[DataSet]:
+    """A few clients that wait for each reply, as in most applications."""
+    values = ["v" * length + "{0}" for length in (2, 90, 700, 3000)]
+    fields = " ".join(f"f{i} {value}" for i, value in enumerate(values))
+    sets = [f"SET s{i}:{{0}} {value}" for i, value in enumerate(values)]
+    gets = [f"GET s{i}:{{0}}" for i in range(len(values))]
+    hset, push = "HSET h:{0} " + fields, "RPUSH list " + " ".join(values)
+    xadd = "XADD stream MAXLEN ~ 2000 * " + fields
+    yield DataSet("10 B to 3 kB", 2000, [*sets, hset, push, xadd], [
+        replace(each, clients=4) for each in (
+            read(" ; ".join(gets)), write(" ; ".join(sets)), read("HGETALL h:{0}"), write(hset),
+            read("LRANGE list {0} {7}"), write(f"{push} ; LPOP list {len(values)}"),
+            read("XREVRANGE stream + - COUNT 2"), write(xadd))])
+
+
 def strings() -> Iterator[DataSet]:
     yield DataSet("64 B", 100_000, [SET], [
-        *(each for clients in (1, 50, 1000)
+        *(each for clients in (1, 2, 4, 8, 50, 1000)
           for each in (read(GET, clients=clients), write(SET, clients=clients))),
         *pipelined(read(GET), write(SET), write("INCR n:{0}"), write("EXPIRE key:{0} 1000"),
                    write("SET lock:{0} owner NX PX 30000 ; DEL lock:{0}")),
@@ -140,7 +160,8 @@ def other_families() -> Iterator[DataSet]:
     yield DataSet("script", 10_000, [SET], [
         write(*script("rate limiter", "n:{0}")), read(*script("JSON", "key:{0}")),
         read(*script("100 calls", "key:{0}")), read(*script("sort 2,000", "key:{0}"), clients=4),
-        read(*script("loop of 10,000", "key:{0}"), clients=4)])
+        *(read(*script(name, "key:{0}"), clients=4)
+          for name in ("loop of 10,000", "sort 500 records", "text"))])
     yield DataSet("queue", 1, ["XGROUP CREATE s group $ MKSTREAM"], [
         write(" ; ".join(["BLPOP c 0"] * 20 + ["RPUSH c {value}"] * 20)),
         write("XADD s MAXLEN ~ 1000 * job {value} ; "
@@ -150,4 +171,5 @@ def other_families() -> Iterator[DataSet]:
         for count in (10, 500)])
 
 
-DATA_SETS = [*strings(), *collections(), *sets_of_other_members(), *other_families()]
+DATA_SETS = [*strings(), *collections(), *sets_of_other_members(), *mixed_lengths(),
+             *other_families()]
