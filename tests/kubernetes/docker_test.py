@@ -30,8 +30,8 @@ class Docker(unittest.TestCase):
         plugin.symlink_to(shutil.which("docker-compose"))
         socket = Path("/run/podman.sock")
         os.environ["DOCKER_HOST"] = f"unix://{socket}"
-        engine = subprocess.Popen(["podman", "--log-level=fatal", "system", "service", "--time=0",
-                                   os.environ["DOCKER_HOST"]])
+        engine = subprocess.Popen(["podman", "system", "service", "--time=0", f"unix://{socket}"],
+                                  stderr=subprocess.DEVNULL)  # it complains that systemd is missing
         self.addCleanup(engine.wait)
         self.addCleanup(engine.terminate)
         self.addCleanup(run, "podman", "rm", "--all", "--force", "--time=0")

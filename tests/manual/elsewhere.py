@@ -1,22 +1,30 @@
-"""Examples that need more than these machines have."""
+"""Examples that need more than these machines have, and that other suites take from their pages."""
 
-# redis-tests takes these from their pages, and runs them with each version of the libraries.
+import re
+
+from pages import ROOT
+
+# redis-tests runs these with each version of the libraries.
 PROGRAM_PAGES = ["develop/applications.md", "develop/retries.md"]
 LANGUAGES = ["python", "js", "ruby", "php", "go"]
 
-# They need systemd, containers or a build of the package, and no test takes them from their pages.
-# tests/package and tests/kubernetes take most of these steps, with their own names and paths.
-STEPS = {
-    "operate/installation.md": ["scripts/package", "apt install", "ReadWritePaths", "runuser",
-                                "scripts/optimize", "systemd-sysusers"],
-    "operate/containers.md": ["docker build", "helm install", "helm upgrade", "envSecret",
-                              "kubectl delete", "kubectl create", "mkdir -m 700", "KVORUM_FIVE"],
-    "concepts/performance.md": ["scripts/bench"],
+# These suites run only under --long, so their sources are searched for the examples that they take.
+LONG_SUITES = {
+    "operate/installation.md": ("package", "INSTALLATION"),
+    "concepts/performance.md": ("package", "PERFORMANCE"),
+    "operate/containers.md": ("kubernetes", "CONTAINERS"),
 }
 
 
+def fragments_taken_by(suite, page_constant):
+    sources = "".join(path.read_text() for path in (ROOT / "tests" / suite).glob("*.py"))
+    return re.findall(rf'\b{page_constant}(?:\[|\.lines\()"(.+?)"', sources)
+
+
 def leave_to_other_tests(page):
-    fragments = STEPS.get(page.name, [])
+    fragments = []
+    if page.name in LONG_SUITES:
+        fragments = fragments_taken_by(*LONG_SUITES[page.name])
     if page.name in PROGRAM_PAGES:
         fragments = [text for text, language in page.untried.items() if language in LANGUAGES]
     for fragment in fragments:

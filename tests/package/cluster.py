@@ -6,6 +6,7 @@ import shlex
 import socket
 
 from common import SOURCE, run, wait_for, work
+from manual import INSTALLATION
 
 CONFIGURATION = "/etc/kvorum/kvorum.toml"
 SOCKET = "/run/kvorum/kvorum.sock"
@@ -26,10 +27,7 @@ def certificates():
 
 
 def production_file():
-    """The manual's, word for word."""
-    page = (SOURCE / "docs/operate/installation.md").read_text()
-    section = page.partition("# A production node")[2]
-    return re.search("```toml\n(.*?)```", section, re.DOTALL)[1]
+    return INSTALLATION["[users]"]
 
 
 def configure(system, node_id):

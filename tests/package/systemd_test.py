@@ -1,57 +1,24 @@
-"""The package under a real systemd, in a container of systemd-nspawn, with the unit's sandbox."""
+"""The package under a real systemd, with the unit's sandbox."""
 
 import re
 import shutil
-import subprocess
-import unittest
-from pathlib import Path
 
 import cluster
-from common import run, wait_for
+from booted import BootedTest
+from common import wait_for
+from manual import INSTALLATION
 from packages import commit_of, packages
-from systems import ENVIRONMENT, System
+from systems import System
 
 LOG = "/var/log/kvorum/kvorum.log"
 
 
-class SystemdTest(unittest.TestCase):
+class SystemdTest(BootedTest):
     @classmethod
     def setUpClass(cls):
         cls.installed = System()
         cls.installed.install(packages()[0], "--no-install-recommends", "systemd", "logrotate",
-                              "redis-tools", "openssl")
-
-    def setUp(self):
-        self.system = System(lower=self.installed.root)
-        run("umount", self.system.path("/proc"))
-        with self.system.output.open("w") as output:
-            self.container = subprocess.Popen(
-                ["systemd-nspawn", "--boot", "--register=no", "--keep-unit", "--private-network",
-                 "--link-journal=no", "--directory", self.system.root],
-                stdin=subprocess.DEVNULL, stdout=output, stderr=output)
-        self.addCleanup(self.container.wait, 120)
-        self.addCleanup(self.container.terminate)
-        self.init = wait_for("systemd", self.find_init)
-        state = ["systemctl", "is-system-running"]
-        wait_for("the boot", lambda: self.inside(*state, check=False) in ("running", "degraded"))
-
-    def find_init(self):
-        self.assertIsNone(self.container.poll(), self.system.output.read_text())
-        pid = self.container.pid
-        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
-        is_init = (child for child in children
-                   if run("cat", f"/proc/{child}/comm", check=False) == "systemd")
-        return next(is_init, None)
-
-    def inside(self, *command, **options):
-        return run("nsenter", "--target", self.init, "--all", "env", "-i", *ENVIRONMENT, *command,
-                   **options)
-
-    def ask(self, *command):
-        return self.inside("redis-cli", *command, check=False)
-
-    def service(self, name):
-        return self.inside("systemctl", "show", "--value", "--property", name, "kvorum")
+                              "openssl", "rclone", line=INSTALLATION["apt install"])
 
     def upgrade(self):
         shutil.copy(packages()[1], self.system.path("/srv/next.deb"))
@@ -91,6 +58,26 @@ class SystemdTest(unittest.TestCase):
         log = self.system.path(LOG).read_text()
         self.assertIn("got signal 15", log)  # the old process has gone on in the new file
         self.assertNotRegex(log, " (warning|error) ")
+
+    def test_backups_and_rclone_can_write_to_a_directory_that_the_unit_is_given(self):
+        self.inside("install", "-d", "-o", "kvorum", "/srv/kvorum")
+        self.inside("install", "-D", "/dev/stdin", "/etc/systemd/system/kvorum.service.d/a.conf",
+                    input=INSTALLATION["ReadWritePaths"]
+                    + "Environment=RCLONE_CONFIG_STORE_TYPE=local\n")
+        cluster.edit(self.system.path(cluster.CONFIGURATION),
+                     {"archive": {"location": '"store:/srv/kvorum/archive"'}})
+        self.inside("systemctl", "daemon-reload")
+        self.inside("systemctl", "start", "kvorum")
+        self.assertEqual(self.ask("SET", "k", "v"), "OK")
+        self.assertEqual(self.ask("BACKUP", "/srv/kvorum/monday"), "OK")
+        wait_for("an upload", lambda: re.search("archive_lsn:[1-9]", self.ask("INFO", "archive")))
+        self.inside("kvorum-wal", "verify", "/srv/kvorum/archive")
+
+    def test_the_server_runs_without_the_unit(self):
+        self.inside("setsid", "--fork", "sh", "-ec",
+                    "exec >/dev/null 2>&1\n" + INSTALLATION["runuser"])
+        wait_for("the server", lambda: self.ask("-s", cluster.SOCKET, "SET", "k", "v") == "OK")
+        self.assertEqual(self.inside("stat", "--format=%U", "/var/lib/kvorum/identity"), "kvorum")
 
     def test_the_server_can_read_a_key_that_root_puts_there_and_others_cannot(self):
         self.inside("sh", "-c", "umask 027; echo secret > /etc/kvorum/tls/node.key")

@@ -107,9 +107,9 @@ class System:
                  *ENVIRONMENT, *variables, *command],
                 stdin=subprocess.DEVNULL, stdout=output, stderr=output)
 
-    def install(self, package, *others):
+    def install(self, package, *others, line="apt install ./kvorum_*.deb"):
         shutil.copy(package, self.path("/tmp"))
         if not self.path("/usr/bin/kvorum-server").exists():
             self.run("apt-get", "update")
-        self.run("sh", "-c", 'cd /tmp && apt install --yes ./kvorum_*.deb "$@"', "sh", *others)
+        self.run("sh", "-c", f'cd /tmp && {line.strip()} --yes "$@"', "sh", *others)
         self.path(f"/tmp/{package.name}").unlink()

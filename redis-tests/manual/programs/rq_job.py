@@ -2,7 +2,7 @@
 
 import os
 
-import redis
+import redis  # noqa: F401
 import rq
 
 password = os.environ["PASSWORD"]
