@@ -2,6 +2,7 @@
 Each is a network and a mount namespace. Their network has no way out, and ends with the test."""
 
 import contextlib
+import glob
 import itertools
 import os
 import shlex
@@ -135,10 +136,24 @@ class Machine:
     def set_cable(self, state):
         subprocess.run(["ip", "link", "set", self._cable, state], check=True)
 
+    def _processes(self):
+        """Those with a running thread on this machine, except the holder of its namespaces."""
+        found = set()
+        for thread in glob.glob("/proc/[0-9]*/task/*"):
+            with contextlib.suppress(OSError):  # it has ended
+                if os.path.samefile(f"{thread}/ns/net", f"/proc/{self._holder.pid}/ns/net"):
+                    found.add(int(thread.split("/")[2]))
+        return found - {self._holder.pid}
+
     def destroy(self):
         """Returns all that its programs have logged."""
         for program in self.programs:
             program.stop(signal.SIGKILL)
+        # Their children, such as the nodes of scripts/run, would write while the files are removed.
+        while left := self._processes():
+            for pid in left:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
         subprocess.run(["ip", "link", "delete", self._cable], check=True)
         self._holder.communicate()
         logs = [path.read_text() for path in self.path("/var/log/kvorum").iterdir()]

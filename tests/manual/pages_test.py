@@ -17,6 +17,11 @@ class Pages(ManualTest):
             leave_to_other_tests(page)
             self.assertEqual(page.untried, {}, name)
 
+    def test_no_process_outlives_its_machine(self):
+        pid = int(self.machine(1).run("setsid sleep 600 >/dev/null 2>&1 & echo $!"))
+        self.doCleanups()
+        self.assertFalse(Path(f"/proc/{pid}/ns/net").exists())
+
     def test_mistakes_are_noticed(self):
         machine = self.machine(1)
         self.serve(machine, "kvorum-server")
