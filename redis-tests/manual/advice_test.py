@@ -30,9 +30,7 @@ def further_rights(queue: str) -> str:
 
 def run_jobs(server_command: str, commands: Dict[str, str]) -> None:
     with contextlib.ExitStack() as cleanup:
-        folder = cleanup.enter_context(pages.program_folder())
-        cluster = production.start_cluster(server_command, folder)
-        cleanup.callback(cluster.end)
+        cluster, folder = production.start_cluster(server_command, cleanup)
         node = cluster.followers()[0]
         for name, command in commands.items():
             rules = f"{production.rules_of('shop')} {further_rights(name)}".split()
@@ -45,9 +43,7 @@ def run_jobs(server_command: str, commands: Dict[str, str]) -> None:
 
 def subscribe_through_an_outage(server_command: str, name: str, command: str) -> None:
     with contextlib.ExitStack() as cleanup:
-        folder = cleanup.enter_context(pages.program_folder())
-        cluster = production.start_cluster(server_command, folder)
-        cleanup.callback(cluster.end)
+        cluster, folder = production.start_cluster(server_command, cleanup)
         node, *others = *cluster.followers(), cluster.leader()
         client = Client(name, command, cluster.endpoints[node], folder, cleanup)
         wait_for_subscribers(cluster, "news", 1)

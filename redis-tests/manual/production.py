@@ -6,11 +6,12 @@ import shlex
 import ssl
 import subprocess
 import tomllib
+from contextlib import ExitStack
 from pathlib import Path
-from typing import Any, Dict
+from typing import Any, Dict, Tuple
 
 from harness.cluster import StartedCluster
-from manual.pages import DOCS, block_with
+from manual.pages import DOCS, block_with, program_folder
 
 
 def settings() -> Dict[str, Any]:
@@ -38,8 +39,9 @@ def configuration(folder: Path) -> str:
     return "\n".join(lines).replace("/etc/kvorum/tls", str(folder))
 
 
-def start_cluster(server_command: str, folder: Path) -> StartedCluster:
-    """Leaves the certificates in `folder`. The client's common name is `shop`."""
+def start_cluster(server_command: str, cleanup: ExitStack) -> Tuple[StartedCluster, Path]:
+    """Also returns a folder for programs, with a client certificate for the name `shop`."""
+    folder = cleanup.enter_context(program_folder())
     script = DOCS.parent / "scripts/certificates"
     subprocess.run([script, "--dir", folder, "--client", "shop"], check=True, capture_output=True)
     tls = ssl.create_default_context(cafile=folder / "ca.crt")
@@ -51,4 +53,6 @@ def start_cluster(server_command: str, folder: Path) -> StartedCluster:
     file = folder / "kvorum.toml"
     file.write_text(configuration(folder))
     command = f"{server_command.replace('--port', '--tls-port')} --config {shlex.quote(str(file))}"
-    return StartedCluster(command, tls=tls, user="admin", password=password_of("admin"))
+    cluster = StartedCluster(command, tls=tls, user="admin", password=password_of("admin"))
+    cleanup.callback(cluster.end)
+    return cluster, folder

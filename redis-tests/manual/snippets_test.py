@@ -107,9 +107,7 @@ class Trial:
 
 def count_once(server_command: str, commands: Dict[str, str]) -> None:
     with contextlib.ExitStack() as cleanup:
-        folder = cleanup.enter_context(pages.program_folder())
-        cluster = production.start_cluster(server_command, folder)
-        cleanup.callback(cluster.end)
+        cluster, folder = production.start_cluster(server_command, cleanup)
         node = cluster.followers()[0]
         endpoint = cluster.endpoints[node]
         clients = [Client(*each, endpoint, folder, cleanup) for each in commands.items()]
