@@ -38,6 +38,7 @@ def run_jobs(server_command: str, commands: Dict[str, str]) -> None:
                 expect(words[0], call(cluster, node, *words).body, b"OK")
             client = Client(name, command, cluster.endpoints[node], folder, cleanup)
             expect(name, client.result(), "10")
+            expect(f"exit code of {name}", client.wait_for_exit(), 0)
             expect("denied keys", info_number(cluster, node, "stats", "acl_access_denied_key"), 0)
 
 

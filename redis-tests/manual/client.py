@@ -60,6 +60,9 @@ class Client:
     def increment(self, counter: str) -> None:
         self._process.stdin.write(f"{self.key(counter)}\n".encode())
 
+    def wait_for_exit(self) -> int:
+        return self._process.wait(PATIENCE_S)
+
     def result(self) -> str:
         ready = select.select([self._process.stdout], [], [], PATIENCE_S)[0]
         if not ready or not (line := self._process.stdout.readline()):

@@ -18,7 +18,7 @@ LONG_SUITES = {
 
 def fragments_taken_by(suite, page_constant):
     sources = "".join(path.read_text() for path in (ROOT / "tests" / suite).glob("*.py"))
-    return re.findall(rf'\b{page_constant}(?:\[|\.lines\()"(.+?)"', sources)
+    return re.findall(rf'\b{page_constant}\["(.+?)"', sources)
 
 
 def leave_to_other_tests(page):
