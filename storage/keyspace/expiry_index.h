@@ -1,5 +1,5 @@
-// Entries of one database by an expiry, soonest first; equal times in key order, so that the
-// order is the same on every node. Entries are not owned. Belongs to the node's loop.
+// Entries of one database by an expiry, soonest first. The order of equal times depends only
+// on the keys, so it is the same on every node. Entries are not owned. Belongs to the node's loop.
 #pragma once
 
 #include <algorithm>
@@ -10,6 +10,8 @@
 #include "absl/numeric/int128.h"
 #include "base/check.h"
 #include "storage/keyspace/entry.h"
+#include "storage/keyspace/partition.h"
+#include "storage/values/digest.h"
 
 namespace kvorum::storage {
 
@@ -17,13 +19,13 @@ class ExpiryIndex {
  public:
   // REQUIRES: no other entry of the same key and expiry is present.
   void add(const Entry& entry, ExpiryMs expiry_ms) {
-    const bool added = entries_.insert({expiry_ms, &entry}).second;
+    const bool added = entries_.insert(item_of(entry, expiry_ms)).second;
     CHECK(added);
     sum_ms_ += expiry_ms;
   }
   // REQUIRES: present with this expiry.
   void remove(const Entry& entry, ExpiryMs expiry_ms) {
-    const size_t removed = entries_.erase({expiry_ms, &entry});
+    const size_t removed = entries_.erase(item_of(entry, expiry_ms));
     CHECK_EQ(removed, 1u);
     sum_ms_ -= expiry_ms;
   }
@@ -31,15 +33,15 @@ class ExpiryIndex {
   void drop_one() { entries_.erase(entries_.begin()); }
 
   [[nodiscard]] const Entry* first() const {
-    return entries_.empty() ? nullptr : entries_.begin()->entry;
+    return entries_.empty() ? nullptr : entries_.begin()->entry();
   }
   [[nodiscard]] const Entry* last() const {
-    return entries_.empty() ? nullptr : entries_.rbegin()->entry;
+    return entries_.empty() ? nullptr : entries_.rbegin()->entry();
   }
   [[nodiscard]] size_t size() const { return entries_.size(); }
   template <typename Visit>
   void for_each(Visit visit) const {
-    for (const Item& item : entries_) visit(*item.entry);
+    for (const Item& item : entries_) visit(*item.entry());
   }
 
   // Mean time left at `now_ms`, not below 0; 0 if nothing expires.
@@ -53,14 +55,23 @@ class ExpiryIndex {
   [[nodiscard]] size_t memory_bytes() const { return entries_.size() * sizeof(Item) * 4 / 3; }
 
  private:
+  // A busy node gives hundreds of keys the same millisecond. Each comparison of two of them would
+  // wait for memory, so some bits of the key's hash are compared first.
   struct Item {
     ExpiryMs expiry_ms;
-    const Entry* entry;
+    Partition::Slot slot;
+
+    const Entry* entry() const { return Partition::entry_of(slot); }
+    uint32_t tag() const { return Partition::tag_of(slot); }
   };
+  static Item item_of(const Entry& entry, ExpiryMs expiry_ms) {
+    return {expiry_ms, Partition::make_slot(hash_key(entry.key(), 0) % Partition::kTags, &entry)};
+  }
   struct Sooner {
     bool operator()(const Item& a, const Item& b) const {
       if (a.expiry_ms != b.expiry_ms) return a.expiry_ms < b.expiry_ms;
-      return a.entry != b.entry && a.entry->key() < b.entry->key();
+      if (a.tag() != b.tag()) return a.tag() < b.tag();
+      return a.slot != b.slot && a.entry()->key() < b.entry()->key();
     }
   };
 

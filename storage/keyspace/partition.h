@@ -103,6 +103,8 @@ class Partition {
   }
 
  private:
+  friend class ExpiryIndex;  // has slots too
+
   using Slot = uint64_t;
   // Larger than every other slot, so that a search stops there by itself.
   static constexpr Slot kEmpty = ~Slot{0};

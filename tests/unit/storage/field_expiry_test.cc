@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/long_work.h"
+#include "storage/keyspace/expiry_index.h"
 #include "storage/snapshot/snapshot_writer.h"
 #include "storage/values/collection.h"
 #include "tests/support/collection_model.h"
@@ -96,15 +97,16 @@ class RandomFieldsTest : public testing::TestWithParam<uint64_t> {
   void check(const Keyspace& keyspace, const ModelContents& model) {
     ASSERT_EQ(contents_of(keyspace), model);
     for (const int database : {0, 1}) {
-      std::set<std::pair<ExpiryMs, std::string>> hashes;
+      std::set<std::tuple<ExpiryMs, uint64_t, std::string>> hashes;
       for (const auto& [key, each] : model[static_cast<size_t>(database)]) {
         if (each.type != ValueType::kHash) continue;
         const ExpiryMs first_ms = check_hash(keyspace, *keyspace.find(database, key), each.value);
-        if (first_ms != 0) hashes.emplace(first_ms, key);
+        if (first_ms != 0) hashes.emplace(first_ms, hash_key(key, 0) % Partition::kTags, key);
       }
       EXPECT_EQ(keyspace.hashes_with_expiring_fields(database), hashes.size());
       EXPECT_EQ(keyspace.next_with_expiring_field(database),
-                hashes.empty() ? nullptr : keyspace.find(database, hashes.begin()->second));
+                hashes.empty() ? nullptr
+                               : keyspace.find(database, std::get<std::string>(*hashes.begin())));
     }
   }
 

@@ -25,7 +25,7 @@ void expect_consistent(const Keyspace& keyspace) {
   for (int database = 0; database < kTableCount; ++database) {
     const ModelDatabase& model = contents[static_cast<size_t>(database)];
     size_t expires = 0;
-    std::pair<ExpiryMs, std::string> first;
+    ExpiryMs first_ms = 0;
     for (auto entry = model.rbegin(); entry != model.rend(); ++entry) {
       const auto& [key, value] = *entry;
       Effect effect;
@@ -39,15 +39,15 @@ void expect_consistent(const Keyspace& keyspace) {
       Inverse inverse;
       rebuilt.apply(effect, value.stamp, inverse);
       if (value.expiry_ms == 0) continue;
-      const std::pair<ExpiryMs, std::string> candidate(value.expiry_ms, key);
-      if (expires++ == 0 || candidate < first) first = candidate;
+      if (expires++ == 0 || value.expiry_ms < first_ms) first_ms = value.expiry_ms;
     }
     EXPECT_EQ(keyspace.size(database), model.size());
     EXPECT_EQ(keyspace.expires(database), expires);
     const Entry* next = keyspace.next_to_expire(database);
     ASSERT_EQ(next != nullptr, expires > 0);
     if (next != nullptr) {
-      EXPECT_EQ(next->key(), first.second);
+      EXPECT_EQ(next->expiry_ms(), first_ms);
+      EXPECT_EQ(next->key(), rebuilt.next_to_expire(database)->key());
     }
     EXPECT_EQ(scan_all(keyspace, database, 3), scan_all(rebuilt, database, 1000));
     for (size_t partition = 0; partition < kPartitionCount; ++partition) {

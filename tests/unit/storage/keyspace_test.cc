@@ -378,10 +378,10 @@ TEST_F(KeyspaceTest, RandomEntryIsUniform) {
   for (const auto& [key, count] : counts) EXPECT_NEAR(count, 1000, 200) << key;
 }
 
-TEST_F(KeyspaceTest, SoonestExpiryComesFirstAndEqualOnesInKeyOrder) {
+TEST_F(KeyspaceTest, SoonestExpiryComesFirst) {
   apply(set_effect("c", "v", 2000));
-  apply(set_effect("b", "v", 1000));
-  apply(set_effect("a", "v", 1000));
+  apply(set_effect("b", "v", 1001));
+  apply(set_effect("a", "v", 999));
   EXPECT_EQ(keyspace_.average_ttl_ms(0, 500), 833);
   EXPECT_EQ(keyspace_.average_ttl_ms(0, 5000), 0);
   std::vector<std::string> order;
@@ -391,6 +391,23 @@ TEST_F(KeyspaceTest, SoonestExpiryComesFirstAndEqualOnesInKeyOrder) {
   }
   EXPECT_THAT(order, ElementsAre("a", "b", "c"));
   EXPECT_EQ(keyspace_.average_ttl_ms(0, 0), 0);
+}
+
+// So many that some have the same bits of the hash.
+TEST_F(KeyspaceTest, KeysOfOneExpiryComeInTheSameOrderHoweverTheyWereAdded) {
+  constexpr size_t kKeys = 10'000;
+  const auto order = [&](bool backwards) {
+    for (size_t i = 0; i < kKeys; ++i) {
+      apply(set_effect(std::to_string(backwards ? kKeys - 1 - i : i), "v", 1000));
+    }
+    std::vector<std::string> keys;
+    while (const Entry* entry = keyspace_.next_to_expire(0)) {
+      apply(key_effect(EffectKind::kDelete, keys.emplace_back(entry->key())));
+    }
+    EXPECT_EQ(keys.size(), kKeys);
+    return keys;
+  };
+  EXPECT_EQ(order(false), order(true));
 }
 
 TEST_F(KeyspaceTest, DroppedTablesAreFreedInSlices) {
