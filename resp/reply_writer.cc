@@ -108,6 +108,8 @@ void ReplyWriter::error(std::string_view text) {
 
 void ReplyWriter::integer(int64_t value) { append_number_line(out_, ':', value); }
 
+void ReplyWriter::begin_bulk(size_t bytes) { append_number_line(out_, '$', bytes); }
+
 void ReplyWriter::bulk(std::string_view bytes) {
   char reply[kLineBytes + kSmallBulkBytes + 2];
   char* const data = reply + kLineBytes;

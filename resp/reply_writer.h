@@ -36,6 +36,9 @@ class ReplyWriter {
   void error(std::string_view text);
   void integer(int64_t value);
   void bulk(std::string_view bytes);
+  // For a bulk string whose bytes the caller puts between these two.
+  void begin_bulk(size_t bytes);
+  void end_bulk() { out_.append("\r\n", 2); }
   // An integer as a bulk string.
   void bulk_integer(int64_t value);
   void null();

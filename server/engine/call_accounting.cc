@@ -85,10 +85,11 @@ void account_for_call(const CommandContext& context, int64_t duration_us, std::s
     log_command(context, Measure::kMicroseconds, static_cast<uint64_t>(duration_us));
   if (log.takes(Measure::kRequestBytes, request_bytes_at_most(context.arguments)))
     log_command(context, Measure::kRequestBytes, request_bytes(context.arguments));
-  if (log.takes(Measure::kReplyBytes, reply.size()))
-    log_command(context, Measure::kReplyBytes, reply.size());
+  const size_t reply_bytes = reply.size() + session.output.unsealed_shared_bytes();
+  if (log.takes(Measure::kReplyBytes, reply_bytes))
+    log_command(context, Measure::kReplyBytes, reply_bytes);
   if (auto& hot_keys = node.statistics().hot_keys)
-    hot_keys->add(context, static_cast<uint64_t>(duration_us), reply.size());
+    hot_keys->add(context, static_cast<uint64_t>(duration_us), reply_bytes);
   if (duration_us >= 1000)
     sample_latency(node.latency(), node.clock(), context.command, duration_us);
 }

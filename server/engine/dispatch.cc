@@ -124,7 +124,7 @@ void reply_discarded(Session& session, std::string_view error) {
 void take_back(CommandContext& context, size_t reply_begin) {
   const std::string_view error = context.keys.take_back();
   if (has_uncommitted_options(context.node)) context.keys.depend_on(context.node.log().last().lsn);
-  context.session.output.buffer().resize(reply_begin);
+  context.session.output.drop_from(reply_begin);
   if (context.command.flags & command_flag::kExec) return reply_discarded(context.session, error);
   context.reply.error(error);
 }

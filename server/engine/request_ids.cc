@@ -153,8 +153,10 @@ bool IdentifiedRequest::answer_retry() {
 void IdentifiedRequest::execute(absl::FunctionRef<void()> run) {
   if (key_.empty()) return context_.keys.refuse("ERR a request id has 1 to 256 bytes");
   if (!has_room(0)) return;
-  run();
   Session& session = context_.session;
+  session.keeps_reply = true;
+  run();
+  session.keeps_reply = false;
   if (session.waits_for != nullptr) {
     // MIGRATE. No record can show whether its target has the keys, so the id is not stored.
     if (session.waits_for->keys.empty()) return;

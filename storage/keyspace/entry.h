@@ -43,6 +43,9 @@ class Entry {
     if (is_large()) return static_cast<const LargeString*>(large())->view();
     return inline_value();
   }
+  // Keeps string() valid and unchanged, whatever happens to the entry. REQUIRES: it is longer than
+  // kMaxInlineValueBytes.
+  LargeValue::Reference share_string() const { return large()->share(); }
   // The elements of a collection. REQUIRES: type() is one. Valid until the entry changes.
   // `hash_seed`: the keyspace's.
   Elements elements(uint64_t hash_seed) const;

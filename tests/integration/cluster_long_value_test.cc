@@ -49,5 +49,36 @@ TEST_F(ClusterLongValueTest, AUnionOfAMillionMembersCausesNoElection) {
   }
 }
 
+// A long value is sent from where it is stored. The replies are more than the socket holds.
+TEST_F(ClusterLongValueTest, AReplyKeepsItsValueWhateverFollowsInThePipeline) {
+  ASSERT_NO_FATAL_FAILURE(start_cluster(3, {"--election-timeout-ms", "2000"}));
+  for (const int node : {cluster_->wait_for_leader(), cluster_->a_follower()}) {
+    const std::unique_ptr<Client> client = cluster_->connect(node);
+    ASSERT_NE(client, nullptr);
+    std::vector<std::string> expected;
+    const auto send = [&](const Arguments& command, const std::string& reply) {
+      client->append(command);
+      expected.push_back(reply);
+    };
+    const std::string value(200'000, 'v'), changed = "w" + value.substr(1);
+    ASSERT_EQ(client->ask({"SET", "k", value}), "OK");
+    for (int i = 0; i < 60; ++i) send({"GET", "k"}, value);
+    send({"SETRANGE", "k", "0", "w"}, "200000");
+    client->append({"CLIENT", "REPLY", "SKIP"});
+    client->append({"GET", "k"});
+    send({"GETEX", "k", "EX", "1000"}, changed);
+    send({"EVAL", "return #redis.call('get', 'k')", "0"}, "200000");
+    send({"COPY", "k", "copy"}, "1");
+    send({"GETDEL", "copy"}, changed);
+    for (int i = 0; i < 2; ++i) send({"ONCE", std::to_string(node), "GETDEL", "k"}, changed);
+    for (size_t i = 0; i < expected.size(); ++i) {
+      const std::optional<Reply> reply = client->read();
+      ASSERT_TRUE(reply.has_value());
+      const std::string text = reply->text.empty() ? std::to_string(reply->integer) : reply->text;
+      ASSERT_TRUE(text == expected[i]) << "reply " << i << ": " << text.substr(0, 100);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::integration

@@ -127,6 +127,15 @@ void draw_archive(Parameters& p) {
   p.store_outages = random.one_in(2);
 }
 
+// So long that replies and batches share their buffers. They need room, and a fast network.
+void draw_long_values(Parameters& p) {
+  Random random(p.seed ^ 0x6c6f6e67u);
+  if (p.disk_bytes == Parameters().disk_bytes && p.window_bytes > (100 << 10) &&
+      random.one_in(10)) {
+    p.value_bytes = 50'000;
+  }
+}
+
 }  // namespace
 
 void Parameters::draw_sectors() {
@@ -203,6 +212,7 @@ Parameters Parameters::draw(uint64_t seed) {
   draw_losses_and_backups(p);
   draw_everyday_events(p);
   draw_archive(p);
+  draw_long_values(p);
   p.draw_sectors();
   return p;
 }

@@ -27,6 +27,7 @@ SimulatedConnection::SimulatedConnection(World& world, SimulatedNode& machine,
     : world_(world), machine_(machine), id_(id), from_(from) {
   session_ = &machine.node()->connect();
   session_->connection.address = base::concat(from_client() ? "client-" : "node-", from, ":", id);
+  session_->connection.gathers_writes = true;
   session_->connection.host_tag = reinterpret_cast<uintptr_t>(this);
 }
 
@@ -113,8 +114,8 @@ void SimulatedConnection::flush() {
     close(/*tell_other_side=*/true);
     return;
   }
-  const std::string_view sendable = session_->output.sendable();
-  if (!sendable.empty()) {
+  while (!session_->output.sendable().empty()) {
+    const std::string_view sendable = session_->output.sendable();
     world_.trace.add(sendable);
     if (from_client()) show_replies(sendable);
     world_.network.send(id_, Side::kAcceptor, std::string(sendable));

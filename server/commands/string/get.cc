@@ -1,4 +1,4 @@
-// Commands that answer whole strings. GET is a hot path: one lookup, one copy into the reply.
+// Commands that answer whole strings. GET is a hot path: one lookup, at most one copy.
 #include <optional>
 
 #include "base/text.h"
@@ -20,6 +20,18 @@ using storage::ValueType;
 
 namespace {
 
+void reply_value(CommandContext& context, const Entry& entry) {
+  constexpr size_t kLeastSharedBytes = size_t{16} << 10;
+  static_assert(kLeastSharedBytes > storage::kMaxInlineValueBytes);
+  const std::string_view value = entry.string();
+  if (value.size() < kLeastSharedBytes || !context.session.may_share_reply()) {
+    return context.reply.bulk(value);
+  }
+  context.reply.begin_bulk(value.size());
+  context.session.output.append_shared(value, entry.share_string());
+  context.reply.end_bulk();
+}
+
 // Replies with the string at the key, nil or an error. Returns null unless there is a string.
 const Entry* reply_string(CommandContext& context) {
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kRead);
@@ -28,7 +40,7 @@ const Entry* reply_string(CommandContext& context) {
     return nullptr;
   }
   if (refuse_other_type(context, entry, ValueType::kString)) return nullptr;
-  context.reply.bulk(entry->string());
+  reply_value(context, *entry);
   return entry;
 }
 
@@ -70,7 +82,7 @@ void getex_command(CommandContext& context) {
   const bool expires = options.form != ExpiryForm::kNone;
   if (expires && !read_expiry(context, options.expiry, options.form, expiry_ms)) return;
   const bool had_expiry = entry->expiry_ms() != 0;
-  context.reply.bulk(entry->string());
+  reply_value(context, *entry);
   if (expires && expiry_ms <= context.node.clock().due_ms()) {
     delete_key(context, context.arguments[1]);
   } else if (expires || (options.persist && had_expiry)) {

@@ -47,9 +47,10 @@ int64_t ReplyGates::deadline_us() const {
 void ReplyGates::seal(Session& session, const std::optional<Gate>& gate, OutputKind kind) {
   const std::string_view bytes = session.output.unsealed();
   if (session.proxy.reply_recorder != nullptr) session.proxy.reply_recorder->keep(bytes);
+  const size_t size = bytes.size() + session.output.unsealed_shared_bytes();
   session.output.seal(gate, kind);
   list_if_gated(session);
-  output_grew(session, bytes.size());
+  output_grew(session, size);
   if (!session.output.sendable().empty() || session.closing()) session.make_ready();
 }
 

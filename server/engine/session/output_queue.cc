@@ -34,9 +34,25 @@ bool GateView::opens(const Gate& gate) const {
   return voters <= durable_on.size() && gate.lsn <= durable_on[voters - 1];
 }
 
+void OutputQueue::drop_from(size_t offset) {
+  buffer_.resize(offset);
+  for (; has_shared() && shared_.back().at > offset; shared_.pop_back()) {
+    shared_bytes_ -= shared_.back().unsent.size();
+    unsealed_shared_bytes_ -= shared_.back().unsent.size();
+  }
+}
+
+void OutputQueue::append_shared(std::string_view bytes, storage::LargeValue::Reference owner) {
+  CHECK(sealed_ < buffer_.size() && !bytes.empty());
+  shared_.emplace_back(buffer_.size(), bytes, std::move(owner));
+  shared_bytes_ += bytes.size();
+  unsealed_shared_bytes_ += bytes.size();
+}
+
 void OutputQueue::seal(const std::optional<Gate>& gate, OutputKind kind) {
   if (sealed_ == buffer_.size() && kind != OutputKind::kPush) return;
   sealed_ = buffer_.size();
+  unsealed_shared_bytes_ = 0;
   if (marks_.empty() && !gate.has_value()) {
     open_ = sealed_;
   } else {
@@ -66,6 +82,15 @@ template <class Predicate>
 void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate& hopeless) {
   CHECK(sealed_ == buffer_.size());
   std::string rebuilt = buffer_.substr(0, open_);
+  base::Ring<Shared> shared = std::move(shared_);
+  // For the bytes of buffer_ up to `end`, which `rebuilt` now ends with.
+  const auto keep_shared = [&](size_t end) {
+    for (; !shared.empty() && shared.front().at < end; shared.pop_front()) {
+      Shared& kept = shared_.emplace_back(std::move(shared.front()));
+      kept.at = rebuilt.size() - (end - kept.at);
+    }
+  };
+  keep_shared(open_);
   size_t begin = open_;
   for (size_t i = 0; i < marks_.size(); ++i) {
     Mark& mark = marks_[i];
@@ -73,7 +98,11 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
     begin = mark.end;
     if (!mark.gate || !hopeless(*mark.gate, mark.kind)) {
       rebuilt.append(bytes);
+      keep_shared(mark.end);
     } else {
+      for (; !shared.empty() && shared.front().at < mark.end; shared.pop_front()) {
+        shared_bytes_ -= shared.front().unsent.size();
+      }
       if (revokes && mark.revocable) {
         revoked_ = true;
       } else if (mark.kind == OutputKind::kPublishingRead) {
@@ -145,7 +174,47 @@ OutputQueue::Fate OutputQueue::fate_of_watched() const {
   return watched_replaced_ ? Fate::kReplaced : Fate::kKept;
 }
 
+std::span<std::string_view> OutputQueue::sendable(std::span<std::string_view> room) const {
+  size_t count = 0, begin = sent_;
+  const auto add = [&](std::string_view piece) {
+    if (!piece.empty() && count < room.size()) room[count++] = piece;
+  };
+  const std::string_view open(buffer_.data(), open_);
+  for (size_t i = 0; i < shared_.size() && shared_[i].at < open_ && count < room.size(); ++i) {
+    add(open.substr(begin, shared_[i].at - begin));
+    add(shared_[i].unsent);
+    begin = shared_[i].at;
+  }
+  add(open.substr(begin));
+  return room.first(count);
+}
+
+size_t OutputQueue::sendable_bytes() const {
+  size_t bytes = open_ - sent_;
+  for (size_t i = 0; i < shared_.size() && shared_[i].at < open_; ++i) {
+    bytes += shared_[i].unsent.size();
+  }
+  return bytes;
+}
+
+// Consumes sent bytes up to the last shared value that they reach, and returns the rest.
+size_t OutputQueue::pass_shared(size_t bytes) {
+  while (has_shared() && bytes > shared_.front().at - sent_) {
+    Shared& first = shared_.front();
+    CHECK(first.at < open_);
+    bytes -= first.at - std::exchange(sent_, first.at);
+    const size_t passed = std::min(bytes, first.unsent.size());
+    first.unsent.remove_prefix(passed);
+    shared_bytes_ -= passed;
+    bytes -= passed;
+    if (first.unsent.empty()) shared_.pop_front();
+  }
+  shared_.release_above(kKeptMarks);
+  return bytes;
+}
+
 void OutputQueue::sent(size_t bytes) {
+  if (has_shared()) bytes = pass_shared(bytes);
   CHECK(bytes <= open_ - sent_);
   sent_ += bytes;
   if (sent_ == buffer_.size()) {
@@ -159,6 +228,7 @@ void OutputQueue::sent(size_t bytes) {
   open_ -= sent_;
   sealed_ -= sent_;
   for (size_t i = 0; i < marks_.size(); ++i) marks_[i].end -= sent_;
+  for (size_t i = 0; i < shared_.size(); ++i) shared_[i].at -= sent_;
   sent_ = 0;
 }
 

@@ -3,6 +3,7 @@
 // Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,6 +15,7 @@
 
 #include "base/ring.h"
 #include "storage/disk/types.h"
+#include "storage/values/large_value.h"
 
 namespace kvorum::server {
 
@@ -63,9 +65,17 @@ class OutputQueue {
  public:
   // Where output is appended. Call seal() after each reply or push.
   std::string& buffer() { return buffer_; }
-  // Bytes appended since the last seal.
+  // Bytes appended to buffer() since the last seal.
   std::string_view unsealed() const { return std::string_view(buffer_).substr(sealed_); }
-  void drop_unsealed() { buffer_.resize(sealed_); }
+  void drop_unsealed() { drop_from(sealed_); }
+  // REQUIRES: nothing from this offset of buffer() on is sealed.
+  void drop_from(size_t offset);
+
+  // Appends a stored value without copying it; `owner` keeps the bytes as they are. They are not
+  // part of buffer() or unsealed(). REQUIRES: the same reply has bytes before and after them.
+  void append_shared(std::string_view bytes, storage::LargeValue::Reference owner);
+  size_t unsealed_shared_bytes() const { return unsealed_shared_bytes_; }
+  bool has_shared() const { return !shared_.empty(); }
 
   // Everything unsealed leaves when `gate` opens, and not before what precedes it; nullopt: at
   // once. REQUIRES: it is exactly one reply or one push, unless there is no gate.
@@ -115,13 +125,19 @@ class OutputQueue {
   int64_t deadline_us() const {
     return marks_.empty() || !marks_.front().gate ? INT64_MAX : marks_.front().gate->deadline_us;
   }
+  // What may leave; if has_shared(), only the first piece of it.
   std::string_view sendable() const {
-    return std::string_view(buffer_).substr(sent_, open_ - sent_);
+    if (has_shared() && shared_.front().at == sent_) return shared_.front().unsent;
+    const size_t end = has_shared() ? std::min(open_, shared_.front().at) : open_;
+    return std::string_view(buffer_).substr(sent_, end - sent_);
   }
-  // REQUIRES: bytes <= sendable().size().
+  // As many of the pieces as fit into `room`. None is empty.
+  std::span<std::string_view> sendable(std::span<std::string_view> room) const;
+  size_t sendable_bytes() const;
+  // REQUIRES: bytes <= sendable_bytes().
   void sent(size_t bytes);
   // Held in memory, gated or not.
-  size_t size() const { return buffer_.size() - sent_; }
+  size_t size() const { return buffer_.size() - sent_ + shared_bytes_; }
 
  private:
   struct Mark {
@@ -131,6 +147,12 @@ class OutputQueue {
     bool revocable = false;
     bool watched = false;
   };
+  struct Shared {
+    size_t at;  // it comes before this byte of buffer_, and may leave when that may
+    std::string_view unsent;
+    storage::LargeValue::Reference owner;
+  };
+  size_t pass_shared(size_t bytes);
   template <class Predicate>
   void replace_if(const Errors& errors, bool revokes, const Predicate& hopeless);
 
@@ -139,6 +161,8 @@ class OutputQueue {
   size_t open_ = 0;  // bytes before it may leave
   size_t sealed_ = 0;
   base::Ring<Mark> marks_;
+  base::Ring<Shared> shared_;
+  size_t shared_bytes_ = 0, unsealed_shared_bytes_ = 0;
   bool revoked_ = false;
   bool watched_replaced_ = false;
 };

@@ -122,6 +122,10 @@ class Session {
   // this log. Of the two, the later one counts.
   storage::Position write_elsewhere;
   resp::ReplyWriter writer() { return {output.buffer(), protocol}; }
+  // The running command's reply goes to a socket that takes pieces, and nothing reads it before.
+  bool may_share_reply() const {
+    return connection.gathers_writes && !inside.any() && !keeps_reply && forwarding.commands == 0;
+  }
   size_t unsent_output_bytes() const { return output.size() + forwarding.held_output_bytes; }
 
   // --- Waiting.
@@ -145,6 +149,7 @@ class Session {
 
   // --- The features.
   Nesting inside;
+  bool keeps_reply = false;  // the running command has a request id
   SessionActivity activity;
   ClientSettings settings;
   ReadState reads;

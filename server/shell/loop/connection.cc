@@ -66,6 +66,8 @@ bool Connection::open_session(SocketKind kind) {
   session_->connection.loopback = addresses.loopback;
   session_->connection.unix_socket = kind == SocketKind::kUnix;
   session_->connection.tls = tls_ != nullptr;
+  // With TLS a copy is a small part of the work.
+  session_->connection.gathers_writes = tls_ == nullptr;
   if (tls_ != nullptr && tls_->certificate() != nullptr &&
       server_.options().tls_auth_clients_user == "cn") {
     session_->connection.certificate_user = common_name(*tls_->certificate());
@@ -515,7 +517,7 @@ void Connection::flush() {
   watch_for_hang_up();
   OutputQueue& output = session_->output;
   if (!gone_ && !sender_.send(*transport_)) client_is_gone();
-  if (gone_) output.sent(output.sendable().size());
+  if (gone_) output.sent(output.sendable_bytes());
   if (!session_->closing() || sender_.writing() || (!gone_ && output.size() > 0)) return;
   if (!gone_ && !transport_->all_sent()) return transport_->wait_for_room();
   close();
@@ -557,7 +559,7 @@ void Connection::release_memory() {
 
 size_t Connection::undelivered_bytes() const {
   if (gone_ || standing_ != Standing::kClient) return 0;
-  return session_->output.sendable().size() + transport_->unconfirmed_bytes();
+  return session_->output.sendable_bytes() + transport_->unconfirmed_bytes();
 }
 
 void Connection::update_figures() {

@@ -1,5 +1,8 @@
 #include "server/shell/loop/reply_sender.h"
 
+#include <algorithm>
+#include <array>
+
 #include "server/shell/loop/server.h"
 
 namespace kvorum::server {
@@ -8,8 +11,37 @@ namespace {
 
 // At most this much is copied into one write request when the socket is full.
 constexpr size_t kWriteBytes = 1 << 20;
+// After so much for one client, the loop turns.
+constexpr size_t kBytesAtOnce = 4 << 20;
 // This many bytes of replies are worth a system call of their own.
 constexpr size_t kMaxDeferredBytes = 16 * 1024;
+
+using PieceRoom = std::array<std::string_view, 128>;
+
+Transfer write_sendable(const OutputQueue& output, Transport& transport) {
+  if (!output.has_shared()) return transport.write_now(output.sendable());
+  PieceRoom room;
+  // One system call goes on for as long as the client keeps up.
+  size_t count = 0, left = kBytesAtOnce;
+  for (const size_t pieces = output.sendable(room).size(); count < pieces && left > 0; ++count) {
+    room[count] = room[count].substr(0, left);
+    left -= room[count].size();
+  }
+  return transport.write_now(std::span(room).first(count));
+}
+
+// The next kWriteBytes in one piece, which may lie in `joined`.
+std::string_view next_write(const OutputQueue& output, std::string& joined) {
+  if (!output.has_shared() || output.sendable().size() >= kWriteBytes) {
+    return output.sendable().substr(0, kWriteBytes);
+  }
+  PieceRoom room;
+  joined.reserve(std::min(output.size(), kWriteBytes));
+  for (const std::string_view piece : output.sendable(room)) {
+    joined += piece.substr(0, kWriteBytes - joined.size());
+  }
+  return joined;
+}
 
 }  // namespace
 
@@ -18,7 +50,7 @@ bool ReplySender::can_join_later_replies() const {
   const size_t sendable = session_->output.sendable().size();
   const bool more_follow = sendable < session_->output.size() || session_->forwarding.commands != 0;
   return more_follow && sendable > 0 && sendable < kMaxDeferredBytes && session_->open() &&
-         !session_->blocked_anywhere() && !server_.script_busy();
+         !session_->output.has_shared() && !session_->blocked_anywhere() && !server_.script_busy();
 }
 
 void ReplySender::defer() {
@@ -37,22 +69,25 @@ bool ReplySender::send(Transport& transport) {
   const bool nothing_new = output.sendable().size() == deferred_bytes_;
   if (nothing_new && can_join_later_replies()) return true;
   deferred_bytes_ = 0;
-  while (!writing() && !output.sendable().empty()) {
-    const Transfer sent = transport.write_now(output.sendable());
+  for (size_t bytes = 0; !writing() && !output.sendable().empty();) {
+    const Transfer sent = write_sendable(output, transport);
     if (sent.outcome == Transfer::Outcome::kNotNow) return queue_write(transport);
     if (!sent.done()) return false;
     server_.count_output(*session_, sent.bytes);
     output.sent(sent.bytes);
     if (!session_->subscriptions.any())
       session_->activity.last_interaction_us = server_.node().clock().monotonic_us();
-    // Encrypting may be slower than the client reads. The socket is then never full.
-    if (encrypts_ && !output.sendable().empty()) return queue_write(transport);
+    // The client may read faster than this sends or encrypts. The socket is then never full.
+    bytes += sent.bytes;
+    if ((encrypts_ || bytes >= kBytesAtOnce) && !output.sendable().empty())
+      return queue_write(transport);
   }
   return true;
 }
 
 bool ReplySender::queue_write(Transport& transport) {
-  const std::string_view bytes = session_->output.sendable().substr(0, kWriteBytes);
+  std::string joined;
+  const std::string_view bytes = next_write(session_->output, joined);
   if (!transport.write_later(bytes)) return false;
   writing_bytes_ = bytes.size();
   session_->output.sent(writing_bytes_);

@@ -2,10 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <optional>
+#include <random>
 #include <string>
 
 #include "base/text.h"
+#include "storage/values/large_string.h"
 
 namespace kvorum::server {
 namespace {
@@ -229,6 +232,47 @@ TEST(OutputQueueDeathTest, MoreThanSendableCannotHaveBeenSent) {
   OutputQueue queue;
   add(queue, "gated", 1);
   EXPECT_DEATH(queue.sent(1), "open_");
+}
+
+TEST(OutputQueueTest, SharedValuesLeaveAsCopiedOnesDo) {
+  std::mt19937 random(1);
+  OutputQueue sharing, copying;
+  const auto both = [&](const auto& act) {
+    act(sharing);
+    act(copying);
+  };
+  uint64_t lsn = 0;
+  for (int step = 0; step < 20'000; ++step) {
+    const uint64_t recent = lsn - std::min<uint64_t>(lsn, random() % 6);
+    const std::string head(random() % 50 == 0 ? 70'000 : 1, '$');
+    both([&](OutputQueue& queue) { queue.buffer() += head; });
+    if (random() % 3 != 0) {
+      const auto value = storage::LargeString::create(std::to_string(step));
+      sharing.append_shared(value->view(), value->share());
+      copying.buffer() += value->view();
+    }
+    if (random() % 10 == 0) both([](OutputQueue& queue) { queue.drop_unsealed(); });
+    ASSERT_EQ(sharing.unsealed().size() + sharing.unsealed_shared_bytes(),
+              copying.unsealed().size());
+    const uint64_t gate = random() % 2 == 0 ? ++lsn : 0;
+    both([&](OutputQueue& queue) { add(queue, "\r\n", gate, OutputKind::kRead); });
+    if (random() % 8 == 0)
+      both([&](OutputQueue& queue) { queue.drop_above(Lsn{recent}, kErrors); });
+    if (random() % 3 == 0) both([&](OutputQueue& queue) { open(queue, recent); });
+
+    const std::string_view expected = copying.sendable();
+    std::array<std::string_view, 6> room;
+    const auto pieces = sharing.sendable(room);
+    std::string gathered;
+    for (const std::string_view piece : pieces) gathered += piece;
+    ASSERT_TRUE(pieces.size() < room.size() ? expected == gathered
+                                            : expected.starts_with(gathered));
+    ASSERT_EQ(sharing.sendable(), room[0]);
+    ASSERT_EQ(sharing.sendable_bytes(), expected.size());
+    ASSERT_EQ(sharing.size(), copying.size());
+    const size_t sent = expected.size() - std::min<size_t>(expected.size(), random() % 40);
+    both([&](OutputQueue& queue) { queue.sent(sent); });
+  }
 }
 
 }  // namespace

@@ -146,36 +146,42 @@ void ThreadTransport::count_used(size_t bytes) {
 
 // --- Writing.
 
-void ThreadTransport::hand_over(std::string_view bytes) {
-  handed_bytes_ += bytes.size();
-  worker_.orders.bytes.append(bytes);
-  order(Order::Kind::kWrite, bytes.size());
+size_t ThreadTransport::hand_over(std::span<const std::string_view> pieces, size_t most) {
+  size_t bytes = 0;
+  for (const std::string_view piece : pieces) {
+    const std::string_view taken = piece.substr(0, most - bytes);
+    worker_.orders.bytes.append(taken);
+    bytes += taken.size();
+  }
+  handed_bytes_ += bytes;
+  order(Order::Kind::kWrite, bytes);
   threads_.count_write();
+  return bytes;
 }
 
 Transfer ThreadTransport::write_now(std::string_view bytes) {
+  return write_now(std::span(&bytes, 1));
+}
+
+Transfer ThreadTransport::write_now(std::span<const std::string_view> pieces) {
   if (write_failed_) return {Transfer::Outcome::kFailed, 0, "an earlier write has failed"};
+  size_t bytes = 0;
+  for (const std::string_view piece : pieces) bytes += piece.size();
   // The thread keeps writing its count, so a look at it costs a miss in the cache.
-  if (handed_bytes_ - known_sent_bytes_ + bytes.size() > kMaxUnsentBytes) {
+  if (handed_bytes_ - known_sent_bytes_ + bytes > kMaxUnsentBytes) {
     known_sent_bytes_ = served_->sent_bytes();
   }
   const uint64_t unsent = handed_bytes_ - known_sent_bytes_;
   if (writes_later_ || unsent >= kMaxUnsentBytes) return {Transfer::Outcome::kNotNow, 0, ""};
-  bytes = bytes.substr(0, kMaxUnsentBytes - unsent);
-  hand_over(bytes);
-  return {Transfer::Outcome::kDone, static_cast<uint32_t>(bytes.size()), ""};
-}
-
-Transfer ThreadTransport::write_now(std::span<const std::string_view> pieces) {
-  const auto first = std::ranges::find_if(pieces, [](auto piece) { return !piece.empty(); });
-  return write_now(*first);
+  const size_t taken = hand_over(pieces, kMaxUnsentBytes - unsent);
+  return {Transfer::Outcome::kDone, static_cast<uint32_t>(taken), ""};
 }
 
 bool ThreadTransport::write_later(std::string_view bytes) {
   CHECK(!writes_later_);
   if (write_failed_) return false;
   writes_later_ = true;
-  hand_over(bytes);
+  hand_over({&bytes, 1}, bytes.size());
   ask_if_sent();
   return true;
 }

@@ -70,7 +70,7 @@ class ThreadTransport final : public Transport {
   ~ThreadTransport() override = default;
 
   void order(Order::Kind kind, size_t number = 0);
-  void hand_over(std::string_view bytes);
+  size_t hand_over(std::span<const std::string_view> pieces, size_t most);
   void ask_if_sent();
   bool has_input() const { return !unread_.empty() || !input_end_.done(); }
   void count_used(size_t bytes);
