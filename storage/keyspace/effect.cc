@@ -34,7 +34,7 @@ char* store_string(char* to, std::string_view text) {
 
 // A long value is appended after all else is written: resize() would first fill its memory with
 // zeros.
-bool is_appended(std::string_view value) { return value.size() > base::kStretchBytes; }
+bool is_appended(std::string_view value) { return value.size() >= size_t{16} << 10; }
 
 char* store_value(char* to, std::string_view value) {
   return is_appended(value) ? store_varint(to, value.size()) : store_string(to, value);

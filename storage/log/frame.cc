@@ -65,19 +65,20 @@ bool all_zero(std::string_view bytes) {
   return std::all_of(bytes.begin(), bytes.end(), [](char byte) { return byte == 0; });
 }
 
-void seal_frame(const InstanceId& instance, const FrameHeader& header, char* frame, size_t size,
-                std::span<const std::string_view> behind) {
+void seal_frame(const InstanceId& instance, const FrameHeader& header, char* frame, size_t size) {
+  CHECK(size == frame_bytes(header.payload_bytes));
+  seal_frame_header(instance, header, frame, [&](uint32_t before) {
+    return crc32c({frame + kFrameHeaderBytes, size - kFrameHeaderBytes}, before);
+  });
+}
+
+void seal_frame_header(const InstanceId& instance, const FrameHeader& header, char* frame,
+                       PayloadChecksum checksum) {
   const auto kind = static_cast<uint64_t>(header.kind);
   const uint32_t seed = seed_of(instance, kind);
-  uint32_t payload_crc = crc32c({frame + kFrameHeaderBytes, size - kFrameHeaderBytes}, seed);
-  for (const std::string_view piece : behind) {
-    payload_crc = crc32c(piece, payload_crc);
-    size += piece.size();
-  }
-  CHECK(size == frame_bytes(header.payload_bytes));
   store_little_endian(frame + kMagicAt, kMagic);
   store_little_endian(frame + kPayloadBytesAt, header.payload_bytes);
-  store_little_endian(frame + kPayloadCrcAt, payload_crc);
+  store_little_endian(frame + kPayloadCrcAt, checksum(seed));
   store_little_endian(frame + kKindAt, kind);
   store_little_endian(frame + kSegmentAt, header.segment);
   store_little_endian(frame + kOffsetAt, header.offset);

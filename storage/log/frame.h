@@ -6,9 +6,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <span>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "storage/disk/types.h"
 #include "storage/log/record.h"
 
@@ -82,11 +82,14 @@ inline constexpr size_t kHardStateBytes = 16;
 // As the end of a frame is, and what was never written.
 [[nodiscard]] bool all_zero(std::string_view bytes);
 
-// Fills in the header of a frame, both checksums included. `behind`: the rest of a frame that is
-// not in one piece. REQUIRES: `frame` and `behind` together are frame_bytes(header.payload_bytes)
-// long: room for the header, the payload, zeros.
-void seal_frame(const InstanceId& instance, const FrameHeader& header, char* frame, size_t size,
-                std::span<const std::string_view> behind = {});
+// Fills in the header of a frame, both checksums included. REQUIRES: `size` is
+// frame_bytes(header.payload_bytes): room for the header, the payload, zeros.
+void seal_frame(const InstanceId& instance, const FrameHeader& header, char* frame, size_t size);
+// Returns crc32c(payload and zeros, before).
+using PayloadChecksum = absl::FunctionRef<uint32_t(uint32_t before)>;
+// For a frame that is not in one piece: `frame` needs room only for the header.
+void seal_frame_header(const InstanceId& instance, const FrameHeader& header, char* frame,
+                       PayloadChecksum checksum);
 
 enum class FrameError : uint8_t {
   kNone,

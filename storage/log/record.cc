@@ -168,6 +168,14 @@ void encode_record(const Incarnation& incarnation, const RecordHeader& header,
   fill_header(incarnation, header, flags, out.data() + start, out.size() - start);
 }
 
+uint32_t crc32c_of_record(const Incarnation& incarnation, std::string_view record,
+                          uint32_t before) {
+  return load_little_endian<uint32_t>(record.data() + kCrcAt) ^
+         crc32c_difference(incarnation_crc(incarnation),
+                           crc32c(record.substr(0, kPayloadSizeAt), before),
+                           record.size() - kPayloadSizeAt);
+}
+
 RecordOutput output_of(const RecordView& record) {
   std::string_view bytes = record.bytes;
   const char flags = bytes[kFlagsAt];

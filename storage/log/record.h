@@ -69,6 +69,11 @@ void seal_record(const Incarnation& incarnation, const RecordHeader& header, std
 void encode_record(const Incarnation& incarnation, const RecordHeader& header,
                    std::string_view payload, std::string& out);
 
+// crc32c(record, before), derived from the record's own checksum without reading the rest.
+// REQUIRES: it is one whole record of this incarnation.
+[[nodiscard]] uint32_t crc32c_of_record(const Incarnation& incarnation, std::string_view record,
+                                        uint32_t before);
+
 enum class RecordError : uint8_t { kNone, kTruncated, kChecksum, kMalformed };
 
 struct RecordView {

@@ -136,27 +136,21 @@ LogState Wal::state() const {
   return state;
 }
 
-std::string Wal::take_buffer() {
-  std::string buffer;
-  if (!free_buffers_.empty()) {
-    buffer = std::move(free_buffers_.back());
-    free_buffers_.pop_back();
-  }
-  buffer.assign(kFrameHeaderBytes, '\0');
-  return buffer;
-}
-
-void Wal::give_back_buffer(std::string buffer) {
+void Wal::give_back_buffer(BatchRecords buffer) {
+  buffer.clear();
   if (free_buffers_.size() < kMaxFreeBuffers && buffer.capacity() <= 2 * kMaxBatchBytes) {
     free_buffers_.push_back(std::move(buffer));
   }
 }
 
 Wal::Batch& Wal::open_batch(size_t record_bytes) {
-  if (queue_.empty() || queue_.back().long_record != nullptr ||
-      queue_.back().bytes.size() + record_bytes > kMaxBatchBytes) {
+  if (queue_.empty() ||
+      kFrameHeaderBytes + queue_.back().records.bytes() + record_bytes > kMaxBatchBytes) {
     Batch& batch = queue_.emplace_back();
-    batch.bytes = take_buffer();
+    if (!free_buffers_.empty()) {
+      batch.records = std::move(free_buffers_.back());
+      free_buffers_.pop_back();
+    }
     batch.first_lsn = last_.lsn.next();
   }
   return queue_.back();
@@ -164,15 +158,14 @@ Wal::Batch& Wal::open_batch(size_t record_bytes) {
 
 void Wal::append(const RecordHeader& header, std::string_view record) {
   Batch& batch = open_batch(record.size());
-  batch.bytes.append(record);
+  batch.records.append(record);
   note_appended(batch, header, record.size());
 }
 
 void Wal::append(const RecordHeader& header, std::shared_ptr<const std::string> record) {
   const size_t size = record->size();
-  Batch& batch = open_batch(kMaxBatchBytes);  // one of its own
-  CHECK_EQ(batch.payload_bytes(), size_t{0});
-  batch.long_record = std::move(record);
+  Batch& batch = open_batch(size);
+  batch.records.append(std::move(record));
   note_appended(batch, header, size);
 }
 
@@ -320,7 +313,6 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   job->hard_state_ = std::exchange(pending_hard_state_, std::nullopt);
   job->last_ = written_;
   job->last_hlc_ = written_hlc_;
-  job->records_.clear();
   job->segment_bytes_ = options_.segment_bytes;
   job->grow_bytes_ = options_.grow_bytes;
   job->always_syncs_ = options_.fsync == FsyncPolicy::kAlways;
@@ -328,9 +320,8 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   job_bytes_ = 0;
   if (!queue_.empty()) {
     Batch& batch = queue_.front();
-    job_bytes_ = batch.payload_bytes();
-    job->records_ = std::move(batch.bytes);
-    job->long_record_ = std::move(batch.long_record);
+    job_bytes_ = batch.records.bytes();
+    job->records_ = std::exchange(batch.records, {});
     job->first_lsn_ = batch.first_lsn;
     job->last_ = batch.last;
     job->last_hlc_ = batch.last_hlc;
@@ -339,7 +330,6 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
     queued_bytes_ -= job_bytes_;
   }
   job->membership_ = membership_;
-  job->record_bytes_ = job_bytes_;
   job->commit_ = std::min(commit_, job->last_.lsn);
   job->clean_stop_ = stop;
   plan_sync(*job, now_ms);
@@ -383,9 +373,7 @@ WriteResult Wal::finish(std::unique_ptr<WriteJob> job) {
       note_disk_full(*job);
     }
   }
-  if (!job->records_.empty()) give_back_buffer(std::move(job->records_));
-  job->records_ = std::string();
-  job->long_record_.reset();
+  if (!job->records_.empty()) give_back_buffer(std::exchange(job->records_, {}));
   job->finished_sync_.reset();
   job_bytes_ = 0;
   free_job_ = std::move(job);
@@ -422,7 +410,7 @@ void Wal::note_segment(const WriteJob& job) {
 
 void Wal::note_success(const WriteJob& job) {
   if (!job.records_.empty()) ++batches_;
-  appended_bytes_ += job.written_bytes_ - job.record_bytes_;
+  appended_bytes_ += job.written_bytes_ - job.records_.bytes();
   if (job.hard_state_.has_value()) hard_state_ = *job.hard_state_;
   if (job.began_segment_) {
     // If doubt has ended meanwhile, the new segment's start still records it: begin another one.
@@ -466,7 +454,7 @@ void Wal::note_disk_full(WriteJob& job) {
   if (job.hard_state_.has_value() && !pending_hard_state_.has_value()) {
     pending_hard_state_ = job.hard_state_;
   }
-  for (Batch& batch : queue_) give_back_buffer(std::move(batch.bytes));
+  for (Batch& batch : queue_) give_back_buffer(std::move(batch.records));
   queue_.clear();
   queued_bytes_ = 0;
   clip_to_cut();
@@ -635,7 +623,7 @@ void Wal::truncate(Position kept, Hlc kept_hlc) {
 
 void Wal::restart_at(Position cut, Hlc cut_hlc) {
   CHECK(cut.lsn >= commit_) << "what is committed stays";
-  for (Batch& batch : queue_) give_back_buffer(std::move(batch.bytes));
+  for (Batch& batch : queue_) give_back_buffer(std::move(batch.records));
   queue_.clear();
   queued_bytes_ = 0;
   cut_ = Cut{cut, cut_hlc, true};
@@ -657,18 +645,15 @@ void Wal::end_doubt(Lsn membership) {
 
 void Wal::cut_queue(Position kept, Hlc kept_hlc) {
   while (!queue_.empty() && queue_.back().first_lsn > kept.lsn) {
-    queued_bytes_ -= queue_.back().payload_bytes();
-    give_back_buffer(std::move(queue_.back().bytes));
+    queued_bytes_ -= queue_.back().records.bytes();
+    give_back_buffer(std::move(queue_.back().records));
     queue_.pop_back();
   }
   if (queue_.empty() || queue_.back().last.lsn <= kept.lsn) return;
   Batch& batch = queue_.back();
-  size_t end = kFrameHeaderBytes;
-  for (Lsn lsn = batch.first_lsn; lsn <= kept.lsn; lsn = lsn.next()) {
-    end += record_bytes(std::string_view(batch.bytes).substr(end));
-  }
-  queued_bytes_ -= batch.bytes.size() - end;
-  batch.bytes.resize(end);
+  queued_bytes_ -= batch.records.bytes();
+  batch.records.keep_first(kept.lsn.next().value() - batch.first_lsn.value());
+  queued_bytes_ += batch.records.bytes();
   batch.last = kept;
   batch.last_hlc = kept_hlc;
 }

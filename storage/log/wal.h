@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
+#include "storage/log/batch_records.h"
 #include "storage/log/frame.h"
 #include "storage/log/identity.h"
 #include "storage/log/record.h"
@@ -187,16 +188,11 @@ class Wal {
 
  private:
   struct Batch {
-    std::string bytes;                               // room for the frame header, then records
-    std::shared_ptr<const std::string> long_record;  // or this one
+    BatchRecords records;
     Lsn first_lsn{0};
     Position last;
     Hlc last_hlc{0};
     bool has_membership = false;
-
-    size_t payload_bytes() const {
-      return long_record != nullptr ? long_record->size() : bytes.size() - kFrameHeaderBytes;
-    }
   };
   // If a later segment begins at an lsn that this one has too, this one's records from there on are
   // void.
@@ -230,8 +226,7 @@ class Wal {
 
   Batch& open_batch(size_t record_bytes);
   void note_appended(Batch& batch, const RecordHeader& header, size_t record_bytes);
-  std::string take_buffer();
-  void give_back_buffer(std::string buffer);
+  void give_back_buffer(BatchRecords buffer);
   bool sync_is_due(uint64_t now_ms) const;
   void plan_sync(WriteJob& job, uint64_t now_ms);
   std::unique_ptr<WriteJob> make_job(uint64_t now_ms, bool stop);
@@ -257,7 +252,7 @@ class Wal {
   std::shared_ptr<const LogOpening> opening_;
 
   std::vector<Batch> queue_;
-  std::vector<std::string> free_buffers_;
+  std::vector<BatchRecords> free_buffers_;
   std::unique_ptr<WriteJob> free_job_;
   std::optional<HardState> pending_hard_state_;
   std::unique_ptr<SyncJob> ready_sync_, finished_sync_;

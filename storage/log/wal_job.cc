@@ -2,9 +2,18 @@
 
 #include <array>
 
+#include "storage/disk/crc32c.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::storage {
+
+bool WriteJob::is_brief() const {
+  // For more, the switch to another thread is a small part of the cost.
+  constexpr size_t kMostBytes = size_t{128} << 10;
+  return !sync_ && !sync_follows_ && finished_sync_ == nullptr && !begin_segment_ &&
+         !records_.empty() && records_.bytes() <= kMostBytes &&
+         writer_->only_caches(frame_bytes(records_.bytes()));
+}
 
 void WriteJob::run() {
   writer_->set_sizes(segment_bytes_, grow_bytes_);
@@ -100,26 +109,20 @@ void WriteJob::add_small_frame(FrameKind kind, Position last, std::string& frame
 
 void WriteJob::add_records(uint64_t& at) {
   static constexpr std::array<char, kFrameUnitBytes> kZeros{};
-  const bool shared = long_record_ != nullptr;
   FrameHeader header;
   header.kind = FrameKind::kRecords;
-  header.payload_bytes = static_cast<uint32_t>(record_bytes_);
+  header.payload_bytes = static_cast<uint32_t>(records_.bytes());
   header.first_lsn = first_lsn_;
   header.last = last_;
   header.commit = commit_;
   const uint64_t size = frame_bytes(header.payload_bytes);
-  std::array<std::string_view, 2> behind;
-  if (shared) {
-    const uint64_t padding = size - kFrameHeaderBytes - header.payload_bytes;
-    behind = {*long_record_, std::string_view(kZeros.data(), padding)};
-  } else {
-    records_.resize(size);
-  }
-  writer_->seal(header, at, records_.data(), records_.size(), behind);
-  pieces_.emplace_back(records_);
-  for (const std::string_view piece : behind) {
-    if (!piece.empty()) pieces_.push_back(piece);
-  }
+  const std::string_view zeros(kZeros.data(), size - kFrameHeaderBytes - header.payload_bytes);
+  writer_->seal_header(header, at, records_header_.data(), [&](uint32_t before) {
+    return crc32c(zeros, records_.checksum(writer_->identity().incarnation, before));
+  });
+  pieces_.emplace_back(records_header_.data(), records_header_.size());
+  records_.gather(pieces_);
+  if (!zeros.empty()) pieces_.push_back(zeros);
   at += size;
 }
 

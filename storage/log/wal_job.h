@@ -2,6 +2,7 @@
 // handed back to Wal. A job shares nothing with the loop while it is out.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -12,6 +13,7 @@
 #include "absl/status/status.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
+#include "storage/log/batch_records.h"
 #include "storage/log/frame.h"
 #include "storage/log/wal_writer.h"
 
@@ -28,6 +30,8 @@ struct LogOpening {
 // are. Where the segment is full the next one is begun first.
 class WriteJob {
  public:
+  // It only puts a few records into the page cache. Ask before run().
+  bool is_brief() const;
   // Blocks on the disk. Call once.
   void run();
 
@@ -55,10 +59,8 @@ class WriteJob {
   uint64_t segment_bytes_ = 0, grow_bytes_ = 0;
   LogState before_;  // the log's state before this job
   std::optional<HardState> hard_state_;
-  Lsn membership_{0};    // goes with it
-  std::string records_;  // room for the frame header first; empty: no records
-  size_t record_bytes_ = 0;
-  std::shared_ptr<const std::string> long_record_;  // instead of records in `records_`
+  Lsn membership_{0};  // goes with it
+  BatchRecords records_;
   Lsn first_lsn_{0};
   Position last_;  // newest record after this job
   Hlc last_hlc_{0};
@@ -70,6 +72,7 @@ class WriteJob {
   std::unique_ptr<SyncJob> finished_sync_;  // since the last job; for the writer to note
   bool always_syncs_ = false;               // the policy
 
+  std::array<char, kFrameHeaderBytes> records_header_{};
   std::string hard_state_frame_;
   std::string stop_frame_;
 

@@ -76,6 +76,12 @@ void WalWriter::write_back() {
   written_back_ = end;
 }
 
+bool WalWriter::only_caches(uint64_t bytes) const {
+  const EndMark::Name name = {options_.identity.boot, segment_, EndMark::State::kUnsynced};
+  return end_ % kWriteBackBytes + bytes < kWriteBackBytes &&
+         (!options_.marks_end || mark_.name() == name);
+}
+
 void WalWriter::set_sizes(uint64_t segment_bytes, uint64_t grow_bytes) {
   options_.segment_bytes = segment_bytes;
   options_.grow_bytes = grow_bytes;
@@ -198,14 +204,22 @@ absl::Status WalWriter::mark_progress(const LogState& state, bool clean_stop) {
   return absl::IsResourceExhausted(status) ? absl::OkStatus() : status;  // the old name holds too
 }
 
-void WalWriter::seal(FrameHeader header, uint64_t at, char* frame, size_t size,
-                     std::span<const std::string_view> behind) {
+FrameHeader WalWriter::placed(FrameHeader header, uint64_t at) {
   header.segment = segment_;
   header.offset = at;
   header.boot = options_.identity.boot;
   header.batch = is_padding(header) ? batch_ : ++batch_;
   header.synced_up_to = synced_;
-  seal_frame(options_.identity.instance, header, frame, size, behind);
+  return header;
+}
+
+void WalWriter::seal(const FrameHeader& header, uint64_t at, char* frame, size_t size) {
+  seal_frame(options_.identity.instance, placed(header, at), frame, size);
+}
+
+void WalWriter::seal_header(const FrameHeader& header, uint64_t at, char* to,
+                            PayloadChecksum checksum) {
+  seal_frame_header(options_.identity.instance, placed(header, at), to, checksum);
 }
 
 std::string_view WalWriter::padding(uint64_t at, Position last, Lsn commit) {

@@ -74,8 +74,9 @@ class WalWriter {
 
   // Fills in what the writer knows (segment, offset, boot, batch, synced-up-to) and seals the
   // frame. `at` is where the frame will stand.
-  void seal(FrameHeader header, uint64_t at, char* frame, size_t size,
-            std::span<const std::string_view> behind = {});
+  void seal(const FrameHeader& header, uint64_t at, char* frame, size_t size);
+  // The same for a frame in pieces: writes only its header.
+  void seal_header(const FrameHeader& header, uint64_t at, char* to, PayloadChecksum checksum);
 
   // Sealed frames that fill the rest of the sector from `at` on; valid until the next call. `last`
   // is the newest record before them.
@@ -93,6 +94,8 @@ class WalWriter {
   // Begins to write unsynced frames to the disk, a full MiB at a time. Under every policy replies
   // wait for the sync at the end of a segment, and this keeps that sync short.
   void write_back();
+  // True if so many bytes of unsynced frames need no write_back(), and no new name of the end mark.
+  bool only_caches(uint64_t bytes) const;
 
   // Names this segment in the end mark, before frames are written. `syncs`: they are synced at
   // once.
@@ -118,6 +121,7 @@ class WalWriter {
   uint64_t free_when_full() const { return free_when_full_; }
 
  private:
+  FrameHeader placed(FrameHeader header, uint64_t at);
   absl::Status open_next(std::optional<uint64_t>& spare);
   absl::Status write_start(const LogState& state);
   absl::Status write_zeros(uint64_t begin, uint64_t end);

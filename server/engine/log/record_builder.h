@@ -10,6 +10,9 @@
 
 namespace kvorum::server {
 
+// From this size on a record keeps the buffer that it was made in, instead of being copied.
+inline constexpr size_t kLongRecordBytes = size_t{32} << 10;
+
 class RecordBuilder {
  public:
   // The next record's stamp is above this one.
@@ -36,10 +39,7 @@ class RecordBuilder {
     if (tells_time_ && header.unix_ms() != time_ms_) header.time_ms = time_ms_;
     storage::seal_record(incarnation, header, bytes_, output);
   }
-  void clear() {
-    constexpr size_t kKeptBytes = size_t{1} << 20;
-    base::clear_for_reuse(bytes_, kKeptBytes);
-  }
+  void clear() { base::clear_for_reuse(bytes_, 2 * kLongRecordBytes); }
   std::string& bytes() { return bytes_; }
   size_t size() const { return bytes_.size(); }
   const storage::Stamp& stamp() const { return stamp_; }

@@ -153,7 +153,7 @@ void RecordLog::close_record(RecordKind kind, storage::RecordSource source,
   builder_.finish(disk_.identity().incarnation, header, output);
   count(uncommitted_.back(), builder_.size());
   last_hlc_ = builder_.stamp().hlc;
-  if (builder_.size() > base::kStretchBytes) {
+  if (builder_.size() >= kLongRecordBytes) {
     queue_long(header, std::exchange(builder_.bytes(), {}));
   } else {
     wal_->append(header, builder_.bytes());
@@ -236,7 +236,7 @@ void RecordLog::accept(std::span<const RecordView> records) {
   if (records.empty()) return;
   CHECK(!leading_);
   for (const RecordView& record : records) {
-    if (record.bytes.size() > base::kStretchBytes) {
+    if (record.bytes.size() >= kLongRecordBytes) {
       queue_long(record.header, base::copy_of_long(record.bytes));
     } else {
       wal_->append(record.header, record.bytes);
