@@ -13,9 +13,12 @@ class SlowDiskTest : public ClusterLoadFixture {
  protected:
   // Node 1 leads under load when its syncs begin to take so long.
   void lead_with_syncs_of_ms(int ms) {
-    ASSERT_NO_FATAL_FAILURE(start_cluster(3, {"--election-timeout-ms", "500"}));
+    lead_with("always", "wal.sync:after:1000:times:always=delay-" + std::to_string(ms));
+  }
+
+  void lead_with(const std::string& fsync, const std::string& point) {
+    ASSERT_NO_FATAL_FAILURE(start_cluster(3, {"--election-timeout-ms", "500", "--fsync", fsync}));
     cluster_->kill(kNode);
-    const std::string point = "wal.sync:after:1000:times:always=delay-" + std::to_string(ms);
     ASSERT_TRUE(cluster_->start(kNode, {}, point)) << cluster_->logs();
     ASSERT_NO_FATAL_FAILURE(make_leader(kNode));
     ASSERT_NO_FATAL_FAILURE(start_load(6));
@@ -45,6 +48,11 @@ TEST_F(SlowDiskTest, ALeaderWhoseSyncsAreSlowHandsOver) {
 
 TEST_F(SlowDiskTest, ALeaderWhoseDiskIsStuckHandsOver) {
   ASSERT_NO_FATAL_FAILURE(lead_with_syncs_of_ms(3'600'000));
+  expect_another_leader();
+}
+
+TEST_F(SlowDiskTest, ALeaderWhoseUnsyncedWriteIsStuckHandsOver) {
+  ASSERT_NO_FATAL_FAILURE(lead_with("everysec", "wal.write:after:1000=delay-3600000"));
   expect_another_leader();
 }
 

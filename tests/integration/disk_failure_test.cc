@@ -208,5 +208,27 @@ TEST(StuckDiskTest, RepliesBeforeAStuckWriteArrive) {
   }
 }
 
+TEST(StuckDiskTest, ReadsGoOnWhileAnUnsyncedWriteIsStuck) {
+  ServerProcess server;
+  ASSERT_TRUE(server.start({"--fsync", "never", "--write-timeout-ms", "1000"},
+                           "wal.write:after:50=delay-3600000"))
+      << server.error();
+  server.ask({"SET", "old", "1"});
+  for (int i = 0; i < 100 && server.ask({"SET", "new", "1"}) == "OK";) ++i;
+  EXPECT_THAT(server.ask({"SET", "new", "2"}), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(server.ask({"GET", "old"}), "1");
+  EXPECT_EQ(server.ask({"EVAL_RO", "return redis.call('get', 'old')", "0"}), "1");
+}
+
+TEST(StuckDiskTest, UnsyncedWritesThatStallAreAnsweredAndKept) {
+  ServerProcess server;
+  ASSERT_TRUE(server.start({"--fsync", "never"}, "wal.write:after:50:times:3=delay-50"))
+      << server.error();
+  for (int i = 1; i <= 100; ++i) ASSERT_EQ(server.ask({"INCR", "n"}), std::to_string(i));
+  server.stop(SIGKILL);
+  ASSERT_TRUE(server.start()) << server.error();
+  EXPECT_EQ(server.ask({"GET", "n"}), "100");
+}
+
 }  // namespace
 }  // namespace kvorum::integration

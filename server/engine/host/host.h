@@ -106,6 +106,10 @@ class Host : public SessionOwner {
   virtual std::shared_ptr<storage::ArchiveStore> make_archive_store() { return nullptr; }
   // Runs `work` on that background thread, then `done` on the loop.
   virtual void run(Lane lane, std::function<void()> work, std::function<void()> done) = 0;
+  // As run() on Lane::kWal, for work that takes only microseconds unless the disk is stuck.
+  virtual void run_brief_write(std::function<void()> work, std::function<void()> done) {
+    run(Lane::kWal, std::move(work), std::move(done));
+  }
   virtual Dialler& dialler(LinkKind kind) { return no_diallers_[static_cast<size_t>(kind)]; }
   // Called while the session `running` runs a long script. Passes the commands of other clients to
   // execute_while_busy(), and sends the replies. It may connect sessions, disconnect those

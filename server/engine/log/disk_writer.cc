@@ -25,6 +25,10 @@ bool DiskWriter::quiet() const {
   return job_ == nullptr && wal_->queued_bytes() == 0 && saving_ == 0;
 }
 
+bool DiskWriter::has_records_to_start() const {
+  return job_ == nullptr && wal_->queued_bytes() > 0;
+}
+
 void DiskWriter::save_hard_state(const storage::HardState& state) {
   hard_state_ = state;
   wal_->save_hard_state(state);
@@ -87,8 +91,10 @@ void DiskWriter::run_job(std::unique_ptr<storage::WriteJob> job) {
   job_ = std::move(job);
   job_hard_state_ = hard_state_;
   job_started_us_ = host_.monotonic_us();
-  host_.run(
-      Lane::kWal, [job = job_.get()] { job->run(); }, [this] { write_finished(); });
+  const auto work = [job = job_.get()] { job->run(); };
+  const auto done = [this] { write_finished(); };
+  if (job_->is_brief()) return host_.run_brief_write(work, done);
+  host_.run(Lane::kWal, work, done);
 }
 
 void DiskWriter::run_sync(std::unique_ptr<storage::SyncJob> job) {

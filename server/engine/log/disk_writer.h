@@ -1,5 +1,5 @@
 // Drives the disk I/O of the write-ahead log (WAL). storage::Wal queues records in memory and packs
-// them into write jobs. This class runs the jobs on a background thread, one at a time, and handles
+// them into write jobs. This class has the host run the jobs, one at a time, and handles
 // a full disk, a failed write and a clean shutdown.
 //
 // It also saves orphans: uncommitted records that are cut off this node's log because a new leader
@@ -65,6 +65,8 @@ class DiskWriter {
   // Starts a job if the WAL has something to write or sync. Does nothing while a job is running,
   // the disk is full or orphans are being saved, nor after a fatal error or close_cleanly().
   void start_write();
+  // Records are queued, and no job is running.
+  bool has_records_to_start() const;
   // The monotonic start time of the running write job; 0 if there is none.
   int64_t write_started_us() const { return job_ == nullptr ? 0 : job_started_us_; }
   // The start time of the running sync job, or else write_started_us(). For detecting a slow disk.

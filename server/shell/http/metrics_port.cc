@@ -9,7 +9,8 @@
 
 namespace kvorum::server {
 
-MetricsPort::MetricsPort(uv_loop_t* loop, Node& node) : loop_(loop), node_(node), failures_(node) {}
+MetricsPort::MetricsPort(uv_loop_t* loop, Node& node, clockid_t stand_in_clock)
+    : loop_(loop), node_(node), stand_in_clock_(stand_in_clock), failures_(node) {}
 
 MetricsPort::~MetricsPort() = default;
 
@@ -27,6 +28,7 @@ absl::Status MetricsPort::open() {
   sample_wanted_.data = this;
   watch_ = std::make_unique<NodeWatch>(node_);
   site_ = std::make_unique<MetricsSite>(node_.host(), [this] { uv_async_send(&sample_wanted_); });
+  site_->add_loop_thread(stand_in_clock_);
   node_.refresh_clock();
   publish_sample();
   if (absl::Status status = site_->open(options); !status.ok()) return status;

@@ -19,7 +19,8 @@ class NodeWatch;
 class MetricsPort {
  public:
   // Both arguments must outlive this object.
-  MetricsPort(uv_loop_t* loop, Node& node);
+  // `stand_in_clock`: see MetricsSite::add_loop_thread().
+  MetricsPort(uv_loop_t* loop, Node& node, clockid_t stand_in_clock);
   ~MetricsPort();
 
   // The most file descriptors that the HTTP server needs.
@@ -39,6 +40,7 @@ class MetricsPort {
 
   uv_loop_t* loop_;
   Node& node_;
+  const clockid_t stand_in_clock_;
   FailureWatch failures_;
   uv_async_t sample_wanted_;
   std::unique_ptr<NodeWatch> watch_;

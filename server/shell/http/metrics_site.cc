@@ -35,7 +35,7 @@ HttpResponse page_response(std::string_view path) {
 
 MetricsSite::MetricsSite(Host& host, std::function<void()> want_sample, std::string_view not_ready)
     : host_(host), want_sample_(std::move(want_sample)), not_ready_(not_ready), http_(host, *this) {
-  CHECK_EQ(pthread_getcpuclockid(pthread_self(), &loop_cpu_clock_), 0);
+  CHECK_EQ(pthread_getcpuclockid(pthread_self(), &loop_cpu_clocks_.emplace_back()), 0);
 }
 
 absl::Status MetricsSite::open(const Options& options) {
@@ -94,10 +94,13 @@ MetricsSite::Health MetricsSite::health_with(const Sample& sample) {
 }
 
 void MetricsSite::each_second() {
-  timespec used{};
-  if (clock_gettime(loop_cpu_clock_, &used) == 0) {
-    stall_watch_.look(int64_t{used.tv_sec} * 1'000'000'000 + used.tv_nsec);
+  int64_t used_ns = 0;
+  for (const clockid_t clock : loop_cpu_clocks_) {
+    timespec used{};
+    if (clock_gettime(clock, &used) == 0)
+      used_ns += int64_t{used.tv_sec} * 1'000'000'000 + used.tv_nsec;
   }
+  if (used_ns != 0) stall_watch_.look(used_ns);
   if (want_sample_ != nullptr) history_.add(fresh_sample());
 }
 

@@ -12,6 +12,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "server/engine/host/host.h"
@@ -37,6 +38,8 @@ class MetricsSite final : private HttpHandler {
   // why the node is not ready; empty if it is.
   void report(std::string_view not_ready);
   void publish(Sample sample);
+  // The processor clock of another thread that may turn the loop. Call it before open().
+  void add_loop_thread(clockid_t clock) { loop_cpu_clocks_.push_back(clock); }
 
  private:
   struct Health {
@@ -55,7 +58,7 @@ class MetricsSite final : private HttpHandler {
 
   Host& host_;
   const std::function<void()> want_sample_;
-  clockid_t loop_cpu_clock_{};
+  std::vector<clockid_t> loop_cpu_clocks_;
 
   std::mutex mutex_;  // held only to copy these
   std::condition_variable published_;

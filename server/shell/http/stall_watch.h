@@ -11,8 +11,8 @@ class StallWatch {
  public:
   static constexpr int kLimitSeconds = 60;
 
-  // Call once per second with the CPU time of the loop's thread, which grows even when idle. Counts
-  // calls rather than time, so a suspended process does not appear hung.
+  // Call once per second with the CPU time of the loop's threads, which grows even when idle.
+  // Counts calls rather than time, so a suspended process does not appear hung.
   void look(int64_t cpu_ns) {
     seconds_ = std::exchange(cpu_ns_, cpu_ns) == cpu_ns ? seconds_ + 1 : 0;
   }

@@ -10,11 +10,15 @@ namespace kvorum::server {
 
 LaneThread::LaneThread(uv_loop_t* loop, const char* name) {
   CHECK(bell_.open(loop, [this] { deliver(); }).ok()) << "no eventfd for a background thread";
-  thread_ = std::thread([this] { serve(); });
-  pthread_setname_np(thread_.native_handle(), name);
+  // The log's thread may run scripts (log_lane.h). With `ulimit -s unlimited` it would get 2 MiB.
+  const uv_thread_options_t options = {UV_THREAD_HAS_STACK_SIZE, size_t{8} << 20};
+  const auto start = [](void* self) { static_cast<LaneThread*>(self)->serve(); };
+  const int error = uv_thread_create_ex(&thread_, &options, start, this);
+  CHECK(error == 0) << "cannot start a background thread: " << uv_strerror(error);
+  pthread_setname_np(thread_, name);
 }
 
-LaneThread::~LaneThread() { CHECK(!thread_.joinable()) << "close() was not called"; }
+LaneThread::~LaneThread() { CHECK(closing_) << "close() was not called"; }
 
 void LaneThread::close() {
   {
@@ -22,14 +26,21 @@ void LaneThread::close() {
     closing_ = true;
   }
   arrived_.notify_one();
-  thread_.join();
+  uv_thread_join(&thread_);
   bell_.close();
 }
 
-void LaneThread::run(std::function<void()> work, std::function<void()> done) {
+clockid_t LaneThread::cpu_clock() const {
+  clockid_t clock{};
+  CHECK_EQ(pthread_getcpuclockid(thread_, &clock), 0);
+  return clock;
+}
+
+void LaneThread::run(Job job) {
+  if (job.done != nullptr) ++awaited_;
   {
     const std::lock_guard lock(mutex_);
-    waiting_.push_back({std::move(work), std::move(done)});
+    waiting_.push_back(std::move(job));
   }
   arrived_.notify_one();
 }
@@ -45,6 +56,7 @@ void LaneThread::serve() {
     job.work();
     job.work = nullptr;  // frees what it owns now, not under the lock
     lock.lock();
+    if (job.done == nullptr) continue;
     const bool first = finished_.empty();
     finished_.push_back(std::move(job.done));
     if (!first) continue;  // the loop was notified, and has not looked yet
@@ -61,7 +73,10 @@ void LaneThread::deliver() {
     const std::lock_guard lock(mutex_);
     finished.swap(finished_);
   }
-  for (const auto& done : finished) done();
+  for (const auto& done : finished) {
+    --awaited_;
+    done();
+  }
 }
 
 }  // namespace kvorum::server

@@ -1,6 +1,7 @@
 #include "server/shell/loop/server.h"
 
 #include <fcntl.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <csignal>
@@ -12,7 +13,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
 #include "server/engine/access/access.h"
-#include "server/engine/client_memory.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/tls_options.h"
 #include "server/engine/persistence/shut_down.h"
@@ -34,15 +35,9 @@ constexpr std::array<const char*, kLanes> kLaneNames = {
     "kvorum-wal", "kvorum-snapshot", "kvorum-sync", "kvorum-archive", "kvorum-upload"};
 constexpr uint64_t kTickMs = 10;
 constexpr uint64_t kSoonMs = 1;
-constexpr int64_t kIdleCheckIntervalUs = 1'000'000;
-constexpr int64_t kClientMemoryIntervalUs = 100'000;
-// A client that has been silent for so long keeps no buffers.
-constexpr int64_t kIdleMemoryUs = 5'000'000;
 // How long a stopping server waits for clients to read more of their last replies, and in all.
 constexpr int64_t kDrainUs = 1'000'000, kLongestDrainUs = 10'000'000;
 constexpr int64_t kHttpLogIntervalUs = 60'000'000;
-// How long a connection beyond maxclients may take to say HELLO before it is refused.
-constexpr int64_t kUnprovenUs = 1'000'000;
 
 constexpr std::string_view kProtectedModeError =
     "-DENIED kvorum is running in protected mode because protected mode is enabled and no password "
@@ -105,19 +100,27 @@ int Server::run(absl::Status& status) {
   const size_t lanes = options().archive.empty() ? static_cast<size_t>(Lane::kArchiveLog) : kLanes;
   for (const char* name : std::span(kLaneNames).first(lanes))
     lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));
+  const auto beat = [this] { cluster_of(*node_).keep_alive(); };
+  const auto stand_in = [this, beat] {
+    const base::KeepAlive keep_alive(beat);
+    return turn();
+  };
+  LaneThread& log_thread = *lanes_[static_cast<size_t>(Lane::kWal)];
+  log_lane_ = std::make_unique<LogLane>(log_thread, stand_in, LogLane::Limits());
   node_ = std::make_unique<Node>(options_, *this, whole_node());
   input_queue_ = std::make_unique<InputQueue>(&loop_, *node_, io_threads_);
-  metrics_port_ = std::make_unique<MetricsPort>(&loop_, *node_);
+  metrics_port_ = std::make_unique<MetricsPort>(&loop_, *node_, log_thread.cpu_clock());
   option_watch_ = std::make_unique<OptionWatch>(*node_, settings_.read_option_dir);
-  const base::KeepAlive keep_alive([this] { cluster_of(*node_).keep_alive(); });
+  const base::KeepAlive keep_alive(beat);
   start_loop_handles();
   if (status.ok()) status = open();
   if (status.ok()) {
-    while (!stopped_) uv_run(&loop_, UV_RUN_ONCE);
+    while (turn()) wrote_briefly_ = log_lane_->run_held();
   } else {
     exit_code_ = 1;
   }
-  close_everything();
+  close_sockets();
+  close_loop();
   if (got_stop_signal()) ends_to_restore_ = false;
   return exit_code_;
 }
@@ -201,7 +204,7 @@ void Server::start_loop_handles() {
   uv_signal_init(&loop_, &user_signal_);
   for (uv_handle_t* handle : own_handles()) handle->data = this;
   uv_prepare_start(&before_poll_,
-                   [](uv_prepare_t* handle) { static_cast<Server*>(handle->data)->end_turn(); });
+                   [](uv_prepare_t* handle) { static_cast<Server*>(handle->data)->before_poll(); });
   // After the poll, so that what clients have sent comes first.
   uv_check_start(&after_poll_, [](uv_check_t* handle) {
     auto* self = static_cast<Server*>(handle->data);
@@ -227,7 +230,27 @@ std::array<uv_handle_t*, 9> Server::own_handles() {
           as_handle(&interrupt_),   as_handle(&hang_up_),    as_handle(&user_signal_)};
 }
 
-void Server::end_turn() {
+// False: the server has stopped.
+bool Server::turn() {
+  if (!stopped_) uv_run(&loop_, UV_RUN_ONCE);
+  // end_turn() would do this too, but a brief write could then begin only after the next poll.
+  if (!stopped_ && options().fsync != storage::FsyncPolicy::kAlways && node_->log().started() &&
+      node_->log().disk().has_records_to_start()) {
+    flush_replies_and_records();
+  }
+  if (stopped_) close_sockets();  // here, as the main thread may be stuck in a write
+  return !stopped_;
+}
+
+void Server::before_poll() {
+  end_turn();
+  if (log_lane_->holds_job()) return uv_stop(&loop_);
+  if (!std::exchange(wrote_briefly_, false) || uv_backend_timeout(&loop_) == 0) return;
+  pollfd events = {uv_backend_fd(&loop_), POLLIN, 0};
+  short_wait_.wait([&] { return ::poll(&events, 1, 0) != 0; }, [this] { return monotonic_us(); });
+}
+
+void Server::flush_replies_and_records() {
   // What the node does at the end of a turn may release replies. They are sent now, not after the
   // next event.
   do {
@@ -236,6 +259,10 @@ void Server::end_turn() {
   } while (!ready_.empty());
   for (DialledSockets& sockets : diallers_) sockets.end_turn();
   io_threads_.post();
+}
+
+void Server::end_turn() {
+  flush_replies_and_records();
   metrics_port_->end_turn();
   node_->next_turn();
   if (const int64_t begin_us = node_->clock().end_turn(); begin_us != 0) {
@@ -312,43 +339,9 @@ void Server::tick() {
     log(LogLevel::kInfo, "no node has data: this one restores the archive, and founds the cluster");
     stopped_ = ends_to_restore_ = true;
   }
-  const int64_t now_us = monotonic_us();
-  if (options().maxmemory_clients != 0 &&
-      now_us - last_memory_check_us_ >= kClientMemoryIntervalUs) {
-    last_memory_check_us_ = now_us;
-    limit_client_memory();
-  }
-  if (now_us - last_idle_check_us_ >= kIdleCheckIntervalUs) {
-    last_idle_check_us_ = now_us;
-    look_at_idle_clients(now_us);
+  if (client_upkeep_.tick(*node_, monotonic_us())) {
     if (io_threads_.end_unused()) look_at_open_files();
     node_->log().release_idle_buffers();
-  }
-}
-
-void Server::limit_client_memory() {
-  for (const auto& [id, session] : node_->sessions()) {
-    auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
-    connection->release_memory();  // so that no client is closed for an empty buffer
-    connection->update_figures();
-  }
-  node_->client_eviction().evict();
-}
-
-void Server::look_at_idle_clients(int64_t now_us) {
-  const int64_t timeout_us = options().timeout_s * 1'000'000;
-  for (const auto& [id, session] : node_->sessions()) {
-    auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
-    connection->look_after_input();
-    connection->update_figures();
-    if (connection->standing() == Standing::kUnproven &&
-        session->activity.created_us < now_us - kUnprovenUs) {
-      connection->refuse_unproven();
-    } else if (timeout_us > 0 && connection->idle_since(now_us - timeout_us)) {
-      session->close_now();
-    } else if (session->activity.last_interaction_us < now_us - kIdleMemoryUs) {
-      connection->release_memory();
-    }
   }
 }
 
@@ -384,7 +377,9 @@ void Server::stopped(int exit_code) {
   exit_code_ = exit_code;
 }
 
-void Server::close_everything() {
+void Server::close_sockets() {
+  if (std::exchange(sockets_closed_, true)) return;
+  log_lane_->release_held();
   // Not earlier: a stop may fail or be aborted, and systemd kills a server that announced one.
   if (!ends_to_restore_) settings_.service->begin(ServicePhase::kStopping);
   listeners_.close();
@@ -406,6 +401,9 @@ void Server::close_everything() {
   io_threads_.close();
   input_queue_->close();
   metrics_port_->close();
+}
+
+void Server::close_loop() {
   node_->archiver().close();
   for (const auto& lane : lanes_) lane->close();
   for (uv_handle_t* handle : own_handles()) uv_close(handle, nullptr);
@@ -522,7 +520,13 @@ void Server::show_loading(const LoadingProgress& progress) {
 }
 
 void Server::run(Lane lane, std::function<void()> work, std::function<void()> done) {
-  lanes_[static_cast<size_t>(lane)]->run(std::move(work), std::move(done));
+  if (lane == Lane::kWal) return log_lane_->run({std::move(work), std::move(done)});
+  lanes_[static_cast<size_t>(lane)]->run({std::move(work), std::move(done)});
+}
+
+void Server::run_brief_write(std::function<void()> work, std::function<void()> done) {
+  if (sockets_closed_) return run(Lane::kWal, std::move(work), std::move(done));
+  log_lane_->run_brief({std::move(work), std::move(done)});
 }
 
 NetworkBytes Server::network_bytes() const {

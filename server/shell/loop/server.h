@@ -23,12 +23,15 @@
 #include "server/engine/options/options.h"
 #include "server/shell/http/metrics_port.h"
 #include "server/shell/logging/loading_report.h"
+#include "server/shell/loop/client_upkeep.h"
 #include "server/shell/loop/connection.h"
 #include "server/shell/loop/dialled_sockets.h"
 #include "server/shell/loop/input_queue.h"
 #include "server/shell/loop/lane.h"
+#include "server/shell/loop/log_lane.h"
 #include "server/shell/loop/option_watch.h"
 #include "server/shell/loop/peer_admission.h"
+#include "server/shell/loop/short_wait.h"
 #include "server/shell/loop/thread_choice.h"
 #include "server/shell/net/listener.h"
 #include "server/shell/net/threads/io_threads.h"
@@ -99,6 +102,7 @@ class Server : public SystemHost {
   void show_loading(const LoadingProgress& progress) override;
   storage::FileSystem& file_system() override { return files_; }
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override;
+  void run_brief_write(std::function<void()> work, std::function<void()> done) override;
   void session_ready(Session& session) override { ready_.push_back(&session); }
   DialledSockets& dialler(LinkKind kind) override { return diallers_[static_cast<size_t>(kind)]; }
   void serve_while_busy(const Session& running) override;
@@ -125,15 +129,17 @@ class Server : public SystemHost {
   size_t leaving_clients();
   void start_loop_handles();
   std::array<uv_handle_t*, 9> own_handles();
+  bool turn();
+  void before_poll();
+  void flush_replies_and_records();
   void end_turn();
   void serve_ready();
   void tick();
-  void limit_client_memory();
-  void look_at_idle_clients(int64_t now_us);
   void drain_output();
   void handle_signal(int number);
   void stop_for(int signal);
-  void close_everything();
+  void close_sockets();
+  void close_loop();
   std::vector<std::pair<uint64_t, Session*>> all_sessions() const;
 
   OptionTable& options_;
@@ -147,6 +153,7 @@ class Server : public SystemHost {
   uv_idle_t busy_;   // active while the node has more to do: the loop does not block
   uv_signal_t terminate_, interrupt_, hang_up_, user_signal_;
   std::vector<std::unique_ptr<LaneThread>> lanes_;  // by Lane
+  std::unique_ptr<LogLane> log_lane_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<InputQueue> input_queue_;
   std::unique_ptr<MetricsPort> metrics_port_;
@@ -163,12 +170,15 @@ class Server : public SystemHost {
   size_t client_room_ = 0;            // how many of them the limit of open files allows
   std::deque<Connection*> unproven_;  // oldest first
   uint64_t input_bytes_ = 0, output_bytes_ = 0;
+  ClientUpkeep client_upkeep_;
+  ShortWait short_wait_;
+  bool wrote_briefly_ = false;  // on the main thread, since the last poll
   LoadingReport loading_report_;
-  int64_t last_idle_check_us_ = 0, last_memory_check_us_ = 0, last_http_log_us_ = 0;
+  int64_t last_http_log_us_ = 0;
   int64_t no_look_for_leaving_until_us_ = 0;
   bool signalled_ = false;  // a signal has asked it to stop
   bool script_busy_ = false;
-  bool stopped_ = false;
+  bool stopped_ = false, sockets_closed_ = false;
   bool ends_to_restore_ = false;
   int exit_code_ = 0;
 };

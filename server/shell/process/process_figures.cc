@@ -63,8 +63,10 @@ ProcessFigures read_process_figures() {
   figures.allocator_muzzy_bytes =
       allocator_figure(base::concat("stats.arenas.", MALLCTL_ARENAS_ALL, ".pmuzzy").c_str()) *
       allocator_figure("arenas.page");
-  rusage self, thread, children;
-  getrusage(RUSAGE_THREAD, &thread);
+  rusage self, children;
+  // While another thread has the loop (log_lane.h), the main thread's last figures stand.
+  static rusage thread;
+  if (gettid() == getpid()) getrusage(RUSAGE_THREAD, &thread);
   getrusage(RUSAGE_SELF, &self);
   getrusage(RUSAGE_CHILDREN, &children);
   figures.peak_resident_bytes = static_cast<uint64_t>(self.ru_maxrss) * 1024;
