@@ -135,6 +135,7 @@ def strings() -> Iterator[DataSet]:
         *(each for clients in (1, 2, 4, 8, 50, 1000)
           for each in (read(GET, clients=clients), write(SET, clients=clients))),
         *pipelined(read(GET), write(SET), write("INCR n:{0}"), write("EXPIRE key:{0} 1000"),
+                   write(SET + " EX 1000", "SET EX"), write("HSET user:{0} seen {0} visits 1"),
                    write("SET lock:{0} owner NX PX 30000 ; DEL lock:{0}")),
         read("MGET" + "".join(f" key:{{{i}}}" for i in range(10))),
         write("MSET" + "".join(f" key:{{{i}}} {{value}}" for i in range(10))),
@@ -143,9 +144,10 @@ def strings() -> Iterator[DataSet]:
         write("MULTI ; INCR n:{0} ; EXPIRE n:{0} 1000 ; EXEC", "transaction", pipeline=4)])
     yield DataSet("1 kB", 10_000, [SET], [
         write(" ; ".join([GET] * 4 + [SET]), "4 GET+SET at 20,000/s", rate=20_000)], 1000)
-    for name, size, clients in (("4 kB", 4000, 50), ("100 kB", 100_000, 50), ("1 MB", 10**6, 4)):
-        yield DataSet(name, 20_000_000 // size, [SET],
-                      [read(GET, clients=clients), write(SET, clients=clients)], size)
+    for name, size, most in (("4 kB", 4000, 50), ("100 kB", 100_000, 50), ("1 MB", 10**6, 4)):
+        yield DataSet(name, 20_000_000 // size, [SET], [
+            each for clients in (1, most)
+            for each in (read(GET, clients=clients), write(SET, clients=clients))], size)
 
 
 def other_families() -> Iterator[DataSet]:

@@ -2,9 +2,10 @@
 
 import contextlib
 import time
-from typing import Any
+from typing import Any, Sequence
 
 from cluster_sections import running
+from clusters import Cluster
 from comparison import compare, of_rounds, rate_row
 from follower_sections import a_follower, own_cluster
 from report import Goal, Row
@@ -13,7 +14,7 @@ from servers import BenchError, Server
 
 # By the length of the pipeline.
 UNSYNCED_GOALS = {1: 1.05, 16: 1.2}
-TWO_DISKS_GOALS = {1: 2.5, 16: 3.0}
+TWO_DISKS_GOALS = {1: 2.5, 16: 3.3}
 NO_WAIT_GOALS = {1: 1.1, 16: 2.0}
 FOLLOWER_GOALS = {1: None, 16: 0.85}
 
@@ -58,6 +59,19 @@ def knows_waitaof(server: Server) -> bool:
         return bool(client.command("COMMAND", "INFO", "WAITAOF")[0])
 
 
+def with_waitaof(clusters: Sequence[Cluster]) -> tuple[list[Server], list[str]]:
+    """The leaders, to be loaded with WAITAOF if they need it; and the names of those without."""
+    waiting, lacking = [], []
+    for cluster in clusters:
+        leader = cluster.wait_until_complete()
+        if leader.wait_replicas and not knows_waitaof(leader):
+            lacking.append(leader.name)
+        else:
+            ports = [server.port for server in cluster.servers[1:]]
+            waiting.append(leader.view(wait_with="WAITAOF", replica_ports=ports))
+    return waiting, lacking
+
+
 def three_nodes(bench: Bench) -> list[Row]:
     """All nodes sync every write. kvorum answers when two have. A primary is loaded in two ways:
     with WAITAOF 1 1 behind each SET or pipeline, and without."""
@@ -66,11 +80,7 @@ def three_nodes(bench: Bench) -> list[Row]:
     with running(clusters):
         ours, *others = [cluster.wait_until_complete() for cluster in clusters]
         primaries = [server for server in others if server.wait_replicas]
-        lacking = [server.name for server in primaries if not knows_waitaof(server)]
-        replica_ports = {cluster.name: [server.port for server in cluster.servers[1:]]
-                         for cluster in clusters}
-        waiting = [server.view(wait_with="WAITAOF", replica_ports=replica_ports[server.name])
-                   for server in others if server.name not in lacking]
+        waiting, lacking = with_waitaof(clusters[1:])
         not_waiting = [server.view(wait_replicas=0) for server in primaries]
         bench.fill([server.view(wait_replicas=0) for server in (ours, *others)], bench.scale.keys)
         for pipeline in TWO_DISKS_GOALS:
@@ -80,7 +90,7 @@ def three_nodes(bench: Bench) -> list[Row]:
             beside_not_waiting = targets[:1] + targets[1 + len(waiting):]
             for how, some, goals, left_out in (
                     ("WAITAOF 1 1", beside_waiting, TWO_DISKS_GOALS, lacking),
-                    ("no waiting", beside_not_waiting, NO_WAIT_GOALS, [])):
+                    ("no waiting", beside_not_waiting, NO_WAIT_GOALS, list[str]())):
                 section = f"three nodes, peers: {how}"
                 bench.details[f"{section}: {label}"] = some
                 rows.append(rate_row(
