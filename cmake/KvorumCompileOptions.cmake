@@ -43,6 +43,8 @@ if(KVORUM_SANITIZE)
   add_compile_options(
     -fsanitize=${KVORUM_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer -g1)
   add_link_options(-fsanitize=${KVORUM_SANITIZE})
+  # Each unit test is a process, which would first relocate the descriptions of all checks.
+  string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")
 endif()
 if(KVORUM_FUZZ)
   if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

@@ -1,5 +1,8 @@
 # The tests have to build quickly, not to run fast.
 add_compile_options(-O0)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND KVORUM_SANITIZE MATCHES "address")
+  add_compile_options(--param=asan-instrumentation-with-call-threshold=0)  # the same checks, as calls
+endif()
 
 add_subdirectory(base)
 add_subdirectory(lua)
