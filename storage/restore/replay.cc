@@ -13,7 +13,10 @@
 
 namespace kvorum::storage {
 
-void Replay::begin_empty(uint64_t hash_seed) { keyspace_ = std::make_unique<Keyspace>(hash_seed); }
+void Replay::begin_empty(uint64_t hash_seed) {
+  group_.clear();
+  keyspace_ = std::make_unique<Keyspace>(hash_seed);
+}
 
 absl::Status Replay::begin_with(SnapshotReader& snapshot) {
   const SnapshotInfo& info = snapshot.info();
@@ -39,23 +42,51 @@ absl::Status Replay::begin_with(SnapshotReader& snapshot) {
 }
 
 void Replay::apply(const RecordView& record) {
-  constexpr size_t kReclaimEntries = 4096;
   const RecordHeader& header = record.header;
   if (header.kind == RecordKind::kEffects) {
-    Inverse inverse;
-    keyspace_->apply_record(record.payload, header.stamp, inverse);
+    add_to_group(record);
   } else if (header.kind == RecordKind::kMembership) {
     membership_ = record.payload;
   }
-  keyspace_->reclaim(kReclaimEntries);
   report_.position = {header.term, header.lsn};
   report_.unix_ms = header.unix_ms();
   ++report_.records;
   hlc_ = header.stamp.hlc;
 }
 
+// A record's bytes are valid only during the call. A long one ends its group, and needs no copy.
+void Replay::add_to_group(const RecordView& record) {
+  constexpr size_t kMostCopiedBytes = 2048;
+  RecordView& added = group_.emplace_back();
+  added.header = record.header;
+  added.payload = record.payload;
+  if (group_.size() == payloads_.size() || record.payload.size() > kMostCopiedBytes) {
+    apply_group();
+  } else {
+    added.payload = payloads_[group_.size() - 1].assign(record.payload);
+  }
+}
+
+void Replay::apply_group() {
+  constexpr size_t kReclaimEntries = 4096;
+  keyspace_->prefetch(group_);
+  for (const RecordView& record : group_) {
+    Inverse inverse;
+    keyspace_->apply_record(record.payload, record.header.stamp, inverse);
+    keyspace_->commit(inverse);
+    keyspace_->reclaim(kReclaimEntries);
+  }
+  group_.clear();
+}
+
+RestoredData Replay::take_data() {
+  apply_group();
+  return {std::move(keyspace_), report_};
+}
+
 void Replay::note_origin(const Identity& parent, const Incarnation& incarnation, uint64_t now_ms) {
   if (parent.version < kSystemDatabaseVersion) return;
+  apply_group();
   const ArchiveOrigin origin{.parent = parent.incarnation,
                              .last = {report_.position.lsn, report_.position.term, hlc_},
                              .restored_ms = now_ms};
@@ -68,6 +99,7 @@ void Replay::note_origin(const Identity& parent, const Incarnation& incarnation,
 
 absl::Status Replay::write(FileSystem& files, const std::string& directory,
                            const Incarnation& incarnation, NodeId node, bool as_member) {
+  apply_group();
   SnapshotInfo info;
   info.incarnation = incarnation;
   info.node = node;

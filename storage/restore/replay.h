@@ -3,6 +3,7 @@
 // keyspace in memory; one thread.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -62,12 +63,18 @@ class Replay {
   // membership. A new cluster gets its members when it is founded.
   [[nodiscard]] absl::Status write(FileSystem& files, const std::string& directory,
                                    const Incarnation& incarnation, NodeId node, bool as_member);
-  [[nodiscard]] RestoredData take_data() { return {std::move(keyspace_), report_}; }
+  [[nodiscard]] RestoredData take_data();
 
  private:
+  void add_to_group(const RecordView& record);
+  // The keyspace lacks the records of the group until this is called.
+  void apply_group();
+
   RestoreReport& report_;
   base::Progress& progress_;
   std::unique_ptr<Keyspace> keyspace_;
+  std::vector<RecordView> group_;  // their keys are prefetched together
+  std::array<std::string, Keyspace::kMaxPrefetched> payloads_;  // of group_
   Hlc hlc_{0};
   std::string membership_;  // in force after the newest record
 };
