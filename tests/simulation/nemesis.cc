@@ -340,8 +340,16 @@ bool Nemesis::strike_disk(Fault fault) {
 // The others have all data, and keep it: no change of members is in progress.
 bool Nemesis::may_lose_data(const SimulatedNode& node) const {
   const Members& members = world_.members;
-  return members.committed && members.voters.size() >= 2 && members.voters.contains(node.id()) &&
-         disks_are_well() && changer_.idle();
+  if (!members.committed || members.voters.size() < 2 || !members.voters.contains(node.id()) ||
+      !disks_are_well() || !changer_.idle()) {
+    return false;
+  }
+  // One of two needs the damaged voter to be elected, and has to show it a committed membership.
+  return members.voters.size() > 2 || std::ranges::all_of(members.voters, [&](Endpoint id) {
+           const auto& replica = cluster_of(*nodes_[id - 1]->node()).replica();
+           return id == node.id() ||
+                  (replica.membership_lsn() == members.lsn && replica.membership_committed());
+         });
 }
 
 bool Nemesis::wipe() {
