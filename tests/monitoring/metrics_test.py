@@ -35,6 +35,19 @@ class Standalone(unittest.TestCase):
             self.assertGreaterEqual(metrics[f"{name}_sum"] - before[f"{name}_sum"], 0.06)
         self.assertEqual([s for s, value in metrics.items() if "alarm" in s and value], [])
 
+    def test_the_time_of_a_commit_includes_an_unsynced_write(self):
+        # So short that the main thread keeps the loop.
+        node = Node(self, "--fsync", "never").start(fail_points="wal.write:after:50=delay-1")
+        node.wait_ready()
+        for _ in range(20):
+            node.command("INCR", "key")
+        before = node.wait_metric('kvorum_command_calls_total{command="incr"}', 20)
+        for _ in range(40):
+            node.command("INCR", "key")
+        after = node.wait_metric('kvorum_command_calls_total{command="incr"}', 60)
+        seconds = "kvorum_commit_duration_seconds_sum"
+        self.assertGreaterEqual(after[seconds] - before[seconds], 0.001)
+
     def test_names_stay_text_and_distinct_and_bounded(self):
         node = Node(self, data="<b>\udcff").start().wait_ready()
         labels = {

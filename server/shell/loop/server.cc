@@ -259,11 +259,11 @@ void Server::flush_replies_and_records() {
   } while (!ready_.empty());
   for (DialledSockets& sockets : diallers_) sockets.end_turn();
   io_threads_.post();
+  metrics_port_->end_turn();
 }
 
 void Server::end_turn() {
   flush_replies_and_records();
-  metrics_port_->end_turn();
   node_->next_turn();
   if (const int64_t begin_us = node_->clock().end_turn(); begin_us != 0) {
     node_->statistics().loop_us += static_cast<uint64_t>(monotonic_us() - begin_us);
