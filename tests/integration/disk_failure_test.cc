@@ -45,8 +45,9 @@ class DiskFailureTest : public ::testing::Test {
   }
 
   // The process ends by itself, says why, and the next start has what was acknowledged.
-  void expect_the_end(const std::string& fail_point, const std::string& message) {
-    ASSERT_TRUE(server_.start({}, fail_point)) << server_.log() << server_.error();
+  void expect_the_end(const std::string& fail_point, const std::string& message,
+                      const std::string& fsync = "always") {
+    ASSERT_TRUE(server_.start({"--fsync", fsync}, fail_point)) << server_.log() << server_.error();
     load_.start(server_.port(), 1'000'000);
     const Exit exit = server_.exit();
     load_.join();
@@ -73,6 +74,20 @@ TEST_F(DiskFailureTest, WritesAreRefusedWhileTheDiskIsFullAndTakenWhenThereIsRoo
   load_.stop();
   load_.join();
   expect_nothing_lost_and_a_restart();
+}
+
+TEST_F(DiskFailureTest, UnsyncedWritesAreRefusedWhileTheDiskIsFull) {
+  ASSERT_TRUE(server_.start({"--fsync", "never"}, "wal.write:after:20:times:4=enospc"));
+  load_.start(server_.port(), 1'000'000);
+  wait_until_writes_are_refused();
+  wait_until_writes_are_taken();
+  load_.stop();
+  load_.join();
+  expect_nothing_lost_and_a_restart();
+}
+
+TEST_F(DiskFailureTest, AnUnsyncedWriteThatFailsEndsTheProcess) {
+  expect_the_end("wal.write:after:20=eio", "Input/output error", "never");
 }
 
 TEST_F(DiskFailureTest, ReadsGoOnWhileTheDiskIsFull) {

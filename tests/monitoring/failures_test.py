@@ -49,6 +49,12 @@ class HungSync(unittest.TestCase):
         wait_line(node, "the disk has answered after")
         self.assertEqual(node.log().count("a write or sync of the log hangs"), 1)
 
+    def test_the_node_is_live_while_an_unsynced_write_hangs(self):
+        node = Node(self, "--fsync", "never").start(fail_points="wal.write:after:20=delay-200000")
+        self.write_until_a_sync_hangs(node)
+        node.wait_not_ready("the disk hangs")
+        self.assertEqual(node.get("/live"), (200, "live\n"))
+
     def test_it_is_logged_without_a_metrics_port(self):
         node = without_metrics_port(Node(self)).start(fail_points="wal.sync:after:20=delay-200000")
         self.write_until_a_sync_hangs(node)
