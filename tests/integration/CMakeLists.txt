@@ -107,7 +107,8 @@ foreach(test IN ITEMS ${operating_tests}
                       archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       memory_limit.CatchUp memory_limit.Changes
-                      dump.Standalone dump.Members dump.LargeKeys
+                      dump.Standalone dump.Members dump.LargeCollections dump.LongElements
+                      dump.LargeGroups
                       archive_start.Standalone archive_start.Members archive_start.Histories
                       edited_files.Users edited_files.Options live_changes.UnderLoad
                       live_changes.ByRestarts live_changes.BadCertificate

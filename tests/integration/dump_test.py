@@ -192,6 +192,8 @@ class LargeKeys(Dumps):
             self.assertTrue(path.read_bytes()[:-8].endswith(ending), path.name)
         self.assertEqual(self.keys_in_dump(node), 1)
 
+
+class LargeCollections(LargeKeys):
     def test_hash(self):
         self.check(*repeated(1_000_000, "'HSET', KEYS[1], i, pad"),
                    ("HEXPIRE", "k", 9999, "FIELDS", 1, 777))
@@ -202,6 +204,8 @@ class LargeKeys(Dumps):
     def test_sorted_set(self):
         self.check(*repeated(1_000_000, "'ZADD', KEYS[1], i / 3, pad .. i"))
 
+
+class LongElements(LargeKeys):
     def test_list_with_a_long_element(self):
         self.check(*repeated(100_000, "'RPUSH', KEYS[1], i"), ("LSET", "k", 5, self.LONG))
 
@@ -212,6 +216,8 @@ class LargeKeys(Dumps):
         self.check(("XADD", "k", "*", "a", 1), ("XADD", "k", "*", "b" * 99_999, self.LONG),
                    ("XADD", "k", "*", "a", 2))
 
+
+class LargeGroups(LargeKeys):
     def test_stream_with_many_pending_entries(self):
         read = "'XREADGROUP', 'GROUP', {}, 'COUNT', 1, 'STREAMS', KEYS[1], '>'"
         self.check(*[("XGROUP", "CREATE", "k", name, 0, "MKSTREAM") for name in ("z", "all", "b")],
