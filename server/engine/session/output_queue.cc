@@ -174,13 +174,17 @@ OutputQueue::Fate OutputQueue::fate_of_watched() const {
   return watched_replaced_ ? Fate::kReplaced : Fate::kKept;
 }
 
-std::span<std::string_view> OutputQueue::sendable(std::span<std::string_view> room) const {
+std::span<std::string_view> OutputQueue::sendable_pieces(std::span<std::string_view> room,
+                                                         size_t most_bytes) const {
   size_t count = 0, begin = sent_;
   const auto add = [&](std::string_view piece) {
+    piece = piece.substr(0, most_bytes);
+    most_bytes -= piece.size();
     if (!piece.empty() && count < room.size()) room[count++] = piece;
   };
   const std::string_view open(buffer_.data(), open_);
-  for (size_t i = 0; i < shared_.size() && shared_[i].at < open_ && count < room.size(); ++i) {
+  for (size_t i = 0; i < shared_.size() && shared_[i].at < open_; ++i) {
+    if (count == room.size() || most_bytes == 0) break;
     add(open.substr(begin, shared_[i].at - begin));
     add(shared_[i].unsent);
     begin = shared_[i].at;

@@ -131,8 +131,9 @@ class OutputQueue {
     const size_t end = has_shared() ? std::min(open_, shared_.front().at) : open_;
     return std::string_view(buffer_).substr(sent_, end - sent_);
   }
-  // As many of the pieces as fit into `room`. None is empty.
-  std::span<std::string_view> sendable(std::span<std::string_view> room) const;
+  // The first `most_bytes` of what may leave, in as many pieces as fit into `room`. None is empty.
+  std::span<std::string_view> sendable_pieces(std::span<std::string_view> room,
+                                              size_t most_bytes) const;
   size_t sendable_bytes() const;
   // REQUIRES: bytes <= sendable_bytes().
   void sent(size_t bytes);

@@ -22,24 +22,16 @@ Transfer write_sendable(const OutputQueue& output, Transport& transport) {
   if (!output.has_shared()) return transport.write_now(output.sendable());
   PieceRoom room;
   // One system call goes on for as long as the client keeps up.
-  size_t count = 0, left = kBytesAtOnce;
-  for (const size_t pieces = output.sendable(room).size(); count < pieces && left > 0; ++count) {
-    room[count] = room[count].substr(0, left);
-    left -= room[count].size();
-  }
-  return transport.write_now(std::span(room).first(count));
+  return transport.write_now(output.sendable_pieces(room, kBytesAtOnce));
 }
 
 // The next kWriteBytes in one piece, which may lie in `joined`.
 std::string_view next_write(const OutputQueue& output, std::string& joined) {
-  if (!output.has_shared() || output.sendable().size() >= kWriteBytes) {
-    return output.sendable().substr(0, kWriteBytes);
-  }
   PieceRoom room;
+  const auto pieces = output.sendable_pieces(room, kWriteBytes);
+  if (pieces.size() == 1) return pieces.front();
   joined.reserve(std::min(output.size(), kWriteBytes));
-  for (const std::string_view piece : output.sendable(room)) {
-    joined += piece.substr(0, kWriteBytes - joined.size());
-  }
+  for (const std::string_view piece : pieces) joined += piece;
   return joined;
 }
 

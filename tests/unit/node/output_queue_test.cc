@@ -262,12 +262,13 @@ TEST(OutputQueueTest, SharedValuesLeaveAsCopiedOnesDo) {
 
     const std::string_view expected = copying.sendable();
     std::array<std::string_view, 6> room;
-    const auto pieces = sharing.sendable(room);
+    const size_t most = random() % 2 == 0 ? SIZE_MAX : random() % 30;
+    const auto pieces = sharing.sendable_pieces(room, most);
     std::string gathered;
     for (const std::string_view piece : pieces) gathered += piece;
-    ASSERT_TRUE(pieces.size() < room.size() ? expected == gathered
-                                            : expected.starts_with(gathered));
-    ASSERT_EQ(sharing.sendable(), room[0]);
+    ASSERT_TRUE(pieces.size() < room.size() ? expected.substr(0, most) == gathered
+                                            : expected.substr(0, most).starts_with(gathered));
+    ASSERT_EQ(sharing.sendable().substr(0, most), room[0]);
     ASSERT_EQ(sharing.sendable_bytes(), expected.size());
     ASSERT_EQ(sharing.size(), copying.size());
     const size_t sent = expected.size() - std::min<size_t>(expected.size(), random() % 40);
