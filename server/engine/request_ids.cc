@@ -154,9 +154,9 @@ void IdentifiedRequest::execute(absl::FunctionRef<void()> run) {
   if (key_.empty()) return context_.keys.refuse("ERR a request id has 1 to 256 bytes");
   if (!has_room(0)) return;
   Session& session = context_.session;
-  session.keeps_reply = true;
+  session.has_request_id = true;
   run();
-  session.keeps_reply = false;
+  session.has_request_id = false;
   if (session.waits_for != nullptr) {
     // MIGRATE. No record can show whether its target has the keys, so the id is not stored.
     if (session.waits_for->keys.empty()) return;

@@ -1,8 +1,8 @@
-// The write-ahead log as the node drives it: queue records, take one write job at a time, run it on
-// the WAL thread (write + sync, blocking), hand it back. Group commit falls out: everything queued
-// while one job runs goes out with the next. docs/internals/wal-format.md has the bytes.
+// The write-ahead log as the node drives it: queue records, take one write job at a time, run it
+// outside the loop (write + sync, blocking), hand it back. Group commit falls out: everything
+// queued while one job runs goes out with the next. docs/internals/wal-format.md has the bytes.
 // All methods belong to the node's loop except run() of a WriteJob, SyncJob or RetireJob, which
-// one other thread each may call.
+// any thread may call while the loop goes on.
 #pragma once
 
 #include <algorithm>

@@ -12,7 +12,7 @@ bool WriteJob::is_brief() const {
   constexpr size_t kMostBytes = size_t{128} << 10;
   return !sync_ && !sync_follows_ && finished_sync_ == nullptr && !begin_segment_ &&
          !records_.empty() && records_.bytes() <= kMostBytes &&
-         writer_->only_caches(frame_bytes(records_.bytes()));
+         writer_->stays_in_page_cache(frame_bytes(records_.bytes()));
 }
 
 void WriteJob::run() {

@@ -1,4 +1,4 @@
-// The blocking halves of the WAL's work: made by Wal on the node's loop, run() on one other thread,
+// The blocking halves of the WAL's work: made by Wal on the node's loop, run() outside it,
 // handed back to Wal. A job shares nothing with the loop while it is out.
 #pragma once
 

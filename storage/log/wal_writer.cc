@@ -76,7 +76,7 @@ void WalWriter::write_back() {
   written_back_ = end;
 }
 
-bool WalWriter::only_caches(uint64_t bytes) const {
+bool WalWriter::stays_in_page_cache(uint64_t bytes) const {
   const EndMark::Name name = {options_.identity.boot, segment_, EndMark::State::kUnsynced};
   return end_ % kWriteBackBytes + bytes < kWriteBackBytes &&
          (!options_.marks_end || mark_.name() == name);

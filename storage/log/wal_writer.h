@@ -95,7 +95,7 @@ class WalWriter {
   // wait for the sync at the end of a segment, and this keeps that sync short.
   void write_back();
   // True if so many bytes of unsynced frames need no write_back(), and no new name of the end mark.
-  bool only_caches(uint64_t bytes) const;
+  bool stays_in_page_cache(uint64_t bytes) const;
 
   // Names this segment in the end mark, before frames are written. `syncs`: they are synced at
   // once.

@@ -15,7 +15,7 @@ struct ConnectionFacts {
   bool unix_socket = false;
   bool loopback = true;
   bool tls = false;
-  bool gathers_writes = false;  // its host sends OutputQueue::append_shared()
+  bool gathers_writes = false;  // it can send several pieces at once, so values need no copy
   // With tls-auth-clients-user, the name in the client's verified certificate; else empty.
   std::string certificate_user;
   uintptr_t host_tag = 0;  // opaque to the node

@@ -124,7 +124,8 @@ class Session {
   resp::ReplyWriter writer() { return {output.buffer(), protocol}; }
   // The running command's reply goes to a socket that takes pieces, and nothing reads it before.
   bool may_share_reply() const {
-    return connection.gathers_writes && !inside.any() && !keeps_reply && forwarding.commands == 0;
+    return connection.gathers_writes && !inside.any() && !has_request_id &&
+           forwarding.commands == 0;
   }
   size_t unsent_output_bytes() const { return output.size() + forwarding.held_output_bytes; }
 
@@ -149,7 +150,7 @@ class Session {
 
   // --- The features.
   Nesting inside;
-  bool keeps_reply = false;  // the running command has a request id
+  bool has_request_id = false;  // the running command does, so its reply is kept
   SessionActivity activity;
   ClientSettings settings;
   ReadState reads;

@@ -18,7 +18,7 @@ class NodeWatch;
 
 class MetricsPort {
  public:
-  // Both arguments must outlive this object.
+  // `loop` and `node` must outlive this object.
   // `stand_in_clock`: see MetricsSite::add_loop_thread().
   MetricsPort(uv_loop_t* loop, Node& node, clockid_t stand_in_clock);
   ~MetricsPort();

@@ -13,9 +13,9 @@ class ShortWait {
   static constexpr int64_t kLongestUs = 50;
   static constexpr int kMostSkipped = 1024;
 
-  // Calls `has_event` until it is true, for at most kLongestUs. After a wait in vain some calls
-  // return at once, and more after each further one. Such are all waits for a distant client, or
-  // for one that needs this core.
+  // Calls `has_event` until it is true, for at most kLongestUs. A client that is far away, or
+  // needs this core, never answers so soon. So each wait without an event makes the next calls
+  // return at once, about four times as many as before.
   template <class HasEvent, class NowUs>
   void wait(const HasEvent& has_event, const NowUs& now_us) {
     if (to_skip_ > 0) {
