@@ -87,7 +87,7 @@ TEST_F(DiskFailureTest, UnsyncedWritesAreRefusedWhileTheDiskIsFull) {
 }
 
 TEST_F(DiskFailureTest, AnUnsyncedWriteThatFailsEndsTheProcess) {
-  expect_the_end("wal.write:after:20=eio", "Input/output error", "never");
+  expect_the_end("wal.write:after:20=eio", ".wal: input/output error", "never");
 }
 
 TEST_F(DiskFailureTest, ReadsGoOnWhileTheDiskIsFull) {
