@@ -36,7 +36,7 @@ class Standalone(unittest.TestCase):
         self.assertEqual([s for s, value in metrics.items() if "alarm" in s and value], [])
 
     def test_the_time_of_a_commit_includes_an_unsynced_write(self):
-        # So short that the main thread keeps the loop.
+        # The delay is so short that the main thread keeps the loop.
         node = Node(self, "--fsync", "never").start(fail_points="wal.write:after:50=delay-1")
         node.wait_ready()
         for _ in range(20):

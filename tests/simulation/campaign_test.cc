@@ -68,7 +68,7 @@ TEST(SeedTest, SeedsOfRareCasesPass) {
     parameters.archive_interval_s = 0;
     EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
   }
-  // Damage is drawn when only the leader knows that the change to two voters is committed.
+  // No log may be damaged while only the leader knows that a change to two voters is committed.
   EXPECT_EQ(Simulation(Parameters::draw(8000294), /*print=*/false).run().failure, "");
 }
 

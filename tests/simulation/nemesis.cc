@@ -344,7 +344,7 @@ bool Nemesis::may_lose_data(const SimulatedNode& node) const {
       !disks_are_well() || !changer_.idle()) {
     return false;
   }
-  // One of two needs the damaged voter to be elected, and has to show it a committed membership.
+  // With two voters, the other one gets this node's vote only by showing a committed membership.
   return members.voters.size() > 2 || std::ranges::all_of(members.voters, [&](Endpoint id) {
            const auto& replica = cluster_of(*nodes_[id - 1]->node()).replica();
            return id == node.id() ||
