@@ -39,14 +39,16 @@ class Standalone(unittest.TestCase):
         # The delay is so short that the main thread keeps the loop.
         node = Node(self, "--fsync", "never").start(fail_points="wal.write:after:50=delay-1")
         node.wait_ready()
-        for _ in range(20):
-            node.command("INCR", "key")
-        before = node.wait_metric('kvorum_command_calls_total{command="incr"}', 20)
-        for _ in range(40):
-            node.command("INCR", "key")
-        after = node.wait_metric('kvorum_command_calls_total{command="incr"}', 60)
-        seconds = "kvorum_commit_duration_seconds_sum"
-        self.assertGreaterEqual(after[seconds] - before[seconds], 0.001)
+
+        def slow_commits_after(calls, total):
+            for _ in range(calls):
+                node.command("INCR", "key")
+            metrics = node.wait_metric('kvorum_command_calls_total{command="incr"}', total)
+            name = "kvorum_commit_duration_seconds"
+            return metrics[f"{name}_count"] - metrics[f'{name}_bucket{{le="0.000256"}}']
+
+        before = slow_commits_after(40, total=40)
+        self.assertGreater(slow_commits_after(15, total=55), before)
 
     def test_names_stay_text_and_distinct_and_bounded(self):
         node = Node(self, data="<b>\udcff").start().wait_ready()
