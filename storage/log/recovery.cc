@@ -123,9 +123,7 @@ absl::Status RecoveryReader::Implementation::open() {
     const SegmentFile& file = list_.begun[i];
     const bool last = i + 1 == list_.begun.size();
     const uint64_t end = last ? file.file_bytes : list_.begun[i + 1].start.previous_end;
-    const Hlc last_hlc = last ? Hlc{0} : list_.begun[i + 1].start.last_hlc;
-    result_.segments.push_back(
-        {file.number, file.header.first_lsn, last_hlc, end, file.file_bytes});
+    result_.segments.push_back({file.number, file.header.first_lsn, end, file.file_bytes});
     if (i >= list_.first) total_bytes_ += end;
   }
   index_ = list_.first;
@@ -391,9 +389,7 @@ absl::Status RecoveryReader::Implementation::judge_end() {
   }
   if (!list_.damage.empty()) return end_damaged(list_.damage);
   note_tail(scan, row);
-  RecoveredLog::Segment& last = result_.segments.back();
-  last.end = position_;
-  last.last_hlc = result_.last_hlc;
+  result_.segments.back().end = position_;
   return end_log();
 }
 
@@ -487,7 +483,6 @@ absl::Status RecoveryReader::Implementation::end_damaged(const std::string& reas
   take_out_rest(position_, reason);
   result_.segments.resize(index_ + 1);
   result_.segments.back().end = position_;
-  result_.segments.back().last_hlc = result_.last_hlc;
   if (!whole && !replaced_) result_.damaged_segment = segment().number;
   return end_log();
 }

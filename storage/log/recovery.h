@@ -77,7 +77,6 @@ struct RecoveredLog {
   struct Segment {
     uint64_t number = 0;
     Lsn first_lsn{0};  // of its first record, or of the next one where it has none
-    Hlc last_hlc{0};   // of the newest record in or before it
     uint64_t end = 0;  // its valid bytes
     uint64_t file_bytes = 0;
   };

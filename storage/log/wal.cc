@@ -1,18 +1,17 @@
 #include "storage/log/wal.h"
 
 #include <algorithm>
-#include <numeric>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/check.h"
-#include "storage/disk/whole_file.h"
 #include "storage/log/log_plan.h"
 #include "storage/log/record.h"
 #include "storage/log/recovered_sync.h"
 #include "storage/log/recovery_aside.h"
 #include "storage/log/segment.h"
+#include "storage/log/segment_files.h"
 #include "storage/log/wal_job.h"
 
 namespace kvorum::storage {
@@ -31,7 +30,7 @@ constexpr uint64_t kSyncPatienceMs = 2000;
 Wal::~Wal() = default;
 
 Wal::Wal(FileSystem& files, WalOptions options, const Identity& identity,
-         const RecoveredLog& recovered, std::vector<Spare> spares)
+         const RecoveredLog& recovered)
     : files_(files),
       options_(std::move(options)),
       writer_(std::make_unique<WalWriter>(
@@ -60,12 +59,7 @@ Wal::Wal(FileSystem& files, WalOptions options, const Identity& identity,
       claim_(recovered.claim),
       claim_unknown_(recovered.claim_unknown),
       cut_by_damage_(recovered.cut_by_damage),
-      spares_(std::move(spares)),
-      leftovers_(recovered.leftovers) {
-  for (const RecoveredLog::Segment& segment : recovered.segments) {
-    segments_.push_back(
-        {segment.number, segment.first_lsn, segment.last_hlc, segment.end, segment.file_bytes});
-  }
+      segments_(std::make_unique<SegmentFiles>(files, options_.directory, recovered)) {
   must_begin_segment_ = true;
   opening_ = opening(recovered);
 }
@@ -89,10 +83,8 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
       };
     }
   }
-  auto spares = measure_spares(files, directory, recovered.spares);
-  if (!spares.ok()) return spares.status();
-  std::unique_ptr<Wal> wal(
-      new Wal(files, std::move(options), identity, recovered, *std::move(spares)));
+  std::unique_ptr<Wal> wal(new Wal(files, std::move(options), identity, recovered));
+  if (absl::Status added = wal->segments_->add_spares(recovered.spares); !added.ok()) return added;
   wal->synced_at_start_ = synced;
   std::unique_ptr<WriteJob> job = wal->make_job(0, false);
   job->run();
@@ -263,45 +255,9 @@ std::unique_ptr<WriteJob> Wal::take_stop_job(uint64_t now_ms) {
 
 bool Wal::needs_segment(uint64_t job_bytes) const {
   if (must_begin_segment_ || cut_.has_value() || !writer_->takes_frames()) return true;
-  const uint64_t end = segments_.back().end;
+  const uint64_t end = segments_->newest().end;
   const bool only_its_start = end <= options_.sector_bytes;
   return !only_its_start && end + job_bytes > options_.segment_bytes;
-}
-
-absl::StatusOr<std::vector<Wal::Spare>> Wal::measure_spares(FileSystem& files,
-                                                            const std::string& directory,
-                                                            const std::vector<uint64_t>& numbers) {
-  std::vector<Spare> spares;
-  for (const uint64_t number : numbers) {
-    const auto bytes = size_of_file(files, join_path(directory, spare_file_name(number)));
-    if (!bytes.ok()) return bytes.status();
-    spares.push_back({number, *bytes});
-  }
-  return spares;
-}
-
-// Lends a spare to the next job, but leaves at least `left` of them.
-std::optional<uint64_t> Wal::lend_spare(size_t left) {
-  size_t there = 0;
-  Spare* last = nullptr;
-  for (Spare& spare : spares_) {
-    if (spare.lent) continue;
-    ++there;
-    last = &spare;
-  }
-  if (there <= left) return std::nullopt;
-  last->lent = true;
-  return last->number;
-}
-
-// Forgets the spares that the job has used, and takes back the others.
-void Wal::settle_spares(WriteJob& job) {
-  std::erase_if(spares_, [&job](const Spare& spare) {
-    return spare.lent && spare.number != job.spare_ && spare.number != job.last_resort_;
-  });
-  for (Spare& spare : spares_) spare.lent = false;
-  job.spare_.reset();
-  job.last_resort_.reset();
 }
 
 std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
@@ -346,8 +302,8 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   job_last_ = job->last_.lsn;
   // No need for a spare if an earlier try has left a file for the next segment.
   const bool needs_spare = job->begin_segment_ && !writer_->next_segment_exists();
-  job->spare_ = needs_spare ? lend_spare(options_.held_spares) : std::nullopt;
-  job->last_resort_ = lend_spare(0);
+  job->spare_ = needs_spare ? segments_->lend_spare(options_.held_spares) : std::nullopt;
+  job->last_resort_ = segments_->lend_spare(0);
   job_is_out_ = true;
   return job;
 }
@@ -356,7 +312,7 @@ WriteResult Wal::finish(std::unique_ptr<WriteJob> job) {
   CHECK(job_is_out_);
   job_is_out_ = false;
   job_has_cut_ = false;
-  settle_spares(*job);
+  segments_->settle_spares(std::exchange(job->spare_, {}), std::exchange(job->last_resort_, {}));
   if (std::exchange(job->found_full_, false)) {
     ++found_full_;
     free_when_full_ = writer_->free_when_full();
@@ -384,27 +340,19 @@ void Wal::note_segment(const WriteJob& job) {
   if (job.began_segment_) {
     opening_ = nullptr;
     membership_unnamed_ = false;
-    if (job.restart_) {
-      for (const Segment& segment : segments_) leftovers_.push_back(segment.number);
-      segments_.clear();
-    }
+    if (job.restart_) segments_->abandon_segments();
     synced_ = job.before_.last;  // the old segment was synced before
-    Segment begun{writer_->segment(), job.before_.last.lsn.next(), job.before_.last_hlc, 0, 0};
-    if (job.left_empty_.has_value()) {
-      const WriteJob::Empty& empty = *job.left_empty_;
-      segments_.push_back(
-          {empty.number, begun.first_lsn, begun.last_hlc, empty.end, empty.file_bytes});
-    }
+    const Lsn first = job.before_.last.lsn.next();
+    const std::optional<WriteJob::Empty>& empty = job.left_empty_;
+    if (empty.has_value()) segments_->add({empty->number, first, empty->end, empty->file_bytes});
     // The job's second segment may have found no room to begin.
-    if (!job.left_empty_.has_value() || job.left_empty_->number != begun.number) {
-      CHECK(segments_.empty() || segments_.back().number < begun.number)
-          << "a segment that is listed twice would be retired while it is in use";
-      segments_.push_back(begun);
+    if (!empty.has_value() || empty->number != writer_->segment()) {
+      segments_->add({writer_->segment(), first});
     }
   }
   if (writer_->open()) {
-    segments_.back().end = writer_->end();
-    segments_.back().file_bytes = writer_->file_bytes();
+    segments_->newest().end = writer_->end();
+    segments_->newest().file_bytes = writer_->file_bytes();
   }
 }
 
@@ -419,7 +367,6 @@ void Wal::note_success(const WriteJob& job) {
   }
   written_ = job.last_;
   written_hlc_ = job.last_hlc_;
-  segments_.back().last_hlc = written_hlc_;
   // A truncation begins a segment, so records that were synced in this one are still in the log.
   if (job.finished_sync_ != nullptr && job.finished_sync_->segment == writer_->segment()) {
     synced_ = std::max(synced_, job.finished_sync_->last);
@@ -462,87 +409,25 @@ void Wal::note_disk_full(WriteJob& job) {
   commit_ = std::min(commit_, last_.lsn);
 }
 
-size_t Wal::retirable(Lsn lsn, bool keeps_history) const {
-  // Oldest first, so that the log stays in one piece. The segment being written always stays.
-  size_t count = 0;
-  uint64_t bytes = 0;
-  const std::vector<Lsn> limit = limits();
-  while (count + 1 < segments_.size() && limit[count] <= lsn) {
-    bytes += segments_[count++].end;
-  }
-  if (!keeps_history) return count;
-  size_t retire = 0;
-  for (; retire < count; ++retire) {
-    const Segment& segment = segments_[retire];
-    if (options_.keep_bytes > 0 && bytes - segment.end < options_.keep_bytes) break;
-    bytes -= segment.end;
-  }
-  return retire;
-}
-
 std::unique_ptr<RetireJob> Wal::retire_before(Lsn lsn, bool keeps_history) {
   CHECK(lsn <= synced_.lsn.next()) << "a snapshot's cut is synced in the log first";
-  if (retire_is_out_) return nullptr;
-  const size_t count = retirable(lsn, keeps_history);
-  if (count == 0 && leftovers_.empty()) return nullptr;
-  auto job = std::make_unique<RetireJob>();
-  job->files_ = &files_;
-  job->directory_ = options_.directory;
-  recycling_.clear();
-  for (size_t i = 0; i < count; ++i) {
-    const Segment& segment = segments_[i];
-    const bool useful = segment.file_bytes >= options_.segment_bytes / 2 &&
-                        segment.file_bytes <= options_.segment_bytes * 2;
-    const bool recycle = useful && spares_.size() + job->recycle_.size() < options_.max_spares;
-    (recycle ? job->recycle_ : job->remove_).push_back(segment.number);
-    if (recycle) recycling_.push_back({segment.number, segment.file_bytes});
-  }
-  job->leftovers_ = leftovers_;
-  retire_is_out_ = true;
-  return job;
+  return segments_->retire_before(lsn, {.keep_bytes = keeps_history ? options_.keep_bytes : 0,
+                                        .segment_bytes = options_.segment_bytes,
+                                        .max_spares = options_.max_spares});
 }
 
 std::unique_ptr<RetireJob> Wal::release_spares(uint64_t bytes) {
-  if (retire_is_out_) return nullptr;
-  auto job = std::make_unique<RetireJob>();
-  job->files_ = &files_;
-  job->directory_ = options_.directory;
-  uint64_t released = 0;
-  std::erase_if(spares_, [&](const Spare& spare) {
-    if (spare.lent || released >= bytes) return false;
-    released += spare.file_bytes;
-    job->spares_.push_back(spare.number);
-    return true;
-  });
-  if (released == 0) return nullptr;
-  recycling_.clear();
-  retire_is_out_ = true;
-  return job;
+  return segments_->release_spares(bytes);
 }
 
 absl::Status Wal::finish(std::unique_ptr<RetireJob> job) {
-  CHECK(retire_is_out_);
-  retire_is_out_ = false;
-  if (!job->status_.ok()) return job->status_;
-  // Compare numbers, not positions: restart_at() may have moved segments to leftovers_ meanwhile.
-  const auto gone = [&job](uint64_t number) {
-    const auto in = [number](const std::vector<uint64_t>& numbers) {
-      return std::find(numbers.begin(), numbers.end(), number) != numbers.end();
-    };
-    return in(job->recycle_) || in(job->remove_) || in(job->leftovers_);
-  };
-  std::erase_if(segments_, [&gone](const Segment& segment) { return gone(segment.number); });
-  std::erase_if(leftovers_, gone);
-  spares_.insert(spares_.end(), recycling_.begin(), recycling_.end());
-  base_bytes_ = stats().current_bytes;
-  return absl::OkStatus();
+  absl::Status status = segments_->finish(*job);
+  if (status.ok()) base_bytes_ = segments_->log_bytes();
+  return status;
 }
 
 Lsn Wal::oldest_lsn() const {
-  if (segments_.empty()) return std::max(last_.lsn.next(), floor_);
-  Lsn oldest = segments_.front().first_lsn;
-  for (const Segment& segment : segments_) oldest = std::min(oldest, segment.first_lsn);
-  return std::max(oldest, floor_);
+  return std::max(segments_->oldest_lsn().value_or(last_.lsn.next()), floor_);
 }
 
 LogPlan Wal::plan(Lsn first) const {
@@ -551,27 +436,18 @@ LogPlan Wal::plan(Lsn first) const {
   plan.incarnation = writer_->identity().incarnation;
   plan.instance = writer_->identity().instance;
   plan.last = written_;
-  if (first < oldest_lsn()) return plan;
-  for (const Segment& segment : segments_) {
-    // The last one that begins at or below a record has it.
-    if (segment.first_lsn <= first) plan.segments.clear();
-    plan.segments.push_back({segment.number, segment.first_lsn, segment.end});
-  }
+  if (first >= oldest_lsn()) plan.segments = segments_->segments_from(first);
   return plan;
 }
 
 WalStats Wal::stats() const {
   WalStats stats;
-  for (const Segment& segment : segments_) stats.current_bytes += segment.end;
+  stats.current_bytes = segments_->log_bytes();
   stats.base_bytes = base_bytes_;
-  stats.segments = segments_.size();
-  stats.spares = spares_.size();
-  for (const Spare& spare : spares_) stats.spare_bytes += spare.file_bytes;
-  stats.held_bytes = stats.spare_bytes;
-  if (!segments_.empty()) {
-    stats.held_bytes +=
-        std::max(segments_.back().file_bytes, segments_.back().end) - segments_.back().end;
-  }
+  stats.segments = segments_->segment_count();
+  stats.spares = segments_->spare_count();
+  stats.spare_bytes = segments_->spare_bytes();
+  stats.held_bytes = stats.spare_bytes + segments_->unused_bytes();
   stats.pending_bytes = queued_bytes_ + job_bytes_;
   stats.batches = batches_;
   stats.syncs = syncs_;
@@ -581,20 +457,7 @@ WalStats Wal::stats() const {
   return stats;
 }
 
-uint64_t Wal::bytes_since(Lsn lsn) const {
-  uint64_t bytes = 0;
-  const std::vector<Lsn> limit = limits();
-  for (size_t i = 0; i < segments_.size(); ++i) {
-    const Lsn first = segments_[i].first_lsn;
-    const Lsn end = std::min(limit[i], written_.lsn.next());
-    const Lsn from = std::max(first, lsn.next());
-    if (from >= end) continue;
-    const auto records = static_cast<double>(end.value() - first.value());
-    const double part = static_cast<double>(end.value() - from.value()) / records;
-    bytes += static_cast<uint64_t>(static_cast<double>(segments_[i].end) * part);
-  }
-  return bytes;
-}
+uint64_t Wal::bytes_since(Lsn lsn) const { return segments_->bytes_after(lsn, written_.lsn); }
 
 // --- Truncation and restart of the log: records that are only queued are dropped, records that
 // were written become void by what the next segment's start says.
@@ -678,16 +541,6 @@ void Wal::clip_to_cut() {
   written_ = cut_->last;
   written_hlc_ = cut_->last_hlc;
   if (cut_->restart || synced_.lsn > written_.lsn) synced_ = written_;
-}
-
-std::vector<Lsn> Wal::limits() const {
-  std::vector<Lsn> result(segments_.size());
-  Lsn limit{UINT64_MAX};
-  for (size_t i = segments_.size(); i > 0; --i) {
-    result[i - 1] = limit;
-    limit = std::min(limit, segments_[i - 1].first_lsn);
-  }
-  return result;
 }
 
 }  // namespace kvorum::storage

@@ -27,6 +27,7 @@
 namespace kvorum::storage {
 
 class RetireJob;
+class SegmentFiles;
 class WalWriter;
 class WriteJob;
 struct LogOpening;
@@ -194,21 +195,6 @@ class Wal {
     Hlc last_hlc{0};
     bool has_membership = false;
   };
-  // If a later segment begins at an lsn that this one has too, this one's records from there on are
-  // void.
-  struct Segment {
-    uint64_t number = 0;
-    Lsn first_lsn{0};
-    Hlc last_hlc{0};
-    uint64_t end = 0;
-    uint64_t file_bytes = 0;
-  };
-
-  struct Spare {
-    uint64_t number = 0;
-    uint64_t file_bytes = 0;
-    bool lent = false;  // to the job that is out, which may not need it
-  };
 
   // A truncation that is not on disk yet: the next segment's start has to say that it continues
   // after `last`.
@@ -219,7 +205,7 @@ class Wal {
   };
 
   Wal(FileSystem& files, WalOptions options, const Identity& identity,
-      const RecoveredLog& recovered, std::vector<Spare> spares);
+      const RecoveredLog& recovered);
   std::shared_ptr<const LogOpening> opening(const RecoveredLog& recovered) const;
   LogState state() const;
   bool doubtful() const;
@@ -231,20 +217,12 @@ class Wal {
   void plan_sync(WriteJob& job, uint64_t now_ms);
   std::unique_ptr<WriteJob> make_job(uint64_t now_ms, bool stop);
   bool needs_segment(uint64_t job_bytes) const;
-  static absl::StatusOr<std::vector<Spare>> measure_spares(FileSystem& files,
-                                                           const std::string& directory,
-                                                           const std::vector<uint64_t>& numbers);
-  std::optional<uint64_t> lend_spare(size_t left);
-  void settle_spares(WriteJob& job);
   void note_segment(const WriteJob& job);
   void note_success(const WriteJob& job);
   void note_disk_full(WriteJob& job);
   void cut_queue(Position kept, Hlc kept_hlc);
   void settle_cut(const WriteJob& job);
   void clip_to_cut();
-  // For each segment: records from this lsn on are void, later segments begin there or below.
-  std::vector<Lsn> limits() const;
-  size_t retirable(Lsn lsn, bool keeps_history) const;
 
   FileSystem& files_;
   WalOptions options_;
@@ -282,11 +260,7 @@ class Wal {
   Lsn floor_{0};                     // what segments hold below it is void
   std::optional<uint64_t> unsynced_since_ms_;  // a SyncJob starts it anew
 
-  std::vector<Segment> segments_;  // oldest first; the last is the one being written
-  std::vector<Spare> spares_;
-  std::vector<uint64_t> leftovers_;  // files that no log needs: removed with the next retirement
-  bool retire_is_out_ = false;
-  std::vector<Spare> recycling_;  // the spares that its job makes
+  const std::unique_ptr<SegmentFiles> segments_;
   uint64_t base_bytes_ = 0;
   uint64_t batches_ = 0;
   uint64_t syncs_ = 0;

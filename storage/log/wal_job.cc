@@ -3,7 +3,6 @@
 #include <array>
 
 #include "storage/disk/crc32c.h"
-#include "storage/log/segment.h"
 
 namespace kvorum::storage {
 
@@ -124,32 +123,6 @@ void WriteJob::add_records(uint64_t& at) {
   records_.gather(pieces_);
   if (!zeros.empty()) pieces_.push_back(zeros);
   at += size;
-}
-
-void RetireJob::run() { status_ = retire(); }
-
-absl::Status RetireJob::retire() {
-  // Not found: an earlier try that failed half way got rid of it.
-  for (const uint64_t segment : recycle_) {
-    absl::Status status = files_->rename(join_path(directory_, segment_file_name(segment)),
-                                         join_path(directory_, spare_file_name(segment)));
-    if (!status.ok() && !absl::IsNotFound(status)) return status;
-  }
-  if (absl::Status status = remove(remove_, segment_file_name); !status.ok()) return status;
-  if (absl::Status status = remove(leftovers_, segment_file_name); !status.ok()) return status;
-  if (absl::Status status = remove(spares_, spare_file_name); !status.ok()) return status;
-  // Make the new names durable before a spare is renamed again: no file is ever seen under two
-  // names.
-  return files_->sync_directory(directory_);
-}
-
-absl::Status RetireJob::remove(const std::vector<uint64_t>& numbers,
-                               std::string (*file_name)(uint64_t)) {
-  for (const uint64_t number : numbers) {
-    absl::Status status = files_->remove(join_path(directory_, file_name(number)));
-    if (!status.ok() && !absl::IsNotFound(status)) return status;
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace kvorum::storage

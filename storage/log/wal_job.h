@@ -1,4 +1,4 @@
-// The blocking halves of the WAL's work: made by Wal on the node's loop, run() outside it,
+// The blocking half of a write to the WAL: made by Wal on the node's loop, run() outside it,
 // handed back to Wal. A job shares nothing with the loop while it is out.
 #pragma once
 
@@ -86,27 +86,6 @@ class WriteJob {
     uint64_t number = 0, end = 0, file_bytes = 0;
   };
   std::optional<Empty> left_empty_;
-};
-
-// Turns retired segments into spares, or removes them.
-class RetireJob {
- public:
-  // Blocks on the disk. Call once.
-  void run();
-
- private:
-  friend class Wal;
-
-  absl::Status retire();
-  absl::Status remove(const std::vector<uint64_t>& numbers, std::string (*file_name)(uint64_t));
-
-  FileSystem* files_ = nullptr;
-  std::string directory_;
-  std::vector<uint64_t> recycle_;
-  std::vector<uint64_t> remove_;
-  std::vector<uint64_t> leftovers_;  // to be removed too; not part of the log
-  std::vector<uint64_t> spares_;     // the same
-  absl::Status status_;
 };
 
 }  // namespace kvorum::storage

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/log/segment_files.h"
 #include "storage/log/wal_job.h"
 
 namespace kvorum::storage {

@@ -9,8 +9,8 @@
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/session/cluster_interface.h"
 #include "storage/log/recovery_aside.h"
+#include "storage/log/segment_files.h"
 #include "storage/log/wal.h"
-#include "storage/log/wal_job.h"
 
 namespace kvorum::server {
 

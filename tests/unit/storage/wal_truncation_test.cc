@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/log/segment_files.h"
 #include "storage/log/wal_job.h"
 #include "tests/support/log_driver.h"
 #include "tests/support/simulated_disk.h"
