@@ -47,16 +47,6 @@ constexpr std::string_view kExpiredUnlogged =
 constexpr uint64_t kMayNeedNewestUsers =
     command_flag::kShowsUsers | command_flag::kSetsUsers | command_flag::kNoAuth;
 
-// A key whose waiter could not be served stays among the unserved ones.
-bool may_write_at_timeout(Node& node, const Blocked& wait) {
-  if (wait.command->flags & command_flag::kGivesRequestId) return true;  // nil is stored, too
-  if (wait.claim_idle_ms.has_value()) return true;  // time alone may have brought something
-  return node.waits().key_waiters().any_unserved() &&
-         std::any_of(wait.keys.begin(), wait.keys.end(), [&](const KeyWaiters::Key& key) {
-           return node.keyspace().find(key.first, key.second) != nullptr;
-         });
-}
-
 bool runs_scripts(Node& node, const Session& session, const Invocation& call) {
   return has_flag(session, without_request_id(node.commands(), session, call).command,
                   command_flag::kScript);
@@ -167,7 +157,8 @@ Dispatch::Dispatch(Node& node)
       gates_(node.gates()),
       waits_(node.waits()),
       monitors_(node.monitors()),
-      tracking_(node.tracking()) {}
+      tracking_(node.tracking()),
+      blocked_(node, *this) {}
 
 void Dispatch::options_changed() {
   const Options& options = node_.options().values();
@@ -352,7 +343,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   // A waiter that is being tried again is still listed at its keys: the others come after it.
   if (waits_.key_waiters().any_filled() && !waits_.tries_again(session) &&
       !node_.scripts().delays_waiters()) {
-    serve_key_waiters();
+    blocked_.serve();
   }
 }
 
@@ -361,71 +352,6 @@ void Dispatch::seal(Session& session, const std::optional<Gate>& gate, OutputKin
   if (session.forwarding.commands != 0)
     return node_.cluster_interface().forwarded().hold_reply(session);
   gates_.seal(session, gate, kind);
-}
-
-// --- Commands that wait for keys.
-
-void Dispatch::serve_key_waiters() {
-  if (serving_ || !node_.log().leading()) return;
-  serving_ = true;
-  waits_.key_waiters().serve(node_.keyspace(), static_cast<uint64_t>(node_.clock().now_ms()),
-                             [this](Session& session) { return run_again(session); });
-  serving_ = false;
-}
-
-void Dispatch::end_expired_waits() {
-  for (Session* session : waits_.expired_on_keys()) {
-    if (!session->awaits_key_here() || session->closing()) continue;
-    run_again(*session);
-    if (waits_.key_waiters().any_filled()) serve_key_waiters();
-  }
-}
-
-void Dispatch::refuse_key_waiters() {
-  for (Session* session : waits_.on_keys()) {
-    if (!session->awaits_key_here() || session->closing()) continue;
-    const Blocked& wait = *session->waits_for;
-    const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
-    if (!node_.regions().refusal(*session, *wait.command, arguments).empty()) run_again(*session);
-  }
-}
-
-WaiterOutcome Dispatch::run_again(Session& session) {
-  const Blocked& wait = *session.waits_for;
-  const Command& command = *wait.command;
-  const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
-  if (is_held(node_, session, command, arguments)) return WaiterOutcome::kNobody;
-  std::string error = check_rights(node_, session, command, arguments);
-  if (error.empty() && node_.region_status().active) {
-    error = node_.regions().refusal(session, command, arguments);
-  }
-  if (!error.empty()) {
-    waits_.try_again(session, [&] { refuse(session, &command, error); });
-    take_back_call(session, command);  // it counts as rejected
-    return WaiterOutcome::kDone;
-  }
-  find_refusal(node_, session, command, arguments, error);
-  if (!error.empty() && serving_) return WaiterOutcome::kRefused;
-  // Its time is over. Nil would say that there is nothing to take; if that is so, it only reads.
-  if (!error.empty() && may_write_at_timeout(node_, wait)) {
-    waits_.try_again(session, [&] { refuse(session, &command, error); });
-    return WaiterOutcome::kDone;
-  }
-  node_.clock().command_begins();
-  waits_.try_again(session, [&] { run(session, command, arguments); });
-  // Its first run has counted as the call; this one only adds its time, and its error.
-  take_back_call(session, command);
-  return WaiterOutcome::kDone;
-}
-
-void Dispatch::take_back_call(Session& session, const Command& command) {
-  const auto decrease = [](uint64_t& count) { count -= count > 0 ? 1 : 0; };  // CONFIG RESETSTAT
-  if (session.proxy.call_report != nullptr) {
-    decrease(node_.statistics().commands_for_other_nodes);
-  } else {
-    decrease(node_.statistics().commands[&command].calls);
-    decrease(node_.statistics().commands_processed);
-  }
 }
 
 void Dispatch::call(CommandContext& context) {

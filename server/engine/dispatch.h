@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "resp/parser.h"
+#include "server/engine/blocked_commands.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/output_queue.h"
 #include "server/engine/session/session.h"
@@ -17,7 +18,6 @@ class Monitors;
 class ReplyGates;
 class Tracking;
 class WaitingSessions;
-enum class WaiterOutcome : uint8_t;
 struct Placement;
 
 // While more replies than this wait for a forwarded command, no further command runs ahead of it.
@@ -46,12 +46,9 @@ class Dispatch {
   void call_inside(CommandContext& context);
   // The same for a command that was queued: its user may have lost a right since.
   void call_if_allowed(CommandContext& context);
-  // Runs the commands again that wait for keys which have been filled, in their order.
-  void serve_key_waiters();
-  // The same for those whose time is over: they answer that, or what there is at the last moment.
-  void end_expired_waits();
-  // Ends the waits of those that this region can run no more, with their error.
-  void refuse_key_waiters();
+  // Runs a command that has passed the stages, and seals its reply.
+  void run(Session& session, const Command& command, resp::Arguments arguments);
+  BlockedCommands& blocked() { return blocked_; }
 
   // Answers an error in place of running the command. `command` is null if there is no such
   // command.
@@ -101,9 +98,6 @@ class Dispatch {
   Verdict place_in_region(Session& session, const Command& command, resp::Arguments arguments);
   Verdict deny_without_right(Session& session, const Command& command, resp::Arguments arguments);
   Verdict wait_until_users_are_trusted(Session& session, const Command& command);
-  void run(Session& session, const Command& command, resp::Arguments arguments);
-  WaiterOutcome run_again(Session& session);
-  void take_back_call(Session& session, const Command& command);
   void seal(Session& session, const std::optional<Gate>& gate, OutputKind kind);
   void answer_unlogged(Session& session) const;
 
@@ -113,8 +107,8 @@ class Dispatch {
   WaitingSessions& waits_;
   Monitors& monitors_;
   Tracking& tracking_;
+  BlockedCommands blocked_;
   int running_calls_ = 0;  // more than one inside EXEC or a script
-  bool serving_ = false;
   bool options_ask_for_regions_ = false;
 };
 

@@ -360,8 +360,8 @@ bool Node::tick() {
   if (scripts_ == nullptr || !scripts_->delays_waiters()) {
     key_waiters_->note_passed_over();
     key_waiters_->note_due_claims(static_cast<uint64_t>(clock_.now_ms()));
-    dispatch_.serve_key_waiters();
-    dispatch_.end_expired_waits();
+    dispatch_.blocked().serve();
+    dispatch_.blocked().end_expired();
   }
   waits_->check();
   waits_->wake_all();

@@ -75,7 +75,7 @@ void SourceSession::seal() {
       seal_command_record(node_.log(), publications, node_.cluster_status(), session_, true);
   publications.publish(record, &session_);
   node_.monitors().send();
-  if (node_.waits().key_waiters().any_filled()) node_.dispatch().serve_key_waiters();
+  if (node_.waits().key_waiters().any_filled()) node_.dispatch().blocked().serve();
 }
 
 }  // namespace kvorum::server

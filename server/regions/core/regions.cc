@@ -554,9 +554,9 @@ void Regions::end_turn() {
   const bool news = leader() != nullptr && leader_->quorums().follow_links();
   connections_->end_turn();
   if (!node_.log().leading()) return;
-  if (std::exchange(homes_moved_, false)) node_.dispatch().refuse_key_waiters();
+  if (std::exchange(homes_moved_, false)) node_.dispatch().blocked().refuse_if_home_moved();
   if (node_.waits().key_waiters().any_filled() && !node_.scripts().delays_waiters()) {
-    node_.dispatch().serve_key_waiters();
+    node_.dispatch().blocked().serve();
   }
   // REGION WAIT and tokens wait for what the links bring, too.
   if (news) node_.open_gates();
