@@ -35,8 +35,9 @@ class DiskWatch {
     int64_t elsewhere_us = 0;  // when a majority without this node had it; 0: not yet
   };
 
-  Record newest_;         // in the log
-  int64_t write_us_ = 0;  // when the write under way began
+  Record newest_;           // in the log
+  int64_t write_us_ = 0;    // when the write under way began
+  int64_t watched_us_ = 0;  // since then, with long gaps between calls shortened
   Record awaited_;  // newest record when it began: the others are faster if they have it sooner
   int64_t looked_us_ = 0;
   int64_t lag_us_ = 0;  // time spent in writes that count against the disk; fades

@@ -58,6 +58,16 @@ TEST_F(DiskWatchTest, AStuckWriteIsReportedAfterTwoElectionTimeouts) {
   EXPECT_EQ(write_for_ms(1, 700, 2), 1);
 }
 
+TEST_F(DiskWatchTest, LongCommandsDoNotCountAgainstTheDisk) {
+  for (uint64_t lsn = 1; lsn <= 200; ++lsn) {
+    const int64_t begin_us = now_us_;
+    for (const int64_t turn_us : {kMillisecond, kMillisecond, 10 * kTimeout}) {
+      now_us_ += turn_us;
+      ASSERT_FALSE(watch_.look({now_us_, kTimeout, begin_us, Lsn{lsn}, Lsn{lsn}}));
+    }
+  }
+}
+
 TEST_F(DiskWatchTest, NothingIsReportedIfTheOthersAreHardlyFaster) {
   EXPECT_EQ(write_for_ms(60'000, 500, 70), 0);
   EXPECT_EQ(write_for_ms(60'000, 3000, 400), 0);
