@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/long_work.h"
 #include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {
@@ -46,6 +47,10 @@ void RecentRecords::append(const storage::RecordHeader& header,
                            std::shared_ptr<std::string> bytes) {
   CHECK(header.lsn == last_.lsn.next());
   close_block();
+  // trim() counts sizes, not capacities, so drop unused room. Longer copies would stall the loop.
+  if (bytes->size() <= base::kStretchBytes && bytes->capacity() > bytes->size() / 4 * 5) {
+    bytes = std::make_shared<std::string>(*bytes);
+  }
   const Position previous = std::exchange(last_, Position{header.term, header.lsn});
   bytes_ += bytes->size();
   blocks_.push_back({previous, header.lsn, last_, std::move(bytes)});

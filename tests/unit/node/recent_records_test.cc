@@ -99,6 +99,17 @@ TEST_F(RecentRecordsTest, ALongRecordIsTakenOverAsABlockOfItsOwn) {
   EXPECT_EQ(lsns(10, 13), (std::vector<uint64_t>{11, 12, 13}));
 }
 
+TEST_F(RecentRecordsTest, ALongRecordWithMuchUnusedCapacityIsCopied) {
+  storage::RecordHeader header;
+  header.lsn = Lsn{11};
+  const auto encoded = std::make_shared<std::string>();
+  encoded->reserve(200'000);
+  storage::encode_record(incarnation_, header, std::string(100'000, 'x'), *encoded);
+  records_.append(header, encoded);
+  EXPECT_TRUE(*records_.from(Lsn{11})->bytes == *encoded);
+  EXPECT_LT(records_.from(Lsn{11})->bytes->capacity(), 125'000u);
+}
+
 TEST_F(RecentRecordsTest, AClosedBlockIsNeverChanged) {
   append(11);
   records_.close_block();
