@@ -36,7 +36,7 @@ bool GateView::opens(const Gate& gate) const {
 
 void OutputQueue::drop_from(size_t offset) {
   buffer_.resize(offset);
-  for (; has_shared() && shared_.back().at > offset; shared_.pop_back()) {
+  for (; has_shared_values() && shared_.back().at > offset; shared_.pop_back()) {
     shared_bytes_ -= shared_.back().unsent.size();
     unsealed_shared_bytes_ -= shared_.back().unsent.size();
   }
@@ -203,7 +203,7 @@ size_t OutputQueue::sendable_bytes() const {
 
 // Consumes sent bytes up to the last shared value that they reach, and returns the rest.
 size_t OutputQueue::pass_shared(size_t bytes) {
-  while (has_shared() && bytes > shared_.front().at - sent_) {
+  while (has_shared_values() && bytes > shared_.front().at - sent_) {
     Shared& first = shared_.front();
     CHECK(first.at < open_);
     bytes -= first.at - std::exchange(sent_, first.at);
@@ -218,7 +218,7 @@ size_t OutputQueue::pass_shared(size_t bytes) {
 }
 
 void OutputQueue::sent(size_t bytes) {
-  if (has_shared()) bytes = pass_shared(bytes);
+  if (has_shared_values()) bytes = pass_shared(bytes);
   CHECK(bytes <= open_ - sent_);
   sent_ += bytes;
   if (sent_ == buffer_.size()) {

@@ -75,7 +75,7 @@ class OutputQueue {
   // part of buffer() or unsealed(). REQUIRES: the same reply has bytes before and after them.
   void append_shared(std::string_view bytes, storage::LargeValue::Reference owner);
   size_t unsealed_shared_bytes() const { return unsealed_shared_bytes_; }
-  bool has_shared() const { return !shared_.empty(); }
+  bool has_shared_values() const { return !shared_.empty(); }
 
   // Everything unsealed leaves when `gate` opens, and not before what precedes it; nullopt: at
   // once. REQUIRES: it is exactly one reply or one push, unless there is no gate.
@@ -125,10 +125,10 @@ class OutputQueue {
   int64_t deadline_us() const {
     return marks_.empty() || !marks_.front().gate ? INT64_MAX : marks_.front().gate->deadline_us;
   }
-  // What may leave; if has_shared(), only the first piece of it.
+  // What may leave; if has_shared_values(), only the first piece of it.
   std::string_view sendable() const {
-    if (has_shared() && shared_.front().at == sent_) return shared_.front().unsent;
-    const size_t end = has_shared() ? std::min(open_, shared_.front().at) : open_;
+    if (has_shared_values() && shared_.front().at == sent_) return shared_.front().unsent;
+    const size_t end = has_shared_values() ? std::min(open_, shared_.front().at) : open_;
     return std::string_view(buffer_).substr(sent_, end - sent_);
   }
   // The first `most_bytes` of what may leave, in as many pieces as fit into `room`. None is empty.

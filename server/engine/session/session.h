@@ -150,7 +150,7 @@ class Session {
 
   // --- The features.
   Nesting inside;
-  bool has_request_id = false;  // the running command does, so its reply is kept
+  bool has_request_id = false;  // ONCE is running, and will store the reply
   SessionActivity activity;
   ClientSettings settings;
   ReadState reads;

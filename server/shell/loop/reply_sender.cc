@@ -1,6 +1,5 @@
 #include "server/shell/loop/reply_sender.h"
 
-#include <algorithm>
 #include <array>
 
 #include "server/shell/loop/server.h"
@@ -16,23 +15,11 @@ constexpr size_t kBytesAtOnce = 4 << 20;
 // This many bytes of replies are worth a system call of their own.
 constexpr size_t kMaxDeferredBytes = 16 * 1024;
 
-using PieceRoom = std::array<std::string_view, 128>;
-
 Transfer write_sendable(const OutputQueue& output, Transport& transport) {
-  if (!output.has_shared()) return transport.write_now(output.sendable());
-  PieceRoom room;
+  if (!output.has_shared_values()) return transport.write_now(output.sendable());
+  std::array<std::string_view, 128> room;
   // One system call goes on for as long as the client keeps up.
   return transport.write_now(output.sendable_pieces(room, kBytesAtOnce));
-}
-
-// The next kWriteBytes in one piece, which may lie in `joined`.
-std::string_view next_write(const OutputQueue& output, std::string& joined) {
-  PieceRoom room;
-  const auto pieces = output.sendable_pieces(room, kWriteBytes);
-  if (pieces.size() == 1) return pieces.front();
-  joined.reserve(std::min(output.size(), kWriteBytes));
-  for (const std::string_view piece : pieces) joined += piece;
-  return joined;
 }
 
 }  // namespace
@@ -42,7 +29,8 @@ bool ReplySender::can_join_later_replies() const {
   const size_t sendable = session_->output.sendable().size();
   const bool more_follow = sendable < session_->output.size() || session_->forwarding.commands != 0;
   return more_follow && sendable > 0 && sendable < kMaxDeferredBytes && session_->open() &&
-         !session_->output.has_shared() && !session_->blocked_anywhere() && !server_.script_busy();
+         !session_->output.has_shared_values() && !session_->blocked_anywhere() &&
+         !server_.script_busy();
 }
 
 void ReplySender::defer() {
@@ -77,9 +65,9 @@ bool ReplySender::send(Transport& transport) {
   return true;
 }
 
+// Only the first piece: send() continues when it is written.
 bool ReplySender::queue_write(Transport& transport) {
-  std::string joined;
-  const std::string_view bytes = next_write(session_->output, joined);
+  const std::string_view bytes = session_->output.sendable().substr(0, kWriteBytes);
   if (!transport.write_later(bytes)) return false;
   writing_bytes_ = bytes.size();
   session_->output.sent(writing_bytes_);
