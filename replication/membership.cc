@@ -122,9 +122,13 @@ std::vector<storage::NodeId> Membership::voters() const {
   return ids;
 }
 
+size_t Membership::voter_count() const {
+  return static_cast<size_t>(std::ranges::count_if(members, &Member::voter));
+}
+
 bool Membership::merges() const {
   if (divergence != Divergence::kMerge) return false;  // first, as this is called at every commit
-  const size_t count = voters().size();
+  const size_t count = voter_count();
   return write_quorum.needed(count) < count / 2 + 1;
 }
 

@@ -82,6 +82,7 @@ struct Membership {
   const Member* find(storage::NodeId id) const;
   bool is_voter(storage::NodeId id) const;
   std::vector<storage::NodeId> voters() const;
+  size_t voter_count() const;
   bool operator==(const Membership&) const = default;
 };
 

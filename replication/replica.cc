@@ -284,7 +284,7 @@ void Replica::restart_election_timer() {
       timeout_us + static_cast<int64_t>(next_random(random_) % static_cast<uint64_t>(timeout_us));
 }
 
-bool Replica::only_voter() const { return is_voter() && membership().voters().size() == 1; }
+bool Replica::only_voter() const { return is_voter() && membership().voter_count() == 1; }
 
 bool Replica::is_bound(const Membership& membership, NodeId id, const InstanceId& instance) {
   const Member* member = membership.find(id);

@@ -369,7 +369,7 @@ class Replica {
   static constexpr int64_t kLongAgo = std::numeric_limits<int64_t>::min() / 2;
 
   // --- replica.cc: what all roles share.
-  size_t majority() const { return membership().voters().size() / 2 + 1; }
+  size_t majority() const { return membership().voter_count() / 2 + 1; }
   const Membership& newer_of(const MembershipVersion& own) const {
     // A deposed leader must not stretch its lease by a later leader's timeout.
     const bool behind =

@@ -78,7 +78,7 @@ VoterState Replica::voter_state() const {
 std::optional<BlockingVoters> Replica::blocking_voters(VoterStates others) const {
   // The log may have lost the memberships that added other voters, who can still elect.
   const bool lost_membership = known_membership_ == Lsn{0} || membership_lsn() < known_membership_;
-  if (cut_by_damage_ && lost_membership && newest_membership().voters().size() == 1)
+  if (cut_by_damage_ && lost_membership && newest_membership().voter_count() == 1)
     return std::nullopt;
   others[id_] = voter_state();
   const Membership* earlier =

@@ -276,7 +276,7 @@ void Cluster::end_turn() {
   subscriber_reports_->end_turn();  // before records take all room on the links
   if (leads()) {
     driver_.ship();
-    driver_.do_ready();
+    if (replica().has_ready()) driver_.do_ready();  // shipping leaves the status as it is
   }
   log_.apply_some(kAppliedPerTurn);
   // Before the next write, which has to be synced if a region has begun.
@@ -315,7 +315,7 @@ void Cluster::leadership_ended() {
 }
 
 void Cluster::membership_changed() {
-  voters_ = membership().voters().size();
+  voters_ = membership().voter_count();
   log_.wal().set_membership(replica().membership_lsn());
   update_keep_recent();
   node_.keyspace().keep_tombstones(keeps_tombstones(), log_.applied_hlc());

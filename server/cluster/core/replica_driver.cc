@@ -148,9 +148,9 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
 Position ReplicaDriver::change_membership(const replication::Membership& changed) {
   proposed_ = log_.add(storage::RecordKind::kMembership, replication::encode_membership(changed),
                        cluster_.time_to_write_ms());
-  host_.log(LogLevel::kInfo, base::concat("membership changes with lsn ", proposed_.lsn.value(),
-                                          ": ", changed.voters().size(), " voters of ",
-                                          changed.members.size(), " members"));
+  host_.log(LogLevel::kInfo,
+            base::concat("membership changes with lsn ", proposed_.lsn.value(), ": ",
+                         changed.voter_count(), " voters of ", changed.members.size(), " members"));
   replica_->propose(proposed_, &changed);
   update_status();
   return proposed_;
@@ -299,7 +299,7 @@ void ReplicaDriver::report_sync() {
 
 // Votes and other promises are sent when the term and vote are on disk.
 void ReplicaDriver::send_held() {
-  if (!log_.disk().hard_state_saved()) return;
+  if (held_.empty() || !log_.disk().hard_state_saved()) return;
   for (const Message& message : std::exchange(held_, {})) send(message);
 }
 

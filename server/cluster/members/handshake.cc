@@ -151,7 +151,7 @@ void Handshake::note_other_cluster(const peer::Hello& ours, const peer::Hello& t
 void Handshake::set_birth(const peer::Birth& birth) {
   const auto founding = founding_membership(birth);
   // A founder that brings data is the only voter.
-  if (founding.ok() && founding->voters().size() > 1) empty_founders_ = founding->members;
+  if (founding.ok() && founding->voter_count() > 1) empty_founders_ = founding->members;
 }
 
 void Handshake::session_closed(const Session& session) {

@@ -53,8 +53,8 @@ size_t reachable(const Replica& replica, const Membership& membership) {
 
 // Whether the remaining voters can elect a leader, commit, and reach the write quorum.
 absl::Status check_remaining(const Replica& replica, const Membership& changed) {
-  const size_t before = replica.membership().voters().size();
-  const size_t voters = changed.voters().size();
+  const size_t before = replica.membership().voter_count();
+  const size_t voters = changed.voter_count();
   const size_t up = reachable(replica, changed);
   if (voters == 0) return refused("it is the last voter");
   if (up < voters / 2 + 1) {
@@ -83,7 +83,7 @@ bool majority_answers_within(const Replica& replica, int64_t limit_us) {
     return progress.counts && progress.active &&
            progress.heard_us - progress.acked_sent_us <= limit_us;
   });
-  return static_cast<size_t>(quick) >= replica.membership().voters().size() / 2;
+  return static_cast<size_t>(quick) >= replica.membership().voter_count() / 2;
 }
 
 }  // namespace
@@ -156,7 +156,7 @@ absl::StatusOr<Membership> with_options(const Replica& replica, const Options& w
   const Membership& present = replica.membership();
   Membership changed = present;
   copy_to_membership(wanted, changed);
-  const size_t voters = changed.voters().size();
+  const size_t voters = changed.voter_count();
   if (changed.write_quorum != present.write_quorum &&
       changed.write_quorum.needed(voters) > voters) {
     return refused("write-quorum ", wanted.write_quorum, " can never be reached by ", voters,

@@ -125,12 +125,12 @@ void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
 // --- Opening.
 
 void ReplyGates::open(const GateView& view) {
-  for (Session* session : std::exchange(waiting_, {})) {
+  std::erase_if(waiting_, [&view](Session* session) {
     const bool opened = session->output.open(view);
     session->gated_ = session->output.gated();
-    if (session->gated_) waiting_.push_back(session);
-    if (opened) session->make_ready();
-  }
+    if (opened) session->make_ready();  // its owner seals and closes nothing in this call
+    return !session->gated_;
+  });
 }
 
 void ReplyGates::drop_above(Lsn kept) {

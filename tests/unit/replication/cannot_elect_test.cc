@@ -55,6 +55,7 @@ TEST(CannotElectTest, TooFewVotersWithTheirDataAreNamed) {
   EXPECT_EQ(blamed_voters("wee"), ".ee");
   EXPECT_EQ(blamed_voters("we"), ".e");
   EXPECT_EQ(blamed_voters("wum"), ".dd");
+  EXPECT_EQ(blamed_voters("wm"), ".d");
   EXPECT_EQ(blamed_voters("m"), "d");
   EXPECT_EQ(blamed_voters("wue", /*last_is_being_replaced=*/true), ".de");
 }
