@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <limits>
 #include <mutex>
@@ -121,7 +122,11 @@ class FailPoints {
         if (action.empty()) action = point.action;
       }
     }
-    if (delay_ms > 0) ::usleep(static_cast<useconds_t>(delay_ms * 1000));
+    // As with a real disk, a signal does not end the wait.
+    timespec left = {static_cast<time_t>(delay_ms / 1000),
+                     static_cast<long>(delay_ms % 1000) * 1'000'000};
+    while (delay_ms > 0 && ::nanosleep(&left, &left) != 0 && errno == EINTR) {
+    }
     return action;
   }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 #include <sys/mount.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -223,16 +224,38 @@ TEST(StuckDiskTest, RepliesBeforeAStuckWriteArrive) {
   }
 }
 
-TEST(StuckDiskTest, ReadsGoOnWhileAnUnsyncedWriteIsStuck) {
-  ServerProcess server;
-  ASSERT_TRUE(server.start({"--fsync", "never", "--write-timeout-ms", "1000"},
-                           "wal.write:after:50=delay-3600000"))
-      << server.error();
-  server.ask({"SET", "old", "1"});
-  for (int i = 0; i < 100 && server.ask({"SET", "new", "1"}) == "OK";) ++i;
-  EXPECT_THAT(server.ask({"SET", "new", "2"}), StartsWith("-TIMEOUT"));
-  EXPECT_EQ(server.ask({"GET", "old"}), "1");
-  EXPECT_EQ(server.ask({"EVAL_RO", "return redis.call('get', 'old')", "0"}), "1");
+// A start makes three writes. The fourth is the first brief one, which the main thread makes
+// however slow the disk is.
+class StuckMainThreadTest : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(server_.start()) << server_.error();
+    ASSERT_EQ(server_.ask({"SET", "old", "1"}), "OK");
+    server_.stop(SIGTERM);
+    ASSERT_TRUE(server_.start({"--fsync", "never", "--write-timeout-ms", "300"},
+                              "wal.write:after:3=delay-3600000"))
+        << server_.error();
+    ASSERT_TRUE(eventually([&] { return server_.ask({"DBSIZE"}) == "1"; }));
+    ASSERT_THAT(server_.ask({"SET", "new", "1"}), StartsWith("-TIMEOUT"));
+    const std::string call = "/proc/" + std::to_string(server_.process().pid()) + "/syscall";
+    const std::string delay = std::to_string(SYS_clock_nanosleep) + " ";
+    ASSERT_TRUE(eventually([&] { return read_file(call).starts_with(delay); })) << read_file(call);
+  }
+
+  ServerProcess server_;
+};
+
+TEST_F(StuckMainThreadTest, ReadsGoOn) {
+  EXPECT_EQ(server_.ask({"GET", "old"}), "1");
+  EXPECT_EQ(server_.ask({"EVAL_RO", "return redis.call('get', 'old')", "0"}), "1");
+}
+
+TEST_F(StuckMainThreadTest, ASecondSignalEndsTheProcess) {
+  server_.send_signal(SIGTERM);
+  ASSERT_TRUE(server_.logs("syncing what is queued"));
+  EXPECT_EQ(server_.stop(SIGTERM), Exit{.code = 1});
+  ASSERT_TRUE(server_.start()) << server_.error();
+  EXPECT_EQ(server_.ask({"GET", "old"}), "1");
 }
 
 TEST(StuckDiskTest, UnsyncedWritesThatStallAreAnsweredAndKept) {
