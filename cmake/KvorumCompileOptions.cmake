@@ -43,7 +43,7 @@ if(KVORUM_SANITIZE)
   add_compile_options(
     -fsanitize=${KVORUM_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer -g1)
   add_link_options(-fsanitize=${KVORUM_SANITIZE})
-  # Each unit test is a process of its own. As a PIE it would first relocate the sanitizer's tables.
+  # The tests start thousands of processes. As a PIE each would first relocate the sanitizer's tables.
   string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")
 endif()
 if(KVORUM_FUZZ)

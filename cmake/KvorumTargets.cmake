@@ -101,6 +101,9 @@ endfunction()
 #
 # One GoogleTest executable from the folder's *_test.cc files; ctest knows each test by
 # `<target>.<suite>.<test>` and by its label. Nothing when the folder has no tests.
+#
+# Under a sanitizer, starting and ending a process takes longer than most tests. So there they run in
+# as many parts as there are files, each named `<target>.part_<number>`.
 function(kvorum_test target label)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   set(tests ${sources})
@@ -113,6 +116,18 @@ function(kvorum_test target label)
   target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(${target} PRIVATE ${ARGN} GTest::gmock GTest::gtest_main)
   kvorum_precompile(${target} <gmock/gmock.h> <gtest/gtest.h>)
+  if(KVORUM_SANITIZE)
+    list(LENGTH tests parts)
+    foreach(part RANGE 1 ${parts})
+      math(EXPR index "${part} - 1")
+      add_test(NAME ${target}.part_${part} COMMAND ${target})
+      set_tests_properties(
+        ${target}.part_${part}
+        PROPERTIES LABELS ${label} TIMEOUT 600
+                   ENVIRONMENT "GTEST_TOTAL_SHARDS=${parts};GTEST_SHARD_INDEX=${index}")
+    endforeach()
+    return()
+  endif()
   gtest_discover_tests(
     ${target}
     TEST_PREFIX "${target}."
