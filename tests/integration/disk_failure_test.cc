@@ -245,7 +245,8 @@ class StuckMainThreadTest : public ::testing::Test {
   ServerProcess server_;
 };
 
-TEST_F(StuckMainThreadTest, ReadsGoOn) {
+TEST_F(StuckMainThreadTest, LaterWritesTimeOutAndReadsGoOn) {
+  EXPECT_THAT(server_.ask({"SET", "new", "2"}), StartsWith("-TIMEOUT"));
   EXPECT_EQ(server_.ask({"GET", "old"}), "1");
   EXPECT_EQ(server_.ask({"EVAL_RO", "return redis.call('get', 'old')", "0"}), "1");
 }
