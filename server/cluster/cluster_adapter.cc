@@ -205,12 +205,14 @@ Placement ClusterAdapter::catch_up(Session& session) {
       return {Kind::kRetryWhenWoken};
     case Route::kBehind:
       return {Kind::kRefused,
-              "TRYAGAIN This node is behind, and cannot tell whether the user's rights still hold. "
-              "Ask again."};
+              {RefusalKind::kTryAgain,
+               "This node is behind, and cannot tell whether the user's rights still hold. "
+               "Ask again."}};
     default:
       return {Kind::kRefused,
-              "CLUSTERDOWN Without a leader this node cannot tell whether the user's rights still "
-              "hold"};
+              {RefusalKind::kNoLeader,
+               "Without a leader this node cannot tell whether the user's rights still "
+               "hold"}};
   }
 }
 
@@ -265,23 +267,27 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kLeader:
       return forward(session, command, arguments);
     case Route::kReadOnly:
-      return {Kind::kRefused, "READONLY You can't write against a read only replica."};
+      return {Kind::kRefused,
+              other_refusal("READONLY You can't write against a read only replica.")};
     case Route::kNoScript:
-      return {Kind::kRefused, std::string(kNoSuchScript)};
+      return {Kind::kRefused, other_refusal(kNoSuchScript)};
     case Route::kRedirect:
-      return {Kind::kRefused, redirection(session, command, arguments)};
+      return {Kind::kRefused, other_refusal(redirection(session, command, arguments))};
     case Route::kUnreadable:
       if (!cluster_.why_cannot_elect().empty()) break;
-      return {Kind::kRefused,
+      return {
+          Kind::kRefused,
+          other_refusal(
               "LOADING This node's keyspace is being replaced by the leader's, and no leader is "
-              "known"};
+              "known")};
     case Route::kBehind:
       return {Kind::kRefused,
-              "TRYAGAIN What the read has to see has not come to this node in time. Ask again."};
+              {RefusalKind::kTryAgain,
+               "What the read has to see has not come to this node in time. Ask again."}};
     case Route::kLeaderless:
       break;
   }
-  return {Kind::kRefused, why_not_sent(cluster_)};
+  return {Kind::kRefused, other_refusal(why_not_sent(cluster_))};
 }
 
 std::string ClusterAdapter::redirection(const Session& session, const Command& command,
@@ -326,9 +332,10 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   if (session.publisher.has_published && session.output.gated())
     return {Placement::Kind::kRetryLater};
   if (const Command* obstacle = obstacle_to_forwarding(session)) {
-    return {Placement::Kind::kRefused,
-            base::concat("ERR '", obstacle->name,
-                         "' is not allowed in a transaction that goes to the leader")};
+    return {
+        Placement::Kind::kRefused,
+        other_refusal(base::concat("ERR '", obstacle->name,
+                                   "' is not allowed in a transaction that goes to the leader"))};
   }
   const Invocation inner = without_request_id(node_.commands(), session, {command, arguments});
   if (has_flag(session, inner.command, command_flag::kFlushesScripts)) {

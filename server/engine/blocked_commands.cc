@@ -44,12 +44,12 @@ void BlockedCommands::end_expired() {
   }
 }
 
-void BlockedCommands::refuse_if_home_moved() {
+void BlockedCommands::refuse_if_keys_moved() {
   for (Session* session : waits_.on_keys()) {
     if (!session->awaits_key_here() || session->closing()) continue;
     const Blocked& wait = *session->waits_for;
     const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
-    if (!node_.regions().refusal(*session, *wait.command, arguments).empty()) run_again(*session);
+    if (dispatch_.refusal_of_place(*session, *wait.command, arguments)) run_again(*session);
   }
 }
 
@@ -58,20 +58,18 @@ WaiterOutcome BlockedCommands::run_again(Session& session) {
   const Command& command = *wait.command;
   const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
   if (is_held(node_, session, command, arguments)) return WaiterOutcome::kNobody;
-  std::string error = check_rights(node_, session, command, arguments);
-  if (error.empty() && node_.region_status().active) {
-    error = node_.regions().refusal(session, command, arguments);
-  }
-  if (!error.empty()) {
-    waits_.try_again(session, [&] { dispatch_.refuse(session, &command, error); });
+  Refusal refusal = other_refusal(check_rights(node_, session, command, arguments));
+  if (!refusal) refusal = dispatch_.refusal_of_place(session, command, arguments);
+  if (refusal) {
+    waits_.try_again(session, [&] { dispatch_.refuse(session, &command, refusal); });
     take_back_call(session, command);  // it counts as rejected
     return WaiterOutcome::kDone;
   }
-  find_refusal(node_, session, command, arguments, error);
-  if (!error.empty() && serving_) return WaiterOutcome::kRefused;
+  find_refusal(node_, session, command, arguments, refusal);
+  if (refusal && serving_) return WaiterOutcome::kRefused;
   // Its time is over. Nil would say that there is nothing to take; if that is so, it only reads.
-  if (!error.empty() && may_write_at_timeout(node_, wait)) {
-    waits_.try_again(session, [&] { dispatch_.refuse(session, &command, error); });
+  if (refusal && may_write_at_timeout(node_, wait)) {
+    waits_.try_again(session, [&] { dispatch_.refuse(session, &command, refusal); });
     return WaiterOutcome::kDone;
   }
   node_.clock().command_begins();

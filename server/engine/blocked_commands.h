@@ -21,7 +21,7 @@ class BlockedCommands {
   // Runs timed-out commands once more: they return data if there is any, or else nil.
   void end_expired();
   // Answers an error to commands whose keys' home has moved to another region.
-  void refuse_if_home_moved();
+  void refuse_if_keys_moved();
 
  private:
   WaiterOutcome run_again(Session& session);

@@ -39,28 +39,27 @@ Execution execute_while_busy(Node& node, Session& session, resp::Arguments argum
   using namespace command_flag;
   if (session.forwarding.commands != 0) return Execution::kComeAgain;  // replies keep their order
   std::vector<std::string_view> copy;
-  std::string error =
-      use_table_names(node.commands(), node.options().values(), session, arguments, copy);
+  Refusal refusal = other_refusal(
+      use_table_names(node.commands(), node.options().values(), session, arguments, copy));
   const Command* command =
-      error.empty() ? node.commands().resolve(session, arguments, error) : nullptr;
-  if (error.empty() && !admit_while_busy(node, session, *command))
-    error = node.scripts().busy_error();
-  if (error.empty()) error = check_rights(node, session, *command, arguments);
-  if (error.empty()) find_refusal(node, session, *command, arguments, error);
+      refusal ? nullptr : node.commands().resolve(session, arguments, refusal.reason);
+  if (!refusal && !admit_while_busy(node, session, *command)) refusal = node.scripts().busy_error();
+  if (!refusal) refusal.reason = check_rights(node, session, *command, arguments);
+  if (!refusal) find_refusal(node, session, *command, arguments, refusal);
   // No gate opens before the script ends.
-  if (!error.empty() && refusal_gate(node, command, error)) error = node.scripts().busy_error();
-  if (error.empty()) {
+  if (refusal && refusal_gate(node, command, refusal.kind)) refusal = node.scripts().busy_error();
+  if (!refusal) {
     if (command->flags & (kFromPeers | kWatches)) return Execution::kComeAgain;
     const bool shuts_down = (command->flags & kShutsDown) != 0;
     if (shuts_down && is_valid_nosave(arguments.subspan(1))) {
       node.scripts().kill();
       return Execution::kComeAgain;
     }
-    if (shuts_down || !(command->flags & kAllowBusy)) error = node.scripts().busy_error();
+    if (shuts_down || !(command->flags & kAllowBusy)) refusal = node.scripts().busy_error();
   }
   session.reads.wait.reset();
-  if (!error.empty()) {
-    node.dispatch().refuse(session, command, error);
+  if (refusal) {
+    node.dispatch().refuse(session, command, refusal);
   } else if (session.multi.open && !runs_inside_multi(*command)) {
     node.dispatch().queue_in_transaction(session, *command, arguments);
   } else {

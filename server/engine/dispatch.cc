@@ -4,9 +4,9 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
-#include "server/engine/access/password.h"
 #include "server/engine/call_accounting.h"
 #include "server/engine/command_record.h"
+#include "server/engine/current_users.h"
 #include "server/engine/gate_choice.h"
 #include "server/engine/holds.h"
 #include "server/engine/keys/eviction.h"
@@ -44,9 +44,6 @@ constexpr std::string_view kExpiredUnlogged =
     "TRYAGAIN An expired key was met, the disk is full, and leadership is being handed over. Ask "
     "again.";
 
-constexpr uint64_t kMayNeedNewestUsers =
-    command_flag::kShowsUsers | command_flag::kSetsUsers | command_flag::kNoAuth;
-
 bool runs_scripts(Node& node, const Session& session, const Invocation& call) {
   return has_flag(session, without_request_id(node.commands(), session, call).command,
                   command_flag::kScript);
@@ -63,38 +60,6 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
 bool meets_pile(Node& node, const Session& session, const Invocation& invocation) {
   const Invocation inner = without_request_id(node.commands(), session, invocation);
   return node.expiry_piles().delay(session, inner.command, inner.arguments);
-}
-
-// The command shows users, or is a login that the users here would refuse. Or it changes users,
-// and the change might end its own session if that login is not verified.
-bool needs_newest_users(Node& node, const Session& session, const Command& command,
-                        resp::Arguments arguments) {
-  using namespace command_flag;
-  Logins& logins = node.access().logins();
-  if (session.proxy.client != nullptr) return false;  // its own node has seen to that
-  if (command.flags & kSetsUsers) return !logins.is_verified(session.login);
-  if (command.flags & kShowsUsers) return true;
-  const std::optional<GivenPassword> given = password_in(command, arguments);
-  return given.has_value() &&
-         !logins.accepts(given->user, {Evidence::kPassword, hash_password(given->password)});
-}
-
-// Lets a node catch up before it goes by its users. One that cannot must not say that a password is
-// wrong or a right missing: clients give up on that, and it may have been granted elsewhere.
-[[gnu::noinline]] Placement place_by_newest_users(Node& node, Session& session) {
-  using Kind = Placement::Kind;
-  const ClusterStatus& cluster = node.cluster_status();
-  if (!cluster.started || cluster.version < storage::kUsersVersion) return {Kind::kHere};
-  const Users& users = node.access().users();
-  const bool has_to_know = (users.in_log() || users.in_files()) &&
-                           !node.options().values().trust_stale_users &&
-                           !session.connection.unix_socket;
-  // A transaction of another node's client is queued in one go.
-  const bool may_wait = session.proxy.client == nullptr || !session.multi.open;
-  if (node.log().leading() && !(has_to_know && may_wait)) return {Kind::kHere};
-  if (session.forwarding.commands != 0) return {Kind::kRetryLater};
-  const Placement placement = node.cluster_interface().routing().catch_up(session);
-  return placement.kind == Kind::kRefused && !has_to_know ? Placement{Kind::kHere} : placement;
 }
 
 // A cheap test that spares most commands the look-ups of uncommitted_settings.h.
@@ -190,7 +155,7 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
       use_table_names(node_.commands(), node_.options().values(), session, arguments, copy);
   if (error.empty()) return execute_now(session, arguments);
   session.activity.last_interaction_us = node_.clock().monotonic_us();
-  return refuse_when_there_is_room(session, nullptr, error);
+  return refuse_when_there_is_room(session, nullptr, other_refusal(error));
 }
 
 // --- The stages. Each check in them begins with a test that is cheap for a usual command.
@@ -219,21 +184,21 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
 [[gnu::always_inline]] inline Dispatch::Verdict Dispatch::admit(Session& session,
                                                                 const Command& command,
                                                                 resp::Arguments arguments,
-                                                                std::string& error) {
+                                                                Refusal& refusal) {
   if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, command)) {
     return come_again(session);
   }
-  find_refusal(node_, session, command, arguments, error);
-  if (!error.empty()) {
+  find_refusal(node_, session, command, arguments, refusal);
+  if (refusal) {
     // The forwarded commands before it may remove the reason.
     if (session.forwarding.commands != 0) return come_again(session);
-    return refuse_when_there_is_room(session, &command, error);
+    return refuse_when_there_is_room(session, &command, refusal);
   }
   if (is_held(node_, session, command, arguments)) return come_again(session);
   return std::nullopt;
 }
 
-[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::route(Session& session,
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::place(Session& session,
                                                                 const Command& command,
                                                                 resp::Arguments arguments) {
   if ((command.flags & kMayNeedNewestUsers) &&
@@ -244,13 +209,11 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   if (!node_.log().leading() || session.forwarding.commands != 0 || session.forwarding.watches) {
     if (const auto elsewhere = send_elsewhere(session, command, arguments)) return elsewhere;
   }
-  if (!session.multi.open || runs_inside_multi(command)) return std::nullopt;
-  queue_in_transaction(session, command, arguments);
-  return Execution::kDone;
-}
-
-[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::await_current_data(
-    Session& session, const Command& command, resp::Arguments arguments) {
+  if (session.multi.open && !runs_inside_multi(command)) {
+    queue_in_transaction(session, command, arguments);
+    return Execution::kDone;
+  }
+  // It runs at this node, or not at all.
   if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
     if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;
   }
@@ -267,14 +230,13 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
 Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
   node_.clock().command_begins();
   session.activity.last_interaction_us = node_.clock().monotonic_us();
-  std::string error;
-  const Command* command = node_.commands().resolve(session, arguments, error);
-  if (!error.empty()) return refuse_when_there_is_room(session, command, error);
+  Refusal refusal;
+  const Command* command = node_.commands().resolve(session, arguments, refusal.reason);
+  if (refusal) return refuse_when_there_is_room(session, command, refusal);
   if (const Verdict ends = authorise(session, *command, arguments)) return *ends;
   if (const Verdict ends = classify(session, command, arguments)) return *ends;
-  if (const Verdict ends = admit(session, *command, arguments, error)) return *ends;
-  if (const Verdict ends = route(session, *command, arguments)) return *ends;
-  if (const Verdict ends = await_current_data(session, *command, arguments)) return *ends;
+  if (const Verdict ends = admit(session, *command, arguments, refusal)) return *ends;
+  if (const Verdict ends = place(session, *command, arguments)) return *ends;
   run(session, *command, arguments);
   return Execution::kDone;
 }
@@ -379,13 +341,18 @@ void Dispatch::call(CommandContext& context) {
                    std::string_view(session.output.buffer()).substr(reply_begin));
 }
 
+Refusal Dispatch::refusal_of_place(const Session& session, const Command& command,
+                                   resp::Arguments arguments) {
+  if (node_.region_status().active) return node_.regions().refusal(session, command, arguments);
+  return {};
+}
+
 void Dispatch::call_inside(CommandContext& context) {
-  if (!node_.region_status().active) return call(context);
-  const std::string_view error =
-      node_.regions().refusal(context.session, context.command, context.arguments);
-  if (error.empty()) return call(context);
-  context.reply.error(error);
-  context.keys.refuse(error);
+  const Refusal refusal = refusal_of_place(context.session, context.command, context.arguments);
+  if (!refusal) return call(context);
+  error_inside_ = refusal.text();
+  context.reply.error(error_inside_);
+  context.keys.refuse(error_inside_);
 }
 
 void Dispatch::call_if_allowed(CommandContext& context) {
@@ -427,7 +394,7 @@ Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
       session.postpone();
       return Execution::kComeAgain;
     case Placement::Kind::kRefused:
-      refuse(session, &command, placement.error);
+      refuse(session, &command, placement.refusal);
       break;
   }
   return Execution::kDone;
@@ -452,43 +419,28 @@ Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
     if (const auto waits = follow(place_by_newest_users(node_, session), session, command))
       return waits;
   }
-  // A source's Sentinel that cannot log in would let the other replicas wait for this one after a
-  // failover. It passes over a replica that has hung up.
-  if (denial.reason == Denial::Reason::kNoLogin && node_.migration_status().follows_source() &&
-      arguments.size() > 1 && arguments[1] == kSentinelHelloChannel) {
-    session.close_when_sent();
-  }
-  refuse(session, &command, deny(node_, session, command, denial));
+  if (denial.reason == Denial::Reason::kNoLogin)
+    dismiss_sentinel(node_.migration_status(), session, arguments);
+  refuse(session, &command, other_refusal(deny(node_, session, command, denial)));
   return Execution::kDone;
 }
 
 [[gnu::noinline]] Dispatch::Verdict Dispatch::wait_until_users_are_trusted(Session& session,
                                                                            const Command& command) {
-  // The only voter leads a moment after its start, and has all its users then: that is waited for.
-  const bool may_run = runs_with_stale_users(session, command);
-  if (may_run && (!node_.cluster_status().only_voter || (command.flags & command_flag::kFromPeers)))
-    return std::nullopt;
-  node_.access().update_trust();
-  if (node_.access().trusts_users_at(node_.clock().monotonic_us())) return std::nullopt;
-  if (session.forwarding.commands != 0) return come_again(session);
-  const Placement placement = node_.cluster_interface().routing().catch_up(session);
-  if (placement.kind == Placement::Kind::kRefused &&
-      (may_run || (placement.error.starts_with("CLUSTERDOWN") && serves_in_outage(command)))) {
-    return std::nullopt;
-  }
-  return follow(placement, session, command);
+  return follow(place_by_trusted_users(node_, session, command), session, command);
 }
 
 Execution Dispatch::refuse_when_there_is_room(Session& session, const Command* command,
-                                              std::string_view error) {
+                                              const Refusal& refusal) {
   if (session.forwarding.held_output_bytes > kMaxHeldOutputBytes) return come_again(session);
   // A client library keeps a connection that answers, even if all answers are errors.
-  if (error == kNoMember) session.close_when_sent();
-  refuse(session, command, error);
+  if (refusal.kind == RefusalKind::kNoMember) session.close_when_sent();
+  refuse(session, command, refusal);
   return Execution::kDone;
 }
 
-void Dispatch::refuse(Session& session, const Command* command, std::string_view error) {
+void Dispatch::refuse(Session& session, const Command* command, const Refusal& refusal) {
+  const std::string error = refusal.text();
   if (session.multi.open) session.multi.broken = true;
   if (command != nullptr && (command->flags & command_flag::kExec)) {
     // As in Redis, a refused EXEC discards the transaction.
@@ -501,7 +453,7 @@ void Dispatch::refuse(Session& session, const Command* command, std::string_view
   tracking_.command_refused(session);
   account_for_refusal(node_.statistics(), session, command, session.output.unsealed());
   session.apply_reply_mode();
-  seal(session, refusal_gate(node_, command, error), OutputKind::kRead);
+  seal(session, refusal_gate(node_, command, refusal.kind), OutputKind::kRead);
 }
 
 Execution Dispatch::protocol_error(Session& session, std::string_view message) {
@@ -520,7 +472,7 @@ Execution Dispatch::protocol_error(Session& session, std::string_view message) {
 void Dispatch::queue_in_transaction(Session& session, const Command& command,
                                     resp::Arguments arguments) {
   const std::string_view error = session.multi.add(command, arguments);
-  if (!error.empty()) return refuse(session, &command, error);
+  if (!error.empty()) return refuse(session, &command, other_refusal(error));
   session.writer().simple_string("QUEUED");
   session.apply_reply_mode();
   seal(session, std::nullopt, OutputKind::kRead);

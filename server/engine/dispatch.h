@@ -4,12 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "resp/parser.h"
 #include "server/engine/blocked_commands.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/output_queue.h"
+#include "server/engine/session/refusal.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
@@ -41,18 +43,21 @@ class Dispatch {
   Execution protocol_error(Session& session, std::string_view message);
   // Runs one command of a transaction, or one that stands alone: the handler, figures, slow log.
   void call(CommandContext& context);
-  // The same for one inside a script. If this region cannot run it, all of the script is taken
-  // back.
+  // The same for one inside a script. After a refusal_of_place(), all of the script is taken back.
   void call_inside(CommandContext& context);
   // The same for a command that was queued: its user may have lost a right since.
   void call_if_allowed(CommandContext& context);
   // Runs a command that has passed the stages, and seals its reply.
   void run(Session& session, const Command& command, resp::Arguments arguments);
+  // Why this cluster may not use the command's keys. For those that skip the stages: inside a
+  // script or a transaction, or after waiting for a key.
+  Refusal refusal_of_place(const Session& session, const Command& command,
+                           resp::Arguments arguments);
   BlockedCommands& blocked() { return blocked_; }
 
   // Answers an error in place of running the command. `command` is null if there is no such
   // command.
-  void refuse(Session& session, const Command* command, std::string_view error);
+  void refuse(Session& session, const Command* command, const Refusal& refusal);
   // Answers QUEUED, or the error of a limit.
   void queue_in_transaction(Session& session, const Command& command, resp::Arguments arguments);
 
@@ -76,18 +81,17 @@ class Dispatch {
   Verdict authorise(Session& session, const Command& command, resp::Arguments arguments);
   // Picks the row whose flags describe this call: a script, for example, may or may not write.
   Verdict classify(Session& session, const Command*& command, resp::Arguments arguments);
-  // The node's state allows it: memory, refusals.h and holds.h. `error` is an empty buffer.
+  // The node's state allows it: memory, refusals.h and holds.h. `refusal` is an empty buffer.
   Verdict admit(Session& session, const Command& command, resp::Arguments arguments,
-                std::string& error);
-  // It is neither sent to the leader nor queued in a transaction.
-  Verdict route(Session& session, const Command& command, resp::Arguments arguments);
-  // Users, other regions' writes and expiry are as current here as the command needs.
-  Verdict await_current_data(Session& session, const Command& command, resp::Arguments arguments);
+                Refusal& refusal);
+  // Where and when it runs: at the leader, with a later EXEC, or here once users, other regions'
+  // writes and expiry are as current as it needs.
+  Verdict place(Session& session, const Command& command, resp::Arguments arguments);
 
   Execution execute_renamed(Session& session, resp::Arguments arguments);
   Execution execute_now(Session& session, resp::Arguments arguments);
   Execution refuse_when_there_is_room(Session& session, const Command* command,
-                                      std::string_view error);
+                                      const Refusal& refusal);
   Execution come_again(Session& session);
   // On a node that is not the leader, or for a session that waits for answers of the leader:
   // forwards, postpones or refuses the command. nullopt: it runs here.
@@ -108,7 +112,8 @@ class Dispatch {
   Monitors& monitors_;
   Tracking& tracking_;
   BlockedCommands blocked_;
-  int running_calls_ = 0;  // more than one inside EXEC or a script
+  std::string error_inside_;  // KeyAccess::refuse() keeps only a view
+  int running_calls_ = 0;     // more than one inside EXEC or a script
   bool options_ask_for_regions_ = false;
 };
 

@@ -2,7 +2,6 @@
 
 #include "server/engine/access/access.h"
 #include "server/engine/node.h"
-#include "server/engine/refusals.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/uncommitted_settings.h"
 
@@ -108,11 +107,11 @@ std::optional<Gate> late_write_gate(Node& node, Session& session, std::optional<
   return gate;
 }
 
-std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string_view error) {
+std::optional<Gate> refusal_gate(Node& node, const Command* command, RefusalKind kind) {
   if (command == nullptr || (command->flags & command_flag::kFromPeers)) return std::nullopt;
-  if (error.starts_with("TRYAGAIN") || error.starts_with("BUSY")) return std::nullopt;
+  if (kind == RefusalKind::kTryAgain || kind == RefusalKind::kBusy) return std::nullopt;
   const RecordLog& log = node.log();
-  const bool by_keys = error == kOutOfMemory && log.leading() &&
+  const bool by_keys = kind == RefusalKind::kOutOfMemory && log.leading() &&
                        (log.last().lsn > log.commit().lsn || log.record_open());
   if (!by_keys && !has_uncommitted_users(node) && !has_uncommitted_options(node))
     return std::nullopt;

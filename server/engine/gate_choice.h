@@ -8,6 +8,7 @@
 
 #include "replication/membership.h"
 #include "server/engine/session/output_queue.h"
+#include "server/engine/session/refusal.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -35,7 +36,7 @@ std::optional<Gate> late_write_gate(Node& node, Session& session,
 
 // The gate of an error reply: -NOPERM, -OOM and others may reveal uncommitted rights, limits or
 // keys. -TRYAGAIN and -BUSY never wait. `command` is null for an unknown command.
-std::optional<Gate> refusal_gate(Node& node, const Command* command, std::string_view error);
+std::optional<Gate> refusal_gate(Node& node, const Command* command, RefusalKind kind);
 
 // Opens when all that the log has now is committed.
 Gate last_record_gate(Node& node);

@@ -65,13 +65,13 @@ bool lacks_voters(Node& node, const Session& session) {
   return writing ? a.leads() : a.does(kReadOnly);
 }
 
-struct Refusal {
+struct RefusalRule {
   bool (*applies)(const Attempt&);
-  std::string_view error;
-  std::string (*make_error)(const Attempt&) = nullptr;  // in place of `error`
+  FixedRefusal refusal;
+  std::string (*make_error)(const Attempt&) = nullptr;  // in place of `refusal`
 };
 
-constexpr Refusal kRefusals[] = {
+constexpr RefusalRule kRefusals[] = {
     {[](const Attempt& a) {
        return a.options().maxmemory != 0 &&
               (a.leads() || follower_checks_maxmemory(a.node, a.session, a.command)) &&
@@ -85,14 +85,14 @@ constexpr Refusal kRefusals[] = {
        return a.node.log().disk().full() && a.leads() && a.does(kWrite) && !a.is(kScript) &&
               !is_retry(a.node.keyspace(), a.session, {a.command, a.arguments});
      },
-     kDiskFull},
+     {.reason = kDiskFull}},
 
     // The only voter cannot begin a term, and there is no other leader to ask.
     {[](const Attempt& a) {
        return a.node.log().disk().full() && !a.leads() && a.cluster().only_voter &&
               a.does(kWrite) && !(a.session.multi.open && a.is(kScript));
      },
-     kDiskFull},
+     {.reason = kDiskFull}},
 
     {[](const Attempt& a) {
        return a.session.protocol == resp::Protocol::kResp2 && a.session.subscriptions.any() &&
@@ -126,7 +126,7 @@ constexpr Refusal kRefusals[] = {
      }},
 
     {[](const Attempt& a) { return a.session.multi.open && a.is(kNoMulti); },
-     "ERR Command not allowed inside a transaction"},
+     {.reason = "ERR Command not allowed inside a transaction"}},
 
     {[](const Attempt& a) {
        return a.cluster().version < kNewestNeededVersion && a.leads() &&
@@ -156,34 +156,36 @@ constexpr Refusal kRefusals[] = {
               a.cluster().version >= storage::kUsersVersion && a.node.access().users().in_files() &&
               !a.node.access().users().in_log();
      },
-     "TRYAGAIN The users of this node are not in the log yet: give the leader the same ones"},
+     {RefusalKind::kTryAgain,
+      "The users of this node are not in the log yet: give the leader the same ones"}},
 
     // The leader does not know this node's users, and would let the script do anything.
     {[](const Attempt& a) {
        return a.session.login.restricted && !a.leads() && !a.cluster().only_voter &&
               !a.node.access().users().in_log() && runs_script(a);
      },
-     "TRYAGAIN The users of this node are not in the log yet, so only the leader can run scripts "
-     "for them"},
+     {RefusalKind::kTryAgain,
+      "The users of this node are not in the log yet, so only the leader can run scripts "
+      "for them"}},
 
     {[](const Attempt& a) {
        return a.does(kWrite) && a.leads() && !changes_membership(a.command) &&
               lacks_voters(a.node, a.session) && !a.is(kScript) &&
               !writes_only_options(a.session, a.command);
      },
-     kNoReplicas},
+     {.reason = kNoReplicas}},
 };
 
-[[gnu::noinline]] void set_error(const Refusal& refusal, Attempt attempt, std::string& error) {
-  error = refusal.make_error == nullptr ? std::string(refusal.error) : refusal.make_error(attempt);
+[[gnu::noinline]] void apply_rule(const RefusalRule& rule, Attempt attempt, Refusal& refusal) {
+  refusal = rule.make_error == nullptr ? rule.refusal : other_refusal(rule.make_error(attempt));
 }
 
 }  // namespace
 
 [[gnu::flatten]] void find_refusal(Node& node, const Session& session, const Command& command,
-                                   resp::Arguments arguments, std::string& error) {
+                                   resp::Arguments arguments, Refusal& refusal) {
   const Attempt attempt{node, session, command, arguments};
-  if (const Refusal* refusal = first_rule<kRefusals>(attempt)) set_error(*refusal, attempt, error);
+  if (const RefusalRule* rule = first_rule<kRefusals>(attempt)) apply_rule(*rule, attempt, refusal);
 }
 
 std::string needs_version(Node& node, std::string_view what, uint32_t version) {

@@ -7,18 +7,19 @@
 
 #include "resp/parser.h"
 #include "server/engine/session/command.h"
+#include "server/engine/session/refusal.h"
 
 namespace kvorum::server {
 
-inline constexpr std::string_view kOutOfMemory =
-    "OOM command not allowed when used memory > 'maxmemory'.";
-inline constexpr std::string_view kNoMember =
-    "CLUSTERDOWN This node is no member of the cluster any more: ask another one";
+inline constexpr FixedRefusal kOutOfMemory = {
+    RefusalKind::kOutOfMemory, "command not allowed when used memory > 'maxmemory'."};
+inline constexpr FixedRefusal kNoMember = {
+    RefusalKind::kNoMember, "This node is no member of the cluster any more: ask another one"};
 
-// Sets `error` if the command must not run, and leaves it alone otherwise. Rights are checked
+// Sets `refusal` if the command must not run, and leaves it alone otherwise. Rights are checked
 // before (rights.h).
 void find_refusal(Node& node, const Session& session, const Command& command,
-                  resp::Arguments arguments, std::string& error);
+                  resp::Arguments arguments, Refusal& refusal);
 
 // The error for a write of a script: a full disk or too few voters. Empty: it may write. Does not
 // check maxmemory. REQUIRES: this node leads.

@@ -75,7 +75,8 @@ Placement wait_for_settings(Node& node, Session& session) {
   session.reads.wait->for_settings = true;
   if (waits_for_settings(node, session)) return {Placement::Kind::kRetryLater};
   return {Placement::Kind::kRefused,
-          "TRYAGAIN A change of users or options was not committed in time. Ask again."};
+          {RefusalKind::kTryAgain,
+           "A change of users or options was not committed in time. Ask again."}};
 }
 
 }  // namespace

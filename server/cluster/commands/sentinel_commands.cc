@@ -45,7 +45,7 @@ bool may_speak_of_master(CommandContext& context) {
     context.reply.error("ERR No such master with that name");
     return false;
   }
-  if (cluster_of(context.node).removed()) context.reply.error(kNoMember);
+  if (cluster_of(context.node).removed()) context.reply.error(kNoMember.text());
   return !cluster_of(context.node).removed();
 }
 
@@ -79,7 +79,7 @@ void answer_after_election(CommandContext& context, void (*answer)(Node&, Sessio
 
 void answer_no_leader(Node& node, Session& session) {
   const Cluster& cluster = cluster_of(node);
-  session.writer().error(cluster.removed() ? kNoMember : why_not_sent(cluster));
+  session.writer().error(cluster.removed() ? kNoMember.text() : why_not_sent(cluster));
 }
 
 void answer_no_master(Node& node, Session& session) {

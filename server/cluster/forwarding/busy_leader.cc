@@ -54,8 +54,7 @@ std::optional<Placement> place_while_leader_is_busy(Node& node, Forwarder& forwa
     return Placement{Placement::Kind::kRetryLater};  // replies in order
   if (allowed) return Placement{Placement::Kind::kHere};
   const bool function = script.with == peer::Busy::With::kFunction;
-  return Placement{Placement::Kind::kRefused,
-                   std::string(function ? kBusyWithFunction : kBusyWithScript)};
+  return Placement{Placement::Kind::kRefused, function ? kBusyWithFunction : kBusyWithScript};
 }
 
 }  // namespace kvorum::server

@@ -397,7 +397,8 @@ void ForwardedClient::note_watch(const ForwardedCommand& oldest) {
   const auto is_watch = [](const ForwardedCommand& each) { return each.watch != Watch::kNone; };
   if (oldest.watch == Watch::kEnds) {
     watch_stream_ = 0;
-  } else if (oldest.answer.starts_with("-CLUSTERDOWN") && !queue.any_from(1, is_watch)) {
+  } else if (has_error_code(oldest.answer, RefusalKind::kNoLeader) &&
+             !queue.any_from(1, is_watch)) {
     // No leader got this WATCH, and the client sees the error before it sends its transaction.
     session.forwarding.watches = watch_stream_ != 0;
   } else if (watch_stream_ != oldest.stream) {

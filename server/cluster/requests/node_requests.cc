@@ -146,7 +146,7 @@ void NodeRequests::execute(Session& session, resp::Arguments arguments, bool bus
   }
   if (!node_.loaded()) return session.writer().error(node_.cluster_interface().why_not_started());
   if (busy && !(command->flags & command_flag::kAllowBusy)) {
-    return session.writer().error(node_.scripts().busy_error());
+    return session.writer().error(node_.scripts().busy_error().text());
   }
   CommandContext context{node_, node_.keys(), session, *command, arguments, session.writer()};
   serving_ = &session;

@@ -163,7 +163,7 @@ void function_stats_command(CommandContext& context) {
   resp::ReplyWriter& reply = context.reply;
   ScriptRun* run = scripts.running();
   if (run == nullptr && pass_on_to_busy_leader(context)) return;
-  if (run != nullptr && !run->is_function()) return reply.error(scripts.busy_error());
+  if (run != nullptr && !run->is_function()) return reply.error(scripts.busy_error().text());
   reply.map(2);
   reply.bulk("running_script");
   describe_running_function(reply, run);

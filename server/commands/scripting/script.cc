@@ -17,7 +17,7 @@ void kill_running_script(CommandContext& context, bool function) {
   const ScriptRun* run = scripts.running();
   if (run == nullptr && pass_on_script_kill(context, function)) return;
   if (run == nullptr) return context.reply.error("NOTBUSY No scripts in execution right now.");
-  if (run->is_function() != function) return context.reply.error(scripts.busy_error());
+  if (run->is_function() != function) return context.reply.error(scripts.busy_error().text());
   scripts.kill();
   context.reply.ok();
 }

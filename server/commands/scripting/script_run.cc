@@ -30,7 +30,8 @@ namespace {
 // The keys that fill the memory may not be committed.
 std::string_view memory_refusal(CommandContext& context) {
   context.keys.depend_on(context.node.log().last().lsn);
-  return kOutOfMemory;
+  static const std::string kError = kOutOfMemory.text();
+  return kError;
 }
 
 }  // namespace

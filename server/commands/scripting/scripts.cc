@@ -54,7 +54,7 @@ std::optional<Scripts::Cached> Scripts::find_cached(std::string_view sha) {
   return Cached{script->body, script->serial, cache_.find_logged(sha).has_value()};
 }
 
-std::string_view Scripts::busy_error() const {
+FixedRefusal Scripts::busy_error() const {
   return running()->is_function() ? kBusyWithFunction : kBusyWithScript;
 }
 

@@ -36,7 +36,7 @@ class Scripts final : public ScriptInterface {
   bool delays_waiters() const override;
   std::optional<Cached> find_cached(std::string_view sha) override;
   void flush_forwarded() override { cache_.flush_ahead(); }
-  std::string_view busy_error() const override;
+  FixedRefusal busy_error() const override;
   void kill() override;
 
  private:

@@ -55,7 +55,8 @@ bool KeyAccess::check_expiry_is_known(int database, std::string_view key) {
   if (changes_.regions().doubt.due_ms == INT64_MAX) return true;
   const Entry* entry = keyspace().find(database, key);
   if (entry == nullptr || !(expiry_.doubted(*entry) || expiry_.may_still_live(*entry))) return true;
-  refuse(kExpiryUnknown);
+  static const std::string kError = kExpiryUnknown.text();
+  refuse(kError);
   return false;
 }
 

@@ -7,12 +7,14 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "replication/membership.h"
 #include "resp/parser.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/output_queue.h"
+#include "server/engine/session/refusal.h"
 #include "server/engine/session/session.h"
 #include "storage/disk/types.h"
 #include "storage/values/digest.h"
@@ -45,7 +47,7 @@ struct ClusterStatus {
   bool operator==(const ClusterStatus&) const = default;
 };
 
-// What to do with a command that has arrived at a node that is not the leader.
+// Where and when a command runs.
 struct Placement {
   enum class Kind : uint8_t {
     kHere,            // execute it on this node
@@ -56,8 +58,12 @@ struct Placement {
   };
 
   Kind kind = Kind::kHere;
-  std::string error = {};  // the reply, if kRefused
+  Refusal refusal = {};  // if kRefused
 };
+
+inline Placement here_unless(Refusal refusal) {
+  return refusal ? Placement{Placement::Kind::kRefused, std::move(refusal)} : Placement();
+}
 
 // Where a command runs, and whether this node knows enough to run it.
 class ClusterRouting {

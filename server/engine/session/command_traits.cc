@@ -74,6 +74,18 @@ bool speaks_of_keyspace(const Command& command) {
   return of_keys || has_keys(command) || waits_for_followers(command);
 }
 
+bool is_about_data(const Command& command) {
+  if (command.flags & (kOfMembers | kOfRegions | kOfScripts | kSetsOptions | kSetsUsers))
+    return false;
+  return has_keys(command) || (command.flags & (kWrite | kScript)) || reads(command);
+}
+
+bool is_about_data(const Session& session, const Command& command) {
+  if (!(command.flags & kExec)) return is_about_data(command);
+  return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
+                     [](const QueuedCommand& each) { return is_about_data(*each.command); });
+}
+
 bool needs_membership(const Command& command) {
   return speaks_of_keyspace(command) || lists_members(command) || (command.flags & kPubSub) != 0;
 }

@@ -55,6 +55,11 @@ inline constexpr uint32_t kNewestNeededVersion = 11;  // by any command
 bool changes_membership(const Command& command);
 // Reads or changes keys, or waits for what was written.
 bool speaks_of_keyspace(const Command& command);
+// It reads or writes clients' data. Operators' commands do not count: they must work when keys are
+// refused.
+bool is_about_data(const Command& command);
+// Also true for an EXEC with such a command.
+bool is_about_data(const Session& session, const Command& command);
 // Only a member of the cluster can answer it: it is about keys, members or messages.
 bool needs_membership(const Command& command);
 // PUBLISH, SPUBLISH.

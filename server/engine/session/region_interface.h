@@ -34,9 +34,10 @@ struct RegionStatus {
   storage::Lsn backlog_from = storage::Lsn::max();
 };
 
-inline constexpr std::string_view kExpiryUnknown =
-    "TRYAGAIN This region cannot tell whether the key has expired: no other region has "
-    "confirmed its clock since it started";
+inline constexpr FixedRefusal kExpiryUnknown = {
+    RefusalKind::kTryAgain,
+    "This region cannot tell whether the key has expired: no other region has "
+    "confirmed its clock since it started"};
 
 // A region that has restarted and reaches no other one cannot tell whether its clock is right.
 struct ClockDoubt {
@@ -56,9 +57,9 @@ class RegionInterface : public LoopParticipant {
   // Decides whether a command may run at this node now. Never returns kForwarded.
   virtual Placement place(Session& session, const Command& command, resp::Arguments arguments) = 0;
   // For a command inside a transaction, a script or ONCE, and for one that has waited for a key:
-  // why it cannot run in this region; empty: it can. Valid until the next record is sealed.
-  virtual std::string_view refusal(const Session& session, const Command& command,
-                                   resp::Arguments arguments) = 0;
+  // why it cannot run in this region.
+  virtual Refusal refusal(const Session& session, const Command& command,
+                          resp::Arguments arguments) = 0;
   // The command has run at the leader: adds the other regions that its reply has to wait for.
   virtual void extend_gate(const Session& session, bool wrote, std::optional<Gate>& gate) = 0;
   // See GateView::in_regions.

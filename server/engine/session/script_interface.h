@@ -8,14 +8,17 @@
 #include <string_view>
 
 #include "server/engine/session/command.h"
+#include "server/engine/session/refusal.h"
 
 namespace kvorum::server {
 
 inline constexpr std::string_view kNoSuchScript = "NOSCRIPT No matching script. Please use EVAL.";
-inline constexpr std::string_view kBusyWithScript =
-    "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
-inline constexpr std::string_view kBusyWithFunction =
-    "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.";
+inline constexpr FixedRefusal kBusyWithScript = {
+    RefusalKind::kBusy,
+    "Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."};
+inline constexpr FixedRefusal kBusyWithFunction = {
+    RefusalKind::kBusy,
+    "Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE."};
 
 class ScriptInterface {
  public:
@@ -45,7 +48,7 @@ class ScriptInterface {
   virtual void flush_forwarded() = 0;
 
   // --- REQUIRES: a script is running.
-  virtual std::string_view busy_error() const = 0;
+  virtual FixedRefusal busy_error() const = 0;
   virtual void kill() = 0;
 };
 

@@ -30,9 +30,9 @@ uint32_t read_own_databases(CommandContext& context, const RegionTable& table, i
   }
   Regions& regions = regions_of(context.node);
   // If this data directory is an old copy, the database's home may have moved since.
-  const std::string_view refusal = regions.leader()->links().directory_unverified()
-                                       ? kDirectoryUnverified
-                                       : regions.refusals().of_writing(databases);
+  const std::string refusal = regions.leader()->links().directory_unverified()
+                                  ? kDirectoryUnverified.text()
+                                  : std::string(regions.refusals().of_writing(databases));
   if (!refusal.empty()) {
     context.reply.error(refusal);
     return 0;

@@ -16,8 +16,9 @@ using replication::WriteQuorum;
 
 namespace {
 
-constexpr std::string_view kKeyIsUnmerged =
-    "TRYAGAIN The command needs changes of another region that are still being merged";
+constexpr FixedRefusal kKeyIsUnmerged = {
+    RefusalKind::kTryAgain,
+    "The command needs changes of another region that are still being merged"};
 
 WriteQuorum region_quorum(std::optional<uint16_t> own, std::string_view option) {
   if (own.has_value()) return WriteQuorum(*own);
@@ -64,10 +65,10 @@ Placement Quorums::place(Session& session, const Invocation& invocation, bool wr
   const auto [read, write] = quorum_sizes(options, session.regions, members_);
   if (read == 1 && write == 1) return {};
   const auto refuse = [](const auto&... parts) {
-    return Placement{Kind::kRefused, base::concat(parts...)};
+    return Placement{Kind::kRefused, other_refusal(base::concat(parts...))};
   };
   if (node_.cluster_status().members > 1) return refuse(kQuorumsNeedSingleNodes);
-  if (read > 1 && links_.directory_unverified()) return refuse(kDirectoryUnverified);
+  if (read > 1 && links_.directory_unverified()) return {Kind::kRefused, kDirectoryUnverified};
   // "All" leaves a new region out until the others have heard that it has joined.
   if (std::min(read, write) == 1 && std::max(read, write) == members_ && !all_count_this_region()) {
     return refuse("LOADING This region has joined, and not all others know that yet");
@@ -112,18 +113,18 @@ Placement Quorums::place_read(Session& session, const Invocation& invocation, si
   if (!hopeless && now_us - own.asked_us < 1000 * node_.options().values().write_timeout_ms) {
     return {Kind::kRetryLater};
   }
-  if (logged >= others) return {Kind::kRefused, std::string(kKeyIsUnmerged)};
+  if (logged >= others) return {Kind::kRefused, kKeyIsUnmerged};
   return {Kind::kRefused,
-          base::concat("TRYAGAIN The read quorum is ", others + 1, " regions, and this one ",
-                       hopeless ? base::concat("is linked with ", linked_members())
-                                : base::concat("has caught up with ", logged, " in time"))};
+          {RefusalKind::kTryAgain,
+           base::concat("The read quorum is ", others + 1, " regions, and this one ",
+                        hopeless ? base::concat("is linked with ", linked_members())
+                                 : base::concat("has caught up with ", logged, " in time"))}};
 }
 
-std::string_view Quorums::refusal_inside(const Session& session,
-                                         const Invocation& invocation) const {
+Refusal Quorums::refusal_inside(const Session& session, const Invocation& invocation) const {
   const bool refused = session.id == session_judged_by_keys_ &&
                        meets_unmerged_key(node_, merger_, session, invocation);
-  return refused ? kKeyIsUnmerged : "";
+  return refused ? kKeyIsUnmerged : Refusal();
 }
 
 // A read under a quorum waits too: else a later read elsewhere might not see what this one has. So

@@ -25,9 +25,10 @@ struct QuorumSizes {
 
 inline constexpr std::string_view kQuorumsNeedSingleNodes =
     "ERR quorums of several regions need regions of one node each";
-inline constexpr std::string_view kDirectoryUnverified =
-    "TRYAGAIN This data directory is a copy, and not all other regions have confirmed it yet: see "
-    "REGION LIST";
+inline constexpr FixedRefusal kDirectoryUnverified = {
+    RefusalKind::kTryAgain,
+    "This data directory is a copy, and not all other regions have confirmed it yet: see "
+    "REGION LIST"};
 
 class Quorums {
  public:
@@ -37,8 +38,7 @@ class Quorums {
   // Decides whether a command on keys runs now, waits for its read quorum, or is refused.
   [[nodiscard]] Placement place(Session& session, const Invocation& invocation, bool writes);
   // The error for a command inside the script that place() has just admitted; empty: it may run.
-  [[nodiscard]] std::string_view refusal_inside(const Session& session,
-                                                const Invocation& invocation) const;
+  [[nodiscard]] Refusal refusal_inside(const Session& session, const Invocation& invocation) const;
   // See RegionInterface::extend_gate and confirmed.
   void extend_gate(const Session& session, bool writes, std::optional<Gate>& gate) const;
   [[nodiscard]] std::span<const storage::Lsn> confirmed() const { return confirmed_; }

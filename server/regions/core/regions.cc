@@ -31,19 +31,6 @@ using storage::RegionStage;
 
 namespace {
 
-// Operators' commands do not count: they must work when keys are refused.
-bool is_about_data(const Command& command) {
-  if (command.flags & (kOfMembers | kOfRegions | kOfScripts | kSetsOptions | kSetsUsers))
-    return false;
-  return has_keys(command) || (command.flags & (kWrite | kScript)) || reads(command);
-}
-
-bool is_about_data(const Session& session, const Command& command) {
-  if (!(command.flags & kExec)) return is_about_data(command);
-  return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
-                     [](const QueuedCommand& each) { return is_about_data(*each.command); });
-}
-
 // Its effect does not depend on what its keys hold, or on whether they have expired.
 bool overwrites_blindly(const Command& command, resp::Arguments arguments) {
   if (command.name == "set") {
@@ -319,18 +306,21 @@ std::string Regions::refusal_without_table(const RegionSession& session) const {
 
 // --- Commands.
 
-std::string_view Regions::refusal_of_any_write() {
+Refusal Regions::refusal_of_any_write() {
   if (leader() == nullptr) return {};
-  if (leader_->links().verdict().has_value()) return "REMOVED This region no longer serves keys";
+  if (leader_->links().verdict().has_value())
+    return other_refusal("REMOVED This region no longer serves keys");
   if (leader_->links().directory_unverified()) {
     return kDirectoryUnverified;
   }
   if (leader_->room().full()) {
-    return "BACKLOG No room is left for the writes that another region lacks: see REGION LIST";
+    return other_refusal(
+        "BACKLOG No room is left for the writes that another region lacks: see REGION LIST");
   }
   if (lacks_backlog()) {
-    return "BACKLOG This node lacks the log that other regions need: FAILOVER, or, if the cluster "
-           "was restored, REGION LEAVE";
+    return other_refusal(
+        "BACKLOG This node lacks the log that other regions need: FAILOVER, or, if the cluster "
+        "was restored, REGION LEAVE");
   }
   return {};
 }
@@ -357,10 +347,9 @@ bool Regions::names_doubted_key(const Session& session, const Command& command,
   return doubted;
 }
 
-std::string_view Regions::refusal(const Session& session, const Command& outer,
-                                  resp::Arguments arguments) {
+Refusal Regions::refusal(const Session& session, const Command& outer, resp::Arguments arguments) {
   if (!is_about_data(session, outer)) return {};
-  if (!refusals_.of_all_keys().empty()) return refusals_.of_all_keys();
+  if (!refusals_.of_all_keys().empty()) return other_refusal(refusals_.of_all_keys());
   const Invocation inner = outer.flags & kGivesRequestId
                                ? without_request_id(node_.commands(), session, {outer, arguments})
                                : Invocation{outer, arguments};
@@ -370,8 +359,7 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
     return kExpiryUnknown;
   }
   if (session.inside.any() && leader_ != nullptr) {
-    const std::string_view refusal = leader_->quorums().refusal_inside(session, inner);
-    if (!refusal.empty()) return refusal;
+    if (Refusal refusal = leader_->quorums().refusal_inside(session, inner)) return refusal;
   }
   // What a transaction or a script contains is asked about when it runs.
   if (!(command.flags & kWrite) || (command.flags & (kScript | kGivesRequestId))) return {};
@@ -379,7 +367,7 @@ std::string_view Regions::refusal(const Session& session, const Command& outer,
     const std::string_view refusal = node_.region_status().is_shared(session.database)
                                          ? refusal_in_shared_database(command)
                                          : refusals_.of_writing(1U << session.database);
-    if (!refusal.empty()) return refusal;
+    if (!refusal.empty()) return other_refusal(refusal);
   }
   return refusal_of_any_write();
 }
@@ -388,37 +376,31 @@ Placement Regions::place_without_table(const Session& session, const Command& co
   const bool empties =
       command.name == "flushall" || command.name == "flushdb" || command.name == "function|flush";
   const bool clears_the_way = empties && wants_to_join();
-  std::string error = clears_the_way ? "" : refusal_without_table(session.regions);
-  return error.empty() ? Placement() : Placement{Placement::Kind::kRefused, std::move(error)};
+  return here_unless(other_refusal(clears_the_way ? "" : refusal_without_table(session.regions)));
 }
 
 // Operators' commands work while keys are refused, but for two kinds. A copy of a node that lacks
 // the data would pass for the data, and the users that it changes would be replaced when it joins.
-std::string Regions::refusal_of_operator(const Session& session, const Command& command) {
+Refusal Regions::refusal_of_operator(const Session& session, const Command& command) {
   const bool sets_users = command.flags & kSetsUsers;
   if (!sets_users && !(command.flags & kCopiesAllData)) return {};
   if (!table_.has_value()) {
     const bool has_own_data = node_.keyspace().keys_of_clients() > 0 && !has_lost_its_region();
-    return has_own_data && !sets_users ? "" : refusal_without_table(session.regions);
+    return other_refusal(has_own_data && !sets_users ? "" : refusal_without_table(session.regions));
   }
-  if (table_->stage < RegionStage::kMember) return std::string(refusals_.of_all_keys());
+  if (table_->stage < RegionStage::kMember) return other_refusal(refusals_.of_all_keys());
   const bool unverified = leader() != nullptr && leader_->links().directory_unverified();
-  return sets_users && unverified ? std::string(kDirectoryUnverified) : "";
+  return sets_users && unverified ? kDirectoryUnverified : Refusal();
 }
 
 Placement Regions::place(Session& session, const Command& command, resp::Arguments arguments) {
   using Kind = Placement::Kind;
-  if (!is_about_data(session, command)) {
-    std::string error = refusal_of_operator(session, command);
-    return error.empty() ? Placement() : Placement{Kind::kRefused, std::move(error)};
-  }
+  if (!is_about_data(session, command)) return here_unless(refusal_of_operator(session, command));
   if (!table_.has_value()) return place_without_table(session, command);
   if (time_.is_range() && leader() != nullptr && leader_->awaits_first_links()) {
     return {Kind::kRetryLater};
   }
-  if (const std::string_view error = refusal(session, command, arguments); !error.empty()) {
-    return {Kind::kRefused, std::string(error)};
-  }
+  if (Refusal why = refusal(session, command, arguments)) return {Kind::kRefused, std::move(why)};
   if (leader() != nullptr && node_.log().leading()) {
     const bool changes = writes(session, command);
     if (changes && leader_->room().writes_wait()) return {Kind::kRetryLater};
@@ -427,9 +409,9 @@ Placement Regions::place(Session& session, const Command& command, resp::Argumen
     return placement;
   }
   if (quorum_sizes(node_.options().values(), session.regions, table_->count()).read == 1) return {};
-  return {Kind::kRefused, node_.cluster_status().members > 1
-                              ? std::string(kQuorumsNeedSingleNodes)
-                              : "TRYAGAIN This node cannot ask the other regions yet"};
+  if (node_.cluster_status().members > 1)
+    return {Kind::kRefused, other_refusal(kQuorumsNeedSingleNodes)};
+  return {Kind::kRefused, {RefusalKind::kTryAgain, "This node cannot ask the other regions yet"}};
 }
 
 void Regions::extend_gate(const Session& session, bool writes, std::optional<Gate>& gate) {
@@ -554,7 +536,7 @@ void Regions::end_turn() {
   const bool news = leader() != nullptr && leader_->quorums().follow_links();
   connections_->end_turn();
   if (!node_.log().leading()) return;
-  if (std::exchange(homes_moved_, false)) node_.dispatch().blocked().refuse_if_home_moved();
+  if (std::exchange(homes_moved_, false)) node_.dispatch().blocked().refuse_if_keys_moved();
   if (node_.waits().key_waiters().any_filled() && !node_.scripts().delays_waiters()) {
     node_.dispatch().blocked().serve();
   }

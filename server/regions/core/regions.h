@@ -50,8 +50,8 @@ class Regions final : public RegionInterface {
   void note_join_option_set() { asked_to_join_ = !node_.options().values().region_join.empty(); }
 
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
-  std::string_view refusal(const Session& session, const Command& command,
-                           resp::Arguments arguments) override;
+  Refusal refusal(const Session& session, const Command& command,
+                  resp::Arguments arguments) override;
   void extend_gate(const Session& session, bool writes, std::optional<Gate>& gate) override;
   [[nodiscard]] std::span<const storage::Lsn> confirmed() const override;
   bool change(const storage::Effect& effect) override;
@@ -77,10 +77,10 @@ class Regions final : public RegionInterface {
   [[nodiscard]] std::string loss_in_words() const;
   void refresh();
   [[nodiscard]] bool speaks_for_region() const;
-  [[nodiscard]] std::string refusal_of_operator(const Session& session, const Command& command);
+  [[nodiscard]] Refusal refusal_of_operator(const Session& session, const Command& command);
   [[nodiscard]] Placement place_without_table(const Session& session, const Command& command) const;
   [[nodiscard]] bool lacks_backlog() const;
-  [[nodiscard]] std::string_view refusal_of_any_write();
+  [[nodiscard]] Refusal refusal_of_any_write();
   [[nodiscard]] bool names_doubted_key(const Session& session, const Command& command,
                                        resp::Arguments arguments) const;
   bool change_at_home(const storage::Effect& effect);

@@ -5,14 +5,12 @@
 
 namespace kvorum::server {
 
-using link::Refusal;
-
-std::optional<Refusal> judge_greeting(const storage::RegionTable& table, bool table_committed,
-                                      const link::Hello& ours, const link::Hello& theirs) {
-  using Cause = Refusal::Cause;
+std::optional<link::Refusal> judge_greeting(const storage::RegionTable& table, bool table_committed,
+                                            const link::Hello& ours, const link::Hello& theirs) {
+  using Cause = link::Refusal::Cause;
   const auto refuse = [&](Cause cause, const auto&... parts) {
-    return Refusal{cause, base::concat("'", ours.name, "' does not link with '", theirs.name,
-                                       "': ", parts...)};
+    return link::Refusal{cause, base::concat("'", ours.name, "' does not link with '", theirs.name,
+                                             "': ", parts...)};
   };
   if (theirs.version < storage::kRegionsVersion)
     return refuse(Cause::kOther, "its version is too old");

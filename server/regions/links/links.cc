@@ -13,7 +13,6 @@
 
 namespace kvorum::server {
 
-using link::Refusal;
 using storage::RegionId;
 using storage::RegionStage;
 
@@ -22,8 +21,8 @@ namespace {
 constexpr int64_t kShortLinkPauseUs = 200'000, kLongLinkPauseUs = 1'000'000;
 constexpr int64_t kHeldAgainstUs = 10'000'000;
 
-int64_t pause_after(const Refusal& refusal) {
-  return refusal.cause == Refusal::Cause::kNotYet ? kShortLinkPauseUs : kLongLinkPauseUs;
+int64_t pause_after(const link::Refusal& refusal) {
+  return refusal.cause == link::Refusal::Cause::kNotYet ? kShortLinkPauseUs : kLongLinkPauseUs;
 }
 
 bool is_stranded_joiner(const Ledger& ledger, const link::Hello& hello) {
@@ -186,9 +185,9 @@ void Links::closed(RegionChannel& channel, std::string_view reason) {
   end(*contact, 0);
 }
 
-void Links::refuse(Contact& contact, const Refusal& refusal) {
+void Links::refuse(Contact& contact, const link::Refusal& refusal) {
   contact.channel->send(link::encode(refusal));
-  if (refusal.cause != Refusal::Cause::kNotYet) {
+  if (refusal.cause != link::Refusal::Cause::kNotYet) {
     parts_.alarms.raise(base::concat("link ", contact.theirs ? contact.theirs->name : ""),
                         refusal.text);
   }
@@ -203,8 +202,8 @@ void Links::refuse(const Link& link, std::string text) {
 
 // Refusals from a region that this one has removed never get here, as greeted() has ended its
 // channel. So two that have removed each other both go on, with an alarm.
-void Links::refused(Contact& contact, const Refusal& refusal) {
-  using Cause = Refusal::Cause;
+void Links::refused(Contact& contact, const link::Refusal& refusal) {
+  using Cause = link::Refusal::Cause;
   if (contact.link != nullptr && refusal.cause == Cause::kRemoved) {
     verdict_ = {RegionStage::kRemoved, refusal.text};
   } else if (contact.link != nullptr && refusal.cause == Cause::kRolledBack) {
@@ -245,7 +244,7 @@ bool Links::pass_on(Contact& contact, link::Message& message, std::string& bytes
   const auto* const status = std::get_if<link::Status>(&message);
   if (hello != nullptr) {
     greeted(contact, std::move(*hello));
-  } else if (const auto* const refusal = std::get_if<Refusal>(&message)) {
+  } else if (const auto* const refusal = std::get_if<link::Refusal>(&message)) {
     refused(contact, *refusal);
   } else if (contact.giver != nullptr) {
     if (status != nullptr) contact.giver->acknowledged(status->taken_bytes);
@@ -288,9 +287,10 @@ void Links::check_sender(Contact& contact) {
       return;
     case Fault::kTheyLostRecords:
       if (!parts_.ledger.progress().has_joined(contact.theirs->id)) {
-        return refuse(contact, {Refusal::Cause::kNotYet, "it has to catch up elsewhere first"});
+        return refuse(contact,
+                      {link::Refusal::Cause::kNotYet, "it has to catch up elsewhere first"});
       }
-      return refuse(contact, {Refusal::Cause::kRolledBack, lost(theirs, ours)});
+      return refuse(contact, {link::Refusal::Cause::kRolledBack, lost(theirs, ours)});
     case Fault::kWeLostRecords:
       verdict_ = {RegionStage::kRolledBack, lost(ours, theirs)};
       return refuse(contact, {.text = lost(ours, theirs)});

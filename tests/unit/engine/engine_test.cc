@@ -102,7 +102,7 @@ TEST_F(EngineTest, AWriteIsAnsweredWhenItIsOnTheDisk) {
 TEST_F(EngineTest, TheClusterDecidesAboutCommandsIfAnotherNodeLeads) {
   node_.log().stop_leading();
   Session& session = node_.connect();
-  LoneLeader::placement = {Placement::Kind::kRefused, "READONLY Ask another node"};
+  LoneLeader::placement = {Placement::Kind::kRefused, other_refusal("READONLY Ask another node")};
   EXPECT_EQ(execute(session, {"SET", "key", "value"}), Execution::kDone);
   EXPECT_EQ(take(session), "-READONLY Ask another node\r\n");
   LoneLeader::placement = {Placement::Kind::kRetryLater};

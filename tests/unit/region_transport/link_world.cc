@@ -34,7 +34,7 @@ class OnlyTransport final : public RegionInterface {
   }
 
   Placement place(Session&, const Command&, resp::Arguments) override { return {}; }
-  std::string_view refusal(const Session&, const Command&, resp::Arguments) override { return {}; }
+  Refusal refusal(const Session&, const Command&, resp::Arguments) override { return {}; }
   void extend_gate(const Session&, bool, std::optional<Gate>&) override {}
   [[nodiscard]] std::span<const storage::Lsn> confirmed() const override { return {}; }
   bool change(const storage::Effect&) override { return false; }

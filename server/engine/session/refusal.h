@@ -1,0 +1,66 @@
+// Why a command was not executed. Code decides by the kind; the text is only for the client. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/text.h"
+
+namespace kvorum::server {
+
+// A refusal needs a kind of its own only if some code treats it specially.
+enum class RefusalKind : uint8_t {
+  kOther,  // its reason begins with the error code
+  kTryAgain,
+  kBusy,
+  kOutOfMemory,
+  kNoLeader,
+  kNoMember,
+};
+
+// With a blank after it.
+constexpr std::string_view error_code(RefusalKind kind) {
+  switch (kind) {
+    case RefusalKind::kOther:
+      break;
+    case RefusalKind::kTryAgain:
+      return "TRYAGAIN ";
+    case RefusalKind::kBusy:
+      return "BUSY ";
+    case RefusalKind::kOutOfMemory:
+      return "OOM ";
+    case RefusalKind::kNoLeader:
+    case RefusalKind::kNoMember:
+      return "CLUSTERDOWN ";
+  }
+  return {};
+}
+
+// For an encoded reply, as another node sends it. REQUIRES: the kind is not kOther.
+constexpr bool has_error_code(std::string_view reply, RefusalKind kind) {
+  return reply.starts_with('-') && reply.substr(1).starts_with(error_code(kind));
+}
+
+struct Refusal {
+  // False: the command is not refused.
+  explicit operator bool() const { return !reason.empty(); }
+  [[nodiscard]] std::string text() const { return base::concat(error_code(kind), reason); }
+
+  RefusalKind kind = RefusalKind::kOther;
+  std::string reason = {};
+};
+
+// A Refusal that can be a constant.
+struct FixedRefusal {
+  operator Refusal() const { return {kind, std::string(reason)}; }
+  [[nodiscard]] std::string text() const { return Refusal(*this).text(); }
+
+  RefusalKind kind = RefusalKind::kOther;
+  std::string_view reason = {};
+};
+
+// `error` begins with its code. Empty: no refusal.
+inline Refusal other_refusal(std::string_view error) { return {.reason = std::string(error)}; }
+
+}  // namespace kvorum::server
