@@ -48,7 +48,7 @@ bool is_logged_if_slow(const CommandContext& context) {
 [[gnu::noinline]] void log_command(const CommandContext& context, Measure measure, uint64_t value) {
   Node& node = context.node;
   if (node.slow_log().takes(measure, value) && context.session.peer == storage::NodeId{0} &&
-      !is_from_region(context.command, context.arguments) &&
+      !is_from_other_cluster(context.command, context.arguments) &&
       !(context.command.flags & command_flag::kSkipSlowlog) && is_logged_if_slow(context)) {
     node.slow_log().add(measure, context.session, SlowLog::shown(context.arguments), value,
                         node.clock().now_us() / 1'000'000);

@@ -56,11 +56,11 @@ constexpr HoldRule kHoldRules[] = {
     {Verdict::kHold,
      [](const Attempt& a) {
        return stopping(a) && !a.leads() && a.cluster().voters > 1 && !a.is(kShutsDown) &&
-              !is_from_region(a.command, a.arguments);
+              !is_from_other_cluster(a.command, a.arguments);
      }},
     {Verdict::kHold,
      [](const Attempt& a) {
-       return paused(a, ClientPause::Mode::kAll) && !is_from_region(a.command, a.arguments);
+       return paused(a, ClientPause::Mode::kAll) && !is_from_other_cluster(a.command, a.arguments);
      }},
     // Inside MULTI a command is only queued.
     {Verdict::kRun, [](const Attempt& a) { return a.session.multi.open && !a.is(kExec); }},

@@ -36,7 +36,7 @@ std::string use_table_names(const CommandLookup& commands, const Options& option
   if (session.proxy.client != nullptr || session.peer != storage::NodeId{0}) return {};
   const Command* command = commands.find(arguments[0]);
   if (command != nullptr &&
-      (is_peer_hello(*command, arguments) || is_from_region(*command, arguments))) {
+      (is_peer_hello(*command, arguments) || is_from_other_cluster(*command, arguments))) {
     return {};
   }
   return use_table_names(options.command_names, arguments, copy);

@@ -101,8 +101,8 @@ bool is_sentinel_query(const Command& command, resp::Arguments arguments) {
 
 Denial find_denial(Node& node, const Session& session, const Command& command,
                    resp::Arguments arguments) {
-  if (is_from_region(command, arguments)) return {};
-  if (session.regions.is_link) return {Reason::kNoLogin};
+  if (is_from_other_cluster(command, arguments)) return {};
+  if (session.link != nullptr) return {Reason::kNoLogin};
   if (session.peer != storage::NodeId{0} || is_peer_hello(command, arguments)) return {};
   if (!session.authenticated) {
     const bool open = (command.flags & kNoAuth) ||

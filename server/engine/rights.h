@@ -11,6 +11,7 @@
 #include "resp/parser.h"
 #include "server/engine/access/account.h"
 #include "server/engine/access/denial_log.h"
+#include "server/engine/host/link_protocol.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
 
@@ -22,10 +23,15 @@ inline bool is_peer_hello(const Command& command, resp::Arguments arguments) {
          base::equal_ignoring_case(arguments[1], "hello");
 }
 
-// Another region's leader authenticates with region-secret.
-inline bool is_from_region(const Command& command, resp::Arguments arguments) {
-  return (command.flags & command_flag::kFromPeers) && arguments.size() >= 2 &&
-         base::equal_ignoring_case(arguments[1], "region");
+// Null unless the command claims to come from another cluster's leader.
+inline const LinkProtocol* link_protocol_of(const Command& command, resp::Arguments arguments) {
+  const bool may_be = (command.flags & command_flag::kFromPeers) && arguments.size() >= 2;
+  return may_be ? find_link_protocol(arguments[1]) : nullptr;
+}
+
+// Such a leader authenticates with the protocol's secret.
+inline bool is_from_other_cluster(const Command& command, resp::Arguments arguments) {
+  return link_protocol_of(command, arguments) != nullptr;
 }
 
 // True for most commands that are allowed; for the others find_denial() has to be asked.

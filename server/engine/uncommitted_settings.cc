@@ -60,7 +60,7 @@ bool needs_committed_users(const Session& session, const Command& command) {
 // The users that the session met when it connected were not committed, and may have been lost.
 void repeat_first_login(Node& node, Session& session) {
   if (!node.access().users().known() || !std::exchange(session.login.awaits_users, false)) return;
-  if (session.login.credential.evidence != Evidence::kPassword && !session.regions.is_link)
+  if (session.login.credential.evidence != Evidence::kPassword && session.link == nullptr)
     node.access().logins().begin(session);
 }
 

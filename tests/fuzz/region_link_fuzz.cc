@@ -15,9 +15,9 @@
 #include "base/text.h"
 #include "resp/parser.h"
 #include "server/commands/whole_node.h"
-#include "server/regions/transport/link_wire.h"
-#include "server/regions/transport/message_stream.h"
-#include "server/regions/transport/region_connections.h"
+#include "server/links/leader_connections.h"
+#include "server/links/link_wire.h"
+#include "server/links/message_stream.h"
 #include "tests/fuzz/edit.h"
 #include "tests/fuzz/input.h"
 #include "tests/support/test_host.h"
@@ -95,7 +95,7 @@ class TamperedDirection {
 
   void reconnect() {
     parser_.emplace();
-    incoming_.emplace(kMaxRegionMessageBytes);
+    incoming_.emplace(kRegionLinks.max_message_bytes);
     outgoing_ = {};
   }
   // The message after the next `skipped` ones is changed, repeated or dropped.
@@ -232,7 +232,7 @@ class FuzzedRegionPair {
                                          : input_.pick(kRegionWireWords));
       }
       CHECK(region.node->execute(session, words) == Execution::kDone);
-      CHECK(!session.regions.is_link && session.activity.commands_processed <= 2);
+      CHECK(session.link == nullptr && session.activity.commands_processed <= 2);
     }
     region.node->disconnect(session);
   }

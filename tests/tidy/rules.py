@@ -19,7 +19,8 @@ MAX_MANUAL_WORDS = 48_000
 # with a file's name, exactly) the values. The longest key that matches decides.
 BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
-BELOW_MIGRATION = ENGINE + ["server/cluster/", "server/regions/"]
+LINKS = ENGINE + ["server/cluster/", "server/links/"]
+BELOW_MIGRATION = LINKS + ["server/regions/"]
 NODE = BELOW_MIGRATION + ["lua/", "server/migration/", "server/archive/", "server/commands/"]
 BELOW_LOOP = [f"server/shell/{room}/" for room in "net logging process http".split()]
 # Each room may use those before it. The files of the folder itself may use all.
@@ -82,7 +83,8 @@ ARROWS = {
     "server/engine/": ENGINE,
     **rooms("server/cluster/", CLUSTER_ROOMS, ENGINE),
     "server/cluster/": ENGINE + ["server/cluster/"],
-    **rooms("server/regions/", REGION_ROOMS, ENGINE + ["server/cluster/"]),
+    "server/links/": LINKS,
+    **rooms("server/regions/", REGION_ROOMS, LINKS),
     **rooms("server/migration/", MIGRATION_ROOMS, BELOW_MIGRATION),
     "server/archive/": ENGINE + ["server/archive/"],
     # Of the cluster only its own commands, for their rows, and what puts a whole node together.
@@ -97,7 +99,6 @@ ARROWS = {
         "server/cluster/commands/sentinel_handlers.h",
         "server/migration/commands/handlers.h",
         "server/regions/commands/handlers.h",
-        "server/regions/transport/region_connections.h",
     ],
     "server/import/": ENGINE + ["server/commands/whole_node.h", "server/import/"],
     "server/shell/net/": ENGINE + ["server/shell/net/"],

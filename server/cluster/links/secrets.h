@@ -22,10 +22,6 @@ inline Secrets cluster_secrets(const Options& options) {
   return valid_secrets(options.cluster_secret, options.cluster_previous_secret);
 }
 
-inline Secrets region_secrets(const Options& options) {
-  return valid_secrets(options.region_secret, options.region_previous_secret);
-}
-
 // Which of the valid secrets a dialling node proves.
 class SecretChoice {
  public:

@@ -15,8 +15,6 @@ struct RegionSession {
   // ConnectionFacts::inputs at the request for the round that the session waits for, and for its
   // last completed one. A round serves all commands that arrived before it began.
   uint64_t asked_inputs = 0, answered_inputs = 0;
-  // The other end is the authenticated leader of another region.
-  bool is_link = false;
 };
 
 }  // namespace kvorum::server

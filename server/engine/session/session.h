@@ -29,6 +29,8 @@
 
 namespace kvorum::server {
 
+struct LinkProtocol;
+
 enum class ReplyMode : uint8_t {
   kOn,
   kOff,
@@ -162,6 +164,8 @@ class Session {
   PublisherState publisher;
   ConnectionFacts connection;
   RegionSession regions;
+  // Set if the other end is the authenticated leader of another cluster.
+  const LinkProtocol* link = nullptr;
 
  private:
   friend class Monitors;

@@ -5,9 +5,9 @@
 
 namespace kvorum::server {
 
-// False for another node of the cluster, and for another region's link.
+// False for another node of the cluster, and for another cluster's link.
 inline bool is_client(const Session& session) {
-  return session.peer == storage::NodeId{0} && !session.regions.is_link;
+  return session.peer == storage::NodeId{0} && session.link == nullptr;
 }
 
 }  // namespace kvorum::server

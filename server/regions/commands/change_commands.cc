@@ -69,6 +69,13 @@ void note_region_join_set(Node& node) {
   regions_of(node).note_join_option_set();
 }
 
+void region_link_command(CommandContext& context) {
+  if (context.keys.changes().regions().implementation == nullptr) {
+    return context.reply.error("ERR this node has no regions");
+  }
+  regions_of(context.node).connections().handle(context);
+}
+
 // REGION CREATE
 void region_create_command(CommandContext& context) {
   Regions& regions = regions_of(context.node);

@@ -88,7 +88,7 @@ std::optional<RegionFigures> region_figures(Node& node) {
   figures.conflicts = conflict_count(keyspace);
   if (leader != nullptr) add_leader_figures(*leader, figures);
   figures.alarms = regions.alarms().current();
-  for (const RegionConnections::Trouble& trouble : regions.connections().troubles()) {
+  for (const LeaderConnections::Trouble& trouble : regions.connections().troubles()) {
     figures.alarms.push_back(base::concat("no link over ", trouble.address, ": ", trouble.reason));
   }
   return figures;

@@ -18,6 +18,9 @@ void write_regions_section(Node& node, InfoLines& lines);
 // For CONFIG SET, after it has set region-join. Also works in a node made without regions.
 void note_region_join_set(Node& node);
 
+// REPLCONF REGION
+void region_link_command(CommandContext& context);
+
 void region_create_command(CommandContext& context);
 void region_home_command(CommandContext& context);
 void region_share_command(CommandContext& context);

@@ -14,9 +14,9 @@
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/session/named_keys.h"
 #include "server/engine/session/script_interface.h"
+#include "server/links/link_setting.h"
 #include "server/regions/core/shared_prefetch.h"
 #include "server/regions/state/stored_state.h"
-#include "server/regions/transport/proven_channel.h"
 #include "server/regions/writes/shared_effects.h"
 #include "server/regions/writes/travelling_keys.h"
 #include "storage/disk/cluster_version.h"
@@ -48,12 +48,12 @@ bool overwrites_blindly(const Command& command, resp::Arguments arguments) {
 Regions::Regions(Node& node)
     : node_(node),
       alarms_(node.host(), node.clock()),
-      connections_(RegionConnections::make(
-          {node.host(), node.options().values(), node.clock(), connection_events()})) {}
+      connections_(LeaderConnections::make({kRegionLinks, node.host(), node.options().values(),
+                                            node.clock(), connection_events()})) {}
 
 Regions::~Regions() = default;
 
-RegionConnections& region_connections_of(Node& node) { return regions_of(node).connections(); }
+static_assert(kRegionLinks.max_message_bytes == storage::kMaxTravellingBytes + (size_t{4} << 20));
 
 void prefetch_shared_keys(Node& node, int database, std::span<const std::string_view> keys) {
   if (RegionLeader* const leader = regions_of(node).leader()) {
@@ -61,26 +61,29 @@ void prefetch_shared_keys(Node& node, int database, std::span<const std::string_
   }
 }
 
-RegionConnections::Events Regions::connection_events() {
-  return {.opened =
-              [this](std::shared_ptr<RegionChannel> channel) {
-                if (leader() == nullptr || !leader_->links_wanted()) return channel->close(0);
-                leader_->links().opened(std::move(channel));
-              },
-          .received =
-              [this](RegionChannel& channel, std::string message) {
-                if (leader() != nullptr) leader_->links().received(channel, std::move(message));
-              },
-          .closed =
-              [this](RegionChannel& channel, std::string_view reason) {
-                if (leader() != nullptr) leader_->links().closed(channel, reason);
-              },
-          .wanted =
-              [this](std::string_view name) {
-                return leader_ == nullptr || leader_->links().wanted(name);
-              },
-          .members = [this] { return other_members(); },
-          .counted_as_member = [this](std::string_view by) { note_counted_as_member(by); }};
+LeaderConnections::Events Regions::connection_events() {
+  return {
+      .opened =
+          [this](std::shared_ptr<LinkChannel> channel) {
+            if (leader() == nullptr || !leader_->links_wanted()) return channel->close(0);
+            leader_->links().opened(std::move(channel));
+          },
+      .received =
+          [this](LinkChannel& channel, std::string message) {
+            if (leader() != nullptr) leader_->links().received(channel, std::move(message));
+          },
+      .closed =
+          [this](LinkChannel& channel, std::string_view reason) {
+            if (leader() != nullptr) leader_->links().closed(channel, reason);
+          },
+      .wanted =
+          [this](std::string_view name) {
+            return leader_ == nullptr || leader_->links().wanted(name);
+          },
+      .members = [this] { return other_members(); },
+      .configured_name = [this] { return node_.options().values().region_name; },
+      .counted_as_member = [this](std::string_view by) { note_counted_as_member(by); },
+      .takes_part = [this] { return node_.region_status().backlog_from != storage::Lsn::max(); }};
 }
 
 // --- A region that has lost its disk. Without region-join or quorums, only the others know that it

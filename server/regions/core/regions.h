@@ -9,9 +9,9 @@
 #include <string_view>
 
 #include "server/engine/node.h"
+#include "server/links/leader_connections.h"
 #include "server/regions/core/region_leader.h"
 #include "server/regions/core/region_refusals.h"
-#include "server/regions/transport/region_connections.h"
 
 namespace kvorum::server {
 
@@ -28,7 +28,7 @@ class Regions final : public RegionInterface {
   // Null unless this node leads a region that serves or joins. Valid until the turn ends.
   RegionLeader* leader();
   [[nodiscard]] const RegionAlarms& alarms() const { return alarms_; }
-  RegionConnections& connections() { return *connections_; }
+  LeaderConnections& connections() { return *connections_; }
   // True from the last region's REGION LEAVE until REGION JOIN, REGION CREATE or a CONFIG SET of
   // region-join.
   [[nodiscard]] bool has_left() const;
@@ -67,7 +67,7 @@ class Regions final : public RegionInterface {
   void session_closed(Session& session) override { connections_->session_closed(session); }
 
  private:
-  [[nodiscard]] RegionConnections::Events connection_events();
+  [[nodiscard]] LeaderConnections::Events connection_events();
   [[nodiscard]] std::string other_members() const;
   void note_counted_as_member(std::string_view by);
   [[nodiscard]] bool log_says_left() const;
@@ -90,7 +90,7 @@ class Regions final : public RegionInterface {
   RegionAlarms alarms_;
   RegionTime time_{node_.tasks(), [this] { node_.refresh_clock(); }};
   DiskReserve reserve_{node_.tasks(), node_.persistence()};
-  std::unique_ptr<RegionConnections> connections_;
+  std::unique_ptr<LeaderConnections> connections_;
   std::string table_bytes_, mark_bytes_;  // as the keyspace had them at the last refresh()
   std::optional<storage::RegionTable> table_;
   storage::Lsn floor_{0};

@@ -11,12 +11,10 @@
 
 namespace kvorum::server {
 
-using link::Refusal;
 using storage::Region;
 
 CopyGiver::CopyGiver(TaskContext& task, Persistence& persistence, const Ledger& ledger,
-                     OwnNote& note, RegionAlarms& alarms, RegionChannel& channel,
-                     link::Hello joiner)
+                     OwnNote& note, RegionAlarms& alarms, LinkChannel& channel, link::Hello joiner)
     : task_(task),
       persistence_(persistence),
       ledger_(ledger),
@@ -25,10 +23,10 @@ CopyGiver::CopyGiver(TaskContext& task, Persistence& persistence, const Ledger& 
       channel_(channel),
       joiner_(std::move(joiner)) {}
 
-std::optional<Refusal> CopyGiver::admit(bool may_write) {
+std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
   const storage::RegionTable& table = ledger_.table();
   const auto refuse = [this](const auto&... parts) {
-    return Refusal{.text = base::concat("'", joiner_.name, "' cannot join: ", parts...)};
+    return link::Refusal{.text = base::concat("'", joiner_.name, "' cannot join: ", parts...)};
   };
   if (table.find(table.primary())->removed) {
     return refuse("the removal of the primary, '", table.name_of(table.primary()),
@@ -94,9 +92,9 @@ bool CopyGiver::all_know_it() {
   return ledger_.table_committed();
 }
 
-std::optional<Refusal> CopyGiver::step(bool may_write) {
+std::optional<link::Refusal> CopyGiver::step(bool may_write) {
   if (id_ == storage::kNoRegion) {
-    std::optional<Refusal> refusal = admit(may_write);
+    std::optional<link::Refusal> refusal = admit(may_write);
     if (id_ == storage::kNoRegion) return refusal;
   }
   if (finished_ || (source_ == nullptr && !all_know_it())) return std::nullopt;
@@ -110,8 +108,8 @@ std::optional<Refusal> CopyGiver::step(bool may_write) {
     channel_.send(link::encode(link::CopyPart{*part}));
   }
   if (!source_->status().ok()) {
-    return Refusal{.text = base::concat("the copy for '", joiner_.name,
-                                        "' has failed: ", source_->status().message())};
+    return link::Refusal{.text = base::concat("the copy for '", joiner_.name,
+                                              "' has failed: ", source_->status().message())};
   }
   if (const std::optional<CopiedState>& state = source_->finished()) {
     channel_.send(

@@ -7,18 +7,18 @@
 #include <optional>
 #include <string>
 
+#include "server/links/leader_connections.h"
 #include "server/regions/joining/copy_source.h"
 #include "server/regions/state/alarms.h"
 #include "server/regions/state/own_note.h"
 #include "server/regions/transport/link_messages.h"
-#include "server/regions/transport/region_connections.h"
 
 namespace kvorum::server {
 
 class CopyGiver {
  public:
   CopyGiver(TaskContext& task, Persistence& persistence, const Ledger& ledger, OwnNote& note,
-            RegionAlarms& alarms, RegionChannel& channel, link::Hello joiner);
+            RegionAlarms& alarms, LinkChannel& channel, link::Hello joiner);
 
   void acknowledged(uint64_t taken_bytes) { taken_bytes_ = taken_bytes; }
   // Returns a refusal if the connection must be closed. `may_write`: a record may be logged.
@@ -35,7 +35,7 @@ class CopyGiver {
   const Ledger& ledger_;
   OwnNote& note_;
   RegionAlarms& alarms_;
-  RegionChannel& channel_;
+  LinkChannel& channel_;
   const link::Hello joiner_;
   storage::RegionId id_{0};
   std::unique_ptr<CopySource> source_;

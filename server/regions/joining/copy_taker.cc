@@ -25,7 +25,7 @@ bool belongs_in_copy(const Effect& effect) {
 
 }  // namespace
 
-CopyTaker::CopyTaker(TaskContext& task, Access& access, Ledger& ledger, RegionChannel& channel,
+CopyTaker::CopyTaker(TaskContext& task, Access& access, Ledger& ledger, LinkChannel& channel,
                      std::string name)
     : task_(task), access_(access), ledger_(ledger), channel_(channel), name_(std::move(name)) {}
 

@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 
+#include "server/links/leader_connections.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/transport/link_messages.h"
-#include "server/regions/transport/region_connections.h"
 
 namespace kvorum::server {
 
@@ -18,7 +18,7 @@ class Access;
 class CopyTaker {
  public:
   // `name`: the name under which this region has asked to join.
-  CopyTaker(TaskContext& task, Access& access, Ledger& ledger, RegionChannel& channel,
+  CopyTaker(TaskContext& task, Access& access, Ledger& ledger, LinkChannel& channel,
             std::string name);
 
   // False: the sender has exceeded the flow-control window.
@@ -37,7 +37,7 @@ class CopyTaker {
   TaskContext& task_;
   Access& access_;
   Ledger& ledger_;
-  RegionChannel& channel_;
+  LinkChannel& channel_;
   const std::string name_;
   std::deque<std::string> parts_;
   std::optional<link::CopyEnd> end_;

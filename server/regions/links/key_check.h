@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "server/links/leader_connections.h"
 #include "server/regions/merge/merger.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/transport/link_messages.h"
-#include "server/regions/transport/region_connections.h"
 
 namespace kvorum::server {
 
@@ -20,7 +20,7 @@ struct KeyCheckCounts {
 
 class KeyCheck {
  public:
-  KeyCheck(TaskContext& task, const Ledger& ledger, const Merger& merger, RegionChannel& channel)
+  KeyCheck(TaskContext& task, const Ledger& ledger, const Merger& merger, LinkChannel& channel)
       : task_(task), ledger_(ledger), merger_(merger), channel_(channel) {}
 
   void received(link::Check check);
@@ -39,7 +39,7 @@ class KeyCheck {
   TaskContext& task_;
   const Ledger& ledger_;
   const Merger& merger_;
-  RegionChannel& channel_;
+  LinkChannel& channel_;
   std::optional<link::Check> question_, answer_;  // received, and not yet handled
   bool asked_ = false;
   storage::Hlc asked_until_{0};  // no key that was asked about had a higher stamp

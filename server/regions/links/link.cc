@@ -4,7 +4,7 @@ namespace kvorum::server {
 
 using storage::RegionId;
 
-Link::Link(TaskContext& task, Ledger& ledger, const Merger& merger, RegionChannel& channel,
+Link::Link(TaskContext& task, Ledger& ledger, const Merger& merger, LinkChannel& channel,
            RegionId region)
     : task_(task),
       ledger_(ledger),

@@ -19,7 +19,7 @@ namespace kvorum::server {
 
 class Link {
  public:
-  Link(TaskContext& task, Ledger& ledger, const Merger& merger, RegionChannel& channel,
+  Link(TaskContext& task, Ledger& ledger, const Merger& merger, LinkChannel& channel,
        storage::RegionId region);
 
   [[nodiscard]] storage::RegionId region() const { return region_; }
@@ -53,7 +53,7 @@ class Link {
  private:
   TaskContext& task_;
   const Ledger& ledger_;
-  RegionChannel& channel_;
+  LinkChannel& channel_;
   const storage::RegionId region_;
   RecordSender sender_;
   RecordQueue queue_;

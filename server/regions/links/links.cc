@@ -42,7 +42,7 @@ Links::~Links() {
   for (const auto& contact : contacts_) contact->channel->close(0);
 }
 
-Links::Contact* Links::find(const RegionChannel& channel) const {
+Links::Contact* Links::find(const LinkChannel& channel) const {
   for (const auto& contact : contacts_) {
     if (contact->channel.get() == &channel && !contact->ended) return contact.get();
   }
@@ -88,7 +88,7 @@ std::vector<Notices::Neighbour> Links::neighbours() const {
 
 // --- Beginning and ending.
 
-void Links::opened(std::shared_ptr<RegionChannel> channel) {
+void Links::opened(std::shared_ptr<LinkChannel> channel) {
   TaskContext& task = parts_.task;
   const storage::RegionTable& table = parts_.ledger.table();
   link::Hello ours{.version = task.cluster.status.version,
@@ -174,7 +174,7 @@ void Links::end(Contact& contact, int64_t pause_us) {
   list_links();
 }
 
-void Links::closed(RegionChannel& channel, std::string_view reason) {
+void Links::closed(LinkChannel& channel, std::string_view reason) {
   Contact* const contact = find(channel);
   if (contact == nullptr) return;
   if (contact->link != nullptr) {
@@ -227,7 +227,7 @@ void Links::follow_table() {
 
 // --- Messages.
 
-void Links::received(RegionChannel& channel, std::string message) {
+void Links::received(LinkChannel& channel, std::string message) {
   Contact* const contact = find(channel);
   if (contact == nullptr) return;
   std::optional<link::Message> decoded = link::decode(message);

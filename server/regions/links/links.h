@@ -46,10 +46,10 @@ class Links {
   Links& operator=(const Links&) = delete;
   ~Links();
 
-  // --- See RegionConnections::Events. REQUIRES: Ledger::committed() is not null.
-  void opened(std::shared_ptr<RegionChannel> channel);
-  void received(RegionChannel& channel, std::string message);
-  void closed(RegionChannel& channel, std::string_view reason);
+  // --- See LeaderConnections::Events. REQUIRES: Ledger::committed() is not null.
+  void opened(std::shared_ptr<LinkChannel> channel);
+  void received(LinkChannel& channel, std::string message);
+  void closed(LinkChannel& channel, std::string_view reason);
   [[nodiscard]] bool wanted(std::string_view name) const;
 
   // The established links, sorted by region id.
@@ -84,7 +84,7 @@ class Links {
 
  private:
   struct Contact {
-    std::shared_ptr<RegionChannel> channel;
+    std::shared_ptr<LinkChannel> channel;
     link::Hello ours;
     std::optional<link::Hello> theirs = {};
     // At most one of these three is set, after the handshake.
@@ -95,7 +95,7 @@ class Links {
     bool ended = false;     // closed; erased at the next tick
   };
 
-  [[nodiscard]] Contact* find(const RegionChannel& channel) const;
+  [[nodiscard]] Contact* find(const LinkChannel& channel) const;
   void greeted(Contact& contact, link::Hello theirs);
   void refused(Contact& contact, const link::Refusal& refusal);
   // False if the message violates the protocol. It points into `bytes`, which may be moved from.

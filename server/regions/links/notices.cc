@@ -54,7 +54,7 @@ void Notices::received(Notice notice, std::span<const Neighbour> neighbours) {
 }
 
 void Notices::pass_on(Notice notice, std::span<const Neighbour> neighbours) const {
-  std::vector<RegionChannel*> channels;
+  std::vector<LinkChannel*> channels;
   for (const auto& [region, channel] : neighbours) {
     if (std::ranges::count(notice.reached, region) != 0 || region == notice.origin) continue;
     if (notice.reached.size() < storage::kMaxRegions) notice.reached.push_back(region);
@@ -63,7 +63,7 @@ void Notices::pass_on(Notice notice, std::span<const Neighbour> neighbours) cons
   if (channels.empty()) return;
   const std::string whole = link::encode(notice);
   notice.uses = {};
-  for (RegionChannel* const channel : channels) {
+  for (LinkChannel* const channel : channels) {
     channel->send(channel->queued_bytes() > kNoticeBytes ? link::encode(notice) : whole);
   }
 }

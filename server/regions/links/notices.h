@@ -8,9 +8,9 @@
 
 #include "absl/container/btree_map.h"
 #include "server/engine/keys/eviction.h"
+#include "server/links/leader_connections.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/transport/link_messages.h"
-#include "server/regions/transport/region_connections.h"
 
 namespace kvorum::server {
 
@@ -19,7 +19,7 @@ class Notices {
   // A link on which both ends support notices.
   struct Neighbour {
     storage::RegionId region;
-    RegionChannel* channel;
+    LinkChannel* channel;
   };
 
   Notices(TaskContext& task, Eviction& eviction, const Ledger& ledger);

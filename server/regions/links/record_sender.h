@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "server/links/leader_connections.h"
 #include "server/regions/backlog/backlog_cursor.h"
 #include "server/regions/links/awaited_vectors.h"
 #include "server/regions/state/ledger.h"
 #include "server/regions/transport/link_messages.h"
-#include "server/regions/transport/region_connections.h"
 
 namespace kvorum::server {
 
@@ -27,7 +27,7 @@ class RecordSender {
     kUnreadable,       // the log cannot be read: see status()
   };
 
-  RecordSender(TaskContext& task, Ledger& ledger, RegionChannel& channel, storage::RegionId to)
+  RecordSender(TaskContext& task, Ledger& ledger, LinkChannel& channel, storage::RegionId to)
       : task_(task), ledger_(ledger), channel_(channel), to_(to) {}
 
   void start(link::Start start);
@@ -65,7 +65,7 @@ class RecordSender {
 
   TaskContext& task_;
   Ledger& ledger_;
-  RegionChannel& channel_;
+  LinkChannel& channel_;
   const storage::RegionId to_;
   link::Start start_;  // `has` grows with what is sent
   std::unique_ptr<BacklogCursor> cursor_;

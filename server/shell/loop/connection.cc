@@ -96,7 +96,7 @@ inline void Connection::update_limits() {
 
 void Connection::change_limits(bool peer, bool trusted) {
   if (peer) {
-    admit_as(Speaker::kNode);  // once more: HELLO may have come by another name
+    admit_as({Speaker::kNode});  // once more: HELLO may have come by another name
     set_standing(Standing::kPeer);
     transport_->end_when_machine_is_silent();
   }
@@ -341,29 +341,29 @@ void Connection::execute_buffered() {
   return true;
 }
 
-// For a command that may come from another node or region, or identify the connection as one.
+// For a command that may come from another node or cluster, or identify the connection as one.
 bool Connection::execute_checked() {
   if (!may_execute(parser_.arguments()) || !execute_command()) return false;
-  if (session_->regions.is_link && standing_ != Standing::kPeer) {
+  if (session_->link != nullptr && standing_ != Standing::kPeer) {
     set_standing(Standing::kPeer);
     parser_.set_limits(peer_limits());
   }
   return true;
 }
 
-// Keeps the commands of clients, nodes and regions apart. False: the connection closes.
+// Keeps the commands of clients, nodes and other clusters apart. False: the connection closes.
 bool Connection::may_execute(resp::Arguments arguments) {
   const Speaker speaker = speaker_of(arguments);
   if (standing_ == Standing::kPeer) {
-    const bool link = session_->regions.is_link;
-    if (link ? speaker == Speaker::kRegion : speaker != Speaker::kClient) return true;
-    server_.log_client(
-        LogLevel::kWarning, *session_,
-        base::concat("closed: another ", link ? "region" : "node", " sent a client's command"));
+    const LinkProtocol* const link = session_->link;
+    if (link != nullptr ? speaker.link == link : speaker.kind != Speaker::kClient) return true;
+    server_.log_client(LogLevel::kWarning, *session_,
+                       base::concat("closed: another ", link != nullptr ? link->noun : "node",
+                                    " sent a client's command"));
     server_.node().protocol_error(*session_, "Protocol error: a node says nothing but REPLCONF");
     return false;
   }
-  if (speaker == Speaker::kGreetingNode || speaker == Speaker::kRegion) {
+  if (speaker.kind == Speaker::kGreetingNode || speaker.kind == Speaker::kLink) {
     said_hello_ = true;
     return admit_as(speaker);
   }

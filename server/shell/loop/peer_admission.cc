@@ -15,16 +15,16 @@ bool opened_by_node(const TlsStream& tls) {
 }  // namespace
 
 Speaker speaker_of(resp::Arguments arguments) {
-  if (!is_between_servers(arguments)) return Speaker::kClient;
+  if (!is_between_servers(arguments)) return {Speaker::kClient};
   const std::string_view word = arguments.size() >= 2 ? arguments[1] : "";
-  if (base::equal_ignoring_case(word, "region")) return Speaker::kRegion;
-  return base::equal_ignoring_case(word, "hello") ? Speaker::kGreetingNode : Speaker::kNode;
+  if (const LinkProtocol* link = find_link_protocol(word)) return {Speaker::kLink, link};
+  return {base::equal_ignoring_case(word, "hello") ? Speaker::kGreetingNode : Speaker::kNode};
 }
 
-std::string_view region_refusal(const Options& options, const TlsStream* tls) {
+std::string_view link_refusal(const LinkProtocol& protocol, const Options& options,
+                              const TlsStream* tls) {
   if (tls != nullptr) return opened_by_node(*tls) ? "" : kNotOpenedByNode;
-  return options.region_tls ? "this node takes other regions only with TLS: they need region-tls"
-                            : "";
+  return options.*protocol.tls ? protocol.needs_tls : "";
 }
 
 std::string_view peer_refusal(const Options& options, const TlsStream* tls,

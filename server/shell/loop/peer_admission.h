@@ -1,5 +1,5 @@
-// How other nodes and other regions are told from clients, and what TLS demands of them first.
-// Their secrets are checked afterwards, by the cluster and by the regions.
+// How other nodes and other clusters are told from clients, and what TLS demands of them first.
+// Their secrets are checked afterwards, by the cluster and by server/links/.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "resp/parser.h"
+#include "server/engine/host/link_protocol.h"
 #include "server/engine/options/options.h"
 #include "server/shell/net/tls/tls_stream.h"
 
@@ -18,15 +19,19 @@ inline bool is_between_servers(resp::Arguments arguments) {
   return base::equal_ignoring_case(arguments[0], "replconf");
 }
 
-// The sender that a command implies. A node's HELLO and a region's commands need no client slot.
-enum class Speaker : uint8_t { kClient, kGreetingNode, kNode, kRegion };
+// The sender that a command implies. A node's HELLO and a link's commands need no client slot.
+struct Speaker {
+  enum Kind : uint8_t { kClient, kGreetingNode, kNode, kLink };
+  Kind kind;
+  const LinkProtocol* link = nullptr;  // with kLink
+};
 Speaker speaker_of(resp::Arguments arguments);
 
 // How much one message may hold.
 resp::Limits peer_limits();
 resp::Limits client_limits(const Options& options);
 
-// True if other nodes or other regions may connect to this node.
+// True if other nodes or other clusters may connect to this node.
 inline bool expects_other_servers(const Options& options) {
   return options.peers.size() > 1 || !options.region_secret.empty();
 }
@@ -36,7 +41,8 @@ inline bool expects_other_servers(const Options& options) {
 // the option peers.
 std::string_view peer_refusal(const Options& options, const TlsStream* tls,
                               std::vector<std::string> dialled_hosts);
-// Like peer_refusal(), for a link from another region.
-std::string_view region_refusal(const Options& options, const TlsStream* tls);
+// Like peer_refusal(), for a link from another cluster.
+std::string_view link_refusal(const LinkProtocol& protocol, const Options& options,
+                              const TlsStream* tls);
 
 }  // namespace kvorum::server

@@ -172,8 +172,8 @@ void Server::upgrade_to_tls(const Session& session) {
 
 std::string_view Server::refuse_as(Speaker speaker, const Session& session, const TlsStream* tls) {
   const std::string_view reason =
-      speaker == Speaker::kRegion
-          ? region_refusal(options(), tls)
+      speaker.kind == Speaker::kLink
+          ? link_refusal(*speaker.link, options(), tls)
           : peer_refusal(options(), tls, dialler(LinkKind::kPeer).dialled_hosts());
   if (!reason.empty()) handshakes_.log_failure(session.connection.address, reason);
   return reason;
@@ -303,7 +303,7 @@ void Server::serve_while_busy(const Session& running) {
   for (const auto& [id, session] : node_->sessions()) {
     auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
     const Standing standing = connection->standing();
-    if (session.get() == &running || session->regions.is_link) continue;
+    if (session.get() == &running || session->link != nullptr) continue;
     if (standing != Standing::kClient && standing != Standing::kPeer) continue;
     connections.push_back(connection);
     transports.push_back(&connection->transport());
@@ -558,7 +558,7 @@ void Server::options_changed() {
   for (DialledSockets& sockets : diallers_) sockets.follow_options();
   if (options().tls_refuse_plain_peers || options().region_tls) {
     for (const auto& [id, session] : node_->sessions()) {
-      const bool needs_tls = session->regions.is_link ? options().region_tls
+      const bool needs_tls = session->link != nullptr ? options().*session->link->tls
                                                       : session->peer != storage::kNobody &&
                                                             options().tls_refuse_plain_peers;
       if (needs_tls && !session->connection.tls) session->close_now();

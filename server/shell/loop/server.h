@@ -85,7 +85,7 @@ class Server : public SystemHost {
   // A connection to the plain port begins with a TLS handshake. If this node has a certificate,
   // that goes on with a duplicate of the socket. The caller closes the connection either way.
   void upgrade_to_tls(const Session& session);
-  // See peer_refusal() and region_refusal(); logs the reason too.
+  // See peer_refusal() and link_refusal(); logs the reason too.
   std::string_view refuse_as(Speaker speaker, const Session& session, const TlsStream* tls);
   // Called before the connection's standing changes to `now`.
   void standing_changed(Connection& connection, Standing now);

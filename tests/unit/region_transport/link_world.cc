@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "server/commands/whole_node.h"
-#include "server/regions/transport/proven_channel.h"
+#include "server/links/link_setting.h"
 
 namespace kvorum::server {
 namespace {
@@ -18,17 +18,18 @@ class OnlyTransport final : public RegionInterface {
  public:
   explicit OnlyTransport(Node& node) : owner_(link_node_of(node)) {
     LinkNode* owner = &owner_;
-    transport_ = RegionConnections::make(
-        {node.host(),
+    transport_ = LeaderConnections::make(
+        {kRegionLinks,
+         node.host(),
          node.options().values(),
          node.clock(),
          {.opened = [=](auto channel) { owner->opened.push_back(std::move(channel)); },
           .received =
-              [=](RegionChannel& channel, std::string message) {
+              [=](LinkChannel& channel, std::string message) {
                 owner->received.push_back(std::move(message));
                 owner->on_message(channel);
               },
-          .closed = [=](RegionChannel&, auto reason) { owner->closed.emplace_back(reason); },
+          .closed = [=](LinkChannel&, auto reason) { owner->closed.emplace_back(reason); },
           .wanted = [=](std::string_view name) { return !owner->unwanted.contains(name); }}});
     owner_.transport = transport_.get();
   }
@@ -49,7 +50,7 @@ class OnlyTransport final : public RegionInterface {
 
  private:
   LinkNode& owner_;
-  std::unique_ptr<RegionConnections> transport_;
+  std::unique_ptr<LeaderConnections> transport_;
 };
 
 // The table's row, with a handler that finds the test's transport.

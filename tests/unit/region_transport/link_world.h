@@ -13,7 +13,7 @@
 
 #include "resp/parser.h"
 #include "server/engine/node.h"
-#include "server/regions/transport/region_connections.h"
+#include "server/links/leader_connections.h"
 #include "tests/support/test_host.h"
 
 namespace kvorum::server {
@@ -59,12 +59,12 @@ struct LinkNode final : TestHost {
   std::vector<std::string> addresses;
   std::set<std::string, std::less<>> unwanted;
   // What its events have told.
-  std::vector<std::shared_ptr<RegionChannel>> opened;
+  std::vector<std::shared_ptr<LinkChannel>> opened;
   std::vector<std::string> received, closed;
-  std::function<void(RegionChannel&)> on_message = [](RegionChannel&) {};
+  std::function<void(LinkChannel&)> on_message = [](LinkChannel&) {};
 
   OptionTable options;
-  RegionConnections* transport = nullptr;
+  LeaderConnections* transport = nullptr;
   std::unique_ptr<Node> node;
 };
 

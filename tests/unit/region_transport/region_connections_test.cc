@@ -8,8 +8,8 @@
 #include "base/text.h"
 #include "resp/reply_reader.h"
 #include "server/engine/option_changes.h"
-#include "server/regions/transport/link_wire.h"
-#include "server/regions/transport/message_stream.h"
+#include "server/links/link_wire.h"
+#include "server/links/message_stream.h"
 #include "tests/unit/region_transport/link_world.h"
 
 namespace kvorum::server {
@@ -34,7 +34,7 @@ std::vector<std::vector<std::string>> units_in(std::string_view bytes) {
 
 std::string acceptors_unit(std::initializer_list<std::string_view> fields) {
   std::string unit;
-  link_wire::append_unit(link_wire::End::kAcceptor, fields, unit);
+  link_wire::append_unit(kRegionLinks, link_wire::End::kAcceptor, fields, unit);
   return unit;
 }
 
@@ -65,7 +65,7 @@ TEST_F(RegionLinkTest, MessagesTravelBothWaysAndTheSecretDoesNot) {
   EXPECT_TRUE(us.opened[0]->dialled());
   EXPECT_EQ(us.opened[0]->address(), "eu:1");
   EXPECT_FALSE(eu.opened[0]->dialled());
-  eu.on_message = [](RegionChannel& channel) { channel.send("pong"); };
+  eu.on_message = [](LinkChannel& channel) { channel.send("pong"); };
   us.opened[0]->send("ping");
   pass_ms(20);
   EXPECT_THAT(eu.received, ElementsAre("ping"));
@@ -320,7 +320,7 @@ TEST_F(RegionLinkTest, ClosingDeliversWhatWasSentAndPausesTheDialler) {
   link();
   eu.opened[0]->send("first");
   eu.opened[0]->send("second");
-  us.on_message = [](RegionChannel& channel) {
+  us.on_message = [](LinkChannel& channel) {
     channel.send("goodbye");
     channel.close(1'000'000);
   };
@@ -334,7 +334,7 @@ TEST_F(RegionLinkTest, ClosingDeliversWhatWasSentAndPausesTheDialler) {
   pass_ms(200);
   ASSERT_EQ(eu.opened.size(), 2u);
 
-  us.on_message = [](RegionChannel&) {};
+  us.on_message = [](LinkChannel&) {};
   eu.opened[1]->send("last");
   eu.opened[1]->close(0);
   pass_ms(20);

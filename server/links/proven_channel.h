@@ -1,4 +1,4 @@
-// Either end of an authenticated connection between regions: messages, heartbeats, and the timeout.
+// Either end of an authenticated connection between leaders: messages, heartbeats, and the timeout.
 // Belongs to the loop.
 #pragma once
 
@@ -10,30 +10,16 @@
 #include <string_view>
 
 #include "resp/parser.h"
-#include "server/engine/host/host.h"
-#include "server/engine/host/turn_clock.h"
-#include "server/engine/options/options.h"
-#include "server/regions/transport/link_wire.h"
-#include "server/regions/transport/message_stream.h"
-#include "server/regions/transport/region_connections.h"
+#include "server/links/leader_connections.h"
+#include "server/links/link_setting.h"
+#include "server/links/link_wire.h"
+#include "server/links/message_stream.h"
 
 namespace kvorum::server {
 
-// What all parts of the transport share. It outlives them.
-struct LinkSetting {
-  Host& host;
-  const Options& options;
-  const TurnClock& clock;
-  RegionConnections::Events events;
-  // As of the last tick.
-  std::string name = {};
-  bool leads = false;
-};
+inline constexpr std::string_view kLinkSecretChanged = "$0-secret has changed";
 
-inline constexpr std::string_view kRegionSecretChanged = "region-secret has changed";
-
-class ProvenChannel final : public RegionChannel,
-                            public std::enable_shared_from_this<ProvenChannel> {
+class ProvenChannel final : public LinkChannel, public std::enable_shared_from_this<ProvenChannel> {
  public:
   // Callbacks to the owner of the underlying connection.
   struct Socket {
@@ -52,13 +38,13 @@ class ProvenChannel final : public RegionChannel,
   [[nodiscard]] const std::string& address() const override { return address_; }
 
   // --- For the owner. A method that calls Events may cause any channel to end.
-  // `unit`: without REPLCONF REGION.
+  // `unit`: without REPLCONF and the protocol's word.
   void receive(resp::Arguments unit);
   void tick();
   // Fills the socket's buffer up to a limit, and completes a pending close().
   void flush();
   // A secret was withdrawn. The channel fails unless the other end proves a valid one within
-  // region-timeout-ms.
+  // the timeout.
   void ask_for_proof();
   // Ends the channel, and calls Events::closed unless close() was called before.
   void fail(std::string_view reason);
@@ -77,9 +63,9 @@ class ProvenChannel final : public RegionChannel,
   const std::string address_;
   const Socket socket_;
   OutgoingMessages outgoing_;
-  IncomingMessages incoming_{kMaxRegionMessageBytes};
+  IncomingMessages incoming_{setting_.protocol.max_message_bytes};
   int64_t heard_us_, wrote_us_;  // TurnClock::patience_us()
-  // Each end has its own region-timeout-ms, and tells the other. 0: not yet.
+  // Each end has its own timeout, and tells the other. 0: not yet.
   int64_t own_timeout_ms_ = 0, other_timeout_ms_ = 0;
   std::string nonce_;     // of ask_for_proof(); empty: no proof is awaited
   int64_t asked_us_ = 0;  // TurnClock::patience_us()

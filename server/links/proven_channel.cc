@@ -1,4 +1,4 @@
-#include "server/regions/transport/proven_channel.h"
+#include "server/links/proven_channel.h"
 
 #include <algorithm>
 #include <utility>
@@ -29,7 +29,8 @@ ProvenChannel::ProvenChannel(const LinkSetting& setting, link_wire::End end, std
       wrote_us_(heard_us_) {}
 
 void ProvenChannel::send(std::string message) {
-  CHECK(!message.empty() && message.size() <= kMaxRegionMessageBytes) << message.size();
+  CHECK(!message.empty() && message.size() <= setting_.protocol.max_message_bytes)
+      << message.size();
   if (state_ == State::kOpen) outgoing_.add(std::move(message));
 }
 
@@ -64,8 +65,8 @@ void ProvenChannel::ask_for_proof() {
 
 void ProvenChannel::prove(std::string_view nonce) {
   std::string proofs;
-  for (const std::string& secret : region_secrets(setting_.options)) {
-    proofs += link_wire::proof_on_open_link(secret, end_, nonce);
+  for (const std::string& secret : setting_.secrets()) {
+    proofs += link_wire::proof_on_open_link(setting_.protocol, secret, end_, nonce);
   }
   write_unit(link_wire::kProven, proofs);
 }
@@ -73,16 +74,17 @@ void ProvenChannel::prove(std::string_view nonce) {
 void ProvenChannel::check_proofs(std::string_view proofs) {
   const std::string nonce = std::exchange(nonce_, {});
   const link_wire::End other = dialled() ? link_wire::End::kAcceptor : link_wire::End::kDialler;
-  for (const std::string& secret : region_secrets(setting_.options)) {
-    const std::string proof = link_wire::proof_on_open_link(secret, other, nonce);
+  for (const std::string& secret : setting_.secrets()) {
+    const std::string proof =
+        link_wire::proof_on_open_link(setting_.protocol, secret, other, nonce);
     if (!secret.empty() && proofs.find(proof) != std::string_view::npos) return;
   }
-  fail(kRegionSecretChanged);
+  fail(setting_.in_words(kLinkSecretChanged));
 }
 
 void ProvenChannel::write_unit(std::string_view word, std::string_view field) {
   std::string unit;
-  link_wire::append_unit(end_, {word, field}, unit);
+  link_wire::append_unit(setting_.protocol, end_, {word, field}, unit);
   socket_.write(std::move(unit));
 }
 
@@ -112,7 +114,7 @@ void ProvenChannel::receive(resp::Arguments unit) {
 void ProvenChannel::tick() {
   if (state_ != State::kOpen) return flush();
   const int64_t now_us = setting_.clock.patience_us();
-  const int64_t timeout_ms = setting_.options.region_timeout_ms;
+  const int64_t timeout_ms = setting_.timeout_ms();
   if (std::exchange(own_timeout_ms_, timeout_ms) != timeout_ms) {
     heard_us_ = now_us;  // the other end has not heard of this timeout yet
     return write_units(0);
@@ -120,7 +122,8 @@ void ProvenChannel::tick() {
   if (now_us - heard_us_ >= 1000 * timeout_ms) {
     return fail(base::concat("it has been silent for ", timeout_ms, " ms"));
   }
-  if (!nonce_.empty() && now_us - asked_us_ >= 1000 * timeout_ms) return fail(kRegionSecretChanged);
+  if (!nonce_.empty() && now_us - asked_us_ >= 1000 * timeout_ms)
+    return fail(setting_.in_words(kLinkSecretChanged));
   const int64_t shorter_ms =
       other_timeout_ms_ == 0 ? timeout_ms : std::min(timeout_ms, other_timeout_ms_);
   if (now_us - wrote_us_ >= 1000 * shorter_ms / kHeartbeatsPerTimeout &&
@@ -146,7 +149,7 @@ void ProvenChannel::write_units(size_t bytes) {
   units.reserve(bytes + (bytes / kMaxDataBytes + 1) * (kMaxUnitBytes - kMaxDataBytes));
   do {
     const size_t count = std::min(bytes, kMaxDataBytes);
-    append_data_head(end_, setting_.options.region_timeout_ms, count, units);
+    append_data_head(setting_.protocol, end_, setting_.timeout_ms(), count, units);
     outgoing_.take(count, units);
     units += "\r\n";
     bytes -= count;

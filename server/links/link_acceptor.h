@@ -1,4 +1,4 @@
-// The connections that other regions have opened to this node. Each is a session. Belongs to the
+// The connections that other clusters have opened to this node. Each is a session. Belongs to the
 // loop.
 #pragma once
 
@@ -11,7 +11,7 @@
 #include "absl/container/btree_map.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
-#include "server/regions/transport/proven_channel.h"
+#include "server/links/proven_channel.h"
 
 namespace kvorum::server {
 
@@ -19,7 +19,7 @@ class LinkAcceptor {
  public:
   explicit LinkAcceptor(const LinkSetting& setting) : setting_(setting) {}
 
-  // Handles the command REPLCONF REGION.
+  // Handles a REPLCONF of this protocol.
   void handle(CommandContext& context);
   void session_closed(const Session& session);
   // Closes the sessions that take too long to prove the secret, or to read their last bytes.
@@ -32,12 +32,14 @@ class LinkAcceptor {
     std::string challenge = {};                   // set until the caller's proof arrives
     std::shared_ptr<ProvenChannel> channel = {};  // set once the proof is accepted
     int64_t deadline_us = 0;                      // while it has no channel
-    bool counts_this_name = false;                // its HELLO lists this node's region-name
+    bool counts_this_name = false;                // its HELLO lists Events::configured_name
   };
 
   void challenge(Caller& caller, resp::Arguments unit);
   void check_proof(Caller& caller, resp::Arguments unit, bool may_be_none);
   void open(Caller& caller);
+  void answer(Caller& caller, std::initializer_list<std::string_view> fields) const;
+  // `reason`, here and below: as LinkSetting::in_words() takes it.
   void refuse(Caller& caller, std::string_view reason);
   void log_refusal(const Session& session, std::string_view reason);
   void dismiss(Caller& caller);

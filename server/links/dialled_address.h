@@ -1,4 +1,4 @@
-// The outgoing connection to one node of another region: dials, authenticates with region-secret,
+// The outgoing connection to one node of another cluster: dials, authenticates with the secret,
 // redials, and keeps the reason for the last failure. Belongs to the loop.
 #pragma once
 
@@ -10,7 +10,7 @@
 #include "resp/parser.h"
 #include "server/cluster/links/secrets.h"
 #include "server/engine/host/channel.h"
-#include "server/regions/transport/proven_channel.h"
+#include "server/links/proven_channel.h"
 
 namespace kvorum::server {
 
@@ -55,12 +55,12 @@ class DialledAddress final : public ChannelListener {
   std::string proof_;  // that was sent
   SecretChoice secret_;
   std::shared_ptr<ProvenChannel> channel_;
-  std::string region_;  // of the node that has answered last; empty: not known
+  std::string cluster_;  // of the node that has answered last; empty: not known
   std::string trouble_;
   // All times are TurnClock::patience_us().
   int64_t deadline_us_ = 0;  // of the step
   int64_t dial_at_us_ = 0;
-  int64_t paused_until_us_ = 0;  // by RegionChannel::close
+  int64_t paused_until_us_ = 0;  // by LinkChannel::close
   int64_t hurries_until_us_ = 0;
   std::string logged_;  // the trouble that was logged last
   int64_t log_window_us_ = 0;

@@ -1,4 +1,4 @@
-#include "server/regions/transport/dialled_address.h"
+#include "server/links/dialled_address.h"
 
 #include <algorithm>
 #include <utility>
@@ -34,16 +34,17 @@ std::string shown_answer(std::string_view text) {
 }
 
 // Why an answer to HELLO is no unit.
-std::string why_no_challenge(const resp::Reply& reply) {
+std::string why_no_challenge(const LinkSetting& setting, const resp::Reply& reply) {
   const std::string_view text = reply.text;
   if (reply.type != resp::Reply::Type::kError && text != "OK") {
     return "it is not kvorum: it gives an unknown answer";
   }
-  // A build with regions lets this command pass without a login, and under its own name.
+  // A build with such links lets this command pass without a login, and under its own name.
   if (text == "OK" || text.starts_with("NOAUTH") || text.starts_with("NOPERM") ||
       text.starts_with("ERR unknown command") || text.starts_with("ERR Unrecognized")) {
-    return base::concat("it is an older build without regions, or not kvorum: it answers ",
-                        shown_answer(text));
+    return base::concat(
+        setting.in_words("it is an older build without $0s, or not kvorum: it answers "),
+        shown_answer(text));
   }
   return base::concat("it refuses: ", shown_answer(text));
 }
@@ -52,7 +53,7 @@ std::string why_no_challenge(const resp::Reply& reply) {
 
 DialledAddress::DialledAddress(const LinkSetting& setting, Dialler::Slot slot, std::string address)
     : setting_(setting),
-      socket_(setting.host, LinkKind::kRegion, slot, *this),
+      socket_(setting.host, setting.protocol.kind, slot, *this),
       address_(std::move(address)) {
   hurry();
 }
@@ -70,19 +71,19 @@ void DialledAddress::tick() {
     return fail(step_ == Step::kConnecting ? "it cannot be reached: connecting takes too long"
                                            : "it accepts the connection, but does not answer");
   }
-  if (!region_.empty() && !setting_.events.wanted(region_)) {
+  if (!cluster_.empty() && !setting_.events.wanted(cluster_)) {
     trouble_.clear();
     return hurry();
   }
   if (now_us < std::max(dial_at_us_, paused_until_us_)) return;
-  if (setting_.options.region_secret.empty()) return fail("this node has no region-secret");
+  if (setting_.secret().empty()) return fail(setting_.in_words("this node has no $0-secret"));
   begin(Step::kConnecting);
   socket_.dial(address_, kLinkUnitLimits);
 }
 
 void DialledAddress::begin(Step step) {
   step_ = step;
-  deadline_us_ = setting_.clock.patience_us() + link_wire::step_timeout_us(setting_.options);
+  deadline_us_ = setting_.clock.patience_us() + setting_.step_timeout_us();
 }
 
 void DialledAddress::connected() {
@@ -91,9 +92,9 @@ void DialledAddress::connected() {
   begin(Step::kSaidHello);
   std::string unit;
   if (const std::string members = setting_.events.members(); members.empty()) {
-    append_unit(End::kDialler, {kHello, link_wire::kVersion}, unit);
+    append_unit(setting_.protocol, End::kDialler, {kHello, link_wire::kVersion}, unit);
   } else {
-    append_unit(End::kDialler, {kHello, link_wire::kVersion, members}, unit);
+    append_unit(setting_.protocol, End::kDialler, {kHello, link_wire::kVersion, members}, unit);
   }
   socket_.send(std::move(unit));
 }
@@ -102,9 +103,9 @@ void DialledAddress::received(std::string_view bytes) {
   if (step_ < Step::kSaidHello) return;
   if (socket_.read_replies(bytes, [this](auto& reply) { take(reply); }).empty()) return;
   if (step_ == Step::kOpen) return channel_->fail("it sends something other than data");
-  fail(setting_.options.region_tls
-           ? "it is not kvorum: its answer is not RESP"
-           : "its answer is not RESP: it is not kvorum, or its port needs region-tls");
+  fail(setting_.tls() ? "it is not kvorum: its answer is not RESP"
+                      : setting_.in_words(
+                            "its answer is not RESP: it is not kvorum, or its port needs $0-tls"));
 }
 
 void DialledAddress::take(const resp::Reply& reply) {
@@ -112,50 +113,54 @@ void DialledAddress::take(const resp::Reply& reply) {
   for (const resp::Reply& element : reply.elements) unit.emplace_back(element.text);
   if (step_ == Step::kOpen) return channel_->receive(unit);
   if (unit.size() == 2 && unit[0] == link_wire::kRefused) {
-    if (step_ == Step::kProved && secret_.try_next(region_secrets(setting_.options))) {
+    if (step_ == Step::kProved && secret_.try_next(setting_.secrets())) {
       rest();
       dial_at_us_ = 0;
       return;
     }
     return fail(base::concat("it refuses: ", shown_answer(unit[1])));
   }
-  if (step_ == Step::kProved && unit.size() == 3) return check_answer(unit);
+  if (step_ == Step::kProved && (unit.size() == 3 || unit.size() == 4)) return check_answer(unit);
   if (step_ == Step::kSaidHello && unit.size() == 2 && unit[0] == link_wire::kChallenge) {
     return prove(unit[1]);
   }
-  fail(why_no_challenge(reply));
+  fail(why_no_challenge(setting_, reply));
 }
 
 void DialledAddress::prove(std::string_view challenge) {
   using namespace link_wire;
   begin(Step::kProved);
   const std::string nonce = peer::draw_nonce(setting_.host);
-  proof_ = proof_of_dialler(secret_.current(region_secrets(setting_.options)), challenge, nonce,
-                            setting_.name);
+  proof_ = proof_of_dialler(setting_.protocol, secret_.current(setting_.secrets()), challenge,
+                            nonce, setting_.name);
   std::string unit;
-  append_unit(End::kDialler, {kProof, nonce, setting_.name, proof_}, unit);
+  append_unit(setting_.protocol, End::kDialler, {kProof, nonce, setting_.name, proof_}, unit);
   socket_.send(std::move(unit));
 }
 
 void DialledAddress::check_answer(resp::Arguments unit) {
   using namespace link_wire;
-  const std::string_view role = unit[0], name = unit[1];
+  const std::string_view role = unit[0], name = unit[1], leader = unit.size() > 3 ? unit[3] : "";
   const auto proves = [&](const std::string& secret) {
     return !secret.empty() &&
-           base::same_secret(unit[2], proof_of_acceptor(secret, proof_, role, name));
+           base::same_secret(
+               unit[2], proof_of_acceptor(setting_.protocol, secret, proof_, role, name, leader));
   };
-  if (std::ranges::none_of(region_secrets(setting_.options), proves))
-    return fail("its answer does not prove the region-secret");
+  if (std::ranges::none_of(setting_.secrets(), proves))
+    return fail(setting_.in_words("its answer does not prove the $0-secret"));
   secret_ = {};
-  region_.clear();
+  cluster_.clear();
   if (role == kFollower && name.empty()) return rest();  // it is loading
   if (role == kNone || !storage::is_region_name(name)) {
-    return fail("its cluster is no region: it needs REGION CREATE, or region-join");
+    return fail(base::concat("its cluster is no ", setting_.protocol.noun, ": it needs ",
+                             setting_.protocol.how_to_begin));
   }
+  setting_.events.answered(address_, name, leader);
   if (name == setting_.name) {
-    return fail(base::concat("it is a node of this region, or of another one named ", name));
+    return fail(
+        base::concat(setting_.in_words("it is a node of this $0, or of another one named "), name));
   }
-  region_ = name;
+  cluster_ = name;
   trouble_.clear();
   logged_.clear();
   return role == kLeader ? open() : rest();
@@ -180,14 +185,15 @@ void DialledAddress::open() {
 
 void DialledAddress::closed(std::string_view reason) {
   if (step_ == Step::kOpen) return channel_->fail(reason);
-  const bool tls = setting_.options.region_tls;
+  const bool tls = setting_.tls();
   if (step_ == Step::kConnecting) {
     return fail(base::concat(tls ? "it cannot be reached with TLS: " : "it cannot be reached: ",
                              shown_answer(reason)));
   }
   const bool may_need_tls = !tls && step_ == Step::kSaidHello;
-  fail(base::concat("it does not answer: ", shown_answer(reason),
-                    may_need_tls ? "; if its port takes only TLS, set region-tls" : ""));
+  fail(base::concat(
+      "it does not answer: ", shown_answer(reason),
+      may_need_tls ? setting_.in_words("; if its port takes only TLS, set $0-tls") : ""));
 }
 
 void DialledAddress::give_up(std::string_view reason) {
@@ -206,8 +212,8 @@ void DialledAddress::fail(std::string reason) {
   if (trouble_ == logged_ || lines_in_window_ == kTroubleLinesPerWindow) return;
   ++lines_in_window_;
   logged_ = trouble_;
-  setting_.host.log(LogLevel::kWarning,
-                    base::concat("no link to the region at ", address_, ": ", trouble_));
+  setting_.host.log(LogLevel::kWarning, base::concat("no link to the ", setting_.protocol.noun,
+                                                     " at ", address_, ": ", trouble_));
 }
 
 void DialledAddress::rest() {

@@ -1,4 +1,4 @@
-#include "server/regions/transport/message_stream.h"
+#include "server/links/message_stream.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,25 +1,25 @@
-#include "server/regions/transport/region_connections.h"
+#include "server/links/leader_connections.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/container/btree_map.h"
 #include "server/cluster/links/secrets.h"
-#include "server/regions/transport/dialled_address.h"
-#include "server/regions/transport/link_acceptor.h"
-#include "server/regions/transport/proven_channel.h"
+#include "server/links/dialled_address.h"
+#include "server/links/link_acceptor.h"
+#include "server/links/proven_channel.h"
 
 namespace kvorum::server {
 
 namespace {
 
-class BothWayConnections final : public RegionConnections {
+class BothWayConnections final : public LeaderConnections {
  public:
   explicit BothWayConnections(LinkSetting setting)
       : setting_(std::move(setting)),
         acceptor_(setting_),
-        secret_(setting_.options.region_secret),
-        previous_secret_(setting_.options.region_previous_secret) {}
+        secret_(setting_.secret()),
+        previous_secret_(setting_.previous_secret()) {}
 
   void tick(std::string_view name, bool leads, const std::vector<std::string>& addresses) override {
     leads = leads && !name.empty();
@@ -32,8 +32,7 @@ class BothWayConnections final : public RegionConnections {
       setting_.name = name;
       setting_.leads = leads;
     }
-    if (secret_ != setting_.options.region_secret ||
-        previous_secret_ != setting_.options.region_previous_secret) {
+    if (secret_ != setting_.secret() || previous_secret_ != setting_.previous_secret()) {
       secret_changed();
     }
     acceptor_.tick();
@@ -75,12 +74,12 @@ class BothWayConnections final : public RegionConnections {
   // Whoever has only a withdrawn secret must not keep a link.
   void secret_changed() {
     const Secrets before = valid_secrets(secret_, previous_secret_);
-    secret_ = setting_.options.region_secret;
-    previous_secret_ = setting_.options.region_previous_secret;
-    if (!before.front().empty() && !any_withdrawn(before, region_secrets(setting_.options))) return;
+    secret_ = setting_.secret();
+    previous_secret_ = setting_.previous_secret();
+    if (!before.front().empty() && !any_withdrawn(before, setting_.secrets())) return;
     for (const auto& channel : channels()) channel->ask_for_proof();
     for (const auto& [slot, dialled] : dialled_) {
-      if (dialled->channel() == nullptr) dialled->give_up(kRegionSecretChanged);
+      if (dialled->channel() == nullptr) dialled->give_up(setting_.in_words(kLinkSecretChanged));
     }
   }
 
@@ -112,7 +111,7 @@ class BothWayConnections final : public RegionConnections {
 
 }  // namespace
 
-std::unique_ptr<RegionConnections> RegionConnections::make(LinkSetting setting) {
+std::unique_ptr<LeaderConnections> LeaderConnections::make(LinkSetting setting) {
   return std::make_unique<BothWayConnections>(std::move(setting));
 }
 

@@ -1,0 +1,1 @@
+kvorum_library(kvorum_links kvorum_cluster)
