@@ -4,10 +4,12 @@ add_subdirectory(values)
 add_subdirectory(rdb)
 add_subdirectory(keyspace)
 add_subdirectory(regions)
+add_subdirectory(shards)
 add_subdirectory(snapshot)
 add_subdirectory(changes)
 add_subdirectory(archive)
 add_subdirectory(restore)
 
 add_library(kvorum_storage INTERFACE)
-target_link_libraries(kvorum_storage INTERFACE kvorum_changes kvorum_region_data kvorum_restore)
+target_link_libraries(kvorum_storage INTERFACE kvorum_changes kvorum_region_data kvorum_restore
+                                               kvorum_shard_data)

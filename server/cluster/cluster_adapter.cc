@@ -12,7 +12,6 @@
 #include "server/cluster/admission.h"
 #include "server/cluster/clean_stop.h"
 #include "server/cluster/commands/follower_view.h"
-#include "server/cluster/commands/hash_slot.h"
 #include "server/cluster/commands/sentinel_watch.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/busy_leader.h"
@@ -30,6 +29,7 @@
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/keyspace/hash_slot.h"
 
 namespace kvorum::server {
 
@@ -38,6 +38,18 @@ namespace {
 using storage::Lsn;
 using storage::NodeId;
 using storage::Position;
+
+// 0 if the command has no key.
+size_t slot_of_first_key(const Command& command, resp::Arguments arguments) {
+  const KeyRange& keys = command.keys;
+  auto first = static_cast<size_t>(keys.first);
+  if (keys.streams_from != 0) {
+    first = find_stream_arguments(arguments).first_key;
+  } else if (first == 0 && count_keys(keys, arguments) > 0) {
+    first = static_cast<size_t>(keys.counted_by) + 1;
+  }
+  return first == 0 || first >= arguments.size() ? 0 : storage::hash_slot(arguments[first]);
+}
 
 class ClusterAdapter final : public ClusterOwner {
  public:
@@ -233,6 +245,7 @@ bool ClusterAdapter::fan_out(Session& publisher, std::string_view channel, std::
                              Position record, uint32_t number) {
   const MessageId id = publisher.publisher.message_id;
   ++publisher.publisher.message_id.index;
+  if (node_.shard_status().routes) node_.shards().pass_on(channel, message, id, record.lsn);
   if (cluster_.started() && !cluster_.links().empty()) {
     publisher.publisher.has_published = true;
     const Position place = number != 0        ? record
@@ -292,13 +305,13 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
 
 std::string ClusterAdapter::redirection(const Session& session, const Command& command,
                                         resp::Arguments arguments) const {
-  if (!node_.options().values().emulate_redis_cluster) {
+  if (!node_.appears_as_redis_cluster()) {
     return base::concat("REDIRECT ", cluster_.leader_address());
   }
   const HostAndPort leader = address_of(cluster_.leader_address());  // IPv6 without brackets
   const Invocation inner = without_request_id(node_.commands(), session, {command, arguments});
-  return base::concat("MOVED ", hash_slot(inner.command, inner.arguments), " ", leader.host, ":",
-                      leader.port);
+  return base::concat("MOVED ", slot_of_first_key(inner.command, inner.arguments), " ", leader.host,
+                      ":", leader.port);
 }
 
 // The script cache must count the same flushes as the leader will.

@@ -26,12 +26,13 @@ struct Table {
   absl::flat_hash_map<std::string_view, const Command*> by_name;
 
   Table() {
-    for (auto rows :
-         {string_commands(), hash_commands(), set_commands(), list_commands(),
-          sorted_set_commands(), geo_commands(), stream_commands(), bitmap_commands(),
-          hyperloglog_commands(), generic_commands(), transaction_commands(), connection_commands(),
-          pubsub_commands(), scripting_commands(), access_commands(), server_commands(),
-          sentinel_commands(), region_commands(), migration_commands()}) {
+    for (auto rows : {string_commands(),  hash_commands(),        set_commands(),
+                      list_commands(),    sorted_set_commands(),  geo_commands(),
+                      stream_commands(),  bitmap_commands(),      hyperloglog_commands(),
+                      generic_commands(), transaction_commands(), connection_commands(),
+                      pubsub_commands(),  scripting_commands(),   access_commands(),
+                      server_commands(),  sentinel_commands(),    region_commands(),
+                      shard_commands(),   migration_commands()}) {
       for (const Command& row : rows) {
         CHECK(row.name.size() <= kLongestName);
         CHECK(by_name.emplace(row.name, &row).second) << "command listed twice: " << row.name;

@@ -6,6 +6,7 @@
 #include "server/commands/scripting/scripts.h"
 #include "server/migration/commands/handlers.h"
 #include "server/regions/commands/handlers.h"
+#include "server/shards/commands/handlers.h"
 
 namespace kvorum::server {
 
@@ -15,6 +16,7 @@ NodeParts whole_node() {
           .make_scripts = make_scripts,
           .describe_client = client_line,
           .make_regions = make_regions,
+          .make_shards = make_shards,
           .make_migration = make_migration,
           .make_archiver = make_archiver};
 }

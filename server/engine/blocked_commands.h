@@ -20,7 +20,7 @@ class BlockedCommands {
   void serve();
   // Runs timed-out commands once more: they return data if there is any, or else nil.
   void end_expired();
-  // Answers an error to commands whose keys' home has moved to another region.
+  // Answers an error to commands whose keys now belong to another region or shard.
   void refuse_if_keys_moved();
 
  private:

@@ -185,15 +185,16 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
                                                                 const Command& command,
                                                                 resp::Arguments arguments,
                                                                 Refusal& refusal) {
+  // First, so that a full or paused shard still redirects.
+  if (node_.shard_status().routes &&
+      node_.shards().is_misplaced(session, command, arguments, refusal)) {
+    return refuse_after_forwarded(session, command, refusal);
+  }
   if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, command)) {
     return come_again(session);
   }
   find_refusal(node_, session, command, arguments, refusal);
-  if (refusal) {
-    // The forwarded commands before it may remove the reason.
-    if (session.forwarding.commands != 0) return come_again(session);
-    return refuse_when_there_is_room(session, &command, refusal);
-  }
+  if (refusal) return refuse_after_forwarded(session, command, refusal);
   if (is_held(node_, session, command, arguments)) return come_again(session);
   return std::nullopt;
 }
@@ -219,6 +220,9 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   }
   if (node_.region_status().active || expects_regions(session)) [[unlikely]] {
     if (const auto waits = place_in_region(session, command, arguments)) return waits;
+  }
+  if (node_.shard_status().guards) [[unlikely]] {
+    if (const auto refused = place_in_shard(session, command, arguments)) return refused;
   }
   if ((command.flags & ExpiryPiles::kMayMeetPile) &&
       meets_pile(node_, session, {command, arguments})) {
@@ -344,7 +348,11 @@ void Dispatch::call(CommandContext& context) {
 Refusal Dispatch::refusal_of_place(const Session& session, const Command& command,
                                    resp::Arguments arguments) {
   if (node_.region_status().active) return node_.regions().refusal(session, command, arguments);
-  return {};
+  Refusal refusal;
+  const bool checked_by_exec = session.inside.transaction && !session.inside.script;
+  if (node_.shard_status().routes && !checked_by_exec)
+    node_.shards().is_misplaced(session, command, arguments, refusal);
+  return refusal;
 }
 
 void Dispatch::call_inside(CommandContext& context) {
@@ -406,6 +414,12 @@ Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
   return follow(node_.regions().place(session, command, arguments), session, command);
 }
 
+[[gnu::noinline]] Dispatch::Verdict Dispatch::place_in_shard(Session& session,
+                                                             const Command& command,
+                                                             resp::Arguments arguments) {
+  return follow(here_unless(node_.shards().guard(session, command, arguments)), session, command);
+}
+
 // A right that was granted through another node holds here at once: before a follower says no, it
 // catches up.
 [[gnu::noinline]] Dispatch::Verdict Dispatch::deny_without_right(Session& session,
@@ -430,6 +444,13 @@ Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
   return follow(place_by_trusted_users(node_, session, command), session, command);
 }
 
+// The forwarded commands before it may remove the reason.
+Execution Dispatch::refuse_after_forwarded(Session& session, const Command& command,
+                                           const Refusal& refusal) {
+  if (session.forwarding.commands != 0) return come_again(session);
+  return refuse_when_there_is_room(session, &command, refusal);
+}
+
 Execution Dispatch::refuse_when_there_is_room(Session& session, const Command* command,
                                               const Refusal& refusal) {
   if (session.forwarding.held_output_bytes > kMaxHeldOutputBytes) return come_again(session);
@@ -442,10 +463,14 @@ Execution Dispatch::refuse_when_there_is_room(Session& session, const Command* c
 void Dispatch::refuse(Session& session, const Command* command, const Refusal& refusal) {
   const std::string error = refusal.text();
   if (session.multi.open) session.multi.broken = true;
-  if (command != nullptr && (command->flags & command_flag::kExec)) {
+  const bool of_exec = command != nullptr && (command->flags & command_flag::kExec);
+  if (of_exec) {
     // As in Redis, a refused EXEC discards the transaction.
     node_.transactions().discard(session);
     node_.cluster_interface().forwarded().unwatch(session);
+  }
+  // Cluster clients look for these codes at the beginning of the error.
+  if (of_exec && refusal.kind != RefusalKind::kMoved && refusal.kind != RefusalKind::kCrossSlot) {
     reply_discarded(session, error);
   } else {
     session.writer().error(error);

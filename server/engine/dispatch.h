@@ -81,7 +81,8 @@ class Dispatch {
   Verdict authorise(Session& session, const Command& command, resp::Arguments arguments);
   // Picks the row whose flags describe this call: a script, for example, may or may not write.
   Verdict classify(Session& session, const Command*& command, resp::Arguments arguments);
-  // The node's state allows it: memory, refusals.h and holds.h. `refusal` is an empty buffer.
+  // The node's state allows it: its slots, memory, refusals.h and holds.h. `refusal` is an empty
+  // buffer.
   Verdict admit(Session& session, const Command& command, resp::Arguments arguments,
                 Refusal& refusal);
   // Where and when it runs: at the leader, with a later EXEC, or here once users, other regions'
@@ -92,6 +93,8 @@ class Dispatch {
   Execution execute_now(Session& session, resp::Arguments arguments);
   Execution refuse_when_there_is_room(Session& session, const Command* command,
                                       const Refusal& refusal);
+  Execution refuse_after_forwarded(Session& session, const Command& command,
+                                   const Refusal& refusal);
   Execution come_again(Session& session);
   // On a node that is not the leader, or for a session that waits for answers of the leader:
   // forwards, postpones or refuses the command. nullopt: it runs here.
@@ -100,6 +103,7 @@ class Dispatch {
   // The options or the session ask for regions, so keys may be refused while this cluster is none.
   bool expects_regions(const Session& session) const;
   Verdict place_in_region(Session& session, const Command& command, resp::Arguments arguments);
+  Verdict place_in_shard(Session& session, const Command& command, resp::Arguments arguments);
   Verdict deny_without_right(Session& session, const Command& command, resp::Arguments arguments);
   Verdict wait_until_users_are_trusted(Session& session, const Command& command);
   void seal(Session& session, const std::optional<Gate>& gate, OutputKind kind);

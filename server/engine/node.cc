@@ -106,13 +106,15 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       shared_options_(std::make_unique<SharedOptions>(*this)),
       regions_(parts.make_regions == nullptr ? nullptr : parts.make_regions(*this)),
+      shards_(parts.make_shards == nullptr ? nullptr : parts.make_shards(*this)),
       migration_(parts.make_migration == nullptr ? nullptr : parts.make_migration(*this)),
       archiver_(parts.make_archiver == nullptr ? nullptr : parts.make_archiver(*this)),
       describe_client_(parts.describe_client),
       run_id_(random_hex(host, 40)) {
   cluster_handle_.implementation = cluster_interface_.get();
   keys_.changes().regions().implementation = regions_.get();
-  participants_ = {regions_.get(), migration_.get(), archiver_.get()};
+  // Shards come first, as a region asks whether this cluster is one.
+  participants_ = {shards_.get(), regions_.get(), migration_.get(), archiver_.get()};
   std::erase(participants_, nullptr);
   next_session_id_ = first_client_id(options.values(), run_id_);
   refresh_clock();
@@ -230,6 +232,7 @@ void Node::apply_options() {
   eviction_->options_changed();
   gates_->options_changed();
   dispatch_.options_changed();
+  for (LoopParticipant* each : participants_) each->options_changed();
   keys_.set_looks_up_before_set(events != 0 || keyspace().access_clock().counts_frequency());
   publications_.set_wanted_events(events);
   log_.applier().tell_effects(events != 0);

@@ -25,6 +25,7 @@
 #include "server/engine/session/command_lookup.h"
 #include "server/engine/session/migration_status.h"
 #include "server/engine/session/session.h"
+#include "server/engine/session/shard_interface.h"
 #include "server/engine/stats/latency.h"
 #include "server/engine/stats/statistics.h"
 #include "storage/keyspace/keyspace.h"
@@ -60,6 +61,7 @@ struct NodeParts {
   std::unique_ptr<ScriptInterface> (*make_scripts)(Node& node) = nullptr;  // if commands need it
   std::string (*describe_client)(const Node& node, const Session& session) = nullptr;
   std::unique_ptr<RegionInterface> (*make_regions)(Node& node) = nullptr;
+  std::unique_ptr<ShardInterface> (*make_shards)(Node& node) = nullptr;
   std::unique_ptr<LoopParticipant> (*make_migration)(Node& node) = nullptr;
   std::unique_ptr<LoopParticipant> (*make_archiver)(Node& node) = nullptr;
 };
@@ -167,6 +169,10 @@ class Node {
   RegionInterface& regions() { return *regions_; }
   const RegionStatus& region_status() const { return keys_.regions(); }
 
+  // --- The other shards. REQUIRES, for the first: NodeParts::make_shards was given.
+  ShardInterface& shards() { return *shards_; }
+  ShardStatus& shard_status() { return shard_status_; }
+
   // --- Sources and replicas. REQUIRES, for the first: NodeParts::make_migration was given.
   LoopParticipant& migration() { return *migration_; }
   MigrationStatus& migration_status() { return keys_.changes().migration(); }
@@ -184,6 +190,9 @@ class Node {
   bool follows() const { return loaded() ? !log_.leading() : options_.values().peers.size() > 1; }
   // What INFO replication, ROLE and HELLO tell clients.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }
+  bool appears_as_redis_cluster() const {
+    return options_.values().emulate_redis_cluster || shard_status_.routes;
+  }
   // Its line of CLIENT LIST.
   std::string describe_client(const Session& session) const {
     return describe_client_ == nullptr ? std::string() : describe_client_(*this, session);
@@ -227,6 +236,7 @@ class Node {
   const std::unique_ptr<SlowLog> slow_log_;
   LatencyMonitor latency_;
   ClusterHandle cluster_handle_;
+  ShardStatus shard_status_;
   const std::unique_ptr<TaskContext> tasks_;
   const std::unique_ptr<SpareTime> spare_time_;
   const std::unique_ptr<ActiveExpiry> active_expiry_;
@@ -243,8 +253,9 @@ class Node {
   std::unique_ptr<ScriptInterface> scripts_;
   std::unique_ptr<SharedOptions> shared_options_;
   std::unique_ptr<RegionInterface> regions_;
+  std::unique_ptr<ShardInterface> shards_;
   std::unique_ptr<LoopParticipant> migration_, archiver_;
-  std::vector<LoopParticipant*> participants_;  // those of the three that exist
+  std::vector<LoopParticipant*> participants_;  // those of the four that exist
 
   decltype(NodeParts::describe_client) describe_client_;
 

@@ -260,7 +260,8 @@ bool is_shared(const Option& option) {
 }
 
 bool concerns_sockets(const Option& option) {
-  return option.name == "port" || option.section == "tls" || option.name == "region-tls";
+  return option.name == "port" || option.section == "tls" || option.name == "region-tls" ||
+         option.name == "shard-tls";
 }
 
 OptionChanges read_option_changes(const OptionTable& options, resp::Arguments arguments,

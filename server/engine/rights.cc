@@ -61,7 +61,7 @@ bool tells_of_connection_or_node(const Command& command) {
   if (command.flags & kNoAuth) return true;
   if (command.group == "sentinel") return command.name != "sentinel|failover";
   if (command.group == "connection" || command.name.starts_with("cluster|")) {
-    return !(command.flags & kAdmin) && command.name != "client|tracking";
+    return !(command.flags & (kAdmin | kReadOnly)) && command.name != "client|tracking";
   }
   return std::ranges::count(kNames, command.name) != 0 || command.name.ends_with("unsubscribe") ||
          command.name == "command" || command.name.starts_with("command|") ||

@@ -34,6 +34,7 @@
 // |    | nodes tell each other what their files say |
 // |    | the log says that a cluster has left its region |
 // |    | a region's leader logs which keys it doubts |
+// |    | shards: their map and links |
 #pragma once
 
 #include <cstdint>
@@ -109,6 +110,8 @@ inline constexpr uint32_t kLostWriteVersion = 13;
 inline constexpr uint32_t kMembershipOptionsVersion = 13;
 // Since when a snapshot says where earlier terms ended.
 inline constexpr uint32_t kTermEndsVersion = 13;
+// Since when a cluster can be a shard.
+inline constexpr uint32_t kShardsVersion = 14;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

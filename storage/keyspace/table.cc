@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/long_work.h"
 #include "storage/keyspace/entry_access.h"
 
 namespace kvorum::storage {
@@ -74,6 +75,7 @@ EntryPtr Table::exchange(HashPrefix prefix, EntryPtr entry) {
     entry_memory_bytes_ += added.memory_bytes();
     slot_memory_bytes_ += home.memory_bytes() - slot_memory_before;
     ++size_;
+    if (counts_slots_at(prefix)) ++slot_counts_->keys[hash_slot(added.key())];
     ++partitions_->group_sizes[partition_of(prefix) / kPartitionsPerGroup];
   } else {
     digest_change -= count_out(*old);
@@ -104,6 +106,7 @@ EntryPtr Table::remove(HashPrefix prefix, std::string_view key) {
   if (old->anything_expires()) remove_expiries(*old);
   slot_memory_bytes_ -= slot_memory_before - home.memory_bytes();
   --size_;
+  if (counts_slots_at(prefix)) --slot_counts_->keys[hash_slot(old->key())];
   --partitions_->group_sizes[partition_of(prefix) / kPartitionsPerGroup];
   return old;
 }
@@ -117,6 +120,26 @@ void Table::reserve(size_t size) {
     partition.reserve(partition_size);
     slot_memory_bytes_ += partition.memory_bytes() - slot_memory_before;
   }
+}
+
+void Table::count_by_slot(size_t entries) const {
+  if (slot_counts_ == nullptr) slot_counts_ = std::make_unique<SlotCounts>();
+  size_t& next = slot_counts_->partitions;
+  if (size_ == 0) next = kPartitionCount;
+  base::LongLoop loop;
+  for (size_t done = 0; done < entries && next < kPartitionCount; ++next) {
+    partitions_->at[next].visit_from(0, [&](uint32_t, const Entry& entry) {
+      ++slot_counts_->keys[hash_slot(entry.key())];
+      loop.step_over(entry.key().size());
+      return true;
+    });
+    done += partitions_->at[next].size();
+  }
+}
+
+const Table::KeysBySlot& Table::keys_by_slot() const {
+  count_by_slot(SIZE_MAX);
+  return slot_counts_->keys;
 }
 
 uint64_t Table::partition_digest(size_t partition) const {

@@ -12,6 +12,7 @@
 
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/expiry_index.h"
+#include "storage/keyspace/hash_slot.h"
 #include "storage/keyspace/partition.h"
 #include "storage/keyspace/size_histogram.h"
 #include "storage/values/placement.h"
@@ -67,6 +68,14 @@ class Table {
   // REQUIRES: size() > 0.
   [[nodiscard]] const SizeHistogram& value_sizes() const { return partitions_->value_sizes; }
 
+  // --- Keys by hash slot. Counting begins with the first call of either, so a table that nobody
+  // asks pays nothing. The counts are a cache of this node, and not a part of memory_bytes().
+  using KeysBySlot = std::array<uint32_t, kHashSlots>;
+  // Counts about so many of the entries that were there before.
+  void count_by_slot(size_t entries) const;
+  // Finishes the counting first.
+  [[nodiscard]] const KeysBySlot& keys_by_slot() const;
+
   // Calls visit(prefix, const Entry&) in hash order from the first entry whose prefix is at least
   // `prefix`, until it returns false.
   template <typename Visit>
@@ -104,9 +113,17 @@ class Table {
     std::array<Counted, 256> counted;  // by the entry's address; the last one wins
   };
 
+  struct SlotCounts {
+    size_t partitions = 0;  // `keys` is exact for the partitions below this
+    KeysBySlot keys{};
+  };
+
   static size_t partition_of(HashPrefix prefix) { return prefix >> Partition::kTagBits; }
   static uint32_t tag_of(HashPrefix prefix) { return prefix & (Partition::kTags - 1); }
   Partition& partition(HashPrefix prefix) const { return partitions_->at[partition_of(prefix)]; }
+  bool counts_slots_at(HashPrefix prefix) const {
+    return slot_counts_ != nullptr && partition_of(prefix) < slot_counts_->partitions;
+  }
   void add_expiries(const Entry& entry);
   void remove_expiries(const Entry& entry);
   // Count the entry in the histogram, or no longer. They return its hash.
@@ -121,6 +138,7 @@ class Table {
 
   const uint64_t hash_seed_;
   std::unique_ptr<Partitions> partitions_;  // made with the first entry
+  mutable std::unique_ptr<SlotCounts> slot_counts_;
   ExpiryIndex expiries_;
   ExpiryIndex field_expiries_;
   size_t size_ = 0;

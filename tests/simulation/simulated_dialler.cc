@@ -28,7 +28,7 @@ Endpoint SimulatedDialler::target_of(Slot slot, const std::string& address) cons
   const size_t number_at = address.find('-') + 1;
   const auto target =
       base::parse_integer<Endpoint>(address.substr(number_at, address.find(':') - number_at));
-  CHECK(target.has_value() || kind_ == server::LinkKind::kMigration)
+  CHECK(target.has_value() || kind_ != server::LinkKind::kRegion)
       << "no machine has the address " << address;
   return target.value_or(0);  // a client may name any address, and nobody listens at 0
 }
@@ -81,7 +81,9 @@ bool SimulatedDialler::shows_secret(std::string_view bytes) const {
            node.cluster_status().version >= storage::kChallengeVersion &&
            bytes.find(kClusterSecret) != std::string::npos;
   }
-  const std::string& secret = node.options().values().region_secret;
+  const server::Options& options = node.options().values();
+  const std::string& secret =
+      kind_ == server::LinkKind::kShard ? options.shard_secret : options.region_secret;
   return !secret.empty() && bytes.find(secret) != std::string::npos;
 }
 

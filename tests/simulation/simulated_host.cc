@@ -17,7 +17,8 @@ SimulatedHost::SimulatedHost(World& world, SimulatedNode& machine, uint64_t seed
       random_(seed),
       diallers_{{{world, machine, LinkKind::kPeer},
                  {world, machine, LinkKind::kRegion},
-                 {world, machine, LinkKind::kMigration}}} {
+                 {world, machine, LinkKind::kMigration},
+                 {world, machine, LinkKind::kShard}}} {
   newest = machine.build();
   if (world.bucket != nullptr) {
     archive_store = [this] { return world_.bucket->store().connect(machine_.disk()); };

@@ -59,7 +59,7 @@ class SimulatedHost final : public server::TestHost {
   SimulatedNode& machine_;
   Random random_;
   std::array<LaneState, server::kLanes> lanes_;
-  std::array<SimulatedDialler, 3> diallers_;  // by LinkKind
+  std::array<SimulatedDialler, server::kLinkKinds> diallers_;  // by LinkKind
 };
 
 }  // namespace kvorum::simulation

@@ -21,7 +21,8 @@ BELOW_ENGINE = ["base/", "resp/", "storage/", "replication/"]
 ENGINE = BELOW_ENGINE + ["server/engine/"]
 LINKS = ENGINE + ["server/cluster/", "server/links/"]
 BELOW_MIGRATION = LINKS + ["server/regions/"]
-NODE = BELOW_MIGRATION + ["lua/", "server/migration/", "server/archive/", "server/commands/"]
+FEATURES = ["server/shards/", "server/migration/", "server/archive/"]
+NODE = BELOW_MIGRATION + FEATURES + ["lua/", "server/commands/"]
 BELOW_LOOP = [f"server/shell/{room}/" for room in "net logging process http".split()]
 # Each room may use those before it. The files of the folder itself may use all.
 ENGINE_ROOMS = "options host session log stats replies keys access persistence"
@@ -61,6 +62,13 @@ ARROWS = {
         "storage/regions/",
         "storage/values/",
     ],
+    "storage/shards/": [
+        "base/",
+        "storage/disk/",
+        "storage/keyspace/",
+        "storage/regions/fields.h",
+        "storage/shards/",
+    ],
     "storage/snapshot/": ["base/", "storage/"],
     "storage/changes/": ["base/", "storage/"],
     "storage/archive/": [
@@ -85,6 +93,7 @@ ARROWS = {
     "server/cluster/": ENGINE + ["server/cluster/"],
     "server/links/": LINKS,
     **rooms("server/regions/", REGION_ROOMS, LINKS),
+    **rooms("server/shards/", "state leader core commands", LINKS),
     **rooms("server/migration/", MIGRATION_ROOMS, BELOW_MIGRATION),
     "server/archive/": ENGINE + ["server/archive/"],
     # Of the cluster only its own commands, for their rows, and what puts a whole node together.
@@ -99,6 +108,7 @@ ARROWS = {
         "server/cluster/commands/sentinel_handlers.h",
         "server/migration/commands/handlers.h",
         "server/regions/commands/handlers.h",
+        "server/shards/commands/handlers.h",
     ],
     "server/import/": ENGINE + ["server/commands/whole_node.h", "server/import/"],
     "server/shell/net/": ENGINE + ["server/shell/net/"],

@@ -18,7 +18,8 @@ void set_membership_options(CommandContext& context) {
   if (!changes.error.empty()) return context.reply.error(changes.error);
   set_options(wanted, changes.own);
   Cluster& cluster = cluster_of(context.node);
-  const auto changed = with_options(cluster.replica(), wanted.values());
+  const auto changed =
+      with_options(cluster.replica(), wanted.values(), context.node.shard_status().has_map);
   if (!changed.ok()) {
     return context.reply.error(config_set_failure(base::lower(context.arguments[2]),
                                                   base::view(changed.status().message())));

@@ -63,16 +63,6 @@ void unpause_all_nodes(CommandContext& context);
 void tell_script_busy(CommandContext& context, bool function);
 void tell_script_ended(Node& node);
 
-// redis_cluster_commands.cc
-void cluster_hint_command(CommandContext& context);
-void cluster_info_command(CommandContext& context);
-void cluster_keyslot_command(CommandContext& context);
-void cluster_myid_command(CommandContext& context);
-void cluster_nodes_command(CommandContext& context);
-void cluster_reset_command(CommandContext& context);
-void cluster_shards_command(CommandContext& context);
-void cluster_slots_command(CommandContext& context);
-
 // replication_commands.cc
 void failover_command(CommandContext& context);
 void replconf_command(CommandContext& context);

@@ -10,7 +10,11 @@ namespace kvorum::server {
 using storage::NodeId;
 
 std::string member_name(const Node& node, NodeId id) {
-  return absl::StrFormat("%04x%s", id.value(), node.replication_id().substr(0, 36));
+  return member_name(node.replication_id(), id);
+}
+
+std::string member_name(const std::string& replication_id, NodeId id) {
+  return absl::StrFormat("%04x%s", id.value(), replication_id.substr(0, 36));
 }
 
 std::string_view sentinel_name(const Options& options) {

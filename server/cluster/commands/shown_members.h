@@ -15,6 +15,8 @@ class Session;
 
 // 40 hexadecimal digits, the same at every node and after a restart. REQUIRES: the node is loaded.
 std::string member_name(const Node& node, storage::NodeId id);
+// For a member of the cluster with this replication id.
+std::string member_name(const std::string& replication_id, storage::NodeId id);
 
 // The name under which SENTINEL knows the leader; empty: there is none.
 std::string_view sentinel_name(const Options& options);

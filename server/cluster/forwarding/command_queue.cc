@@ -213,7 +213,7 @@ void CommandQueue::write_reply(ForwardedCommand& command) {
 // counts the subscribers of the client's node alone.
 void CommandQueue::finish_publish(ForwardedCommand& command) {
   const bool sends = command.answer.empty();
-  const bool counts_own = node_.options().values().emulate_redis_cluster;
+  const bool counts_own = node_.appears_as_redis_cluster();
   if (!sends && !(counts_own && command.answer.starts_with(':'))) return;
   std::string_view words = command.words;
   std::vector<std::string_view> arguments;

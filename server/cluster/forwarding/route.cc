@@ -339,7 +339,7 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
       return route_of_refused(node, session, Route::kReadOnly, command, arguments);
     }
     const bool client_can_follow =
-        session.settings.capability_redirect || node.options().values().emulate_redis_cluster;
+        session.settings.capability_redirect || node.appears_as_redis_cluster();
     if (mode == "redirect"sv && client_can_follow && cluster.leader() != storage::NodeId{0}) {
       return route_of_refused(node, session, Route::kRedirect, command, arguments);
     }

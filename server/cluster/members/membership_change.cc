@@ -151,11 +151,16 @@ absl::StatusOr<Membership> remove_member(const Replica& replica, NodeId id) {
   return changed;
 }
 
-absl::StatusOr<Membership> with_options(const Replica& replica, const Options& wanted) {
+absl::StatusOr<Membership> with_options(const Replica& replica, const Options& wanted,
+                                        bool is_shard) {
   if (absl::Status status = may_change_membership(replica); !status.ok()) return status;
   const Membership& present = replica.membership();
   Membership changed = present;
   copy_to_membership(wanted, changed);
+  if (is_shard && changed.divergence == replication::Divergence::kMerge &&
+      present.divergence != changed.divergence) {
+    return refused("a shard cannot have divergence merge");
+  }
   const size_t voters = changed.voter_count();
   if (changed.write_quorum != present.write_quorum &&
       changed.write_quorum.needed(voters) > voters) {

@@ -38,7 +38,7 @@ namespace kvorum::server {
 
 // Takes the membership's options from `wanted`. Refused if the cluster could not work with them.
 [[nodiscard]] absl::StatusOr<replication::Membership> with_options(
-    const replication::Replica& replica, const Options& wanted);
+    const replication::Replica& replica, const Options& wanted, bool is_shard);
 
 // Close enough to the log's end that as a voter it will not hold up commits.
 [[nodiscard]] bool caught_up(const replication::Replica& replica, storage::NodeId id);

@@ -97,7 +97,8 @@ absl::Status change_options(Node& node, const ClusterView& cluster,
   absl::Status refusal;
   if (is_member(node) && std::ranges::any_of(names, is_membership_option)) {
     if (cluster.version() < storage::kMembershipOptionsVersion) return not_now;
-    const auto changed = with_options(cluster.replica(), wanted.values());
+    const auto changed =
+        with_options(cluster.replica(), wanted.values(), node.shard_status().has_map);
     if (!changed.ok()) {
       refusal = absl::InvalidArgumentError(changed.status().message());
     } else if (*changed != cluster.membership()) {

@@ -160,8 +160,7 @@ void hello_command(CommandContext& context) {
   reply_field(reply, "version", context.node.options().values().redis_version);
   reply_field(reply, "proto", static_cast<int64_t>(session.protocol));
   reply_field(reply, "id", static_cast<int64_t>(session.id));
-  reply_field(reply, "mode",
-              context.node.options().values().emulate_redis_cluster ? "cluster" : "standalone");
+  reply_field(reply, "mode", context.node.appears_as_redis_cluster() ? "cluster" : "standalone");
   reply_field(reply, "role", context.node.appears_as_replica() ? "replica" : "master");
   reply.bulk("modules");
   reply.array(0);

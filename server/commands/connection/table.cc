@@ -4,6 +4,7 @@
 #include "server/commands/connection/handlers.h"
 #include "server/engine/session/command.h"
 #include "server/regions/commands/handlers.h"
+#include "server/shards/commands/handlers.h"
 
 namespace kvorum::server {
 namespace {

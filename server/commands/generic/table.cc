@@ -24,8 +24,8 @@ constexpr Command kObjectCommands[] = {
 };
 
 constexpr Command kCommands[] = {
-    {"copy", -3, kWrite | kDenyOom | kSharable, keys_at(1, 2, 1, "RO access;OW update"),
-     copy_command, "generic", "6.2.0",
+    {"copy", -3, kWrite | kOtherDatabase | kDenyOom | kSharable,
+     keys_at(1, 2, 1, "RO access;OW update"), copy_command, "generic", "6.2.0",
      "source<key> destination<key> destination-db<integer>=DB? REPLACE?",
      "Duplicate a value under another key"},
     {"del", -2, kWrite | kSharable, keys_at(1, -1, 1, "RM delete"), del_command, "generic", "1.0.0",
@@ -45,8 +45,8 @@ constexpr Command kCommands[] = {
     {"keys", 2, kReadOnly | kKeyspaceWide | kMeetsAnyKey, kNoKeys, keys_command, "generic", "1.0.0",
      "pattern<pattern>", "All keys that match a pattern",
      "request_policy:all_shards nondeterministic_output_order", "keyspace dangerous"},
-    {"move", 3, kWrite | kFast | kSharable, one_key("RW access update"), move_command, "generic",
-     "1.0.0", "key db<integer>", "Put a key into another database"},
+    {"move", 3, kWrite | kOtherDatabase | kFast | kSharable, one_key("RW access update"),
+     move_command, "generic", "1.0.0", "key db<integer>", "Put a key into another database"},
     container("object", "generic", "2.2.3", "What the server knows about a value", kObjectCommands),
     {"persist", 2, kWrite | kFast | kSharable, one_key("RW update"), persist_command, "generic",
      "2.2.0", "key", "Let a key live until it is removed"},
@@ -124,7 +124,7 @@ constexpr Command kCommands[] = {
      "request_policy:all_shards response_policy:all_succeeded", "keyspace dangerous"},
     {"select", 2, kLoading | kStale | kFast | kSelects | kRunsAhead, kNoKeys, select_command,
      "connection", "1.0.0", "index<integer>", "Switch to another database"},
-    {"swapdb", 3, kWrite | kFast, kNoKeys, swapdb_command, "server", "4.0.0",
+    {"swapdb", 3, kWrite | kOtherDatabase | kFast, kNoKeys, swapdb_command, "server", "4.0.0",
      "index1<integer> index2<integer>", "Exchange the contents of two databases", "",
      "keyspace dangerous"},
 };

@@ -64,7 +64,7 @@ void write_subscribers(CommandContext& context, Subscription kind) {
 }  // namespace
 
 bool counts_remote_subscribers(const CommandContext& context) {
-  return !context.node.options().values().emulate_redis_cluster;
+  return !context.node.appears_as_redis_cluster();
 }
 
 // PUBSUB CHANNELS [pattern]

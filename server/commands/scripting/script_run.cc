@@ -52,6 +52,9 @@ ScriptRun::~ScriptRun() {
 }
 
 std::string_view ScriptRun::refusal() const {
+  if (flags_.no_cluster() && context_.node.shard_status().routes) {
+    return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
+  }
   if (!flags_.declared || flags_.no_writes()) return {};
   if (read_only_) return "ERR Can not execute a script with write flag using *_ro command.";
   return lacks_memory_ ? memory_refusal(context_) : write_refusal(context_.node, context_.session);

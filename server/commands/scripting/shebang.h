@@ -10,7 +10,7 @@
 
 namespace kvorum::server {
 
-// In the order of their bits. Only the first two have an effect.
+// In the order of their bits. Only those with a method below have an effect.
 inline constexpr std::string_view kScriptFlagNames[] = {"no-writes", "allow-oom", "allow-stale",
                                                         "no-cluster", "allow-cross-slot-keys"};
 
@@ -20,6 +20,7 @@ struct ScriptFlags {
 
   bool no_writes() const { return (bits & 1) != 0; }
   bool allow_oom() const { return (bits & 2) != 0; }
+  bool no_cluster() const { return (bits & 8) != 0; }
   // False if there is no such flag.
   [[nodiscard]] bool add(std::string_view name);
 };

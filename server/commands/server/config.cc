@@ -7,6 +7,7 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/commands/access/handlers.h"
 #include "server/commands/server/handlers.h"
+#include "server/engine/host/link_protocol.h"
 #include "server/engine/node.h"
 #include "server/engine/option_changes.h"
 #include "server/engine/options/cluster_options.h"
@@ -31,12 +32,12 @@ OptionValues all_values(const OptionTable& table) {
   return values;
 }
 
-// A secret would give a restricted user more rights than it has. Those of regions give access to
+// A secret would give a restricted user more rights than it has. Those of links give access to
 // other clusters, so nobody is shown them.
 bool is_hidden_option(CommandContext& context, const Option& option) {
   if (!option.secret) return false;
-  return context.session.login.restricted ||
-         (option.section == "region" && !context.node.options().get(option).empty());
+  return context.session.login.restricted || (find_link_protocol(option.section) != nullptr &&
+                                              !context.node.options().get(option).empty());
 }
 
 }  // namespace

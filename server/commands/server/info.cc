@@ -7,6 +7,7 @@
 #include "server/engine/node.h"
 #include "server/migration/commands/handlers.h"
 #include "server/regions/commands/handlers.h"
+#include "server/shards/commands/handlers.h"
 
 namespace kvorum::server {
 namespace {
@@ -19,7 +20,7 @@ struct Section {
 };
 
 void write_cluster_section(Node& node, InfoLines& lines) {
-  lines.add("cluster_enabled", node.options().values().emulate_redis_cluster ? 1 : 0);
+  lines.add("cluster_enabled", node.appears_as_redis_cluster() ? 1 : 0);
 }
 
 constexpr Section kSections[] = {
@@ -31,6 +32,7 @@ constexpr Section kSections[] = {
     {"replication", "Replication", true, write_replication_section},
     {"quorum", "Quorum", true, write_quorum_section},
     {"regions", "Regions", true, write_regions_section},
+    {"shards", "Shards", false, write_shards_section},
     {"archive", "Archive", false, write_archive_section},
     {"settings", "Settings", false, write_settings_section},
     {"tls", "TLS", false, write_tls_section},

@@ -91,7 +91,7 @@ void write_server_section(Node& node, InfoLines& lines) {
   lines.add("redis_git_sha1", "00000000");
   lines.add("redis_git_dirty", 0);
   lines.add("redis_build_id", "0000000000000000");
-  lines.add("redis_mode", node.options().values().emulate_redis_cluster ? "cluster" : "standalone");
+  lines.add("redis_mode", node.appears_as_redis_cluster() ? "cluster" : "standalone");
   lines.add("os", process.operating_system);
   lines.add("arch_bits", sizeof(void*) * 8);
   lines.add("monotonic_clock", "POSIX clock_gettime");

@@ -9,24 +9,6 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kClusterSubcommands[] = {
-    help_row("cluster|help", "cluster", "5.0.0"),
-    {"cluster|info", 2, kStale, kNoKeys, cluster_info_command, "cluster", "3.0.0", "",
-     "Whether the shard is served, and by how many nodes", "nondeterministic_output"},
-    {"cluster|keyslot", 3, kStale, kNoKeys, cluster_keyslot_command, "cluster", "3.0.0",
-     "key<string>", "A key's hash slot"},
-    {"cluster|myid", 2, kStale, kNoKeys, cluster_myid_command, "cluster", "3.0.0", "",
-     "This node's name in the other replies"},
-    {"cluster|nodes", 2, kStale, kNoKeys, cluster_nodes_command, "cluster", "3.0.0", "",
-     "One line for each node", "nondeterministic_output"},
-    {"cluster|reset", -2, kAdmin | kNoScript | kStale, kNoKeys, cluster_reset_command, "cluster",
-     "3.0.0", "hard_soft(HARD|SOFT)?", "Always refused: use MEMBER REMOVE"},
-    {"cluster|shards", 2, kStale, kNoKeys, cluster_shards_command, "cluster", "7.0.0", "",
-     "The shard, with role and health of its nodes", "nondeterministic_output"},
-    {"cluster|slots", 2, kStale, kNoKeys, cluster_slots_command, "cluster", "3.0.0", "",
-     "The range of all slots, with the nodes that serve it", "nondeterministic_output"},
-};
-
 constexpr Command kCommandSubcommands[] = {
     {"command|count", 2, kLoading | kStale, kNoKeys, command_count_command, "server", "2.8.13", "",
      "How many commands there are", "", "connection"},
@@ -184,8 +166,6 @@ constexpr Command kCommands[] = {
     {"bgsave", -1, kCopiesAllData | kAdmin | kNoScript | kNoAsyncLoading, kNoKeys, bgsave_command,
      "server", "1.0.0", "operation(SCHEDULE|CANCEL)?",
      "Write a snapshot in the background, or give it up"},
-    container("cluster", "cluster", "3.0.0", "The nodes as one shard of a Redis Cluster",
-              kClusterSubcommands),
     {"command", -1, kLoading | kStale, kNoKeys, command_command, "server", "2.8.13", "",
      "What commands there are, for clients", "nondeterministic_output_order", "connection",
      kCommandSubcommands},

@@ -29,13 +29,11 @@ bool is_below(std::string_view name, std::string_view command) {
 bool is_name_of_other_servers(std::string_view name) {
   constexpr std::string_view kAbsentNames =
       "@array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen "
-      "armget armset arnext arop arring arscan arseek arset clusterscan cluster|addslots "
-      "cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations "
-      "cluster|count-failure-reports cluster|countkeysinslot cluster|delslots "
-      "cluster|delslotsrange cluster|failover cluster|flushslot cluster|flushslots cluster|forget "
-      "cluster|getkeysinslot cluster|getslotmigrations cluster|links cluster|meet "
-      "cluster|migrateslots cluster|migration cluster|myshardid cluster|replicas "
-      "cluster|replicate cluster|saveconfig cluster|set-config-epoch cluster|setslot "
+      "armget armset arnext arop arring arscan arseek arset clusterscan cluster|bumpepoch "
+      "cluster|cancelslotmigrations cluster|count-failure-reports cluster|delslots "
+      "cluster|delslotsrange cluster|failover cluster|flushslot cluster|flushslots "
+      "cluster|getslotmigrations cluster|links cluster|migrateslots cluster|migration "
+      "cluster|saveconfig cluster|set-config-epoch "
       "cluster|slaves cluster|slot-stats cluster|syncslots module|load module|loadex "
       "module|unload trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember "
       "vrange vrem vsetattr vsim";

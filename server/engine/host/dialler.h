@@ -17,7 +17,9 @@ enum class LinkKind : uint8_t {
   kPeer,       // to a node of this cluster; the slot is its id
   kRegion,     // to a node of another region
   kMigration,  // to a source (REPLICAOF), or a target of MIGRATE
+  kShard,      // to a node of another shard
 };
+inline constexpr size_t kLinkKinds = 4;
 
 // Receives the events of one connection; see Dialler::Events.
 class ChannelListener {

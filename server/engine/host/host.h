@@ -150,7 +150,7 @@ class Host : public SessionOwner {
   virtual int64_t soon_us() const { return 0; }
 
  private:
-  std::array<Dialler, 3> no_diallers_;
+  std::array<Dialler, kLinkKinds> no_diallers_;
 };
 
 }  // namespace kvorum::server

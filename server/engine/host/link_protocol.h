@@ -39,7 +39,19 @@ inline constexpr LinkProtocol kRegionLinks = {
     .how_to_begin = "REGION CREATE, or region-join",
     .needs_tls = "this node takes other regions only with TLS: they need region-tls"};
 
-inline constexpr std::array kLinkProtocols = {&kRegionLinks};
+inline constexpr LinkProtocol kShardLinks = {
+    .kind = LinkKind::kShard,
+    .noun = "shard",
+    .word = "SHARD",
+    .secret = &Options::shard_secret,
+    .previous_secret = &Options::shard_previous_secret,
+    .tls = &Options::shard_tls,
+    .timeout_ms = &Options::shard_timeout_ms,
+    .max_message_bytes = size_t{64} << 20,
+    .how_to_begin = "SHARD CREATE",
+    .needs_tls = "this node takes other shards only with TLS: they need shard-tls"};
+
+inline constexpr std::array kLinkProtocols = {&kRegionLinks, &kShardLinks};
 
 // By its word, or by the section of its options. Null if there is none.
 inline const LinkProtocol* find_link_protocol(std::string_view name) {

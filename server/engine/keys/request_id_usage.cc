@@ -6,6 +6,7 @@
 #include "storage/keyspace/table.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/regions/region_state.h"
+#include "storage/shards/shard_map.h"
 
 namespace kvorum::server {
 
@@ -23,7 +24,7 @@ size_t request_id_bytes(const storage::Keyspace& keyspace) {
        {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey, storage::kRegionTableKey,
         storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kRegionTimeKey,
         storage::kRegionVersionKey, storage::kRegionLeftKey, storage::kConflictsKey,
-        storage::kConflictCountKey}) {
+        storage::kConflictCountKey, storage::kShardMapKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

@@ -27,8 +27,12 @@ struct OptionRow {
 
 std::vector<OptionRow> tls_rows();
 std::vector<OptionRow> region_rows();
-// Validates the names, addresses and secret of [region]. OK for any other option.
-[[nodiscard]] absl::Status check_region_value(const Option& option, std::string_view text);
+std::vector<OptionRow> shard_rows();
+// An option of one of these two. Its name begins with its section.
+Option link_option(std::string_view name, OptionType type, std::string_view documentation,
+                   int64_t minimum = 0, int64_t maximum = 0);
+// Validates the names, addresses and secrets of [region] and [shard]. OK for any other option.
+[[nodiscard]] absl::Status check_link_value(const Option& option, std::string_view text);
 std::vector<OptionRow> migration_rows();
 // Validates replicaof.
 [[nodiscard]] absl::Status check_migration_value(const Option& option, std::string_view text);

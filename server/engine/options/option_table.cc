@@ -232,7 +232,7 @@ std::string OptionTable::default_value(const Option& option) {
 }
 
 absl::Status OptionTable::set(const Option& option, std::string_view text) {
-  if (absl::Status status = check_region_value(option, text); !status.ok()) return status;
+  if (absl::Status status = check_link_value(option, text); !status.ok()) return status;
   if (absl::Status status = check_migration_value(option, text); !status.ok()) return status;
   if (absl::Status status = check_archive_value(option, text); !status.ok()) return status;
   if (absl::Status status = check_process_value(option, text); !status.ok()) return status;

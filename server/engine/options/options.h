@@ -125,6 +125,10 @@ struct Options {
   bool region_auto_remove = false;
   uint64_t region_history_memory = 64 << 20;
   std::string region_read_quorum = "1", region_write_quorum = "1";
+  // [shard]
+  std::string shard_secret, shard_previous_secret;
+  bool shard_tls = false;
+  int64_t shard_timeout_ms = 5000;
   // [migration]
   std::vector<std::string> replicaof;  // a host and a port
   std::string master_user, master_auth;

@@ -17,9 +17,10 @@ inline bool dials_source_with_tls(const Options& options) {
   return options.source_tls == "auto" ? dials_with_tls(options) : options.source_tls == "yes";
 }
 
-// This node opens TLS connections to nodes, regions or a source, so it needs a certificate.
+// This node opens TLS connections to nodes, other clusters or a source, so it needs a certificate.
 inline bool opens_tls_connections(const Options& options) {
-  return dials_with_tls(options) || options.region_tls || dials_source_with_tls(options);
+  return dials_with_tls(options) || options.region_tls || options.shard_tls ||
+         dials_source_with_tls(options);
 }
 
 // The port that stands for this node where only one can be named; 0: it has no TCP port.

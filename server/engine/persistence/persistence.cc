@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
@@ -14,6 +13,7 @@
 #include "server/engine/persistence/save_rules.h"
 #include "server/engine/persistence/sector_choice.h"
 #include "server/engine/session/cluster_interface.h"
+#include "server/engine/session/session_token.h"
 #include "storage/keyspace/source_key.h"
 #include "storage/log/trust.h"
 #include "storage/log/wal.h"
@@ -51,13 +51,6 @@ storage::Identity newborn(const Options& options, Host& host) {
   identity.hash_seed = host.random();
   identity.partition_count = storage::kPartitionCount;
   return identity;
-}
-
-// 40 hex digits, as Redis' replication ids have, made of the incarnation.
-std::string replication_id_of(const storage::Incarnation& incarnation) {
-  const std::string digits = absl::BytesToHexString(
-      {reinterpret_cast<const char*>(incarnation.data()), incarnation.size()});
-  return (digits + digits).substr(0, 40);
 }
 
 absl::Status differing_keyspace() {

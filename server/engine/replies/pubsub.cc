@@ -102,6 +102,10 @@ std::string PubSub::fanned_out_name(Subscription kind, std::string_view channel)
   return base::concat(kind == Subscription::kShardChannel ? kShard : kPlain, channel);
 }
 
+bool PubSub::is_shard_channel(std::string_view fanned_out) {
+  return fanned_out.starts_with(kShard);
+}
+
 size_t PubSub::publish(Session& publisher, Subscription kind, std::string_view channel,
                        std::string_view message, storage::Position gate, uint32_t number) {
   if (!fan_out_(publisher, fanned_out_name(kind, channel), message, gate, number)) {

@@ -31,6 +31,7 @@ class PubSub {
                          storage::Position gate, uint32_t number)>;
   // The channel as FanOut and deliver() name it, with its kind.
   static std::string fanned_out_name(Subscription kind, std::string_view channel);
+  static bool is_shard_channel(std::string_view fanned_out);
   static constexpr int64_t kAnyTime = INT64_MAX;
 
   // Tells the other nodes how many subscribers there are here.

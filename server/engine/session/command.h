@@ -85,6 +85,7 @@ inline constexpr uint64_t kSharable = 1ul << 49;       // may write a shared dat
 inline constexpr uint64_t kMeetsAnyKey = 1ul << 50;    // shows keys that it does not name
 inline constexpr uint64_t kCopiesAllData = 1ul << 51;  // to a file, a replica or a consumer
 inline constexpr uint64_t kSendsKeys = 1ul << 52;      // to another server
+inline constexpr uint64_t kOtherDatabase = 1ul << 53;  // may name a database to write
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.
@@ -163,6 +164,7 @@ std::span<const Command> access_commands();
 std::span<const Command> server_commands();
 std::span<const Command> sentinel_commands();
 std::span<const Command> region_commands();
+std::span<const Command> shard_commands();
 std::span<const Command> migration_commands();
 
 // Case-insensitive; null if unknown.

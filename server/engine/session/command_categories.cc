@@ -35,7 +35,7 @@ std::string_view category_of_group(std::string_view group) {
 uint64_t shown_flags(const Command& command) {
   using namespace command_flag;
   if (command.flags & (kOfScripts | kSetsUsers)) return command.flags & ~(kWrite | kReadOnly);
-  if (command.flags & kAdmin) return command.flags & ~kReadOnly;
+  if ((command.flags & kAdmin) || command.group == "cluster") return command.flags & ~kReadOnly;
   return command.flags & kScript ? command.flags & ~kWrite : command.flags;
 }
 

@@ -1,5 +1,5 @@
 // A feature that is built on the engine and has work of its own on the loop, such as regions or
-// migration. The node calls all of them in the order in which it has made them.
+// migration. The node calls all of them in a fixed order.
 #pragma once
 
 namespace kvorum::server {
@@ -12,6 +12,7 @@ class LoopParticipant {
 
   // See RecordLog::Events::keyspace_changed.
   virtual void keyspace_changed() {}
+  virtual void options_changed() {}
   // See Node::tick() and Node::tick_wanted().
   virtual bool tick() { return false; }
   [[nodiscard]] virtual bool tick_wanted() const { return false; }

@@ -17,6 +17,8 @@ enum class RefusalKind : uint8_t {
   kOutOfMemory,
   kNoLeader,
   kNoMember,
+  kMoved,
+  kCrossSlot,
 };
 
 // With a blank after it.
@@ -33,6 +35,10 @@ constexpr std::string_view error_code(RefusalKind kind) {
     case RefusalKind::kNoLeader:
     case RefusalKind::kNoMember:
       return "CLUSTERDOWN ";
+    case RefusalKind::kMoved:
+      return "MOVED ";
+    case RefusalKind::kCrossSlot:
+      return "CROSSSLOT ";
   }
   return {};
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
 #include "base/text.h"
 #include "storage/disk/crc32c.h"
@@ -28,6 +29,12 @@ uint64_t read_hexadecimal(std::string_view text) {
 }
 
 }  // namespace
+
+std::string replication_id_of(const storage::Incarnation& incarnation) {
+  const std::string digits = absl::BytesToHexString(
+      {reinterpret_cast<const char*>(incarnation.data()), incarnation.size()});
+  return (digits + digits).substr(0, 40);
+}
 
 uint32_t cluster_number(const storage::Incarnation& incarnation) {
   return storage::crc32c({reinterpret_cast<const char*>(incarnation.data()), incarnation.size()});

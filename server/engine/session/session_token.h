@@ -12,6 +12,8 @@
 
 namespace kvorum::server {
 
+// 40 hex digits, as Redis' replication ids have.
+[[nodiscard]] std::string replication_id_of(const storage::Incarnation& incarnation);
 // Enough to tell the clusters of one operator apart, without giving the incarnation away.
 [[nodiscard]] uint32_t cluster_number(const storage::Incarnation& incarnation);
 

@@ -60,6 +60,7 @@ std::string Source::obstacle(std::string_view address) const {
     return needs_version(node_, "following a source", storage::kMigrationVersion);
   }
   if (node_.region_status().active) return "a region cannot follow a source";
+  if (node_.shard_status().has_map) return "a shard cannot follow a source";
   const uint64_t keys = node_.keyspace().keys_of_clients();
   if (keys == 0 && !node_.keyspace().has_functions()) return {};
   // After a switch, this may be the only copy of the writes since.
@@ -87,7 +88,8 @@ std::string Source::obstacle_to_ending() const {
 bool Source::may_go_back(std::string_view address) const {
   return state_.has_value() && state_->phase == SourcePhase::kNone &&
          node_.cluster_status().version >= storage::kMigrationVersion &&
-         !node_.region_status().active && !member_at(address).has_value() &&
+         !node_.region_status().active && !node_.shard_status().has_map &&
+         !member_at(address).has_value() &&
          node_.client_pause().mode(node_.clock().monotonic_us()) != ClientPause::Mode::kNone;
 }
 

@@ -88,6 +88,8 @@ void region_create_command(CommandContext& context) {
   if (context.node.migration_status().follows_source()) {
     return context.reply.error("ERR this cluster follows a source: end that by REPLICAOF NO ONE");
   }
+  if (context.node.shard_status().has_map)
+    return context.reply.error("ERR a shard cannot be a region");
   regions.create();
   context.node.host().log(
       LogLevel::kInfo, base::concat("this cluster is now the region '", options.region_name, "'"));

@@ -265,6 +265,7 @@ void Regions::allow_joining() {
 std::string Regions::obstacle_to_joining() const {
   const Options& options = node_.options().values();
   if (!wants_to_join()) return {};
+  if (node_.shard_status().has_map) return "a shard cannot be a region";
   if (!storage::is_region_name(options.region_name)) return "region-name is not set";
   if (options.region_secret.empty()) return "region-secret is not set";
   // The log starts before the cluster, which has no version and no members until then.

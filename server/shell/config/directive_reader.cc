@@ -220,7 +220,7 @@ absl::Status DirectiveReader::finish(bool as_redis) {
   }
   if (sharding_ && !values.emulate_redis_cluster) {
     return sharding_->error(
-        "kvorum does not shard, and cannot be a node of a Redis Cluster; with "
+        "kvorum cannot be a node of a Redis Cluster: its shards are made by SHARD CREATE; with "
         "emulate-redis-cluster yes it appears to clients as a whole cluster of one shard");
   }
   return absl::OkStatus();

@@ -26,7 +26,7 @@ class DialledSockets final : private Dialler::Events, public PeerConnections {
         options_(options),
         certificates_(certificates),
         kind_(kind) {
-    // The others end by region-timeout-ms, repl-timeout, or the timeout of MIGRATE or a probe.
+    // The others end by a link's timeout, repl-timeout, or the timeout of MIGRATE or a probe.
     if (kind != LinkKind::kPeer) leave_timeouts_to_caller();
     if (kind == LinkKind::kMigration) offer_no_protocol();
   }
@@ -42,6 +42,8 @@ class DialledSockets final : private Dialler::Events, public PeerConnections {
         return choose(dials_with_tls(options_), "tls-replication has changed");
       case LinkKind::kRegion:
         return choose(options_.region_tls, "region-tls has changed");
+      case LinkKind::kShard:
+        return choose(options_.shard_tls, "shard-tls has changed");
       case LinkKind::kMigration:
         return choose(dials_source_with_tls(options_), "source-tls has changed");
     }

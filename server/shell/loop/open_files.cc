@@ -6,6 +6,7 @@
 
 #include "server/shell/http/metrics_port.h"
 #include "server/shell/loop/peer_admission.h"
+#include "storage/shards/shard_map.h"
 
 namespace kvorum::server {
 
@@ -21,6 +22,8 @@ constexpr size_t kFilesPerPeer = 5;
 constexpr size_t kRegionFiles = 64;
 // For each address of another region: the connection, and a second descriptor for it.
 constexpr size_t kFilesPerRegionAddress = 2;
+// For a link in each direction to every other shard, and a second descriptor for one of them.
+constexpr size_t kShardFiles = 3 * storage::kMaxShards;
 // For each of the two threads: the pipes of rclone, and the files that it reads.
 constexpr size_t kArchiveFiles = 24;
 
@@ -33,6 +36,7 @@ size_t own_files(const Options& options) {
   const size_t regions =
       options.region_secret.empty() ? 0 : kRegionFiles + kFilesPerRegionAddress * addresses;
   return kOwnFiles + handshakes + MetricsPort::open_files(options) + regions +
+         (options.shard_secret.empty() ? 0 : kShardFiles) +
          (expects_other_servers(options) ? kPeerSlots : 0) +
          (options.archive.empty() ? 0 : kArchiveFiles) + (peers > 1 ? kFilesPerPeer * peers : 0);
 }

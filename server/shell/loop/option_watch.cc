@@ -20,7 +20,7 @@ constexpr int64_t kSecretOverlapUs = 600'000'000;
 
 // The option that holds the old value of a secret; empty if there is none.
 std::string previous_secret_of(const Option& option) {
-  if (option.name != "cluster-secret" && option.name != "region-secret") return {};
+  if (option.name != base::concat(option.section, "-secret")) return {};
   return base::concat(option.section, "-previous-secret");
 }
 

@@ -33,7 +33,8 @@ resp::Limits client_limits(const Options& options);
 
 // True if other nodes or other clusters may connect to this node.
 inline bool expects_other_servers(const Options& options) {
-  return options.peers.size() > 1 || !options.region_secret.empty();
+  return options.peers.size() > 1 || !options.region_secret.empty() ||
+         !options.shard_secret.empty();
 }
 
 // Why the connection is not accepted as a peer's, as a static text; empty: it is accepted. `tls` is

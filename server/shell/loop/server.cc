@@ -65,7 +65,8 @@ Server::Server(OptionTable& options, storage::FileSystem& files, Settings settin
                   }),
       diallers_{{{&loop_, node_, options.values(), certificates_, LinkKind::kPeer},
                  {&loop_, node_, options.values(), certificates_, LinkKind::kRegion},
-                 {&loop_, node_, options.values(), certificates_, LinkKind::kMigration}}},
+                 {&loop_, node_, options.values(), certificates_, LinkKind::kMigration},
+                 {&loop_, node_, options.values(), certificates_, LinkKind::kShard}}},
       io_threads_(&loop_),
       thread_choice_(options, *this, io_threads_) {
   CHECK_EQ(uv_loop_init(&loop_), 0);
@@ -556,7 +557,7 @@ void Server::options_changed() {
   settings_.oom_score->follow(options()).IgnoreError();
   look_at_open_files();
   for (DialledSockets& sockets : diallers_) sockets.follow_options();
-  if (options().tls_refuse_plain_peers || options().region_tls) {
+  if (options().tls_refuse_plain_peers || options().region_tls || options().shard_tls) {
     for (const auto& [id, session] : node_->sessions()) {
       const bool needs_tls = session->link != nullptr ? options().*session->link->tls
                                                       : session->peer != storage::kNobody &&

@@ -161,7 +161,7 @@ class Server : public SystemHost {
   Listeners listeners_;
   CertificateWatch certificates_;
   TlsHandshakes handshakes_;
-  std::array<DialledSockets, 3> diallers_;  // by LinkKind
+  std::array<DialledSockets, kLinkKinds> diallers_;  // by LinkKind
   IoThreads io_threads_;
   ThreadChoice thread_choice_;
   std::vector<Session*> ready_;

@@ -266,8 +266,9 @@ absl::StatusOr<std::shared_ptr<const TlsContexts>> load_tls_contexts(const Optio
         !options.tls_refuse_plain_peers) {
       return std::shared_ptr<const TlsContexts>();
     }
-    return absl::InvalidArgumentError(
-        base::concat(options.region_tls ? "region-tls: " : "", "TLS needs ", missing));
+    return absl::InvalidArgumentError(base::concat(options.region_tls ? "region-tls: " : "",
+                                                   options.shard_tls ? "shard-tls: " : "",
+                                                   "TLS needs ", missing));
   }
   auto contexts = std::make_shared<TlsContexts>();
   const absl::Status status = fill_tls_contexts(*contexts, options, unix_s);

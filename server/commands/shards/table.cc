@@ -1,0 +1,80 @@
+// The rows of SHARD and CLUSTER; command.h says what each column is.
+#include "server/commands/command_help.h"
+#include "server/engine/session/command.h"
+#include "server/shards/commands/handlers.h"
+
+namespace kvorum::server {
+namespace {
+
+using namespace command_flag;
+
+// As MEMBER: any node passes them to its leader, and they work while keys are refused.
+constexpr uint64_t kOfOperators = kAdmin | kNoScript | kNoMulti | kOfMembers;
+constexpr uint64_t kAlwaysRefused = kAdmin | kStale | kNoAsyncLoading;
+
+constexpr Command kShardSubcommands[] = {
+    {"shard|add", 3, kWrite | kOfOperators, kNoKeys, shard_add_command, "cluster", "7.0.0",
+     "address", "Add an empty cluster as a shard without slots"},
+    {"shard|create", -2, kWrite | kOfOperators, kNoKeys, shard_create_command, "cluster", "7.0.0",
+     "cluster{address slots{range{first<integer> last<integer>}*}=SLOTS?}?*",
+     "Divide the slots among the listed clusters"},
+    {"shard|detach", 2, kWrite | kOfOperators, kNoKeys, shard_detach_command, "cluster", "7.0.0",
+     "", "Leave the deployment, and go on serving the same slots"},
+    help_row("shard|help", "cluster", "7.0.0"),
+    {"shard|list", 2, kOfOperators | kStale, kNoKeys, shard_list_command, "cluster", "7.0.0", "",
+     "Leaders, slots, sizes and links of the shards"},
+};
+
+constexpr Command kClusterSubcommands[] = {
+    {"cluster|addslots", -3, kAlwaysRefused, kNoKeys, cluster_assign_command, "cluster", "3.0.0",
+     "slot<integer>*", "Always refused: use SHARD CREATE"},
+    {"cluster|addslotsrange", -4, kAlwaysRefused, kNoKeys, cluster_assign_command, "cluster",
+     "7.0.0", "start-slot_end-slot{start-slot<integer> end-slot<integer>}*",
+     "Always refused: use SHARD CREATE"},
+    {"cluster|countkeysinslot", 3, kStale | kReadOnly | kKeyspaceWide, kNoKeys,
+     cluster_countkeysinslot_command, "cluster", "3.0.0", "slot<integer>",
+     "How many keys a slot has"},
+    {"cluster|forget", 3, kAlwaysRefused, kNoKeys, cluster_leave_command, "cluster", "3.0.0",
+     "node-id", "Always refused: use MEMBER REMOVE"},
+    {"cluster|getkeysinslot", 4, kStale | kReadOnly | kKeyspaceWide, kNoKeys,
+     cluster_getkeysinslot_command, "cluster", "3.0.0", "slot<integer> count<integer>",
+     "Keys of a slot; as slow as KEYS", "nondeterministic_output"},
+    help_row("cluster|help", "cluster", "5.0.0"),
+    {"cluster|info", 2, kStale, kNoKeys, cluster_info_command, "cluster", "3.0.0", "",
+     "Whether the shard is served, and by how many nodes", "nondeterministic_output"},
+    {"cluster|keyslot", 3, kStale, kNoKeys, cluster_keyslot_command, "cluster", "3.0.0",
+     "key<string>", "A key's hash slot"},
+    {"cluster|meet", -4, kAlwaysRefused, kNoKeys, cluster_join_command, "cluster", "3.0.0",
+     "ip port<integer> cluster_bus_port<integer>?", "Always refused: use SHARD ADD"},
+    {"cluster|myid", 2, kStale, kNoKeys, cluster_myid_command, "cluster", "3.0.0", "",
+     "This node's name in the other replies"},
+    {"cluster|myshardid", 2, kStale, kNoKeys, cluster_myshardid_command, "cluster", "7.2.0", "",
+     "This shard's id", "nondeterministic_output"},
+    {"cluster|nodes", 2, kStale, kNoKeys, cluster_nodes_command, "cluster", "3.0.0", "",
+     "One line for each node", "nondeterministic_output"},
+    {"cluster|replicas", 3, kAdmin | kStale, kNoKeys, cluster_replicas_command, "cluster", "5.0.0",
+     "node-id", "One line for each follower of a leader", "nondeterministic_output"},
+    {"cluster|replicate", 3, kAlwaysRefused, kNoKeys, cluster_join_command, "cluster", "3.0.0",
+     "node-id", "Always refused: use MEMBER ADD"},
+    {"cluster|reset", -2, kAdmin | kNoScript | kStale, kNoKeys, cluster_leave_command, "cluster",
+     "3.0.0", "hard_soft(HARD|SOFT)?", "Always refused: use MEMBER REMOVE"},
+    {"cluster|setslot", -4, kAlwaysRefused, kNoKeys, cluster_assign_command, "cluster", "3.0.0",
+     "slot<integer> "
+     "subcommand(node-id<string>=IMPORTING|node-id<string>=MIGRATING|node-id<string>=NODE|STABLE)",
+     "Always refused: use SHARD CREATE"},
+    {"cluster|shards", 2, kStale, kNoKeys, cluster_shards_command, "cluster", "7.0.0", "",
+     "The shards, with role and health of their nodes", "nondeterministic_output"},
+    {"cluster|slots", 2, kStale, kNoKeys, cluster_slots_command, "cluster", "3.0.0", "",
+     "The ranges of slots, with the nodes that serve them", "nondeterministic_output"},
+};
+
+constexpr Command kCommands[] = {
+    container("cluster", "cluster", "3.0.0", "The nodes as a Redis Cluster", kClusterSubcommands),
+    container("shard", "cluster", "7.0.0", "Clusters that divide the keys", kShardSubcommands),
+};
+
+}  // namespace
+
+std::span<const Command> shard_commands() { return kCommands; }
+
+}  // namespace kvorum::server

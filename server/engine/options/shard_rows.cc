@@ -1,0 +1,27 @@
+// The rows of [shard]. In a TOML file they lose the "shard-".
+#include <cstdint>
+#include <vector>
+
+#include "server/engine/options/option_row.h"
+
+namespace kvorum::server {
+
+std::vector<OptionRow> shard_rows() {
+  using enum OptionType;
+  return {
+      {link_option("shard-secret", kString,
+                   "Shared secret with which shards authenticate each other."),
+       &Options::shard_secret},
+      {link_option("shard-previous-secret", kString,
+                   "Old shard-secret, still accepted while you change it; empty: none."),
+       &Options::shard_previous_secret},
+      {link_option("shard-tls", kBoolean, "Use and require TLS between shards."),
+       &Options::shard_tls},
+      {link_option("shard-timeout-ms", kInteger,
+                   "Silence after which a link is closed, and SHARD CREATE or ADD gives up.", 100,
+                   INT32_MAX),
+       &Options::shard_timeout_ms},
+  };
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,1 @@
+kvorum_library(kvorum_shards kvorum_links)

@@ -1,0 +1,46 @@
+// The entry points of the shards' code, for the command table, INFO and node construction.
+#pragma once
+
+#include <memory>
+
+#include "server/engine/session/command.h"
+#include "server/engine/session/shard_interface.h"
+
+namespace kvorum::server {
+
+class InfoLines;
+class Shards;
+
+// make_shards.cc
+std::unique_ptr<ShardInterface> make_shards(Node& node);
+// REQUIRES: the node was made with make_shards().
+Shards& shards_of(Node& node);
+
+// change_commands.cc
+void shard_add_command(CommandContext& context);
+void shard_create_command(CommandContext& context);
+void shard_detach_command(CommandContext& context);
+void shard_link_command(CommandContext& context);
+
+// show_commands.cc
+void shard_list_command(CommandContext& context);
+void write_shards_section(Node& node, InfoLines& lines);
+
+// redis_cluster_commands.cc
+void cluster_countkeysinslot_command(CommandContext& context);
+void cluster_getkeysinslot_command(CommandContext& context);
+void cluster_hint_command(CommandContext& context);
+void cluster_info_command(CommandContext& context);
+void cluster_keyslot_command(CommandContext& context);
+void cluster_myid_command(CommandContext& context);
+void cluster_myshardid_command(CommandContext& context);
+void cluster_nodes_command(CommandContext& context);
+void cluster_replicas_command(CommandContext& context);
+void cluster_shards_command(CommandContext& context);
+void cluster_slots_command(CommandContext& context);
+// These only name the command to use instead.
+void cluster_assign_command(CommandContext& context);
+void cluster_join_command(CommandContext& context);
+void cluster_leave_command(CommandContext& context);
+
+}  // namespace kvorum::server

@@ -1,0 +1,32 @@
+// The deployment as CLUSTER and SHARD LIST show it. A cluster without a map appears as one shard
+// that owns all slots. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "server/engine/options/cluster_options.h"
+#include "server/engine/session/command.h"
+#include "storage/shards/slot_set.h"
+
+namespace kvorum::server {
+
+struct ShownNode {
+  std::string name;
+  HostAndPort address;
+  bool master = false, myself = false, reachable = false, voter = false;
+  storage::Lsn offset{0};  // 0: not known here
+};
+
+struct ShownShard {
+  std::string name;
+  storage::Term term{0};
+  storage::SlotSet slots;
+  std::vector<ShownNode> nodes = {};  // the master comes first
+};
+
+// In the order of the map. Empty if it has replied with an error.
+[[nodiscard]] std::vector<ShownShard> shown_shards(CommandContext& context);
+
+}  // namespace kvorum::server

@@ -1,0 +1,50 @@
+// How shards plug into the engine: the check of each command, and a ShardLeader while this node
+// leads. docs/internals/shard-protocol.md has the invariants. Belongs to the loop.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "server/shards/leader/shard_leader.h"
+
+namespace kvorum::server {
+
+class Shards final : public ShardInterface {
+ public:
+  explicit Shards(ShardContext context);
+
+  ShardState& state() { return state_; }
+  [[nodiscard]] const ShardCounters& counters() const { return counters_; }
+  LeaderConnections& connections() { return *connections_; }
+  // Null unless this node leads.
+  ShardLeader* leader();
+
+  bool is_misplaced(const Session& session, const Command& command, resp::Arguments arguments,
+                    Refusal& refusal) const override;
+  Refusal guard(const Session& session, const Command& command, resp::Arguments arguments) override;
+  void pass_on(std::string_view channel, std::string_view message, const MessageId& id,
+               storage::Lsn gate) override;
+
+  void keyspace_changed() override { state_.refresh(); }
+  void options_changed() override { state_.refresh(); }
+  bool tick() override;
+  void end_turn() override;
+  void session_closed(Session& session) override { connections_->session_closed(session); }
+
+ private:
+  LeaderConnections::Events connection_events();
+  bool check_all_keys(const Session& session, const Command& command, resp::Arguments arguments,
+                      Refusal& refusal) const;
+  void report_stop();
+
+  const ShardContext context_;
+  ShardState state_{context_};
+  ShardCounters counters_;
+  const std::unique_ptr<LeaderConnections> connections_;
+  std::unique_ptr<ShardLeader> leader_;
+  std::string name_;      // on links; empty until the cluster has started
+  bool flushes_ = false;  // a link may have messages to send
+  bool reported_stop_ = false;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,248 @@
+#include "server/shards/leader/enrolment.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+
+namespace kvorum::server {
+
+using storage::ListedCluster;
+
+namespace {
+
+// A message is lost with its link or its leader.
+constexpr int64_t kSendAgainUs = 250'000;
+constexpr std::string_view kRepeatToFinish =
+    ". Some clusters may be shards already: repeat the command to finish it";
+
+storage::RandomId deployment_of(const ListedCluster& cluster) {
+  return cluster.map.has_value() ? cluster.map->deployment : storage::RandomId();
+}
+
+}  // namespace
+
+Enrolment::Enrolment(Parts parts, EnrolmentRequest request)
+    : parts_(parts), request_(std::move(request)) {
+  note_progress();
+}
+
+Enrolment::~Enrolment() {
+  if (ended()) return;
+  *request_.result = has_begun_ ? base::concat("TIMEOUT The leader has changed", kRepeatToFinish)
+                                : "TRYAGAIN The leader has changed. Ask again.";
+}
+
+void Enrolment::tick() {
+  awaited_ = kThisCluster;
+  if (!ended() && parts_.keeper.may_change() && find_clusters() && have_all_report() &&
+      (request_.adds ? plan_addition() : plan_creation()) && have_all_check() &&
+      list_added_shard() && have_all_take()) {
+    request_.result->emplace();
+  }
+  if (ended() || parts_.task.clock.patience_us() < deadline_us_) return;
+  *request_.result = has_begun_ ? base::concat("TIMEOUT ", why_it_waits(), kRepeatToFinish)
+                                : base::concat("ERR ", why_it_waits());
+}
+
+void Enrolment::note_progress() {
+  deadline_us_ = parts_.task.clock.patience_us() + 1000 * parts_.task.options.shard_timeout_ms;
+}
+
+bool Enrolment::fail(std::string_view reason) {
+  if (!ended()) *request_.result = base::concat("ERR ", reason, has_begun_ ? kRepeatToFinish : "");
+  return false;
+}
+
+std::string Enrolment::why_it_waits() const {
+  const auto seen = sightings_.find(awaited_);
+  for (const auto& [address, reason] : parts_.connections.troubles()) {
+    if (address == awaited_ || (seen != sightings_.end() && address == seen->second.leader)) {
+      return base::concat("no link to ", address, ": ", reason);
+    }
+  }
+  return base::concat(awaited_, " has no leader that can write its log");
+}
+
+// --- Finding the clusters.
+
+bool Enrolment::is_own_address(const std::string& address) const {
+  const storage::Shard& own = parts_.keeper.status()->sender;
+  const auto seen = sightings_.find(address);
+  return address == kThisCluster || (seen != sightings_.end() && seen->second.id == own.id) ||
+         std::ranges::count(own.members, address, &storage::ShardMember::address) > 0;
+}
+
+void Enrolment::add_addresses_to_dial(std::vector<std::string>& addresses) const {
+  if (parts_.keeper.status() == nullptr) return;
+  for (const ListedCluster& each : request_.listed) {
+    if (is_own_address(each.address)) continue;
+    addresses.push_back(each.address);
+    const auto seen = sightings_.find(each.address);
+    if (seen != sightings_.end() && !seen->second.leader.empty())
+      addresses.push_back(seen->second.leader);
+    for (const storage::ShardMember& member : each.shard.members)
+      addresses.push_back(member.address);
+  }
+}
+
+void Enrolment::node_answered(const std::string& address, const storage::ShardId& id,
+                              std::string_view leader) {
+  sightings_[address] = {id, std::string(leader)};
+}
+
+const shard_link::Status* Enrolment::status_at(const std::string& address) const {
+  if (is_own_address(address)) return parts_.keeper.status();
+  const ShardLink* found = parts_.links.dialled_at(address);
+  if (found != nullptr) {
+    found = parts_.links.to_cluster(found->status.sender.id);
+  } else if (const auto seen = sightings_.find(address); seen != sightings_.end()) {
+    found = parts_.links.to_cluster(seen->second.id);
+  }
+  return found != nullptr ? &found->status : nullptr;
+}
+
+bool Enrolment::find_clusters() {
+  for (ListedCluster& each : request_.listed) {
+    const shard_link::Status* const status = status_at(each.address);
+    if (status == nullptr) {
+      awaited_ = each.address;
+      return false;
+    }
+    const bool replaced = status->sender.id != each.shard.id;
+    if (replaced || status->deployment() != deployment_of(each)) {
+      note_progress();
+      // Another command has come first, perhaps the same one at another cluster.
+      if (replaced || status->deployment() != plan_.deployment) {
+        plan_ = {};
+        ++number_;
+        checked_.clear();
+      }
+    }
+    each.shard = status->sender;
+    each.map = status->map;
+  }
+  return true;
+}
+
+// A status may be older than a SHARD DETACH that was answered just before this command.
+bool Enrolment::have_all_report() {
+  bool all = true;
+  for (const ListedCluster& each : request_.listed) {
+    const bool own = is_own_address(each.address);
+    if (own && parts_.keeper.settled()) reported_.insert(each.shard.id);
+    if (reported_.contains(each.shard.id)) continue;
+    all = false;
+    if (own || !is_due(each)) continue;
+    parts_.links.to_cluster(each.shard.id)->channel->send(encode(shard_link::Question{question_}));
+  }
+  return all;
+}
+
+// --- The plan.
+
+bool Enrolment::plan_creation() {
+  if (!plan_.shards.empty()) return true;
+  const auto is_own = [this](const ListedCluster& each) { return is_own_address(each.address); };
+  if (std::ranges::none_of(request_.listed, is_own))
+    return fail("the list must include this cluster");
+  const auto plan = plan_deployment(request_.listed, draw_deployment_id(parts_.task.host));
+  if (!plan.ok()) return fail(base::view(plan.status().message()));
+  plan_ = *plan;
+  return true;
+}
+
+// The own map may change at any time, so this plans anew at each tick.
+bool Enrolment::plan_addition() {
+  const ListedCluster& added = request_.listed.front();
+  const storage::ShardMap* const own = parts_.state.map();
+  if (own == nullptr || own->stage != storage::ShardStage::kServing)
+    return fail("this cluster is no shard of a deployment: see SHARD CREATE");
+  if (is_own_address(added.address)) return fail(base::concat(added.address, " is this cluster"));
+  if (const std::string why = parts_.state.obstacle(/*of_several=*/true); !why.empty()) {
+    return fail(base::concat("this cluster cannot be one of several shards: ", why));
+  }
+  plan_ = *own;
+  if (plan_.index_of(added.shard.id).has_value()) return true;
+  plan_.shards.push_back(added.shard);
+  return plan_.shards.size() <= storage::kMaxShards ||
+         fail(base::concat("a deployment has at most ", storage::kMaxShards, " shards"));
+}
+
+// --- Offers.
+
+bool Enrolment::has_taken(const ListedCluster& cluster) const {
+  return status_at(cluster.address)->serves_in(plan_.deployment);
+}
+
+bool Enrolment::have_all_check() {
+  bool all = true;
+  for (const ListedCluster& each : request_.listed) {
+    if (has_taken(each) || checked_.contains(each.shard.id)) continue;
+    offer_to(each, /*only_check=*/true);
+    all = false;
+  }
+  return all;
+}
+
+// This shard changes first, in the tick of plan_addition(): no key gets into another database
+// between that check and the record.
+bool Enrolment::list_added_shard() {
+  if (!request_.adds) return true;
+  has_begun_ = true;
+  const storage::Shard& added = request_.listed.front().shard;
+  parts_.keeper.add_shard(added);
+  const std::optional<storage::ShardMap>& durable = parts_.keeper.status()->map;
+  if (!durable.has_value() || durable->deployment != plan_.deployment ||
+      !durable->index_of(added.id).has_value())
+    return false;
+  plan_ = *durable;
+  return true;
+}
+
+// One at a time, by id. Two commands for the same clusters then meet at the first one, before the
+// loser has changed any.
+bool Enrolment::have_all_take() {
+  const ListedCluster* next = nullptr;
+  for (const ListedCluster& each : request_.listed) {
+    if (!has_taken(each) && (next == nullptr || each.shard.id < next->shard.id)) next = &each;
+  }
+  if (next == nullptr) return true;
+  has_begun_ = true;
+  offer_to(*next, /*only_check=*/false);
+  return false;
+}
+
+bool Enrolment::is_due(const ListedCluster& cluster) {
+  awaited_ = cluster.address;
+  const int64_t now_us = parts_.task.clock.patience_us();
+  int64_t& due_us = send_again_us_.try_emplace(cluster.shard.id, now_us).first->second;
+  if (now_us < due_us) return false;
+  due_us = now_us + kSendAgainUs;
+  return true;
+}
+
+void Enrolment::offer_to(const ListedCluster& cluster, bool only_check) {
+  if (!is_due(cluster)) return;
+  const shard_link::Offer offer{number_, only_check, deployment_of(cluster), plan_};
+  if (!is_own_address(cluster.address)) {
+    parts_.links.to_cluster(cluster.shard.id)->channel->send(shard_link::encode(offer));
+  } else if (const auto answer = parts_.keeper.consider(offer)) {
+    receive(cluster.shard.id, *answer);
+  }
+}
+
+void Enrolment::receive(const storage::ShardId& from, const shard_link::Answer& answer) {
+  if (answer.number == question_ && reported_.insert(from).second) send_again_us_.erase(from);
+  for (const ListedCluster& each : request_.listed) {
+    if (each.shard.id != from || answer.number != number_) continue;
+    if (!answer.obstacle.empty()) {
+      fail(base::concat(each.address, " cannot become a shard: ", answer.obstacle));
+    } else if (checked_.insert(from).second) {
+      send_again_us_.erase(from);
+      note_progress();
+    }
+  }
+}
+
+}  // namespace kvorum::server

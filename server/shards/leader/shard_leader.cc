@@ -1,0 +1,153 @@
+#include "server/shards/leader/shard_leader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "server/cluster/wire/peer_fields.h"
+
+namespace kvorum::server {
+
+namespace {
+
+constexpr int64_t kFiguresIntervalUs = 1'000'000;
+
+// For a cluster that answers in the place of a shard.
+std::string_view describe_outsider(const shard_link::Status& status) {
+  using storage::ShardStage;
+  if (!status.map.has_value())
+    return "has no map of shards: it was wiped, or SHARD CREATE or ADD has not finished";
+  switch (status.map->stage) {
+    case ShardStage::kServing:
+      break;
+    case ShardStage::kDetached:
+      return "is detached";
+    case ShardStage::kRestored:
+      return "was restored from a backup, and is stopped";
+    case ShardStage::kSuperseded:
+    case ShardStage::kLost:
+      return "has lost the shard's data, and is stopped";
+  }
+  return "is another shard, or one of another deployment";
+}
+
+}  // namespace
+
+shard_link::Figures shard_figures_of(const storage::Keyspace& keyspace) {
+  return {keyspace.keys_of_clients(), keyspace.live_bytes()};
+}
+
+ShardLeader::ShardLeader(const ShardContext& context, ShardState& state,
+                         const LeaderConnections& connections, ShardCounters& counters)
+    : context_(context),
+      state_(state),
+      connections_(connections),
+      fence_(context.task.log),
+      keeper_(context, state, counters.revision),
+      relay_(context, state, links_, counters.dropped_messages) {}
+
+void ShardLeader::enrol(EnrolmentRequest request) {
+  enrolment_ = std::make_unique<Enrolment>(
+      Enrolment::Parts{context_.task, state_, keeper_, links_, connections_}, std::move(request));
+}
+
+void ShardLeader::tick() {
+  const bool news = keeper_.tick();
+  for (ShardLink& each : links_.all()) {
+    // In a new deployment, statuses count that were passed over before.
+    if (news) each.told = each.merged = false;
+    if (each.known() && (!each.merged || each.offer.has_value()) && keeper_.may_change())
+      follow(each);
+  }
+  tell_status();
+  const bool enrolled = enrols();
+  if (enrolled) enrolment_->tick();
+  if (enrolled && enrolment_->ended()) enrolment_ = nullptr;
+  if (std::exchange(addresses_of_, state_.changes()) != state_.changes() || enrolled)
+    choose_addresses();
+}
+
+void ShardLeader::follow(ShardLink& from) {
+  if (!std::exchange(from.merged, true)) keeper_.hear(from.status);
+  const std::optional<shard_link::Offer> offer = std::exchange(from.offer, std::nullopt);
+  if (!offer.has_value()) return;
+  if (const auto answer = keeper_.consider(*offer)) from.channel->send(encode(*answer));
+}
+
+void ShardLeader::tell_status() {
+  if (keeper_.status() == nullptr) return;
+  const shard_link::Figures before = figures_;
+  if (const int64_t now_us = context_.task.clock.monotonic_us(); now_us >= figures_due_us_) {
+    figures_due_us_ = now_us + kFiguresIntervalUs;
+    figures_ = shard_figures_of(context_.task.keyspace());
+  }
+  for (ShardLink& each : links_.all()) {
+    if (!each.told) each.channel->send(encode(*keeper_.status()));
+    if (!each.told || figures_ != before) each.channel->send(encode(figures_));
+    each.told = true;
+    if (!each.question.has_value() || !keeper_.settled()) continue;
+    each.channel->send(encode(shard_link::Answer{each.question->number, {}}));
+    each.question.reset();
+  }
+}
+
+void ShardLeader::choose_addresses() {
+  addresses_.clear();
+  if (const storage::ShardMap* const map = state_.map(); map != nullptr && map->linked()) {
+    for (const storage::Shard& shard : map->shards) {
+      if (&shard == &map->shards[map->self]) continue;
+      for (const storage::ShardMember& member : shard.members) addresses_.push_back(member.address);
+    }
+  }
+  if (enrols()) enrolment_->add_addresses_to_dial(addresses_);
+  std::erase(addresses_, "");
+}
+
+void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
+  ShardLink* const from = links_.find(channel);
+  std::optional<shard_link::Message> message = shard_link::decode(bytes);
+  if (from == nullptr || !message.has_value()) return links_.remove(channel);
+  if (auto* const status = std::get_if<shard_link::Status>(&*message)) {
+    if (status->sender.id == context_.cluster.identity().incarnation) return links_.remove(channel);
+    from->status = std::move(*status);
+    from->merged = false;
+  } else if (const auto* const figures = std::get_if<shard_link::Figures>(&*message)) {
+    from->figures = *figures;
+  } else if (auto* const offer = std::get_if<shard_link::Offer>(&*message)) {
+    from->offer = std::move(*offer);
+  } else if (const auto* const question = std::get_if<shard_link::Question>(&*message)) {
+    from->question = *question;
+  } else if (const auto* const answer = std::get_if<shard_link::Answer>(&*message)) {
+    if (enrols()) enrolment_->receive(from->status.sender.id, *answer);
+  } else if (auto* const published = std::get_if<shard_link::Published>(&*message)) {
+    relay_.receive(*from, std::move(*published));
+  }
+}
+
+// A command has to find out who answers at its addresses now.
+bool ShardLeader::wanted(std::string_view name) const {
+  storage::ShardId id;
+  return enrols() || !peer::parse_hex(name, id) || links_.to_cluster(id) == nullptr;
+}
+
+void ShardLeader::node_answered(const std::string& address, std::string_view name,
+                                std::string_view leader) {
+  storage::ShardId id;
+  if (enrols() && peer::parse_hex(name, id)) enrolment_->node_answered(address, id, leader);
+}
+
+std::string ShardLeader::why_no_link(const storage::Shard& shard) const {
+  const ShardLink* outsider = links_.to_cluster(shard.id);
+  for (const storage::ShardMember& member : shard.members) {
+    if (outsider == nullptr) outsider = links_.dialled_at(member.address);
+  }
+  if (outsider != nullptr)
+    return base::concat("the cluster at its address ", describe_outsider(outsider->status));
+  for (const auto& [address, reason] : connections_.troubles()) {
+    if (std::ranges::count(shard.members, address, &storage::ShardMember::address) > 0)
+      return base::concat(address, ": ", reason);
+  }
+  return "it has no leader";
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,55 @@
+// A leader's open links, and what the other end of each has said last. Any cluster with the secret
+// may have one, as SHARD CREATE has to ask clusters that are no shards yet. Both ends dial, so
+// there may be several links to one cluster. Belongs to the loop.
+#pragma once
+
+#include <list>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "server/links/leader_connections.h"
+#include "server/shards/leader/shard_messages.h"
+
+namespace kvorum::server {
+
+struct ShardLink {
+  // False until its first status has come.
+  [[nodiscard]] bool known() const { return !status.sender.members.empty(); }
+
+  std::shared_ptr<LinkChannel> channel;
+  shard_link::Status status = {};
+  shard_link::Figures figures = {};
+  std::optional<shard_link::Offer> offer = {};        // not answered yet
+  std::optional<shard_link::Question> question = {};  // not answered yet
+  bool told = false;                                  // it was sent this shard's newest status
+  bool merged = false;                                // `status` is in this shard's map
+};
+
+class ShardLinks {
+ public:
+  ShardLinks() = default;
+  ShardLinks(const ShardLinks&) = delete;
+  ShardLinks& operator=(const ShardLinks&) = delete;
+  ~ShardLinks();
+
+  void add(std::shared_ptr<LinkChannel> channel);
+  // Closes it, too.
+  void remove(LinkChannel& channel);
+  [[nodiscard]] std::list<ShardLink>& all() { return links_; }
+
+  // --- Null if there is none.
+  [[nodiscard]] ShardLink* find(const LinkChannel& channel);
+  // The oldest link to the cluster's newest leader, so that messages keep their order.
+  [[nodiscard]] const ShardLink* to_cluster(const storage::ShardId& id) const;
+  // Like to_cluster(), but only if it serves in this deployment.
+  [[nodiscard]] const ShardLink* to_shard(const storage::ShardId& id,
+                                          const storage::RandomId& deployment) const;
+  // The known() link that was dialled at this address.
+  [[nodiscard]] const ShardLink* dialled_at(std::string_view address) const;
+
+ private:
+  std::list<ShardLink> links_;  // the oldest first
+};
+
+}  // namespace kvorum::server

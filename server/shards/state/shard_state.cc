@@ -1,0 +1,130 @@
+#include "server/shards/state/shard_state.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "server/engine/log/disk_writer.h"
+#include "server/engine/options/cluster_options.h"
+#include "storage/keyspace/table.h"
+
+namespace kvorum::server {
+
+using storage::ShardMap;
+using storage::ShardStage;
+
+void ShardState::refresh() {
+  const TaskContext& task = context_.task;
+  // While the node loads, the keyspace belongs to the loader.
+  const storage::Entry* const entry =
+      task.log.started() ? task.keyspace().find(storage::kSystemDatabase, storage::kShardMapKey)
+                         : nullptr;
+  const storage::Stamp stamp = entry == nullptr ? storage::Stamp() : entry->stamp();
+  if (std::exchange(stamp_, stamp) != stamp) {
+    ++changes_;
+    map_ = entry == nullptr ? std::nullopt : storage::decode_shard_map(entry->string());
+    CHECK(map_.has_value() == (entry != nullptr)) << "the stored map of shards is malformed";
+    if (map_.has_value()) {
+      own_slots_ = map_->slots_of(map_->self);
+      stored_stage_ = map_->stage;
+    }
+  }
+  if (!map_.has_value()) {
+    context_.status = {.guards = !task.options.shard_secret.empty()};
+    return;
+  }
+  const ShardStage stage = is_restored(*map_) ? ShardStage::kRestored : stored_stage_;
+  if (std::exchange(map_->stage, stage) != stage) ++changes_;
+  const bool routes = !map_->stopped() && map_->shards.size() > 1;
+  context_.status = {.has_map = true, .routes = routes, .guards = !routes};
+}
+
+bool ShardState::is_restored(const ShardMap& map) const {
+  const storage::Identity& identity = context_.task.log.disk().identity();
+  if (map.shards[map.self].id != identity.incarnation) return true;
+  if (map.only_instance == storage::RandomId() || map.only_instance == identity.instance)
+    return false;
+  // The shard may just have grown.
+  return !context_.cluster.started() ||
+         std::ranges::count(context_.cluster.membership().members, map.only_instance,
+                            &replication::Member::instance) == 0;
+}
+
+void ShardState::store(const std::optional<ShardMap>& map) {
+  CHECK(!map.has_value() || map->stage != ShardStage::kRestored);
+  context_.task.changes.set_system_key(storage::kShardMapKey, map.has_value() ? encode(*map) : "");
+  refresh();
+}
+
+std::string_view ShardState::outage() const {
+  if (!map_.has_value()) {
+    // It may be a wiped shard, and would take writes for every slot.
+    const TaskContext& task = context_.task;
+    const bool waits = context_.status.guards && task.keyspace().keys_of_clients() == 0 &&
+                       !task.changes.migration().follows_source();
+    return waits ? "CLUSTERDOWN This cluster has shard-secret, and is no shard yet: see SHARD "
+                   "CREATE and SHARD ADD"
+                 : "";
+  }
+  switch (map_->stage) {
+    case ShardStage::kServing:
+    case ShardStage::kDetached:
+      break;
+    case ShardStage::kRestored:
+      return "CLUSTERDOWN This shard was restored from a backup, and serves no keys until SHARD "
+             "CREATE";
+    case ShardStage::kSuperseded:
+      return "CLUSTERDOWN This shard has old data: another one owns its slots now";
+    case ShardStage::kLost:
+      return "CLUSTERDOWN This cluster has the address of a shard, but not its data. To replace "
+             "that shard, SHARD DETACH the others, then SHARD CREATE";
+  }
+  return {};
+}
+
+storage::RandomId ShardState::only_instance() const {
+  const bool alone = context_.cluster.membership().members.size() == 1;
+  return alone ? context_.task.log.disk().identity().instance : storage::RandomId();
+}
+
+std::string ShardState::address_of(const replication::Member& member) const {
+  if (!member.address.empty()) return member.address;
+  for (const std::string& text : context_.task.options.peers) {
+    if (const auto peer = parse_peer(text); peer.ok() && peer->id == member.id)
+      return peer->address;
+  }
+  return {};
+}
+
+std::string ShardState::obstacle(bool of_several) const {
+  const TaskContext& task = context_.task;
+  const replication::Membership& membership = context_.cluster.membership();
+  if (task.cluster.status.version < storage::kShardsVersion) {
+    return base::concat("shards need version ", storage::kShardsVersion,
+                        " of the cluster: ", task.cluster->how_to_upgrade());
+  }
+  // These three write keys without asking who owns their slots.
+  if (task.regions().active) return "it is a region";
+  if (task.changes.migration().follows_source())
+    return "it follows a source: end that by REPLICAOF NO ONE";
+  if (membership.divergence == replication::Divergence::kMerge) return "it has divergence merge";
+  if (!of_several) return {};
+  if (task.options.shard_secret.empty()) return "it has no shard-secret";
+  if (address_of(membership.members.front()).empty())
+    return "it needs its own address in the option peers";
+  for (int database = 1; database < storage::kDatabaseCount; ++database) {
+    if (task.keyspace().size(database) > 0)
+      return base::concat("its database ", database, " has keys, and shards have only database 0");
+  }
+  return {};
+}
+
+storage::SlotSet ShardState::occupied_slots() const {
+  const storage::Table::KeysBySlot& keys = context_.task.keyspace().table(0)->keys_by_slot();
+  storage::SlotSet occupied;
+  for (size_t slot = 0; slot < keys.size(); ++slot) occupied[slot] = keys[slot] != 0;
+  return occupied;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,52 @@
+// The map as this node's keyspace has it, and what follows from it. Keeps ShardStatus current.
+// Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/shards/state/shard_context.h"
+#include "storage/shards/shard_map.h"
+
+namespace kvorum::server {
+
+class ShardState {
+ public:
+  explicit ShardState(const ShardContext& context) : context_(context) {}
+
+  // Call it when the keyspace, the members or the options may have changed.
+  void refresh();
+  // Puts the map into the open record; nullopt removes it. REQUIRES: this node leads.
+  void store(const std::optional<storage::ShardMap>& map);
+
+  // Null: this cluster is no shard.
+  [[nodiscard]] const storage::ShardMap* map() const { return map_.has_value() ? &*map_ : nullptr; }
+  // Rises with each change of map().
+  [[nodiscard]] uint64_t changes() const { return changes_; }
+  [[nodiscard]] bool owns(size_t slot) const { return own_slots_[slot]; }
+  // The error for all commands on keys; empty: keys are served.
+  [[nodiscard]] std::string_view outage() const;
+
+  // --- REQUIRES: the cluster has started.
+  // The value that ShardMap::only_instance should have.
+  [[nodiscard]] storage::RandomId only_instance() const;
+  // Where clients reach the member; empty for a standalone node without the option peers.
+  [[nodiscard]] std::string address_of(const replication::Member& member) const;
+  // Why this cluster cannot be a shard, or one `of_several`; empty: it can.
+  [[nodiscard]] std::string obstacle(bool of_several) const;
+  // The slots in which it has keys.
+  [[nodiscard]] storage::SlotSet occupied_slots() const;
+
+ private:
+  [[nodiscard]] bool is_restored(const storage::ShardMap& map) const;
+
+  const ShardContext& context_;
+  std::optional<storage::ShardMap> map_;
+  storage::Stamp stamp_;  // of the entry that map_ was decoded from; a record stores at most one
+  storage::ShardStage stored_stage_ = storage::ShardStage::kServing;
+  storage::SlotSet own_slots_;
+  uint64_t changes_ = 0;
+};
+
+}  // namespace kvorum::server

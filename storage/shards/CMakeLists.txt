@@ -1,0 +1,1 @@
+kvorum_library(kvorum_shard_data kvorum_keyspace)

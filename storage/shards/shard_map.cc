@@ -1,0 +1,142 @@
+#include "storage/shards/shard_map.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/check.h"
+
+namespace kvorum::storage {
+
+namespace {
+
+void merge_description(const Shard& heard, ShardMap& map) {
+  const std::optional<uint16_t> index = map.index_of(heard.id);
+  if (!index.has_value()) return map.shards.push_back(heard);
+  if (*index == map.self) return;
+  Shard& known = map.shards[*index];
+  const bool joined = known.joined || heard.joined;
+  if (std::tie(known.term, known.revision) < std::tie(heard.term, heard.revision)) known = heard;
+  known.joined = joined;
+}
+
+}  // namespace
+
+std::optional<uint16_t> ShardMap::index_of(const ShardId& id) const {
+  const auto found = std::ranges::find(shards, id, &Shard::id);
+  if (found == shards.end()) return std::nullopt;
+  return static_cast<uint16_t>(found - shards.begin());
+}
+
+SlotSet ShardMap::slots_of(uint16_t shard) const {
+  SlotSet slots;
+  for (const OwnedRange& range : ranges) {
+    if (range.owner.shard == shard) add_slots(range.slots, slots);
+  }
+  return slots;
+}
+
+const Shard& ShardMap::owner_of(size_t slot) const {
+  const auto is_before = [slot](const OwnedRange& range) { return range.slots.last < slot; };
+  return shards[std::ranges::partition_point(ranges, is_before)->owner.shard];
+}
+
+std::vector<SlotOwner> ShardMap::owners() const {
+  std::vector<SlotOwner> all;
+  for (const OwnedRange& range : ranges) all.resize(range.slots.last + 1, range.owner);
+  return all;
+}
+
+void ShardMap::set_owners(std::span<const SlotOwner> owners) {
+  CHECK(owners.size() == kHashSlots);
+  ranges.clear();
+  for (size_t slot = 0; slot < kHashSlots; ++slot) {
+    if (slot == 0 || owners[slot] != owners[slot - 1])
+      ranges.push_back({{slot, slot}, owners[slot]});
+    ranges.back().slots.last = slot;
+  }
+}
+
+void merge_shard_map(const ShardMap& theirs, ShardMap& map) {
+  for (const Shard& heard : theirs.shards) merge_description(heard, map);
+  const uint16_t sender = map.index_of(theirs.shards[theirs.self].id).value_or(map.self);
+  CHECK(theirs.deployment == map.deployment && sender != map.self);
+  std::vector<SlotOwner> owners = map.owners();
+  for (const auto& [slots, claim] : theirs.ranges) {
+    if (claim.shard != theirs.self) continue;
+    for (size_t slot = slots.first; slot <= slots.last; ++slot) {
+      if (claim.epoch <= owners[slot].epoch) continue;
+      if (owners[slot].shard == map.self) {
+        map.stage = ShardStage::kSuperseded;
+      } else {
+        owners[slot] = {sender, claim.epoch};
+      }
+    }
+  }
+  map.set_owners(owners);
+}
+
+void append_shard(const Shard& shard, std::string& out) {
+  append_id(shard.id, out);
+  append_varint(shard.term.value(), out);
+  append_varint(shard.revision, out);
+  append_varint(shard.joined ? 1 : 0, out);
+  append_varint(shard.members.size(), out);
+  for (const ShardMember& member : shard.members) {
+    append_varint(member.id.value(), out);
+    append_sized(member.address, out);
+    append_varint(member.voter ? 1 : 0, out);
+    append_varint(member.up ? 1 : 0, out);
+  }
+}
+
+Shard read_shard(FieldReader& fields) {
+  Shard shard{fields.id(), Term{fields.number()}, fields.number()};
+  shard.joined = fields.flag();
+  for (size_t left = fields.number<uint16_t>(); left > 0 && fields.ok(); --left) {
+    shard.members.push_back({NodeId{fields.number<uint16_t>()}, std::string(fields.text()),
+                             fields.flag(), fields.flag()});
+  }
+  fields.require(!shard.members.empty());
+  return shard;
+}
+
+std::string encode(const ShardMap& map) {
+  std::string out;
+  append_id(map.deployment, out);
+  append_varint(map.self, out);
+  append_varint(static_cast<uint8_t>(map.stage), out);
+  append_id(map.only_instance, out);
+  append_varint(map.shards.size(), out);
+  for (const Shard& shard : map.shards) append_shard(shard, out);
+  for (const auto& [slots, owner] : map.ranges) {
+    append_varint(slots.last - slots.first, out);
+    append_varint(owner.shard, out);
+    append_varint(owner.epoch, out);
+  }
+  return out;
+}
+
+std::optional<ShardMap> decode_shard_map(std::string_view bytes) {
+  FieldReader fields(bytes);
+  ShardMap map{fields.id(), fields.number<uint16_t>(),
+               ShardStage{fields.number(static_cast<uint8_t>(ShardStage::kLost))}, fields.id()};
+  // Shards that are added at the same time, through different ones, can pass kMaxShards.
+  for (size_t left = fields.number(kMaxShards * kMaxShards); left > 0 && fields.ok(); --left) {
+    Shard shard = read_shard(fields);
+    fields.require(!map.index_of(shard.id).has_value());
+    map.shards.push_back(std::move(shard));
+  }
+  fields.require(map.self < map.shards.size());
+  map.ranges.clear();
+  for (size_t first = 0; first < kHashSlots && fields.ok();
+       first = map.ranges.back().slots.last + 1) {
+    map.ranges.push_back({{first, first + fields.number(kHashSlots - 1 - first)},
+                          {fields.number<uint16_t>(), fields.number()}});
+    fields.require(map.ranges.back().owner.shard < map.shards.size());
+  }
+  // A later version may append fields.
+  return fields.ok() ? std::optional(std::move(map)) : std::nullopt;
+}
+
+}  // namespace kvorum::storage

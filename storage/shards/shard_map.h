@@ -1,0 +1,101 @@
+// What a shard's log says about its deployment (docs/internals/shard-protocol.md). Only its own
+// slots are certain; the rest serves to redirect clients. Plain values, any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "storage/disk/types.h"
+#include "storage/regions/fields.h"
+#include "storage/shards/slot_set.h"
+
+namespace kvorum::storage {
+
+// In the system database.
+inline constexpr std::string_view kShardMapKey = "shards";
+inline constexpr size_t kMaxShards = 128;
+
+using ShardId = RandomId;  // the incarnation of its cluster
+
+struct ShardMember {
+  NodeId id{0};
+  std::string address = {};
+  bool voter = true;
+  bool up = true;  // as its leader sees it
+  bool operator==(const ShardMember&) const = default;
+};
+
+// A cluster, as its leader has described it.
+struct Shard {
+  [[nodiscard]] const std::string& leader_address() const { return members.front().address; }
+  bool operator==(const Shard&) const = default;
+
+  ShardId id{};
+  // Of two descriptions the one with the higher term wins, and then the higher revision.
+  Term term{0};
+  uint64_t revision = 0;
+  std::vector<ShardMember> members = {};  // never empty; the leader comes first
+  // It is known to have stored the map. If it lacks the map later, it has lost data.
+  bool joined = false;
+};
+
+struct SlotOwner {
+  uint16_t shard = 0;  // its index in ShardMap::shards
+  uint64_t epoch = 1;  // rises when the slot moves
+  bool operator==(const SlotOwner&) const = default;
+};
+
+struct OwnedRange {
+  SlotRange slots;
+  SlotOwner owner;
+  bool operator==(const OwnedRange&) const = default;
+};
+
+enum class ShardStage : uint8_t {
+  kServing = 0,
+  kDetached = 1,  // serves its slots, and has no links
+  // Stopped: it serves no keys.
+  kRestored = 2,    // from a backup; never stored, but concluded from the cluster's identity
+  kSuperseded = 3,  // another shard has one of its slots with a higher epoch
+  kLost = 4,        // it has a shard's address, but not its data
+};
+
+struct ShardMap {
+  [[nodiscard]] bool stopped() const { return stage > ShardStage::kDetached; }
+  // It works together with other shards.
+  [[nodiscard]] bool linked() const { return stage == ShardStage::kServing && shards.size() > 1; }
+  [[nodiscard]] std::optional<uint16_t> index_of(const ShardId& id) const;
+  [[nodiscard]] SlotSet slots_of(uint16_t shard) const;
+  [[nodiscard]] const Shard& owner_of(size_t slot) const;
+  // One owner for each slot.
+  [[nodiscard]] std::vector<SlotOwner> owners() const;
+  void set_owners(std::span<const SlotOwner> owners);
+  bool operator==(const ShardMap&) const = default;
+
+  RandomId deployment{};
+  uint16_t self = 0;  // index in `shards`
+  ShardStage stage = ShardStage::kServing;
+  // The data directory of a shard with one member; otherwise zeros. A standalone node's backup has
+  // the same incarnation as the node, so only this tells them apart.
+  RandomId only_instance{};
+  std::vector<Shard> shards = {};  // each id once; the order differs between shards
+  std::vector<OwnedRange> ranges = {{{0, kHashSlots - 1}, {}}};  // ascending, without a gap
+};
+
+// Adds what another shard's map says of its own slots, and of the members of all shards. The result
+// does not depend on the order of such calls, or on repetitions. It never changes which slots `map`
+// owns itself. REQUIRES: both are of one deployment, and of different shards.
+void merge_shard_map(const ShardMap& theirs, ShardMap& map);
+
+void append_shard(const Shard& shard, std::string& out);
+[[nodiscard]] Shard read_shard(FieldReader& fields);
+[[nodiscard]] std::string encode(const ShardMap& map);
+// nullopt: malformed, or an invariant above does not hold.
+[[nodiscard]] std::optional<ShardMap> decode_shard_map(std::string_view bytes);
+
+}  // namespace kvorum::storage

@@ -1,0 +1,116 @@
+#include "storage/shards/shard_plan.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/text.h"
+
+namespace kvorum::storage {
+
+namespace {
+
+template <class... Parts>
+absl::Status bad_plan(const Parts&... parts) {
+  return absl::InvalidArgumentError(base::concat(parts...));
+}
+
+// The only shard of a deployment is like a cluster without shards: no other one counts on it.
+SlotSet former_slots(const ShardMap& map) {
+  return map.shards.size() > 1 ? map.slots_of(map.self) : SlotSet();
+}
+
+std::vector<SlotSet> wanted_slots(std::span<const ListedCluster> listed) {
+  std::vector<SlotSet> wanted;
+  for (const ListedCluster& each : listed) {
+    wanted.push_back(each.slots.none() && each.map.has_value() ? former_slots(*each.map)
+                                                               : each.slots);
+  }
+  if (std::ranges::any_of(wanted, [](const SlotSet& slots) { return slots.any(); })) return wanted;
+  // Rounded to the nearest slot, which gives three shards the ranges known from Redis Cluster.
+  const auto first_of = [count = listed.size()](size_t i) {
+    return (i * kHashSlots + count / 2) / count;
+  };
+  for (size_t i = 0; i < wanted.size(); ++i)
+    add_slots({first_of(i), first_of(i + 1) - 1}, wanted[i]);
+  return wanted;
+}
+
+// How the list differs from a deployment that exists; empty: it does not.
+std::string difference(std::span<const ListedCluster> listed, const ShardMap& map) {
+  SlotSet covered;
+  for (const ListedCluster& each : listed) {
+    const std::optional<uint16_t> index = map.index_of(each.shard.id);
+    if (!index.has_value()) return base::concat("to which ", each.address, " does not belong");
+    const SlotSet slots = map.slots_of(*index);
+    if (each.slots.any() && each.slots != slots)
+      return base::concat("in which ", each.address, " has other slots");
+    covered |= slots;
+  }
+  return covered.all() ? "" : "with shards that are not listed";
+}
+
+absl::StatusOr<ShardMap> plan_anew(std::span<const ListedCluster> listed,
+                                   const RandomId& deployment) {
+  const std::vector<SlotSet> wanted = wanted_slots(listed);
+  ShardMap map{.deployment = deployment};
+  std::vector<SlotOwner> owners(kHashSlots);
+  SlotSet covered;
+  for (size_t i = 0; i < listed.size(); ++i) {
+    for (size_t slot = 0; slot < kHashSlots; ++slot) {
+      if (!wanted[i][slot]) continue;
+      if (const size_t other = owners[slot].shard; covered[slot]) {
+        return bad_plan("both ", listed[other].address, " and ", listed[i].address, " would own ",
+                        name_slots(wanted[other] & wanted[i]));
+      }
+      owners[slot].shard = static_cast<uint16_t>(i);
+    }
+    covered |= wanted[i];
+    map.shards.push_back(listed[i].shard);
+  }
+  if (!covered.all())
+    return bad_plan("no listed cluster would own ", name_slots(~covered),
+                    ": choose one with SLOTS");
+  map.set_owners(owners);
+  return map;
+}
+
+}  // namespace
+
+absl::StatusOr<ShardMap> plan_deployment(std::span<const ListedCluster> listed,
+                                         const RandomId& new_deployment) {
+  for (size_t i = 0; i < listed.size(); ++i) {
+    for (const ListedCluster& earlier : listed.first(i)) {
+      if (earlier.shard.id != listed[i].shard.id) continue;
+      return bad_plan(earlier.address, " and ", listed[i].address,
+                      " are the same cluster, or copies of one");
+    }
+  }
+  for (const ListedCluster& each : listed) {
+    if (!each.map.has_value() || !each.map->linked()) continue;
+    const std::string how = difference(listed, *each.map);
+    if (how.empty()) return *each.map;
+    return bad_plan(each.address, " is a shard of a deployment ", how,
+                    ": see SHARD ADD and SHARD DETACH");
+  }
+  return plan_anew(listed, new_deployment);
+}
+
+std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id, const ShardMap* own,
+                               const SlotSet& occupied) {
+  const std::optional<uint16_t> index = offered.index_of(id);
+  if (!index.has_value()) return "it is not in the offered map";
+  if (own != nullptr && own->linked()) return "it is a shard of another deployment";
+  if (offered.shards[*index].joined || (own != nullptr && own->deployment == offered.deployment)) {
+    return "it has left this deployment, or was restored: SHARD DETACH the other shards, then "
+           "SHARD CREATE";
+  }
+  const SlotSet others = ~offered.slots_of(*index);
+  // Their new owner might begin to serve them first.
+  if (own != nullptr && !own->stopped() && (former_slots(*own) & others).any()) {
+    return base::concat("it still serves ", name_slots(former_slots(*own) & others));
+  }
+  if ((occupied & others).none()) return {};
+  return base::concat("it has keys in ", name_slots(occupied & others), ", which it would not own");
+}
+
+}  // namespace kvorum::storage
