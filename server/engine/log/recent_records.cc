@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/long_work.h"
 #include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {
@@ -22,7 +21,7 @@ constexpr size_t kBlockBytes = 64 * 1024;
 void RecentRecords::reset(Position base) {
   base_ = last_ = base;
   blocks_.clear();
-  bytes_ = 0;
+  bytes_ = unused_ = 0;
   open_ = false;
 }
 
@@ -47,13 +46,11 @@ void RecentRecords::append(const storage::RecordHeader& header,
                            std::shared_ptr<std::string> bytes) {
   CHECK(header.lsn == last_.lsn.next());
   close_block();
-  // trim() counts sizes, not capacities, so drop unused room. Longer copies would stall the loop.
-  if (bytes->size() <= base::kStretchBytes && bytes->capacity() > bytes->size() / 4 * 5) {
-    bytes = std::make_shared<std::string>(*bytes);
-  }
+  const size_t unused = bytes->capacity() - bytes->size();
+  unused_ += unused;
   const Position previous = std::exchange(last_, Position{header.term, header.lsn});
   bytes_ += bytes->size();
-  blocks_.push_back({previous, header.lsn, last_, std::move(bytes)});
+  blocks_.push_back({previous, header.lsn, last_, std::move(bytes), unused});
 }
 
 void RecentRecords::close_block() {
@@ -71,6 +68,7 @@ std::string RecentRecords::truncate(Lsn lsn) {
     forgotten.insert(0, *blocks_.back().bytes);
     last_ = blocks_.back().previous;
     bytes_ -= blocks_.back().bytes->size();
+    unused_ -= blocks_.back().unused;
     blocks_.pop_back();
   }
   if (blocks_.empty() || blocks_.back().last.lsn <= lsn) return forgotten;
@@ -85,9 +83,10 @@ std::string RecentRecords::truncate(Lsn lsn) {
 }
 
 void RecentRecords::trim(size_t max_bytes, Lsn needed) {
-  while (bytes_ > max_bytes && blocks_.size() > 1 && blocks_.front().last.lsn < needed) {
+  while (bytes_ + unused_ > max_bytes && blocks_.size() > 1 && blocks_.front().last.lsn < needed) {
     base_ = blocks_.front().last;
     bytes_ -= blocks_.front().bytes->size();
+    unused_ -= blocks_.front().unused;
     blocks_.pop_front();
   }
 }

@@ -62,6 +62,7 @@ class RecentRecords {
     storage::Lsn first{0};
     storage::Position last;
     std::shared_ptr<std::string> bytes;
+    size_t unused = 0;  // capacity of a long record's buffer; trim() counts it too
   };
   // Index of the block that holds the record; blocks_.size() if none does.
   size_t block_with(storage::Lsn lsn) const;
@@ -70,7 +71,7 @@ class RecentRecords {
 
   storage::Position base_, last_;
   std::deque<OwnBlock> blocks_;
-  size_t bytes_ = 0;
+  size_t bytes_ = 0, unused_ = 0;
   bool open_ = false;  // the newest block takes more
 };
 

@@ -99,15 +99,21 @@ TEST_F(RecentRecordsTest, ALongRecordIsTakenOverAsABlockOfItsOwn) {
   EXPECT_EQ(lsns(10, 13), (std::vector<uint64_t>{11, 12, 13}));
 }
 
-TEST_F(RecentRecordsTest, ALongRecordWithMuchUnusedCapacityIsCopied) {
+TEST_F(RecentRecordsTest, TheUnusedCapacityOfALongRecordCountsAgainstTheLimit) {
   storage::RecordHeader header;
   header.lsn = Lsn{11};
   const auto encoded = std::make_shared<std::string>();
   encoded->reserve(200'000);
   storage::encode_record(incarnation_, header, std::string(100'000, 'x'), *encoded);
   records_.append(header, encoded);
-  EXPECT_TRUE(*records_.from(Lsn{11})->bytes == *encoded);
-  EXPECT_LT(records_.from(Lsn{11})->bytes->capacity(), 125'000u);
+  append(12);
+  append(13, 1, 100'000);
+  records_.trim(350'000, Lsn::max());
+  EXPECT_EQ(records_.base().lsn, Lsn{10});
+  records_.trim(250'000, Lsn::max());
+  EXPECT_EQ(records_.base().lsn, Lsn{11});
+  records_.trim(150'000, Lsn::max());
+  EXPECT_EQ(records_.base().lsn, Lsn{11});
 }
 
 TEST_F(RecentRecordsTest, AClosedBlockIsNeverChanged) {
