@@ -122,7 +122,8 @@ void LifetimeClient::read() {
 // A write that changes nothing, but builds on the key.
 void LifetimeClient::check_is_not_in_doubt(const Session& session) {
   line_.ask({"HDEL", session.key, "none"}, [this, &session](const resp::Reply* reply) {
-    if (reply != nullptr && reply->text == server::kExpiryUnknown && site_->clocks_were_right() &&
+    if (reply != nullptr && reply->text == server::kExpiryUnknown.text() &&
+        site_->clocks_were_right() &&
         session.made_after_us > site_->last_start_us() + kRightClocksMarginUs) {
       world_.fail("region ", site_->name(), " doubts ", session.key,
                   ", which was made after its start");

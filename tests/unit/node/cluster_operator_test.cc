@@ -364,7 +364,7 @@ class OperatorBusyTest : public OperatorTest {
 };
 
 TEST_F(OperatorBusyTest, FollowersRefuseWhatNeedsABusyLeaderAndKillItsScript) {
-  const std::string busy = base::concat("-", kBusyWithScript, "\r\n");
+  const std::string busy = base::concat("-", kBusyWithScript.text(), "\r\n");
   const std::string reply = while_busy(*leads_, *asked_, {"EVAL", kEndless, "0"}, [&] {
     EXPECT_EQ(meanwhile(*asked_, {{"PING"}}), busy);
     EXPECT_EQ(meanwhile(*third_, {{"PING"}}), "+PONG\r\n");

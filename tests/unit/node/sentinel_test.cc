@@ -176,7 +176,7 @@ TEST_F(SentinelOfThree, ANodeThatLoadsOrStartsAloneOrWasRemovedNamesNobody) {
   start_three();
   ASSERT_EQ(say(*leads, {"MEMBER", "REMOVE", std::to_string(third->id.value())}), "+OK\r\n");
   ASSERT_TRUE(wait_for([&] { return cluster_of(*third->node).removed(); }));
-  expect_no_master(*third, base::concat("-", kNoMember));
+  expect_no_master(*third, base::concat("-", kNoMember.text()));
 
   kill(*asked);
   isolate(*asked);

@@ -52,7 +52,7 @@ class ListingRegions final : public RegionInterface {
   }
 
   Placement place(Session&, const Command&, resp::Arguments) override { return {}; }
-  std::string_view refusal(const Session&, const Command&, resp::Arguments) override { return {}; }
+  Refusal refusal(const Session&, const Command&, resp::Arguments) override { return {}; }
   void extend_gate(const Session&, bool, std::optional<Gate>&) override {}
   std::span<const storage::Lsn> confirmed() const override { return {}; }
   void record_ends(bool) override {}

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "server/commands/whole_node.h"
 #include "server/links/link_setting.h"
+#include "storage/keyspace/shared_change.h"
 
 namespace kvorum::server {
 namespace {
