@@ -38,17 +38,21 @@ TEST_P(CampaignTest, NoSeedBreaksAPromiseAndEveryFaultStrikes) {
 INSTANTIATE_TEST_SUITE_P(Parts, CampaignTest, testing::Range<uint64_t>(0, 4));
 
 // For the quick run: too few seeds for every fault to strike.
-TEST(SeedTest, TheFirstSeedsBreakNoPromise) {
+class FirstSeedsTest : public testing::TestWithParam<uint64_t> {};
+
+TEST_P(FirstSeedsTest, BreakNoPromise) {
   announce_seed_on_abort();
   CampaignOptions options;
-  options.first = 1;
-  options.seeds = 40;
+  options.first = 1 + 10 * GetParam();
+  options.seeds = 10;
   const CampaignResult result = run_campaign(options, [](const CampaignResult&) {});
   for (const auto& [seed, what] : result.failures) {
     ADD_FAILURE() << "seed " << seed << ": " << what << "\nreplay: " << replay_command(seed);
   }
   EXPECT_GT(result.operations, 1'000u);
 }
+
+INSTANTIATE_TEST_SUITE_P(Parts, FirstSeedsTest, testing::Range<uint64_t>(0, 4));
 
 // Worlds with rare sequences of events, which have to pass all checkers. For example, an empty node
 // catches up on a small disk (615), a follower does not know its restarted leader as a member
