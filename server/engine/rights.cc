@@ -55,9 +55,9 @@ bool shapes_later_commands(const Command& command) {
 }
 
 bool tells_of_connection_or_node(const Command& command) {
-  constexpr std::string_view kNames[] = {"acl|cat", "acl|whoami",  "discard",
-                                         "info",    "member|list", "multi",
-                                         "role",    "time",        "unwatch"};
+  constexpr std::string_view kNames[] = {"acl|cat",     "acl|whoami", "discard", "info",
+                                         "member|list", "multi",      "role",    "shard|list",
+                                         "time",        "unwatch"};
   if (command.flags & kNoAuth) return true;
   if (command.group == "sentinel") return command.name != "sentinel|failover";
   if (command.group == "connection" || command.name.starts_with("cluster|")) {

@@ -26,6 +26,11 @@ std::vector<SlotSet> wanted_slots(std::span<const ListedCluster> listed) {
                                                                : each.slots);
   }
   if (std::ranges::any_of(wanted, [](const SlotSet& slots) { return slots.any(); })) return wanted;
+  // The shards that count a lost one are still serving their slots.
+  const auto is_lost = [](const ListedCluster& each) {
+    return each.map.has_value() && each.map->stage == ShardStage::kLost;
+  };
+  if (std::ranges::any_of(listed, is_lost)) return wanted;
   // Rounded to the nearest slot, which gives three shards the ranges known from Redis Cluster.
   const auto first_of = [count = listed.size()](size_t i) {
     return (i * kHashSlots + count / 2) / count;
@@ -69,7 +74,7 @@ absl::StatusOr<ShardMap> plan_anew(std::span<const ListedCluster> listed,
   }
   if (!covered.all())
     return bad_plan("no listed cluster would own ", name_slots(~covered),
-                    ": choose one with SLOTS");
+                    ": list all shards, or choose one with SLOTS");
   map.set_owners(owners);
   return map;
 }

@@ -23,7 +23,7 @@ if(KVORUM_FUZZ)
   return()
 endif()
 
-kvorum_program(kvorum_simulator simulator_main.cc kvorum_region_simulation)
+kvorum_program(kvorum_simulator simulator_main.cc kvorum_shard_simulation)
 
 add_executable(simulation_test ${simulation_tests})
 target_compile_options(simulation_test PRIVATE -O0) # they spend their time in the library
@@ -57,3 +57,4 @@ set_tests_properties(
                                   KVORUM_SIMULATOR=$<TARGET_FILE:kvorum_simulator>)
 
 add_subdirectory(regions)
+add_subdirectory(shards)

@@ -1,9 +1,9 @@
 // Runs seeds of the cluster simulator; docs/internals/testing.md says what that proves.
 //
-//   kvorum_simulator [--regions] [--first SEED] [--seeds N] [--seed SEED] [--seconds S]
+//   kvorum_simulator [--regions | --shards] [--first SEED] [--seeds N] [--seed SEED] [--seconds S]
 //                    [--memory-mib N] [--trace | --print] [--quiet] [--keep-going]
 //
-// With --regions each seed is a world of several regions. --seed runs that one alone.
+// With --regions or --shards each seed is a world of several clusters. --seed runs that one alone.
 // Prints a line for every failed seed, with the command that replays it, then a summary. Exit code
 // 0 only if every seed passed and, of 200 or more, every kind of fault has struck.
 #include <cstdio>
@@ -13,6 +13,7 @@
 
 #include "tests/simulation/campaign.h"
 #include "tests/simulation/regions/region_simulation.h"
+#include "tests/simulation/shards/shard_simulation.h"
 
 namespace {
 
@@ -35,6 +36,9 @@ Arguments parse(int count, char** values) {
       arguments.campaign.print = true;
     } else if (name == "--regions") {
       arguments.campaign.simulate = kvorum::simulation::simulate_regions;
+      arguments.campaign.flag = name;
+    } else if (name == "--shards") {
+      arguments.campaign.simulate = kvorum::simulation::simulate_shards;
       arguments.campaign.flag = name;
     } else if (name == "--seed" && has_value) {
       arguments.campaign.first = std::strtoull(values[++i], nullptr, 10);
@@ -86,8 +90,9 @@ int main(int count, char** values) {
   const Arguments arguments = parse(count, values);
   if (!arguments.valid) {
     std::fprintf(stderr,
-                 "usage: kvorum_simulator [--regions] [--first SEED] [--seeds N] [--seed SEED] "
-                 "[--seconds S] [--memory-mib N] [--trace | --print] [--quiet] [--keep-going]\n");
+                 "usage: kvorum_simulator [--regions | --shards] [--first SEED] [--seeds N] "
+                 "[--seed SEED] [--seconds S] [--memory-mib N] [--trace | --print] [--quiet] "
+                 "[--keep-going]\n");
     return 2;
   }
   kvorum::simulation::announce_seed_on_abort();

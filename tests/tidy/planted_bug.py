@@ -2,8 +2,8 @@
 
     Bug: what is wrong
     Rule: the rule of the documents that it breaks
-    Caught by: seeds (how many it took) | seeds of regions (how many it took) |
-               scenario NAME of simulation_test or region_simulation_test
+    Caught by: seeds (how many it took) | seeds of regions (…) | seeds of shards (…) |
+               scenario NAME of simulation_test, region_simulation_test or shard_simulation_test
 
     @@
      a line that stays

@@ -128,6 +128,7 @@ ARROWS = {
     "tests/unit/storage/": ["base/", "storage/", "tests/support/", "tests/unit/storage/"],
     "tests/unit/archive/": ["base/", "storage/", "tests/support/", "tests/unit/archive/"],
     "tests/unit/regions/": ["base/", "storage/", "tests/support/", "tests/unit/regions/"],
+    "tests/unit/shards/": ["base/", "storage/", "tests/support/"],
     "tests/unit/replication/": [
         "base/",
         "replication/",

@@ -12,6 +12,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/request_ids.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/named_keys.h"
 #include "server/engine/session/script_interface.h"
@@ -211,6 +212,16 @@ Route route_of_exec(Node& node, Session& session, const Command& command,
   return session.forwarding.commands == 0 ? Route::kHere : Route::kLeader;
 }
 
+// -MOVED names a slot. With shards, it must not name just any for a command without keys.
+bool can_redirect(Node& node, const Session& session, const Invocation& call) {
+  if (!node.shard_status().routes)
+    return session.settings.capability_redirect || node.appears_as_redis_cluster();
+  const Invocation inner = without_request_id(node.commands(), session, call);
+  bool names_key = false;
+  for_each_key(inner.command, inner.arguments, [&](std::string_view) { names_key = true; });
+  return names_key;
+}
+
 // For a write that follower-writes does not let this node forward. A script may turn out to only
 // read: it is being queued, or has been loaded so recently that this node does not have it yet.
 Route route_of_refused(Node& node, Session& session, Route refusal, const Command& command,
@@ -338,9 +349,8 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
     if (mode == "readonly"sv) {
       return route_of_refused(node, session, Route::kReadOnly, command, arguments);
     }
-    const bool client_can_follow =
-        session.settings.capability_redirect || node.appears_as_redis_cluster();
-    if (mode == "redirect"sv && client_can_follow && cluster.leader() != storage::NodeId{0}) {
+    if (mode == "redirect"sv && can_redirect(node, session, {command, arguments}) &&
+        cluster.leader() != storage::NodeId{0}) {
       return route_of_refused(node, session, Route::kRedirect, command, arguments);
     }
   }

@@ -15,7 +15,7 @@ namespace kvorum::server {
 // According to the log that this node has applied.
 struct ShardStatus {
   bool has_map = false;
-  bool routes = false;  // it serves some slots, and redirects the others
+  bool routes = false;  // it is one of several shards, or serves no keys until it is a shard
   bool guards = false;  // it is the only shard, is stopped, or has only shard-secret so far
 };
 

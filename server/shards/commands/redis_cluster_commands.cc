@@ -27,7 +27,7 @@ std::string_view shard_outage(const CommandContext& context) {
 
 // False if it has replied with an error.
 bool emulates_redis_cluster(CommandContext& context) {
-  return context.node.appears_as_redis_cluster() || !shard_outage(context).empty() ||
+  return context.node.appears_as_redis_cluster() ||
          fail_with(context, "ERR This instance has cluster support disabled");
 }
 

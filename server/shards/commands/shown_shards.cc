@@ -70,7 +70,8 @@ std::vector<ShownShard> shown_shards(CommandContext& context) {
   std::vector<ShownShard> all;
   for (const storage::Shard& shard : map->shards) {
     const auto index = static_cast<uint16_t>(all.size());
-    all.push_back(index == map->self ? own : show_other_shard(shard));
+    all.push_back(index == map->self ? own
+                                     : show_other_shard(shards_of(context.node).newest(shard)));
     all.back().slots = map->slots_of(index);
   }
   return all;

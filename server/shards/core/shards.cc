@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/session/command_traits.h"
 #include "server/links/link_setting.h"
@@ -54,6 +55,12 @@ ShardLeader* Shards::leader() {
   return leader_.get();
 }
 
+const storage::Shard& Shards::newest(const storage::Shard& stored) const {
+  if (leader_ == nullptr || !context_.task.log.disk().full()) return stored;
+  const ShardLink* const to = leader_->links().to_shard(stored.id, state_.map()->deployment);
+  return to != nullptr && to->status.sender.term >= stored.term ? to->status.sender : stored;
+}
+
 // --- Commands.
 
 bool Shards::is_misplaced(const Session& session, const Command& command, resp::Arguments arguments,
@@ -65,6 +72,7 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
 
 [[gnu::noinline]] bool Shards::check_all_keys(const Session& session, const Command& command,
                                               resp::Arguments arguments, Refusal& refusal) const {
+  if (context_.status.guards) return false;
   SlotOfCall call = slot_of_call(context_.commands, session, {command, arguments});
   if (call.refusal) {
     refusal = std::move(call.refusal);
@@ -75,7 +83,8 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
   } else {
     // Clients expect an IPv6 address without brackets.
     const HostAndPort owner =
-        split_address(state_.map()->owner_of(*call.slot).leader_address()).value_or(HostAndPort());
+        split_address(newest(state_.map()->owner_of(*call.slot)).leader_address())
+            .value_or(HostAndPort());
     refusal = {RefusalKind::kMoved, base::concat(*call.slot, " ", owner.host, ":", owner.port)};
   }
   return true;

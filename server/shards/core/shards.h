@@ -18,6 +18,8 @@ class Shards final : public ShardInterface {
   LeaderConnections& connections() { return *connections_; }
   // Null unless this node leads.
   ShardLeader* leader();
+  // For a shard of the map. On a full disk the map cannot follow that shard's changes.
+  [[nodiscard]] const storage::Shard& newest(const storage::Shard& stored) const;
 
   bool is_misplaced(const Session& session, const Command& command, resp::Arguments arguments,
                     Refusal& refusal) const override;

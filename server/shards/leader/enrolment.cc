@@ -61,6 +61,9 @@ std::string Enrolment::why_it_waits() const {
       return base::concat("no link to ", address, ": ", reason);
     }
   }
+  const bool has_answered =
+      awaited_ == kThisCluster || seen != sightings_.end() || status_at(awaited_) != nullptr;
+  if (!has_answered) return base::concat("no link to ", awaited_, ": it does not answer");
   return base::concat(awaited_, " has no leader that can write its log");
 }
 
@@ -164,6 +167,14 @@ bool Enrolment::plan_addition() {
   }
   plan_ = *own;
   if (plan_.index_of(added.shard.id).has_value()) return true;
+  for (const storage::Shard& each : plan_.shards) {
+    if (std::ranges::count(each.members, added.shard.leader_address(),
+                           &storage::ShardMember::address) == 0)
+      continue;
+    return fail(base::concat(added.address,
+                             " has the address of a shard. To replace that, SHARD DETACH the "
+                             "others, then list all in SHARD CREATE"));
+  }
   plan_.shards.push_back(added.shard);
   return plan_.shards.size() <= storage::kMaxShards ||
          fail(base::concat("a deployment has at most ", storage::kMaxShards, " shards"));

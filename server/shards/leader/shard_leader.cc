@@ -147,7 +147,7 @@ std::string ShardLeader::why_no_link(const storage::Shard& shard) const {
     if (std::ranges::count(shard.members, address, &storage::ShardMember::address) > 0)
       return base::concat(address, ": ", reason);
   }
-  return "it has no leader";
+  return "it has no leader that answers";
 }
 
 }  // namespace kvorum::server

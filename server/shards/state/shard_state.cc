@@ -32,12 +32,13 @@ void ShardState::refresh() {
   }
   if (!map_.has_value()) {
     context_.status = {.guards = !task.options.shard_secret.empty()};
+    context_.status.routes = !outage().empty();
     return;
   }
   const ShardStage stage = is_restored(*map_) ? ShardStage::kRestored : stored_stage_;
   if (std::exchange(map_->stage, stage) != stage) ++changes_;
-  const bool routes = !map_->stopped() && map_->shards.size() > 1;
-  context_.status = {.has_map = true, .routes = routes, .guards = !routes};
+  const bool alone = map_->shards.size() == 1, stopped = map_->stopped();
+  context_.status = {.has_map = true, .routes = !alone || stopped, .guards = alone || stopped};
 }
 
 bool ShardState::is_restored(const ShardMap& map) const {
@@ -59,8 +60,10 @@ void ShardState::store(const std::optional<ShardMap>& map) {
 
 std::string_view ShardState::outage() const {
   if (!map_.has_value()) {
-    // It may be a wiped shard, and would take writes for every slot.
     const TaskContext& task = context_.task;
+    if (context_.status.guards && !task.log.started())
+      return "LOADING This node does not know its slots yet";
+    // It may be a wiped shard, and would take writes for every slot.
     const bool waits = context_.status.guards && task.keyspace().keys_of_clients() == 0 &&
                        !task.changes.migration().follows_source();
     return waits ? "CLUSTERDOWN This cluster has shard-secret, and is no shard yet: see SHARD "
@@ -78,7 +81,7 @@ std::string_view ShardState::outage() const {
       return "CLUSTERDOWN This shard has old data: another one owns its slots now";
     case ShardStage::kLost:
       return "CLUSTERDOWN This cluster has the address of a shard, but not its data. To replace "
-             "that shard, SHARD DETACH the others, then SHARD CREATE";
+             "that shard, SHARD DETACH the others, then list all in SHARD CREATE";
   }
   return {};
 }
@@ -94,7 +97,10 @@ std::string ShardState::address_of(const replication::Member& member) const {
     if (const auto peer = parse_peer(text); peer.ok() && peer->id == member.id)
       return peer->address;
   }
-  return {};
+  if (!map_.has_value()) return {};
+  // The option may have been set only until a restart.
+  const storage::ShardMember& as_it_joined = map_->shards[map_->self].members.front();
+  return as_it_joined.id == member.id ? as_it_joined.address : "";
 }
 
 std::string ShardState::obstacle(bool of_several) const {

@@ -31,7 +31,7 @@ class ShardState {
   // --- REQUIRES: the cluster has started.
   // The value that ShardMap::only_instance should have.
   [[nodiscard]] storage::RandomId only_instance() const;
-  // Where clients reach the member; empty for a standalone node without the option peers.
+  // Where clients reach the member; empty for a standalone node that never had the option peers.
   [[nodiscard]] std::string address_of(const replication::Member& member) const;
   // Why this cluster cannot be a shard, or one `of_several`; empty: it can.
   [[nodiscard]] std::string obstacle(bool of_several) const;

@@ -13,6 +13,8 @@
 #include "server/engine/persistence/shut_down.h"
 #include "server/migration/core/migration.h"
 #include "server/regions/commands/figures.h"
+#include "server/shards/commands/handlers.h"
+#include "server/shards/core/shards.h"
 #include "server/shell/http/node_watch.h"
 
 namespace kvorum::server {
@@ -64,6 +66,9 @@ std::string_view why_state_is_not_ready(Node& node) {
   if (cluster.removed()) return "no longer a member";
   if (!node.access().users().known()) return "loading";
   if (const std::string_view why = why_region_is_not_ready(node); !why.empty()) return why;
+  if (!shards_of(node).state().outage().empty()) {
+    return node.shard_status().has_map ? "its shard is stopped" : "it is no shard yet";
+  }
   // The only voter still serves reads, and there is no other node to send clients to.
   if (node.log().disk().full()) return cluster.leads_alone() ? "" : "the disk is full";
   if (!cluster.leads() && cluster.ready_link(cluster.leader()) == nullptr) return "no leader";

@@ -1,0 +1,95 @@
+// Wiped and restored shards serve nothing, and can be replaced.
+#include "tests/simulation/shards/shard_scenario.h"
+
+namespace kvorum::simulation {
+namespace {
+
+ShardScenario::Files back_up(ShardScenario& story, size_t site) {
+  EXPECT_EQ(story.ask(site, "BACKUP /backup"), "OK");
+  return story.copy_files(site, "/backup");
+}
+
+TEST(ShardLossTest, AWipedShardServesNothingUntilItIsReplaced) {
+  ShardScenario story({3, 1});
+  story.create();
+  EXPECT_EQ(story.ask(kA, "SET bar 1"), "OK");
+  story.isolate(kB);
+  story.restart_with(kB, {});
+  EXPECT_THAT(story.ask(kB, "SET bar 2"), StartsWith("-CLUSTERDOWN"));
+  story.reconnect();
+  story.run_ms(3000);
+  EXPECT_THAT(story.ask(kB, "GET foo"), HasSubstr("address of a shard, but not its data"));
+  EXPECT_THAT(story.ask(kB, "CLUSTER SLOTS"), StartsWith("-CLUSTERDOWN"));
+  EXPECT_THAT(story.ask(kA, "SHARD LIST"), HasSubstr("has lost the shard's data"));
+  EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("does not belong"));
+  EXPECT_THAT(story.ask(kB, "SHARD CREATE"), HasSubstr("list all shards"));
+  EXPECT_THAT(story.ask(kA, "SHARD ADD node-21:7000"), HasSubstr("has the address of a shard"));
+
+  EXPECT_EQ(story.ask(kA, "SHARD DETACH"), "OK");
+  EXPECT_THAT(story.ask(kB, ShardScenario::kCreate), HasSubstr("would own slots 8192-16383"));
+  EXPECT_THAT(story.ask(kB, "SHARD CREATE node-11:7000 SLOTS 0 8190 node-21:7000 SLOTS 8191 16383"),
+              HasSubstr("still serves slot 8191"));
+  EXPECT_EQ(story.ask(kA, "GET bar"), "1");
+  EXPECT_EQ(story.ask(kB, "SHARD CREATE node-11:7000 node-21:7000 SLOTS 8192 16383"), "OK");
+  EXPECT_EQ(story.ask(kB, "SET foo 1"), "OK");
+}
+
+TEST(ShardLossTest, ARestoredShardIsStoppedAndKeepsItsSlotsInANewDeployment) {
+  ShardScenario story({1, 1});
+  story.create();
+  EXPECT_EQ(story.ask(kB, "SET foo old"), "OK");
+  story.restart_with(kB, back_up(story, kB));
+  for (const char* command : {"GET foo", "GET bar", "FLUSHALL", "EVAL x 0"})
+    EXPECT_THAT(story.ask(kB, command), StartsWith("-CLUSTERDOWN This shard was restored"));
+  EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("or was restored"));
+  EXPECT_EQ(story.ask(kA, "SHARD DETACH"), "OK");
+  EXPECT_EQ(story.ask(kA, "SHARD CREATE node-21:7000 node-11:7000"), "OK");
+  EXPECT_EQ(story.ask(kB, "GET foo"), "old");
+}
+
+TEST(ShardLossTest, ABackupFromBeforeTheCreationDoesNotPassForTheShard) {
+  bool has_secret = false;
+  ShardScenario story({1, 1}, [&](size_t, server::Options& options) {
+    options.shard_secret = has_secret ? "secret" : "";
+  });
+  EXPECT_EQ(story.ask(kB, "SET foo old"), "OK");
+  const ShardScenario::Files early = back_up(story, kB);
+  has_secret = true;
+  for (const size_t site : {kA, kB}) story.set_secret(site, "secret");
+  story.create();
+  story.restart_with(kB, early);
+  EXPECT_THAT(story.await(kB, "GET foo", "-CLUSTERDOWN"), HasSubstr("not its data"));
+  EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("or was restored"));
+}
+
+TEST(ShardLossTest, AMovedDirectoryAndAWipedFollowerAreNoLoss) {
+  ShardScenario story({3, 1});
+  story.create();
+  EXPECT_EQ(story.ask(kA, "SET bar 1"), "OK");
+  EXPECT_EQ(story.ask(kB, "SET foo 2"), "OK");
+  story.node(kB).crash();
+  story.restart_with(kB, story.copy_files(kB, "data"));
+  EXPECT_EQ(story.ask(kB, "GET foo"), "2");
+
+  SimulatedNode& follower = *story.site(kA).nodes().at(story.node(kA).leads() ? 1 : 0);
+  follower.crash();
+  follower.wipe();
+  follower.start();
+  ASSERT_TRUE(story.federation().run_until([&] { return follower.loaded(); }, 5'000'000, 0));
+  EXPECT_EQ(RegionClient(story.federation(), follower.id()).ask("INCR bar"), "2");
+}
+
+TEST(ShardLossTest, AStandaloneShardKeepsItsAddressWithoutTheOptionPeers) {
+  bool forgets = false;
+  ShardScenario story({1, 1}, [&](size_t, server::Options& options) {
+    if (forgets) options.peers.clear();
+  });
+  story.create();
+  forgets = true;
+  story.fail_over(kB);
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kA, "GET foo"), story.moved_to_b());
+}
+
+}  // namespace
+}  // namespace kvorum::simulation

@@ -1,0 +1,203 @@
+#include "tests/simulation/shards/shard_simulation.h"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <utility>
+
+#include "tests/simulation/regions/region_nemesis.h"
+#include "tests/simulation/shards/broadcast_clients.h"
+#include "tests/simulation/shards/shard_sites.h"
+#include "tests/simulation/shards/slot_clients.h"
+
+namespace kvorum::simulation {
+
+namespace {
+
+RegionPlan draw_shard_plan(uint64_t seed) {
+  RegionPlan plan = RegionPlan::draw(seed);
+  Random random(seed);
+  for (SitePlan& site : plan.sites)
+    site = {.nodes = random.one_in(3) ? 1 : 3, .distance_us = site.distance_us / 8};
+  return plan;
+}
+
+class ShardSimulation {
+ public:
+  ShardSimulation(uint64_t seed, bool print) : federation_(draw_shard_plan(seed), print) {}
+
+  Result run() {
+    for (Site& site : federation_.sites()) {
+      configure_as_shard(site);
+      site.start();
+    }
+    strike_and_heal();
+    if (!world_.verdict.failed()) finish_deployment();
+    clients_.finish();
+    await([&] { return clients_.finished(); }, "a slot is not served");
+    // A link to a machine that has lost power ends only by its timeout.
+    federation_.run_for(1000 * federation_.plan().region_timeout_ms);
+    await([&] { return maps_agree(); }, "the maps differ, or a link is missing");
+    if (!world_.verdict.failed()) broadcasts_.demand_delivery();
+    Result result;
+    clients_.judge(result);
+    for (const Site& site : federation_.sites()) result.records += site.committed().lsn.value();
+    result.failure = world_.verdict.text();
+    result.trace_hash = world_.trace.hash();
+    result.virtual_us = world_.now_us();
+    result.events = world_.queue.executed();
+    result.met = federation_.met();
+    return result;
+  }
+
+ private:
+  struct Step {
+    size_t site;
+    Words words;
+  };
+  // Repeats each step until it gets OK.
+  struct Operator {
+    RequestLine& line;
+    std::deque<Step> steps;
+  };
+
+  std::string any_address(size_t site) {
+    return address_of(federation_.site(site).any_node(world_.random).id());
+  }
+
+  // Each call lists the founders in another order, and so asks for other slots.
+  void add_steps(std::deque<Step>& steps, bool detaches) {
+    const size_t sites = federation_.sites().size(), first = world_.random.below(founders_);
+    for (size_t site = 0; detaches && site < sites; ++site)
+      steps.push_back({site, {"SHARD", "DETACH"}});
+    steps.push_back({world_.random.below(founders_), {"SHARD", "CREATE"}});
+    for (size_t i = 0; i < founders_; ++i)
+      steps.back().words.push_back(any_address((first + i) % founders_));
+    for (size_t site = founders_; site < sites; ++site)
+      steps.push_back({world_.random.below(site), {"SHARD", "ADD", any_address(site)}});
+  }
+
+  void operate(Operator& who) {
+    if (healed_ || who.steps.empty()) return;
+    const Step& step = who.steps.front();
+    has_detached_ |= step.words[1] == "DETACH";
+    who.line.open(federation_.site(step.site).any_node(world_.random).id());
+    who.line.ask(step.words, [this, &who](const resp::Reply* reply) {
+      const std::string text = reply_text(reply);
+      const bool unreachable = text.starts_with("-ERR no link") || text.ends_with("write its log");
+      // A command that was given up may still run, so after a DETACH any other can fail.
+      if (fate_of(reply) == Fate::kFailed && !unreachable && !has_detached_)
+        world_.fail("SHARD ", who.steps.front().words[1], " gets ", text);
+      if (text.ends_with("to finish it")) federation_.count("interrupted SHARD command");
+      if (text == "OK") {
+        federation_.count("SHARD " + who.steps.front().words[1]);
+        who.steps.pop_front();
+      }
+      world_.queue.after(world_.random.between(0, 50'000), [this, &who] { operate(who); });
+    });
+  }
+
+  void strike_and_heal() {
+    for (const char* name :
+         {"interrupted SHARD command", "SHARD ADD", "SHARD DETACH", "redirection"})
+      federation_.count(name, 0);
+    await([&] { return std::ranges::all_of(federation_.sites(), &Site::leader); },
+          "a cluster has no leader");
+    for (int64_t left = world_.random.between(1, 2); left > 0; --left) {
+      operators_.push_back({federation_.connect(endpoint_of(0, 1), /*patience_us=*/5'000'000), {}});
+      Operator& who = operators_.back();
+      add_steps(who.steps, /*detaches=*/false);
+      while (operators_.size() == 1 && world_.random.one_in(3))
+        add_steps(who.steps, /*detaches=*/true);
+      world_.queue.after(begin_us_ + world_.random.between(0, 30'000),
+                         [this, &who] { operate(who); });
+    }
+    clients_.start();
+    broadcasts_.start();
+    nemesis_.start();
+    federation_.run_until([&] { return !has_single_owners(); },
+                          begin_us_ + world_.parameters.duration_us);
+    nemesis_.heal();
+    healed_ = true;
+  }
+
+  void finish_deployment() {
+    federation_.run_for(4'000'000);  // commands that were under way end
+    std::deque<Step> steps;
+    add_steps(steps, has_detached_);
+    for (const Step& step : steps) {
+      const auto reply = federation_.insist(federation_.site(step.site), step.words);
+      const std::string text = reply_text(reply.has_value() ? &*reply : nullptr);
+      if (text != "OK")
+        return world_.fail("healed, and still SHARD ", step.words[1], " gets ", text);
+    }
+  }
+
+  void await(const std::function<bool()>& condition, std::string_view otherwise) {
+    if (federation_.run_until([&] { return has_single_owners() && condition(); },
+                              world_.parameters.heal_us))
+      return;
+    world_.fail("without faults, ", otherwise);
+  }
+
+  // No slot moves, so no two shards may ever have committed that they own the same one.
+  bool has_single_owners() {
+    storage::SlotSet taken;
+    for (const Site& site : federation_.sites()) {
+      storage::SlotSet& owned = ever_owned_[site.index()];
+      for (const auto& machine : site.nodes()) {
+        const storage::ShardMap* const map = shard_map_at(*machine);
+        if (map == nullptr || machine->node()->log().applied() > machine->node()->log().commit())
+          continue;
+        if (map->stopped()) world_.fail("node ", machine->id(), " takes its shard for stopped");
+        owned |= map->slots_of(map->self);
+      }
+      if ((taken & owned).any()) world_.fail("two shards own ", storage::name_slots(taken & owned));
+      taken |= owned;
+    }
+    return !world_.verdict.failed();
+  }
+
+  bool knows(SimulatedNode& machine, const Site& other) {
+    const storage::ShardMap* const map = shard_map_at(machine);
+    const storage::ShardMap* const theirs =
+        other.leader() != nullptr ? shard_map_at(*other.leader()) : nullptr;
+    if (map == nullptr || theirs == nullptr || map->deployment != theirs->deployment) return false;
+    const storage::ShardId& id = theirs->shards[theirs->self].id;
+    const std::optional<uint16_t> index = map->index_of(id);
+    if (!index.has_value() || map->slots_of(*index) != theirs->slots_of(theirs->self)) return false;
+    if (*index == map->self) return true;
+    server::ShardLeader* const leader = server::shards_of(*machine.node()).leader();
+    return map->shards[*index].leader_address() == address_of(other.leader()->id()) &&
+           (leader == nullptr || leader->links().to_shard(id, map->deployment) != nullptr);
+  }
+
+  bool maps_agree() {
+    for (const Site& site : federation_.sites()) {
+      for (const auto& machine : site.nodes()) {
+        const auto is_known = [&](const Site& other) { return knows(*machine, other); };
+        if (!std::ranges::all_of(federation_.sites(), is_known)) return false;
+      }
+    }
+    return true;
+  }
+
+  Federation federation_;
+  World& world_ = federation_.world();
+  // The other sites are added.
+  const size_t founders_ = 2 + world_.random.below(federation_.sites().size() - 1);
+  const int64_t begin_us_ =
+      world_.random.between(0, 1'000'000);  // of the operators, after the faults
+  RegionNemesis nemesis_{federation_};
+  SlotClients clients_{federation_};
+  BroadcastClients broadcasts_{federation_};
+  std::deque<Operator> operators_;
+  std::map<size_t, storage::SlotSet> ever_owned_;  // by site
+  bool has_detached_ = false, healed_ = false;
+};
+
+}  // namespace
+
+Result simulate_shards(uint64_t seed, bool print) { return ShardSimulation(seed, print).run(); }
+
+}  // namespace kvorum::simulation

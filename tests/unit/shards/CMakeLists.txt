@@ -1,0 +1,1 @@
+kvorum_test(shards_test unit kvorum_shard_data kvorum_test_support)
