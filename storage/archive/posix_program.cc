@@ -14,10 +14,30 @@
 #include <csignal>
 #include <system_error>
 
+#include "base/sanitizers.h"
 #include "base/text.h"
+
+// Of ThreadSanitizer's runtime.
+// NOLINTBEGIN(bugprone-reserved-identifier,readability-identifier-naming)
+extern "C" void AnnotateIgnoreWritesBegin(const char* file, int line);
+extern "C" void AnnotateIgnoreWritesEnd(const char* file, int line);
+extern "C" void __sanitizer_syscall_pre_impl_close(long descriptor);
+// NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming)
 
 namespace kvorum::storage {
 namespace {
+
+// ThreadSanitizer sees neither memfd_create() nor libuv's close(). Unless it is told, it takes the
+// file for the socket that had this number before, and reports a race with the loop.
+int open_file_in_memory() {
+  const int descriptor = ::memfd_create("input", MFD_CLOEXEC);
+  if constexpr (base::kThreadSanitizer) {
+    AnnotateIgnoreWritesBegin(__FILE__, __LINE__);
+    __sanitizer_syscall_pre_impl_close(descriptor);
+    AnnotateIgnoreWritesEnd(__FILE__, __LINE__);
+  }
+  return descriptor;
+}
 
 constexpr int kCancelCheckMs = 20;
 constexpr size_t kKeptErrorBytes = 8 << 10;
@@ -94,8 +114,8 @@ class ChildProgram {
   // These two return an error number, or 0.
   int open_input() {
     const bool given = !call_.input_path.empty();
-    theirs_[0] = given ? ::open(call_.input_path.c_str(), O_RDONLY | O_CLOEXEC)
-                       : ::memfd_create("input", MFD_CLOEXEC);
+    theirs_[0] =
+        given ? ::open(call_.input_path.c_str(), O_RDONLY | O_CLOEXEC) : open_file_in_memory();
     if (theirs_[0] < 0) return errno;
     for (size_t done = 0; !given && done < call_.input.size();) {
       const ssize_t written = ::pwrite(theirs_[0], call_.input.data() + done,

@@ -22,10 +22,14 @@ class UnderLoad(ContainerTest):
     def test_a_full_cache_is_overwritten_during_snapshots_and_dumps(self):
         self.make_nodes(3, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory-policy", "allkeys-lru")
         self.run_first(3)
+        written = 60_000_000
+        if SANITIZED:  # each dump takes many times as long, and memory is not measured
+            written //= 10
+            self.nodes[0].ask("CONFIG", "SET", "maxmemory", "4mb")
         for node, size in zip(self.nodes, (1000, 10_000, 100_000)):
             load = self.enterContext(subprocess.Popen(
                 ["redis-benchmark", "-p", str(node.port), "-a", "first", "-t", "set", "-c", "20",
-                 "-P", "2", "-r", "100000000", "-d", str(size), "-n", str(60_000_000 // size)],
+                 "-P", "2", "-r", "100000000", "-d", str(size), "-n", str(written // size)],
                 stdout=subprocess.DEVNULL))
             while load.returncode is None:
                 for each in self.nodes:
