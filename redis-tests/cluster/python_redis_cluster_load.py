@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""redis-py's client for Redis Cluster adds 0, 1, 2 ... to a set for as long as its input is open.
+"""redis-py's client for Redis Cluster adds 0, 1, 2 ... to sets for as long as its input is open.
 
 Started by redis_cluster_test.py.
 """
@@ -14,10 +14,19 @@ import redis
 from redis.cluster import RedisCluster
 
 
-def connect(port: int) -> RedisCluster:
+def connect(options: argparse.Namespace) -> RedisCluster:
+    login = {
+        "username": "shop",
+        "password": "shop-password",
+        "ssl": True,
+        "ssl_ca_certs": f"{options.tls}/ca.crt",
+        "ssl_certfile": f"{options.tls}/client.crt",
+        "ssl_keyfile": f"{options.tls}/client.key",
+    }
     return RedisCluster(
         host="127.0.0.1",
-        port=port,
+        port=options.port,
+        **(login if options.tls else {}),
         read_from_replicas=True,
         # Version 7.4 does not pause after a refused connection, so an election takes many attempts.
         cluster_error_retry_attempts=5000 if redis.VERSION >= (7,) else 50,
@@ -29,20 +38,23 @@ def connect(port: int) -> RedisCluster:
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument("--port", type=int, required=True)
-    parser.add_argument("--key", required=True)
+    parser.add_argument("--key", required=True, help="one, or several with commas")
+    parser.add_argument("--tls", help="a folder of certificates; it then logs in as shop")
     options = parser.parse_args()
-    client = connect(options.port)
+    client = connect(options)
+    keys = options.key.split(",")
     answered = 0
     errors = []
     while not select.select([sys.stdin], [], [], 0)[0]:
+        key = keys[answered % len(keys)]
         try:
-            client.sadd(options.key, answered)
-            if not client.sismember(options.key, answered):
+            client.sadd(key, answered)
+            if not client.sismember(key, answered):
                 errors.append(f"{answered} was added and is not there")
             answered += 1
         except IndexError:
             # Version 4.3 keeps the old role of a promoted replica, and then finds no master.
-            client = connect(options.port)
+            client = connect(options)
         except Exception:  # pylint: disable=broad-except
             errors.append(traceback.format_exc(limit=-2, chain=False))
     print(json.dumps({"answered": answered, "errors": errors}))

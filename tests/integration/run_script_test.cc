@@ -154,6 +154,20 @@ TEST(RunScriptTest, RegionsAreSharedAndASecondStartGoesOnWithOneMore) {
   }
 }
 
+TEST(RunScriptTest, ShardsDivideTheKeysAndASecondStartGoesOn) {
+  const TemporaryDirectory directory;
+  const int port = free_ports(kNodes);
+  for (const char* count : {"1", "2"}) {
+    std::filesystem::remove(directory.file("output-1"));
+    Script script(directory, port, "1", {"--shards", "3"});
+    ASSERT_TRUE(script.serves()) << script.output();
+    EXPECT_THAT(Client::connect(port)->ask({"INCR", "foo"}),
+                testing::EndsWith("MOVED 12182 127.0.0.1:" + std::to_string(port + 2)));
+    EXPECT_EQ(Client::connect(port + 2)->ask({"INCR", "foo"}), count);
+    EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
+  }
+}
+
 TEST(RunScriptTest, LeaderlessNodesReadEachOthersWritesAtOnce) {
   const TemporaryDirectory directory;
   const int port = free_ports(kNodes);

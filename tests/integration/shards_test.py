@@ -1,0 +1,154 @@
+"""Shards as real processes. See migration_fixture.py."""
+
+import contextlib
+import os
+import shutil
+import subprocess
+import unittest
+
+from migration_fixture import (
+    READERS,
+    MigrationTest,
+    Refused,
+    Writer,
+    as_map,
+    free_port,
+    replication,
+    wait_for,
+)
+
+
+def address(node):
+    return f"127.0.0.1:{node.port}"
+
+
+def keys_at(node):
+    return {
+        key: (READERS[node.ask("TYPE", key)](node.ask, key), node.ask("PEXPIRETIME", key))
+        for key in node.ask("KEYS", "*")
+    }
+
+
+class ShardsTest(MigrationTest):
+    def candidate(self, size=1):
+        """A cluster that is ready for SHARD CREATE."""
+        cluster = self.world.add_cluster(f"cluster{len(self.world.all)}", size)
+        cluster.add_flags("--election-timeout-ms", "1000", "--shard-secret", "secret")
+        if size == 1:
+            peers = f"1={address(cluster.nodes[0])}"
+            cluster.add_flags("--cluster-id", cluster.name, "--peers", peers)
+        cluster.start()
+        cluster.leader()
+        return cluster
+
+    def create(self, *shards):
+        addresses = [address(shard.nodes[0]) for shard in shards]
+        self.assertEqual(shards[0].leader().ask("SHARD", "CREATE", *addresses), b"OK")
+
+
+class MovingIn(ShardsTest):
+    SLOTS = ((0, 5999, 16000, 16383), (6000, 9999), (10000, 15999))
+
+    def live_cluster(self):
+        masters, buses = [], [free_port() for _ in self.SLOTS]
+        for slots, bus in zip(self.SLOTS, buses, strict=True):
+            masters.append(self.peer("--cluster-enabled", "yes", "--cluster-port", str(bus)))
+            masters[-1].ask("CLUSTER", "ADDSLOTSRANGE", *slots)
+            masters[0].ask("CLUSTER", "MEET", "127.0.0.1", masters[-1].port, bus)
+        wait_for(
+            lambda: all(b"state:ok" in each.ask("CLUSTER", "INFO") for each in masters),
+            "the masters form a cluster",
+        )
+        return masters
+
+    def fill(self, masters, prefix):
+        commands = ("SET v EX 9999", "HSET f v", "ZADD 1 m", "XADD * f v", "SADD m")
+        for number, command in enumerate(commands * 10):
+            name, *rest = command.split()
+            for master in masters:
+                with contextlib.suppress(Refused):  # by all but the key's owner
+                    master.ask(name, f"{prefix}:{number}", *rest)
+
+    def test_a_live_redis_cluster_moves_in(self):
+        masters = self.live_cluster()
+        self.fill(masters, "before")
+        writer = Writer("foo", masters[2:])
+        writer.start()
+        self.addCleanup(writer.ended.set)
+        shards = [self.candidate(size) for size in (1, 1, 3)]
+        pairs = [(shard.leader(), master) for shard, master in zip(shards, masters, strict=True)]
+        for node, master in pairs:
+            self.follow(node, master)
+        self.fill(masters, "during")
+        writer.wait_for_more()
+
+        def have_all():
+            return all(
+                replication(node)["slave_repl_offset"] == replication(master)["master_repl_offset"]
+                for node, master in pairs
+            )
+
+        for master in masters:
+            master.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        wait_for(have_all, "the offsets are equal")
+        create = ["SHARD", "CREATE"]
+        for (node, _), slots in zip(pairs, self.SLOTS, strict=True):
+            node.ask("REPLICAOF", "NO", "ONE")
+            create += [address(node), "SLOTS", *slots]
+        with self.assertRaisesRegex(Refused, "which it would not own"):
+            self.create(*shards)
+        self.assertEqual(shards[2].ask(*create), b"OK")
+        for node, master in pairs:
+            self.check_same(keys_at(node), keys_at(master))
+        self.assertEqual(sum(shard.ask("DBSIZE") for shard in shards), 101)
+        self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
+
+
+class Operating(ShardsTest):
+    def test_a_cluster_that_is_restored_is_stopped_until_it_is_listed_again(self):
+        first, second = self.candidate(), self.candidate(3)
+        self.create(first, second)
+        second.ask("SET", "foo", "kept")
+        backup = self.directory / "backup"
+        second.leader().ask("BACKUP", str(backup))
+        for node in second.nodes:
+            node.kill()
+            shutil.rmtree(self.directory / node.name)
+        restore = ["restore", "--from", backup, "--to", self.directory / second.nodes[0].name]
+        subprocess.run([os.environ["KVORUM_WAL"], *restore], check=True, capture_output=True)
+        second.start()
+        with self.assertRaisesRegex(Refused, "^CLUSTERDOWN This shard was restored"):
+            second.leader().ask("GET", "foo")
+        wait_for(
+            lambda: b"was restored" in as_map(first.ask("SHARD", "LIST")[1])["error"],
+            "the other shard names the cause",
+        )
+        first.ask("SHARD", "DETACH")
+        self.create(first, second)
+        self.assertEqual(second.leader().ask("GET", "foo"), b"kept")
+
+    def test_a_shard_of_one_node_moves_to_another_node(self):
+        first, second = self.candidate(), self.candidate()
+        self.create(first, second)
+        second.ask("SET", "foo", "kept")
+        (old,), (new,) = second.nodes, self.world.add_cluster("new").nodes
+        new.command += ["--id", "2", "--cluster-id", second.name, "--shard-secret", "secret"]
+        peers = f"1={address(old)},2={address(new)}"
+        new.command += ["--peers", peers, "--cluster-secret", "another"]
+        old.ask("CONFIG", "SET", "peers", peers, "cluster-secret", "another")
+        new.start()
+        old.ask("MEMBER", "ADD", 2, address(new))
+        wait_for(lambda: as_map(first.ask("SHARD", "LIST")[1])["voters"] == 2, "it votes")
+        wait_for(lambda: old.ask("MEMBER", "REMOVE", 1), "the first node is removed")
+        wait_for(
+            lambda: as_map(first.ask("SHARD", "LIST")[1])["leader"] == address(new).encode(),
+            "the other shard knows the new leader",
+        )
+        old.kill()
+        new.stop()
+        new.start()
+        self.assertEqual(wait_for(lambda: new.ask("GET", "foo"), "it serves"), b"kept")
+
+
+if __name__ == "__main__":
+    unittest.main(buffer=True)
