@@ -43,7 +43,7 @@ std::string why_no_challenge(const LinkSetting& setting, const resp::Reply& repl
   if (text == "OK" || text.starts_with("NOAUTH") || text.starts_with("NOPERM") ||
       text.starts_with("ERR unknown command") || text.starts_with("ERR Unrecognized")) {
     return base::concat(
-        setting.in_words("it is an older build without $0s, or not kvorum: it answers "),
+        setting.with_noun("it is an older build without $0s, or not kvorum: it answers "),
         shown_answer(text));
   }
   return base::concat("it refuses: ", shown_answer(text));
@@ -76,7 +76,7 @@ void DialledAddress::tick() {
     return hurry();
   }
   if (now_us < std::max(dial_at_us_, paused_until_us_)) return;
-  if (setting_.secret().empty()) return fail(setting_.in_words("this node has no $0-secret"));
+  if (setting_.secret().empty()) return fail(setting_.with_noun("this node has no $0-secret"));
   begin(Step::kConnecting);
   socket_.dial(address_, kLinkUnitLimits);
 }
@@ -104,7 +104,7 @@ void DialledAddress::received(std::string_view bytes) {
   if (socket_.read_replies(bytes, [this](auto& reply) { take(reply); }).empty()) return;
   if (step_ == Step::kOpen) return channel_->fail("it sends something other than data");
   fail(setting_.tls() ? "it is not kvorum: its answer is not RESP"
-                      : setting_.in_words(
+                      : setting_.with_noun(
                             "its answer is not RESP: it is not kvorum, or its port needs $0-tls"));
 }
 
@@ -147,7 +147,7 @@ void DialledAddress::check_answer(resp::Arguments unit) {
                unit[2], proof_of_acceptor(setting_.protocol, secret, proof_, role, name, leader));
   };
   if (std::ranges::none_of(setting_.secrets(), proves))
-    return fail(setting_.in_words("its answer does not prove the $0-secret"));
+    return fail(setting_.with_noun("its answer does not prove the $0-secret"));
   secret_ = {};
   cluster_.clear();
   if (role == kFollower && name.empty()) return rest();  // it is loading
@@ -157,8 +157,8 @@ void DialledAddress::check_answer(resp::Arguments unit) {
   }
   setting_.events.answered(address_, name, leader);
   if (name == setting_.name) {
-    return fail(
-        base::concat(setting_.in_words("it is a node of this $0, or of another one named "), name));
+    return fail(base::concat(
+        setting_.with_noun("it is a node of this $0, or of another one named "), name));
   }
   cluster_ = name;
   trouble_.clear();
@@ -193,7 +193,7 @@ void DialledAddress::closed(std::string_view reason) {
   const bool may_need_tls = !tls && step_ == Step::kSaidHello;
   fail(base::concat(
       "it does not answer: ", shown_answer(reason),
-      may_need_tls ? setting_.in_words("; if its port takes only TLS, set $0-tls") : ""));
+      may_need_tls ? setting_.with_noun("; if its port takes only TLS, set $0-tls") : ""));
 }
 
 void DialledAddress::give_up(std::string_view reason) {

@@ -79,7 +79,7 @@ class BothWayConnections final : public LeaderConnections {
     if (!before.front().empty() && !any_withdrawn(before, setting_.secrets())) return;
     for (const auto& channel : channels()) channel->ask_for_proof();
     for (const auto& [slot, dialled] : dialled_) {
-      if (dialled->channel() == nullptr) dialled->give_up(setting_.in_words(kLinkSecretChanged));
+      if (dialled->channel() == nullptr) dialled->give_up(setting_.with_noun(kLinkSecretChanged));
     }
   }
 

@@ -117,7 +117,7 @@ void LinkAcceptor::answer(Caller& caller, std::initializer_list<std::string_view
 }
 
 void LinkAcceptor::refuse(Caller& caller, std::string_view reason) {
-  answer(caller, {link_wire::kRefused, setting_.in_words(reason)});
+  answer(caller, {link_wire::kRefused, setting_.with_noun(reason)});
   log_refusal(*caller.session, reason);
   dismiss(caller);
 }
@@ -129,7 +129,7 @@ void LinkAcceptor::log_refusal(const Session& session, std::string_view reason) 
   logged->second = now_us;
   setting_.host.log(LogLevel::kWarning,
                     base::concat("refused a ", setting_.protocol.noun, "'s link from ",
-                                 session.connection.address, ": ", setting_.in_words(reason)));
+                                 session.connection.address, ": ", setting_.with_noun(reason)));
 }
 
 void LinkAcceptor::dismiss(Caller& caller) {

@@ -39,7 +39,7 @@ class LinkAcceptor {
   void check_proof(Caller& caller, resp::Arguments unit, bool may_be_none);
   void open(Caller& caller);
   void answer(Caller& caller, std::initializer_list<std::string_view> fields) const;
-  // `reason`, here and below: as LinkSetting::in_words() takes it.
+  // `reason`, here and below: as LinkSetting::with_noun() takes it.
   void refuse(Caller& caller, std::string_view reason);
   void log_refusal(const Session& session, std::string_view reason);
   void dismiss(Caller& caller);

@@ -28,7 +28,7 @@ struct LinkSetting {
     return 1000 * std::clamp<int64_t>(timeout_ms(), 1000, 5000);
   }
   // Puts LinkProtocol::noun in the place of each $0. REQUIRES: `text` is a constant.
-  [[nodiscard]] std::string in_words(std::string_view text) const {
+  [[nodiscard]] std::string with_noun(std::string_view text) const {
     return absl::Substitute(std::string(text), std::string(protocol.noun));
   }
 

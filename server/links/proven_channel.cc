@@ -29,8 +29,7 @@ ProvenChannel::ProvenChannel(const LinkSetting& setting, link_wire::End end, std
       wrote_us_(heard_us_) {}
 
 void ProvenChannel::send(std::string message) {
-  CHECK(!message.empty() && message.size() <= setting_.protocol.max_message_bytes)
-      << message.size();
+  CHECK(!message.empty() && message.size() <= max_message_bytes_) << message.size();
   if (state_ == State::kOpen) outgoing_.add(std::move(message));
 }
 
@@ -79,7 +78,7 @@ void ProvenChannel::check_proofs(std::string_view proofs) {
         link_wire::proof_on_open_link(setting_.protocol, secret, other, nonce);
     if (!secret.empty() && proofs.find(proof) != std::string_view::npos) return;
   }
-  fail(setting_.in_words(kLinkSecretChanged));
+  fail(setting_.with_noun(kLinkSecretChanged));
 }
 
 void ProvenChannel::write_unit(std::string_view word, std::string_view field) {
@@ -123,7 +122,7 @@ void ProvenChannel::tick() {
     return fail(base::concat("it has been silent for ", timeout_ms, " ms"));
   }
   if (!nonce_.empty() && now_us - asked_us_ >= 1000 * timeout_ms)
-    return fail(setting_.in_words(kLinkSecretChanged));
+    return fail(setting_.with_noun(kLinkSecretChanged));
   const int64_t shorter_ms =
       other_timeout_ms_ == 0 ? timeout_ms : std::min(timeout_ms, other_timeout_ms_);
   if (now_us - wrote_us_ >= 1000 * shorter_ms / kHeartbeatsPerTimeout &&

@@ -63,7 +63,9 @@ class ProvenChannel final : public LinkChannel, public std::enable_shared_from_t
   const std::string address_;
   const Socket socket_;
   OutgoingMessages outgoing_;
-  IncomingMessages incoming_{setting_.protocol.max_message_bytes};
+  // A copy, as send() may be called when setting_ is gone.
+  const size_t max_message_bytes_ = setting_.protocol.max_message_bytes;
+  IncomingMessages incoming_{max_message_bytes_};
   int64_t heard_us_, wrote_us_;  // TurnClock::patience_us()
   // Each end has its own timeout, and tells the other. 0: not yet.
   int64_t own_timeout_ms_ = 0, other_timeout_ms_ = 0;

@@ -40,7 +40,8 @@ TEST_F(ShownSecrets, NoOptionIsShownUnderAnyName) {
       if (name.empty()) continue;
       const std::vector<std::string> words = {"CONFIG", "GET", std::string(name)};
       EXPECT_EQ(run(user, words), "*0\r\n") << name;
-      EXPECT_EQ(run(words) == "*0\r\n", option.section == "region") << name;
+      EXPECT_EQ(run(words) == "*0\r\n", option.section == "region" || option.section == "shard")
+          << name;
       expect_marked_secret_redacted({"CONFIG", "SET", "timeout", "0", name, kMarkedSecret});
     }
   }
