@@ -26,7 +26,7 @@ std::vector<SlotSet> wanted_slots(std::span<const ListedCluster> listed) {
                                                                : each.slots);
   }
   if (std::ranges::any_of(wanted, [](const SlotSet& slots) { return slots.any(); })) return wanted;
-  // The shards that count a lost one are still serving their slots.
+  // Do not divide evenly: a lost shard's former deployment still serves its other slots.
   const auto is_lost = [](const ListedCluster& each) {
     return each.map.has_value() && each.map->stage == ShardStage::kLost;
   };
@@ -74,7 +74,7 @@ absl::StatusOr<ShardMap> plan_anew(std::span<const ListedCluster> listed,
   }
   if (!covered.all())
     return bad_plan("no listed cluster would own ", name_slots(~covered),
-                    ": list all shards, or choose one with SLOTS");
+                    ": list all shards, or assign them with SLOTS");
   map.set_owners(owners);
   return map;
 }

@@ -212,7 +212,7 @@ Route route_of_exec(Node& node, Session& session, const Command& command,
   return session.forwarding.commands == 0 ? Route::kHere : Route::kLeader;
 }
 
-// -MOVED names a slot. With shards, it must not name just any for a command without keys.
+// With shards, a command without keys is forwarded: its -MOVED might name another shard's slot.
 bool can_redirect(Node& node, const Session& session, const Invocation& call) {
   if (!node.shard_status().routes)
     return session.settings.capability_redirect || node.appears_as_redis_cluster();

@@ -108,7 +108,7 @@ void ReplyGates::output_grew(Session& session, size_t bytes) {
 }
 
 void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
-  // Another region's link and a replica's feed limit their own output.
+  // Another cluster's link and a replica's feed limit their own output.
   if (session.state() == SessionState::kClosed || session.link != nullptr || session.is_replica)
     return;
   session.close_now();

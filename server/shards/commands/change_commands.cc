@@ -93,7 +93,7 @@ void shard_add_command(CommandContext& context) {
 // SHARD DETACH
 void shard_detach_command(CommandContext& context) {
   ShardState& state = shards_of(context.node).state();
-  if (state.map() == nullptr) return context.reply.error("ERR this cluster is no shard");
+  if (state.map() == nullptr) return context.reply.error("ERR this cluster is not a shard");
   // A stopped shard has no part in its deployment any more.
   if (storage::ShardMap map = *state.map(); !map.stopped()) {
     map.stage = storage::ShardStage::kDetached;

@@ -21,8 +21,8 @@ namespace {
 
 using storage::kHashSlots;
 
-std::string_view shard_outage(const CommandContext& context) {
-  return shards_of(context.node).state().outage();
+std::string_view key_refusal_of(const CommandContext& context) {
+  return shards_of(context.node).state().key_refusal();
 }
 
 // False if it has replied with an error.
@@ -34,8 +34,8 @@ bool emulates_redis_cluster(CommandContext& context) {
 // Empty if it has replied with an error. Clients must not go by the map of a stopped shard.
 std::vector<ShownShard> shards_for_clients(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return {};
-  if (shard_outage(context).empty()) return shown_shards(context);
-  context.reply.error(shard_outage(context));
+  if (key_refusal_of(context).empty()) return shown_shards(context);
+  context.reply.error(key_refusal_of(context));
   return {};
 }
 
@@ -133,7 +133,7 @@ void cluster_info_command(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return;
   const Cluster& cluster = cluster_of(context.node);
   // Of this shard alone: ioredis waits while the state is "fail".
-  const bool served = !cluster.outage() && !cluster.removed() && shard_outage(context).empty();
+  const bool served = !cluster.outage() && !cluster.removed() && key_refusal_of(context).empty();
   size_t nodes = cluster.membership().members.size(), with_slots = 1, own_slots = kHashSlots;
   storage::Term highest_term = cluster.term();
   if (const storage::ShardMap* const map = shards_of(context.node).state().map()) {

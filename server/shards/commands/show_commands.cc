@@ -50,8 +50,9 @@ void write_listed_shard(CommandContext& context, const ShownShard& shown, size_t
   reply_field(reply, "keys", down ? -1 : static_cast<int64_t>(figures.keys));
   reply_field(reply, "memory-bytes", down ? -1 : static_cast<int64_t>(figures.memory_bytes));
   reply_field(reply, "link", self ? "self" : down ? "down" : "up");
-  reply_field(reply, "error",
-              down ? why_down(shards, shard) : std::string(self ? shards.state().outage() : ""));
+  reply_field(
+      reply, "error",
+      down ? why_down(shards, shard) : std::string(self ? shards.state().key_refusal() : ""));
 }
 
 }  // namespace
@@ -59,7 +60,7 @@ void write_listed_shard(CommandContext& context, const ShownShard& shown, size_t
 // SHARD LIST
 void shard_list_command(CommandContext& context) {
   if (!context.node.shard_status().has_map)
-    return context.reply.error("ERR this cluster is no shard");
+    return context.reply.error("ERR this cluster is not a shard");
   const std::vector<ShownShard> all = shown_shards(context);
   if (all.empty()) return;
   context.reply.array(all.size());

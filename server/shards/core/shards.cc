@@ -72,7 +72,7 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
 
 [[gnu::noinline]] bool Shards::check_all_keys(const Session& session, const Command& command,
                                               resp::Arguments arguments, Refusal& refusal) const {
-  if (context_.status.guards) return false;
+  if (context_.status.guards) return false;  // it serves no keys: guard() refuses later
   SlotOfCall call = slot_of_call(context_.commands, session, {command, arguments});
   if (call.refusal) {
     refusal = std::move(call.refusal);
@@ -91,8 +91,8 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
 }
 
 Refusal Shards::guard(const Session& session, const Command& command, resp::Arguments arguments) {
-  if (const std::string_view outage = state_.outage(); !outage.empty())
-    return other_refusal(is_about_data(session, command) ? outage : "");
+  if (const std::string_view error = state_.key_refusal(); !error.empty())
+    return other_refusal(is_about_data(session, command) ? error : "");
   if (state_.map() != nullptr && !has_one_plain_key(session, command) &&
       slot_of_call(context_.commands, session, {command, arguments}).refusal) {
     ++counters_.would_refuse;
@@ -132,8 +132,9 @@ bool Shards::tick() {
 void Shards::report_stop() {
   const bool stopped = state_.map() != nullptr && state_.map()->stopped();
   if (std::exchange(reported_stop_, stopped) || !stopped) return;
-  context_.task.host.log(LogLevel::kError,
-                         base::concat("ALARM: this shard is stopped: ", state_.outage()));
+  const std::string_view error = state_.key_refusal();
+  context_.task.host.log(LogLevel::kError, base::concat("ALARM: this shard is stopped: ",
+                                                        error.substr(error.find(' ') + 1)));
 }
 
 // Most turns send nothing, and must not cost more with more shards.

@@ -35,9 +35,9 @@ Enrolment::~Enrolment() {
 
 void Enrolment::tick() {
   awaited_ = kThisCluster;
-  if (!ended() && parts_.keeper.may_change() && find_clusters() && have_all_report() &&
-      (request_.adds ? plan_addition() : plan_creation()) && have_all_check() &&
-      list_added_shard() && have_all_take()) {
+  if (!ended() && parts_.keeper.may_change() && find_clusters() && request_statuses() &&
+      (request_.adds ? plan_addition() : plan_creation()) && validate_plan() &&
+      list_added_shard() && install_plan()) {
     request_.result->emplace();
   }
   if (ended() || parts_.task.clock.patience_us() < deadline_us_) return;
@@ -129,14 +129,14 @@ bool Enrolment::find_clusters() {
 }
 
 // A status may be older than a SHARD DETACH that was answered just before this command.
-bool Enrolment::have_all_report() {
+bool Enrolment::request_statuses() {
   bool all = true;
   for (const ListedCluster& each : request_.listed) {
     const bool own = is_own_address(each.address);
     if (own && parts_.keeper.settled()) reported_.insert(each.shard.id);
     if (reported_.contains(each.shard.id)) continue;
     all = false;
-    if (own || !is_due(each)) continue;
+    if (own || !try_begin_send(each)) continue;
     parts_.links.to_cluster(each.shard.id)->channel->send(encode(shard_link::Question{question_}));
   }
   return all;
@@ -160,7 +160,7 @@ bool Enrolment::plan_addition() {
   const ListedCluster& added = request_.listed.front();
   const storage::ShardMap* const own = parts_.state.map();
   if (own == nullptr || own->stage != storage::ShardStage::kServing)
-    return fail("this cluster is no shard of a deployment: see SHARD CREATE");
+    return fail("this cluster is not a shard of a deployment: see SHARD CREATE");
   if (is_own_address(added.address)) return fail(base::concat(added.address, " is this cluster"));
   if (const std::string why = parts_.state.obstacle(/*of_several=*/true); !why.empty()) {
     return fail(base::concat("this cluster cannot be one of several shards: ", why));
@@ -172,8 +172,8 @@ bool Enrolment::plan_addition() {
                            &storage::ShardMember::address) == 0)
       continue;
     return fail(base::concat(added.address,
-                             " has the address of a shard. To replace that, SHARD DETACH the "
-                             "others, then list all in SHARD CREATE"));
+                             " has the address of a shard. To replace that shard, send SHARD "
+                             "DETACH to the other shards, then list all shards in SHARD CREATE"));
   }
   plan_.shards.push_back(added.shard);
   return plan_.shards.size() <= storage::kMaxShards ||
@@ -186,7 +186,7 @@ bool Enrolment::has_taken(const ListedCluster& cluster) const {
   return status_at(cluster.address)->serves_in(plan_.deployment);
 }
 
-bool Enrolment::have_all_check() {
+bool Enrolment::validate_plan() {
   bool all = true;
   for (const ListedCluster& each : request_.listed) {
     if (has_taken(each) || checked_.contains(each.shard.id)) continue;
@@ -213,7 +213,7 @@ bool Enrolment::list_added_shard() {
 
 // One at a time, by id. Two commands for the same clusters then meet at the first one, before the
 // loser has changed any.
-bool Enrolment::have_all_take() {
+bool Enrolment::install_plan() {
   const ListedCluster* next = nullptr;
   for (const ListedCluster& each : request_.listed) {
     if (!has_taken(each) && (next == nullptr || each.shard.id < next->shard.id)) next = &each;
@@ -224,7 +224,7 @@ bool Enrolment::have_all_take() {
   return false;
 }
 
-bool Enrolment::is_due(const ListedCluster& cluster) {
+bool Enrolment::try_begin_send(const ListedCluster& cluster) {
   awaited_ = cluster.address;
   const int64_t now_us = parts_.task.clock.patience_us();
   int64_t& due_us = send_again_us_.try_emplace(cluster.shard.id, now_us).first->second;
@@ -234,11 +234,11 @@ bool Enrolment::is_due(const ListedCluster& cluster) {
 }
 
 void Enrolment::offer_to(const ListedCluster& cluster, bool only_check) {
-  if (!is_due(cluster)) return;
+  if (!try_begin_send(cluster)) return;
   const shard_link::Offer offer{number_, only_check, deployment_of(cluster), plan_};
   if (!is_own_address(cluster.address)) {
     parts_.links.to_cluster(cluster.shard.id)->channel->send(shard_link::encode(offer));
-  } else if (const auto answer = parts_.keeper.consider(offer)) {
+  } else if (const auto answer = parts_.keeper.answer_offer(offer)) {
     receive(cluster.shard.id, *answer);
   }
 }

@@ -61,16 +61,16 @@ class Enrolment {
   [[nodiscard]] const shard_link::Status* status_at(const std::string& address) const;
   // --- The steps. False: it has to wait, or has ended.
   bool find_clusters();
-  bool have_all_report();
+  bool request_statuses();
   bool plan_creation();
   bool plan_addition();
-  bool have_all_check();
+  bool validate_plan();
   bool list_added_shard();
-  bool have_all_take();
+  bool install_plan();
 
   [[nodiscard]] bool has_taken(const storage::ListedCluster& cluster) const;
   // True if a message to it should be sent, or sent again.
-  bool is_due(const storage::ListedCluster& cluster);
+  bool try_begin_send(const storage::ListedCluster& cluster);
   void offer_to(const storage::ListedCluster& cluster, bool only_check);
   [[nodiscard]] std::string why_it_waits() const;
   void note_progress();

@@ -80,7 +80,7 @@ void MapKeeper::log_map(ShardMap map) {
   context_.task.changes.seal();
 }
 
-void MapKeeper::hear(const shard_link::Status& theirs) {
+void MapKeeper::merge_status(const shard_link::Status& theirs) {
   if (!theirs.map.has_value() || !theirs.map->linked()) return;
   const ShardMap* const own = state_.map();
   if (own == nullptr) {
@@ -100,7 +100,7 @@ void MapKeeper::hear(const shard_link::Status& theirs) {
   if (merged != *own) log_map(std::move(merged));
 }
 
-// One without slots gets no clients.
+// Ignores shards without slots: no client is redirected to them.
 bool MapKeeper::has_address_of_shard(const ShardMap& theirs) const {
   const Shard self = describe_cluster();
   const auto is_own = [&](const ShardMember& member) {
@@ -112,7 +112,7 @@ bool MapKeeper::has_address_of_shard(const ShardMap& theirs) const {
   });
 }
 
-std::optional<shard_link::Answer> MapKeeper::consider(const shard_link::Offer& offer) {
+std::optional<shard_link::Answer> MapKeeper::answer_offer(const shard_link::Offer& offer) {
   const ShardMap* const own = state_.map();
   const storage::RandomId deployment = own != nullptr ? own->deployment : storage::RandomId();
   shard_link::Answer answer{offer.number, {}};

@@ -14,7 +14,7 @@ namespace kvorum::server {
 
 class MapKeeper {
  public:
-  // `revision`: see storage::Shard. It outlives this, as a term may.
+  // The caller owns `revision` (storage::Shard): a MapKeeper can be recreated within one term.
   MapKeeper(const ShardContext& context, ShardState& state, uint64_t& revision)
       : context_(context), state_(state), revision_(revision) {}
 
@@ -29,9 +29,9 @@ class MapKeeper {
 
   [[nodiscard]] bool may_change() const;
   // --- Each makes at most one record. REQUIRES: may_change().
-  void hear(const shard_link::Status& theirs);
+  void merge_status(const shard_link::Status& theirs);
   // nullopt: the offer was made for an earlier state of this cluster.
-  [[nodiscard]] std::optional<shard_link::Answer> consider(const shard_link::Offer& offer);
+  [[nodiscard]] std::optional<shard_link::Answer> answer_offer(const shard_link::Offer& offer);
   // Lists a shard without slots. REQUIRES: this cluster has a map.
   void add_shard(const storage::Shard& shard);
 

@@ -54,10 +54,10 @@ void ShardLeader::enrol(EnrolmentRequest request) {
 void ShardLeader::tick() {
   const bool news = keeper_.tick();
   for (ShardLink& each : links_.all()) {
-    // In a new deployment, statuses count that were passed over before.
+    // Merge all statuses again: those of a new deployment were ignored before.
     if (news) each.told = each.merged = false;
     if (each.known() && (!each.merged || each.offer.has_value()) && keeper_.may_change())
-      follow(each);
+      handle_status_and_offer(each);
   }
   tell_status();
   const bool enrolled = enrols();
@@ -67,11 +67,11 @@ void ShardLeader::tick() {
     choose_addresses();
 }
 
-void ShardLeader::follow(ShardLink& from) {
-  if (!std::exchange(from.merged, true)) keeper_.hear(from.status);
+void ShardLeader::handle_status_and_offer(ShardLink& from) {
+  if (!std::exchange(from.merged, true)) keeper_.merge_status(from.status);
   const std::optional<shard_link::Offer> offer = std::exchange(from.offer, std::nullopt);
   if (!offer.has_value()) return;
-  if (const auto answer = keeper_.consider(*offer)) from.channel->send(encode(*answer));
+  if (const auto answer = keeper_.answer_offer(*offer)) from.channel->send(encode(*answer));
 }
 
 void ShardLeader::tell_status() {

@@ -40,13 +40,13 @@ class ShardLeader {
   ShardLinks& links() { return links_; }
   MessageRelay& relay() { return relay_; }
 
-  // --- See LeaderConnections::Events. They make no record, as they may be called inside a command.
+  // --- See LeaderConnections::Events. They make no record, as they may run inside REPLCONF.
   void received(LinkChannel& channel, std::string_view bytes);
   [[nodiscard]] bool wanted(std::string_view name) const;
   void node_answered(const std::string& address, std::string_view name, std::string_view leader);
 
  private:
-  void follow(ShardLink& from);
+  void handle_status_and_offer(ShardLink& from);
   void tell_status();
   void choose_addresses();
 

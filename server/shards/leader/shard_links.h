@@ -1,5 +1,5 @@
 // A leader's open links, and what the other end of each has said last. Any cluster with the secret
-// may have one, as SHARD CREATE has to ask clusters that are no shards yet. Both ends dial, so
+// may have one, as SHARD CREATE has to ask clusters that are not shards yet. Both ends dial, so
 // there may be several links to one cluster. Belongs to the loop.
 #pragma once
 

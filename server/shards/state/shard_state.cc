@@ -32,7 +32,7 @@ void ShardState::refresh() {
   }
   if (!map_.has_value()) {
     context_.status = {.guards = !task.options.shard_secret.empty()};
-    context_.status.routes = !outage().empty();
+    context_.status.routes = !key_refusal().empty();
     return;
   }
   const ShardStage stage = is_restored(*map_) ? ShardStage::kRestored : stored_stage_;
@@ -58,7 +58,7 @@ void ShardState::store(const std::optional<ShardMap>& map) {
   refresh();
 }
 
-std::string_view ShardState::outage() const {
+std::string_view ShardState::key_refusal() const {
   if (!map_.has_value()) {
     const TaskContext& task = context_.task;
     if (context_.status.guards && !task.log.started())
@@ -66,7 +66,7 @@ std::string_view ShardState::outage() const {
     // It may be a wiped shard, and would take writes for every slot.
     const bool waits = context_.status.guards && task.keyspace().keys_of_clients() == 0 &&
                        !task.changes.migration().follows_source();
-    return waits ? "CLUSTERDOWN This cluster has shard-secret, and is no shard yet: see SHARD "
+    return waits ? "CLUSTERDOWN This cluster has shard-secret, and is not a shard yet: see SHARD "
                    "CREATE and SHARD ADD"
                  : "";
   }
@@ -81,7 +81,8 @@ std::string_view ShardState::outage() const {
       return "CLUSTERDOWN This shard has old data: another one owns its slots now";
     case ShardStage::kLost:
       return "CLUSTERDOWN This cluster has the address of a shard, but not its data. To replace "
-             "that shard, SHARD DETACH the others, then list all in SHARD CREATE";
+             "that shard, send SHARD DETACH to the other shards, then list all shards in SHARD "
+             "CREATE";
   }
   return {};
 }
@@ -98,7 +99,7 @@ std::string ShardState::address_of(const replication::Member& member) const {
       return peer->address;
   }
   if (!map_.has_value()) return {};
-  // The option may have been set only until a restart.
+  // `peers` may have come from CONFIG SET, and been lost at a restart.
   const storage::ShardMember& as_it_joined = map_->shards[map_->self].members.front();
   return as_it_joined.id == member.id ? as_it_joined.address : "";
 }

@@ -20,13 +20,13 @@ class ShardState {
   // Puts the map into the open record; nullopt removes it. REQUIRES: this node leads.
   void store(const std::optional<storage::ShardMap>& map);
 
-  // Null: this cluster is no shard.
+  // Null: this cluster is not a shard.
   [[nodiscard]] const storage::ShardMap* map() const { return map_.has_value() ? &*map_ : nullptr; }
   // Rises with each change of map().
   [[nodiscard]] uint64_t changes() const { return changes_; }
   [[nodiscard]] bool owns(size_t slot) const { return own_slots_[slot]; }
   // The error for all commands on keys; empty: keys are served.
-  [[nodiscard]] std::string_view outage() const;
+  [[nodiscard]] std::string_view key_refusal() const;
 
   // --- REQUIRES: the cluster has started.
   // The value that ShardMap::only_instance should have.

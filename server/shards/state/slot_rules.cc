@@ -88,7 +88,7 @@ SlotOfCall slot_of_call(const CommandLookup& commands, const Session& session,
   SlotOfCall found;
   // It has chosen that database before there were several shards.
   if (session.database != 0 && is_about_data(session, call.command)) {
-    found.refusal.reason = "ERR Shards have only database 0: SELECT it";
+    found.refusal.reason = "ERR Shards have only database 0: send SELECT 0";
     return found;
   }
   bool has_request_id = false;

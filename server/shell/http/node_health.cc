@@ -66,8 +66,8 @@ std::string_view why_state_is_not_ready(Node& node) {
   if (cluster.removed()) return "no longer a member";
   if (!node.access().users().known()) return "loading";
   if (const std::string_view why = why_region_is_not_ready(node); !why.empty()) return why;
-  if (!shards_of(node).state().outage().empty()) {
-    return node.shard_status().has_map ? "its shard is stopped" : "it is no shard yet";
+  if (!shards_of(node).state().key_refusal().empty()) {
+    return node.shard_status().has_map ? "its shard is stopped" : "it is not a shard yet";
   }
   // The only voter still serves reads, and there is no other node to send clients to.
   if (node.log().disk().full()) return cluster.leads_alone() ? "" : "the disk is full";

@@ -179,5 +179,25 @@ TEST(ShardCommandTest, ARedirectingFollowerForwardsWritesWithoutAKey) {
   EXPECT_EQ(story.ask(kB, "FLUSHALL"), "OK");
 }
 
+TEST(ShardCommandTest, AMessageThatTwoLeadersPassOnArrivesOnce) {
+  ShardScenario story({3, 1});
+  story.create();
+  RegionClient publisher = story.client(kA), subscriber = story.client(kB);
+  subscriber.ask("HELLO 3");
+  subscriber.ask("SUBSCRIBE news");
+  // The leader gets the command, but its reply is lost.
+  const Endpoint leader = story.site(kA).leader()->id();
+  for (const auto& node : story.site(kA).nodes())
+    story.federation().cut(leader, node->id(), Federation::kForEver);
+  publisher.send({"PUBLISH", "news", "x"});
+  story.run_ms(50);
+  story.site(kA).leader()->crash();
+  EXPECT_EQ(publisher.answer(), "0");
+  story.run_ms(500);
+  // This client takes a push for the next reply.
+  EXPECT_NE(subscriber.ask("PING"), "PONG");
+  EXPECT_EQ(subscriber.ask("PING"), "PONG");
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

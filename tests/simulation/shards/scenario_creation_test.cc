@@ -22,7 +22,7 @@ TEST(ShardCreationTest, AMistakeIsNamedAndChangesNothing) {
     EXPECT_THAT(story.ask(kA, "SHARD CREATE " + list), HasSubstr(error));
   }
   for (const size_t site : {kA, kB})
-    EXPECT_THAT(story.ask(site, "GET bar"), HasSubstr("is no shard yet"));
+    EXPECT_THAT(story.ask(site, "GET bar"), HasSubstr("is not a shard yet"));
   EXPECT_EQ(
       story.ask(kA, "SHARD CREATE node-12:7000 SLOTS 0 9 20 20 node-21:7000 slots 10 19 21 16383"),
       "OK");
