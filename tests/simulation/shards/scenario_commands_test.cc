@@ -199,5 +199,36 @@ TEST(ShardCommandTest, AMessageThatTwoLeadersPassOnArrivesOnce) {
   EXPECT_EQ(subscriber.ask("PING"), "PONG");
 }
 
+TEST(ShardCommandTest, AMessageOfAnUncommittedWriteReachesNoOtherShard) {
+  ShardScenario story({3, 1});
+  story.create();
+  RegionClient publisher = story.at_leader(kA), subscriber = story.client(kB);
+  subscriber.ask("HELLO 3");
+  subscriber.ask("SUBSCRIBE news");
+  SimulatedNode& leader = *story.site(kA).leader();
+  for (const auto& node : story.site(kA).nodes())
+    story.federation().cut(leader.id(), node->id(), Federation::kForEver);
+  publisher.send({"EVAL", "redis.call('SET', 'bar', 1) redis.call('PUBLISH', 'news', 'x')", "0"});
+  story.run_ms(100);
+  ASSERT_NE(leader.node()->keyspace().find(0, "bar"), nullptr);
+  EXPECT_EQ(subscriber.ask("PING"), "PONG");  // a push would come first
+}
+
+TEST(ShardCommandTest, AnotherShardIsShownUnderItsOwnNames) {
+  ShardScenario story({1, 3});
+  story.create();
+  const std::string leader = story.at_leader(kB).ask("CLUSTER MYID");
+  const std::string follower = story.ask(kB, "CLUSTER MYID");
+  EXPECT_THAT(story.ask(kA, "SHARD LIST"), HasSubstr("id " + story.ask(kB, "CLUSTER MYSHARDID")));
+  EXPECT_THAT(story.ask(kA, "CLUSTER SHARDS"), HasSubstr("[8192 16383] nodes [[id " + leader));
+  EXPECT_THAT(story.ask(kA, "CLUSTER REPLICAS " + leader), HasSubstr(follower));
+  EXPECT_THAT(story.ask(kA, "CLUSTER REPLICAS " + follower), HasSubstr("not a master"));
+  EXPECT_EQ(story.ask(kA, "CLUSTER REPLICAS x"), "-ERR Unknown node x");
+  EXPECT_EQ(story.ask(kA, "CLUSTER COUNTKEYSINSLOT 16384"), "-ERR Invalid slot");
+  EXPECT_THAT(story.ask(kA, "CLUSTER GETKEYSINSLOT -1 1"), StartsWith("-ERR Invalid slot"));
+  EXPECT_THAT(story.ask(kA, "CLUSTER ADDSLOTS 1"), HasSubstr("SHARD CREATE"));
+  EXPECT_THAT(story.ask(kA, "CLUSTER MEET host 1"), HasSubstr("SHARD ADD"));
+}
+
 }  // namespace
 }  // namespace kvorum::simulation
