@@ -143,16 +143,17 @@ class LargeKeys(Dumps):
     """Each key has 40 MB or more in a snapshot."""
 
     MOST_MORE_BYTES = 20 << 20
-    LONG = b"y" * (48 << 20)
+    LONG = b"y" * ((4 if SANITIZED else 48) << 20)  # under a sanitizer memory is not measured
 
     def peak_of_server(self, node):
         status = Path(f"/proc/{node.process.pid}/status").read_text()
         return int(re.search(r"VmHWM:\s*(\d+)", status)[1]) << 10
 
-    def growth(self, node, action):
+    def growth(self, node, *words):
         Path(f"/proc/{node.process.pid}/clear_refs").write_text("5")  # resets the peak
         before = self.peak_of_server(node)
-        action()
+        subprocess.run(["redis-cli", "-e", "-p", str(node.port), *words],
+                       check=True, capture_output=True, timeout=120)
         return self.peak_of_server(node) - before
 
     def peak_of_tool(self, *words):
@@ -175,12 +176,10 @@ class LargeKeys(Dumps):
         restore_peak = self.peak_of_tool("restore", "--from", self.root / node.name,
                                          "--to", self.root / "restored")
         export_peak = self.peak_of_tool("export", self.root / node.name, export)
-        snapshot = self.growth(node, lambda: node.ask("SAVE"))
+        snapshot = self.growth(node, "SAVE")
         node.ask("CONFIG", "SET", "write-dump", "yes")
-        save = self.growth(node, lambda: node.ask("SAVE"))
-        sync = self.growth(node, lambda: subprocess.run(
-            ["redis-cli", "-p", str(node.port), "--rdb", copy],
-            check=True, capture_output=True, timeout=120))
+        save = self.growth(node, "SAVE")
+        sync = self.growth(node, "--rdb", copy)
         # A sanitizer keeps freed memory.
         if not SANITIZED:
             self.assertLess(max(save, sync), snapshot + self.MOST_MORE_BYTES)
