@@ -119,11 +119,12 @@ class PendingOrder {
 
   PendingOrder(ByteRange rows, size_t longest_consumer, bool keeps_released)
       : rows_(rows), keeps_released_(keeps_released) {
-    constexpr uint64_t kMinBytes = uint64_t{1} << 20, kDivisor = 8, kMinKeys = 16;
+    constexpr uint64_t kMinBytes = uint64_t{6} << 20, kDivisor = 8, kMinKeys = 16;
     const uint64_t bytes = std::max(kMinBytes, rows.size() / kDivisor);
     if (rows.in_memory()) return;
     max_keys_ = std::max(kMinKeys, bytes / (sizeof(Key) + longest_consumer));
-    if (rows.size() > kMinBytes) batch_.reserve(max_keys_);
+    // Growing would copy a full batch. A row is longer than its ID.
+    batch_.reserve(std::min(max_keys_, rows.size() / sizeof(StreamId)));
   }
 
   // Writes how many keys are in this range, and their IDs. REQUIRES: it is above earlier ranges.
