@@ -245,7 +245,7 @@ bool ClusterAdapter::fan_out(Session& publisher, std::string_view channel, std::
                              Position record, uint32_t number) {
   const MessageId id = publisher.publisher.message_id;
   ++publisher.publisher.message_id.index;
-  if (node_.shard_status().routes) node_.shards().pass_on(channel, message, id, record.lsn);
+  if (node_.shard_status().checks_slots) node_.shards().pass_on(channel, message, id, record.lsn);
   if (cluster_.started() && !cluster_.links().empty()) {
     publisher.publisher.has_published = true;
     const Position place = number != 0        ? record

@@ -57,9 +57,11 @@ WaiterOutcome BlockedCommands::run_again(Session& session) {
   const Blocked& wait = *session.waits_for;
   const Command& command = *wait.command;
   const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
-  if (is_held(node_, session, command, arguments)) return WaiterOutcome::kNobody;
+  const Refusal of_place = dispatch_.refusal_of_place(session, command, arguments);
+  // If its keys have moved, nothing would wake it after the hold.
+  if (!of_place && is_held(node_, session, command, arguments)) return WaiterOutcome::kNobody;
   Refusal refusal = other_refusal(check_rights(node_, session, command, arguments));
-  if (!refusal) refusal = dispatch_.refusal_of_place(session, command, arguments);
+  if (!refusal) refusal = of_place;
   if (refusal) {
     waits_.try_again(session, [&] { dispatch_.refuse(session, &command, refusal); });
     take_back_call(session, command);  // it counts as rejected

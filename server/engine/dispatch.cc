@@ -186,8 +186,11 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
                                                                 resp::Arguments arguments,
                                                                 Refusal& refusal) {
   // First, so that a full or paused shard still redirects.
-  if (node_.shard_status().routes &&
+  if (node_.shard_status().checks_slots &&
       node_.shards().is_misplaced(session, command, arguments, refusal)) {
+    // Several client libraries do not retry after -TRYAGAIN.
+    if (refusal.kind == RefusalKind::kTryAgain && node_.shard_status().awaits_slots)
+      return come_again(session);
     return refuse_after_forwarded(session, command, refusal);
   }
   if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, command)) {
@@ -221,7 +224,7 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   if (node_.region_status().active || expects_regions(session)) [[unlikely]] {
     if (const auto waits = place_in_region(session, command, arguments)) return waits;
   }
-  if (node_.shard_status().guards) [[unlikely]] {
+  if (node_.shard_status().alone_or_stopped) [[unlikely]] {
     if (const auto refused = place_in_shard(session, command, arguments)) return refused;
   }
   if ((command.flags & ExpiryPiles::kMayMeetPile) &&
@@ -350,7 +353,7 @@ Refusal Dispatch::refusal_of_place(const Session& session, const Command& comman
   if (node_.region_status().active) return node_.regions().refusal(session, command, arguments);
   Refusal refusal;
   const bool checked_by_exec = session.inside.transaction && !session.inside.script;
-  if (node_.shard_status().routes && !checked_by_exec)
+  if (node_.shard_status().checks_slots && !checked_by_exec)
     node_.shards().is_misplaced(session, command, arguments, refusal);
   return refusal;
 }
@@ -358,9 +361,8 @@ Refusal Dispatch::refusal_of_place(const Session& session, const Command& comman
 void Dispatch::call_inside(CommandContext& context) {
   const Refusal refusal = refusal_of_place(context.session, context.command, context.arguments);
   if (!refusal) return call(context);
-  error_inside_ = refusal.text();
-  context.reply.error(error_inside_);
-  context.keys.refuse(error_inside_);
+  context.reply.error(refusal.text());
+  context.keys.refuse(refusal.text());
 }
 
 void Dispatch::call_if_allowed(CommandContext& context) {

@@ -116,8 +116,7 @@ class Dispatch {
   Monitors& monitors_;
   Tracking& tracking_;
   BlockedCommands blocked_;
-  std::string error_inside_;  // KeyAccess::refuse() keeps only a view
-  int running_calls_ = 0;     // more than one inside EXEC or a script
+  int running_calls_ = 0;  // more than one inside EXEC or a script
   bool options_ask_for_regions_ = false;
 };
 

@@ -64,6 +64,11 @@ constexpr HoldRule kHoldRules[] = {
      }},
     // Inside MULTI a command is only queued.
     {Verdict::kRun, [](const Attempt& a) { return a.session.multi.open && !a.is(kExec); }},
+    // Reads wait too, as they can expire keys.
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return a.node.shard_status().paused && is_about_data(a.session, a.command);
+     }},
     // A script might never end.
     {Verdict::kHold, [](const Attempt& a) { return stopping(a) && a.does(kScript); }},
     {Verdict::kHold,

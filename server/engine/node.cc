@@ -154,7 +154,11 @@ std::unique_ptr<RecordApplier> Node::make_applier() {
           [this](const storage::RecordView& record) {
             cluster_interface_->command_applied(record);
           },
-      .users_changed = [this] { access_->refresh(); }};
+      .visibility_changed =
+          [this] {
+            if (shards_ != nullptr) shards_->keyspace_changed();
+            access_->refresh();
+          }};
   return std::make_unique<RecordApplier>(std::move(events));
 }
 
@@ -395,6 +399,7 @@ bool Node::may_write(WriteNeed need) {
   const bool awaits_commit =
       cluster.changes_write_rules || log_.waiting_bytes() > options_.values().max_uncommitted_bytes;
   const bool paused = (migration_status().holds_writes && !need.of_migrate) ||
+                      (shard_status().paused && !need.of_arriving_slots) ||
                       (awaits_commit && !need.despite_uncommitted) ||
                       client_pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone;
   if (paused && !need.despite_pause) return false;

@@ -171,7 +171,7 @@ class Node {
 
   // --- The other shards. REQUIRES, for the first: NodeParts::make_shards was given.
   ShardInterface& shards() { return *shards_; }
-  ShardStatus& shard_status() { return shard_status_; }
+  ShardStatus& shard_status() { return keys_.changes().shards(); }
 
   // --- Sources and replicas. REQUIRES, for the first: NodeParts::make_migration was given.
   LoopParticipant& migration() { return *migration_; }
@@ -191,7 +191,7 @@ class Node {
   // What INFO replication, ROLE and HELLO tell clients.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }
   bool appears_as_redis_cluster() const {
-    return options_.values().emulate_redis_cluster || shard_status_.routes;
+    return options_.values().emulate_redis_cluster || keys_.changes().shards().checks_slots;
   }
   // Its line of CLIENT LIST.
   std::string describe_client(const Session& session) const {
@@ -236,7 +236,6 @@ class Node {
   const std::unique_ptr<SlowLog> slow_log_;
   LatencyMonitor latency_;
   ClusterHandle cluster_handle_;
-  ShardStatus shard_status_;
   const std::unique_ptr<TaskContext> tasks_;
   const std::unique_ptr<SpareTime> spare_time_;
   const std::unique_ptr<ActiveExpiry> active_expiry_;

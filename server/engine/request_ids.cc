@@ -10,8 +10,9 @@
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/key_waiters.h"
+#include "server/engine/session/named_keys.h"
 #include "server/engine/session/script_interface.h"
-#include "storage/disk/byte_order.h"
+#include "server/engine/stored_request.h"
 #include "storage/values/digest.h"
 
 namespace kvorum::server {
@@ -21,19 +22,13 @@ using storage::kSystemDatabase;
 namespace {
 
 constexpr size_t kMaxRequestIdBytes = 256;
-constexpr std::string_view kRequestKeyPrefix = "request:";
-// A stored value: the fingerprint, the version of RESP, the reply.
-constexpr size_t kStoredProtocolAt = sizeof(uint64_t);
-constexpr size_t kStoredReplyAt = kStoredProtocolAt + 1;
 constexpr uint64_t kMaxStoredRequestBytes = 512 << 20;  // as any string
 
-// Empty if the id is not valid. Each user has ids of its own: nobody gets another one's reply.
+// Empty if the id is not valid.
 std::string key_of_request(const Session& session, std::string_view id) {
   if (id.empty() || id.size() > kMaxRequestIdBytes) return {};
   const std::string_view user = user_name_of(session);
-  return user == kDefaultUser
-             ? base::concat(kRequestKeyPrefix, id)
-             : base::concat("request ", user, " ", session.login.account->id(), " ", id);
+  return encode(RequestKey{user, user == kDefaultUser ? 0 : session.login.account->id(), id});
 }
 
 // Clients remove the cause of these errors, and then send the same request again.
@@ -112,6 +107,11 @@ void IdentifiedRequest::hash(std::string_view bytes) {
 
 void IdentifiedRequest::add(const Invocation& invocation) {
   const auto& [command, arguments] = invocation;
+  if (context_.node.shard_status().checks_slots) {
+    for_each_key(command, arguments, [&](std::string_view key) {
+      if (!slot_.has_value()) slot_ = static_cast<uint16_t>(storage::hash_slot(key));
+    });
+  }
   fingerprint_ += arguments.size();
   // Followers and client libraries turn EVALSHA into EVAL.
   using namespace command_flag;
@@ -135,17 +135,16 @@ bool IdentifiedRequest::answer_retry() {
   const storage::Entry* entry = context_.node.keyspace().find(kSystemDatabase, key_);
   if (entry == nullptr) return false;
   context_.keys.repeats_write(position_with(context_.node, *entry));
-  const std::string_view stored =
-      entry->type() == storage::ValueType::kString ? entry->string() : std::string_view();
-  if (stored.size() <= kStoredReplyAt ||
-      storage::load_little_endian<uint64_t>(stored.data()) != fingerprint_) {
+  const std::optional<StoredRequest> stored =
+      decode_stored_request(entry->type() == storage::ValueType::kString ? entry->string() : "");
+  if (!stored.has_value() || stored->fingerprint != fingerprint_) {
     context_.reply.error("USEDID Another request was executed with this id");
-  } else if (stored[kStoredProtocolAt] != static_cast<char>(context_.session.protocol)) {
+  } else if (stored->protocol != static_cast<uint8_t>(context_.session.protocol)) {
     context_.reply.error(
         "USEDID The request was executed, and answered in another version of RESP");
   } else {
     ++context_.node.statistics().request_id_hits;
-    base::append_long(context_.session.output.buffer(), stored.substr(kStoredReplyAt));
+    base::append_long(context_.session.output.buffer(), stored->reply);
   }
   return true;
 }
@@ -176,7 +175,7 @@ void IdentifiedRequest::execute(absl::FunctionRef<void()> run) {
 
 bool IdentifiedRequest::has_room(size_t reply_bytes) {
   const uint64_t limit = context_.node.options().values().request_id_memory;
-  const size_t bytes = key_.size() + kStoredReplyAt + reply_bytes;
+  const size_t bytes = key_.size() + StoredRequest{.slot = slot_}.encoded_bytes() + reply_bytes;
   if (bytes > std::min(limit, kMaxStoredRequestBytes)) {
     context_.keys.refuse("ERR the reply would be too large to be kept with a request id");
   } else if (request_id_bytes(context_.node.keyspace()) + bytes > limit) {
@@ -189,10 +188,8 @@ bool IdentifiedRequest::has_room(size_t reply_bytes) {
 }
 
 void IdentifiedRequest::store(std::string_view reply) {
-  std::string value(kStoredReplyAt, '\0');
-  storage::store_little_endian(value.data(), fingerprint_);
-  value[kStoredProtocolAt] = static_cast<char>(context_.session.protocol);
-  base::append_long(value, reply);
+  const std::string value = encode(
+      StoredRequest{fingerprint_, static_cast<uint8_t>(context_.session.protocol), slot_, reply});
   const int64_t ttl_ms = 1000 * context_.node.options().values().request_id_ttl_s;
   context_.keys.change({.kind = storage::EffectKind::kSet,
                         .database = kSystemDatabase,

@@ -62,6 +62,7 @@ class IdentifiedRequest {
   CommandContext& context_;
   const std::string key_;
   uint64_t fingerprint_;
+  std::optional<uint16_t> slot_;  // the id moves with it
 };
 
 }  // namespace kvorum::server

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/text.h"
+#include "server/engine/host/random_hex.h"
 #include "server/import/directory_claim.h"
 #include "storage/archive/archive.h"
 #include "storage/log/directory_files.h"
@@ -44,8 +45,7 @@ absl::StatusOr<storage::RestoreReport> fill_restored_directory(Host& host, const
                                                                base::Progress& progress) {
   const auto what = what_to_restore(host, options);
   if (!what.ok()) return what.status();
-  storage::Incarnation incarnation{};
-  for (uint8_t& byte : incarnation) byte = static_cast<uint8_t>(host.random() >> 32);
+  const storage::Incarnation incarnation = random_id(host);
   const storage::ArchiveAccess access{store, host.file_system(),
                                       storage::without_slashes(options.data_dir)};
   const auto restored = storage::restore_archive_files(access, *what, incarnation, progress);

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "server/engine/host/random_hex.h"
 #include "server/engine/persistence/dump_file.h"
 #include "server/import/directory_claim.h"
 #include "server/import/import.h"
@@ -183,7 +184,7 @@ absl::Status FirstStart::import(const std::string& path, base::Progress& progres
   import.first_start = true;
   import.settings = table_;
   import.now_ms = static_cast<uint64_t>(host_.wall_us()) / 1000;
-  for (uint8_t& byte : import.incarnation) byte = static_cast<uint8_t>(host_.random() >> 32);
+  import.incarnation = random_id(host_);
   import.hash_seed = host_.random();
   host_.log(LogLevel::kInfo, base::concat("first start: importing ", path));
   const absl::StatusOr<ImportSource> source =

@@ -10,6 +10,7 @@
 #include "absl/numeric/int128.h"
 #include "base/check.h"
 #include "storage/keyspace/entry.h"
+#include "storage/keyspace/expiry_place.h"
 #include "storage/keyspace/partition.h"
 #include "storage/values/digest.h"
 
@@ -43,6 +44,12 @@ class ExpiryIndex {
   void for_each(Visit visit) const {
     for (const Item& item : entries_) visit(*item.entry());
   }
+  // Calls visit(ExpiryPlace, const Entry&) in order, from `first` on, until it returns false.
+  template <typename Visit>
+  void visit_from(ExpiryPlace first, Visit visit) const {
+    auto item = entries_.lower_bound(first);
+    while (item != entries_.end() && visit(item->place(), *item->entry())) ++item;
+  }
 
   // Mean time left at `now_ms`, not below 0; 0 if nothing expires.
   [[nodiscard]] int64_t average_ttl_ms(int64_t now_ms) const {
@@ -63,11 +70,15 @@ class ExpiryIndex {
 
     const Entry* entry() const { return Partition::entry_of(slot); }
     uint32_t tag() const { return Partition::tag_of(slot); }
+    ExpiryPlace place() const { return {expiry_ms, tag()}; }
   };
   static Item item_of(const Entry& entry, ExpiryMs expiry_ms) {
     return {expiry_ms, Partition::make_slot(hash_key(entry.key(), 0) % Partition::kTags, &entry)};
   }
   struct Sooner {
+    using is_transparent = void;
+    bool operator()(const Item& a, ExpiryPlace b) const { return a.place() < b; }
+    bool operator()(ExpiryPlace a, const Item& b) const { return a < b.place(); }
     bool operator()(const Item& a, const Item& b) const {
       if (a.expiry_ms != b.expiry_ms) return a.expiry_ms < b.expiry_ms;
       if (a.tag() != b.tag()) return a.tag() < b.tag();

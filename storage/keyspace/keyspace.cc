@@ -33,7 +33,7 @@ inline HashPrefix Keyspace::hash_prefix(std::string_view key) const {
   return static_cast<HashPrefix>(hash_key(key, hash_seed_) >> 32);
 }
 
-HashPrefix Keyspace::prefix_of(const Entry& entry) const { return hash_prefix(entry.key()); }
+HashPrefix Keyspace::prefix_of(std::string_view key) const { return hash_prefix(key); }
 
 // When the last reference to a table is dropped (commit of a flush, end of a snapshot), the table
 // is only put into the graveyard: freeing millions of entries at once would stall the loop.

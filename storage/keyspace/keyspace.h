@@ -102,7 +102,8 @@ class Keyspace {
   Digest partition_digest(int database, size_t partition) const;
   uint64_t entry_digest(const Entry& entry) const;
   // Its place in hash order, which is the same on every node.
-  HashPrefix prefix_of(const Entry& entry) const;
+  HashPrefix prefix_of(std::string_view key) const;
+  HashPrefix prefix_of(const Entry& entry) const { return prefix_of(entry.key()); }
 
   // SCAN: calls `visit` for at least `count` entries where there are so many, in hash order, and
   // returns the cursor to go on from; 0 at the end. A cursor means the same on every node, whatever

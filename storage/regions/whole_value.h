@@ -12,7 +12,7 @@ namespace kvorum::storage {
 [[nodiscard]] CollectionEvent event_of_adding(ValueType type);
 
 // A set that gives the target the entry's value and expiry. It points into the entry or into
-// `rows`, which must be empty. REQUIRES: the entry is no stream.
+// `rows`, which must be empty.
 [[nodiscard]] Effect set_of_whole_value(const Entry& entry, EffectTarget target, std::string& rows);
 
 }  // namespace kvorum::storage

@@ -1,1 +1,1 @@
-kvorum_library(kvorum_shard_data kvorum_keyspace)
+kvorum_library(kvorum_shard_data kvorum_region_data)

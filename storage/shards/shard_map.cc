@@ -10,6 +10,11 @@ namespace kvorum::storage {
 
 namespace {
 
+const OwnedRange& range_with(size_t slot, const ShardMap& map) {
+  const auto is_before = [slot](const OwnedRange& range) { return range.slots.last < slot; };
+  return *std::ranges::partition_point(map.ranges, is_before);
+}
+
 void merge_description(const Shard& heard, ShardMap& map) {
   const std::optional<uint16_t> index = map.index_of(heard.id);
   if (!index.has_value()) return map.shards.push_back(heard);
@@ -20,7 +25,88 @@ void merge_description(const Shard& heard, ShardMap& map) {
   known.joined = joined;
 }
 
+void append_slots(const SlotSet& slots, std::string& out) {
+  const std::vector<SlotRange> ranges = ranges_of(slots);
+  append_varint(ranges.size(), out);
+  for (const auto [first, last] : ranges) {
+    append_varint(first, out);
+    append_varint(last - first, out);
+  }
+}
+
+SlotSet read_slots(FieldReader& fields) {
+  SlotSet slots;
+  for (size_t left = fields.number(kHashSlots); left > 0 && fields.ok(); --left) {
+    const size_t first = fields.number(kHashSlots - 1);
+    add_slots({first, first + fields.number(kHashSlots - 1 - first)}, slots);
+  }
+  fields.require(slots.any());
+  return slots;
+}
+
+void append_moves(const ShardMap& map, std::string& out) {
+  append_varint(map.moves.size(), out);
+  for (const Move& move : map.moves) {
+    append_varint(move.number, out);
+    append_varint(move.receiver, out);
+    append_slots(move.slots, out);
+    append_varint(static_cast<uint8_t>(move.state), out);
+    append_varint(move.epoch, out);
+    append_varint(move.failures, out);
+    append_sized(move.message, out);
+    append_varint(move.created_s, out);
+    append_varint(move.updated_s, out);
+  }
+  append_varint(map.attempt, out);
+  append_varint(map.hides_keys ? 1 : 0, out);
+  append_varint(map.arrival.has_value() ? 1 : 0, out);
+  if (!map.arrival.has_value()) return;
+  append_varint(map.arrival->sender, out);
+  append_varint(map.arrival->attempt, out);
+  append_slots(map.arrival->slots, out);
+}
+
+void read_moves(FieldReader& fields, ShardMap& map) {
+  for (size_t left = fields.number(kHashSlots); left > 0 && fields.ok(); --left) {
+    map.moves.push_back({fields.number(), fields.number<uint16_t>(), read_slots(fields),
+                         MoveState{fields.number(static_cast<uint8_t>(MoveState::kCancelled))},
+                         fields.number(), fields.number<uint32_t>(), std::string(fields.text()),
+                         fields.number(), fields.number()});
+  }
+  map.attempt = fields.number();
+  map.hides_keys = fields.flag();
+  if (fields.flag())
+    map.arrival = Arrival{fields.number<uint16_t>(), fields.number(), read_slots(fields)};
+}
+
+bool moves_are_sound(const ShardMap& map) {
+  const auto is_other_shard = [&](uint16_t index) {
+    return index < map.shards.size() && index != map.self;
+  };
+  const SlotSet own = map.slots_of(map.self);
+  const Move* const current = map.current_move();
+  SlotSet staying = own;
+  for (const Move& move : map.moves) {
+    if (!is_other_shard(move.receiver)) return false;
+    if (move.finished()) continue;
+    if (move.state != MoveState::kQueued && &move != current) return false;
+    if ((move.slots & (move.state == MoveState::kReleased ? own : ~staying)).any()) return false;
+    staying &= ~move.slots;
+  }
+  return !map.arrival.has_value() || (map.hides_keys && is_other_shard(map.arrival->sender) &&
+                                      (map.arrival->slots & own).none());
+}
+
 }  // namespace
+
+bool Shard::has_member_at(std::string_view address) const {
+  return std::ranges::count(members, address, &ShardMember::address) > 0;
+}
+
+const Move* ShardMap::current_move() const {
+  const auto found = std::ranges::find_if_not(moves, &Move::finished);
+  return found == moves.end() ? nullptr : &*found;
+}
 
 std::optional<uint16_t> ShardMap::index_of(const ShardId& id) const {
   const auto found = std::ranges::find(shards, id, &Shard::id);
@@ -37,8 +123,7 @@ SlotSet ShardMap::slots_of(uint16_t shard) const {
 }
 
 const Shard& ShardMap::owner_of(size_t slot) const {
-  const auto is_before = [slot](const OwnedRange& range) { return range.slots.last < slot; };
-  return shards[std::ranges::partition_point(ranges, is_before)->owner.shard];
+  return shards[range_with(slot, *this).owner.shard];
 }
 
 std::vector<SlotOwner> ShardMap::owners() const {
@@ -61,6 +146,12 @@ void merge_shard_map(const ShardMap& theirs, ShardMap& map) {
   for (const Shard& heard : theirs.shards) merge_description(heard, map);
   const uint16_t sender = map.index_of(theirs.shards[theirs.self].id).value_or(map.self);
   CHECK(theirs.deployment == map.deployment && sender != map.self);
+  const auto is_news = [&](const OwnedRange& range) {
+    const OwnedRange& known = range_with(range.slots.first, map);
+    return range.owner.shard == theirs.self &&
+           (known.slots.last < range.slots.last || known.owner.epoch < range.owner.epoch);
+  };
+  if (std::ranges::none_of(theirs.ranges, is_news)) return;  // as for most statuses
   std::vector<SlotOwner> owners = map.owners();
   for (const auto& [slots, claim] : theirs.ranges) {
     if (claim.shard != theirs.self) continue;
@@ -74,6 +165,15 @@ void merge_shard_map(const ShardMap& theirs, ShardMap& map) {
     }
   }
   map.set_owners(owners);
+}
+
+SlotSet moved_since(const ShardMap& older, const ShardMap& newer) {
+  SlotSet moved;
+  if (older.ranges == newer.ranges) return moved;
+  const std::vector<SlotOwner> before = older.owners(), after = newer.owners();
+  for (size_t slot = 0; slot < kHashSlots; ++slot)
+    moved[slot] = before[slot].epoch < after[slot].epoch;
+  return moved;
 }
 
 void append_shard(const Shard& shard, std::string& out) {
@@ -114,6 +214,7 @@ std::string encode(const ShardMap& map) {
     append_varint(owner.shard, out);
     append_varint(owner.epoch, out);
   }
+  append_moves(map, out);
   return out;
 }
 
@@ -135,8 +236,9 @@ std::optional<ShardMap> decode_shard_map(std::string_view bytes) {
                           {fields.number<uint16_t>(), fields.number()}});
     fields.require(map.ranges.back().owner.shard < map.shards.size());
   }
+  read_moves(fields, map);
   // A later version may append fields.
-  return fields.ok() ? std::optional(std::move(map)) : std::nullopt;
+  return fields.ok() && moves_are_sound(map) ? std::optional(std::move(map)) : std::nullopt;
 }
 
 }  // namespace kvorum::storage

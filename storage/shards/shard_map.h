@@ -33,6 +33,7 @@ struct ShardMember {
 // A cluster, as its leader has described it.
 struct Shard {
   [[nodiscard]] const std::string& leader_address() const { return members.front().address; }
+  [[nodiscard]] bool has_member_at(std::string_view address) const;
   bool operator==(const Shard&) const = default;
 
   ShardId id{};
@@ -65,6 +66,38 @@ enum class ShardStage : uint8_t {
   kLost = 4,        // it has a shard's address, but not its data
 };
 
+enum class MoveState : uint8_t {
+  kQueued = 0,
+  kCopying = 1,
+  kReleased = 2,  // the slots are the receiver's, which may not know that yet
+  kSuccess = 3,
+  kFailed = 4,
+  kCancelled = 5,
+};
+
+// Slots that this shard sends to another one. slot_moves.h has the rules.
+struct Move {
+  [[nodiscard]] bool finished() const { return state > MoveState::kReleased; }
+  bool operator==(const Move&) const = default;
+
+  uint64_t number = 0;    // rises with each move of this shard
+  uint16_t receiver = 0;  // index in ShardMap::shards
+  SlotSet slots = {};
+  MoveState state = MoveState::kQueued;
+  uint64_t epoch = 0;  // that the release has given the slots
+  uint32_t failures = 0;
+  std::string message = {};               // the reason of the last failure
+  uint64_t created_s = 0, updated_s = 0;  // Unix times
+};
+
+// This shard has stored all keys of another one's slots, and waits for that shard's decision.
+struct Arrival {
+  uint16_t sender = 0;   // index in ShardMap::shards
+  uint64_t attempt = 0;  // the sender's
+  SlotSet slots = {};
+  bool operator==(const Arrival&) const = default;
+};
+
 struct ShardMap {
   [[nodiscard]] bool stopped() const { return stage > ShardStage::kDetached; }
   // It works together with other shards.
@@ -75,6 +108,8 @@ struct ShardMap {
   // One owner for each slot.
   [[nodiscard]] std::vector<SlotOwner> owners() const;
   void set_owners(std::span<const SlotOwner> owners);
+  // The first move that is not finished, or null. Those after it are queued or cancelled.
+  [[nodiscard]] const Move* current_move() const;
   bool operator==(const ShardMap&) const = default;
 
   RandomId deployment{};
@@ -85,12 +120,25 @@ struct ShardMap {
   RandomId only_instance{};
   std::vector<Shard> shards = {};  // each id once; the order differs between shards
   std::vector<OwnedRange> ranges = {{{0, kHashSlots - 1}, {}}};  // ascending, without a gap
+  // A move that is not released has only slots of this shard, and shares none with another such.
+  std::vector<Move> moves = {};         // the oldest first
+  uint64_t attempt = 0;                 // rises each time that a move begins to copy
+  std::optional<Arrival> arrival = {};  // has no slot of this shard
+  bool hides_keys = false;              // it may have keys outside its slots
 };
+
+// Zeros without a map.
+[[nodiscard]] inline RandomId deployment_of(const std::optional<ShardMap>& map) {
+  return map.has_value() ? map->deployment : RandomId();
+}
 
 // Adds what another shard's map says of its own slots, and of the members of all shards. The result
 // does not depend on the order of such calls, or on repetitions. It never changes which slots `map`
 // owns itself. REQUIRES: both are of one deployment, and of different shards.
 void merge_shard_map(const ShardMap& theirs, ShardMap& map);
+
+// The slots for which `newer` has a higher epoch.
+[[nodiscard]] SlotSet moved_since(const ShardMap& older, const ShardMap& newer);
 
 void append_shard(const Shard& shard, std::string& out);
 [[nodiscard]] Shard read_shard(FieldReader& fields);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "storage/shards/slot_moves.h"
 
 namespace kvorum::storage {
 
@@ -19,12 +20,45 @@ SlotSet former_slots(const ShardMap& map) {
   return map.shards.size() > 1 ? map.slots_of(map.self) : SlotSet();
 }
 
+// A former shard may have been detached or backed up before it heard of a release.
+void take_released_slots(std::span<const ListedCluster> listed, ShardMap& map) {
+  for (const ListedCluster& each : listed) {
+    if (!map.arrival.has_value() || !each.map.has_value()) continue;
+    const ShardMap& sender = *each.map;
+    const std::optional<uint16_t> receiver = sender.index_of(map.shards[map.self].id);
+    if (!receiver.has_value() ||
+        sender.shards[sender.self].id != map.shards[map.arrival->sender].id)
+      continue;
+    const SlotSet released =
+        map.arrival->slots & sender.slots_of(*receiver) & moved_since(map, sender);
+    const std::vector<SlotOwner> theirs = sender.owners();
+    std::vector<SlotOwner> owners = map.owners();
+    for (size_t slot = 0; slot < kHashSlots; ++slot) {
+      if (released[slot]) owners[slot] = {map.self, theirs[slot].epoch};
+    }
+    map.set_owners(owners);
+  }
+}
+
+// Of backups from different moments, several may have a slot. The newest owner keeps it.
+void drop_outdated_claims(std::span<const ListedCluster> listed, std::span<SlotSet> wanted) {
+  for (size_t i = 0; i < listed.size(); ++i) {
+    for (size_t other = 0; other < listed.size() && listed[i].slots.none(); ++other) {
+      const std::optional<ShardMap>&own = listed[i].map, &theirs = listed[other].map;
+      const SlotSet both = wanted[i] & wanted[other];
+      if (own && theirs && both.any() && own->deployment == theirs->deployment)
+        wanted[i] &= ~(both & former_slots(*theirs) & moved_since(*own, *theirs));
+    }
+  }
+}
+
 std::vector<SlotSet> wanted_slots(std::span<const ListedCluster> listed) {
   std::vector<SlotSet> wanted;
   for (const ListedCluster& each : listed) {
     wanted.push_back(each.slots.none() && each.map.has_value() ? former_slots(*each.map)
                                                                : each.slots);
   }
+  drop_outdated_claims(listed, wanted);
   if (std::ranges::any_of(wanted, [](const SlotSet& slots) { return slots.any(); })) return wanted;
   // Do not divide evenly: a lost shard's former deployment still serves its other slots.
   const auto is_lost = [](const ListedCluster& each) {
@@ -54,13 +88,36 @@ std::string difference(std::span<const ListedCluster> listed, const ShardMap& ma
   return covered.all() ? "" : "with shards that are not listed";
 }
 
-absl::StatusOr<ShardMap> plan_anew(std::span<const ListedCluster> listed,
-                                   const RandomId& deployment) {
+// If one side of a move is lost, the other may have the only copy of the slots, as hidden keys.
+absl::Status check_last_copies(std::span<const ListedCluster> listed,
+                               std::span<const SlotSet> wanted) {
+  std::vector<SlotSet> whole;
+  SlotSet safe;
+  for (size_t i = 0; i < listed.size(); ++i) {
+    const std::optional<ShardMap>& map = listed[i].map;
+    whole.push_back(map.has_value() && map->shards.size() > 1 ? kept_slots(*map) : SlotSet());
+    safe |= (whole[i] & wanted[i]) | (map.has_value() ? former_slots(*map) : SlotSet());
+  }
+  for (size_t i = 0; i < listed.size(); ++i) {
+    if ((whole[i] & ~safe).none()) continue;
+    return bad_plan(listed[i].address, " has the only copy of ", name_slots(whole[i] & ~safe),
+                    ", from a move: list all shards, or give it that too with SLOTS");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ShardMap> plan_anew(std::vector<ListedCluster> listed, const RandomId& deployment) {
+  for (ListedCluster& each : listed) {
+    if (each.map.has_value()) take_released_slots(listed, *each.map);
+  }
   const std::vector<SlotSet> wanted = wanted_slots(listed);
+  if (absl::Status status = check_last_copies(listed, wanted); !status.ok()) return status;
   ShardMap map{.deployment = deployment};
   std::vector<SlotOwner> owners(kHashSlots);
   SlotSet covered;
   for (size_t i = 0; i < listed.size(); ++i) {
+    const ShardMap former = listed[i].map.value_or(ShardMap());
+    const std::vector<SlotOwner> former_owners = former.owners();
     for (size_t slot = 0; slot < kHashSlots; ++slot) {
       if (!wanted[i][slot]) continue;
       if (const size_t other = owners[slot].shard; covered[slot]) {
@@ -68,6 +125,7 @@ absl::StatusOr<ShardMap> plan_anew(std::span<const ListedCluster> listed,
                         name_slots(wanted[other] & wanted[i]));
       }
       owners[slot].shard = static_cast<uint16_t>(i);
+      if (former_owners[slot].shard == former.self) owners[slot].epoch = former_owners[slot].epoch;
     }
     covered |= wanted[i];
     map.shards.push_back(listed[i].shard);
@@ -85,9 +143,15 @@ absl::StatusOr<ShardMap> plan_deployment(std::span<const ListedCluster> listed,
                                          const RandomId& new_deployment) {
   for (size_t i = 0; i < listed.size(); ++i) {
     for (const ListedCluster& earlier : listed.first(i)) {
-      if (earlier.shard.id != listed[i].shard.id) continue;
-      return bad_plan(earlier.address, " and ", listed[i].address,
-                      " are the same cluster, or copies of one");
+      if (earlier.shard.id == listed[i].shard.id) {
+        return bad_plan(earlier.address, " and ", listed[i].address,
+                        " are the same cluster, or copies of one");
+      }
+      for (const ShardMember& member : listed[i].shard.members) {
+        if (member.address.empty() || !earlier.shard.has_member_at(member.address)) continue;
+        return bad_plan("both ", earlier.address, " and ", listed[i].address, " have ",
+                        member.address, " in the option peers");
+      }
     }
   }
   for (const ListedCluster& each : listed) {
@@ -97,7 +161,7 @@ absl::StatusOr<ShardMap> plan_deployment(std::span<const ListedCluster> listed,
     return bad_plan(each.address, " is a shard of a deployment ", how,
                     ": see SHARD ADD and SHARD DETACH");
   }
-  return plan_anew(listed, new_deployment);
+  return plan_anew({listed.begin(), listed.end()}, new_deployment);
 }
 
 std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id, const ShardMap* own,
@@ -114,8 +178,12 @@ std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id, const
   if (own != nullptr && !own->stopped() && (former_slots(*own) & others).any()) {
     return base::concat("it still serves ", name_slots(former_slots(*own) & others));
   }
-  if ((occupied & others).none()) return {};
-  return base::concat("it has keys in ", name_slots(occupied & others), ", which it would not own");
+  // It may drop hidden keys (see check_last_copies), and those of slots that have moved on since.
+  SlotSet endangered = occupied & others;
+  if (own != nullptr && own->shards.size() > 1)
+    endangered &= former_slots(*own) & ~moved_since(*own, offered);
+  if (endangered.none()) return {};
+  return base::concat("it has keys in ", name_slots(endangered), ", which it would not own");
 }
 
 }  // namespace kvorum::storage

@@ -10,11 +10,11 @@ void add_slots(SlotRange range, SlotSet& slots) {
 
 std::vector<SlotRange> ranges_of(const SlotSet& slots) {
   std::vector<SlotRange> ranges;
-  for (size_t slot = 0; slot < kHashSlots; ++slot) {
-    if (!slots[slot]) continue;
-    if (slot == 0 || !slots[slot - 1]) ranges.push_back({slot, slot});
-    ranges.back().last = slot;
-  }
+  // These two extensions of libstdc++ look at a word at a time.
+  const SlotSet others = ~slots;
+  for (size_t first = slots._Find_first(); first < kHashSlots;
+       first = slots._Find_next(ranges.back().last))
+    ranges.push_back({first, others._Find_next(first) - 1});
   return ranges;
 }
 

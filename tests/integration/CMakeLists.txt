@@ -104,7 +104,7 @@ foreach(test IN ITEMS ${operating_tests}
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members lost_records.WholeCluster
                       live_reading.Healthy live_reading.Damaged
-                      shards.MovingIn shards.Operating
+                      shards.MovingIn shards.MovingSlots shards.Operating
                       archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       memory_limit.CatchUp memory_limit.Changes
@@ -140,7 +140,7 @@ foreach(folder IN LISTS folders)
   if(peer)
     add_test(NAME migration.with${peer}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer migration_test moving_out_test
-                     shards_test.MovingIn ${source_classes}
+                     shards_test.MovingIn shards_test.MovingSlots ${source_classes}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     add_test(NAME equal_copy.with${peer}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer equal_copy_test copy_cases_test

@@ -104,6 +104,46 @@ class MovingIn(ShardsTest):
         self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
 
 
+class MovingSlots(ShardsTest):
+    def test_long_values_arrive_whole_also_at_a_replica_of_the_receiver(self):
+        shards = self.candidate(), self.candidate()
+        self.create(*shards)
+        sender, receiver = (shard.leader() for shard in shards)
+        replica = self.peer()
+        self.follow(replica, receiver)
+        for call in (
+            "'APPEND', '{bar}string', value",
+            "'HSET', '{bar}hash', i, value",
+            "'SADD', '{bar}set', value",
+            "'RPUSH', '{bar}list', value",
+            "'ZADD', '{bar}sorted', i, value",
+            "'XADD', 'bar', i, 'field', value",
+            "'XADD', '{bar}short', 'MAXLEN', 2, i, 'field', value",
+        ):
+            script = f"for i = 1, 300 do local value = ARGV[1] .. i redis.call({call}) end"
+            sender.ask("EVAL", script, 0, "x" * 1000)
+        for command in (
+            "XGROUP CREATE bar group 0",
+            "XREADGROUP GROUP group one COUNT 100 STREAMS bar >",
+            "XREADGROUP GROUP group other STREAMS bar >",
+            "XTRIM bar MINID 10",
+            "XDEL bar 150 300",
+            "EXPIRE bar 9999",
+        ):
+            sender.ask(*command.split())
+        before = keys_at(sender)
+        sender.ask("CONFIG", "SET", "shard-pause-ms", 10_000)  # for a machine that runs other tests
+        target = receiver.ask("CLUSTER", "MYID")
+        sender.ask("CLUSTER", "MIGRATESLOTS", b"SLOTSRANGE\0", 5061, 5061, "NODE", target)
+        wait_for(lambda: sender.info("shards")["shard_moves"] == "0", "the move ends")
+        (move,) = map(as_map, sender.ask("CLUSTER", "GETSLOTMIGRATIONS"))
+        self.assertEqual((move["state"], move["slot_ranges"]), (b"success", b"5061-5061"))
+        self.check_same(keys_at(receiver), before)
+        receiver.ask("SET", "foo", "last")
+        wait_for(lambda: replica.ask("GET", "foo"), "the replica has caught up")
+        self.check_same(keys_at(replica), keys_at(receiver))
+
+
 class Operating(ShardsTest):
     def test_a_cluster_that_is_restored_is_stopped_until_it_is_listed_again(self):
         first, second = self.candidate(), self.candidate(3)

@@ -66,8 +66,9 @@ ARROWS = {
         "base/",
         "storage/disk/",
         "storage/keyspace/",
-        "storage/regions/fields.h",
+        "storage/regions/",
         "storage/shards/",
+        "storage/values/",
     ],
     "storage/snapshot/": ["base/", "storage/"],
     "storage/changes/": ["base/", "storage/"],
@@ -93,7 +94,7 @@ ARROWS = {
     "server/cluster/": ENGINE + ["server/cluster/"],
     "server/links/": LINKS,
     **rooms("server/regions/", REGION_ROOMS, LINKS),
-    **rooms("server/shards/", "state leader core commands", LINKS),
+    **rooms("server/shards/", "state exchange moves leader core commands", LINKS),
     **rooms("server/migration/", MIGRATION_ROOMS, BELOW_MIGRATION),
     "server/archive/": ENGINE + ["server/archive/"],
     # Of the cluster only its own commands, for their rows, and what puts a whole node together.
@@ -128,7 +129,7 @@ ARROWS = {
     "tests/unit/storage/": ["base/", "storage/", "tests/support/", "tests/unit/storage/"],
     "tests/unit/archive/": ["base/", "storage/", "tests/support/", "tests/unit/archive/"],
     "tests/unit/regions/": ["base/", "storage/", "tests/support/", "tests/unit/regions/"],
-    "tests/unit/shards/": ["base/", "storage/", "tests/support/"],
+    "tests/unit/shards/": ["base/", "storage/", "tests/support/", "tests/unit/shards/"],
     "tests/unit/replication/": [
         "base/",
         "replication/",

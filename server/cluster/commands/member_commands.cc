@@ -66,6 +66,8 @@ absl::StatusOr<Membership> with_member(Node& node, NodeId id, const std::string&
   if (!grows) return add_member(cluster.replica(), present, id, address, stays_learner);
   const absl::StatusOr<Membership> first = first_membership(node.options().values(), present);
   if (!first.ok()) return first.status();
+  if (node.shard_status().has_map && first->divergence == replication::Divergence::kMerge)
+    return absl::FailedPreconditionError(std::string(kShardCannotMerge));
   absl::StatusOr<Membership> changed =
       add_member(cluster.replica(), *first, id, address, stays_learner);
   if (!changed.ok()) return changed;

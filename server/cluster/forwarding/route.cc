@@ -214,7 +214,7 @@ Route route_of_exec(Node& node, Session& session, const Command& command,
 
 // With shards, a command without keys is forwarded: its -MOVED might name another shard's slot.
 bool can_redirect(Node& node, const Session& session, const Invocation& call) {
-  if (!node.shard_status().routes)
+  if (!node.shard_status().checks_slots)
     return session.settings.capability_redirect || node.appears_as_redis_cluster();
   const Invocation inner = without_request_id(node.commands(), session, call);
   bool names_key = false;

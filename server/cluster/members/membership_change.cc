@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
+#include "server/engine/session/shard_status.h"
 
 namespace kvorum::server {
 
@@ -159,7 +160,7 @@ absl::StatusOr<Membership> with_options(const Replica& replica, const Options& w
   copy_to_membership(wanted, changed);
   if (is_shard && changed.divergence == replication::Divergence::kMerge &&
       present.divergence != changed.divergence) {
-    return refused("a shard cannot have divergence merge");
+    return refused(kShardCannotMerge);
   }
   const size_t voters = changed.voter_count();
   if (changed.write_quorum != present.write_quorum &&

@@ -98,7 +98,7 @@ constexpr Command kClientSubcommands[] = {
 
 constexpr Command kCommands[] = {
     {"asking", 1, kFast, kNoKeys, cluster_hint_command, "cluster", "3.0.0", "",
-     "For clients of Redis Cluster; no slot ever moves", "", "connection"},
+     "For clients of Redis Cluster; never needed, as slots move at once", "", "connection"},
     {"auth", -2, kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy, kNoKeys,
      auth_command, "connection", "1.0.0", "username? password", "Log in"},
     container("client", "connection", "2.4.0", "Connections: list, name, pause, close them",

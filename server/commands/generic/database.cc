@@ -60,7 +60,7 @@ void flushall_command(CommandContext& context) { flush(context, storage::kAllDat
 // DBSIZE
 void dbsize_command(CommandContext& context) {
   context.reply.integer(
-      static_cast<int64_t>(context.node.keyspace().size(context.session.database)));
+      static_cast<int64_t>(context.keys.changes().visible_keys(context.session.database)));
 }
 
 }  // namespace kvorum::server

@@ -1,6 +1,7 @@
 // Commands that go through a database. Keys that have expired are not shown, and are deleted on the
 // way as by any command that meets them.
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "server/commands/generic/handlers.h"
@@ -24,6 +25,26 @@ void delete_expired(CommandContext& context, const std::vector<std::string>& key
   for (const std::string& key : keys) context.keys.lookup(key, Lookup::kPeek);
 }
 
+bool is_hidden(const CommandContext& context, const Entry& entry) {
+  return context.node.shard_status().hides(context.session.database, entry.key());
+}
+
+// Nearly all keys may be hidden, so this goes on in hash order instead of drawing again.
+const Entry* draw_visible_entry(const CommandContext& context) {
+  const storage::Keyspace& keyspace = context.node.keyspace();
+  const int database = context.session.database;
+  const Entry* found = keyspace.random_entry(database, context.node.host().random());
+  if (found == nullptr || !is_hidden(context, *found)) return found;
+  if (context.keys.changes().visible_keys(database) == 0) return nullptr;
+  uint64_t cursor = keyspace.prefix_of(*std::exchange(found, nullptr));
+  for (base::LongLoop loop; found == nullptr; loop.step()) {
+    cursor = keyspace.scan(database, cursor, 1, [&](const Entry& entry) {
+      if (!is_hidden(context, entry)) found = &entry;
+    });
+  }
+  return found;
+}
+
 }  // namespace
 
 // KEYS pattern
@@ -34,7 +55,7 @@ void keys_command(CommandContext& context) {
   size_t count = 0;
   const size_t mark = context.reply.begin_array();
   context.node.keyspace().for_each(context.session.database, [&](const Entry& entry) {
-    if (!everything && !glob_matches(pattern, entry.key())) return;
+    if ((!everything && !glob_matches(pattern, entry.key())) || is_hidden(context, entry)) return;
     if (context.keys.expiry().gone(entry)) {
       expired.emplace_back(entry.key());
       return;
@@ -57,7 +78,7 @@ void scan_command(CommandContext& context) {
   const uint64_t next = context.node.keyspace().scan(
       context.session.database, cursor, static_cast<size_t>(options.count),
       [&](const Entry& entry) {
-        if (!options.matches(entry.key())) return;
+        if (!options.matches(entry.key()) || is_hidden(context, entry)) return;
         if (!options.any_type && !is_word(options.type, type_name(entry.type()))) return;
         (context.keys.expiry().gone(entry) ? expired : found).emplace_back(entry.key());
       });
@@ -75,7 +96,7 @@ void randomkey_command(CommandContext& context) {
   // An expired key may stay: at a follower, on a full disk, outside its home region, or under an
   // unconfirmed clock. There may be no others, so limit those tries.
   for (int stayed = 0; stayed < kMaxTriesWhereTheyStay;) {
-    const Entry* entry = node.keyspace().random_entry(database, node.host().random());
+    const Entry* entry = draw_visible_entry(context);
     if (entry == nullptr) break;
     if (!node.keys().expiry().gone(*entry)) {
       context.reply.bulk(entry->key());

@@ -52,7 +52,7 @@ ScriptRun::~ScriptRun() {
 }
 
 std::string_view ScriptRun::refusal() const {
-  if (flags_.no_cluster() && context_.node.shard_status().routes) {
+  if (flags_.no_cluster() && context_.node.shard_status().checks_slots) {
     return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
   }
   if (!flags_.declared || flags_.no_writes()) return {};

@@ -47,6 +47,7 @@ void config_get_command(CommandContext& context) {
   depend_on_membership_options(context);
   OptionValues matching;
   OptionValues values = all_values(context.node.options());
+  if (context.node.appears_as_redis_cluster()) values["cluster-enabled"] = "yes";
   for (const Option& option : OptionTable::options()) {
     if (option.section == "archive" && option.secret) {
       std::string& location = values[std::string(option.name)];
@@ -114,6 +115,9 @@ void config_set_command(CommandContext& context) {
                                                     : logged  ? OptionScope::kBoth
                                                               : OptionScope::kNode);
   if (!changes.error.empty()) return context.reply.error(changes.error);
+  if (node.shard_status().has_map && changes.own.contains("divergence") &&
+      changes.own.at("divergence") == "merge")
+    return context.reply.error(config_set_failure("divergence", kShardCannotMerge));
   const std::string error = node.shared_options().set_own(changes.own);
   if (!error.empty()) return context.reply.error(error);
   warn_without_meaning(node.host(), changes);

@@ -176,10 +176,11 @@ void write_latencystats_section(Node& node, InfoLines& lines) {
 void write_keyspace_section(Node& node, InfoLines& lines) {
   const storage::Keyspace& keyspace = node.keyspace();
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    if (keyspace.size(database) == 0) continue;
+    const size_t keys = node.keys().changes().visible_keys(database);
+    if (keys == 0) continue;
     lines.add(base::concat("db", database),
               std::string_view(base::concat(
-                  "keys=", keyspace.size(database), ",expires=", keyspace.expires(database),
+                  "keys=", keys, ",expires=", std::min(keys, keyspace.expires(database)),
                   ",avg_ttl=", keyspace.average_ttl_ms(database, node.clock().now_ms()),
                   ",subexpiry=", keyspace.hashes_with_expiring_fields(database))));
   }

@@ -30,11 +30,9 @@ bool is_name_of_other_servers(std::string_view name) {
   constexpr std::string_view kAbsentNames =
       "@array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen "
       "armget armset arnext arop arring arscan arseek arset clusterscan cluster|bumpepoch "
-      "cluster|cancelslotmigrations cluster|count-failure-reports cluster|delslots "
-      "cluster|delslotsrange cluster|failover cluster|flushslot cluster|flushslots "
-      "cluster|getslotmigrations cluster|links cluster|migrateslots cluster|migration "
-      "cluster|saveconfig cluster|set-config-epoch "
-      "cluster|slaves cluster|slot-stats cluster|syncslots module|load module|loadex "
+      "cluster|count-failure-reports cluster|delslots cluster|delslotsrange cluster|failover "
+      "cluster|flushslot cluster|flushslots cluster|links cluster|migration cluster|saveconfig "
+      "cluster|set-config-epoch cluster|slot-stats cluster|syncslots module|load module|loadex "
       "module|unload trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember "
       "vrange vrem vsetattr vsim";
   return std::ranges::count(base::split(kAbsentNames, " "), name) != 0;

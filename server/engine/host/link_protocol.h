@@ -47,7 +47,7 @@ inline constexpr LinkProtocol kShardLinks = {
     .previous_secret = &Options::shard_previous_secret,
     .tls = &Options::shard_tls,
     .timeout_ms = &Options::shard_timeout_ms,
-    .max_message_bytes = size_t{64} << 20,
+    .max_message_bytes = kRegionLinks.max_message_bytes,
     .how_to_begin = "SHARD CREATE",
     .needs_tls = "this node takes other shards only with TLS: they need shard-tls"};
 

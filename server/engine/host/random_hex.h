@@ -1,6 +1,7 @@
-// Random ids in lower-case hexadecimal digits.
+// Random ids, as bytes and in lower-case hexadecimal digits.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -8,6 +9,12 @@
 #include "server/engine/host/host.h"
 
 namespace kvorum::server {
+
+[[nodiscard]] inline std::array<uint8_t, 16> random_id(Host& host) {
+  std::array<uint8_t, 16> id;
+  for (uint8_t& byte : id) byte = static_cast<uint8_t>(host.random() >> 32);
+  return id;
+}
 
 [[nodiscard]] inline std::string random_hex(Host& host, size_t digits) {
   std::string text;

@@ -127,12 +127,19 @@ bool Eviction::has_candidates() const {
                                          keys_.changes().foreign_databases()) > 0;
 }
 
+// The sampler has gone once round the table, and met no other key.
+bool Eviction::has_only_hidden_candidates() const {
+  return keys_.changes().shards().visible != nullptr &&
+         hidden_in_a_row_ >= storage::KeySampler::population(keys_.keyspace(), only_expiring_);
+}
+
 bool Eviction::out_of_memory() const {
   if (task_.options.maxmemory == 0) return false;
   if (fitted_at_ == task_.log.last() && !task_.log.record_open()) return false;
   // The cheap upper bound first: every write asks.
   if (keys_.keyspace().kept_bytes() <= task_.options.maxmemory) return false;
-  return used_bytes() > task_.options.maxmemory && !has_candidates();
+  return used_bytes() > task_.options.maxmemory &&
+         (!has_candidates() || has_only_hidden_candidates());
 }
 
 bool Eviction::make_room() {
@@ -249,14 +256,21 @@ void Eviction::evict(int database, const Entry& entry) {
 
 // Draws one large sample for the whole batch: that finds better victims than a small one per key.
 std::vector<SampledKey> Eviction::choose_victims() {
-  if (order_ == Order::kSoonestExpiry) return soonest_to_expire(keys_.changes());
+  const ShardStatus& shards = keys_.changes().shards();
+  // Any number of hidden keys may expire first, so among them a sample has to do.
+  if (order_ == Order::kSoonestExpiry && shards.visible == nullptr)
+    return soonest_to_expire(keys_.changes());
   std::vector<SampledKey> due =
       due_shared_key(keys_.keyspace(), keys_.regions(), task_.clock.now_ms());
   if (!due.empty()) return due;
   const auto samples = static_cast<size_t>(task_.options.maxmemory_samples);
   const uint32_t foreign = keys_.changes().foreign_databases();
-  const std::vector<SampledKey> sample =
+  std::vector<SampledKey> sample =
       sampler_.draw(keys_.keyspace(), only_expiring_, samples * kEvictedPerRecord, foreign);
+  hidden_in_a_row_ += std::erase_if(sample, [&](const SampledKey& each) {
+    return shards.hides(each.database, each.entry->key());
+  });
+  if (!sample.empty()) hidden_in_a_row_ = 0;
   std::vector<std::pair<uint64_t, size_t>> ranks(sample.size());
   for (size_t i = 0; i < sample.size(); ++i) ranks[i] = {score(*sample[i].entry), i};
   std::vector<SampledKey> victims((sample.size() + samples - 1) / samples);
@@ -271,6 +285,7 @@ std::vector<SampledKey> Eviction::choose_victims() {
 uint64_t Eviction::score(const Entry& entry) {
   if (order_ == Order::kRandom) return random_.below(UINT64_MAX);
   if (order_ == Order::kOldestWrite) return UINT64_MAX - entry.stamp().hlc.value();
+  if (order_ == Order::kSoonestExpiry) return UINT64_MAX - static_cast<uint64_t>(entry.expiry_ms());
   using storage::HybridLogicalClock;
   const storage::AccessClock& clock = keys_.keyspace().access_clock();
   const uint64_t written_ms = HybridLogicalClock::wall_ms(entry.stamp().hlc);

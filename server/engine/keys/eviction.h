@@ -80,6 +80,7 @@ class Eviction {
 
   void follow_use_of_keys();
   bool has_candidates() const;
+  bool has_only_hidden_candidates() const;
   void update_wait(size_t used);
   // What this leader evicts down to at present.
   size_t goal_bytes() const;
@@ -90,7 +91,7 @@ class Eviction {
   // False: it has freed nothing.
   bool evict_batch();
   void evict(int database, const storage::Entry& entry);
-  // The best one first. Empty only if there is no candidate.
+  // The best one first. Empty only if there is no candidate, or it has drawn only hidden keys.
   std::vector<storage::SampledKey> choose_victims();
   // Keys with higher scores are evicted first.
   uint64_t score(const storage::Entry& entry);
@@ -103,6 +104,7 @@ class Eviction {
   storage::KeySampler sampler_;
   Order order_ = Order::kNone;
   bool only_expiring_ = false;
+  size_t hidden_in_a_row_ = 0;  // of the keys that were drawn last
   // What writes must not exceed. It is `maxmemory`, unless that was lowered or other regions have
   // added to the data: then it follows the used memory down, so that writes need not wait until all
   // the excess is gone.

@@ -9,6 +9,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/session/command.h"
 #include "storage/keyspace/changed_fields.h"
+#include "storage/keyspace/table.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::server {
@@ -70,7 +71,11 @@ Expiry::Expiry(KeyChanges& changes, RunningCommand& running, RecordLog& log, con
 
 Expiry::~Expiry() = default;
 
-void Expiry::records_undone() { told_expired_->undone(); }
+void Expiry::records_undone() {
+  told_expired_->undone();
+  key_order_.records_undone();
+  field_order_.records_undone();
+}
 
 void Expiry::tick() { hidden_fields_->tick(clock_.monotonic_us()); }
 
@@ -112,7 +117,7 @@ bool Expiry::may_still_live(const Entry& entry) const {
 // A plain write deletes it: Regions::names_doubted_key has refused those that name it to build on
 // it.
 bool Expiry::only_hides(int database, const Entry& entry) const {
-  if (hides_due(database)) return true;
+  if (hides_due(database) || changes_.shards().hides(database, entry.key())) return true;
   if (database >= storage::kDatabaseCount || !may_still_live(entry)) return false;
   const Session* session = running_.session;
   return session == nullptr || session->inside.any() ||
@@ -173,9 +178,10 @@ bool Expiry::expire_some() {
   // Request ids go first: new ones are refused while expired ones take their room.
   for (int i = 0; i < storage::kFirstBaseTable; ++i) {
     const int database = (storage::kSystemDatabase + i) % storage::kFirstBaseTable;
-    if (hides_due(database)) continue;
+    if (hides_due(database) || keyspace().expires(database) == 0) continue;
+    const auto table = keyspace().table(database);
     while (expired_keys < kExpiredPerRecord && changes_.room_in_record() > 0) {
-      const Entry* entry = keyspace().next_to_expire(database);
+      const Entry* entry = key_order_.next(database, table->expiries(), clock_.due_ms());
       if (entry == nullptr || !expired(*entry)) break;
       if (entry->expiry_ms() > changes_.regions().doubt.due_ms) break;
       expire(database, *entry);
@@ -288,9 +294,10 @@ bool Expiry::expire_some_fields() {
   constexpr uint64_t kFieldsPerHash = 3;  // what a change costs by itself
   uint64_t work = 0;
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
-    if (hides_due(database)) continue;
+    if (hides_due(database) || keyspace().hashes_with_expiring_fields(database) == 0) continue;
+    const auto table = keyspace().table(database);
     while (work < kFieldsPerRecord && changes_.room_in_record() > 0) {
-      const Entry* hash = keyspace().next_with_expiring_field(database);
+      const Entry* hash = field_order_.next(database, table->field_expiries(), clock_.due_ms());
       DueFields due{std::min(clock_.due_ms(), changes_.regions().doubt.due_ms)};
       if (hash == nullptr || !hash->has_due_fields(due.until_ms) || doubted(*hash)) break;
       // A hash that goes as a whole does so at once, and is freed in slices like any other.

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/keys/expiry_order.h"
 #include "server/engine/keys/key_changes.h"
 #include "server/engine/keys/running_command.h"
 #include "server/engine/session/client_pause.h"
@@ -120,6 +121,7 @@ class Expiry {
   Statistics& statistics_;
   const ClientPause& pause_;
   const Alone alone_;
+  ExpiryOrder key_order_{changes_.shards()}, field_order_{changes_.shards()};
   std::optional<std::vector<Removed>> noted_;
   const std::unique_ptr<ToldExpired> told_expired_;
   const std::unique_ptr<HiddenFields> hidden_fields_;

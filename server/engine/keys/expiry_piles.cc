@@ -55,7 +55,8 @@ bool ExpiryPiles::mostly_expired(int database) {
   }
   int alive = 0;
   for (int i = 0; i < kSample && alive < kAliveInSample; ++i) {
-    if (!expiry_.gone(*keyspace.random_entry(database, task_.host.random()))) ++alive;
+    const storage::Entry& entry = *keyspace.random_entry(database, task_.host.random());
+    if (!expiry_.gone(entry) || task_.changes.shards().hides(database, entry.key())) ++alive;
   }
   return alive < kAliveInSample;
 }

@@ -55,9 +55,13 @@ bool KeyAccess::check_expiry_is_known(int database, std::string_view key) {
   if (changes_.regions().doubt.due_ms == INT64_MAX) return true;
   const Entry* entry = keyspace().find(database, key);
   if (entry == nullptr || !(expiry_.doubted(*entry) || expiry_.may_still_live(*entry))) return true;
-  static const std::string kError = kExpiryUnknown.text();
-  refuse(kError);
+  refuse(kExpiryUnknown.text());
   return false;
+}
+
+void KeyAccess::refuse(std::string_view error) {
+  refusal_ = error;
+  refused_ = true;
 }
 
 std::string_view KeyAccess::take_back() {
@@ -65,7 +69,7 @@ std::string_view KeyAccess::take_back() {
   publications_.discard();
   // It may have read its own changes, and their record will never be committed.
   running_.basis.dependency = std::min(running_.basis.dependency, log_.last().lsn);
-  return refusal_.empty() ? kRecordTooLong : std::exchange(refusal_, {});
+  return std::exchange(refused_, false) ? std::string_view(refusal_) : kRecordTooLong;
 }
 
 bool KeyAccess::change_shared(const storage::SharedChange& change) {

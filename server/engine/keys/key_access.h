@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "server/engine/keys/expiry.h"
@@ -90,11 +91,10 @@ class KeyAccess {
   // record, with the rest of the transaction, must not become too long.
   [[nodiscard]] uint64_t room_in_record() const { return changes_.room_in_record(); }
   // The running command has met a limit. All that it has changed is taken back when it returns,
-  // with the rest of its transaction, and the reply becomes this error, which must outlive the
-  // command.
-  void refuse(std::string_view error) { refusal_ = error; }
+  // with the rest of its transaction, and the reply becomes this error.
+  void refuse(std::string_view error);
   // True after refuse(), or if the record has become too long. Further work is in vain.
-  [[nodiscard]] bool refused() const { return !refusal_.empty() || changes_.record_too_long(); }
+  [[nodiscard]] bool refused() const { return refused_ || changes_.record_too_long(); }
   // Keyspace notification: see Publications.
   void notify(char event_class, std::string_view event, std::string_view key, int database) {
     publications_.notify(event_class, event, key, database);
@@ -124,8 +124,8 @@ class KeyAccess {
   void command_begins(const Session& session) { running_ = {&session, {}}; }
   void command_ended() { running_.session = nullptr; }
   ReplyBasis& basis() { return running_.basis; }
-  // Undoes the changes of the command or transaction, and drops its events. Returns its error.
-  // REQUIRES: refused().
+  // Undoes the changes of the command or transaction, and drops its events. Returns its error,
+  // which is valid until the next refuse(). REQUIRES: refused().
   [[nodiscard]] std::string_view take_back();
 
  private:
@@ -135,7 +135,8 @@ class KeyAccess {
   Statistics& statistics_;
   KeyUsage* usage_ = nullptr;
   bool looks_up_before_set_ = false;
-  std::string_view refusal_;
+  bool refused_ = false;
+  std::string refusal_;
   RunningCommand running_;
   KeyChanges changes_;
   Expiry expiry_;

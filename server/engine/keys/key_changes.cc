@@ -8,6 +8,7 @@
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/session/transactions.h"
 #include "storage/keyspace/script_keys.h"
+#include "storage/shards/slot_keys.h"
 
 namespace kvorum::server {
 
@@ -20,7 +21,14 @@ KeyChanges::KeyChanges(RecordLog& log, const TurnClock& clock, const RunningComm
       log_(log),
       clock_(clock),
       running_(running),
-      listeners_(listeners) {}
+      listeners_(listeners) {
+  listeners.publications.skip_hidden_keys(shards_);
+}
+
+size_t KeyChanges::visible_keys(int database) const {
+  if (shards_.visible == nullptr || database != 0) return keyspace_->size(database);
+  return storage::keys_in_slots(*keyspace_, *shards_.visible);
+}
 
 void KeyChanges::reset(uint64_t hash_seed) {
   CHECK(!log_.started());

@@ -15,6 +15,7 @@
 #include "server/engine/session/migration_status.h"
 #include "server/engine/session/multi.h"
 #include "server/engine/session/region_interface.h"
+#include "server/engine/session/shard_status.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/keyspace.h"
 
@@ -47,6 +48,10 @@ class KeyChanges {
   const RegionHandle& regions() const { return regions_; }
   MigrationStatus& migration() { return migration_; }
   const MigrationStatus& migration() const { return migration_; }
+  ShardStatus& shards() { return shards_; }
+  const ShardStatus& shards() const { return shards_; }
+  // The number of keys, without those that ShardStatus::hides().
+  [[nodiscard]] size_t visible_keys(int database) const;
   // Bit n: another region or a source writes database n, so nothing in it is evicted here.
   uint32_t foreign_databases() const {
     return migration_.follows_source() ? storage::kTablesOfClients : regions_.status.foreign;
@@ -101,6 +106,7 @@ class KeyChanges {
   const ChangeListeners listeners_;
   RegionHandle regions_;
   MigrationStatus migration_;
+  ShardStatus shards_;
   uint64_t max_record_bytes_ = kMaxTransactionBytes;
 };
 

@@ -17,6 +17,7 @@ struct WriteNeed {
   bool despite_pause = false;        // also while clients' writes are paused or held back
   bool despite_uncommitted = false;  // ignores only the pauses that end with a commit
   bool of_migrate = false;           // MIGRATE's own deletion, which its hold must not block
+  bool of_arriving_slots = false;    // or two shards that send to each other would block each other
 };
 
 struct TaskContext {

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "storage/keyspace/users_key.h"
+#include "storage/shards/shard_map.h"
 
 namespace kvorum::server {
 
@@ -24,14 +25,15 @@ void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit
   const Position gate = header.lsn <= commit ? Position{} : Position{header.term, header.lsn};
   std::string_view payload = record.payload;
   Effect effect;
-  bool has_users = false;
+  bool changes_visibility = false;
   for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
     CHECK(storage::decode_effect(payload, effect));
     events_.applying(effect, header.unix_ms(), gate);
     if (keyspace.apply(effect, header.stamp, inverse)) events_.emptied(effect, gate);
-    has_users |= effect.database == storage::kSystemDatabase && effect.key == storage::kUsersKey;
+    changes_visibility |= effect.database == storage::kSystemDatabase &&
+                          (effect.key == storage::kUsersKey || effect.key == storage::kShardMapKey);
   }
-  if (has_users) events_.users_changed();
+  if (changes_visibility) events_.visibility_changed();
 }
 
 }  // namespace kvorum::server

@@ -34,9 +34,9 @@ class RecordApplier {
     // The record is committed, unless this node has just become leader and applies the rest of its
     // log.
     std::function<void(const storage::RecordView& record)> command_applied;
-    // Follows the last `applying` of a record that changed ACL users, so that a subscriber who lost
-    // a permission gets no notifications from later records.
-    std::function<void()> users_changed;
+    // Follows the last `applying` of a record that changed ACL users or the map of shards. These
+    // decide who gets which notifications from later records.
+    std::function<void()> visibility_changed;
   };
 
   explicit RecordApplier(Events events) : events_(std::move(events)) {}

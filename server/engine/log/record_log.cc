@@ -112,6 +112,8 @@ Position RecordLog::seal(storage::RecordSource source, const storage::RecordOutp
   CHECK(open_);
   if (tell_record_ends_) [[unlikely]]
     events_.record_ends(true);
+  if (effects_reader_) [[unlikely]]
+    effects_reader_(std::string_view(builder_.bytes()).substr(storage::kRecordHeaderBytes));
   close_record(RecordKind::kEffects, source, output);
   if (std::exchange(open_removes_, false)) newest_removal_ = last_.lsn;
   if (std::exchange(open_swaps_, false)) newest_swap_ = last_.lsn;

@@ -70,6 +70,9 @@ class RecordLog {
   // Whether to keep the newest records in memory, to send them to other members.
   void set_keep_recent(bool keep) { keep_recent_ = keep; }
   void tell_record_ends(bool tell) { tell_record_ends_ = tell; }
+  // Gets the effects of each record that this node seals. The keyspace has them by then.
+  using EffectsReader = std::function<void(std::string_view effects)>;
+  void show_sealed_effects(EffectsReader reader) { effects_reader_ = std::move(reader); }
 
   // --- Leading.
   // Begins to lead: applies the whole log, keeping inverses, and adds the term's first record, a
@@ -226,6 +229,7 @@ class RecordLog {
   storage::Lsn idle_at_{0};  // last_ at the last release_idle_buffers()
   bool leading_ = false;
   bool tell_record_ends_ = false;
+  EffectsReader effects_reader_;
   uint64_t due_fields_in_turn_ = 0;
 
   bool open_ = false;

@@ -129,6 +129,7 @@ struct Options {
   std::string shard_secret, shard_previous_secret;
   bool shard_tls = false;
   int64_t shard_timeout_ms = 5000;
+  int64_t shard_pause_ms = 300;
   // [migration]
   std::vector<std::string> replicaof;  // a host and a port
   std::string master_user, master_auth;

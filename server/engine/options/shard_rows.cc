@@ -21,6 +21,9 @@ std::vector<OptionRow> shard_rows() {
                    "Silence after which a link is closed, and SHARD CREATE or ADD gives up.", 100,
                    INT32_MAX),
        &Options::shard_timeout_ms},
+      {link_option("shard-pause-ms", kInteger,
+                   "Longest time for which a shard holds commands to hand slots over.", 10, 60'000),
+       &Options::shard_pause_ms},
   };
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/host/random_hex.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/dump.h"
@@ -29,12 +30,6 @@ constexpr int64_t kWaitLogIntervalUs = 10'000'000;
 // Retired segments that are only overwritten when the disk is full: one to go on writing until
 // there is a snapshot, one for a restart before that.
 constexpr size_t kHeldSpares = 2;
-
-std::array<uint8_t, 16> random_id(Host& host) {
-  std::array<uint8_t, 16> id;
-  for (uint8_t& byte : id) byte = static_cast<uint8_t>(host.random() >> 32);
-  return id;
-}
 
 bool has_peers(const Options& options) { return options.peers.size() > 1; }
 

@@ -8,15 +8,21 @@
 #include "base/text.h"
 #include "server/engine/options/keyspace_events.h"
 #include "server/engine/replies/pubsub.h"
+#include "server/engine/session/shard_status.h"
 #include "storage/keyspace/effect.h"
 #include "storage/log/record_output.h"
 
 namespace kvorum::server {
 
+bool Publications::is_unseen(int database, std::string_view key) const {
+  return database >= storage::kSystemDatabase ||
+         (shards_ != nullptr && shards_->hides(database, key));
+}
+
 void Publications::notify(char event_class, std::string_view event, std::string_view key,
                           int database) {
   if (!keyspace_event_wanted(wanted_events_, event_class)) return;
-  if (database >= storage::kSystemDatabase) return;
+  if (is_unseen(database, key)) return;
   if (wanted_events_ & kKeyspaceChannel) {
     pending_.push_back({Subscription::kChannel, base::concat("__keyspace@", database, "__:", key),
                         std::string(event)});
@@ -31,7 +37,7 @@ bool Publications::wants_fields() const { return field_events_wanted(wanted_even
 
 void Publications::notify_fields(std::string_view event, std::string_view key, int database,
                                  const std::vector<std::string_view>& fields) {
-  if (database >= storage::kSystemDatabase) return;
+  if (is_unseen(database, key)) return;
   base::LongLoop loop;
   if (!fields.empty()) last_fields_ = std::vector<std::string>();  // frees a long one
   for (const std::string_view field : fields) {

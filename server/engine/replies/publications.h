@@ -14,6 +14,7 @@ namespace kvorum::server {
 
 class PubSub;
 class Session;
+struct ShardStatus;
 
 class Publications {
  public:
@@ -21,6 +22,7 @@ class Publications {
 
   // The value of notify-keyspace-events (keyspace_events.h).
   void set_wanted_events(uint32_t flags) { wanted_events_ = flags; }
+  void skip_hidden_keys(const ShardStatus& shards) { shards_ = &shards; }
   [[nodiscard]] bool wants_events() const { return wanted_events_ != 0; }
   // Keyspace notification, for this node's subscribers only: the other nodes make their own, as
   // their options say. `event_class` is Redis' letter ('g', '$', 'x' …).
@@ -57,7 +59,10 @@ class Publications {
     std::vector<std::string> suffixes = {};
   };
 
+  [[nodiscard]] bool is_unseen(int database, std::string_view key) const;
+
   PubSub& pubsub_;
+  const ShardStatus* shards_ = nullptr;
   std::vector<Publication> pending_;
   uint32_t wanted_events_ = 0;
   std::vector<std::string> last_fields_;  // of notify_fields()

@@ -1,5 +1,5 @@
 // Everything that the engine knows of shards (docs/operate/shards.md). server/shards/ implements
-// it. Without shards a command only tests two flags of ShardStatus. Belongs to the loop.
+// it. Without shards a command only tests flags of ShardStatus. Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -8,25 +8,20 @@
 #include "server/engine/session/loop_participant.h"
 #include "server/engine/session/message_id.h"
 #include "server/engine/session/refusal.h"
+#include "server/engine/session/shard_status.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
 
-// According to the log that this node has applied.
-struct ShardStatus {
-  bool has_map = false;
-  bool routes = false;  // it is one of several shards, or serves no keys until it is a shard
-  bool guards = false;  // it is the only shard, is stopped, or has only shard-secret so far
-};
-
 class ShardInterface : public LoopParticipant {
  public:
-  // True, with `refusal` set, if the command is for another shard or can run at none.
-  // REQUIRES: ShardStatus::routes.
+  // True, with `refusal` set, if the command is for another shard or can run at none. The kind
+  // is kTryAgain if that depends on a move whose sender has not decided yet.
+  // REQUIRES: ShardStatus::checks_slots.
   virtual bool is_misplaced(const Session& session, const Command& command,
                             resp::Arguments arguments, Refusal& refusal) const = 0;
   // Call it once, at the node that is about to run the command: a follower that is behind must not
-  // refuse what its leader would run. REQUIRES: ShardStatus::guards.
+  // refuse what its leader would run. REQUIRES: ShardStatus::alone_or_stopped.
   virtual Refusal guard(const Session& session, const Command& command,
                         resp::Arguments arguments) = 0;
   // At the leader: sends a message to the other shards once the record `gate` is committed.

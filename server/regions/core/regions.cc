@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
+#include "server/engine/host/random_hex.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/request_ids.h"
@@ -205,7 +206,7 @@ RegionLeader* Regions::leader() {
 
 void Regions::create() {
   storage::RegionTable table;
-  for (uint8_t& byte : table.federation) byte = static_cast<uint8_t>(node_.host().random() >> 32);
+  table.federation = random_id(node_.host());
   table.self = storage::RegionId{1};
   table.stage = RegionStage::kMember;
   table.regions.push_back({.id = table.self,
@@ -302,7 +303,8 @@ std::string Regions::refusal_without_table(const RegionSession& session) const {
     }
     return has_lost_its_region() ? "LOADING This cluster " + loss_in_words() : "";
   }
-  if (!has_quorum && !has_lost_its_region() && node_.keyspace().keys_of_clients() > 0) return {};
+  const bool is_in_use = node_.keyspace().keys_of_clients() > 0 || node_.shard_status().has_map;
+  if (!has_quorum && !has_lost_its_region() && is_in_use) return {};
   const std::string obstacle = obstacle_to_joining();
   if (obstacle.empty()) return "LOADING This region is joining, and is getting the data";
   return base::concat("LOADING This cluster has region-join, and cannot join: ", obstacle);

@@ -97,6 +97,7 @@ void shard_detach_command(CommandContext& context) {
   // A stopped shard has no part in its deployment any more.
   if (storage::ShardMap map = *state.map(); !map.stopped()) {
     map.stage = storage::ShardStage::kDetached;
+    cancel_moves(shards_of(context.node).now_s(), map);
     state.store(map.shards.size() > 1 ? std::optional(map) : std::nullopt);
   }
   context.reply.ok();

@@ -22,6 +22,11 @@ void shard_create_command(CommandContext& context);
 void shard_detach_command(CommandContext& context);
 void shard_link_command(CommandContext& context);
 
+// move_commands.cc
+void cluster_cancelslotmigrations_command(CommandContext& context);
+void cluster_getslotmigrations_command(CommandContext& context);
+void cluster_migrateslots_command(CommandContext& context);
+
 // show_commands.cc
 void shard_list_command(CommandContext& context);
 void write_shards_section(Node& node, InfoLines& lines);

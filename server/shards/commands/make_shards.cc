@@ -1,6 +1,11 @@
 // Makes the shards' narrow context from the whole node.
 #include "server/cluster/core/cluster_of.h"
+#include "server/engine/access/access.h"
 #include "server/engine/replies/pubsub.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/session/transactions.h"
 #include "server/shards/commands/handlers.h"
 #include "server/shards/core/shards.h"
 #include "storage/log/wal.h"
@@ -22,6 +27,35 @@ bool sync_on_majority(Cluster& cluster, RecordLog& log, storage::Lsn lsn) {
   return false;
 }
 
+// As in Redis, the client gets what it would for SUNSUBSCRIBE.
+void end_shard_subscriptions(Node& node, Session& session, const storage::SlotSet& slots) {
+  constexpr Subscription kKind = Subscription::kShardChannel;
+  std::vector<std::string> ending;
+  for (const std::string& name : session.subscriptions.of(kKind)) {
+    if (slots[storage::hash_slot(name)]) ending.push_back(name);
+  }
+  base::LongLoop loop;
+  for (const std::string& name : ending) {
+    node.pubsub().unsubscribe(session, kKind, name);
+    std::string bytes;
+    resp::ReplyWriter writer(bytes, session.protocol);
+    writer.push(3);
+    writer.bulk("sunsubscribe");
+    writer.bulk(name);
+    writer.integer(std::ssize(session.subscriptions.of(kKind)));
+    node.gates().push(session, bytes, {});
+    loop.step_over(name.size());
+  }
+}
+
+// The keys may now change elsewhere, which no watcher or cache here would learn.
+void tell_clients_of_loss(Node& node, const storage::SlotSet& slots) {
+  node.transactions().touch_all();
+  node.tracking().invalidate_all();
+  for (const auto& [id, session] : node.sessions()) end_shard_subscriptions(node, *session, slots);
+  if (node.log().leading()) node.dispatch().blocked().refuse_if_keys_moved();
+}
+
 }  // namespace
 
 std::unique_ptr<ShardInterface> make_shards(Node& node) {
@@ -38,8 +72,11 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
       .cluster = cluster,
       .commands = node.commands(),
       .status = node.shard_status(),
+      .users = node.access().users(),
+      .used_bytes = [&] { return node.used_bytes(); },
       .make_durable = [&](storage::Lsn lsn) { return sync_on_majority(cluster, node.log(), lsn); },
-      .redirect_blocked = [&] { node.dispatch().blocked().refuse_if_keys_moved(); },
+      .on_slots_lost = [&](const storage::SlotSet& slots) { tell_clients_of_loss(node, slots); },
+      .wake_commands = [&] { node.waits().wake_all(); },
       .deliver = deliver});
 }
 

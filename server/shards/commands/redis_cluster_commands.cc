@@ -25,12 +25,6 @@ std::string_view key_refusal_of(const CommandContext& context) {
   return shards_of(context.node).state().key_refusal();
 }
 
-// False if it has replied with an error.
-bool emulates_redis_cluster(CommandContext& context) {
-  return context.node.appears_as_redis_cluster() ||
-         fail_with(context, "ERR This instance has cluster support disabled");
-}
-
 // Empty if it has replied with an error. Clients must not go by the map of a stopped shard.
 std::vector<ShownShard> shards_for_clients(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return {};
@@ -40,6 +34,13 @@ std::vector<ShownShard> shards_for_clients(CommandContext& context) {
 }
 
 bool is_slot(int64_t number) { return number >= 0 && std::cmp_less(number, kHashSlots); }
+
+uint32_t visible_keys_in_slot(CommandContext& context, int64_t slot) {
+  const storage::SlotSet* const visible = context.node.shard_status().visible;
+  const auto index = static_cast<size_t>(slot);
+  if (visible != nullptr && !(*visible)[index]) return 0;
+  return context.node.keyspace().table(context.session.database)->keys_by_slot()[index];
+}
 
 std::string node_line(const ShownShard& shard, const ShownNode& node) {
   const std::string flags =
@@ -81,7 +82,8 @@ void cluster_hint_command(CommandContext& context) {
 // CLUSTER ADDSLOTS, ADDSLOTSRANGE, SETSLOT
 void cluster_assign_command(CommandContext& context) {
   if (emulates_redis_cluster(context))
-    context.reply.error("ERR slots are assigned by SHARD CREATE");
+    context.reply.error(
+        "ERR slots are assigned by SHARD CREATE, and moved by CLUSTER MIGRATESLOTS");
 }
 
 // CLUSTER MEET, REPLICATE
@@ -101,8 +103,7 @@ void cluster_countkeysinslot_command(CommandContext& context) {
   if (!emulates_redis_cluster(context) || !read_integer(context, context.arguments[2], slot))
     return;
   if (!is_slot(slot)) return context.reply.error("ERR Invalid slot");
-  const auto table = context.node.keyspace().table(context.session.database);
-  context.reply.integer(table->keys_by_slot()[static_cast<size_t>(slot)]);
+  context.reply.integer(visible_keys_in_slot(context, slot));
 }
 
 // CLUSTER GETKEYSINSLOT slot count
@@ -113,8 +114,7 @@ void cluster_getkeysinslot_command(CommandContext& context) {
     return;
   if (!is_slot(slot) || count < 0) return context.reply.error("ERR Invalid slot or number of keys");
   const auto table = context.node.keyspace().table(context.session.database);
-  size_t left = std::min<size_t>(static_cast<size_t>(count),
-                                 table->keys_by_slot()[static_cast<size_t>(slot)]);
+  size_t left = std::min<size_t>(static_cast<size_t>(count), visible_keys_in_slot(context, slot));
   context.reply.array(left);
   base::LongLoop loop;
   // An index by slot would cost every key memory.
@@ -188,7 +188,7 @@ void cluster_nodes_command(CommandContext& context) {
   if (!text.empty()) context.reply.verbatim("txt", text);
 }
 
-// CLUSTER REPLICAS node-id
+// CLUSTER REPLICAS node-id, and its older name SLAVES
 void cluster_replicas_command(CommandContext& context) {
   const std::vector<ShownShard> shards = shards_for_clients(context);
   if (shards.empty()) return;

@@ -39,7 +39,7 @@ void write_listed_shard(CommandContext& context, const ShownShard& shown, size_t
   const ShardLink* const to = link_to(shards, shard);
   const bool down = !self && to == nullptr;
   const shard_link::Figures figures =
-      to != nullptr ? to->figures : shard_figures_of(context.node.keyspace());
+      to != nullptr ? to->figures : shard_figures_of(context.keys.changes());
   const HostAndPort& leader = shown.nodes.front().address;
   resp::ReplyWriter& reply = context.reply;
   reply.map(8);
@@ -79,6 +79,9 @@ void write_shards_section(Node& node, InfoLines& lines) {
   lines.add("shard_links", std::ranges::count_if(map.shards, [&](const storage::Shard& each) {
               return link_to(shards, each) != nullptr;
             }));
+  lines.add("shard_moves",
+            std::ssize(map.moves) - std::ranges::count_if(map.moves, &storage::Move::finished));
+  lines.add("shard_hidden_keys", node.keyspace().size(0) - node.keys().changes().visible_keys(0));
   lines.add("shard_would_refuse", shards.counters().would_refuse);
   lines.add("shard_dropped_messages", shards.counters().dropped_messages);
 }

@@ -3,6 +3,7 @@
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/shown_members.h"
 #include "server/cluster/core/cluster_of.h"
+#include "server/engine/arguments.h"
 #include "server/engine/options/tls_options.h"
 #include "server/engine/session/session_token.h"
 #include "server/shards/commands/handlers.h"
@@ -53,6 +54,11 @@ ShownShard show_other_shard(const storage::Shard& shard) {
 }
 
 }  // namespace
+
+bool emulates_redis_cluster(CommandContext& context) {
+  return context.node.appears_as_redis_cluster() ||
+         fail_with(context, "ERR This instance has cluster support disabled");
+}
 
 std::vector<ShownShard> shown_shards(CommandContext& context) {
   const Cluster& cluster = cluster_of(context.node);

@@ -26,6 +26,8 @@ struct ShownShard {
   std::vector<ShownNode> nodes = {};  // the master comes first
 };
 
+// False if it has replied with an error.
+bool emulates_redis_cluster(CommandContext& context);
 // In the order of the map. Empty if it has replied with an error.
 [[nodiscard]] std::vector<ShownShard> shown_shards(CommandContext& context);
 

@@ -17,6 +17,20 @@ namespace {
 
 constexpr size_t kKeysCountedPerTick = 4096;
 
+bool is_flush(const Command& command) {
+  return command.name == "flushall" || command.name == "flushdb";
+}
+
+// A flush must neither delete the keys that the sender relies on, nor leave them.
+bool meets_arrival(const storage::ShardMap& map, const Session& session, const Command& command,
+                   std::optional<size_t> slot) {
+  if (!map.arrival.has_value()) return false;
+  if (is_flush(command) || (slot.has_value() && map.arrival->slots[*slot])) return true;
+  return (command.flags & command_flag::kExec) &&
+         std::ranges::any_of(session.multi.queued,
+                             [](const QueuedCommand& each) { return is_flush(*each.command); });
+}
+
 }  // namespace
 
 Shards::Shards(ShardContext context)
@@ -72,10 +86,13 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
 
 [[gnu::noinline]] bool Shards::check_all_keys(const Session& session, const Command& command,
                                               resp::Arguments arguments, Refusal& refusal) const {
-  if (context_.status.guards) return false;  // it serves no keys: guard() refuses later
+  if (context_.status.alone_or_stopped) return false;  // it serves no keys: guard() refuses later
   SlotOfCall call = slot_of_call(context_.commands, session, {command, arguments});
   if (call.refusal) {
     refusal = std::move(call.refusal);
+  } else if (meets_arrival(*state_.map(), session, command, call.slot)) {
+    refusal = {RefusalKind::kTryAgain,
+               "Slots are moving to this shard, and their owner has not decided yet"};
   } else if (!call.slot.has_value() || state_.owns(*call.slot)) {
     return false;
   } else if (session.inside.script) {
@@ -108,7 +125,7 @@ void Shards::pass_on(std::string_view channel, std::string_view message, const M
 // --- Time.
 
 bool Shards::tick() {
-  const bool in_use = context_.status.has_map || context_.status.guards ||
+  const bool in_use = context_.status.has_map || context_.status.alone_or_stopped ||
                       (leader_ != nullptr && leader_->enrols());
   if (!in_use || !context_.cluster.started()) {
     leader_ = nullptr;
@@ -117,20 +134,39 @@ bool Shards::tick() {
   }
   if (name_.empty()) name_ = storage::hex(context_.cluster.identity().incarnation);
   state_.refresh();
+  report_alarms();
   context_.task.keyspace().table(0)->count_by_slot(kKeysCountedPerTick);
   if (leader() == nullptr) {
     connections_->tick(name_, /*leads=*/false, {});
     return false;
   }
-  leader_->tick();
-  report_stop();
+  const bool more = leader_->tick();
+  tell_clients();
   connections_->tick(name_, /*leads=*/true, leader_->addresses_to_dial());
   flushes_ = true;
-  return false;
+  return more;
 }
 
-void Shards::report_stop() {
-  const bool stopped = state_.map() != nullptr && state_.map()->stopped();
+bool Shards::tick_wanted() const { return leader_ != nullptr && leader_->has_work(); }
+
+// At the leader, no command runs between a change of its slots and this.
+void Shards::tell_clients() {
+  if (std::exchange(told_changes_, state_.changes()) == state_.changes()) return;
+  if (const storage::SlotSet departed = state_.take_departed(); departed.any())
+    context_.on_slots_lost(departed);
+  context_.wake_commands();
+}
+
+void Shards::report_alarms() {
+  const bool no_secret = state_.map() != nullptr && state_.map()->linked() &&
+                         context_.task.options.shard_secret.empty();
+  if (!std::exchange(reported_no_secret_, no_secret) && no_secret) {
+    context_.task.host.log(
+        LogLevel::kError,
+        "ALARM: this node has no shard-secret: as leader it cannot reach the other shards");
+  }
+  const bool stopped =
+      context_.cluster.leads() && state_.map() != nullptr && state_.map()->stopped();
   if (std::exchange(reported_stop_, stopped) || !stopped) return;
   const std::string_view error = state_.key_refusal();
   context_.task.host.log(LogLevel::kError, base::concat("ALARM: this shard is stopped: ",
@@ -139,8 +175,13 @@ void Shards::report_stop() {
 
 // Most turns send nothing, and must not cost more with more shards.
 void Shards::end_turn() {
-  if (leader_ == nullptr || leader() == nullptr) return;
-  if (!leader_->relay().end_turn() && !flushes_) return;
+  const bool leads = leader_ != nullptr && leader() != nullptr;
+  if (leads && leader_->is_urgent()) {
+    leader_->advance();
+    flushes_ = true;
+  }
+  tell_clients();
+  if (!leads || (!leader_->relay().end_turn() && !flushes_)) return;
   connections_->end_turn();
   flushes_ = std::ranges::any_of(leader_->links().all(), [](const ShardLink& each) {
     return each.channel->queued_bytes() > 0;

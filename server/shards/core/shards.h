@@ -15,6 +15,7 @@ class Shards final : public ShardInterface {
 
   ShardState& state() { return state_; }
   [[nodiscard]] const ShardCounters& counters() const { return counters_; }
+  [[nodiscard]] uint64_t now_s() const { return context_.now_s(); }
   LeaderConnections& connections() { return *connections_; }
   // Null unless this node leads.
   ShardLeader* leader();
@@ -30,6 +31,7 @@ class Shards final : public ShardInterface {
   void keyspace_changed() override { state_.refresh(); }
   void options_changed() override { state_.refresh(); }
   bool tick() override;
+  bool tick_wanted() const override;
   void end_turn() override;
   void session_closed(Session& session) override { connections_->session_closed(session); }
 
@@ -37,7 +39,8 @@ class Shards final : public ShardInterface {
   LeaderConnections::Events connection_events();
   bool check_all_keys(const Session& session, const Command& command, resp::Arguments arguments,
                       Refusal& refusal) const;
-  void report_stop();
+  void report_alarms();
+  void tell_clients();
 
   const ShardContext context_;
   ShardState state_{context_};
@@ -46,7 +49,8 @@ class Shards final : public ShardInterface {
   std::unique_ptr<ShardLeader> leader_;
   std::string name_;      // on links; empty until the cluster has started
   bool flushes_ = false;  // a link may have messages to send
-  bool reported_stop_ = false;
+  bool reported_stop_ = false, reported_no_secret_ = false;
+  uint64_t told_changes_ = 0;  // ShardState::changes() at the last tell_clients()
 };
 
 }  // namespace kvorum::server

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/host/random_hex.h"
 
 namespace kvorum::server {
 
@@ -15,10 +16,6 @@ namespace {
 constexpr int64_t kSendAgainUs = 250'000;
 constexpr std::string_view kRepeatToFinish =
     ". Some clusters may be shards already: repeat the command to finish it";
-
-storage::RandomId deployment_of(const ListedCluster& cluster) {
-  return cluster.map.has_value() ? cluster.map->deployment : storage::RandomId();
-}
 
 }  // namespace
 
@@ -73,7 +70,7 @@ bool Enrolment::is_own_address(const std::string& address) const {
   const storage::Shard& own = parts_.keeper.status()->sender;
   const auto seen = sightings_.find(address);
   return address == kThisCluster || (seen != sightings_.end() && seen->second.id == own.id) ||
-         std::ranges::count(own.members, address, &storage::ShardMember::address) > 0;
+         own.has_member_at(address);
 }
 
 void Enrolment::add_addresses_to_dial(std::vector<std::string>& addresses) const {
@@ -113,10 +110,10 @@ bool Enrolment::find_clusters() {
       return false;
     }
     const bool replaced = status->sender.id != each.shard.id;
-    if (replaced || status->deployment() != deployment_of(each)) {
+    if (replaced || deployment_of(status->map) != deployment_of(each.map)) {
       note_progress();
       // Another command has come first, perhaps the same one at another cluster.
-      if (replaced || status->deployment() != plan_.deployment) {
+      if (replaced || deployment_of(status->map) != plan_.deployment) {
         plan_ = {};
         ++number_;
         checked_.clear();
@@ -149,7 +146,7 @@ bool Enrolment::plan_creation() {
   const auto is_own = [this](const ListedCluster& each) { return is_own_address(each.address); };
   if (std::ranges::none_of(request_.listed, is_own))
     return fail("the list must include this cluster");
-  const auto plan = plan_deployment(request_.listed, draw_deployment_id(parts_.task.host));
+  const auto plan = plan_deployment(request_.listed, random_id(parts_.task.host));
   if (!plan.ok()) return fail(base::view(plan.status().message()));
   plan_ = *plan;
   return true;
@@ -168,9 +165,7 @@ bool Enrolment::plan_addition() {
   plan_ = *own;
   if (plan_.index_of(added.shard.id).has_value()) return true;
   for (const storage::Shard& each : plan_.shards) {
-    if (std::ranges::count(each.members, added.shard.leader_address(),
-                           &storage::ShardMember::address) == 0)
-      continue;
+    if (!each.has_member_at(added.shard.leader_address())) continue;
     return fail(base::concat(added.address,
                              " has the address of a shard. To replace that shard, send SHARD "
                              "DETACH to the other shards, then list all shards in SHARD CREATE"));
@@ -235,7 +230,7 @@ bool Enrolment::try_begin_send(const ListedCluster& cluster) {
 
 void Enrolment::offer_to(const ListedCluster& cluster, bool only_check) {
   if (!try_begin_send(cluster)) return;
-  const shard_link::Offer offer{number_, only_check, deployment_of(cluster), plan_};
+  const shard_link::Offer offer{number_, only_check, deployment_of(cluster.map), plan_};
   if (!is_own_address(cluster.address)) {
     parts_.links.to_cluster(cluster.shard.id)->channel->send(shard_link::encode(offer));
   } else if (const auto answer = parts_.keeper.answer_offer(offer)) {

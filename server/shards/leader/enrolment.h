@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "server/shards/leader/map_keeper.h"
-#include "server/shards/leader/shard_links.h"
+#include "server/shards/exchange/map_keeper.h"
+#include "server/shards/exchange/shard_links.h"
 #include "storage/shards/shard_plan.h"
 
 namespace kvorum::server {

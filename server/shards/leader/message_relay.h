@@ -7,7 +7,7 @@
 #include <deque>
 #include <string>
 
-#include "server/shards/leader/shard_links.h"
+#include "server/shards/exchange/shard_links.h"
 #include "server/shards/state/shard_state.h"
 
 namespace kvorum::server {

@@ -33,8 +33,10 @@ std::string_view describe_outsider(const shard_link::Status& status) {
 
 }  // namespace
 
-shard_link::Figures shard_figures_of(const storage::Keyspace& keyspace) {
-  return {keyspace.keys_of_clients(), keyspace.live_bytes()};
+shard_link::Figures shard_figures_of(const KeyChanges& changes) {
+  const storage::Keyspace& keyspace = changes.keyspace();
+  return {keyspace.keys_of_clients() - keyspace.size(0) + changes.visible_keys(0),
+          keyspace.live_bytes()};
 }
 
 ShardLeader::ShardLeader(const ShardContext& context, ShardState& state,
@@ -51,20 +53,45 @@ void ShardLeader::enrol(EnrolmentRequest request) {
       Enrolment::Parts{context_.task, state_, keeper_, links_, connections_}, std::move(request));
 }
 
-void ShardLeader::tick() {
-  const bool news = keeper_.tick();
+bool ShardLeader::is_urgent() const {
+  return has_heard_ || outgoing() != nullptr || incoming() != nullptr || !keeper_.settled();
+}
+
+bool ShardLeader::has_work() const {
+  return (outgoing() != nullptr && outgoing()->has_work()) ||
+         (incoming() != nullptr && incoming()->has_work());
+}
+
+void ShardLeader::advance() {
+  has_heard_ = false;
+  announce();
+  const uint64_t changes = state_.changes();
   for (ShardLink& each : links_.all()) {
-    // Merge all statuses again: those of a new deployment were ignored before.
-    if (news) each.told = each.merged = false;
     if (each.known() && (!each.merged || each.offer.has_value()) && keeper_.may_change())
       handle_status_and_offer(each);
   }
+  receiver_.step();
+  sender_.step();
+  if (state_.changes() != changes) announce();  // asks for the sync in this turn
+}
+
+void ShardLeader::announce() {
+  if (keeper_.tick()) {
+    // Merge all statuses again: they may mean more to the new map.
+    for (ShardLink& each : links_.all()) each.told = each.merged = false;
+  }
   tell_status();
+}
+
+bool ShardLeader::tick() {
+  const bool sweeps = sweeper_.tick(incoming() != nullptr ? &incoming()->arrival() : nullptr);
+  advance();
   const bool enrolled = enrols();
   if (enrolled) enrolment_->tick();
   if (enrolled && enrolment_->ended()) enrolment_ = nullptr;
   if (std::exchange(addresses_of_, state_.changes()) != state_.changes() || enrolled)
     choose_addresses();
+  return sweeps || has_work();
 }
 
 void ShardLeader::handle_status_and_offer(ShardLink& from) {
@@ -79,7 +106,7 @@ void ShardLeader::tell_status() {
   const shard_link::Figures before = figures_;
   if (const int64_t now_us = context_.task.clock.monotonic_us(); now_us >= figures_due_us_) {
     figures_due_us_ = now_us + kFiguresIntervalUs;
-    figures_ = shard_figures_of(context_.task.keyspace());
+    figures_ = shard_figures_of(context_.task.changes);
   }
   for (ShardLink& each : links_.all()) {
     if (!each.told) each.channel->send(encode(*keeper_.status()));
@@ -111,6 +138,7 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
     if (status->sender.id == context_.cluster.identity().incarnation) return links_.remove(channel);
     from->status = std::move(*status);
     from->merged = false;
+    has_heard_ = true;
   } else if (const auto* const figures = std::get_if<shard_link::Figures>(&*message)) {
     from->figures = *figures;
   } else if (auto* const offer = std::get_if<shard_link::Offer>(&*message)) {
@@ -121,6 +149,12 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
     if (enrols()) enrolment_->receive(from->status.sender.id, *answer);
   } else if (auto* const published = std::get_if<shard_link::Published>(&*message)) {
     relay_.receive(*from, std::move(*published));
+  } else if (const auto* const begin = std::get_if<shard_link::MoveBegin>(&*message)) {
+    receiver_.receive(*from, *begin);
+    has_heard_ = true;
+  } else {
+    if (sender_.copy() != nullptr) sender_.copy()->receive(channel, *message);
+    if (receiver_.copy() != nullptr) receiver_.copy()->receive(channel, *std::move(message));
   }
 }
 
@@ -143,11 +177,12 @@ std::string ShardLeader::why_no_link(const storage::Shard& shard) const {
   }
   if (outsider != nullptr)
     return base::concat("the cluster at its address ", describe_outsider(outsider->status));
+  std::string reasons;
   for (const auto& [address, reason] : connections_.troubles()) {
-    if (std::ranges::count(shard.members, address, &storage::ShardMember::address) > 0)
-      return base::concat(address, ": ", reason);
+    if (shard.has_member_at(address))
+      reasons += base::concat(reasons.empty() ? "" : "; ", address, ": ", reason);
   }
-  return "it has no leader that answers";
+  return reasons.empty() ? "it has no leader that answers" : reasons;
 }
 
 }  // namespace kvorum::server

@@ -1,6 +1,6 @@
-// What only the leader of a shard does: it exchanges statuses, answers offers, and runs SHARD
-// CREATE and SHARD ADD. It is made anew when leadership changes or a record is undone. Belongs to
-// the loop.
+// What only the leader of a shard does: it exchanges statuses, answers offers, moves slots, and
+// runs SHARD CREATE and SHARD ADD. It is made anew when leadership changes or a record is undone.
+// Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,9 @@
 #include "server/engine/log/log_fence.h"
 #include "server/shards/leader/enrolment.h"
 #include "server/shards/leader/message_relay.h"
+#include "server/shards/moves/key_sweeper.h"
+#include "server/shards/moves/move_receiver.h"
+#include "server/shards/moves/move_sender.h"
 
 namespace kvorum::server {
 
@@ -21,7 +24,7 @@ struct ShardCounters {
   uint64_t would_refuse = 0;  // commands of the only shard that several would not run
 };
 
-[[nodiscard]] shard_link::Figures shard_figures_of(const storage::Keyspace& keyspace);
+[[nodiscard]] shard_link::Figures shard_figures_of(const KeyChanges& changes);
 
 class ShardLeader {
  public:
@@ -29,7 +32,17 @@ class ShardLeader {
               ShardCounters& counters);
 
   [[nodiscard]] bool is_current() const { return fence_.holds(); }
-  void tick();
+  // True: it has more to do at once.
+  bool tick();
+  // The part of a tick that clients may be waiting for. Call it at the end of a turn if
+  // is_urgent().
+  void advance();
+  [[nodiscard]] bool is_urgent() const;
+  [[nodiscard]] bool has_work() const;
+  // --- Null unless one is under way.
+  [[nodiscard]] const OutgoingCopy* outgoing() const { return sender_.copy(); }
+  [[nodiscard]] const IncomingCopy* incoming() const { return receiver_.copy(); }
+
   [[nodiscard]] const std::vector<std::string>& addresses_to_dial() const { return addresses_; }
   // REQUIRES: !enrols().
   void enrol(EnrolmentRequest request);
@@ -47,6 +60,7 @@ class ShardLeader {
 
  private:
   void handle_status_and_offer(ShardLink& from);
+  void announce();
   void tell_status();
   void choose_addresses();
 
@@ -57,6 +71,11 @@ class ShardLeader {
   MapKeeper keeper_;
   ShardLinks links_;
   MessageRelay relay_;
+  const MoveParts move_parts_{context_, state_, keeper_, links_};
+  MoveSender sender_{move_parts_};
+  MoveReceiver receiver_{move_parts_};
+  KeySweeper sweeper_{move_parts_};
+  bool has_heard_ = false;  // a status or a request, since the last advance()
   std::unique_ptr<Enrolment> enrolment_;
   std::vector<std::string> addresses_;
   uint64_t addresses_of_ = 0;  // ShardState::changes()

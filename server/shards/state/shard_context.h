@@ -8,19 +8,28 @@
 #include "server/engine/keys/task_context.h"
 #include "server/engine/session/command_lookup.h"
 #include "server/engine/session/shard_interface.h"
+#include "storage/shards/slot_set.h"
 
 namespace kvorum::server {
 
+class Users;
+
 struct ShardContext {
+  [[nodiscard]] uint64_t now_s() const { return static_cast<uint64_t>(task.clock.now_ms()) / 1000; }
+
   TaskContext& task;
   const ClusterView& cluster;
   const CommandLookup& commands;
   ShardStatus& status;
+  Users& users;
+  std::function<size_t()> used_bytes;  // what counts for maxmemory
   // True if the log up to there is committed, and synced by a majority. If not, asks for the syncs.
   // REQUIRES: this node leads.
   std::function<bool(storage::Lsn)> make_durable;
-  // Answers the blocked commands whose keys now belong to another shard.
-  std::function<void()> redirect_blocked;
+  // Ends what this node's clients have open in slots that have left the shard.
+  std::function<void(const storage::SlotSet&)> on_slots_lost;
+  // Lets the commands that were held try again.
+  std::function<void()> wake_commands;
   // Gives another shard's message to the subscribers at all nodes, unless they have had it.
   std::function<void(std::string_view channel, std::string_view message, const MessageId& id)>
       deliver;

@@ -22,23 +22,35 @@ void ShardState::refresh() {
                          : nullptr;
   const storage::Stamp stamp = entry == nullptr ? storage::Stamp() : entry->stamp();
   if (std::exchange(stamp_, stamp) != stamp) {
-    ++changes_;
-    map_ = entry == nullptr ? std::nullopt : storage::decode_shard_map(entry->string());
-    CHECK(map_.has_value() == (entry != nullptr)) << "the stored map of shards is malformed";
-    if (map_.has_value()) {
-      own_slots_ = map_->slots_of(map_->self);
-      stored_stage_ = map_->stage;
-    }
+    replace_map(entry == nullptr ? std::nullopt : storage::decode_shard_map(entry->string()));
+    CHECK(map_.has_value() == (entry != nullptr)) << "the stored map of shards breaks an invariant";
   }
+  ShardStatus& status = context_.status;
+  status.has_map = map_.has_value();
+  status.visible = map_.has_value() && map_->hides_keys ? &own_slots_ : nullptr;
+  status.awaits_slots =
+      map_.has_value() && map_->arrival.has_value() &&
+      task.clock.patience_us() - ready_since_us_ < 1000 * task.options.write_timeout_ms;
   if (!map_.has_value()) {
-    context_.status = {.guards = !task.options.shard_secret.empty()};
-    context_.status.routes = !key_refusal().empty();
+    status.alone_or_stopped = !task.options.shard_secret.empty();
+    status.checks_slots = !key_refusal().empty();
     return;
   }
   const ShardStage stage = is_restored(*map_) ? ShardStage::kRestored : stored_stage_;
-  if (std::exchange(map_->stage, stage) != stage) ++changes_;
-  const bool alone = map_->shards.size() == 1, stopped = map_->stopped();
-  context_.status = {.has_map = true, .routes = !alone || stopped, .guards = alone || stopped};
+  if (std::exchange(map_->stage, stage) != stage) ++status.changes;
+  status.checks_slots = map_->shards.size() > 1 || map_->stopped();
+  status.alone_or_stopped = map_->shards.size() == 1 || map_->stopped();
+}
+
+void ShardState::replace_map(std::optional<ShardMap> map) {
+  ++context_.status.changes;
+  // Without a map it has served all slots.
+  const ShardMap before = std::exchange(map_, std::move(map)).value_or(ShardMap());
+  if (!map_.has_value()) return;
+  own_slots_ = map_->slots_of(map_->self);
+  stored_stage_ = map_->stage;
+  if (map_->arrival != before.arrival) ready_since_us_ = context_.task.clock.patience_us();
+  departed_ |= before.slots_of(before.self) & (~own_slots_ | moved_since(before, *map_));
 }
 
 bool ShardState::is_restored(const ShardMap& map) const {
@@ -61,10 +73,10 @@ void ShardState::store(const std::optional<ShardMap>& map) {
 std::string_view ShardState::key_refusal() const {
   if (!map_.has_value()) {
     const TaskContext& task = context_.task;
-    if (context_.status.guards && !task.log.started())
+    if (context_.status.alone_or_stopped && !task.log.started())
       return "LOADING This node does not know its slots yet";
     // It may be a wiped shard, and would take writes for every slot.
-    const bool waits = context_.status.guards && task.keyspace().keys_of_clients() == 0 &&
+    const bool waits = context_.status.alone_or_stopped && task.keyspace().keys_of_clients() == 0 &&
                        !task.changes.migration().follows_source();
     return waits ? "CLUSTERDOWN This cluster has shard-secret, and is not a shard yet: see SHARD "
                    "CREATE and SHARD ADD"

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "server/shards/state/shard_context.h"
 #include "storage/shards/shard_map.h"
@@ -23,7 +24,9 @@ class ShardState {
   // Null: this cluster is not a shard.
   [[nodiscard]] const storage::ShardMap* map() const { return map_.has_value() ? &*map_ : nullptr; }
   // Rises with each change of map().
-  [[nodiscard]] uint64_t changes() const { return changes_; }
+  [[nodiscard]] uint64_t changes() const { return context_.status.changes; }
+  // The slots that have left this shard since the last call, even if they have come back.
+  [[nodiscard]] storage::SlotSet take_departed() { return std::exchange(departed_, {}); }
   [[nodiscard]] bool owns(size_t slot) const { return own_slots_[slot]; }
   // The error for all commands on keys; empty: keys are served.
   [[nodiscard]] std::string_view key_refusal() const;
@@ -40,13 +43,15 @@ class ShardState {
 
  private:
   [[nodiscard]] bool is_restored(const storage::ShardMap& map) const;
+  void replace_map(std::optional<storage::ShardMap> map);
 
   const ShardContext& context_;
   std::optional<storage::ShardMap> map_;
   storage::Stamp stamp_;  // of the entry that map_ was decoded from; a record stores at most one
   storage::ShardStage stored_stage_ = storage::ShardStage::kServing;
   storage::SlotSet own_slots_;
-  uint64_t changes_ = 0;
+  storage::SlotSet departed_;
+  int64_t ready_since_us_ = 0;  // when this node applied ShardMap::arrival
 };
 
 }  // namespace kvorum::server

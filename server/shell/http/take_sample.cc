@@ -189,7 +189,8 @@ void sample_keyspace(Node& node, Sample& out) {
   for (int database = 0; database < storage::kDatabaseCount; ++database) {
     if (database != 0 && keyspace.size(database) == 0) continue;
     const MetricLabels labels = {{"db", std::to_string(database)}};
-    out.add("kvorum_keys", keyspace.size(database), "Keys in the database.", labels);
+    out.add("kvorum_keys", node.keys().changes().visible_keys(database), "Keys in the database.",
+            labels);
     out.add("kvorum_expiring_keys", keyspace.expires(database), "Keys with an expiry.", labels);
   }
   const Statistics& statistics = node.statistics();

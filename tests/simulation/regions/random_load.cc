@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace kvorum::simulation {
 
@@ -113,10 +114,11 @@ constexpr std::string_view kKeyKinds = "snhezl";
 
 }  // namespace
 
-RandomLoad::RandomLoad(Federation& federation)
+RandomLoad::RandomLoad(Federation& federation, std::function<Aim()> draw_aim)
     : federation_(federation),
       world_(federation.world()),
       plan_(federation.plan()),
+      draw_aim_(std::move(draw_aim)),
       random_(world_.random.next()),
       huge_values_(plan_.huge_values) {
   const uint64_t one_in = random_.pick(std::array<uint64_t, 4>{1, 2, 2, 6});
@@ -124,7 +126,7 @@ RandomLoad::RandomLoad(Federation& federation)
     if (patterns_.empty() || random_.one_in(one_in)) patterns_.push_back(pattern);
   }
   federation_.count("value above 1 MiB", 0);
-  federation_.count("foreign write refused", 0);
+  if (!draw_aim_) federation_.count("foreign write refused", 0);
 }
 
 void RandomLoad::start() {
@@ -132,6 +134,11 @@ void RandomLoad::start() {
 }
 
 void RandomLoad::connect(Client& client) {
+  if (draw_aim_) {
+    const Aim aim = draw_aim_();
+    client.tag = aim.tag;
+    return client.line.open(aim.site->any_node(random_).id());
+  }
   do {
     client.site = &federation_.site(random_.below(plan_.sites.size()));
   } while (!client.site->started());
@@ -155,9 +162,9 @@ void RandomLoad::select(Client& client) {
 
 void RandomLoad::act(Client& client) {
   if (stopped_) return;
-  if (!client.line.is_open() || random_.one_in(25)) {
+  if (!client.line.is_open() || random_.one_in(draw_aim_ ? 3 : 25)) {
     connect(client);
-  } else if (random_.one_in(5)) {
+  } else if (!draw_aim_ && random_.one_in(5)) {
     select(client);
   }
   const std::vector<Words> batch = draw_batch(client);
@@ -192,7 +199,19 @@ std::vector<Words> RandomLoad::draw_batch(const Client& client) {
   return batch;
 }
 
+Words RandomLoad::draw_command_with_tag(const std::string& tag) {
+  Words words = words_of(random_.one_in(4) ? random_.pick(kHomePatterns) : random_.pick(patterns_));
+  for (std::string& word : words) {
+    const bool varies = word.front() == '$';
+    const bool is_key =
+        varies ? word.find_first_of("snhezlkp") == 1 : word == "stream" || word == "expiring";
+    word = (is_key ? tag : "") + (varies ? fill_in(word[1]) : word);
+  }
+  return words;
+}
+
 Words RandomLoad::draw_command(const Client& client) {
+  if (draw_aim_) return draw_command_with_tag(client.tag);
   const RegionChecker& log = client.site->log();
   const bool stays_home =
       plan_.layout != Layout::kLeaderless && std::find(kHomeDatabases.begin(), kHomeDatabases.end(),

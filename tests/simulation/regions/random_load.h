@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,7 +15,13 @@ namespace kvorum::simulation {
 
 class RandomLoad {
  public:
-  explicit RandomLoad(Federation& federation);
+  // With shards: where a client connects, and the hash tag that its keys get.
+  struct Aim {
+    const Site* site = nullptr;
+    std::string tag;
+  };
+
+  explicit RandomLoad(Federation& federation, std::function<Aim()> draw_aim = nullptr);
 
   void start();
   void stop() { stopped_ = true; }
@@ -29,6 +36,7 @@ class RandomLoad {
     RequestLine line;
     const Site* site = nullptr;
     int database = 0;
+    std::string tag;
   };
 
   void act(Client& client);
@@ -36,6 +44,7 @@ class RandomLoad {
   void select(Client& client);
   [[nodiscard]] std::vector<Words> draw_batch(const Client& client);
   [[nodiscard]] Words draw_command(const Client& client);
+  [[nodiscard]] Words draw_command_with_tag(const std::string& tag);
   [[nodiscard]] std::string fill_in(char placeholder);
   [[nodiscard]] std::string draw_value();
   void judge(const resp::Reply* reply);
@@ -43,6 +52,7 @@ class RandomLoad {
   Federation& federation_;
   World& world_;
   const RegionPlan& plan_;
+  const std::function<Aim()> draw_aim_;
   Random random_;
   std::vector<std::string_view> patterns_;  // those that this seed uses
   std::deque<Client> clients_;

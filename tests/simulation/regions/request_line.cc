@@ -24,7 +24,7 @@ std::string reply_text(const resp::Reply* reply) {
   if (reply->type == Type::kNull) return "nil";
   if (reply->type == Type::kInteger) return std::to_string(reply->integer);
   if (reply->type == Type::kError) return "-" + reply->text;
-  if (reply->type != Type::kArray) return reply->text;
+  if (reply->type != Type::kArray && reply->type != Type::kPush) return reply->text;
   std::string text = "[";
   for (const resp::Reply& element : reply->elements) {
     text += (text.size() > 1 ? " " : "") + reply_text(&element);

@@ -118,7 +118,10 @@ void Site::process_ends(SimulatedNode& machine) {
 
 void Site::input_handled(SimulatedNode& machine) {
   if (!follows_) return;
-  commits_.follow(machine, [this](const storage::RecordView& record) { log_.committed(record); });
+  commits_.follow(machine, [this](const storage::RecordView& record) {
+    log_.committed(record);
+    if (after_commit) after_commit();
+  });
 }
 
 void Site::turn_ended(SimulatedNode& machine) {

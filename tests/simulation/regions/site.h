@@ -73,6 +73,8 @@ class Site {
   std::set<size_t> unlisted;
   // What a scenario changes in the configuration of its nodes.
   std::function<void(server::Options&)> adjust;
+  // Called after each committed record, when log() has it.
+  std::function<void()> after_commit;
 
  private:
   void configure(int node, server::Options& options) const;

@@ -70,6 +70,27 @@ TEST(ShardCreationTest, AShardHasNoWriterBesideItsClients) {
   EXPECT_THAT(story.ask(kA, "SHARD CREATE"), HasSubstr("it has divergence merge"));
 }
 
+TEST(ShardCreationTest, OptionsDoNotMakeAStandaloneShardMergeOrJoinARegion) {
+  ShardScenario story({1, 1});
+  story.create();
+  EXPECT_THAT(story.ask(kA, "CONFIG SET divergence merge write-quorum 1"),
+              HasSubstr("a shard cannot"));
+  EXPECT_EQ(story.ask(kA, "CONFIG SET region-join node-99:7000"), "OK");
+  EXPECT_EQ(story.ask(kA, "SET bar 1"), "OK");
+  EXPECT_EQ(story.ask(kA, "CONFIG GET cluster-enabled"), "[cluster-enabled yes]");
+  EXPECT_EQ(
+      story.ask(kA, "CONFIG SET cluster-id a cluster-secret s peers 1=node-11:7000,2=node-12:7000"),
+      "OK");
+  story.node(kA).set_option("divergence", "merge");  // as from its file
+  EXPECT_THAT(story.ask(kA, "MEMBER ADD 2 node-12:7000"), HasSubstr("a shard cannot"));
+}
+
+TEST(ShardCreationTest, TwoShardsCannotAnnounceOneAddress) {
+  ShardScenario story({1, 1},
+                      [](size_t, server::Options& options) { options.peers = {"1=node-11:7000"}; });
+  EXPECT_THAT(story.ask(kA, story.kCreate), HasSubstr("have node-11:7000 in the option peers"));
+}
+
 TEST(ShardCreationTest, AShardOfAnotherDeploymentIsNotTaken) {
   ShardScenario story({1, 1, 1});
   story.create();

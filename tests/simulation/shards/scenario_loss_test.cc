@@ -62,6 +62,17 @@ TEST(ShardLossTest, ABackupFromBeforeTheCreationDoesNotPassForTheShard) {
   EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("or was restored"));
 }
 
+TEST(ShardLossTest, AWipedShardIsStoppedEvenIfItFollowsItsOldSource) {
+  ShardScenario story({1, 1});
+  story.create();
+  story.isolate(kB);
+  story.restart_with(kB, {});
+  EXPECT_EQ(story.ask(kB, "REPLICAOF node-99 7000"), "OK");
+  story.reconnect();
+  story.run_ms(3000);
+  EXPECT_THAT(story.ask(kB, "INFO shards"), HasSubstr("shard_state:lost"));
+}
+
 TEST(ShardLossTest, AMovedDirectoryAndAWipedFollowerAreNoLoss) {
   ShardScenario story({3, 1});
   story.create();

@@ -2,23 +2,38 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
 #include <utility>
 
+#include "tests/simulation/regions/random_load.h"
 #include "tests/simulation/regions/region_nemesis.h"
 #include "tests/simulation/shards/broadcast_clients.h"
+#include "tests/simulation/shards/cluster_events.h"
 #include "tests/simulation/shards/shard_sites.h"
 #include "tests/simulation/shards/slot_clients.h"
+#include "tests/simulation/shards/slot_mover.h"
 
 namespace kvorum::simulation {
 
 namespace {
+
+bool syncs_lazily(uint64_t seed) { return seed % 5 == 0; }
+
+// A late CREATE finds that slots have moved to a shard that was added.
+bool is_done(const std::string& reply) {
+  return reply == "OK" || reply.find("shards that are not listed") != std::string::npos;
+}
 
 RegionPlan draw_shard_plan(uint64_t seed) {
   RegionPlan plan = RegionPlan::draw(seed);
   Random random(seed);
   for (SitePlan& site : plan.sites)
     site = {.nodes = random.one_in(3) ? 1 : 3, .distance_us = site.distance_us / 8};
+  using enum Fault;
+  // These could then take acknowledged writes.
+  for (const Fault fault :
+       {kPowerCut, kPowerCutInsideWrite, kPowerCutEverywhere, kWipe, kFailedSync}) {
+    if (syncs_lazily(seed)) plan.world.weight(fault) = 0;
+  }
   return plan;
 }
 
@@ -29,15 +44,23 @@ class ShardSimulation {
   Result run() {
     for (Site& site : federation_.sites()) {
       configure_as_shard(site);
+      if (syncs_lazily(world_.parameters.seed)) {
+        site.adjust = [usual = site.adjust](server::Options& options) {
+          usual(options);
+          options.fsync = storage::FsyncPolicy::kEverySecond;
+        };
+      }
       site.start();
     }
     strike_and_heal();
     if (!world_.verdict.failed()) finish_deployment();
+    await([&] { return owners_.at_rest(); }, "a move does not end, or a hidden key stays");
     clients_.finish();
     await([&] { return clients_.finished(); }, "a slot is not served");
     // A link to a machine that has lost power ends only by its timeout.
     federation_.run_for(1000 * federation_.plan().region_timeout_ms);
     await([&] { return maps_agree(); }, "the maps differ, or a link is missing");
+    if (!world_.verdict.failed()) mover_.demand_move();
     if (!world_.verdict.failed()) broadcasts_.demand_delivery();
     Result result;
     clients_.judge(result);
@@ -71,9 +94,10 @@ class ShardSimulation {
     for (size_t site = 0; detaches && site < sites; ++site)
       steps.push_back({site, {"SHARD", "DETACH"}});
     steps.push_back({world_.random.below(founders_), {"SHARD", "CREATE"}});
-    for (size_t i = 0; i < founders_; ++i)
-      steps.back().words.push_back(any_address((first + i) % founders_));
-    for (size_t site = founders_; site < sites; ++site)
+    const size_t listed = detaches ? sites : founders_;  // by then any may have slots
+    for (size_t i = 0; i < listed; ++i)
+      steps.back().words.push_back(any_address((first + i) % listed));
+    for (size_t site = listed; site < sites; ++site)
       steps.push_back({world_.random.below(site), {"SHARD", "ADD", any_address(site)}});
   }
 
@@ -86,14 +110,17 @@ class ShardSimulation {
       const std::string text = reply_text(reply);
       const bool unreachable = text.starts_with("-ERR no link") || text.ends_with("write its log");
       // A command that was given up may still run, so after a DETACH any other can fail.
-      if (fate_of(reply) == Fate::kFailed && !unreachable && !has_detached_)
+      if (fate_of(reply) == Fate::kFailed && !unreachable && !has_detached_ && !is_done(text))
         world_.fail("SHARD ", who.steps.front().words[1], " gets ", text);
       if (text.ends_with("to finish it")) federation_.count("interrupted SHARD command");
-      if (text == "OK") {
+      if (is_done(text)) {
         federation_.count("SHARD " + who.steps.front().words[1]);
         who.steps.pop_front();
       }
-      world_.queue.after(world_.random.between(0, 50'000), [this, &who] { operate(who); });
+      const bool lets_slots_move = !who.steps.empty() && who.steps.front().site == 0 &&
+                                   who.steps.front().words[1] == "DETACH";
+      world_.queue.after(world_.random.between(0, lets_slots_move ? 3'000'000 : 50'000),
+                         [this, &who] { operate(who); });
     });
   }
 
@@ -103,6 +130,7 @@ class ShardSimulation {
       federation_.count(name, 0);
     await([&] { return std::ranges::all_of(federation_.sites(), &Site::leader); },
           "a cluster has no leader");
+    if (world_.random.one_in(3)) clients_.add_user();
     for (int64_t left = world_.random.between(1, 2); left > 0; --left) {
       operators_.push_back({federation_.connect(endpoint_of(0, 1), /*patience_us=*/5'000'000), {}});
       Operator& who = operators_.back();
@@ -114,48 +142,53 @@ class ShardSimulation {
     }
     clients_.start();
     broadcasts_.start();
+    load_.start();
+    mover_.start();
+    events_.start();
     nemesis_.start();
-    federation_.run_until([&] { return !has_single_owners(); },
+    federation_.run_until([&] { return !none_is_stopped(); },
                           begin_us_ + world_.parameters.duration_us);
     nemesis_.heal();
     healed_ = true;
+    load_.stop();
+    mover_.stop();
+    events_.finish();
   }
 
   void finish_deployment() {
-    federation_.run_for(4'000'000);  // commands that were under way end
     std::deque<Step> steps;
     add_steps(steps, has_detached_);
     for (const Step& step : steps) {
       const auto reply = federation_.insist(federation_.site(step.site), step.words);
       const std::string text = reply_text(reply.has_value() ? &*reply : nullptr);
-      if (text != "OK")
+      if (!is_done(text))
         return world_.fail("healed, and still SHARD ", step.words[1], " gets ", text);
     }
   }
 
   void await(const std::function<bool()>& condition, std::string_view otherwise) {
-    if (federation_.run_until([&] { return has_single_owners() && condition(); },
+    if (federation_.run_until([&] { return none_is_stopped() && condition(); },
                               world_.parameters.heal_us))
       return;
     world_.fail("without faults, ", otherwise);
   }
 
-  // No slot moves, so no two shards may ever have committed that they own the same one.
-  bool has_single_owners() {
-    storage::SlotSet taken;
+  // A restored shard is stopped without a record, so the logs do not show it.
+  bool none_is_stopped() {
     for (const Site& site : federation_.sites()) {
-      storage::SlotSet& owned = ever_owned_[site.index()];
       for (const auto& machine : site.nodes()) {
         const storage::ShardMap* const map = shard_map_at(*machine);
-        if (map == nullptr || machine->node()->log().applied() > machine->node()->log().commit())
-          continue;
-        if (map->stopped()) world_.fail("node ", machine->id(), " takes its shard for stopped");
-        owned |= map->slots_of(map->self);
+        if (map != nullptr && map->stopped())
+          world_.fail("node ", machine->id(), " takes its shard for stopped");
       }
-      if ((taken & owned).any()) world_.fail("two shards own ", storage::name_slots(taken & owned));
-      taken |= owned;
     }
     return !world_.verdict.failed();
+  }
+
+  RandomLoad::Aim draw_aim() {
+    const size_t tag = world_.random.below(kTags);
+    const Site* const owner = owners_.owner_of(slot_of_tag(tag));
+    return {owner != nullptr ? owner : &federation_.site(0), base::concat("{", tag, "}")};
   }
 
   bool knows(SimulatedNode& machine, const Site& other) {
@@ -187,12 +220,17 @@ class ShardSimulation {
   // The other sites are added.
   const size_t founders_ = 2 + world_.random.below(federation_.sites().size() - 1);
   const int64_t begin_us_ =
-      world_.random.between(0, 1'000'000);  // of the operators, after the faults
+      world_.random.one_in(2)
+          ? 0
+          : world_.random.between(0, 1'000'000);  // of the operators, after the faults
   RegionNemesis nemesis_{federation_};
+  ClusterEvents events_{federation_};
+  OwnershipChecker owners_{federation_};
+  SlotMover mover_{federation_, owners_};
+  RandomLoad load_{federation_, [this] { return draw_aim(); }};
   SlotClients clients_{federation_};
   BroadcastClients broadcasts_{federation_};
   std::deque<Operator> operators_;
-  std::map<size_t, storage::SlotSet> ever_owned_;  // by site
   bool has_detached_ = false, healed_ = false;
 };
 

@@ -10,6 +10,11 @@
 
 namespace kvorum::simulation {
 
+// Clients use the hash tags {0}, {1} and so on.
+inline constexpr size_t kTags = 12;
+
+inline size_t slot_of_tag(size_t tag) { return storage::hash_slot(std::to_string(tag)); }
+
 // Call it before the site starts.
 inline void configure_as_shard(Site& site) {
   site.adjust = [index = site.index()](server::Options& options) {

@@ -40,6 +40,12 @@ std::optional<std::string> value_read(const resp::Reply& reply) {
 SlotClients::SlotClients(Federation& federation)
     : federation_(federation), world_(federation.world()), random_(world_.random.next()) {}
 
+void SlotClients::add_user() {
+  for (Site& site : federation_.sites())
+    federation_.insist(site, words_of("ACL SETUSER app on >password ~* +@all"));
+  logs_in_ = true;
+}
+
 void SlotClients::start() {
   for (; active_ < 2 * static_cast<size_t>(world_.parameters.clients); ++active_) {
     think(lines_.emplace_back(world_, world_.parameters.client_timeout_us));
@@ -76,17 +82,40 @@ void SlotClients::begin(RequestLine& line) {
 
 void SlotClients::send(RequestLine& line, const Operation& operation, Endpoint node) {
   line.open(node);
-  const std::vector<Words> commands = commands_for(operation);
+  if (!logs_in_) return send_commands(line, operation, node);
+  line.ask({"AUTH", "app", "password"}, [=, this, &line](const resp::Reply* reply) {
+    fate_of(reply) == Fate::kDone ? send_commands(line, operation, node)
+                                  : send_again(line, operation);
+  });
+}
+
+void SlotClients::send_again(RequestLine& line, const Operation& operation) {
+  world_.queue.after(random_.between(1000, 300'000), [=, this, &line] {
+    send(line, operation, any_node_of(federation_, random_).id());
+  });
+}
+
+void SlotClients::send_commands(RequestLine& line, const Operation& operation, Endpoint node) {
+  std::vector<Words> commands = commands_for(operation);
+  // A clock that jumps lets ids expire.
+  const bool has_id =
+      operation.kind == OperationKind::kAppend && federation_.plan().clocks_are_right();
+  if (has_id) commands[0].insert(commands[0].begin(), {"ONCE", operation.value});
   for (size_t i = 0; i + 1 < commands.size(); ++i) line.ask(commands[i]);
   line.ask(commands.back(), [=, this, &line](const resp::Reply* reply) {
     const std::string text = reply_text(reply);
     if (!text.starts_with("-MOVED ")) {
+      const Fate fate = fate_of(reply);
+      // It ignores some replies, as if they were lost.
+      if (has_id && fate != Fate::kFailed && (fate != Fate::kDone || random_.one_in(2)))
+        return send_again(line, operation);
       conclude(operation, node, reply);
       return think(line);
     }
     federation_.count("redirection");
     const auto owner = base::parse_integer<Endpoint>(base::split(text, " -:").at(3));
-    world_.queue.after(1000, [=, this, &line] { send(line, operation, owner.value_or(0)); });
+    world_.queue.after(random_.between(1000, 20'000),
+                       [=, this, &line] { send(line, operation, owner.value_or(0)); });
   });
 }
 
@@ -94,11 +123,7 @@ void SlotClients::conclude(Operation operation, Endpoint node, const resp::Reply
   const Fate fate = fate_of(reply);
   if (fate == Fate::kFailed) return world_.fail("node ", node, " answers ", reply_text(reply));
   if (fate == Fate::kRefused) return;
-  Pair& pair = pairs_.at(static_cast<size_t>(operation.partition));
   if (fate == Fate::kDone && reply != nullptr) {
-    if (std::exchange(pair.served_by, site_of(node)).value_or(site_of(node)) != site_of(node)) {
-      world_.fail("two shards have served the tag ", operation.partition);
-    }
     operation.outcome = Outcome::kOk;
     operation.completed_us = world_.now_us();
     operation.number = reply->integer;
@@ -109,16 +134,16 @@ void SlotClients::conclude(Operation operation, Endpoint node, const resp::Reply
       std::erase(unread_, operation.partition);
     }
   }
-  pair.history.push_back(std::move(operation));
+  pairs_.at(static_cast<size_t>(operation.partition)).push_back(std::move(operation));
 }
 
 void SlotClients::judge(Result& result) {
-  for (const Pair& pair : pairs_) {
-    result.operations += pair.history.size();
-    const Linearizable verdict = check_linearizable(pair.history);
+  for (const std::vector<Operation>& history : pairs_) {
+    result.operations += history.size();
+    const Linearizable verdict = check_linearizable(history);
     if (verdict == Linearizable::kUndecided) ++result.undecided;
     if (verdict != Linearizable::kNo) continue;
-    const Operation& misfit = first_misfit(pair.history);
+    const Operation& misfit = first_misfit(history);
     world_.fail("the tag ", misfit.partition, " is not linearizable at ", misfit.completed_us,
                 " us");
   }

@@ -1,13 +1,13 @@
 // Clients that begin each command at any node, and follow -MOVED. All that they see must be
-// linearizable, and each slot must be served by one site.
+// linearizable, also if they repeat a write with its request id at another shard.
 #pragma once
 
 #include <array>
 #include <deque>
-#include <optional>
 #include <vector>
 
 #include "tests/simulation/regions/federation.h"
+#include "tests/simulation/shards/shard_sites.h"
 #include "tests/simulation/simulation.h"
 #include "tests/support/history.h"
 
@@ -17,6 +17,8 @@ class SlotClients {
  public:
   explicit SlotClients(Federation& federation);
 
+  // They then log in as a user, who has another id at each shard. Lets time pass.
+  void add_user();
   void start();
   // Each pair of keys is then read once more, until that succeeds.
   void finish();
@@ -24,22 +26,19 @@ class SlotClients {
   void judge(Result& result);
 
  private:
-  // Two keys with one hash tag.
-  struct Pair {
-    std::vector<Operation> history;
-    std::optional<size_t> served_by;
-  };
-
   void think(RequestLine& line);
   void begin(RequestLine& line);
   void send(RequestLine& line, const Operation& operation, Endpoint node);
+  void send_commands(RequestLine& line, const Operation& operation, Endpoint node);
+  void send_again(RequestLine& line, const Operation& operation);
   void conclude(Operation operation, Endpoint node, const resp::Reply* reply);
 
   Federation& federation_;
   World& world_;
   Random random_;
   std::deque<RequestLine> lines_;
-  std::array<Pair, 12> pairs_;
+  std::array<std::vector<Operation>, kTags> pairs_;  // the history of two keys with one hash tag
+  bool logs_in_ = false;
   bool finishing_ = false;
   std::vector<int> unread_;  // since finish()
   size_t active_ = 0;

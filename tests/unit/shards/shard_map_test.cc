@@ -6,21 +6,10 @@
 #include <array>
 
 #include "absl/strings/escaping.h"
-#include "storage/shards/shard_plan.h"
+#include "tests/unit/shards/even_map.h"
 
 namespace kvorum::storage {
 namespace {
-
-ShardMap even_map(size_t shards, uint16_t self = 0) {
-  std::vector<ListedCluster> listed;
-  for (size_t i = 1; i <= shards; ++i) {
-    listed.push_back(
-        {.address = "h:1", .shard = {{static_cast<uint8_t>(i)}, Term{2}, 3, {{NodeId{4}, "h:1"}}}});
-  }
-  ShardMap map = plan_deployment(listed, {9}).value();
-  map.self = self;
-  return map;
-}
 
 ShardMap with_owner(ShardMap map, size_t slot, SlotOwner owner) {
   std::vector<SlotOwner> owners = map.owners();
@@ -44,12 +33,17 @@ TEST(ShardMapTest, NewClustersShareTheSlotsEvenly) {
 
 TEST(ShardMapTest, ItsBytesAreFixed) {
   const std::string zeros(30, '0');
-  EXPECT_EQ(absl::BytesToHexString(encode(even_map(1))),
-            "09" + zeros + "000000" + zeros + "0101" + zeros + "020300010403683a310101ff7f0001");
+  EXPECT_EQ(
+      absl::BytesToHexString(encode(even_map(1))),
+      "09" + zeros + "000000" + zeros + "0101" + zeros + "020300010403683a310101ff7f000100000000");
 }
 
 TEST(ShardMapTest, DamagedBytesAreRefusedOrKeepTheInvariants) {
-  const ShardMap map = with_owner(even_map(3, 1), 7, {2, 300});
+  ShardMap map = with_owner(even_map(3, 1), 7, {2, 300});
+  map.moves = {{1, 2, SlotSet().set(7), MoveState::kReleased, 300, 1, "why", 5, 6},
+               {2, 0, map.slots_of(1)}};
+  map.arrival = {0, 4, SlotSet().set(1).set(3)};
+  map.hides_keys = true;
   const std::string bytes = encode(map);
   EXPECT_EQ(decode_shard_map(bytes + "later fields"), map);
   for (size_t at = 0; at < bytes.size(); ++at) {
@@ -58,6 +52,7 @@ TEST(ShardMapTest, DamagedBytesAreRefusedOrKeepTheInvariants) {
       std::string damaged = bytes;
       damaged[at] = static_cast<char>(damaged[at] ^ (1 << bit));
       const ShardMap read = decode_shard_map(damaged).value_or(map);
+      for (const Move& move : read.moves) ASSERT_LT(move.receiver, read.shards.size());
       ASSERT_LT(read.self, read.shards.size());
       ASSERT_EQ(read.ranges.back().slots.last, kHashSlots - 1);
       for (const OwnedRange& range : read.ranges)

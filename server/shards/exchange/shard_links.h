@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "server/links/leader_connections.h"
-#include "server/shards/leader/shard_messages.h"
+#include "server/shards/exchange/shard_messages.h"
 
 namespace kvorum::server {
 
@@ -22,6 +22,7 @@ struct ShardLink {
   shard_link::Figures figures = {};
   std::optional<shard_link::Offer> offer = {};        // not answered yet
   std::optional<shard_link::Question> question = {};  // not answered yet
+  std::optional<uint64_t> asked_attempt = {};         // of a MoveBegin that is not answered yet
   bool told = false;                                  // it was sent this shard's newest status
   bool merged = false;                                // `status` is in this shard's map
 };
@@ -40,6 +41,8 @@ class ShardLinks {
 
   // --- Null if there is none.
   [[nodiscard]] ShardLink* find(const LinkChannel& channel);
+  // Like find(), but also null if that cluster has a newer leader.
+  [[nodiscard]] ShardLink* find_current(const LinkChannel& channel);
   // The oldest link to the cluster's newest leader, so that messages keep their order.
   [[nodiscard]] const ShardLink* to_cluster(const storage::ShardId& id) const;
   // Like to_cluster(), but only if it serves in this deployment.

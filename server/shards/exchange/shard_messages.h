@@ -7,9 +7,10 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "server/engine/session/message_id.h"
-#include "storage/shards/shard_map.h"
+#include "storage/shards/slot_moves.h"
 
 namespace kvorum::server::shard_link {
 
@@ -18,10 +19,6 @@ struct Unknown {};
 
 // Sent on connecting, and when it has news about the sender.
 struct Status {
-  // Zeros without a map.
-  [[nodiscard]] storage::RandomId deployment() const {
-    return map.has_value() ? map->deployment : storage::RandomId();
-  }
   [[nodiscard]] bool serves_in(const storage::RandomId& id) const {
     return map.has_value() && map->deployment == id && map->stage == storage::ShardStage::kServing;
   }
@@ -60,8 +57,50 @@ struct Published {
   MessageId id;
 };
 
+// --- One attempt at a move. All its messages take one link. `attempt`: see storage::ShardMap.
+
+// What the receiver has to match, so that the slots work there as they did at the sender.
+struct Needs {
+  uint32_t version = 0;  // of the cluster
+  int64_t time_ms = 0;
+  int64_t delay_ms = 0;  // that the message may take
+  std::vector<std::string> users = {}, libraries = {};
+};
+
+// Follows a Status that shows the attempt. The receiver answers when it is free.
+struct MoveBegin {
+  uint64_t attempt = 0;
+  Needs needs;
+};
+
+struct MovePart {
+  uint64_t attempt = 0;
+  std::string effects;
+};
+
+// The sender has paused, and sent everything. The receiver's Status shows when it is ready.
+struct MoveEnd {
+  uint64_t attempt = 0;
+  uint64_t keys = 0;
+  Needs needs;
+};
+
+// The sender begins no part while so many bytes of effects are not confirmed.
+inline constexpr uint64_t kMoveWindowBytes = 2 << 20;
+
+struct MoveProgress {
+  uint64_t attempt = 0;
+  uint64_t durable_bytes = 0;  // of effects; 0: the copy may begin
+};
+
+struct MoveRefusal {
+  uint64_t attempt = 0;
+  storage::MoveFailure failure;
+};
+
 // The index is the first byte of the encoding.
-using Message = std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question>;
+using Message = std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question,
+                             MoveBegin, MovePart, MoveEnd, MoveProgress, MoveRefusal>;
 
 [[nodiscard]] std::string encode(const Message& message);
 // nullopt: malformed. Bytes after the known fields are ignored.

@@ -5,12 +5,11 @@
 #include <optional>
 #include <string>
 
-#include "server/shards/leader/shard_messages.h"
+#include "absl/functional/function_ref.h"
+#include "server/shards/exchange/shard_messages.h"
 #include "server/shards/state/shard_state.h"
 
 namespace kvorum::server {
-
-[[nodiscard]] storage::RandomId draw_deployment_id(Host& host);
 
 class MapKeeper {
  public:
@@ -34,6 +33,8 @@ class MapKeeper {
   [[nodiscard]] std::optional<shard_link::Answer> answer_offer(const shard_link::Offer& offer);
   // Lists a shard without slots. REQUIRES: this cluster has a map.
   void add_shard(const storage::Shard& shard);
+  // Logs what `edit` makes of the map. REQUIRES: this cluster has one.
+  void change(absl::FunctionRef<void(storage::ShardMap&)> edit);
 
  private:
   [[nodiscard]] storage::Shard describe_cluster() const;

@@ -1,9 +1,10 @@
-#include "server/shards/leader/map_keeper.h"
+#include "server/shards/exchange/map_keeper.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/host/random_hex.h"
 #include "storage/shards/shard_plan.h"
 
 namespace kvorum::server {
@@ -15,21 +16,22 @@ using storage::ShardStage;
 
 namespace {
 
+std::vector<storage::OwnedRange> own_ranges(const ShardMap& map) {
+  std::vector<storage::OwnedRange> ranges = map.ranges;
+  std::erase_if(ranges,
+                [&](const storage::OwnedRange& each) { return each.owner.shard != map.self; });
+  return ranges;
+}
+
 // Each shard reports its own members. If all passed that on, a failover would cost n * n messages.
 bool has_news(const std::optional<ShardMap>& before, const std::optional<ShardMap>& now) {
   if (!before.has_value() || !now.has_value()) return before.has_value() != now.has_value();
   return before->deployment != now->deployment || before->stage != now->stage ||
-         before->shards.size() != now->shards.size() ||
-         before->slots_of(before->self) != now->slots_of(now->self);
+         before->shards.size() != now->shards.size() || before->moves != now->moves ||
+         before->arrival != now->arrival || own_ranges(*before) != own_ranges(*now);
 }
 
 }  // namespace
-
-storage::RandomId draw_deployment_id(Host& host) {
-  storage::RandomId id;
-  for (uint8_t& byte : id) byte = static_cast<uint8_t>(host.random() >> 32);
-  return id;
-}
 
 bool MapKeeper::tick() {
   const ShardMap* const map = state_.map();
@@ -37,7 +39,6 @@ bool MapKeeper::tick() {
       may_change())
     log_map(*map);
   if (std::exchange(seen_changes_, state_.changes()) != state_.changes()) {
-    context_.redirect_blocked();
     awaited_ = context_.task.log.last().lsn;
   }
   bool news = false;
@@ -80,32 +81,40 @@ void MapKeeper::log_map(ShardMap map) {
   context_.task.changes.seal();
 }
 
+void MapKeeper::change(absl::FunctionRef<void(ShardMap&)> edit) {
+  ShardMap map = *state_.map();
+  edit(map);
+  if (map != *state_.map()) log_map(std::move(map));
+}
+
 void MapKeeper::merge_status(const shard_link::Status& theirs) {
-  if (!theirs.map.has_value() || !theirs.map->linked()) return;
+  if (!theirs.map.has_value() || theirs.map->stopped()) return;
   const ShardMap* const own = state_.map();
   if (own == nullptr) {
     // Others redirect clients here. With keys of an early backup or an import, it would serve them.
-    if (has_address_of_shard(*theirs.map) && state_.obstacle(/*of_several=*/false).empty()) {
-      log_map({.deployment = draw_deployment_id(context_.task.host),
+    if (theirs.map->linked() && has_address_of_shard(*theirs.map) &&
+        context_.cluster.version() >= storage::kShardsVersion && !context_.task.regions().active) {
+      log_map({.deployment = random_id(context_.task.host),
                .stage = ShardStage::kLost,
                .shards = {describe_cluster()}});
     }
     return;
   }
   if (own->stage != ShardStage::kServing || own->deployment != theirs.map->deployment) return;
-  ShardMap heard = *theirs.map, merged = *own;
+  // A detached shard counts too: a ready receiver has to learn how its move has ended.
+  ShardMap heard = *theirs.map;
   heard.shards[heard.self] = theirs.sender;
   heard.shards[heard.self].joined = true;
-  merge_shard_map(heard, merged);
-  if (merged != *own) log_map(std::move(merged));
+  change([&](ShardMap& map) {
+    merge_shard_map(heard, map);
+    follow_moves(heard, context_.now_s(), map);
+  });
 }
 
 // Ignores shards without slots: no client is redirected to them.
 bool MapKeeper::has_address_of_shard(const ShardMap& theirs) const {
   const Shard self = describe_cluster();
-  const auto is_own = [&](const ShardMember& member) {
-    return std::ranges::count(self.members, member.address, &ShardMember::address) > 0;
-  };
+  const auto is_own = [&](const ShardMember& member) { return self.has_member_at(member.address); };
   return std::ranges::any_of(theirs.ranges, [&](const storage::OwnedRange& range) {
     const Shard& owner = theirs.shards[range.owner.shard];
     return owner.joined && std::ranges::any_of(owner.members, is_own);
@@ -124,12 +133,15 @@ std::optional<shard_link::Answer> MapKeeper::answer_offer(const shard_link::Offe
   answer.obstacle = state_.obstacle(of_several);
   if (!answer.obstacle.empty()) return answer;
   // The only shard owns all slots, and need not wait for its keys to be counted.
-  answer.obstacle = obstacle_to_taking(offer.map, id, own,
-                                       of_several ? state_.occupied_slots() : storage::SlotSet());
+  const storage::SlotSet occupied = of_several ? state_.occupied_slots() : storage::SlotSet();
+  answer.obstacle = obstacle_to_taking(offer.map, id, own, occupied);
   if (!answer.obstacle.empty() || offer.only_check) return answer;
-  ShardMap map = offer.map;
-  map.self = map.index_of(id).value_or(0);
-  map.stage = ShardStage::kServing;
+  ShardMap map{.deployment = offer.map.deployment,
+               .self = offer.map.index_of(id).value_or(0),
+               .shards = offer.map.shards,
+               .ranges = offer.map.ranges,
+               .attempt = own != nullptr ? own->attempt : 0};
+  map.hides_keys = (occupied & ~map.slots_of(map.self)).any();
   map.shards[map.self].joined = true;
   context_.task.host.log(LogLevel::kInfo, base::concat("this cluster is now a shard of deployment ",
                                                        storage::hex(map.deployment), ", with ",

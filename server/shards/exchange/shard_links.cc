@@ -1,4 +1,4 @@
-#include "server/shards/leader/shard_links.h"
+#include "server/shards/exchange/shard_links.h"
 
 #include <utility>
 
@@ -36,6 +36,13 @@ ShardLink* ShardLinks::find(const LinkChannel& channel) {
     if (each.channel.get() == &channel) return &each;
   }
   return nullptr;
+}
+
+ShardLink* ShardLinks::find_current(const LinkChannel& channel) {
+  ShardLink* const found = find(channel);
+  if (found == nullptr || !found->known()) return nullptr;
+  const storage::Shard& other = found->status.sender;
+  return to_cluster(other.id)->status.sender.term == other.term ? found : nullptr;
 }
 
 const ShardLink* ShardLinks::to_cluster(const storage::ShardId& id) const {

@@ -1,6 +1,8 @@
-#include "server/shards/leader/shard_messages.h"
+#include "server/shards/exchange/shard_messages.h"
 
 #include <utility>
+
+#include "base/long_work.h"
 
 namespace kvorum::server::shard_link {
 
@@ -59,6 +61,54 @@ void append(const Published& published, std::string& out) {
 
 void append(const Question& question, std::string& out) { append_varint(question.number, out); }
 
+void append_needs(const Needs& needs, std::string& out) {
+  append_varint(needs.version, out);
+  append_varint(static_cast<uint64_t>(needs.time_ms), out);
+  append_varint(static_cast<uint64_t>(needs.delay_ms), out);
+  for (const std::vector<std::string>* names : {&needs.users, &needs.libraries}) {
+    append_varint(names->size(), out);
+    for (const std::string& name : *names) append_sized(name, out);
+  }
+}
+
+Needs read_needs(FieldReader& fields) {
+  Needs needs{fields.number<uint32_t>(), fields.number<int64_t>(INT64_MAX / 2),
+              fields.number<int32_t>()};
+  for (std::vector<std::string>* names : {&needs.users, &needs.libraries}) {
+    for (uint64_t left = fields.number(); left > 0 && fields.ok(); --left)
+      names->emplace_back(fields.text());
+  }
+  return needs;
+}
+
+void append(const MoveBegin& begin, std::string& out) {
+  append_varint(begin.attempt, out);
+  append_needs(begin.needs, out);
+}
+
+void append(const MovePart& part, std::string& out) {
+  append_varint(part.attempt, out);
+  append_varint(part.effects.size(), out);
+  base::append_long(out, part.effects);
+}
+
+void append(const MoveEnd& end, std::string& out) {
+  append_varint(end.attempt, out);
+  append_varint(end.keys, out);
+  append_needs(end.needs, out);
+}
+
+void append(const MoveProgress& progress, std::string& out) {
+  append_varint(progress.attempt, out);
+  append_varint(progress.durable_bytes, out);
+}
+
+void append(const MoveRefusal& refusal, std::string& out) {
+  append_varint(refusal.attempt, out);
+  append_sized(refusal.failure.reason, out);
+  append_varint(refusal.failure.is_final ? 1 : 0, out);
+}
+
 Message read_message(FieldReader& fields) {
   switch (fields.number()) {
     case 1:
@@ -75,6 +125,16 @@ Message read_message(FieldReader& fields) {
                        {fields.number(), fields.number(), fields.number<uint32_t>()}};
     case 6:
       return Question{fields.number()};
+    case 7:
+      return MoveBegin{fields.number(), read_needs(fields)};
+    case 8:
+      return MovePart{fields.number(), base::copy_of_long(fields.text())};
+    case 9:
+      return MoveEnd{fields.number(), fields.number(), read_needs(fields)};
+    case 10:
+      return MoveProgress{fields.number(), fields.number()};
+    case 11:
+      return MoveRefusal{fields.number(), {std::string(fields.text()), fields.flag()}};
     default:
       return Unknown();
   }

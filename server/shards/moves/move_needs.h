@@ -1,0 +1,22 @@
+// What slots depend on besides their keys: the format version, the time, users and functions.
+// Belongs to the loop.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/shards/exchange/shard_messages.h"
+#include "server/shards/state/shard_context.h"
+
+namespace kvorum::server {
+
+[[nodiscard]] shard_link::Needs needs_of_sender(const ShardContext& context);
+// Call it as soon as the message has come.
+[[nodiscard]] std::optional<storage::MoveFailure> find_unmet_need(const ShardContext& context,
+                                                                  const shard_link::Needs& needs);
+// A request id's key names its user by an id that differs between shards. Returns the key for this
+// shard; empty if it is no request id, or there is no such user.
+[[nodiscard]] std::string request_key_here(Users& users, std::string_view key);
+
+}  // namespace kvorum::server
