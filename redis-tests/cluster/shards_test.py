@@ -1,6 +1,7 @@
 """The tools and clients of Redis Cluster, against three shards with users and TLS.
 
-Each library gets one address, and adds to a set in every shard while the leaders are killed.
+Each library gets one address, and adds to a set in every shard. Meanwhile each set moves to
+another shard and back, and then the leaders are killed.
 """
 
 import contextlib
@@ -16,7 +17,7 @@ from pathlib import Path
 from clients.client_programs import install_node_packages, run_command
 from cluster.probes import call, expect, text
 from cluster.redis_cluster_test import HERE, LIBRARIES, TIMEOUT_S, members, wait_for_progress
-from harness.cluster import StartedCluster
+from harness.cluster import StartedCluster, eventually
 from harness.processes import spawn
 
 LOADS = {
@@ -75,6 +76,17 @@ def try_tools(shards, folder):
         expect(benchmark, run_command([benchmark, *login, *load]), None)
 
 
+def move_slot(tag, sender, receiver):
+    slot = call(sender, 0, "CLUSTER", "KEYSLOT", tag).integer()
+    target = text(call(receiver, 0, "CLUSTER", "MYID"))
+    call(sender, 0, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target)
+    eventually(
+        lambda: "shard_moves:0" in text(call(sender, sender.leader(), "INFO", "shards")),
+        f"{tag} does not move",
+        TIMEOUT_S,
+    )
+
+
 def through_failovers(server_command, versions):
     if problem := install_node_packages():
         return problem
@@ -95,6 +107,10 @@ def through_failovers(server_command, versions):
                 stderr=subprocess.DEVNULL,  # redis-py logs each lost connection
             )
             cleanup.callback(loads[library].kill)
+        for home, away, tag in zip(shards, shards[1:] + shards[:1], TAGS, strict=True):
+            for sender, receiver in ((home, away), (away, home)):
+                wait_for_progress(sender, sender.leader(), [tag + library for library in loads])
+                move_slot(tag, sender, receiver)
         for shard, survivor, tag in places:
             keys = [tag + library for library in loads]
             wait_for_progress(shard, survivor, keys)

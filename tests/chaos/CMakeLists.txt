@@ -34,8 +34,11 @@ if(NOT KVORUM_SANITIZE)
       $<TARGET_FILE:kvorum_shifted_clock>)
   add_test(NAME chaos.three_regions COMMAND ${across_regions})
   add_test(NAME chaos.leaderless COMMAND ${across_regions} --leaderless)
-  set_tests_properties(chaos.three_regions chaos.leaderless PROPERTIES LABELS chaos TIMEOUT 1200
-                                                                       COST 500)
+  add_test(NAME chaos.moving_slots
+           COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/shards/run.py --server
+                   $<TARGET_FILE:kvorum-server>)
+  set_tests_properties(chaos.three_regions chaos.leaderless chaos.moving_slots
+                       PROPERTIES LABELS chaos TIMEOUT 1200 COST 500)
 endif()
 add_test(NAME chaos_test.region_verdict
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/regions/verdict_test.py)
