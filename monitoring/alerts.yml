@@ -247,3 +247,28 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has an alarm about regions; its leader's status page says which"
+
+      # The other shards notice this even if none of that shard's nodes can be scraped.
+      - alert: KvorumShardUnreachable
+        expr: avg by (other) (kvorum_shard_link_up) < 0.5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The shard {{ $labels.other }} has no majority, or cannot be reached; see SHARD LIST"
+
+      - alert: KvorumSlotsStuck
+        expr: max by (job) (kvorum_shard_slots_in_transit) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} slots are stuck between {{ $labels.job }} and another shard"
+
+      - alert: KvorumMoveStuck
+        expr: >-
+          max by (job) (kvorum_shard_move_failures) >= 5
+          or max by (job) (kvorum_shard_failed_moves) > 0
+          or max by (job) (changes(kvorum_shard_move_copied_bytes[5m])) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} cannot move its slots; SHARD LIST says why"

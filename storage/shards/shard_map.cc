@@ -18,30 +18,13 @@ const OwnedRange& range_with(size_t slot, const ShardMap& map) {
 void merge_description(const Shard& heard, ShardMap& map) {
   const std::optional<uint16_t> index = map.index_of(heard.id);
   if (!index.has_value()) return map.shards.push_back(heard);
-  if (*index == map.self) return;
   Shard& known = map.shards[*index];
+  const uint32_t removals = std::max(known.removals, heard.removals);
   const bool joined = known.joined || heard.joined;
-  if (std::tie(known.term, known.revision) < std::tie(heard.term, heard.revision)) known = heard;
+  const bool is_newer = std::tie(known.term, known.revision) < std::tie(heard.term, heard.revision);
+  if (is_newer && *index != map.self) known = heard;
   known.joined = joined;
-}
-
-void append_slots(const SlotSet& slots, std::string& out) {
-  const std::vector<SlotRange> ranges = ranges_of(slots);
-  append_varint(ranges.size(), out);
-  for (const auto [first, last] : ranges) {
-    append_varint(first, out);
-    append_varint(last - first, out);
-  }
-}
-
-SlotSet read_slots(FieldReader& fields) {
-  SlotSet slots;
-  for (size_t left = fields.number(kHashSlots); left > 0 && fields.ok(); --left) {
-    const size_t first = fields.number(kHashSlots - 1);
-    add_slots({first, first + fields.number(kHashSlots - 1 - first)}, slots);
-  }
-  fields.require(slots.any());
-  return slots;
+  known.removals = removals;
 }
 
 void append_moves(const ShardMap& map, std::string& out) {
@@ -56,6 +39,7 @@ void append_moves(const ShardMap& map, std::string& out) {
     append_sized(move.message, out);
     append_varint(move.created_s, out);
     append_varint(move.updated_s, out);
+    append_varint(move.insists ? 1 : 0, out);
   }
   append_varint(map.attempt, out);
   append_varint(map.hides_keys ? 1 : 0, out);
@@ -71,7 +55,7 @@ void read_moves(FieldReader& fields, ShardMap& map) {
     map.moves.push_back({fields.number(), fields.number<uint16_t>(), read_slots(fields),
                          MoveState{fields.number(static_cast<uint8_t>(MoveState::kCancelled))},
                          fields.number(), fields.number<uint32_t>(), std::string(fields.text()),
-                         fields.number(), fields.number()});
+                         fields.number(), fields.number(), fields.flag()});
   }
   map.attempt = fields.number();
   map.hides_keys = fields.flag();
@@ -101,6 +85,17 @@ bool moves_are_sound(const ShardMap& map) {
 
 bool Shard::has_member_at(std::string_view address) const {
   return std::ranges::count(members, address, &ShardMember::address) > 0;
+}
+
+bool ShardMap::is_gone(const Shard& shard) const {
+  if (!shard.removed()) return false;
+  const auto is_it = [&](uint16_t index) { return shards[index].id == shard.id; };
+  return !is_it(self) && !(arrival.has_value() && is_it(arrival->sender)) &&
+         std::ranges::none_of(ranges,
+                              [&](const OwnedRange& each) { return is_it(each.owner.shard); }) &&
+         std::ranges::none_of(moves, [&](const Move& each) {
+           return each.state == MoveState::kReleased && is_it(each.receiver);
+         });
 }
 
 const Move* ShardMap::current_move() const {
@@ -176,11 +171,31 @@ SlotSet moved_since(const ShardMap& older, const ShardMap& newer) {
   return moved;
 }
 
+void append_slots(const SlotSet& slots, std::string& out) {
+  const std::vector<SlotRange> ranges = ranges_of(slots);
+  append_varint(ranges.size(), out);
+  for (const auto [first, last] : ranges) {
+    append_varint(first, out);
+    append_varint(last - first, out);
+  }
+}
+
+SlotSet read_slots(FieldReader& fields) {
+  SlotSet slots;
+  for (size_t left = fields.number(kHashSlots); left > 0 && fields.ok(); --left) {
+    const size_t first = fields.number(kHashSlots - 1);
+    add_slots({first, first + fields.number(kHashSlots - 1 - first)}, slots);
+  }
+  fields.require(slots.any());
+  return slots;
+}
+
 void append_shard(const Shard& shard, std::string& out) {
   append_id(shard.id, out);
   append_varint(shard.term.value(), out);
   append_varint(shard.revision, out);
   append_varint(shard.joined ? 1 : 0, out);
+  append_varint(shard.removals, out);
   append_varint(shard.members.size(), out);
   for (const ShardMember& member : shard.members) {
     append_varint(member.id.value(), out);
@@ -193,6 +208,7 @@ void append_shard(const Shard& shard, std::string& out) {
 Shard read_shard(FieldReader& fields) {
   Shard shard{fields.id(), Term{fields.number()}, fields.number()};
   shard.joined = fields.flag();
+  shard.removals = fields.number<uint32_t>();
   for (size_t left = fields.number<uint16_t>(); left > 0 && fields.ok(); --left) {
     shard.members.push_back({NodeId{fields.number<uint16_t>()}, std::string(fields.text()),
                              fields.flag(), fields.flag()});

@@ -34,6 +34,7 @@ struct ShardMember {
 struct Shard {
   [[nodiscard]] const std::string& leader_address() const { return members.front().address; }
   [[nodiscard]] bool has_member_at(std::string_view address) const;
+  [[nodiscard]] bool removed() const { return removals % 2 == 1; }
   bool operator==(const Shard&) const = default;
 
   ShardId id{};
@@ -43,6 +44,8 @@ struct Shard {
   std::vector<ShardMember> members = {};  // never empty; the leader comes first
   // It is known to have stored the map. If it lacks the map later, it has lost data.
   bool joined = false;
+  // SHARD REMOVE makes it odd, and SHARD ADD even again. The higher number wins.
+  uint32_t removals = 0;
 };
 
 struct SlotOwner {
@@ -88,6 +91,7 @@ struct Move {
   uint32_t failures = 0;
   std::string message = {};               // the reason of the last failure
   uint64_t created_s = 0, updated_s = 0;  // Unix times
+  bool insists = false;                   // it is tried again any number of times
 };
 
 // This shard has stored all keys of another one's slots, and waits for that shard's decision.
@@ -105,6 +109,9 @@ struct ShardMap {
   [[nodiscard]] std::optional<uint16_t> index_of(const ShardId& id) const;
   [[nodiscard]] SlotSet slots_of(uint16_t shard) const;
   [[nodiscard]] const Shard& owner_of(size_t slot) const;
+  // Another shard that was removed, and with which this one has nothing to do any more. A move that
+  // meets the removal brings it back.
+  [[nodiscard]] bool is_gone(const Shard& shard) const;
   // One owner for each slot.
   [[nodiscard]] std::vector<SlotOwner> owners() const;
   void set_owners(std::span<const SlotOwner> owners);
@@ -140,6 +147,8 @@ void merge_shard_map(const ShardMap& theirs, ShardMap& map);
 // The slots for which `newer` has a higher epoch.
 [[nodiscard]] SlotSet moved_since(const ShardMap& older, const ShardMap& newer);
 
+void append_slots(const SlotSet& slots, std::string& out);
+[[nodiscard]] SlotSet read_slots(FieldReader& fields);  // at least one
 void append_shard(const Shard& shard, std::string& out);
 [[nodiscard]] Shard read_shard(FieldReader& fields);
 [[nodiscard]] std::string encode(const ShardMap& map);

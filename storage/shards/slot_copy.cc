@@ -69,10 +69,15 @@ std::string SlotCopy::next_part() {
   std::string part;
   while (!queue_.empty() && part.size() < part_bytes_) {
     Item& item = queue_.front();
-    if (item.append_piece && item.append_piece(part)) break;
+    const size_t before = part.size();
+    const bool more = item.append_piece && item.append_piece(part);
+    const uint64_t done =
+        more ? std::min(item.counted_bytes, part.size() - before) : item.counted_bytes;
+    item.counted_bytes -= done;
+    waiting_bytes_ -= done;
+    walked_bytes_ -= std::min(walked_bytes_, done);
+    if (more) break;
     part.empty() ? part.swap(item.effects) : base::append_long(part, item.effects);
-    waiting_bytes_ -= item.counted_bytes;
-    walked_bytes_ -= std::min(walked_bytes_, item.counted_bytes);
     queue_.pop_front();
   }
   return part;

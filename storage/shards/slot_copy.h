@@ -42,6 +42,10 @@ class SlotCopy {
 
   // Only changes are left.
   [[nodiscard]] bool walked() const { return stage_ == Stage::kChanges; }
+  // From 0 to 1.
+  [[nodiscard]] double walked_part() const {
+    return stage_ == Stage::kKeys ? static_cast<double>(cursor_) / 0x1p32 : 1;
+  }
   // The parts so far rebuild the keys as they are now.
   [[nodiscard]] bool complete() const { return walked() && queue_.empty(); }
   // What waits for next_part(), without what the walk has not reached.

@@ -76,6 +76,7 @@ std::string queue_move(const SlotSet& slots, uint16_t receiver, uint64_t now_s, 
   }
   if ((slots & ~map.slots_of(map.self)).any()) return "Slots are not served by this node.";
   if (receiver == map.self) return "Target node can not be this node.";
+  if (map.shards[receiver].removed()) return "the receiver was removed: see SHARD ADD";
   std::ptrdiff_t finished = std::ranges::count_if(map.moves, &Move::finished);
   if (std::cmp_greater_equal(std::ssize(map.moves) - finished, kMaxQueuedMoves))
     return base::concat("a shard queues at most ", kMaxQueuedMoves, " moves");
@@ -102,7 +103,7 @@ void begin_attempt(uint64_t now_s, ShardMap& map) {
 void fail_attempt(const MoveFailure& failure, uint64_t now_s, ShardMap& map) {
   Move& move = change_current_move(now_s, map);
   CHECK(move.state != MoveState::kReleased);
-  const bool gives_up = ++move.failures >= kMaxMoveFailures || failure.is_final;
+  const bool gives_up = (++move.failures >= kMaxMoveFailures && !move.insists) || failure.is_final;
   move.state = gives_up ? MoveState::kFailed : MoveState::kQueued;
   move.message = failure.reason;
 }
@@ -151,6 +152,20 @@ void follow_moves(const ShardMap& theirs, uint64_t now_s, ShardMap& map) {
   CHECK(theirs.deployment == map.deployment);
   follow_sender(theirs, map);
   follow_receiver(theirs, now_s, map);
+  for (Move& move : map.moves) {
+    if (move.state >= MoveState::kReleased || !map.shards[move.receiver].removed()) continue;
+    move.state = MoveState::kFailed;
+    move.message = "the receiver was removed";
+    move.updated_s = now_s;
+  }
+}
+
+bool takes_part_in_move(uint16_t shard, const ShardMap& map) {
+  const auto receives = [shard](const Move& move) {
+    return !move.finished() && move.receiver == shard;
+  };
+  return std::ranges::any_of(map.moves, receives) ||
+         (map.arrival.has_value() && map.arrival->sender == shard);
 }
 
 SlotSet kept_slots(const ShardMap& map) {

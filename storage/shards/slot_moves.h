@@ -43,8 +43,11 @@ void release_slots(const ShardMap& receiver, uint64_t now_s, ShardMap& map);
 
 // --- Both.
 // Takes or drops an arrival, and finishes a released move, if `theirs` shows how it has ended. That
-// map may be old, or come twice. REQUIRES: both are of one deployment.
+// map may be old, or come twice. Also gives up moves to a removed shard. REQUIRES: both are of one
+// deployment.
 void follow_moves(const ShardMap& theirs, uint64_t now_s, ShardMap& map);
+// True if `map` has an unfinished move from or to this other shard.
+[[nodiscard]] bool takes_part_in_move(uint16_t shard, const ShardMap& map);
 // The slots whose keys must stay: its own, and those between two owners.
 [[nodiscard]] SlotSet kept_slots(const ShardMap& map);
 

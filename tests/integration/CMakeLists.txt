@@ -104,7 +104,7 @@ foreach(test IN ITEMS ${operating_tests}
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members lost_records.WholeCluster
                       live_reading.Healthy live_reading.Damaged
-                      shards.MovingIn shards.MovingSlots shards.Operating
+                      shards.MovingIn shards.MovingSlots shards.Reshaping shards.Operating
                       archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       memory_limit.CatchUp memory_limit.Changes

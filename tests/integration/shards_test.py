@@ -30,10 +30,10 @@ def keys_at(node):
 
 
 class ShardsTest(MigrationTest):
-    def candidate(self, size=1):
+    def candidate(self, size=1, *flags):
         """A cluster that is ready for SHARD CREATE."""
         cluster = self.world.add_cluster(f"cluster{len(self.world.all)}", size)
-        cluster.add_flags("--election-timeout-ms", "1000", "--shard-secret", "secret")
+        cluster.add_flags("--election-timeout-ms", "1000", "--shard-secret", "secret", *flags)
         if size == 1:
             peers = f"1={address(cluster.nodes[0])}"
             cluster.add_flags("--cluster-id", cluster.name, "--peers", peers)
@@ -142,6 +142,73 @@ class MovingSlots(ShardsTest):
         receiver.ask("SET", "foo", "last")
         wait_for(lambda: replica.ask("GET", "foo"), "the replica has caught up")
         self.check_same(keys_at(replica), keys_at(receiver))
+
+
+class Reshaping(ShardsTest):
+    def settle(self, nodes, slots):
+        def figures(node):
+            info = node.info("shards")
+            return [int(info[f"shard_{name}"]) for name in ("slots", "moves", "hidden_keys")]
+
+        wanted = [[count, 0, 0] for count in slots]
+        wait_for(lambda: list(map(figures, nodes)) == wanted, "the moves end")
+
+    def wait_until_archived(self, node):
+        lsn = int(node.info("quorum")["commit_lsn"])
+        wait_for(lambda: int(node.info("archive")["archive_lsn"]) >= lsn, "all is archived")
+
+    def check_restore(self, shards, sources, expected):
+        for shard, source in zip(shards, sources, strict=True):
+            (node,) = shard.nodes
+            node.stop()
+            shutil.rmtree(self.directory / node.name)
+            restore = ["restore", "--from", source, "--to", self.directory / node.name]
+            subprocess.run([os.environ["KVORUM_WAL"], *restore], check=True, capture_output=True)
+        for shard in shards:
+            shard.start()
+            shard.leader()
+        self.create(*shards)
+        self.assertEqual([keys_at(shard.leader()) for shard in shards], expected)
+
+    def test_a_cluster_in_use_grows_to_four_shrinks_to_two_and_is_restored(self):
+        archives = [str(self.directory / f"archive{number}") for number in range(4)]
+        shards = [self.candidate(1, "--archive", archive) for archive in archives]
+        first, *added = nodes = [shard.leader() for shard in shards]
+        first.ask("SHARD", "CREATE")
+        first.ask("EVAL", "for i = 1, 50 do redis.call('SET', i, i) end", 0)
+        writers = [Writer(key, nodes) for key in "abcd"]  # one in each quarter of the slots
+        for writer in writers:
+            writer.start()
+            self.addCleanup(writer.ended.set)
+        for node in added:
+            first.ask("SHARD", "ADD", address(node))
+        leaving = [address(node) for node in nodes[:2]]
+        for command, slots in (
+            (["REBALANCE"], [4096] * 4),
+            (["DRAIN", *leaving], [0, 0, 8192, 8192]),
+        ):
+            first.ask("SHARD", *command)
+            self.settle(nodes, slots)
+            for writer in writers:
+                writer.wait_for_more()
+        self.assertEqual(nodes[2].ask("SHARD", "REMOVE", *leaving), b"OK")
+        for writer in writers:
+            writer.ended.set()
+            writer.join()
+        for node in nodes[:2]:
+            node.kill()
+        held = [keys_at(node) for node in nodes[2:]]
+        self.assertEqual(sum(map(len, held)), 54)
+        for writer in writers:
+            numbers, _ = (held[0] | held[1])[writer.key.encode()]
+            self.assertEqual(list(map(int, numbers)), writer.acknowledged)
+
+        rows = map(as_map, nodes[3].ask("SHARD", "BACKUP", str(self.directory / "backup")))
+        backups = {row["node"].decode(): row["directory"] for row in rows}
+        for node in nodes[2:]:
+            self.wait_until_archived(node)
+        self.check_restore(shards[2:], archives[2:], held)
+        self.check_restore(shards[2:], [backups[address(node)] for node in nodes[2:]], held)
 
 
 class Operating(ShardsTest):

@@ -15,6 +15,7 @@ monitoring_tests(health Standalone Failover Members Behind Busy Hung)
 monitoring_tests(failures HungSync Source Readers Backups Memory Settings)
 monitoring_tests(renewal Certificates)
 monitoring_tests(regions Regions)
+monitoring_tests(shards Shards)
 # These need the packages of `scripts/install-dependencies long`.
 monitoring_tests(prometheus Rules RealCluster RealRegions)
-monitoring_tests(page Page RegionsPage)
+monitoring_tests(page Page RegionsPage ShardsPage)

@@ -164,6 +164,24 @@ def create_and_share(first: Node) -> None:
         assert reply.body == b"OK", reply.show()
 
 
+def two_shards(test: unittest.TestCase) -> tuple[Node, Node]:
+    """Single nodes. The first has the key bar, and sends its slots to the second, which is paused
+    and so takes nothing."""
+    nodes = Node(test), Node(test)
+    addresses = [f"127.0.0.1:{node.port}" for node in nodes]
+    for node, address in zip(nodes, addresses):
+        node.flags += ["--shard-secret", SECRET, "--cluster-id", "shard", "--peers", f"1={address}"]
+        node.start().wait_not_ready("it is not a shard yet")
+    for index, *words in ((0, "SHARD", "CREATE", *addresses),
+                          (0, "SET", "bar", SECRET),
+                          (0, "CONFIG", "SET", "shard-pause-ms", "60000"),
+                          (1, "CLIENT", "PAUSE", "600000", "WRITE"),
+                          (0, "SHARD", "DRAIN", addresses[0])):
+        reply = nodes[index].command(*words)
+        assert not reply.is_error, reply.show()
+    return nodes
+
+
 def metric_names(text: str) -> set[str]:
     """In a query, a document or the lines of /metrics; a histogram's series count as one."""
     names = re.findall(r"\b(?:kvorum|process)_[a-z_]+\b", text)

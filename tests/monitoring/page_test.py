@@ -10,7 +10,8 @@ import unittest
 from pathlib import Path
 
 from browser import Browser
-from nodes import SECRET, cluster, create_and_share, end, eventually, leader_among, two_regions
+from nodes import (SECRET, cluster, create_and_share, end, eventually, leader_among, two_regions,
+                   two_shards)
 
 MARKUP = "<img/src=x/onerror=alert(1)>"
 
@@ -151,6 +152,20 @@ class RegionsPage(InBrowser):
         for selector in ("#alarms li", "#region-rows td", "#region-figures dd"):
             self.wait_for(selector, MARKUP)
         self.assertEqual(self.browser.texts("main img"), [])
+        self.check_events()
+
+
+class ShardsPage(InBrowser):
+    def test_it_shows_the_slots_a_move_and_a_dead_shard(self):
+        sender, receiver = self.nodes = two_shards(self)
+        self.browser.call("Page.navigate", url=f"http://127.0.0.1:{sender.http_port}/")
+        self.wait_for("#shard-rows tr", f"this shard\t127.0.0.1:{sender.port}\t1 of 1 up\t8,192\t1")
+        self.wait_for("#moves li", "8,192 slots from")
+        bars = "[...document.querySelectorAll('#slots span')].map((each) => each.style.left)"
+        self.assertEqual(self.browser.evaluate(bars), ["0%", "0%", "50%"])
+        self.check_layouts()
+        end(receiver.process)
+        self.wait_for("#shard-rows td", "unreachable")
         self.check_events()
 
 

@@ -48,6 +48,11 @@ HEALTHY = {
     "kvorum_region_backlog_room_seconds": "90000x120",
     "kvorum_region_differing_keys_total": "0x120",
     "kvorum_region_alarms": "0x120",
+    'kvorum_shard_link_up other="b"': "1x120",
+    "kvorum_shard_slots_in_transit": "0x119 100",
+    "kvorum_shard_move_failures": "1x120",
+    "kvorum_shard_failed_moves": "0x120",
+    "kvorum_shard_move_copied_bytes": "0+1000x120",
 }
 # What differs from that, and the one alert that has to fire.
 CASES = [
@@ -90,6 +95,11 @@ CASES = [
     ({"kvorum_region_differing_keys_total": "1x120"}, "KvorumRegionsDiffer"),
     ({'kvorum_region_clock_offset_seconds other="us"': "-60x120"}, "KvorumRegionClock"),
     ({"kvorum_region_alarms": "1x120"}, "KvorumRegionAlarm"),
+    ({'kvorum_shard_link_up other="b"': "0x120"}, "KvorumShardUnreachable"),
+    ({"kvorum_shard_slots_in_transit": "100x120"}, "KvorumSlotsStuck"),
+    ({"kvorum_shard_move_failures": "0+1x120"}, "KvorumMoveStuck"),
+    ({"kvorum_shard_failed_moves": "1x120"}, "KvorumMoveStuck"),
+    ({"kvorum_shard_move_copied_bytes": "1000x120"}, "KvorumMoveStuck"),
 ]
 
 
@@ -201,7 +211,7 @@ class RealCluster(Scraped):
 
         for rule in self.api("rules")["groups"][0]["rules"]:
             self.assertEqual((rule["name"], rule["health"]), (rule["name"], "ok"))
-            if "kvorum_region" not in rule["query"]:
+            if not re.search("kvorum_(region|shard)", rule["query"]):
                 self.check_selectors(rule["query"])
         self.assertEqual(self.values('ALERTS{alertstate="firing"}'), [])
         for node in nodes:

@@ -23,7 +23,7 @@
 namespace kvorum::simulation {
 
 using Endpoint = uint32_t;  // nodes are 1 … N, clients begin at kFirstClient
-inline constexpr Endpoint kFirstClient = 1000;
+inline constexpr Endpoint kFirstClient = 2000;
 
 enum class Side : uint8_t { kDialler = 0, kAcceptor = 1 };
 

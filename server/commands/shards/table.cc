@@ -15,14 +15,24 @@ constexpr uint64_t kAlwaysRefused = kAdmin | kStale | kNoAsyncLoading;
 constexpr Command kShardSubcommands[] = {
     {"shard|add", 3, kWrite | kOfOperators, kNoKeys, shard_add_command, "cluster", "7.0.0",
      "address", "Add an empty cluster as a shard without slots"},
+    {"shard|backup", 3, kWrite | kOfOperators, kNoKeys, shard_backup_command, "cluster", "7.0.0",
+     "path", "Have the leader of each shard write a backup"},
     {"shard|create", -2, kWrite | kOfOperators, kNoKeys, shard_create_command, "cluster", "7.0.0",
      "cluster{address slots{range{first<integer> last<integer>}*}=SLOTS?}?*",
      "Divide the slots among the listed clusters"},
     {"shard|detach", 2, kWrite | kOfOperators, kNoKeys, shard_detach_command, "cluster", "7.0.0",
      "", "Leave the deployment, and go on serving the same slots"},
+    {"shard|drain", -3, kWrite | kOfOperators, kNoKeys, shard_drain_command, "cluster", "7.0.0",
+     "shard* DRYRUN?", "Move all slots of these shards to the others"},
     help_row("shard|help", "cluster", "7.0.0"),
     {"shard|list", 2, kOfOperators | kStale, kNoKeys, shard_list_command, "cluster", "7.0.0", "",
-     "Leaders, slots, sizes and links of the shards"},
+     "Leaders, slots, sizes, links and moves of the shards"},
+    {"shard|rebalance", -2, kWrite | kOfOperators, kNoKeys, shard_rebalance_command, "cluster",
+     "7.0.0", "DRYRUN?", "Move slots until all shards have equally many"},
+    {"shard|remove", -3, kWrite | kOfOperators, kNoKeys, shard_remove_command, "cluster", "7.0.0",
+     "shard*", "Remove shards that have no slots"},
+    {"shard|stop", 2, kWrite | kOfOperators, kNoKeys, shard_stop_command, "cluster", "7.0.0", "",
+     "Cancel all shards' moves that are not released"},
 };
 
 constexpr Command kClusterSubcommands[] = {

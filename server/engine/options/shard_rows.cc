@@ -18,7 +18,7 @@ std::vector<OptionRow> shard_rows() {
       {link_option("shard-tls", kBoolean, "Use and require TLS between shards."),
        &Options::shard_tls},
       {link_option("shard-timeout-ms", kInteger,
-                   "Silence after which a link is closed, and SHARD CREATE or ADD gives up.", 100,
+                   "Silence after which a link is closed, and a SHARD command gives up.", 100,
                    INT32_MAX),
        &Options::shard_timeout_ms},
       {link_option("shard-pause-ms", kInteger,

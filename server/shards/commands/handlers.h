@@ -22,6 +22,13 @@ void shard_create_command(CommandContext& context);
 void shard_detach_command(CommandContext& context);
 void shard_link_command(CommandContext& context);
 
+// joint_commands.cc
+void shard_backup_command(CommandContext& context);
+void shard_drain_command(CommandContext& context);
+void shard_rebalance_command(CommandContext& context);
+void shard_remove_command(CommandContext& context);
+void shard_stop_command(CommandContext& context);
+
 // move_commands.cc
 void cluster_cancelslotmigrations_command(CommandContext& context);
 void cluster_getslotmigrations_command(CommandContext& context);

@@ -1,6 +1,7 @@
 // Makes the shards' narrow context from the whole node.
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/access/access.h"
+#include "server/engine/persistence/persistence.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
@@ -76,6 +77,10 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
       .used_bytes = [&] { return node.used_bytes(); },
       .make_durable = [&](storage::Lsn lsn) { return sync_on_majority(cluster, node.log(), lsn); },
       .on_slots_lost = [&](const storage::SlotSet& slots) { tell_clients_of_loss(node, slots); },
+      .start_backup =
+          [&](const std::string& directory, Backup::Done done) {
+            return node.persistence().start_backup(directory, std::move(done));
+          },
       .wake_commands = [&] { node.waits().wake_all(); },
       .deliver = deliver});
 }

@@ -1,6 +1,5 @@
 // The commands of Valkey's atomic slot migration, with its replies. They run at the leader.
 #include <algorithm>
-#include <array>
 #include <string>
 
 #include "absl/strings/str_format.h"
@@ -8,6 +7,7 @@
 #include "server/engine/node.h"
 #include "server/engine/replies/map_fields.h"
 #include "server/shards/commands/handlers.h"
+#include "server/shards/commands/overview.h"
 #include "server/shards/commands/shown_shards.h"
 #include "server/shards/core/shards.h"
 
@@ -132,8 +132,6 @@ void cluster_cancelslotmigrations_command(CommandContext& context) {
 
 // CLUSTER GETSLOTMIGRATIONS
 void cluster_getslotmigrations_command(CommandContext& context) {
-  constexpr std::array kStates = {"queued",  "copying", "released",
-                                  "success", "failed",  "cancelled"};
   if (!emulates_redis_cluster(context)) return;
   Shards& shards = shards_of(context.node);
   if (shards.state().map() == nullptr) return context.reply.array(0);
@@ -147,7 +145,7 @@ void cluster_getslotmigrations_command(CommandContext& context) {
   context.reply.array(map.moves.size() + (arrival.has_value() ? 1 : 0));
   for (auto move = map.moves.rbegin(); move != map.moves.rend(); ++move) {
     ShownMove each{*move, shown[map.self], shown[move->receiver], "EXPORT",
-                   kStates.at(static_cast<size_t>(move->state))};
+                   move_state_word(move->state)};
     if (move->state == storage::MoveState::kCopying && leader != nullptr &&
         leader->outgoing() != nullptr) {
       each.state = leader->outgoing()->stage_word();

@@ -28,9 +28,13 @@ std::string_view key_refusal_of(const CommandContext& context) {
 // Empty if it has replied with an error. Clients must not go by the map of a stopped shard.
 std::vector<ShownShard> shards_for_clients(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return {};
-  if (key_refusal_of(context).empty()) return shown_shards(context);
-  context.reply.error(key_refusal_of(context));
-  return {};
+  if (!key_refusal_of(context).empty()) {
+    context.reply.error(key_refusal_of(context));
+    return {};
+  }
+  std::vector<ShownShard> shards = shown_shards(context);
+  std::erase_if(shards, [](const ShownShard& each) { return each.gone; });
+  return shards;
 }
 
 bool is_slot(int64_t number) { return number >= 0 && std::cmp_less(number, kHashSlots); }
@@ -94,7 +98,8 @@ void cluster_join_command(CommandContext& context) {
 
 // CLUSTER FORGET, RESET
 void cluster_leave_command(CommandContext& context) {
-  if (emulates_redis_cluster(context)) context.reply.error("ERR a node leaves by MEMBER REMOVE");
+  if (emulates_redis_cluster(context))
+    context.reply.error("ERR a node leaves by MEMBER REMOVE, and a shard by SHARD REMOVE");
 }
 
 // CLUSTER COUNTKEYSINSLOT slot
@@ -141,7 +146,7 @@ void cluster_info_command(CommandContext& context) {
     with_slots = 0;
     for (size_t i = 0; i < map->shards.size(); ++i) {
       if (map->slots_of(static_cast<uint16_t>(i)).any()) ++with_slots;
-      if (i != map->self) nodes += map->shards[i].members.size();
+      if (i != map->self && !map->is_gone(map->shards[i])) nodes += map->shards[i].members.size();
       highest_term = std::max(highest_term, map->shards[i].term);
     }
   }

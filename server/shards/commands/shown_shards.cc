@@ -78,6 +78,7 @@ std::vector<ShownShard> shown_shards(CommandContext& context) {
     const auto index = static_cast<uint16_t>(all.size());
     all.push_back(index == map->self ? own
                                      : show_other_shard(shards_of(context.node).newest(shard)));
+    all.back().gone = map->is_gone(shard);
     all.back().slots = map->slots_of(index);
   }
   return all;

@@ -24,6 +24,7 @@ struct ShownShard {
   storage::Term term{0};
   storage::SlotSet slots;
   std::vector<ShownNode> nodes = {};  // the master comes first
+  bool gone = false;                  // see ShardMap::is_gone
 };
 
 // False if it has replied with an error.

@@ -46,6 +46,8 @@ LeaderConnections::Events Shards::connection_events() {
               },
           .received =
               [this](LinkChannel& channel, const std::string& message) {
+                ++counters_.received_messages;
+                counters_.received_bytes += message.size();
                 if (leader() != nullptr) leader_->received(channel, message);
               },
           .closed =

@@ -23,12 +23,19 @@ std::vector<storage::OwnedRange> own_ranges(const ShardMap& map) {
   return ranges;
 }
 
+void describe_self(Shard now, ShardMap& map) {
+  now.joined = true;
+  now.removals = map.shards[map.self].removals;
+  map.shards[map.self] = std::move(now);
+}
+
 // Each shard reports its own members. If all passed that on, a failover would cost n * n messages.
 bool has_news(const std::optional<ShardMap>& before, const std::optional<ShardMap>& now) {
   if (!before.has_value() || !now.has_value()) return before.has_value() != now.has_value();
   return before->deployment != now->deployment || before->stage != now->stage ||
-         before->shards.size() != now->shards.size() || before->moves != now->moves ||
-         before->arrival != now->arrival || own_ranges(*before) != own_ranges(*now);
+         !std::ranges::equal(before->shards, now->shards, {}, &Shard::removals, &Shard::removals) ||
+         before->moves != now->moves || before->arrival != now->arrival ||
+         own_ranges(*before) != own_ranges(*now);
 }
 
 }  // namespace
@@ -103,8 +110,7 @@ void MapKeeper::merge_status(const shard_link::Status& theirs) {
   if (own->stage != ShardStage::kServing || own->deployment != theirs.map->deployment) return;
   // A detached shard counts too: a ready receiver has to learn how its move has ended.
   ShardMap heard = *theirs.map;
-  heard.shards[heard.self] = theirs.sender;
-  heard.shards[heard.self].joined = true;
+  describe_self(theirs.sender, heard);
   change([&](ShardMap& map) {
     merge_shard_map(heard, map);
     follow_moves(heard, context_.now_s(), map);
@@ -151,12 +157,14 @@ std::optional<shard_link::Answer> MapKeeper::answer_offer(const shard_link::Offe
 }
 
 void MapKeeper::add_shard(const Shard& shard) {
-  ShardMap map = *state_.map();
-  if (map.index_of(shard.id).has_value()) return;
-  map.shards[map.self] = status()->sender;  // the only shard may have had no address
-  map.shards[map.self].joined = true;
-  map.shards.push_back(shard);
-  log_map(std::move(map));
+  change([&](ShardMap& map) {
+    if (const std::optional<uint16_t> index = map.index_of(shard.id)) {
+      if (map.shards[*index].removed()) ++map.shards[*index].removals;
+      return;
+    }
+    describe_self(status()->sender, map);  // the only shard may have had no address
+    map.shards.push_back(shard);
+  });
 }
 
 }  // namespace kvorum::server

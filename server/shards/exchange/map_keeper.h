@@ -31,7 +31,7 @@ class MapKeeper {
   void merge_status(const shard_link::Status& theirs);
   // nullopt: the offer was made for an earlier state of this cluster.
   [[nodiscard]] std::optional<shard_link::Answer> answer_offer(const shard_link::Offer& offer);
-  // Lists a shard without slots. REQUIRES: this cluster has a map.
+  // Lists a shard without slots, or takes its removal back. REQUIRES: this cluster has a map.
   void add_shard(const storage::Shard& shard);
   // Logs what `edit` makes of the map. REQUIRES: this cluster has one.
   void change(absl::FunctionRef<void(storage::ShardMap&)> edit);

@@ -37,6 +37,8 @@ Status read_status(FieldReader& fields) {
 void append(const Figures& figures, std::string& out) {
   append_varint(figures.keys, out);
   append_varint(figures.memory_bytes, out);
+  append_varint(figures.copied_percent, out);
+  append_varint(figures.seconds_left, out);
 }
 
 void append(const Offer& offer, std::string& out) {
@@ -109,12 +111,33 @@ void append(const MoveRefusal& refusal, std::string& out) {
   append_varint(refusal.failure.is_final ? 1 : 0, out);
 }
 
+void append(const Order& order, std::string& out) {
+  append_varint(order.number, out);
+  storage::append_id(order.deployment, out);
+  append_varint(static_cast<uint8_t>(order.kind), out);
+  append_sized(order.path, out);
+  append_varint(order.moves.size(), out);
+  for (const Order::Move& move : order.moves) {
+    storage::append_id(move.receiver, out);
+    storage::append_slots(move.slots, out);
+  }
+}
+
+Order read_order(FieldReader& fields) {
+  Order order{fields.number(), fields.id(), Order::Kind{fields.number<uint8_t>()},
+              std::string(fields.text())};
+  for (size_t left = fields.number(storage::kMaxQueuedMoves); left > 0 && fields.ok(); --left)
+    order.moves.push_back({fields.id(), read_slots(fields)});
+  return order;
+}
+
 Message read_message(FieldReader& fields) {
   switch (fields.number()) {
     case 1:
       return read_status(fields);
     case 2:
-      return Figures{fields.number(), fields.number()};
+      return Figures{fields.number(), fields.number(), fields.number<uint8_t>(100),
+                     fields.number<uint32_t>()};
     case 3:
       return Offer{fields.number(), fields.flag(), fields.id(), read_map(fields)};
     case 4:
@@ -135,6 +158,8 @@ Message read_message(FieldReader& fields) {
       return MoveProgress{fields.number(), fields.number()};
     case 11:
       return MoveRefusal{fields.number(), {std::string(fields.text()), fields.flag()}};
+    case 12:
+      return read_order(fields);
     default:
       return Unknown();
   }

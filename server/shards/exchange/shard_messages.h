@@ -30,6 +30,9 @@ struct Status {
 // For SHARD LIST.
 struct Figures {
   uint64_t keys = 0, memory_bytes = 0;
+  // Of the copy that it sends.
+  uint8_t copied_percent = 0;
+  uint32_t seconds_left = 0;  // 0: not known
   bool operator==(const Figures&) const = default;
 };
 
@@ -98,9 +101,25 @@ struct MoveRefusal {
   storage::MoveFailure failure;
 };
 
+// One shard's part of a command for the whole deployment. It gets its Answer once the receiver's
+// last Status shows the result. It may be repeated.
+struct Order {
+  enum class Kind : uint8_t { kReport = 0, kMove = 1, kStop = 2, kBackUp = 3 };
+  struct Move {
+    storage::ShardId receiver{};
+    storage::SlotSet slots;
+  };
+
+  uint64_t number = 0;
+  storage::RandomId deployment{};
+  Kind kind = Kind::kReport;
+  std::string path = {};  // for kBackUp
+  std::vector<Move> moves = {};
+};
+
 // The index is the first byte of the encoding.
 using Message = std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question,
-                             MoveBegin, MovePart, MoveEnd, MoveProgress, MoveRefusal>;
+                             MoveBegin, MovePart, MoveEnd, MoveProgress, MoveRefusal, Order>;
 
 [[nodiscard]] std::string encode(const Message& message);
 // nullopt: malformed. Bytes after the known fields are ignored.

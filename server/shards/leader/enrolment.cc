@@ -165,13 +165,15 @@ bool Enrolment::plan_addition() {
   plan_ = *own;
   if (plan_.index_of(added.shard.id).has_value()) return true;
   for (const storage::Shard& each : plan_.shards) {
-    if (!each.has_member_at(added.shard.leader_address())) continue;
+    if (own->is_gone(each) || !each.has_member_at(added.shard.leader_address())) continue;
     return fail(base::concat(added.address,
                              " has the address of a shard. To replace that shard, send SHARD "
                              "DETACH to the other shards, then list all shards in SHARD CREATE"));
   }
   plan_.shards.push_back(added.shard);
-  return plan_.shards.size() <= storage::kMaxShards ||
+  const auto removed =
+      static_cast<size_t>(std::ranges::count_if(plan_.shards, &storage::Shard::removed));
+  return plan_.shards.size() - removed <= storage::kMaxShards ||
          fail(base::concat("a deployment has at most ", storage::kMaxShards, " shards"));
 }
 
@@ -199,9 +201,9 @@ bool Enrolment::list_added_shard() {
   const storage::Shard& added = request_.listed.front().shard;
   parts_.keeper.add_shard(added);
   const std::optional<storage::ShardMap>& durable = parts_.keeper.status()->map;
-  if (!durable.has_value() || durable->deployment != plan_.deployment ||
-      !durable->index_of(added.id).has_value())
-    return false;
+  if (!durable.has_value() || durable->deployment != plan_.deployment) return false;
+  const std::optional<uint16_t> index = durable->index_of(added.id);
+  if (!index.has_value() || durable->shards[*index].removed()) return false;
   plan_ = *durable;
   return true;
 }

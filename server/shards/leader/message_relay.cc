@@ -70,6 +70,7 @@ void MessageRelay::send_first(size_t count, const storage::ShardMap& map) {
   for (const storage::Shard& shard : map.shards) {
     if (&shard == &map.shards[map.self]) continue;
     const ShardLink* const to = links_.to_shard(shard.id, map.deployment);
+    if (to == nullptr && shard.removed()) continue;
     for (size_t i = 0; i < count; ++i) {
       if (to == nullptr || to->channel->queued_bytes() > kQueueBytes) {
         dropped_ += count - i;

@@ -33,10 +33,12 @@ std::string_view describe_outsider(const shard_link::Status& status) {
 
 }  // namespace
 
-shard_link::Figures shard_figures_of(const KeyChanges& changes) {
-  const storage::Keyspace& keyspace = changes.keyspace();
-  return {keyspace.keys_of_clients() - keyspace.size(0) + changes.visible_keys(0),
-          keyspace.live_bytes()};
+shard_link::Figures shard_figures_of(const KeyChanges& changes, const OutgoingCopy* outgoing) {
+  shard_link::Figures figures{.memory_bytes = changes.keyspace().live_bytes()};
+  for (int database = 0; database < storage::kDatabaseCount; ++database)
+    figures.keys += changes.visible_keys(database);
+  if (outgoing != nullptr) outgoing->add_progress(figures);
+  return figures;
 }
 
 ShardLeader::ShardLeader(const ShardContext& context, ShardState& state,
@@ -51,6 +53,20 @@ ShardLeader::ShardLeader(const ShardContext& context, ShardState& state,
 void ShardLeader::enrol(EnrolmentRequest request) {
   enrolment_ = std::make_unique<Enrolment>(
       Enrolment::Parts{context_.task, state_, keeper_, links_, connections_}, std::move(request));
+}
+
+void ShardLeader::start(JointRequest request) {
+  const auto order_here = [this](const shard_link::Order& order) {
+    desk_.take(order, [this](const shard_link::Answer& answer) {
+      pass_answer(*keeper_.status(), answer);
+    });
+  };
+  joint_commands_.emplace_back(move_parts_, order_here, std::move(request));
+}
+
+void ShardLeader::pass_answer(const shard_link::Status& from, const shard_link::Answer& answer) {
+  if (enrols()) enrolment_->receive(from.sender.id, answer);
+  for (JointCommand& each : joint_commands_) each.receive(from, answer);
 }
 
 bool ShardLeader::is_urgent() const {
@@ -77,6 +93,7 @@ void ShardLeader::advance() {
 
 void ShardLeader::announce() {
   if (keeper_.tick()) {
+    figures_due_us_ = 0;  // they may be of another move
     // Merge all statuses again: they may mean more to the new map.
     for (ShardLink& each : links_.all()) each.told = each.merged = false;
   }
@@ -86,6 +103,8 @@ void ShardLeader::announce() {
 bool ShardLeader::tick() {
   const bool sweeps = sweeper_.tick(incoming() != nullptr ? &incoming()->arrival() : nullptr);
   advance();
+  desk_.tick();
+  joint_commands_.remove_if([](JointCommand& each) { return !each.tick(); });
   const bool enrolled = enrols();
   if (enrolled) enrolment_->tick();
   if (enrolled && enrolment_->ended()) enrolment_ = nullptr;
@@ -106,7 +125,7 @@ void ShardLeader::tell_status() {
   const shard_link::Figures before = figures_;
   if (const int64_t now_us = context_.task.clock.monotonic_us(); now_us >= figures_due_us_) {
     figures_due_us_ = now_us + kFiguresIntervalUs;
-    figures_ = shard_figures_of(context_.task.changes);
+    figures_ = shard_figures_of(context_.task.changes, outgoing());
   }
   for (ShardLink& each : links_.all()) {
     if (!each.told) each.channel->send(encode(*keeper_.status()));
@@ -122,7 +141,7 @@ void ShardLeader::choose_addresses() {
   addresses_.clear();
   if (const storage::ShardMap* const map = state_.map(); map != nullptr && map->linked()) {
     for (const storage::Shard& shard : map->shards) {
-      if (&shard == &map->shards[map->self]) continue;
+      if (&shard == &map->shards[map->self] || map->is_gone(shard)) continue;
       for (const storage::ShardMember& member : shard.members) addresses_.push_back(member.address);
     }
   }
@@ -146,7 +165,14 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
   } else if (const auto* const question = std::get_if<shard_link::Question>(&*message)) {
     from->question = *question;
   } else if (const auto* const answer = std::get_if<shard_link::Answer>(&*message)) {
-    if (enrols()) enrolment_->receive(from->status.sender.id, *answer);
+    if (from->known()) pass_answer(from->status, *answer);
+  } else if (auto* const order = std::get_if<shard_link::Order>(&*message)) {
+    desk_.take(std::move(*order), [this, to = from->channel](const shard_link::Answer& result) {
+      // What it has learned of other shards is no news, and may not have been sent.
+      to->send(encode(*keeper_.status()));
+
+      to->send(encode(result));
+    });
   } else if (auto* const published = std::get_if<shard_link::Published>(&*message)) {
     relay_.receive(*from, std::move(*published));
   } else if (const auto* const begin = std::get_if<shard_link::MoveBegin>(&*message)) {

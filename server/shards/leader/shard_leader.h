@@ -1,15 +1,16 @@
-// What only the leader of a shard does: it exchanges statuses, answers offers, moves slots, and
-// runs SHARD CREATE and SHARD ADD. It is made anew when leadership changes or a record is undone.
-// Belongs to the loop.
+// What only the leader of a shard does: it exchanges statuses, moves slots, and runs the SHARD
+// commands. It is made anew when leadership changes or a record is undone. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "server/engine/log/log_fence.h"
 #include "server/shards/leader/enrolment.h"
+#include "server/shards/leader/joint_command.h"
 #include "server/shards/leader/message_relay.h"
 #include "server/shards/moves/key_sweeper.h"
 #include "server/shards/moves/move_receiver.h"
@@ -21,10 +22,12 @@ namespace kvorum::server {
 struct ShardCounters {
   uint64_t revision = 0;
   uint64_t dropped_messages = 0;
+  uint64_t received_messages = 0, received_bytes = 0;  // on all links
   uint64_t would_refuse = 0;  // commands of the only shard that several would not run
 };
 
-[[nodiscard]] shard_link::Figures shard_figures_of(const KeyChanges& changes);
+[[nodiscard]] shard_link::Figures shard_figures_of(const KeyChanges& changes,
+                                                   const OutgoingCopy* outgoing);
 
 class ShardLeader {
  public:
@@ -47,6 +50,8 @@ class ShardLeader {
   // REQUIRES: !enrols().
   void enrol(EnrolmentRequest request);
   [[nodiscard]] bool enrols() const { return enrolment_ != nullptr; }
+  // REQUIRES: this cluster has a map.
+  void start(JointRequest request);
   // For an operator. REQUIRES: there is no link to this shard of the map.
   [[nodiscard]] std::string why_no_link(const storage::Shard& shard) const;
 
@@ -60,6 +65,7 @@ class ShardLeader {
 
  private:
   void handle_status_and_offer(ShardLink& from);
+  void pass_answer(const shard_link::Status& from, const shard_link::Answer& answer);
   void announce();
   void tell_status();
   void choose_addresses();
@@ -75,6 +81,8 @@ class ShardLeader {
   MoveSender sender_{move_parts_};
   MoveReceiver receiver_{move_parts_};
   KeySweeper sweeper_{move_parts_};
+  OrderDesk desk_{move_parts_};
+  std::list<JointCommand> joint_commands_;
   bool has_heard_ = false;  // a status or a request, since the last advance()
   std::unique_ptr<Enrolment> enrolment_;
   std::vector<std::string> addresses_;

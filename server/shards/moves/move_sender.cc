@@ -1,5 +1,7 @@
 #include "server/shards/moves/move_sender.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 
 namespace kvorum::server {
@@ -39,9 +41,9 @@ void MoveSender::step() {
 }
 
 void MoveSender::begin(const ShardMap& map, const storage::Move& move) {
-  constexpr int64_t kRestPerFailureUs = 250'000;
-  const int64_t due_for_us =
-      task_.clock.patience_us() - queued_since_us_ - move.failures * kRestPerFailureUs;
+  constexpr int64_t kRestPerFailureUs = 250'000, kLongestRestUs = 10'000'000;
+  const int64_t due_for_us = task_.clock.patience_us() - queued_since_us_ -
+                             std::min(move.failures * kRestPerFailureUs, kLongestRestUs);
   if (due_for_us < 0 || !parts_.keeper.may_change()) return;
   if (const ShardLink* const to =
           parts_.links.to_shard(map.shards[move.receiver].id, map.deployment)) {

@@ -51,7 +51,8 @@ std::optional<MoveFailure> OutgoingCopy::step() {
   if (std::optional<MoveFailure> failure = find_failure()) return failure;
   if (stage_ == Stage::kAwaitingSync) ask();
   if (has_work() && task_.budget.claim_turn(worked_in_turn_)) make_parts();
-  if (!send_committed_parts()) return MoveFailure{"one element or change is too long for the link"};
+  if (!send_committed_parts())
+    return MoveFailure{"one element or change is too long for the link", /*is_final=*/true};
   if (stage_ == Stage::kCopying && should_pause()) {
     stage_ = Stage::kPaused;
     paused_at_us_ = task_.clock.monotonic_us();
@@ -135,8 +136,21 @@ void OutgoingCopy::receive(const LinkChannel& from, const shard_link::Message& m
   if (refusal != nullptr && refusal->attempt == attempt_) refusal_ = refusal->failure;
   const auto* const progress = std::get_if<shard_link::MoveProgress>(&message);
   if (progress == nullptr || progress->attempt != attempt_) return;
-  if (stage_ == Stage::kAsked) stage_ = Stage::kCopying;
+  if (stage_ == Stage::kAsked) {
+    stage_ = Stage::kCopying;
+    begun_at_us_ = task_.clock.monotonic_us();
+  }
   durable_bytes_ = std::min(progress->durable_bytes, made_bytes_);
+}
+
+void OutgoingCopy::add_progress(shard_link::Figures& figures) const {
+  if (durable_bytes_ == 0) return;
+  const double done = copy_.walked_part() * static_cast<double>(durable_bytes_) /
+                      static_cast<double>(durable_bytes_ + unconfirmed_bytes());
+  const double seconds = static_cast<double>(task_.clock.monotonic_us() - begun_at_us_) / 1e6;
+  figures.copied_percent = static_cast<uint8_t>(100 * done);
+  if (figures.copied_percent > 0)
+    figures.seconds_left = 1 + static_cast<uint32_t>(seconds * (1 - done) / done);
 }
 
 std::string_view OutgoingCopy::stage_word() const {

@@ -35,6 +35,12 @@ class OutgoingCopy {
 
   // --- For operators.
   [[nodiscard]] std::string_view stage_word() const;
+  // An estimate, as the sizes of the keys that the walk has not reached are unknown.
+  void add_progress(shard_link::Figures& figures) const;
+  // nullopt while it waits for its turn at the receiver.
+  [[nodiscard]] std::optional<uint64_t> confirmed_bytes() const {
+    return stage_ < Stage::kCopying ? std::nullopt : std::optional(durable_bytes_);
+  }
   // Collected, and not confirmed yet.
   [[nodiscard]] uint64_t unconfirmed_bytes() const {
     return copy_.waiting_bytes() + made_bytes_ - durable_bytes_;
@@ -68,7 +74,7 @@ class OutgoingCopy {
   uint64_t made_bytes_ = 0, durable_bytes_ = 0;
   uint64_t worked_in_turn_ = 0;
   int64_t walked_until_us_ = task_.clock.patience_us();
-  int64_t paused_at_us_ = 0;
+  int64_t begun_at_us_ = 0, paused_at_us_ = 0;
   std::optional<storage::MoveFailure> refusal_;
 };
 

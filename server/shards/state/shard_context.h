@@ -28,6 +28,9 @@ struct ShardContext {
   std::function<bool(storage::Lsn)> make_durable;
   // Ends what this node's clients have open in slots that have left the shard.
   std::function<void(const storage::SlotSet&)> on_slots_lost;
+  // See Persistence::start_backup.
+  std::function<absl::Status(const std::string&, std::function<void(const absl::Status&)>)>
+      start_backup;
   // Lets the commands that were held try again.
   std::function<void()> wake_commands;
   // Gives another shard's message to the subscribers at all nodes, unless they have had it.

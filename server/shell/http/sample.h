@@ -11,6 +11,7 @@
 
 #include "server/engine/stats/latency.h"
 #include "server/regions/commands/figures.h"
+#include "server/shards/commands/overview.h"
 
 namespace kvorum::server {
 
@@ -74,6 +75,7 @@ struct Sample {
   std::vector<MemberSample> members;
   std::vector<AlarmSample> alarms;
   std::optional<RegionFigures> region;
+  std::optional<DeploymentOverview> deployment;
 
   template <class Number>
   void add(std::string_view name, Number value, std::string_view help, MetricLabels labels = {}) {

@@ -52,6 +52,38 @@ nlohmann::json region_json(const RegionFigures& region) {
   return out;
 }
 
+nlohmann::json ranges_json(const storage::SlotSet& slots) {
+  nlohmann::json out = nlohmann::json::array();
+  for (const auto [first, last] : storage::ranges_of(slots)) out.push_back({first, last});
+  return out;
+}
+
+nlohmann::json move_json(const MoveOverview& move) {
+  nlohmann::json out;
+  out["to"] = readable_name(move.to);
+  out["slots"] = ranges_json(move.slots);
+  out["state"] = std::string(move.state);
+  out["percent"] = move.percent;
+  out["seconds_left"] = move.seconds_left;
+  out["failures"] = move.failures;  // the reason may name a user, and this port needs no login
+  return out;
+}
+
+nlohmann::json shard_json(const ShardOverview& shard) {
+  nlohmann::json out;
+  out["id"] = shard.id;
+  out["leader"] = readable_name(shard.leader);
+  out["link"] = std::string(shard.link);
+  out["voters"] = shard.voters;
+  out["voters_up"] = shard.voters_up;
+  out["slots"] = ranges_json(shard.slots);
+  out["keys"] = shard.keys;
+  out["memory_bytes"] = shard.memory_bytes;
+  out["moves"] = nlohmann::json::array();
+  for (const MoveOverview& move : shard.moves) out["moves"].push_back(move_json(move));
+  return out;
+}
+
 nlohmann::json point_json(const History::Point& point) {
   nlohmann::json out;
   out["time"] = point.unix_ms;
@@ -101,6 +133,10 @@ std::string status_json(const Sample& sample, const History& history, std::strin
     if (alarm.raised) out["alarms"].push_back(std::string(alarm.text));
   }
   if (sample.region.has_value()) out["region"] = region_json(*sample.region);
+  if (sample.deployment.has_value()) {
+    for (const ShardOverview& shard : sample.deployment->shards)
+      out["shards"].push_back(shard_json(shard));
+  }
   for (const History::Point& point : history.points()) out["history"].push_back(point_json(point));
   return out.dump();
 }

@@ -15,6 +15,7 @@
 #include "server/shell/http/node_health.h"
 #include "server/shell/http/node_watch.h"
 #include "server/shell/http/sample_region.h"
+#include "server/shell/http/sample_shards.h"
 #include "server/shell/logging/log_counts.h"
 
 namespace kvorum::server {
@@ -330,6 +331,8 @@ Sample take_sample(Node& node, const NodeWatch& watch, const FailureWatch::Findi
   sample_members(out);
   if (node.loaded()) out.region = region_figures(node);
   if (out.region.has_value()) sample_region(*out.region, cluster_of(node).leads(), out);
+  if (node.loaded() && node.shard_status().has_map)
+    sample_shards(out.deployment.emplace(deployment_overview(node)), out);
   sample_commands(node.statistics(), out);
   sample_access(node.statistics(), out);
   sample_tls(process.tls, out);

@@ -26,7 +26,7 @@ Site::Site(World& world, const RegionPlan& plan, size_t index, RecordBook& book)
       plan_(plan),
       book_(book),
       index_(index),
-      name_(kSiteNames.at(index)),
+      name_(index < kMostSites ? kSiteNames.at(index) : base::concat("site-", index)),
       log_(world, book, name_) {
   for (int node = 1; node <= plan.sites[index].nodes; ++node) {
     nodes_.push_back(std::make_unique<SimulatedNode>(world, endpoint_of(index, node)));

@@ -1,5 +1,6 @@
 #include "tests/simulation/shards/ownership_checker.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "tests/simulation/regions/record_book.h"
@@ -72,6 +73,12 @@ Site* OwnershipChecker::owner_of(size_t slot) const {
     if (sites_[site.index()].owned[slot]) return &site;
   }
   return nullptr;
+}
+
+bool OwnershipChecker::is_even() const {
+  const size_t least = storage::kHashSlots / sites_.size();
+  return std::ranges::all_of(
+      sites_, [least](const Committed& each) { return each.owned.count() - least <= 1; });
 }
 
 bool OwnershipChecker::at_rest() const {

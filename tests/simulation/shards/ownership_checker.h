@@ -19,6 +19,7 @@ class OwnershipChecker {
   [[nodiscard]] Site* owner_of(size_t slot) const;
   // All moves have ended, all slots have owners, and no hidden key is left.
   [[nodiscard]] bool at_rest() const;
+  [[nodiscard]] bool is_even() const;
 
  private:
   struct Committed {

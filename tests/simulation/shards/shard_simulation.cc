@@ -57,6 +57,7 @@ class ShardSimulation {
     await([&] { return owners_.at_rest(); }, "a move does not end, or a hidden key stays");
     clients_.finish();
     await([&] { return clients_.finished(); }, "a slot is not served");
+    if (!world_.verdict.failed()) mover_.add_all();
     // A link to a machine that has lost power ends only by its timeout.
     federation_.run_for(1000 * federation_.plan().region_timeout_ms);
     await([&] { return maps_agree(); }, "the maps differ, or a link is missing");

@@ -1,4 +1,5 @@
-// An operator who moves the clients' slots back and forth all the time, and cancels some moves.
+// An operator who moves the clients' slots back and forth all the time, cancels some moves, and
+// drains, removes and adds shards.
 #pragma once
 
 #include "tests/simulation/shards/ownership_checker.h"
@@ -12,11 +13,15 @@ class SlotMover {
 
   void start();
   void stop() { stopped_ = true; }
-  // Without faults, a move has to succeed. Lets time pass. REQUIRES: the owners are at rest.
+  // Takes all removals back. Lets time pass.
+  void add_all();
+  // Without faults, a move and a rebalancing have to succeed. Lets time pass. REQUIRES: the owners
+  // are at rest.
   void demand_move();
 
  private:
   void act();
+  [[nodiscard]] Words draw_joint_command();
   // Of `slot` and of further ones of its owner. Empty: the receiver's node is down.
   [[nodiscard]] Words draw_move(size_t slot);
 
@@ -26,6 +31,7 @@ class SlotMover {
   Random random_{world_.random.next()};
   RequestLine line_{world_, /*patience_us=*/500'000};
   const int64_t interval_us_ = random_.between(50'000, 600'000);
+  const bool reshapes_ = random_.one_in(2);
   bool stopped_ = false;
 };
 

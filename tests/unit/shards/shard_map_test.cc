@@ -33,9 +33,9 @@ TEST(ShardMapTest, NewClustersShareTheSlotsEvenly) {
 
 TEST(ShardMapTest, ItsBytesAreFixed) {
   const std::string zeros(30, '0');
-  EXPECT_EQ(
-      absl::BytesToHexString(encode(even_map(1))),
-      "09" + zeros + "000000" + zeros + "0101" + zeros + "020300010403683a310101ff7f000100000000");
+  EXPECT_EQ(absl::BytesToHexString(encode(even_map(1))),
+            "09" + zeros + "000000" + zeros + "0101" + zeros +
+                "02030000010403683a310101ff7f000100000000");
 }
 
 TEST(ShardMapTest, DamagedBytesAreRefusedOrKeepTheInvariants) {

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "storage/regions/content_digest.h"
+#include "storage/values/stream_change.h"
 #include "tests/unit/storage/keyspace_model.h"
 
 namespace kvorum::storage {
@@ -21,7 +22,11 @@ std::map<std::string, uint64_t> digests_in_slots(const Keyspace& keyspace, const
 // Only what a shard can do without ending a copy.
 std::string record_of_shard(RandomEffects& random) {
   std::string record;
-  for (const OwnedEffect& each : random.next_record({}, 6)) {
+  for (OwnedEffect& each : random.next_record({}, 6)) {
+    // No command leaves a consumer or a pending entry without its group.
+    for (const char* group : {"", "\xff", "\xff\xff"}) {
+      if (each.fields.type == ValueType::kStream) append_put_step(StreamGroup{group}, each.value);
+    }
     Effect effect = each.view();
     effect.database = effect.other_database = 0;
     if (effect.kind <= EffectKind::kRename || effect.kind == EffectKind::kCopy ||

@@ -1,6 +1,7 @@
 // Asks the node for status.json once a second, and shows it.
 import { element, leaderBars, plot } from "./draw.js";
 import { age, bytes, count, latency, whole } from "./format.js";
+import { moveLines, shardRow, slotBars } from "./shards.js";
 
 const INTERVAL_MS = 1000;
 const TIMEOUT_MS = 2500;
@@ -148,6 +149,15 @@ function showRegions({ region, figures, role }) {
   ]);
 }
 
+function showShards({ shards, role }) {
+  byId("shards").hidden = !shards;
+  if (!shards) return;
+  setText("shards-note", role === "leader" ? "" : "the leader's page has the other shards' figures");
+  setChildren("shard-rows", shards.map(shardRow));
+  byId("slots").replaceChildren(...shards.flatMap(slotBars));
+  setChildren("moves", shards.flatMap(moveLines));
+}
+
 function showFigures({ figures, data_dir, fsync, errors, time }) {
   const limit = figures.kvorum_memory_max_bytes;
   showList("memory", [
@@ -236,6 +246,7 @@ async function refresh() {
   setChildren("alarms", alarms.map((text) => element("li", "notice", text)));
   showMembers(answer);
   showRegions(answer);
+  showShards(answer);
   showFigures(answer);
   showHistory(answer);
 }

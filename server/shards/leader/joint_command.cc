@@ -1,0 +1,181 @@
+#include "server/shards/leader/joint_command.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "storage/shards/slot_balance.h"
+
+namespace kvorum::server {
+
+using shard_link::Order;
+
+JointCommand::JointCommand(MoveParts parts, OrderHere order_here, JointRequest request)
+    : parts_(parts), order_here_(std::move(order_here)), request_(std::move(request)) {
+  const storage::ShardMap& map = *parts_.state.map();
+  for (const storage::Shard& shard : map.shards) {
+    const bool may_be_dead = request_.kind == JointRequest::Kind::kRemove &&
+                             std::ranges::count(request_.named, shard.id) > 0;
+    if (!map.is_gone(shard) && !may_be_dead) participants_.push_back({shard});
+  }
+  maps_.resize(participants_.size());
+  using enum JointRequest::Kind;
+  steps_ = request_.kind == kMove     ? move_slots()
+           : request_.kind == kRemove ? remove_shards()
+           : request_.kind == kBackUp ? back_up()
+                                      : round(Order::Kind::kStop);
+}
+
+JointCommand::~JointCommand() {
+  fail(has_begun_ ? "TIMEOUT" : "TRYAGAIN", "The leader has changed");
+}
+
+bool JointCommand::tick() {
+  if (!request_.outcome->ended && !steps_.advance()) request_.outcome->ended = true;
+  return !request_.outcome->ended;
+}
+
+void JointCommand::fail(std::string_view code, std::string_view reason) {
+  if (std::exchange(request_.outcome->ended, true)) return;
+  const std::string_view advice =
+      request_.kind == JointRequest::Kind::kBackUp
+          ? ". Do not use these backups together"
+          : ". Some shards may have done their part: repeat the command to finish it";
+  request_.outcome->error = base::concat(code, " ", reason, has_begun_ ? advice : "");
+}
+
+base::Steps JointCommand::move_slots() {
+  co_await round(Order::Kind::kReport);
+  const auto plan = plan_balance(maps_, request_.named);
+  if (!plan.ok())
+    co_return fail(absl::IsUnavailable(plan.status()) ? "TRYAGAIN" : "ERR",
+                   base::view(plan.status().message()));
+  for (const storage::PlannedMove& move : *plan) {
+    Participant &sender = participants_[move.sender], &receiver = participants_[move.receiver];
+    sender.moves.push_back({receiver.shard.id, move.slots});
+    request_.outcome->rows.push_back({{"from", sender.shard.leader_address()},
+                                      {"to", receiver.shard.leader_address()},
+                                      {"slots", storage::slots_text(move.slots)}});
+  }
+  if (!request_.dry_run && !plan->empty()) co_await round(Order::Kind::kMove);
+}
+
+// After OK the operator deletes these shards. So each other one has to confirm that it has stored
+// the mark, and had not released slots to them before.
+base::Steps JointCommand::remove_shards() {
+  co_await round(Order::Kind::kReport);
+  if (const std::string why = obstacle_to_removing(); !why.empty()) co_return fail("ERR", why);
+  if (parts_.linked_map() == nullptr || !parts_.keeper.may_change())
+    co_return fail("TRYAGAIN", "This shard cannot change its map now");
+  has_begun_ = true;
+  mark_as_removed();
+  co_await round(Order::Kind::kReport);  // this shard answers when it has sent the mark
+  co_await round(Order::Kind::kReport);
+  if (const std::string why = obstacle_to_removing(); !why.empty()) co_return fail("ERR", why);
+  for (const storage::ShardMap& map : maps_) {
+    for (const storage::Shard& shard : map.shards) {
+      if (lacks_mark(shard)) fail("ERR", "a shard has not stored the removal");
+    }
+  }
+}
+
+bool JointCommand::lacks_mark(const storage::Shard& shard) const {
+  return !shard.removed() && std::ranges::count(request_.named, shard.id) > 0;
+}
+
+void JointCommand::mark_as_removed() {
+  parts_.keeper.change([this](storage::ShardMap& map) {
+    for (storage::Shard& shard : map.shards) {
+      if (lacks_mark(shard)) ++shard.removals;
+    }
+  });
+}
+
+std::string JointCommand::obstacle_to_removing() const {
+  for (const storage::ShardMap& map : maps_) {
+    for (const storage::ShardId& id : request_.named) {
+      const std::optional<uint16_t> index = map.index_of(id);
+      if (!index.has_value()) continue;
+      const std::string shard = "the shard of " + map.shards[*index].leader_address();
+      if (takes_part_in_move(*index, map))
+        return shard + " takes part in a move: wait, or send SHARD STOP";
+      if (const storage::SlotSet slots = map.slots_of(*index); slots.any())
+        return base::concat(shard, " owns ", storage::name_slots(slots), ": see SHARD DRAIN");
+    }
+  }
+  return {};
+}
+
+// The backups are of different moments, so a slot that moves could be in none of them.
+base::Steps JointCommand::back_up() {
+  co_await round(Order::Kind::kReport);
+  const std::vector<storage::ShardMap> before = maps_;
+  if (std::ranges::any_of(before, &storage::ShardMap::current_move))
+    co_return fail("TRYAGAIN", "Slots are moving: wait, or send SHARD STOP");
+  co_await round(Order::Kind::kBackUp);
+  for (const Participant& each : participants_) {
+    request_.outcome->rows.push_back(
+        {{"node", each.shard.leader_address()},
+         {"directory", shard_backup_directory(request_.path, each.shard.id)}});
+  }
+  co_await round(Order::Kind::kReport);
+  storage::SlotSet saved;
+  for (size_t i = 0; i < before.size(); ++i) {
+    if (before[i].attempt == maps_[i].attempt) saved |= before[i].slots_of(before[i].self);
+  }
+  if (!saved.all()) fail("ERR", "slots have begun to move meanwhile");
+}
+
+base::Steps JointCommand::round(Order::Kind kind) {
+  kind_ = kind;
+  ++number_;
+  has_begun_ |= kind != Order::Kind::kReport;
+  for (Participant& each : participants_) {
+    each.asked_over = nullptr;
+    each.waits_since_us = task_.clock.patience_us();
+    each.answered = false;
+    if (each.shard.id == self_) order_here_(order_for(each));
+  }
+  while (!std::ranges::all_of(participants_, &Participant::answered)) {
+    for (Participant& each : participants_) keep_asking(each);
+    co_await std::suspend_always();
+  }
+}
+
+Order JointCommand::order_for(const Participant& each) const {
+  return {number_, deployment_, kind_, request_.path, each.moves};
+}
+
+void JointCommand::keep_asking(Participant& each) {
+  if (each.answered) return;
+  const ShardLink* const to = parts_.links.to_shard(each.shard.id, deployment_);
+  if (to != nullptr &&
+      (each.asked_over == nullptr || parts_.links.find_current(*each.asked_over) == nullptr)) {
+    each.asked_over = to->channel;
+    to->channel->send(encode(order_for(each)));
+  }
+  const int64_t now_us = task_.clock.patience_us();
+  // A backup may take any time.
+  if (kind_ == Order::Kind::kBackUp && (to != nullptr || each.shard.id == self_))
+    each.waits_since_us = now_us;
+  if (now_us - each.waits_since_us < 1000 * task_.options.shard_timeout_ms) return;
+  fail(has_begun_ ? "TIMEOUT" : "ERR", base::concat("the shard of ", each.shard.leader_address(),
+                                                    " does not answer: see SHARD LIST"));
+}
+
+void JointCommand::receive(const shard_link::Status& from, const shard_link::Answer& answer) {
+  for (size_t i = 0; i < participants_.size() && answer.number == number_; ++i) {
+    Participant& each = participants_[i];
+    if (each.shard.id != from.sender.id || each.answered) continue;
+    if (!answer.obstacle.empty())
+      return fail("ERR", base::concat("at the shard of ", from.sender.leader_address(), ": ",
+                                      answer.obstacle));
+    if (!from.map.has_value() || !from.serves_in(deployment_))
+      return fail("ERR", base::concat("the shard of ", from.sender.leader_address(),
+                                      " has left the deployment"));
+    each.shard = from.sender;
+    each.answered = true;
+    maps_[i] = *from.map;
+  }
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,89 @@
+// One SHARD REBALANCE, DRAIN, STOP, REMOVE or BACKUP at the asked leader. It works in rounds, each
+// of which sends an order to every shard and waits for all answers. It stores nothing, and an
+// interrupted command can be repeated. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/steps.h"
+#include "server/shards/leader/order_desk.h"
+
+namespace kvorum::server {
+
+struct JointOutcome {
+  using Row = std::vector<std::pair<std::string_view, std::string>>;  // names and values
+
+  bool ended = false;
+  std::string error;      // empty: none
+  std::vector<Row> rows;  // one for each move or backup
+};
+
+struct JointRequest {
+  enum class Kind : uint8_t { kMove, kStop, kRemove, kBackUp };
+
+  Kind kind = Kind::kMove;
+  std::vector<storage::ShardId> named = {};  // to drain or to remove
+  bool dry_run = false;
+  std::string path = {};
+  std::shared_ptr<JointOutcome> outcome = std::make_shared<JointOutcome>();
+};
+
+class JointCommand {
+ public:
+  // Hands an order to this shard's own OrderDesk.
+  using OrderHere = std::function<void(const shard_link::Order&)>;
+
+  // REQUIRES: this cluster has a map.
+  JointCommand(MoveParts parts, OrderHere order_here, JointRequest request);
+  JointCommand(const JointCommand&) = delete;
+  JointCommand& operator=(const JointCommand&) = delete;
+  ~JointCommand();
+
+  // False: it has ended.
+  [[nodiscard]] bool tick();
+  void receive(const shard_link::Status& from, const shard_link::Answer& answer);
+
+ private:
+  struct Participant {
+    storage::Shard shard;
+    std::vector<shard_link::Order::Move> moves = {};
+    // In this round.
+    std::shared_ptr<LinkChannel> asked_over = nullptr;
+    int64_t waits_since_us = 0;
+    bool answered = false;
+  };
+
+  base::Steps move_slots();
+  base::Steps remove_shards();
+  [[nodiscard]] bool lacks_mark(const storage::Shard& shard) const;
+  void mark_as_removed();
+  // By the last answers. Empty: there is none.
+  [[nodiscard]] std::string obstacle_to_removing() const;
+  base::Steps back_up();
+  base::Steps round(shard_link::Order::Kind kind);
+  [[nodiscard]] shard_link::Order order_for(const Participant& each) const;
+  void keep_asking(Participant& each);
+  // The steps are not continued afterwards.
+  void fail(std::string_view code, std::string_view reason);
+
+  const MoveParts parts_;
+  const TaskContext& task_ = parts_.context.task;
+  const OrderHere order_here_;
+  const JointRequest request_;
+  const storage::RandomId deployment_ = parts_.state.map()->deployment;
+  const storage::ShardId self_ = parts_.context.cluster.identity().incarnation;
+  std::vector<Participant> participants_;
+  std::vector<storage::ShardMap> maps_;  // theirs, as of their last answers
+  shard_link::Order::Kind kind_ = shard_link::Order::Kind::kReport;  // of this round
+  uint64_t number_ = task_.host.random();
+  bool has_begun_ = false;  // some shard may have done its part
+  base::Steps steps_;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,88 @@
+#include "server/shards/leader/order_desk.h"
+
+#include <utility>
+
+#include "base/text.h"
+#include "server/engine/session/session_token.h"
+
+namespace kvorum::server {
+
+using shard_link::Order;
+
+bool is_shard_backup_path(std::string_view path) {
+  constexpr size_t kMaxPathBytes = 4000;
+  return path.starts_with('/') && path.size() <= kMaxPathBytes &&
+         path.find('\0') == std::string_view::npos;
+}
+
+std::string shard_backup_directory(std::string_view path, const storage::ShardId& id) {
+  return base::concat(path, path.ends_with('/') ? "" : "/", replication_id_of(id));
+}
+
+void OrderDesk::take(Order order, Reply reply) {
+  pending_.push_back({std::move(order), std::move(reply)});
+}
+
+void OrderDesk::tick() {
+  pending_.remove_if([this](const Pending& each) {
+    if (each.result == nullptr || !each.result->has_value() || !parts_.keeper.settled())
+      return false;
+    each.reply({each.order.number, each.result->value_or("")});
+    return true;
+  });
+  for (Pending& each : pending_) {
+    if (each.result != nullptr) continue;
+    each.result = std::make_shared<std::optional<std::string>>();
+    carry_out(each.order, each.result);
+  }
+}
+
+void OrderDesk::carry_out(const Order& order, const Result& result) {
+  const storage::ShardMap* const map = parts_.state.map();
+  if (map == nullptr || map->deployment != order.deployment ||
+      map->stage != storage::ShardStage::kServing) {
+    *result = "it has left the deployment";
+  } else if (order.kind == Order::Kind::kReport) {
+    *result = "";
+  } else if (order.kind == Order::Kind::kBackUp) {
+    back_up(order.path, result);
+  } else if (!parts_.keeper.may_change()) {
+    // It does not wait: the order could then take effect long after its command has failed.
+    *result = "its leader cannot write its log";
+  } else if (order.kind == Order::Kind::kStop) {
+    parts_.keeper.change(
+        [this](storage::ShardMap& next) { cancel_moves(parts_.context.now_s(), next); });
+    *result = "";
+  } else {
+    *result = order.kind == Order::Kind::kMove ? queue_moves(order)
+                                               : "its build does not know the command";
+  }
+}
+
+std::string OrderDesk::queue_moves(const Order& order) {
+  storage::ShardMap map = *parts_.state.map();
+  for (const Order::Move& each : order.moves) {
+    const std::optional<uint16_t> receiver = map.index_of(each.receiver);
+    if (!receiver.has_value()) return "it does not know the receiver yet";
+    if ((each.slots & ~map.slots_of(*receiver)).none()) continue;  // the order is repeated
+    if (std::string why = queue_move(each.slots, *receiver, parts_.context.now_s(), map);
+        !why.empty())
+      return why;
+    for (storage::Move& move : map.moves) move.insists |= move.slots == each.slots;
+  }
+  parts_.keeper.change([&](storage::ShardMap& next) { next = map; });
+  return {};
+}
+
+void OrderDesk::back_up(const std::string& path, const Result& result) const {
+  const auto done = [result](const absl::Status& status) {
+    *result = std::string(status.message());
+  };
+  if (!is_shard_backup_path(path))
+    return done(absl::InvalidArgumentError("it needs an absolute path"));
+  const absl::Status begun = parts_.context.start_backup(
+      shard_backup_directory(path, parts_.context.cluster.identity().incarnation), done);
+  if (!begun.ok()) done(begun);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,47 @@
+// Carries out this shard's part of commands for the whole deployment, at the leader. Belongs to the
+// loop.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/shards/moves/move_parts.h"
+
+namespace kvorum::server {
+
+[[nodiscard]] bool is_shard_backup_path(std::string_view path);
+// Where a shard puts its backup for SHARD BACKUP path.
+[[nodiscard]] std::string shard_backup_directory(std::string_view path, const storage::ShardId& id);
+
+class OrderDesk {
+ public:
+  using Reply = std::function<void(const shard_link::Answer&)>;
+
+  explicit OrderDesk(MoveParts parts) : parts_(parts) {}
+
+  // `reply` is called in a later tick.
+  void take(shard_link::Order order, Reply reply);
+  // Call it right after the statuses were merged and told.
+  void tick();
+
+ private:
+  // The obstacle; empty: none. nullopt: not known yet.
+  using Result = std::shared_ptr<std::optional<std::string>>;
+  struct Pending {
+    shard_link::Order order;
+    Reply reply;
+    Result result = nullptr;  // null: not begun
+  };
+
+  void carry_out(const shard_link::Order& order, const Result& result);
+  [[nodiscard]] std::string queue_moves(const shard_link::Order& order);
+  void back_up(const std::string& path, const Result& result) const;
+
+  const MoveParts parts_;
+  std::list<Pending> pending_;
+};
+
+}  // namespace kvorum::server
