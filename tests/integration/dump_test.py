@@ -134,7 +134,7 @@ SANITIZED = os.environ.get("KVORUM_SANITIZED") == "1"
 def repeated(count, *calls):
     """A script that makes these calls for each i up to `count`."""
     body = " ".join(f"redis.call({call})" for call in calls)
-    count, step = (count // 50, 1000) if SANITIZED else (count, 50_000)  # these take as long
+    count, step = (count // 50, 1000) if SANITIZED else (count, 10_000)  # these take as long
     return [("EVAL", f"local pad = string.rep('x', 40) for i = {first}, {first + step - 1} do "
              f"{body} end", 1, "k") for first in range(1, count, step)]
 
