@@ -46,6 +46,10 @@ if(KVORUM_SANITIZE)
   # The tests start thousands of processes. As a PIE each would first relocate the sanitizer's tables.
   string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")
 endif()
+if(KVORUM_SANITIZE STREQUAL "thread")
+  # This sanitizer records every call, and -Og inlines hardly any.
+  add_compile_options(-O1)
+endif()
 if(KVORUM_FUZZ)
   if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     message(FATAL_ERROR "KVORUM_FUZZ needs clang: use the preset `fuzz`")
