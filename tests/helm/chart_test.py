@@ -36,6 +36,7 @@ EVERYTHING = {
     "extraVolumeMounts": [{"name": "more", "mountPath": "/more"}],
     "extraEnv": [{"name": "TZ", "value": "UTC"}],
 }
+SHARDED = {**EVERYTHING, "shards": 3, "replicas": 2}
 
 
 def helm(values, *arguments):
@@ -48,10 +49,17 @@ class Rendered:
         result = helm(values, "template", release)
         assert result.returncode == 0, result.stderr
         self.objects = [each for each in yaml.safe_load_all(result.stdout) if each]
-        self.template = self.one("StatefulSet")["spec"]["template"]
+        self.template = self.all("StatefulSet")[0]["spec"]["template"]
         self.server = self.template["spec"]["containers"][0]
         self.flags = self.server["args"]
-        self.hooks = [self.one("Job")["spec"]["template"], self.one("Pod")]
+        self.hooks = [self.jobs("members")[0], self.all("Pod")[0], *self.jobs("shrink")]
+
+    def jobs(self, subcommand):
+        pods = [each["spec"]["template"] for each in self.all("Job")]
+        return [pod for pod in pods if arguments_of(pod)[0] == subcommand]
+
+    def flags_of(self, name):
+        return arguments_of(self.one("StatefulSet", name)["spec"]["template"])
 
     def all(self, kind):
         return [each for each in self.objects if each["kind"] == kind]
@@ -59,6 +67,10 @@ class Rendered:
     def one(self, kind, name=None):
         (found,) = [each for each in self.all(kind) if name in (None, each["metadata"]["name"])]
         return found
+
+
+def arguments_of(pod):
+    return pod["spec"]["containers"][0]["args"]
 
 
 def selects(selector, target):
@@ -72,7 +84,7 @@ def option_sources(pod):
 
 class Chart(unittest.TestCase):
     def test_lint_finds_nothing(self):
-        for values in ({}, {"trial": True, "replicas": 1}, EVERYTHING):
+        for values in ({}, {"trial": True, "replicas": 1}, EVERYTHING, SHARDED):
             result = helm(values, "lint", "--strict")
             self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
 
@@ -196,7 +208,7 @@ class Chart(unittest.TestCase):
                           "hookAnnotations": {"sidecar": "no"}})
         pods = (chart.template, *chart.hooks)
         self.assertEqual([pod["metadata"]["annotations"]["sidecar"] for pod in pods],
-                         ["yes", "no", "no"])
+                         ["yes", "no", "no", "no"])
         for pod in pods:
             self.assertNotIn("runAsUser", pod["spec"]["securityContext"])
             self.assertTrue(pod["spec"]["securityContext"]["runAsNonRoot"])
@@ -219,6 +231,10 @@ class Chart(unittest.TestCase):
         for values, reason in (
             ({"replica": 3}, "replica"),
             ({"replicas": 0}, "replicas"),
+            ({"shards": 129}, "shards"),
+            ({"shards": 2, "archive": {"restoreFrom": "s3:b", "restoreUntil": 5}}, "is a time"),
+            ({"shards": 2, "settings": {"shard-tls": True}}, "is set by the chart"),
+            ({"shardSettings": {"2": {"port": 1}}}, "is set by the chart"),
             ({"tls": {"secret": "x"}}, "secret"),
             ({"tls": {"mode": "on"}}, "mode"),
             ({"users": ["default off"]}, "the user default"),
@@ -238,11 +254,12 @@ class Chart(unittest.TestCase):
                 self.assertIn(reason, result.stderr)
 
     def test_long_release_names_fit_and_stay_distinct(self):
-        charts = [Rendered(EVERYTHING, "r" * 52 + last) for last in "ab"]
+        charts = [Rendered(SHARDED, "r" * 52 + last) for last in "ab"]
         names = [{each["metadata"]["name"] for each in chart.objects} for chart in charts]
         self.assertEqual(names[0] & names[1], set())
         self.assertLessEqual(max(map(len, names[0])), 63)
-        self.assertLessEqual(len(charts[0].one("StatefulSet")["metadata"]["name"]), 52)
+        shards = {each["metadata"]["name"] for each in charts[0].all("StatefulSet")}
+        self.assertEqual(list(map(len, shards)), [52] * 3)
 
     def test_each_node_is_scraped_once_in_a_kvorum_job(self):
         chart = Rendered({**EVERYTHING, "fullnameOverride": "cache"})
@@ -259,6 +276,60 @@ class Chart(unittest.TestCase):
                          yaml.safe_load((ROOT / "monitoring/alerts.yml").read_text()))
         self.assertEqual(chart.one("ConfigMap", "kvorum-dashboard")["data"]["kvorum.json"],
                          (ROOT / "monitoring/grafana-dashboard.json").read_text())
+
+
+class Shards(unittest.TestCase):
+    def test_each_shard_is_a_cluster_with_its_own_objects(self):
+        chart = Rendered(SHARDED)
+        pods = {each["metadata"]["name"]: each["spec"]["template"]
+                for each in chart.all("StatefulSet")}
+        self.assertEqual(list(pods), ["kvorum", "kvorum-shard2", "kvorum-shard3"])
+        for name, pod in pods.items():
+            self.assertIn(f"--cluster-id={name}", arguments_of(pod))
+            self.assertIn("--shard-tls=yes", arguments_of(pod))
+            self.assertEqual(chart.one("ConfigMap", option_sources(pod)[-1]["name"])["data"],
+                             {"peers": f"1={name}-1.ns.svc:6379,2={name}-2.ns.svc:6379"})
+            selectors = [chart.one(kind, name)["spec"]["selector"]["matchLabels"]
+                         for kind in ("StatefulSet", "PodDisruptionBudget", "ServiceMonitor")]
+            for selector in (*selectors, chart.one("Service", f"{name}-nodes")["spec"]["selector"]):
+                self.assertEqual([each for each in pods if selects(selector, pods[each])], [name])
+            policy = chart.one("NetworkPolicy")["spec"]["podSelector"]["matchLabels"]
+            self.assertTrue(selects(policy, pod))
+            self.assertTrue(selects(chart.one("Service", "kvorum")["spec"]["selector"], pod))
+
+    def test_a_cluster_becomes_the_first_shard_and_more_restart_no_pod(self):
+        none, one, four = (Rendered({"shards": count}).one("StatefulSet", "kvorum")["spec"]
+                           for count in (0, 1, 4))
+        self.assertEqual(one, four)
+        self.assertEqual({**none, "template": None}, {**one, "template": None})
+
+    def test_every_revision_empties_the_shards_that_it_lacks(self):
+        for count, next_shard in ((0, 2), (1, 2), (3, 4)):
+            (pod,) = Rendered({"shards": count}).jobs("shrink")
+            self.assertEqual(option_sources(pod)[-1]["name"], f"kvorum-shard{next_shard}-peers")
+            lists = [each for each in arguments_of(pod) if each.startswith("1=")]
+            self.assertEqual(len(lists), next_shard - 1)
+
+    def test_rebalancing_can_be_turned_off(self):
+        for rebalance in (False, True):
+            chart = Rendered({"shards": 2, "rebalance": rebalance})
+            self.assertEqual((len(chart.jobs("join")), len(chart.jobs("rebalance"))),
+                             (1, int(rebalance)))
+
+    def test_each_shard_has_its_own_archive(self):
+        for location, claim, expected in (
+            ("s3:bucket", "", "s3:bucket/shard2"), ("s3:bucket/", "", "s3:bucket/shard2"),
+            ("crypt:", "", "crypt:shard2"), ("shop", "backups", "/archive/shop/shard2"),
+        ):
+            archive = {"location": location, "restoreFrom": location, "existingClaim": claim}
+            flags = Rendered({"shards": 2, "archive": archive}).flags_of("kvorum-shard2")
+            self.assertEqual(flags[-2:], [f"--archive={expected}", f"--restore-from={expected}"])
+
+    def test_a_shards_settings_override_the_common_ones(self):
+        chart = Rendered({"shards": 3, "settings": {"a": True},
+                          "shardSettings": {"2": {"a": False}}})
+        flags = [chart.flags_of(f"kvorum{suffix}")[-1] for suffix in ("", "-shard2", "-shard3")]
+        self.assertEqual(flags, ["--a=yes", "--a=no", "--a=yes"])
 
 
 if __name__ == "__main__":

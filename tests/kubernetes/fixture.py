@@ -2,14 +2,18 @@
 
 import contextlib
 import itertools
+import tempfile
 import time
 import unittest
+from pathlib import Path
 
 import redis
+import yaml
 
-from manual import Shell
-from namespace import Namespace, wait_until
-from release import Release
+import image
+from manual import CONTAINERS, Shell
+from namespace import Namespace, run, wait_until
+from release import ROOT, Release
 from writers import Writers, connect
 
 NUMBERS = itertools.count(1)
@@ -31,6 +35,33 @@ class KubernetesTest(unittest.TestCase):
         except Exception:
             self.namespace.print_state()
             raise
+
+    def start_store(self):
+        """Starts a WebDAV server as the manual's remote. Returns the chart's values for it."""
+        self.namespace.kubectl(
+            "run", "store", f"--image={image.REPOSITORY}:{image.TAGS[0]}",
+            "--image-pull-policy=Never", "--port=8080", "--expose", "--command", "--",
+            "rclone", "serve", "webdav", "--addr=:8080", "/data")
+        self.namespace.kubectl("wait", "--for=condition=Ready", "pod/store", "--timeout=120s")
+        self.namespace.create_secret("rclone", {"RCLONE_CONFIG_S3_TYPE": "webdav",
+                                                "RCLONE_CONFIG_S3_URL": "http://store:8080"})
+        return yaml.safe_load(CONTAINERS["envSecret"])["archive"]
+
+    def make_certificates(self):
+        """Creates the Secret `tls`. Returns a client's arguments."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        run(ROOT / "scripts/certificates", "--dir", folder, f"kvorum.{self.namespace.name}.svc")
+        files = {"tls.crt": "node.crt", "tls.key": "node.key", "ca.crt": "ca.crt"}
+        self.namespace.create_secret(
+            "tls", {key: (folder / name).read_text() for key, name in files.items()})
+        return {"ssl": True, "ssl_ca_certs": str(folder / "ca.crt"),
+                "ssl_certfile": str(folder / "client.crt"),
+                "ssl_keyfile": str(folder / "client.key")}
+
+    def destroy(self):
+        self.release.helm("uninstall", "--wait")
+        wait_until("the volumes are deleted",
+                   lambda: not self.namespace.get("persistentvolumeclaims")["items"])
 
     def install_under_load(self, **values):
         self.release.install(**values)
@@ -56,11 +87,14 @@ class KubernetesTest(unittest.TestCase):
         address = self.namespace.nodes()[pod]["status"]["podIP"]
         return connect(address, password=self.release.password())
 
+    def leaders(self):
+        return [pod for pod in self.namespace.nodes() if self.node(pod).role()[0] == "master"]
+
     def leader(self):
-        (pod,) = [pod for pod in self.namespace.nodes() if self.node(pod).role()[0] == "master"]
+        (pod,) = self.leaders()
         return pod
 
-    def wait_for_voters(self, count):
+    def wait_for_voters(self, count, shards=1):
         def all_agree():
             try:
                 return all(self.node(pod).info("quorum").get("voters", 1) == count
@@ -68,5 +102,5 @@ class KubernetesTest(unittest.TestCase):
             except redis.RedisError:
                 return False
 
-        self.namespace.wait_for_nodes(count)
+        self.namespace.wait_for_nodes(count * shards)
         wait_until(f"every node counts {count} voters", all_agree)

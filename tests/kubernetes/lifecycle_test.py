@@ -3,12 +3,10 @@
 import time
 
 import redis
-import yaml
 
 import image
 from fixture import KubernetesTest
 from manual import CONTAINERS
-from namespace import wait_until
 from release import image_values
 from writers import connect
 
@@ -41,17 +39,6 @@ class Lifecycle(KubernetesTest):
         self.assertEqual(self.namespace.containers(), containers, "a node has restarted")
         self.destroy_and_restore()
 
-    def start_store(self):
-        """Starts a WebDAV server as the manual's remote. Returns the chart's values for it."""
-        self.namespace.kubectl(
-            "run", "store", f"--image={image.REPOSITORY}:{image.TAGS[0]}",
-            "--image-pull-policy=Never", "--port=8080", "--expose", "--command", "--",
-            "rclone", "serve", "webdav", "--addr=:8080", "/data")
-        self.namespace.kubectl("wait", "--for=condition=Ready", "pod/store", "--timeout=120s")
-        self.namespace.create_secret("rclone", {"RCLONE_CONFIG_S3_TYPE": "webdav",
-                                                "RCLONE_CONFIG_S3_URL": "http://store:8080"})
-        return yaml.safe_load(CONTAINERS["envSecret"])["archive"]
-
     def change_secrets(self):
         address = self.namespace.service_address()
         old = self.release.secrets()
@@ -70,9 +57,7 @@ class Lifecycle(KubernetesTest):
 
     def destroy_and_restore(self):
         destroyed = time.monotonic()
-        self.release.helm("uninstall", "--wait")
-        wait_until("the volumes are deleted",
-                   lambda: not self.namespace.get("persistentvolumeclaims")["items"])
+        self.destroy()
         self.writers.stop()
         archive = self.release.values["archive"]
         self.release.install(archive={**archive, "restoreFrom": archive["location"]})

@@ -12,6 +12,7 @@ sys.path.append(str(ROOT / "tests/manual"))
 from pages import Page  # noqa: E402
 
 CONTAINERS = Page("operate/containers.md")
+SHARDS = Page("operate/shards.md")
 
 
 class Shell:

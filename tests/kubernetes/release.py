@@ -53,4 +53,4 @@ class Release:
     def _deploy(self, verb, changes):
         self.values.update(changes)
         self.helm(verb, CHART, "--values=-", "--wait", text_in=json.dumps(self.values))
-        self.namespace.wait_for_nodes(self.values.get("replicas", 3))
+        self.namespace.wait_for_nodes(self.values.get("replicas", 3) * self.values.get("shards", 1))

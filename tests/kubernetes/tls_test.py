@@ -1,13 +1,8 @@
 """A running cluster with users moves to TLS."""
 
-import tempfile
-from pathlib import Path
-
 import redis
 
 from fixture import KubernetesTest
-from namespace import run
-from release import ROOT
 from writers import connect
 
 SHOP = {"username": "shop", "password": "shop-password"}
@@ -42,14 +37,3 @@ class Tls(KubernetesTest):
                                  tls={"secretName": "tls", "requireClientCertificates": False})
         without_certificate.ping()
         connect(address, username="watch", password="other", **certificate).ping()
-
-    def make_certificates(self):
-        """Creates the Secret `tls`. Returns a client's arguments."""
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        run(ROOT / "scripts/certificates", "--dir", folder, f"kvorum.{self.namespace.name}.svc")
-        files = {"tls.crt": "node.crt", "tls.key": "node.key", "ca.crt": "ca.crt"}
-        self.namespace.create_secret(
-            "tls", {key: (folder / name).read_text() for key, name in files.items()})
-        return {"ssl": True, "ssl_ca_certs": str(folder / "ca.crt"),
-                "ssl_certfile": str(folder / "client.crt"),
-                "ssl_keyfile": str(folder / "client.key")}

@@ -29,7 +29,8 @@ def longest_gap(times, since):
 
 
 class Writers:
-    def __init__(self, host, **login):
+    def __init__(self, host, client=connect, **login):
+        self._connect = client
         self.reconnect(host, **login)
         # For each writer, (key, time of the acknowledgement). A key's value is its name.
         self._acknowledged = [[] for _ in range(WRITERS)]
@@ -63,11 +64,11 @@ class Writers:
         written = dict(itertools.chain(*map(list, self._acknowledged)))
         keys = list(written)
         values = []
-        with connect(**self._target) as client:
-            # kube-proxy follows the pods' readiness with a delay.
-            wait_until("the Service answers", lambda: answers(client))
-            for start in range(0, len(keys), 1000):
-                values += client.mget(keys[start:start + 1000])
+        client = self._connect(**self._target)
+        # kube-proxy follows the pods' readiness with a delay.
+        wait_until("the Service answers", lambda: answers(client))
+        for start in range(0, len(keys), 1000):
+            values += client.mget(keys[start:start + 1000])
         return {key: written[key] for key, value in zip(keys, values) if value != key}
 
     def _write(self, number):
@@ -76,11 +77,11 @@ class Writers:
         while not self._stop.wait(0.01):
             if target is not self._target:
                 target = self._target
-                client = connect(timeout=1, **target)
+                client = self._connect(timeout=1, **target)
             key = next(keys)
             try:
                 client.set(key, key)
                 self._acknowledged[number].append((key, time.monotonic()))
             except (redis.RedisError, OSError):
                 # The next attempt lets the Service choose a pod again.
-                client.connection_pool.disconnect()
+                target = None

@@ -13,6 +13,7 @@ LONG_SUITES = {
     "operate/installation.md": ("package", "INSTALLATION"),
     "concepts/performance.md": ("package", "PERFORMANCE"),
     "operate/containers.md": ("kubernetes", "CONTAINERS"),
+    "operate/shards.md": ("kubernetes", "SHARDS"),
 }
 
 

@@ -1,4 +1,4 @@
-// kvorum-ctl: health checks and changes of members, for containers (docs/operate/containers.md).
+// kvorum-ctl: health checks, and changes of members and shards (docs/operate/containers.md).
 #include <csignal>
 #include <iostream>
 #include <string>
@@ -8,6 +8,7 @@
 #include "tools/ctl/cluster_commands.h"
 #include "tools/ctl/options.h"
 #include "tools/ctl/readiness.h"
+#include "tools/ctl/shard_commands.h"
 
 namespace kvorum::ctl {
 namespace {
@@ -27,6 +28,15 @@ absl::Status run(const Options& options) {
       return change_members(options);
     case Options::Action::kCheck:
       return check_cluster(options);
+    case Options::Action::kJoin:
+      return join_shards(options);
+    case Options::Action::kRebalance:
+      return rebalance_shards(options);
+    case Options::Action::kShrink:
+      return shrink_shards(options);
+    case Options::Action::kNothing:
+      std::cout << "nothing to do\n";
+      break;
   }
   return absl::OkStatus();
 }

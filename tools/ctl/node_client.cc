@@ -15,16 +15,32 @@ namespace {
 // Longer than a command waits for a leader, by default.
 constexpr std::chrono::seconds kReplyTimeout{7};
 
-ClusterState::Member member_of(const resp::Reply& fields) {
-  ClusterState::Member member;
-  for (size_t i = 0; i + 1 < fields.elements.size(); i += 2) {
-    const std::string& name = fields.elements[i].text;
-    const resp::Reply& value = fields.elements[i + 1];
-    if (name == "id") member.id = value.integer;
-    if (name == "role") member.role = value.text;
-    if (name == "state") member.state = value.text;
+// Null if the map lacks it.
+const resp::Reply& field(const resp::Reply& map, std::string_view name) {
+  static const resp::Reply kNull;
+  for (size_t i = 0; i + 1 < map.elements.size(); i += 2) {
+    if (map.elements[i].text == name) return map.elements[i + 1];
   }
-  return member;
+  return kNull;
+}
+
+ClusterState::Member member_of(const resp::Reply& map) {
+  return {field(map, "id").integer, field(map, "role").text, field(map, "state").text};
+}
+
+ListedShard shard_of(const resp::Reply& map) {
+  ListedShard shard{.id = field(map, "id").text,
+                    .leader = field(map, "leader").text,
+                    .slots = field(map, "slots").text,
+                    .link = field(map, "link").text,
+                    .error = field(map, "error").text};
+  for (const resp::Reply& move : field(map, "moves").elements) {
+    shard.moves.push_back({.to = field(move, "to").text,
+                           .state = field(move, "state").text,
+                           .error = field(move, "error").text,
+                           .percent = field(move, "percent").integer});
+  }
+  return shard;
 }
 
 absl::StatusCode code_of_error(std::string_view text) {
@@ -95,6 +111,36 @@ absl::StatusOr<ClusterState> NodeClient::read_cluster() {
   if (!replicas.ok()) return replicas.status();
   cluster.min_voters = std::max(*quorum, *replicas + 1);
   return cluster;
+}
+
+absl::StatusOr<std::string> NodeClient::read_shard_state() {
+  constexpr std::string_view kField = "shard_state:";
+  const absl::StatusOr<resp::Reply> info = ask({"INFO", "shards"});
+  if (!info.ok()) return info.status();
+  for (const std::string_view line : base::split(info->text, "\r\n")) {
+    if (line.starts_with(kField)) return std::string(line.substr(kField.size()));
+  }
+  return std::string();
+}
+
+absl::StatusOr<ShardList> NodeClient::read_shards() {
+  const absl::StatusOr<resp::Reply> list = ask({"SHARD", "LIST"});
+  if (!list.ok()) return list.status();
+  ShardList shards;
+  for (const resp::Reply& each : list->elements) shards.push_back(shard_of(each));
+  return shards;
+}
+
+absl::StatusOr<ReachedCluster> reach_cluster(const client::ServerOptions& login,
+                                             const std::vector<std::string>& addresses) {
+  absl::Status unavailable, refusal;
+  for (const std::string& address : addresses) {
+    absl::StatusOr<NodeClient> node = NodeClient::open(login, address);
+    absl::StatusOr<ClusterState> state = node.ok() ? node->read_cluster() : node.status();
+    if (state.ok()) return ReachedCluster{*std::move(node), *std::move(state)};
+    (absl::IsUnavailable(state.status()) ? unavailable : refusal).Update(state.status());
+  }
+  return refusal.ok() ? unavailable : refusal;
 }
 
 }  // namespace kvorum::ctl

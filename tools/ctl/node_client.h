@@ -4,10 +4,12 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "tools/client/connection.h"
 #include "tools/ctl/member_plan.h"
+#include "tools/ctl/shard_list.h"
 
 namespace kvorum::ctl {
 
@@ -21,6 +23,11 @@ class NodeClient {
   [[nodiscard]] absl::StatusOr<resp::Reply> ask(const Command& command);
   // An error unless the answer is the leader's.
   [[nodiscard]] absl::StatusOr<ClusterState> read_cluster();
+  // `shard_state` of INFO. Empty: the cluster is not a shard.
+  [[nodiscard]] absl::StatusOr<std::string> read_shard_state();
+  [[nodiscard]] absl::StatusOr<ShardList> read_shards();
+
+  [[nodiscard]] const std::string& address() const { return address_; }
 
  private:
   explicit NodeClient(std::string address);
@@ -30,5 +37,14 @@ class NodeClient {
   std::string address_;
   std::unique_ptr<client::Connection> connection_;
 };
+
+struct ReachedCluster {
+  NodeClient node;
+  ClusterState state;
+};
+
+// Through the first node that has a leader. kUnavailable only if all nodes are.
+[[nodiscard]] absl::StatusOr<ReachedCluster> reach_cluster(
+    const client::ServerOptions& login, const std::vector<std::string>& addresses);
 
 }  // namespace kvorum::ctl

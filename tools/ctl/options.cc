@@ -20,20 +20,36 @@ bool is_missing(const std::string& path) {
   return !std::filesystem::exists(path, error) && !error;
 }
 
-// `words`: the command, and its argument if there is one.
-absl::Status read_command(const std::vector<std::string>& words, Options& options) {
-  if (words.empty() || words.size() > 2) {
-    return absl::InvalidArgumentError("it needs one command, with at most one argument");
+absl::Status read_shard_lists(const std::vector<std::string>& words, Action action,
+                              Options& options) {
+  options.action = action;
+  if (words.size() == 1)
+    return absl::InvalidArgumentError(words[0] + " needs a LIST for each shard");
+  for (size_t i = 1; i < words.size(); ++i) {
+    const absl::StatusOr<PeerList> nodes = parse_peer_list(words[i]);
+    if (!nodes.ok()) return nodes.status();
+    options.shards.push_back(*nodes);
   }
+  return absl::OkStatus();
+}
+
+// `words`: the command and its arguments.
+absl::Status read_command(const std::vector<std::string>& words, Options& options) {
+  if (words.empty()) return absl::InvalidArgumentError("it needs a command");
+  if (words[0] == "join") return read_shard_lists(words, Action::kJoin, options);
+  if (words[0] == "rebalance") return read_shard_lists(words, Action::kRebalance, options);
+  if (words[0] == "shrink") return read_shard_lists(words, Action::kShrink, options);
+  if (words[0] != "ready" && words[0] != "members" && words[0] != "check") {
+    return absl::InvalidArgumentError(
+        "the commands are ready, members, check, join, rebalance and shrink");
+  }
+  if (words.size() > 2) return absl::InvalidArgumentError(words[0] + " takes at most one argument");
   if (words[0] == "ready") {
     options.action = Action::kReady;
     if (words.size() == 1) return absl::OkStatus();
     options.metrics_port = base::parse_integer<uint16_t>(words[1]).value_or(0);
     if (options.metrics_port != 0) return absl::OkStatus();
     return absl::InvalidArgumentError("PORT is a number from 1 to 65535");
-  }
-  if (words[0] != "members" && words[0] != "check") {
-    return absl::InvalidArgumentError("the commands are ready, members and check");
   }
   options.action = words[0] == "members" ? Action::kMembers : Action::kCheck;
   if (words.size() == 1) {
@@ -51,10 +67,12 @@ const std::string_view kHelp =
     R"(usage: kvorum-ctl ready [PORT]
        kvorum-ctl members [OPTION]... LIST
        kvorum-ctl check [OPTION]... [LIST]
+       kvorum-ctl join | rebalance | shrink [OPTION]... LIST...
        kvorum-ctl --help | --version
 
-Checks a node or a cluster, and changes the members. LIST has the form of the server's option peers:
-1=a:6379,2=b:6379,3=c:6379.
+Checks a node or a cluster, and changes the members or the shards. LIST has the form of the server's
+option peers: 1=a:6379,2=b:6379,3=c:6379. For shards, give one LIST for each. An interrupted command
+can be repeated.
 
 ready  asks the node on this machine whether it can serve clients, at its metrics PORT. Without
          PORT it asks at 9121, and if that is closed, whether port 6379 answers PING.
@@ -66,12 +84,25 @@ members  makes the members of the cluster equal to LIST. A node that it adds can
 check  waits until the nodes of LIST are the members, and each is a reachable voter, takes the
          password and serves a linearizable read.
 
+join  makes the listed clusters shards of one deployment. Restored shards get their slots back. In
+         a new deployment the first gets all slots. The others must be empty, and get the members
+         of their LIST.
+
+rebalance  waits until the listed clusters have joined, copies the first one's functions to those
+         without slots, and divides the slots evenly.
+
+shrink  moves all slots to the listed shards, and removes the others. Stop those only after it has
+         succeeded.
+
+--if-exists  FILE without which the command does nothing, and succeeds.
+
 --option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
          and its file peers lists the current nodes, which are the default LIST of check. If peers
          is missing or equals LIST, members prepares a rolling update: it succeeds if no leader
          answers, and fails if restarting the nodes, highest id first, would stop the writes.
 
---timeout  SECONDS to wait for a leader, a login or a node. Default: 180.
+--timeout  SECONDS to wait for a leader, a login, a node or moving slots. Slots go on moving
+         afterwards. Default: 180.
 
 --user  NAME to log in with.
 
@@ -94,12 +125,14 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   Options options;
   bool help = false, version = false;
   int64_t timeout_s = options.timeout.count();
+  std::string needed_file;
   CLI::App app;
   app.allow_extras();
   app.set_help_flag();
   app.add_flag("-h,--help", help);
   app.add_flag("--version", version);
   app.add_option("--option-dir", options.option_dir)->check(CLI::ExistingDirectory);
+  app.add_option("--if-exists", needed_file);
   app.add_option("--timeout", timeout_s)->check(CLI::Range(0, kYearS));
   client::add_server_flags(app, options.login);
   try {
@@ -121,6 +154,7 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
     options.login.password_file = password_file;
   }
   if (absl::Status status = read_command(rest, options); !status.ok()) return status;
+  if (!needed_file.empty() && is_missing(needed_file)) options.action = Action::kNothing;
   return options;
 }
 

@@ -13,12 +13,23 @@
 namespace kvorum::ctl {
 
 struct Options {
-  enum class Action : uint8_t { kHelp, kVersion, kReady, kMembers, kCheck };
+  enum class Action : uint8_t {
+    kHelp,
+    kVersion,
+    kReady,
+    kMembers,
+    kCheck,
+    kJoin,
+    kRebalance,
+    kShrink,
+    kNothing
+  };
   Action action = Action::kHelp;
-  PeerList nodes;               // the argument LIST; empty: not given
-  int metrics_port = 0;         // the argument PORT; 0: not given
-  std::string option_dir;       // empty: not given
-  client::ServerOptions login;  // without an address
+  PeerList nodes;                // the argument LIST; empty: not given
+  std::vector<PeerList> shards;  // the arguments LIST...
+  int metrics_port = 0;          // the argument PORT; 0: not given
+  std::string option_dir;        // empty: not given
+  client::ServerOptions login;   // without an address
   std::chrono::seconds timeout{180};
 };
 

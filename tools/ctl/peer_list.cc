@@ -36,4 +36,10 @@ std::string peer_list_text(const PeerList& peers) {
   return text;
 }
 
+std::vector<std::string> addresses_of(const PeerList& peers) {
+  std::vector<std::string> addresses;
+  for (const auto& [id, address] : peers) addresses.push_back(address);
+  return addresses;
+}
+
 }  // namespace kvorum::ctl

@@ -11,6 +11,12 @@ imagePullSecrets: []
 # One node can grow, but a cluster cannot shrink to one.
 replicas: 3
 
+# The number of shards, each with `replicas` nodes. 0: one cluster, for any Redis client.
+# 1 also takes Redis Cluster clients, and from 2 on only those work. Leaving 0 restarts the pods.
+shards: 0
+# Each installation and upgrade divides the slots evenly. Turn it off to place them yourself.
+rebalance: true
+
 # For one small machine: the nodes may share a machine, and each requests 100m of CPU and 256Mi
 # (512Mi with rclone).
 trial: false
@@ -57,12 +63,13 @@ tls:
   # With false, a client needs only its password.
   requireClientCertificates: true
   # A name in the certificate, which the hooks verify. Empty: NAME.NAMESPACE.svc, the client Service.
-  # Sentinel and Redis Cluster clients also connect to NAME-1.NAMESPACE.svc and so on.
+  # Sentinel and Redis Cluster clients also connect to NAME-1.NAMESPACE.svc, NAME-shard2-1.… and so on.
   serverName: ""
 
 # A continuous backup outside the cluster.
 archive:
   # A remote of rclone, such as s3:my-bucket/shop. With existingClaim, a folder in that volume.
+  # Shards use its folders shard1, shard2 and so on.
   location: ""
   # A Secret with rclone's environment: RCLONE_CONFIG_S3_TYPE and so on.
   envSecret: ""
@@ -81,6 +88,9 @@ archive:
 #   region-sources: [a.example:6379, b.example:6379]
 #   rename-command: [[KEYS, ""], [FLUSHALL, ""]]
 settings: {}
+# The same for single shards, by their numbers.
+#   "3": {restore-history: ID}
+shardSettings: {}
 # A Secret whose keys are further options, such as masterauth or region-secret. Running nodes apply
 # changed secrets. Cluster-wide options need a restart.
 secretSettings: ""
@@ -129,7 +139,8 @@ networkPolicy:
   metrics:
     - namespaceSelector: {}
 
-# How long `helm test` and the hooks wait for the nodes. Keep it a minute below helm's --timeout.
+# How long `helm test` and the hooks wait for the nodes, and for moving slots. Keep it a minute below
+# helm's --timeout.
 hookTimeoutSeconds: 240
 
 # These apply to the nodes and to the hooks.

@@ -54,6 +54,8 @@ metadata:
   {{- include "kvorum.metadata" (list $root (printf "-%s" (index . 2))) | nindent 2 }}
   annotations:
     helm.sh/hook: {{ first . }}
+    # Slots move only when the other hooks have found no reason to refuse the upgrade.
+    helm.sh/hook-weight: {{ has (index . 2) (list "shrink" "rebalance") | ternary 1 0 | quote }}
     # A failed Job stays for its log, until the next attempt.
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
@@ -62,13 +64,19 @@ spec:
   # A pod that could not start in time must not act after helm has given up.
   activeDeadlineSeconds: {{ add $root.Values.hookTimeoutSeconds 45 }}
   template:
-    metadata:
-      labels:
-        {{- include "kvorum.podLabels" (list $root "hook") | nindent 8 }}
-      {{- with merge (dict) $root.Values.hookAnnotations $root.Values.podAnnotations }}
-      annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-    spec:
-      {{- include "kvorum.hookPodSpec" (rest .) | nindent 6 }}
+    {{- include "kvorum.jobTemplate" (rest .) | nindent 4 }}
+{{- end -}}
+
+{{/* Takes (list ROOT SUBCOMMAND ARGUMENT...). */}}
+{{- define "kvorum.jobTemplate" -}}
+{{- $root := first . -}}
+metadata:
+  labels:
+    {{- include "kvorum.podLabels" (list $root "hook") | nindent 4 }}
+  {{- with merge (dict) $root.Values.hookAnnotations $root.Values.podAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  {{- include "kvorum.hookPodSpec" . | nindent 2 }}
 {{- end -}}

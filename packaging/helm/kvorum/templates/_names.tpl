@@ -1,13 +1,38 @@
 {{/* At most 52 characters: a StatefulSet adds 11 to its name in a label, which may have 63. */}}
+{{- define "kvorum.shortened" -}}
+{{- if gt (len .) 52 -}}
+  {{- printf "%s-%s" (trunc 43 . | trimSuffix "-") (sha256sum . | trunc 8) -}}
+{{- else -}}
+  {{- . -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "kvorum.name" -}}
 {{- $name := .Release.Name | replace "." "-" -}}
 {{- if not (contains "kvorum" $name) -}}
   {{- $name = printf "%s-kvorum" $name -}}
 {{- end -}}
-{{- if gt (len $name) 52 -}}
-  {{- $name = printf "%s-%s" (trunc 43 $name | trimSuffix "-") (sha256sum $name | trunc 8) -}}
+{{- .Values.fullnameOverride | default (include "kvorum.shortened" $name) -}}
 {{- end -}}
-{{- .Values.fullnameOverride | default $name -}}
+
+{{/*
+Includes a template for each shard, with its number in `.shard`. Takes (list ROOT TEMPLATE).
+A cluster without shards is number 1, so that it can become the first shard where it is.
+*/}}
+{{- define "kvorum.forEachShard" -}}
+{{- $root := first . -}}
+{{- range until (max 1 $root.Values.shards | int) }}
+{{ include (last $) (set (omit $root "shard") "shard" (add1 .)) }}
+{{- end -}}
+{{- end -}}
+
+{{- define "kvorum.shardSuffix" -}}
+{{- if gt (int .shard) 1 }}-shard{{ .shard }}{{ end -}}
+{{- end -}}
+
+{{/* The release's name outside a shard, and for the first. */}}
+{{- define "kvorum.shardName" -}}
+{{- include "kvorum.shortened" (print (include "kvorum.name" .) (include "kvorum.shardSuffix" .)) -}}
 {{- end -}}
 
 {{- define "kvorum.clientHost" -}}
@@ -18,7 +43,7 @@
 {{- define "kvorum.peers" -}}
 {{- $peers := list -}}
 {{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 -}}
-  {{- $host := printf "%s-%d.%s.svc" (include "kvorum.name" $) $id $.Release.Namespace -}}
+  {{- $host := printf "%s-%d.%s.svc" (include "kvorum.shardName" $) $id $.Release.Namespace -}}
   {{- $peers = append $peers (printf "%d=%s:6379" $id $host) -}}
 {{- end -}}
 {{- join "," $peers -}}
@@ -34,9 +59,13 @@ app.kubernetes.io/name: kvorum
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
+{{/* Within a shard, they select only its nodes. */}}
 {{- define "kvorum.nodeLabels" -}}
 {{ include "kvorum.releaseSelector" . }}
 app.kubernetes.io/component: node
+{{- with .shard }}
+kvorum/shard: {{ quote . }}
+{{- end }}
 {{- end -}}
 
 {{- define "kvorum.labels" -}}
@@ -53,7 +82,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- range slice . 2 -}}
   {{- $labels = merge $labels . -}}
 {{- end -}}
-name: {{ include "kvorum.name" $root }}{{ index . 1 }}
+name: {{ include "kvorum.shardName" $root }}{{ index . 1 }}
 namespace: {{ $root.Release.Namespace | quote }}
 labels:
   {{- toYaml $labels | nindent 2 }}

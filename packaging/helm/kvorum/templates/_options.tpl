@@ -18,12 +18,14 @@
 {{- end -}}
 {{- end -}}
 
+{{/* An archive as a shard's nodes name it. Takes (list ROOT LOCATION). */}}
 {{- define "kvorum.archive" -}}
-{{- if and .Values.archive.existingClaim .Values.archive.location -}}
-  {{- printf "/archive/%s" .Values.archive.location | clean -}}
-{{- else -}}
-  {{- .Values.archive.location -}}
+{{- $root := first . -}}
+{{- $location := last . -}}
+{{- if $root.Values.shards -}}
+  {{- $location = printf "%sshard%d" (regexReplaceAll "([^:/])$" $location "${1}/") $root.shard -}}
 {{- end -}}
+{{- ternary $location (printf "/archive/%s" $location | clean) (empty $root.Values.archive.existingClaim) -}}
 {{- end -}}
 
 {{- define "kvorum.aclfile" -}}
@@ -33,12 +35,12 @@ user {{ regexReplaceAll "^user\\s+" (trim .) "" }}
 {{- end -}}
 
 {{/*
-The server's flags. Nothing here may depend on `replicas` or on the secrets: those reach running
-nodes through the option directory, whereas a changed flag restarts every pod.
+The server's flags. A changed flag restarts every pod, so nothing here may depend on the numbers of
+nodes and shards, or on the secrets, which reach running nodes through the option directory.
 */}}
 {{- define "kvorum.serverArguments" -}}
 - --id=$(POD_INDEX)
-- {{ printf "--cluster-id=%s" (.Values.clusterId | default (include "kvorum.name" .)) | quote }}
+- {{ printf "--cluster-id=%s%s" (.Values.clusterId | default (include "kvorum.name" .)) (include "kvorum.shardSuffix" .) | quote }}
 - --option-dir=/run/kvorum/options
 - --data-dir=/data/data
 - --bind=* -::*
@@ -49,6 +51,9 @@ nodes through the option directory, whereas a changed flag restarts every pod.
 - --memory-limit=$(MEMORY_LIMIT)
 {{- end }}
 - --aclfile=/run/kvorum/users/aclfile
+{{- if .Values.shards }}
+- --emulate-redis-cluster=yes
+{{- end }}
 {{- include "kvorum.tlsArguments" . }}
 {{- /* The kubelet expands $(NAME), and takes $$ for $. */}}
 {{- include "kvorum.archiveArguments" . | replace "$" "$$" }}
@@ -65,6 +70,9 @@ nodes through the option directory, whereas a changed flag restarts every pod.
 {{- end }}
 {{- if ge $stage 2 }}
 - --tls-replication=yes
+{{- if .Values.shards }}
+- --shard-tls=yes
+{{- end }}
 {{- end }}
 {{- if ge $stage 3 }}
 - --tls-refuse-plain-peers=yes
@@ -74,12 +82,11 @@ nodes through the option directory, whereas a changed flag restarts every pod.
 {{- end -}}
 
 {{- define "kvorum.archiveArguments" -}}
-{{- with include "kvorum.archive" . }}
-- {{ printf "--archive=%s" . | quote }}
+{{- with .Values.archive.location }}
+- {{ printf "--archive=%s" (include "kvorum.archive" (list $ .)) | quote }}
 {{- end }}
 {{- with .Values.archive.restoreFrom }}
-{{- $from := ternary . (printf "/archive/%s" . | clean) (empty $.Values.archive.existingClaim) }}
-- {{ printf "--restore-from=%s" $from | quote }}
+- {{ printf "--restore-from=%s" (include "kvorum.archive" (list $ .)) | quote }}
 {{- end }}
 {{- with .Values.archive.restoreUntil }}
 - {{ printf "--restore-until=%s" (include "kvorum.text" .) | quote }}
@@ -87,7 +94,11 @@ nodes through the option directory, whereas a changed flag restarts every pod.
 {{- end -}}
 
 {{- define "kvorum.settingsArguments" -}}
-{{- range $name, $value := .Values.settings }}
+{{- $settings := deepCopy .Values.settings }}
+{{- range $name, $value := dig (toString .shard) dict .Values.shardSettings }}
+{{- $_ := set $settings $name $value }}
+{{- end }}
+{{- range $name, $value := $settings }}
 {{- if kindIs "invalid" $value }}
 {{- else if not (kindIs "slice" $value) }}
 - {{ printf "--%s=%s" $name (include "kvorum.text" $value) | quote }}

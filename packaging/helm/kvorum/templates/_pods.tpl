@@ -3,6 +3,9 @@
 {{- $root := first . -}}
 {{- $labels := include "kvorum.releaseSelector" $root | fromYaml -}}
 {{- $_ := set $labels "app.kubernetes.io/component" (last .) -}}
+{{- with $root.shard -}}
+  {{- $_ := set $labels "kvorum/shard" (toString .) -}}
+{{- end -}}
 {{- merge $labels $root.Values.podLabels | toYaml -}}
 {{- end -}}
 
@@ -48,7 +51,8 @@ securityContext:
 
 {{/*
 The option directory. Takes (list ROOT OPTIONAL). A hook's sources are optional, because Argo CD
-runs the pre-upgrade hook before the first sync too.
+runs the pre-upgrade hook before the first sync too. `.peersOf` names another shard whose file
+`peers` it has instead.
 */}}
 {{- define "kvorum.optionsVolume" -}}
 {{- $root := first . -}}
@@ -69,8 +73,11 @@ runs the pre-upgrade hook before the first sync too.
           items:
             - {key: {{ include "kvorum.passwordKey" $root | quote }}, path: requirepass}
             - {key: {{ include "kvorum.clusterSecretKey" $root | quote }}, path: cluster-secret}
+            {{- if $root.Values.shards }}
+            - {key: {{ include "kvorum.clusterSecretKey" $root | quote }}, path: shard-secret}
+            {{- end }}
       - configMap:
-          name: {{ $name }}-peers
+          name: {{ $root.peersOf | default (include "kvorum.shardName" $root) }}-peers
           optional: {{ last . }}
 {{- end -}}
 

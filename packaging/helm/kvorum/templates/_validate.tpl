@@ -20,7 +20,8 @@
 {{- end -}}
 {{- include "kvorum.validateArchive" . -}}
 {{- include "kvorum.validateSettings" . -}}
-{{- include "kvorum.validateTlsStage" . -}}
+{{- include "kvorum.validateShards" . -}}
+{{- include "kvorum.forEachShard" (list . "kvorum.validateTlsStage") | trim -}}
 {{- include "kvorum.validatePassword" . -}}
 {{- include "kvorum.validateVolumes" . -}}
 {{- end -}}
@@ -69,6 +70,24 @@
 {{- end -}}
 {{- end -}}
 
+{{- define "kvorum.validateShards" -}}
+{{- $count := int .Values.shards -}}
+{{- if and (gt $count 1) (regexMatch "^[0-9]+$" (include "kvorum.text" .Values.archive.restoreUntil)) -}}
+  {{- fail "With several shards, archive.restoreUntil is a time: each shard has its own lsns" -}}
+{{- end -}}
+{{- $first := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.name" .) -}}
+{{- $installed := dig "metadata" "annotations" "kvorum/shards" "0" $first | int -}}
+{{- /* Most likely the upgrade has lost its values. */ -}}
+{{- if and (eq $count 0) (gt $installed 1) -}}
+  {{- fail (printf "This release has %d shards: keep that value, or shrink it with shards=1" $installed) -}}
+{{- end -}}
+{{- /* A restore with too few shards has no ready pod, and is repaired by raising their number. */ -}}
+{{- $serves := gt (dig "status" "readyReplicas" 0 $first | int) 0 -}}
+{{- if and $serves .Values.archive.restoreFrom (gt $count (max 1 $installed | int)) -}}
+  {{- fail "New shards must start empty: remove archive.restoreFrom" -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "kvorum.validateSettings" -}}
 {{- $owners := dict
   "replicas" (list "id" "peers")
@@ -84,7 +103,14 @@
 {{- $fixed := list "port" "bind" "metrics-port" "metrics-bind" "unix-socket" "unixsocket"
   "option-dir" "config" "daemonize"
 -}}
-{{- range $name, $_ := .Values.settings -}}
+{{- if .Values.shards -}}
+  {{- $fixed = concat $fixed (list "shard-secret" "shard-previous-secret" "shard-tls") -}}
+{{- end -}}
+{{- $given := keys .Values.settings -}}
+{{- range .Values.shardSettings -}}
+  {{- $given = concat $given (keys .) -}}
+{{- end -}}
+{{- range $name := $given -}}
   {{- if has $name $fixed -}}
     {{- fail (printf "settings.%s is set by the chart, and cannot be changed" $name) -}}
   {{- end -}}
@@ -101,7 +127,7 @@ Nodes that are two stages apart cannot connect, so the rolling update would stal
 A cluster without a ready pod has nothing to lose, and may need the jump for its repair.
 */}}
 {{- define "kvorum.validateTlsStage" -}}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.name" .) -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.shardName" .) -}}
 {{- if gt (dig "status" "readyReplicas" 0 $running | int) 0 -}}
   {{- $from := dig "metadata" "annotations" "kvorum/tls-stage" "0" $running | int -}}
   {{- $to := include "kvorum.tlsStage" . | int -}}

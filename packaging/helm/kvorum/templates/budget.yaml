@@ -1,3 +1,5 @@
+{{- define "kvorum.budget" -}}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -7,3 +9,5 @@ spec:
   selector:
     matchLabels:
       {{- include "kvorum.nodeLabels" . | nindent 6 }}
+{{- end }}
+{{ include "kvorum.forEachShard" (list . "kvorum.budget") }}

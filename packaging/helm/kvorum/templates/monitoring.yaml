@@ -1,4 +1,4 @@
-{{- if .Values.serviceMonitor.enabled }}
+{{- define "kvorum.serviceMonitor" -}}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -15,11 +15,14 @@ spec:
         # The alert rules expect one job for each cluster, with "kvorum" in its name.
         - action: replace
           targetLabel: job
-          replacement: kvorum/{{ .Release.Namespace }}/{{ include "kvorum.name" . }}
+          replacement: kvorum/{{ .Release.Namespace }}/{{ include "kvorum.shardName" . }}
         # A pod's address changes at every restart, and its name does not.
         - action: replace
           targetLabel: instance
           sourceLabels: [__meta_kubernetes_pod_name]
+{{- end }}
+{{- if .Values.serviceMonitor.enabled }}
+{{ include "kvorum.forEachShard" (list . "kvorum.serviceMonitor") }}
 {{- end }}
 {{- if .Values.prometheusRule.enabled }}
 ---

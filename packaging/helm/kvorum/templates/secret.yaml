@@ -19,8 +19,12 @@ type: Opaque
 data:
   {{- toYaml $data | nindent 2 }}
 {{- if and $stored (not (deepEqual $data $storedData)) }}
----
-{{- /* The kubelet takes up to a minute to update the files. Make helm wait for the new password. */}}
-{{ include "kvorum.hookJob" (list "post-upgrade" . "check" "--timeout" .Values.hookTimeoutSeconds) }}
+{{ include "kvorum.forEachShard" (list . "kvorum.checkJob") }}
 {{- end }}
+{{- end }}
+
+{{- /* The kubelet takes up to a minute to update the files. Make helm wait for the new password. */}}
+{{- define "kvorum.checkJob" -}}
+---
+{{ include "kvorum.hookJob" (list "post-upgrade" . "check" "--timeout" .Values.hookTimeoutSeconds) }}
 {{- end }}

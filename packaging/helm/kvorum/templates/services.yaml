@@ -1,4 +1,4 @@
-# For clients. Any node takes any command.
+# For clients. Any node takes any command, or names the shard that does.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,6 +13,7 @@ spec:
     {{- include "kvorum.nodeLabels" . | nindent 4 }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}
+{{- define "kvorum.nodeServices" -}}
 ---
 # Governs the StatefulSet, and lists every node for Prometheus.
 apiVersion: v1
@@ -43,3 +44,5 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: redis}
 {{- end }}
+{{- end }}
+{{ include "kvorum.forEachShard" (list . "kvorum.nodeServices") }}

@@ -1,19 +1,22 @@
 {{- include "kvorum.validate" . -}}
+{{- define "kvorum.statefulSet" -}}
 {{- $name := include "kvorum.name" . -}}
 {{- $resources := include "kvorum.resources" . | fromYaml -}}
 {{- $annotations := deepCopy .Values.podAnnotations -}}
 {{- if .Values.users -}}
   {{- $_ := set $annotations "kvorum/users-checksum" (include "kvorum.aclfile" . | sha256sum) -}}
 {{- end -}}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "kvorum.metadata" (list . "") | nindent 2 }}
   annotations:
+    kvorum/shards: {{ int .Values.shards | quote }}
     kvorum/tls-stage: {{ include "kvorum.tlsStage" . | quote }}
     kvorum/volumes: {{ include "kvorum.volumeValues" . | quote }}
 spec:
-  serviceName: {{ $name }}-nodes
+  serviceName: {{ include "kvorum.shardName" . }}-nodes
   replicas: {{ int .Values.replicas }}
   # A pod's number is its node's id.
   ordinals: {start: 1}
@@ -145,3 +148,5 @@ spec:
         {{- end }}
         resources:
           requests: {storage: {{ quote .Values.persistence.size }}}
+{{- end }}
+{{ include "kvorum.forEachShard" (list . "kvorum.statefulSet") }}

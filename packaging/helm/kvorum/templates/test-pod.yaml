@@ -1,7 +1,9 @@
+{{- define "kvorum.testPod" -}}
+---
 apiVersion: v1
 kind: Pod
 metadata:
-  name: {{ include "kvorum.name" . }}-test
+  name: {{ include "kvorum.shardName" . }}-test
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "kvorum.podLabels" (list . "hook") | nindent 4 }}
@@ -11,3 +13,5 @@ metadata:
     {{- merge $hook .Values.hookAnnotations .Values.podAnnotations | toYaml | nindent 4 }}
 spec:
   {{- include "kvorum.hookPodSpec" (list . "check" "--timeout" .Values.hookTimeoutSeconds) | nindent 2 }}
+{{- end }}
+{{ include "kvorum.forEachShard" (list . "kvorum.testPod") }}

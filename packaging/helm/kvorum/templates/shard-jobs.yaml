@@ -1,0 +1,34 @@
+{{- $lists := include "kvorum.forEachShard" (list . "kvorum.peers") | trim | splitList "\n" -}}
+{{- $arguments := concat (list "--timeout" .Values.hookTimeoutSeconds) $lists -}}
+
+{{- /*
+Empties the shards that helm is about to delete, or refuses the upgrade. There are some if the next
+shard still has its file `peers`. A rollback runs the hooks of its target, so every revision has this.
+*/ -}}
+{{- $next := include "kvorum.shardName" (set (omit . "shard") "shard" (len $lists | add1)) -}}
+{{- $shrink := list (set (omit . "peersOf") "peersOf" $next) "shrink" "--if-exists" "/run/kvorum/options/peers" -}}
+{{ include "kvorum.hookJob" (concat (list "pre-upgrade,pre-rollback") $shrink $arguments) }}
+
+{{- if .Values.shards }}
+{{- /*
+Not a hook: new pods are not ready until they have joined, so with --wait it would never start. It
+waits for as long as a restore or a new machine takes. It moves no slots, so it cannot race a shrink.
+*/}}
+{{- $year := mul 365 24 3600 }}
+{{- $template := include "kvorum.jobTemplate" (concat (list . "join" "--timeout" $year) $lists) }}
+{{- /* A Job cannot be changed or repeated, so each revision has its own. Argo CD counts none. */}}
+{{- $suffix := print .Release.Revision $template | sha256sum | trunc 5 | printf "-join-%s" }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "kvorum.metadata" (list . $suffix) | nindent 2 }}
+spec:
+  template:
+    {{- $template | nindent 4 }}
+{{- end }}
+
+{{- if and .Values.rebalance (gt (len $lists) 1) }}
+---
+{{ include "kvorum.hookJob" (concat (list "post-install,post-upgrade,post-rollback" . "rebalance") $arguments) }}
+{{- end }}
