@@ -6,11 +6,16 @@ import Redis from '#ioredis';
 import { count, readOptions } from './load.mjs';
 
 const { port, keys, login } = readOptions();
-const ignore = () => {};
+// Nodes die in this test, but no error may come from a move.
+function checkError(error) {
+  if (!/MOVED|CROSSSLOT|Slots are moving/.test(error.message)) return;
+  console.error(error);
+  process.exit(1);
+}
 const connection = new Redis.Cluster([{ host: '127.0.0.1', port }], {
   maxRedirections: 500,
   redisOptions: { ...login, maxRetriesPerRequest: null },
-}).on('error', ignore);
+}).on('error', checkError);
 const waiting = new Map();
 const queues = keys.map((key) => {
   const options = { connection, prefix: key };
@@ -20,8 +25,8 @@ const queues = keys.map((key) => {
   }
   // A job whose reply is lost with its node runs once it counts as stalled.
   const recovery = { lockDuration: 2000, stalledInterval: 1000, maxStalledCount: 10, drainDelay: 1 };
-  new Worker('jobs', work, { ...options, ...recovery }).on('error', ignore);
-  return new Queue('jobs', options).on('error', ignore);
+  new Worker('jobs', work, { ...options, ...recovery }).on('error', checkError);
+  return new Queue('jobs', options).on('error', checkError);
 });
 let number = 0;
 await count(async () => {

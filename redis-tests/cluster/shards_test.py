@@ -85,6 +85,10 @@ def move_slot(tag, sender, receiver):
         f"{tag} does not move",
         TIMEOUT_S,
     )
+    newest = call(sender, sender.leader(), "CLUSTER", "GETSLOTMIGRATIONS").children()[0].children()
+    fields = dict(zip(map(text, newest[::2]), newest[1::2], strict=True))
+    outcome = text(fields["slot_ranges"]), text(fields["state"])
+    expect(f"the move of {tag}", outcome, (f"{slot}-{slot}", "success"))
 
 
 def through_failovers(server_command, versions):

@@ -112,9 +112,11 @@ def slot_move(bench: Bench) -> list[Row]:
         ):
             figures = of_rounds(rounds, attrgetter(field))
             rows.append(compare(SECTION, f"{size:,} {what}: {label}", unit, figures, goal=goal))
-        times = {
-            bench.names[0]: measure(bench, 0, fill, 10 * size).seconds,
-            "in proportion": 10 * rows[-1].ours,
-        }
-        rows.append(compare_once(SECTION, f"{10 * size:,} {what}: time", "s", times))
+        large = measure(bench, 0, fill, 10 * size)
+        for label, unit, ours, other_name, other in (
+            ("time", "s", large.seconds, "in proportion", 10 * rows[-1].ours),
+            ("longest wait", "ms", large.wait_ms, "a tenth", rows[-3].ours),
+        ):
+            both = {bench.names[0]: ours, other_name: other}
+            rows.append(compare_once(SECTION, f"{10 * size:,} {what}: {label}", unit, both))
     return rows

@@ -286,6 +286,9 @@ uint64_t Archiver::log_limit() const {
 // choose from. A restored one must, even without keys, or a restore would take its parent.
 bool Archiver::is_empty() const {
   if (!lead_->surveyed || lead_->has_history || lead_->tip.lsn != Lsn{0}) return false;
+  // The restore of a deployment needs every shard's slots, even those without keys.
+  if (const ShardStatus& shard = task_.changes.shards(); shard.has_map && !shard.alone_or_stopped)
+    return false;
   return task_.keyspace().keys_of_clients() == 0 && !task_.keyspace().has_functions();
 }
 

@@ -62,7 +62,7 @@ struct OwnedRange {
 
 enum class ShardStage : uint8_t {
   kServing = 0,
-  kDetached = 1,  // serves its slots, and has no links
+  kDetached = 1,  // serves its slots, but dials no shard and merges no status
   // Stopped: it serves no keys.
   kRestored = 2,    // from a backup; never stored, but concluded from the cluster's identity
   kSuperseded = 3,  // another shard has one of its slots with a higher epoch
@@ -104,18 +104,19 @@ struct Arrival {
 
 struct ShardMap {
   [[nodiscard]] bool stopped() const { return stage > ShardStage::kDetached; }
-  // It works together with other shards.
-  [[nodiscard]] bool linked() const { return stage == ShardStage::kServing && shards.size() > 1; }
+  [[nodiscard]] bool serves_with_others() const {
+    return stage == ShardStage::kServing && shards.size() > 1;
+  }
   [[nodiscard]] std::optional<uint16_t> index_of(const ShardId& id) const;
   [[nodiscard]] SlotSet slots_of(uint16_t shard) const;
   [[nodiscard]] const Shard& owner_of(size_t slot) const;
-  // Another shard that was removed, and with which this one has nothing to do any more. A move that
-  // meets the removal brings it back.
+  // True for another shard that is marked as removed, owns no slots, and has none in transit with
+  // this one.
   [[nodiscard]] bool is_gone(const Shard& shard) const;
   // One owner for each slot.
   [[nodiscard]] std::vector<SlotOwner> owners() const;
   void set_owners(std::span<const SlotOwner> owners);
-  // The first move that is not finished, or null. Those after it are queued or cancelled.
+  // The first move that is not finished, or null. Later ones are queued, cancelled or failed.
   [[nodiscard]] const Move* current_move() const;
   bool operator==(const ShardMap&) const = default;
 

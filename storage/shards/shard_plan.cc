@@ -100,10 +100,61 @@ absl::Status check_last_copies(std::span<const ListedCluster> listed,
   }
   for (size_t i = 0; i < listed.size(); ++i) {
     if ((whole[i] & ~safe).none()) continue;
-    return bad_plan(listed[i].address, " has the only copy of ", name_slots(whole[i] & ~safe),
-                    ", from a move: list all shards, or give it that too with SLOTS");
+    return bad_plan(
+        listed[i].address, " has the only copy of ", name_slots(whole[i] & ~safe),
+        ", from a move: list all shards, or name these and its own slots after its SLOTS");
   }
   return absl::OkStatus();
+}
+
+// `id`: in the former deployment, which a restored cluster no longer has.
+bool is_listed(const ShardId& id, std::span<const ListedCluster> listed) {
+  return std::ranges::any_of(listed, [&](const ListedCluster& each) {
+    return each.map.has_value() && each.map->shards[each.map->self].id == id;
+  });
+}
+
+// An old backup claims slots that have moved since. If their owner was forgotten, both would serve.
+absl::Status check_unlisted_owners(std::span<const ListedCluster> listed,
+                                   const ListedCluster& claimant, const SlotSet& claimed) {
+  if (claimant.slots.any() || !claimant.map.has_value()) return absl::OkStatus();
+  for (const ListedCluster& other : listed) {
+    if (!other.map.has_value() || other.map->deployment != claimant.map->deployment) continue;
+    for (const auto& [range, owner] : other.map->ranges) {
+      const Shard& shard = other.map->shards[owner.shard];
+      SlotSet slots;
+      add_slots(range, slots);
+      slots &= claimed;
+      if (slots.none() || is_listed(shard.id, listed)) continue;
+      slots &= moved_since(*claimant.map, *other.map);
+      if (slots.none()) continue;
+      return bad_plan(claimant.address, " has old keys of ", name_slots(slots), ", which moved to ",
+                      shard.leader_address(),
+                      ": list that shard too. If it is lost, name the new owner with SLOTS");
+    }
+  }
+  return absl::OkStatus();
+}
+
+// If the slots have moved between two backups, an earlier state of their sender still has the keys.
+std::string advice_for_unowned(std::span<const ListedCluster> listed, const SlotSet& unowned) {
+  const Move* newest = nullptr;
+  std::string advice = "list all shards, or assign them with SLOTS, which brings back no keys";
+  for (const ListedCluster& each : listed) {
+    if (!each.map.has_value()) continue;
+    for (const Move& move : each.map->moves) {
+      const Shard& receiver = each.map->shards[move.receiver];
+      const bool is_newer = move.epoch > (newest != nullptr ? newest->epoch : 0);
+      if (!is_newer || (move.slots & unowned).none() || !is_listed(receiver.id, listed)) continue;
+      newest = &move;
+      advice = base::concat(
+          name_slots(move.slots), " moved from ", each.address, " to ", receiver.leader_address(),
+          ", whose data is older. Restore the receiver to a later moment, or the sender to before "
+          "the move (--until ",
+          1000 * move.created_s, "). SLOTS can assign them too, but without their keys");
+    }
+  }
+  return advice;
 }
 
 absl::StatusOr<ShardMap> plan_anew(std::vector<ListedCluster> listed, const RandomId& deployment) {
@@ -116,6 +167,8 @@ absl::StatusOr<ShardMap> plan_anew(std::vector<ListedCluster> listed, const Rand
   std::vector<SlotOwner> owners(kHashSlots);
   SlotSet covered;
   for (size_t i = 0; i < listed.size(); ++i) {
+    if (absl::Status status = check_unlisted_owners(listed, listed[i], wanted[i]); !status.ok())
+      return status;
     const ShardMap former = listed[i].map.value_or(ShardMap());
     const std::vector<SlotOwner> former_owners = former.owners();
     for (size_t slot = 0; slot < kHashSlots; ++slot) {
@@ -131,8 +184,8 @@ absl::StatusOr<ShardMap> plan_anew(std::vector<ListedCluster> listed, const Rand
     map.shards.push_back(listed[i].shard);
   }
   if (!covered.all())
-    return bad_plan("no listed cluster would own ", name_slots(~covered),
-                    ": list all shards, or assign them with SLOTS");
+    return bad_plan("no listed cluster would own ", name_slots(~covered), ": ",
+                    advice_for_unowned(listed, ~covered));
   map.set_owners(owners);
   return map;
 }
@@ -155,7 +208,7 @@ absl::StatusOr<ShardMap> plan_deployment(std::span<const ListedCluster> listed,
     }
   }
   for (const ListedCluster& each : listed) {
-    if (!each.map.has_value() || !each.map->linked()) continue;
+    if (!each.map.has_value() || !each.map->serves_with_others()) continue;
     const std::string how = difference(listed, *each.map);
     if (how.empty()) return *each.map;
     return bad_plan(each.address, " is a shard of a deployment ", how,
@@ -168,7 +221,7 @@ std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id, const
                                const SlotSet& occupied) {
   const std::optional<uint16_t> index = offered.index_of(id);
   if (!index.has_value()) return "it is not in the offered map";
-  if (own != nullptr && own->linked()) return "it is a shard of another deployment";
+  if (own != nullptr && own->serves_with_others()) return "it is a shard of another deployment";
   if (offered.shards[*index].joined || (own != nullptr && own->deployment == offered.deployment)) {
     return "it has left this deployment, or was restored: SHARD DETACH the other shards, then "
            "SHARD CREATE";
@@ -180,8 +233,13 @@ std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id, const
   }
   // It may drop hidden keys (see check_last_copies), and those of slots that have moved on since.
   SlotSet endangered = occupied & others;
-  if (own != nullptr && own->shards.size() > 1)
+  if (own != nullptr && own->shards.size() > 1) {
     endangered &= former_slots(*own) & ~moved_since(*own, offered);
+    // Clients would see only some of these keys, or half of a long value.
+    if (const SlotSet partial = occupied & ~others & ~kept_slots(*own); partial.any())
+      return base::concat("a move has left it a part of the keys of ", name_slots(partial),
+                          ": give those to another cluster, or restore another moment");
+  }
   if (endangered.none()) return {};
   return base::concat("it has keys in ", name_slots(endangered), ", which it would not own");
 }

@@ -85,7 +85,7 @@ absl::StatusOr<std::vector<PlannedMove>> plan_balance(std::span<const ShardMap> 
   Holders holders;
   for (size_t i = 0; i < maps.size(); ++i) holders[maps[i].shards[maps[i].self].id].index = i;
   if (!find_future_slots(maps, holders))
-    return absl::UnavailableError("the list of shards has changed");
+    return absl::UnavailableError("a shard was added or removed meanwhile: repeat the command");
   std::vector<Holder*> takers;
   size_t free_slots = kHashSlots;
   for (auto& [id, holder] : holders) {
@@ -93,7 +93,8 @@ absl::StatusOr<std::vector<PlannedMove>> plan_balance(std::span<const ShardMap> 
     const ShardMap& map = maps[holder.index];
     if (std::ranges::count(drained, id) > 0 || map.shards[map.self].removed()) continue;
     takers.push_back(&holder);
-    if (!drained.empty()) free_slots -= holder.goal = holder.count;
+    if (!drained.empty()) holder.goal = holder.count;
+    free_slots -= holder.goal;
   }
   if (takers.empty()) return absl::InvalidArgumentError("no shard would be left to take the slots");
   deal_slots(free_slots, takers);

@@ -16,7 +16,7 @@ struct PlannedMove {
 };
 
 // `maps` has each shard's own. Without `drained` shards, all get equally many slots. Otherwise only
-// those give slots away.
+// drained and removed shards give slots away.
 //
 // Unfinished moves count as done. So a second call plans only what is missing of the first plan.
 [[nodiscard]] absl::StatusOr<std::vector<PlannedMove>> plan_balance(

@@ -55,7 +55,11 @@ void SlotCopy::follow(std::string_view effects) {
   }
   for (const std::string_view key : resent) {
     const Entry* const entry = keyspace_.find(0, key);
-    entry != nullptr ? add_entry(0, *entry) : add_effect({.kind = EffectKind::kDelete, .key = key});
+    if (entry != nullptr) {
+      add_entry(0, *entry);
+    } else {
+      add_effect({.kind = EffectKind::kDelete, .key = key});
+    }
     loop.step();
   }
 }
@@ -77,7 +81,11 @@ std::string SlotCopy::next_part() {
     waiting_bytes_ -= done;
     walked_bytes_ -= std::min(walked_bytes_, done);
     if (more) break;
-    part.empty() ? part.swap(item.effects) : base::append_long(part, item.effects);
+    if (part.empty()) {
+      part.swap(item.effects);
+    } else {
+      base::append_long(part, item.effects);
+    }
     queue_.pop_front();
   }
   return part;

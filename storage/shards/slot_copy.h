@@ -43,7 +43,7 @@ class SlotCopy {
   // Only changes are left.
   [[nodiscard]] bool walked() const { return stage_ == Stage::kChanges; }
   // From 0 to 1.
-  [[nodiscard]] double walked_part() const {
+  [[nodiscard]] double walked_fraction() const {
     return stage_ == Stage::kKeys ? static_cast<double>(cursor_) / 0x1p32 : 1;
   }
   // The parts so far rebuild the keys as they are now.
@@ -78,8 +78,8 @@ class SlotCopy {
   uint64_t cursor_ = 0;
   std::deque<Item> queue_;
   uint64_t waiting_bytes_ = 0, longest_bytes_ = 0;
-  uint64_t walked_bytes_ =
-      0;  // at the front of the queue, up to the last key that the walk has added
+  // At the front of the queue, up to the last key that the walk has added.
+  uint64_t walked_bytes_ = 0;
 };
 
 }  // namespace kvorum::storage

@@ -81,9 +81,11 @@ std::string queue_move(const SlotSet& slots, uint16_t receiver, uint64_t now_s, 
   if (std::cmp_greater_equal(std::ssize(map.moves) - finished, kMaxQueuedMoves))
     return base::concat("a shard queues at most ", kMaxQueuedMoves, " moves");
   const uint64_t number = map.moves.empty() ? 1 : map.moves.back().number + 1;
-  // valkey-cli finds its move by the slots, so an earlier one with the same slots goes.
+  // valkey-cli finds its move by the slots, so an earlier one with the same slots goes. So does a
+  // failure that this move makes up for, or it would stay in SHARD LIST and raise an alert.
   std::erase_if(map.moves, [&](const Move& each) {
-    return each.finished() && (finished-- > kRememberedMoves || each.slots == slots);
+    const bool retried = each.state == MoveState::kFailed && (each.slots & slots).any();
+    return each.finished() && (finished-- > kRememberedMoves || each.slots == slots || retried);
   });
   map.moves.push_back({.number = number,
                        .receiver = receiver,
@@ -137,7 +139,7 @@ void release_slots(const ShardMap& receiver, uint64_t now_s, ShardMap& map) {
 
 SlotSet offered_slots(const ShardMap& sender, uint64_t attempt, const ShardMap& receiver) {
   const Move* const move = sender.current_move();
-  const bool offers = sender.linked() && receiver.linked() &&
+  const bool offers = sender.serves_with_others() && receiver.serves_with_others() &&
                       sender.deployment == receiver.deployment && sender.attempt == attempt &&
                       is_in_state(move, MoveState::kCopying) &&
                       sender.shards[move->receiver].id == id_of(receiver);

@@ -51,8 +51,9 @@ template <class Part>
 Steps StreamPieces::put_all(StreamRange<Part> parts, CollectionEvent event) {
   for (const Part& part : parts) {
     append_put_step(part, change_);
-    if (is_full()) end_change(event);
-    if (is_full()) co_await std::suspend_always();
+    if (!is_full()) continue;
+    end_change(event);
+    co_await std::suspend_always();
   }
   end_change(event);
 }
@@ -75,7 +76,7 @@ Steps StreamPieces::write() {
   }
   if (const auto idempotence = stream_.idempotence()) append_put_step(*idempotence, change_);
   co_await put_all(stream_.tokens());
-  co_await take_stand_ins();
+  co_await delete_stand_ins();
   set_head(stream_.head());
   if (entry_->expiry_ms() != 0)
     encode_effect(
@@ -99,8 +100,9 @@ Steps StreamPieces::write_entries() {
       ++entry;
     }
     ++head.entries_added;
-    if (is_full()) set_head(head);  // a dump may be made between two pieces
-    if (is_full()) co_await std::suspend_always();
+    if (!is_full()) continue;
+    set_head(head);  // a dump may be made between two pieces
+    co_await std::suspend_always();
   }
   // Redis 8 cuts a group's count of read entries to this number.
   head.entries_added = std::max(head.entries_added, stream_.head().entries_added);
@@ -112,13 +114,14 @@ Steps StreamPieces::write_entries() {
 }
 
 // Those at the front go by a trim, which leaves Redis's highest deleted ID as it is.
-Steps StreamPieces::take_stand_ins() {
+Steps StreamPieces::delete_stand_ins() {
   const StreamId first = stream_.length() == 0 ? kMaxStreamId : stream_.entries().front().id;
   for (const StreamId id : gone_) {
     append_take_range_step(stream_name::entry(id <= first ? StreamId() : id),
                            stream_name::entry(id), change_);
-    if (is_full()) end_change(CollectionEvent::kStreamDelete);
-    if (is_full()) co_await std::suspend_always();
+    if (!is_full()) continue;
+    end_change(CollectionEvent::kStreamDelete);
+    co_await std::suspend_always();
   }
   end_change(CollectionEvent::kStreamDelete);
   // XSETID refuses a last ID below the highest deleted one that the server has before it.

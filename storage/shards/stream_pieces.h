@@ -29,7 +29,7 @@ class StreamPieces {
   base::Steps write_entries();
   template <class Part>
   base::Steps put_all(StreamRange<Part> parts, CollectionEvent event = CollectionEvent::kNone);
-  base::Steps take_stand_ins();
+  base::Steps delete_stand_ins();
   void set_head(const StreamHead& head);
   // Makes an effect of change_.
   void end_change(CollectionEvent event);

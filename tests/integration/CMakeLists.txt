@@ -105,7 +105,7 @@ foreach(test IN ITEMS ${operating_tests}
                       lost_records.Members lost_records.WholeCluster
                       live_reading.Healthy live_reading.Damaged
                       shards.MovingIn shards.MovingSlots shards.Reshaping shards.Operating
-                      archive.Directory archive.Remote archive_s3.S3
+                      shards.Control archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       memory_limit.CatchUp memory_limit.Changes
                       dump.Standalone dump.Members dump.LargeCollections dump.LongElements

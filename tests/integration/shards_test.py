@@ -2,8 +2,10 @@
 
 import contextlib
 import os
+import re
 import shutil
 import subprocess
+import time
 import unittest
 
 from migration_fixture import (
@@ -157,18 +159,48 @@ class Reshaping(ShardsTest):
         lsn = int(node.info("quorum")["commit_lsn"])
         wait_for(lambda: int(node.info("archive")["archive_lsn"]) >= lsn, "all is archived")
 
-    def check_restore(self, shards, sources, expected):
-        for shard, source in zip(shards, sources, strict=True):
-            (node,) = shard.nodes
-            node.stop()
-            shutil.rmtree(self.directory / node.name)
-            restore = ["restore", "--from", source, "--to", self.directory / node.name]
-            subprocess.run([os.environ["KVORUM_WAL"], *restore], check=True, capture_output=True)
+    def restore(self, shard, source, *flags):
+        (node,) = shard.nodes
+        node.kill()
+        shutil.rmtree(self.directory / node.name)
+        restore = ["restore", "--from", source, "--to", self.directory / node.name, *flags]
+        subprocess.run([os.environ["KVORUM_WAL"], *restore], check=True, capture_output=True)
+
+    def check_start(self, shards, expected):
         for shard in shards:
             shard.start()
             shard.leader()
         self.create(*shards)
         self.assertEqual([keys_at(shard.leader()) for shard in shards], expected)
+
+    def check_restore(self, shards, sources, expected):
+        for shard, source in zip(shards, sources, strict=True):
+            self.restore(shard, source)
+        self.check_start(shards, expected)
+
+    def test_archives_that_end_on_both_sides_of_a_move_say_which_moment_to_restore(self):
+        archives = [str(self.directory / f"archive{number}") for number in range(2)]
+        shards = [self.candidate(1, "--archive", archive) for archive in archives]
+        self.create(*shards)
+        sender, receiver = nodes = [shard.leader() for shard in shards]
+        sender.ask("SET", "bar", "kept")
+        before = [keys_at(sender), {}]  # the receiver has never had a key
+        for node in nodes:
+            self.wait_until_archived(node)
+        next_second = int(time.time()) + 1  # moves are dated in seconds
+        wait_for(lambda: time.time() > next_second, "the second is over")
+        sender.ask("SHARD", "DRAIN", address(sender))
+        self.settle(nodes, [0, 16384])
+        for node in nodes:
+            self.wait_until_archived(node)
+            node.kill()
+        self.restore(shards[0], archives[0])
+        self.restore(shards[1], archives[1], "--until", f"{next_second}000")
+        with self.assertRaisesRegex(Refused, "slots 0-8191 moved from") as refusal:
+            self.check_start(shards, before)
+        advice = re.search(r"--until \d+", str(refusal.exception))[0]
+        self.restore(shards[0], archives[0], *advice.split())
+        self.check_start(shards, before)
 
     def test_a_cluster_in_use_grows_to_four_shrinks_to_two_and_is_restored(self):
         archives = [str(self.directory / f"archive{number}") for number in range(4)]
@@ -209,6 +241,67 @@ class Reshaping(ShardsTest):
             self.wait_until_archived(node)
         self.check_restore(shards[2:], archives[2:], held)
         self.check_restore(shards[2:], [backups[address(node)] for node in nodes[2:]], held)
+
+
+class Control(ShardsTest):
+    """kvorum-ctl, as the Helm chart runs it."""
+
+    LIBRARY = "#!lua name={0}\nredis.register_function('{0}', function() return 1 end)"
+
+    def ctl(self, command, shards, *flags, code=0):
+        lists = [
+            ",".join(f"{i}={address(node)}" for i, node in enumerate(shard.nodes, 1))
+            for shard in shards
+        ]
+        words = [os.environ["KVORUM_CTL"], command, "--timeout", "60", *flags, *lists]
+        done = subprocess.run(words, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return done.stdout
+
+    def check_slots(self, shards, *counts):
+        infos = [shard.leader().info("shards") for shard in shards]
+        self.assertEqual(sorted(int(each["shard_slots"]) for each in infos), list(counts))
+        self.assertEqual({int(each["shard_count"]) for each in infos}, {len(shards)})
+
+    def test_shards_follow_the_lists_and_one_that_keeps_keys_stays(self):
+        first, _, third = shards = [self.candidate(size) for size in (1, 3, 1)]
+        self.ctl("join", [first])
+        first.ask("EVAL", "for i = 1, 50 do redis.call('SET', i, i) end", 0)
+        first.ask("FUNCTION", "LOAD", self.LIBRARY.format("common"))
+        for _ in range(2):  # then the removed shard returns
+            for command in ("join", "rebalance") * 2:
+                self.ctl(command, shards)
+            self.ctl("check", [third])
+            third.ask("FUNCTION", "LOAD", self.LIBRARY.format("own"))
+            self.ctl("shrink", shards[:2], "--if-exists", self.directory / "missing")
+            self.assertRegex(self.ctl("shrink", shards[:2], code=1), "keep all shards.*'own'")
+            self.check_slots(shards, 5461, 5461, 5462)
+            third.ask("FUNCTION", "DELETE", "own")
+            self.assertIn("SHARD REMOVE", self.ctl("shrink", shards[:2]))
+            self.assertNotIn("SHARD", self.ctl("shrink", shards[:2]))
+            self.check_slots(shards[:2], 8192, 8192)
+            self.assertEqual(sum(shard.leader().ask("DBSIZE") for shard in shards[:2]), 50)
+
+    def test_a_growth_that_is_stuck_is_taken_back(self):
+        first, paused, dead = shards = [self.candidate() for _ in range(3)]
+        self.ctl("join", shards)
+        first.ask("EVAL", "for i = 1, 50 do redis.call('SET', i, i) end", 0)
+        for shard in (paused, dead):
+            shard.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        first.ask("SHARD", "REBALANCE")
+        dead.nodes[0].kill()
+        self.ctl("shrink", [first])
+        self.check_slots([first], 16384)
+        self.assertEqual(first.ask("DBSIZE"), 50)
+
+    def test_detached_shards_join_again(self):
+        shards = [self.candidate() for _ in range(2)]
+        self.create(*shards)
+        for shard in shards:
+            shard.ask("SHARD", "DETACH")
+        self.assertIn("SHARD CREATE", self.ctl("join", shards))
+        self.ctl("shrink", shards[1:])
+        self.check_slots(shards[1:], 16384)
 
 
 class Operating(ShardsTest):

@@ -1,12 +1,11 @@
 // SHARD CREATE, ADD and DETACH: they change the map, at the leader.
-#include <memory>
 #include <utility>
 
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
-#include "server/engine/replies/waiting_sessions.h"
 #include "server/shards/commands/handlers.h"
+#include "server/shards/commands/outcome_reply.h"
 #include "server/shards/core/shards.h"
 
 namespace kvorum::server {
@@ -57,15 +56,8 @@ void enrol(CommandContext& context, EnrolmentRequest request) {
   }
   if (shards.leader()->enrols())
     return context.reply.error("TRYAGAIN Another SHARD CREATE or SHARD ADD is running");
-  auto blocked = std::make_unique<Blocked>();
-  blocked->unblockable = false;
-  blocked->try_finish = [result = request.result](Session& session) {
-    const std::optional<std::string>& error = *result;
-    if (error.has_value()) error->empty() ? session.writer().ok() : session.writer().error(*error);
-    return error.has_value();
-  };
+  reply_when_ended(context, request.outcome, /*has_rows=*/false);
   shards.leader()->enrol(std::move(request));
-  context.node.waits().block(context.session, std::move(blocked));
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ void shard_create_command(CommandContext& context);
 void shard_detach_command(CommandContext& context);
 void shard_link_command(CommandContext& context);
 
-// joint_commands.cc
+// deployment_commands.cc
 void shard_backup_command(CommandContext& context);
 void shard_drain_command(CommandContext& context);
 void shard_rebalance_command(CommandContext& context);

@@ -97,8 +97,9 @@ Move senders_move(const storage::Arrival& arrival, const ShardMap& map, ShardLea
 void cluster_migrateslots_command(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return;
   Shards& shards = shards_of(context.node);
-  if (shards.state().map() == nullptr || !shards.state().map()->linked())
-    return context.reply.error("ERR this cluster is not linked with other shards: see SHARD ADD");
+  if (shards.state().map() == nullptr || !shards.state().map()->serves_with_others())
+    return context.reply.error(
+        "ERR this cluster does not serve among several shards: see SHARD CREATE and SHARD ADD");
   const std::vector<ShownShard> shown = shown_shards(context);
   if (shown.empty()) return;
   ShardMap map = *shards.state().map();
@@ -122,10 +123,10 @@ void cluster_cancelslotmigrations_command(CommandContext& context) {
   if (!emulates_redis_cluster(context)) return;
   Shards& shards = shards_of(context.node);
   ShardMap map = shards.state().map() != nullptr ? *shards.state().map() : ShardMap();
-  if (!map.linked() || map.current_move() == nullptr)
+  if (!map.serves_with_others() || map.current_move() == nullptr)
     return context.reply.error("ERR No migrations ongoing");
   if (cancel_moves(shards.now_s(), map) == 0)
-    return context.reply.error("ERR the slots are released, and belong to the receiver already");
+    return context.reply.error("ERR too late to cancel: the slots are released to the receiver");
   shards.state().store(map);
   context.reply.ok();
 }

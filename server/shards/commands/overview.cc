@@ -16,7 +16,8 @@ using storage::MoveState;
 
 std::string_view shard_state_word(const storage::ShardMap& map) {
   constexpr std::array kWords = {"serving", "detached", "restored", "superseded", "lost"};
-  if (map.linked() && map.shards[map.self].removed() && kept_slots(map).none()) return "removed";
+  if (map.serves_with_others() && map.shards[map.self].removed() && kept_slots(map).none())
+    return "removed";
   return kWords.at(static_cast<size_t>(map.stage));
 }
 
@@ -27,8 +28,8 @@ bool is_recent_failure(const storage::Move& move, const storage::ShardMap& map, 
 }
 
 // `map` and `figures` are that shard's own.
-void add_what_it_tells(Shards& shards, const storage::ShardMap& map,
-                       const shard_link::Figures& figures, ShardOverview& out) {
+void add_figures_and_moves(Shards& shards, const storage::ShardMap& map,
+                           const shard_link::Figures& figures, ShardOverview& out) {
   out.keys = static_cast<int64_t>(figures.keys);
   out.memory_bytes = static_cast<int64_t>(figures.memory_bytes);
   for (const storage::Move& move : map.moves) {
@@ -59,8 +60,8 @@ ShardOverview own_overview(Node& node) {
                     .error = std::string(shards.state().key_refusal())};
   if (cluster.leads()) out.voters_up = static_cast<int64_t>(cluster.replica().reachable_voters());
   const OutgoingCopy* const outgoing = cluster.leads() ? shards.leader()->outgoing() : nullptr;
-  add_what_it_tells(shards, *shards.state().map(),
-                    shard_figures_of(node.keys().changes(), outgoing), out);
+  add_figures_and_moves(shards, *shards.state().map(),
+                        shard_figures_of(node.keys().changes(), outgoing), out);
   return out;
 }
 
@@ -70,7 +71,7 @@ ShardOverview other_overview(Shards& shards, const storage::Shard& shard) {
                     .leader = shard.leader_address(),
                     .voters = std::ranges::count_if(shard.members, &storage::ShardMember::voter),
                     .link = "down"};
-  if (!map.linked()) {
+  if (!map.serves_with_others()) {
     out.error = base::concat("the asked shard is ", shard_state_word(map));
   } else if (shards.leader() == nullptr) {
     out.link = "unknown";
@@ -78,10 +79,12 @@ ShardOverview other_overview(Shards& shards, const storage::Shard& shard) {
                  shards.leader()->links().to_shard(shard.id, map.deployment)) {
     out.link = "up";
     if (shard.removed())
-      out.error = "it has got slots during its removal: send SHARD DRAIN or SHARD ADD";
+      out.error =
+          "it received slots while being removed: SHARD DRAIN empties it, SHARD ADD keeps it";
     out.voters_up = std::ranges::count_if(
         shard.members, [](const storage::ShardMember& each) { return each.voter && each.up; });
-    if (const auto& theirs = to->status.map) add_what_it_tells(shards, *theirs, to->figures, out);
+    if (const auto& theirs = to->status.map)
+      add_figures_and_moves(shards, *theirs, to->figures, out);
   } else {
     out.error = shards.leader()->why_no_link(shard);
   }

@@ -19,7 +19,7 @@ namespace kvorum::server {
 
 class Node;
 
-// One that is unfinished, or has failed within the last hour and was not made up for.
+// An unfinished move, or one that failed in the last hour and whose slots are still at the sender.
 struct MoveOverview {
   std::string to;  // the address of the receiver's leader
   storage::SlotSet slots;
@@ -48,7 +48,7 @@ struct DeploymentOverview {
   size_t slots_in_transit = 0;                // released by it, or ready to be its own
   std::optional<uint64_t> copied_bytes = {};  // confirmed, of the copy that it sends
   size_t self = 0;                            // index in `shards`
-  std::vector<ShardOverview> shards = {};     // without removed ones
+  std::vector<ShardOverview> shards = {};     // without those that are gone
 };
 
 [[nodiscard]] std::string_view move_state_word(storage::MoveState state);

@@ -24,7 +24,6 @@ ShownNode show_own_member(CommandContext& context, const replication::Member& me
                      static_cast<uint16_t>(main_port(node.options().values()))};
   }
   shown.myself = member.id == cluster.identity().node;
-  shown.voter = member.voter;
   // Without a leader this node calls itself the master: clients give up on slots that have none,
   // and this node can hold their commands until there is a new leader.
   const bool has_leader = cluster.membership().find(cluster.leader()) != nullptr;
@@ -47,8 +46,7 @@ ShownShard show_other_shard(const storage::Shard& shard) {
     shown.nodes.push_back({.name = member_name(shown.name, member.id),
                            .address = address_of(member.address),
                            .master = master,
-                           .reachable = master || member.up,
-                           .voter = member.voter});
+                           .reachable = master || member.up});
   }
   return shown;
 }

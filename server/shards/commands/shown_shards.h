@@ -1,4 +1,4 @@
-// The deployment as CLUSTER and SHARD LIST show it. A cluster without a map appears as one shard
+// The deployment as the CLUSTER commands show it. A cluster without a map appears as one shard
 // that owns all slots. Belongs to the loop.
 #pragma once
 
@@ -15,7 +15,7 @@ namespace kvorum::server {
 struct ShownNode {
   std::string name;
   HostAndPort address;
-  bool master = false, myself = false, reachable = false, voter = false;
+  bool master = false, myself = false, reachable = false;
   storage::Lsn offset{0};  // 0: not known here
 };
 

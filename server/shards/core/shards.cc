@@ -21,7 +21,7 @@ bool is_flush(const Command& command) {
   return command.name == "flushall" || command.name == "flushdb";
 }
 
-// A flush must neither delete the keys that the sender relies on, nor leave them.
+// A flush waits too: it must not delete arriving keys, and skipping them would let them survive it.
 bool meets_arrival(const storage::ShardMap& map, const Session& session, const Command& command,
                    std::optional<size_t> slot) {
   if (!map.arrival.has_value()) return false;
@@ -65,7 +65,10 @@ LeaderConnections::Events Shards::connection_events() {
 }
 
 ShardLeader* Shards::leader() {
-  if (leader_ != nullptr && !leader_->is_current()) leader_ = nullptr;
+  if (leader_ != nullptr && !leader_->is_current()) {
+    if (leader_->incoming() != nullptr) leader_->incoming()->leadership_ends();
+    leader_ = nullptr;
+  }
   if (leader_ == nullptr && context_.cluster.leads())
     leader_ = std::make_unique<ShardLeader>(context_, state_, *connections_, counters_);
   return leader_.get();
@@ -94,7 +97,7 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
     refusal = std::move(call.refusal);
   } else if (meets_arrival(*state_.map(), session, command, call.slot)) {
     refusal = {RefusalKind::kTryAgain,
-               "Slots are moving to this shard, and their owner has not decided yet"};
+               "Slots are moving to this shard, and the sender has not handed them over yet"};
   } else if (!call.slot.has_value() || state_.owns(*call.slot)) {
     return false;
   } else if (session.inside.script) {
@@ -145,7 +148,7 @@ bool Shards::tick() {
   const bool more = leader_->tick();
   tell_clients();
   connections_->tick(name_, /*leads=*/true, leader_->addresses_to_dial());
-  flushes_ = true;
+  has_unsent_messages_ = true;
   return more;
 }
 
@@ -160,7 +163,7 @@ void Shards::tell_clients() {
 }
 
 void Shards::report_alarms() {
-  const bool no_secret = state_.map() != nullptr && state_.map()->linked() &&
+  const bool no_secret = state_.map() != nullptr && state_.map()->serves_with_others() &&
                          context_.task.options.shard_secret.empty();
   if (!std::exchange(reported_no_secret_, no_secret) && no_secret) {
     context_.task.host.log(
@@ -180,12 +183,12 @@ void Shards::end_turn() {
   const bool leads = leader_ != nullptr && leader() != nullptr;
   if (leads && leader_->is_urgent()) {
     leader_->advance();
-    flushes_ = true;
+    has_unsent_messages_ = true;
   }
   tell_clients();
-  if (!leads || (!leader_->relay().end_turn() && !flushes_)) return;
+  if (!leads || (!leader_->relay().end_turn() && !has_unsent_messages_)) return;
   connections_->end_turn();
-  flushes_ = std::ranges::any_of(leader_->links().all(), [](const ShardLink& each) {
+  has_unsent_messages_ = std::ranges::any_of(leader_->links().all(), [](const ShardLink& each) {
     return each.channel->queued_bytes() > 0;
   });
 }

@@ -19,7 +19,7 @@ class Shards final : public ShardInterface {
   LeaderConnections& connections() { return *connections_; }
   // Null unless this node leads.
   ShardLeader* leader();
-  // For a shard of the map. On a full disk the map cannot follow that shard's changes.
+  // `stored`, or its link's newer description if a full disk keeps the map from being updated.
   [[nodiscard]] const storage::Shard& newest(const storage::Shard& stored) const;
 
   bool is_misplaced(const Session& session, const Command& command, resp::Arguments arguments,
@@ -47,8 +47,8 @@ class Shards final : public ShardInterface {
   ShardCounters counters_;
   const std::unique_ptr<LeaderConnections> connections_;
   std::unique_ptr<ShardLeader> leader_;
-  std::string name_;      // on links; empty until the cluster has started
-  bool flushes_ = false;  // a link may have messages to send
+  std::string name_;  // on links; empty until the cluster has started
+  bool has_unsent_messages_ = false;
   bool reported_stop_ = false, reported_no_secret_ = false;
   uint64_t told_changes_ = 0;  // ShardState::changes() at the last tell_clients()
 };

@@ -99,7 +99,7 @@ void MapKeeper::merge_status(const shard_link::Status& theirs) {
   const ShardMap* const own = state_.map();
   if (own == nullptr) {
     // Others redirect clients here. With keys of an early backup or an import, it would serve them.
-    if (theirs.map->linked() && has_address_of_shard(*theirs.map) &&
+    if (theirs.map->serves_with_others() && has_address_of_shard(*theirs.map) &&
         context_.cluster.version() >= storage::kShardsVersion && !context_.task.regions().active) {
       log_map({.deployment = random_id(context_.task.host),
                .stage = ShardStage::kLost,

@@ -40,8 +40,8 @@ struct Figures {
 struct Offer {
   uint64_t number = 0;
   bool only_check = false;
-  storage::RandomId
-      replaces{};  // the receiver's deployment; if it has another one, it does not answer
+  // The receiver's deployment. If it has another one, it does not answer.
+  storage::RandomId replaces{};
   storage::ShardMap map;
 };
 

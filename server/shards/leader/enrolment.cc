@@ -25,9 +25,8 @@ Enrolment::Enrolment(Parts parts, EnrolmentRequest request)
 }
 
 Enrolment::~Enrolment() {
-  if (ended()) return;
-  *request_.result = has_begun_ ? base::concat("TIMEOUT The leader has changed", kRepeatToFinish)
-                                : "TRYAGAIN The leader has changed. Ask again.";
+  request_.outcome->end(has_begun_ ? base::concat("TIMEOUT The leader has changed", kRepeatToFinish)
+                                   : "TRYAGAIN The leader has changed. Ask again.");
 }
 
 void Enrolment::tick() {
@@ -35,11 +34,11 @@ void Enrolment::tick() {
   if (!ended() && parts_.keeper.may_change() && find_clusters() && request_statuses() &&
       (request_.adds ? plan_addition() : plan_creation()) && validate_plan() &&
       list_added_shard() && install_plan()) {
-    request_.result->emplace();
+    request_.outcome->end();
   }
   if (ended() || parts_.task.clock.patience_us() < deadline_us_) return;
-  *request_.result = has_begun_ ? base::concat("TIMEOUT ", why_it_waits(), kRepeatToFinish)
-                                : base::concat("ERR ", why_it_waits());
+  request_.outcome->end(has_begun_ ? base::concat("TIMEOUT ", why_it_waits(), kRepeatToFinish)
+                                   : base::concat("ERR ", why_it_waits()));
 }
 
 void Enrolment::note_progress() {
@@ -47,7 +46,7 @@ void Enrolment::note_progress() {
 }
 
 bool Enrolment::fail(std::string_view reason) {
-  if (!ended()) *request_.result = base::concat("ERR ", reason, has_begun_ ? kRepeatToFinish : "");
+  request_.outcome->end(base::concat("ERR ", reason, has_begun_ ? kRepeatToFinish : ""));
   return false;
 }
 
@@ -157,7 +156,7 @@ bool Enrolment::plan_addition() {
   const ListedCluster& added = request_.listed.front();
   const storage::ShardMap* const own = parts_.state.map();
   if (own == nullptr || own->stage != storage::ShardStage::kServing)
-    return fail("this cluster is not a shard of a deployment: see SHARD CREATE");
+    return fail("this cluster is detached, stopped or not a shard: see SHARD CREATE");
   if (is_own_address(added.address)) return fail(base::concat(added.address, " is this cluster"));
   if (const std::string why = parts_.state.obstacle(/*of_several=*/true); !why.empty()) {
     return fail(base::concat("this cluster cannot be one of several shards: ", why));

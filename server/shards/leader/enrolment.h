@@ -13,6 +13,7 @@
 
 #include "server/shards/exchange/map_keeper.h"
 #include "server/shards/exchange/shard_links.h"
+#include "server/shards/leader/shard_outcome.h"
 #include "storage/shards/shard_plan.h"
 
 namespace kvorum::server {
@@ -20,9 +21,7 @@ namespace kvorum::server {
 struct EnrolmentRequest {
   bool adds = false;                                // false: SHARD CREATE
   std::vector<storage::ListedCluster> listed = {};  // addresses and slots; never empty
-  // Set when it has ended: the error, or empty for OK.
-  std::shared_ptr<std::optional<std::string>> result =
-      std::make_shared<std::optional<std::string>>();
+  std::shared_ptr<ShardOutcome> outcome = std::make_shared<ShardOutcome>();
 };
 
 // In place of an address.
@@ -44,7 +43,7 @@ class Enrolment {
   ~Enrolment();
 
   void tick();
-  [[nodiscard]] bool ended() const { return request_.result->has_value(); }
+  [[nodiscard]] bool ended() const { return request_.outcome->ended; }
   void add_addresses_to_dial(std::vector<std::string>& addresses) const;
   // See LeaderConnections::Events::answered.
   void node_answered(const std::string& address, const storage::ShardId& id,

@@ -1,5 +1,6 @@
 #include "server/shards/leader/message_relay.h"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <utility>
@@ -23,9 +24,10 @@ size_t queued_size(const shard_link::Published& message) {
 void MessageRelay::pass_on(std::string_view channel, std::string_view text, MessageId id,
                            storage::Lsn gate) {
   const storage::ShardMap* const map = state_.map();
-  if (map == nullptr || !map->linked() || PubSub::is_shard_channel(channel)) return;
+  if (map == nullptr || !map->serves_with_others() || PubSub::is_shard_channel(channel)) return;
   if (outgoing_bytes_ + channel.size() + text.size() > kQueueBytes) {
-    dropped_ += map->shards.size() - 1;
+    const auto is_present = [map](const storage::Shard& each) { return !map->is_gone(each); };
+    dropped_ += static_cast<uint64_t>(std::ranges::count_if(map->shards, is_present)) - 1;
     return;
   }
   // A publisher's number is unique only within its cluster.
@@ -38,7 +40,8 @@ void MessageRelay::pass_on(std::string_view channel, std::string_view text, Mess
 
 void MessageRelay::receive(const ShardLink& from, shard_link::Published message) {
   const storage::ShardMap* const map = state_.map();
-  if (map == nullptr || !map->linked() || !from.status.serves_in(map->deployment)) return;
+  if (map == nullptr || !map->serves_with_others() || !from.status.serves_in(map->deployment))
+    return;
   if (incoming_bytes_ > kQueueBytes) {
     ++dropped_;
     return;

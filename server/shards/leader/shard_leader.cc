@@ -55,18 +55,18 @@ void ShardLeader::enrol(EnrolmentRequest request) {
       Enrolment::Parts{context_.task, state_, keeper_, links_, connections_}, std::move(request));
 }
 
-void ShardLeader::start(JointRequest request) {
+void ShardLeader::start_command(DeploymentRequest request) {
   const auto order_here = [this](const shard_link::Order& order) {
-    desk_.take(order, [this](const shard_link::Answer& answer) {
+    orders_.take(order, [this](const shard_link::Answer& answer) {
       pass_answer(*keeper_.status(), answer);
     });
   };
-  joint_commands_.emplace_back(move_parts_, order_here, std::move(request));
+  deployment_commands_.emplace_back(parts_, order_here, std::move(request));
 }
 
 void ShardLeader::pass_answer(const shard_link::Status& from, const shard_link::Answer& answer) {
   if (enrols()) enrolment_->receive(from.sender.id, answer);
-  for (JointCommand& each : joint_commands_) each.receive(from, answer);
+  for (DeploymentCommand& each : deployment_commands_) each.receive(from, answer);
 }
 
 bool ShardLeader::is_urgent() const {
@@ -103,8 +103,8 @@ void ShardLeader::announce() {
 bool ShardLeader::tick() {
   const bool sweeps = sweeper_.tick(incoming() != nullptr ? &incoming()->arrival() : nullptr);
   advance();
-  desk_.tick();
-  joint_commands_.remove_if([](JointCommand& each) { return !each.tick(); });
+  orders_.tick();
+  deployment_commands_.remove_if([](DeploymentCommand& each) { return !each.tick(); });
   const bool enrolled = enrols();
   if (enrolled) enrolment_->tick();
   if (enrolled && enrolment_->ended()) enrolment_ = nullptr;
@@ -139,7 +139,8 @@ void ShardLeader::tell_status() {
 
 void ShardLeader::choose_addresses() {
   addresses_.clear();
-  if (const storage::ShardMap* const map = state_.map(); map != nullptr && map->linked()) {
+  if (const storage::ShardMap* const map = state_.map();
+      map != nullptr && map->serves_with_others()) {
     for (const storage::Shard& shard : map->shards) {
       if (&shard == &map->shards[map->self] || map->is_gone(shard)) continue;
       for (const storage::ShardMember& member : shard.members) addresses_.push_back(member.address);
@@ -167,10 +168,9 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
   } else if (const auto* const answer = std::get_if<shard_link::Answer>(&*message)) {
     if (from->known()) pass_answer(from->status, *answer);
   } else if (auto* const order = std::get_if<shard_link::Order>(&*message)) {
-    desk_.take(std::move(*order), [this, to = from->channel](const shard_link::Answer& result) {
-      // What it has learned of other shards is no news, and may not have been sent.
+    orders_.take(std::move(*order), [this, to = from->channel](const shard_link::Answer& result) {
+      // The asker needs the whole current map, and not every change causes a status.
       to->send(encode(*keeper_.status()));
-
       to->send(encode(result));
     });
   } else if (auto* const published = std::get_if<shard_link::Published>(&*message)) {

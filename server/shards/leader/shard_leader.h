@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "server/engine/log/log_fence.h"
+#include "server/shards/leader/deployment_command.h"
 #include "server/shards/leader/enrolment.h"
-#include "server/shards/leader/joint_command.h"
 #include "server/shards/leader/message_relay.h"
 #include "server/shards/moves/key_sweeper.h"
 #include "server/shards/moves/move_receiver.h"
@@ -51,7 +51,7 @@ class ShardLeader {
   void enrol(EnrolmentRequest request);
   [[nodiscard]] bool enrols() const { return enrolment_ != nullptr; }
   // REQUIRES: this cluster has a map.
-  void start(JointRequest request);
+  void start_command(DeploymentRequest request);
   // For an operator. REQUIRES: there is no link to this shard of the map.
   [[nodiscard]] std::string why_no_link(const storage::Shard& shard) const;
 
@@ -77,12 +77,12 @@ class ShardLeader {
   MapKeeper keeper_;
   ShardLinks links_;
   MessageRelay relay_;
-  const MoveParts move_parts_{context_, state_, keeper_, links_};
-  MoveSender sender_{move_parts_};
-  MoveReceiver receiver_{move_parts_};
-  KeySweeper sweeper_{move_parts_};
-  OrderDesk desk_{move_parts_};
-  std::list<JointCommand> joint_commands_;
+  const LeaderParts parts_{context_, state_, keeper_, links_};
+  MoveSender sender_{parts_};
+  MoveReceiver receiver_{parts_};
+  KeySweeper sweeper_{parts_};
+  OrderExecutor orders_{parts_};
+  std::list<DeploymentCommand> deployment_commands_;
   bool has_heard_ = false;  // a status or a request, since the last advance()
   std::unique_ptr<Enrolment> enrolment_;
   std::vector<std::string> addresses_;

@@ -24,7 +24,7 @@ bool leaves_room(uint64_t bytes, uint64_t limit) {
 
 }  // namespace
 
-IncomingCopy::IncomingCopy(MoveParts parts, std::shared_ptr<LinkChannel> channel,
+IncomingCopy::IncomingCopy(LeaderParts parts, std::shared_ptr<LinkChannel> channel,
                            const storage::Arrival& arrival)
     : parts_(parts), channel_(std::move(channel)), arrival_(arrival) {
   channel_->send(encode(shard_link::MoveProgress{arrival_.attempt, 0}));
@@ -48,7 +48,7 @@ void IncomingCopy::receive(const LinkChannel& from, shard_link::Message message)
 bool IncomingCopy::step() {
   if (!is_still_offered()) return false;
   if (flush_.flushed()) failure_ = {"the receiver was flushed"};
-  if (task_.log.disk().full()) failure_ = {"the receiver's disk is full"};
+  if (task_.log.disk().full()) failure_ = {kReceiversDiskIsFull};
   if (has_work() && task_.budget.claim_turn(worked_in_turn_)) log_parts();
   if (!failure_.has_value() && senders_keys_.has_value() && waiting_.empty() &&
       parts_.keeper.may_change()) {
@@ -69,9 +69,14 @@ bool IncomingCopy::step() {
   return true;
 }
 
+void IncomingCopy::leadership_ends() const {
+  if (task_.log.disk().full())
+    channel_->send(encode(shard_link::MoveRefusal{arrival_.attempt, {kReceiversDiskIsFull}}));
+}
+
 bool IncomingCopy::is_still_offered() const {
   const ShardLink* const from = parts_.links.find_current(*channel_);
-  const storage::ShardMap* const map = parts_.linked_map();
+  const storage::ShardMap* const map = parts_.serving_map();
   if (from == nullptr || map == nullptr) return false;
   const std::optional<storage::ShardMap>& theirs = from->status.map;
   return theirs.has_value() && offered_slots(*theirs, arrival_.attempt, *map) == arrival_.slots;

@@ -10,15 +10,17 @@
 #include <string>
 #include <string_view>
 
-#include "server/shards/moves/move_parts.h"
+#include "server/shards/moves/leader_parts.h"
 #include "storage/shards/slot_copy.h"
 
 namespace kvorum::server {
 
+inline constexpr char kReceiversDiskIsFull[] = "the receiver's disk is full";
+
 class IncomingCopy {
  public:
   // REQUIRES: the map hides keys, and there is none in the slots.
-  IncomingCopy(MoveParts parts, std::shared_ptr<LinkChannel> channel,
+  IncomingCopy(LeaderParts parts, std::shared_ptr<LinkChannel> channel,
                const storage::Arrival& arrival);
 
   // False: it has ended.
@@ -26,6 +28,9 @@ class IncomingCopy {
   // The next step has work that needs no further message.
   [[nodiscard]] bool has_work() const;
   void receive(const LinkChannel& from, shard_link::Message message);
+  // Call it before the link is closed. A full disk ends the leadership before the next step, and
+  // the sender would know only of a lost link.
+  void leadership_ends() const;
   [[nodiscard]] const storage::Arrival& arrival() const { return arrival_; }
 
  private:
@@ -41,7 +46,7 @@ class IncomingCopy {
   [[nodiscard]] bool apply_request_id(storage::Effect effect);
   void confirm();
 
-  const MoveParts parts_;
+  const LeaderParts parts_;
   TaskContext& task_ = parts_.context.task;
   const std::shared_ptr<LinkChannel> channel_;
   const storage::Arrival arrival_;

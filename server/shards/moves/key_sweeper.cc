@@ -8,7 +8,7 @@ bool KeySweeper::tick(const storage::Arrival* incoming) {
   // Clients' writes queue behind these records, and a commit frees all their entries at once.
   constexpr uint64_t kBacklogBytes = 4 << 20;
   TaskContext& task = parts_.context.task;
-  const storage::ShardMap* const map = parts_.linked_map();
+  const storage::ShardMap* const map = parts_.serving_map();
   if (map == nullptr || !map->hides_keys || !parts_.keeper.may_change() || !task.may_write({}))
     return false;
   const storage::SlotSet kept =

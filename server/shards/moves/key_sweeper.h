@@ -3,19 +3,19 @@
 
 #include <cstdint>
 
-#include "server/shards/moves/move_parts.h"
+#include "server/shards/moves/leader_parts.h"
 
 namespace kvorum::server {
 
 class KeySweeper {
  public:
-  explicit KeySweeper(MoveParts parts) : parts_(parts) {}
+  explicit KeySweeper(LeaderParts parts) : parts_(parts) {}
 
   // `incoming`: the copy that is under way, or null. True: it has more to do at once.
   bool tick(const storage::Arrival* incoming);
 
  private:
-  const MoveParts parts_;
+  const LeaderParts parts_;
   uint64_t cursor_ = 0;  // goes round the table
 };
 

@@ -9,9 +9,9 @@ namespace kvorum::server {
 
 namespace {
 
-// A sender that waited for the end of these would hold up its other moves.
+// The move is refused for these, because a long wait would block the sender's other moves.
 std::string lasting_obstacle(const ShardContext& context, const storage::ShardMap& map) {
-  if (context.task.log.disk().full()) return "the receiver's disk is full";
+  if (context.task.log.disk().full()) return kReceiversDiskIsFull;
   if (!map.arrival.has_value() || context.status.awaits_slots) return {};
   return base::concat("the receiver waits for ", map.shards[map.arrival->sender].leader_address(),
                       " to end another move");
@@ -37,7 +37,7 @@ void MoveReceiver::step() {
 
 bool MoveReceiver::answer(const ShardLink& from, uint64_t attempt) {
   const TaskContext& task = parts_.context.task;
-  const storage::ShardMap* const map = parts_.linked_map();
+  const storage::ShardMap* const map = parts_.serving_map();
   if (map == nullptr || !from.status.map.has_value()) return true;
   const storage::SlotSet slots = offered_slots(*from.status.map, attempt, *map);
   if (slots.none()) return true;  // the sender has given up

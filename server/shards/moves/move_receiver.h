@@ -10,7 +10,7 @@ namespace kvorum::server {
 
 class MoveReceiver {
  public:
-  explicit MoveReceiver(MoveParts parts) : parts_(parts) {}
+  explicit MoveReceiver(LeaderParts parts) : parts_(parts) {}
 
   void step();
   void receive(ShardLink& from, const shard_link::MoveBegin& begin) const;
@@ -21,7 +21,7 @@ class MoveReceiver {
   // False: the sender has to wait.
   bool answer(const ShardLink& from, uint64_t attempt);
 
-  const MoveParts parts_;
+  const LeaderParts parts_;
   std::unique_ptr<IncomingCopy> copy_;
 };
 

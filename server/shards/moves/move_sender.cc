@@ -21,7 +21,7 @@ std::string name_current_move(const ShardMap& map) {
 }  // namespace
 
 void MoveSender::step() {
-  const ShardMap* const map = parts_.linked_map();
+  const ShardMap* const map = parts_.serving_map();
   const storage::Move* const move = map != nullptr ? map->current_move() : nullptr;
   const bool copies = move != nullptr && move->state == MoveState::kCopying;
   if (!copies) copy_ = nullptr;  // it was cancelled
@@ -33,7 +33,7 @@ void MoveSender::step() {
   if (!parts_.keeper.may_change()) return;
   if (copy_ == nullptr) {
     // Even if the receiver is ready: clients may have written since the other leader's pause.
-    log_failure(
+    end_failed_attempt(
         failure_.value_or(MoveFailure{"the sender's leader has changed, or its disk was full"}));
   } else if (const ShardMap* const receiver = copy_->ready_receiver()) {
     release(*receiver);
@@ -41,9 +41,9 @@ void MoveSender::step() {
 }
 
 void MoveSender::begin(const ShardMap& map, const storage::Move& move) {
-  constexpr int64_t kRestPerFailureUs = 250'000, kLongestRestUs = 10'000'000;
+  constexpr int64_t kBackoffPerFailureUs = 250'000, kMaxBackoffUs = 10'000'000;
   const int64_t due_for_us = task_.clock.patience_us() - queued_since_us_ -
-                             std::min(move.failures * kRestPerFailureUs, kLongestRestUs);
+                             std::min(move.failures * kBackoffPerFailureUs, kMaxBackoffUs);
   if (due_for_us < 0 || !parts_.keeper.may_change()) return;
   if (const ShardLink* const to =
           parts_.links.to_shard(map.shards[move.receiver].id, map.deployment)) {
@@ -51,7 +51,7 @@ void MoveSender::begin(const ShardMap& map, const storage::Move& move) {
     parts_.keeper.change([this](ShardMap& next) { begin_attempt(parts_.context.now_s(), next); });
     copy_ = std::make_unique<OutgoingCopy>(parts_, to->channel);
   } else if (due_for_us > 1000 * task_.options.shard_timeout_ms) {
-    log_failure({"there is no link to the receiver: see SHARD LIST"});
+    end_failed_attempt({"there is no link to the receiver: see SHARD LIST"});
   }
 }
 
@@ -63,7 +63,7 @@ void MoveSender::release(const ShardMap& receiver) {
   copy_ = nullptr;
 }
 
-void MoveSender::log_failure(const MoveFailure& failure) {
+void MoveSender::end_failed_attempt(const MoveFailure& failure) {
   task_.host.log(LogLevel::kWarning,
                  base::concat("could not move ", name_current_move(*parts_.state.map()), ": ",
                               failure.reason));

@@ -12,7 +12,7 @@ namespace kvorum::server {
 
 class MoveSender {
  public:
-  explicit MoveSender(MoveParts parts) : parts_(parts) {}
+  explicit MoveSender(LeaderParts parts) : parts_(parts) {}
 
   void step();
   // Null unless an attempt is under way.
@@ -21,13 +21,13 @@ class MoveSender {
  private:
   void begin(const storage::ShardMap& map, const storage::Move& move);
   void release(const storage::ShardMap& receiver);
-  void log_failure(const storage::MoveFailure& failure);
+  void end_failed_attempt(const storage::MoveFailure& failure);
 
-  const MoveParts parts_;
+  const LeaderParts parts_;
   const TaskContext& task_ = parts_.context.task;
   std::unique_ptr<OutgoingCopy> copy_;
-  std::optional<storage::MoveFailure>
-      failure_;  // of the newest attempt, if this leader has made it
+  // Of the newest attempt, if this leader has made it.
+  std::optional<storage::MoveFailure> failure_;
   int64_t queued_since_us_ = task_.clock.patience_us();
 };
 

@@ -20,7 +20,7 @@ constexpr uint64_t kMaxMoveBacklogBytes = 64 << 20;
 
 }  // namespace
 
-OutgoingCopy::OutgoingCopy(MoveParts parts, std::shared_ptr<LinkChannel> channel)
+OutgoingCopy::OutgoingCopy(LeaderParts parts, std::shared_ptr<LinkChannel> channel)
     : parts_(parts),
       channel_(std::move(channel)),
       copy_(
@@ -145,7 +145,7 @@ void OutgoingCopy::receive(const LinkChannel& from, const shard_link::Message& m
 
 void OutgoingCopy::add_progress(shard_link::Figures& figures) const {
   if (durable_bytes_ == 0) return;
-  const double done = copy_.walked_part() * static_cast<double>(durable_bytes_) /
+  const double done = copy_.walked_fraction() * static_cast<double>(durable_bytes_) /
                       static_cast<double>(durable_bytes_ + unconfirmed_bytes());
   const double seconds = static_cast<double>(task_.clock.monotonic_us() - begun_at_us_) / 1e6;
   figures.copied_percent = static_cast<uint8_t>(100 * done);

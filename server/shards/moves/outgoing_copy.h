@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "server/engine/log/log_fence.h"
-#include "server/shards/moves/move_parts.h"
+#include "server/shards/moves/leader_parts.h"
 #include "storage/shards/slot_copy.h"
 
 namespace kvorum::server {
@@ -19,7 +19,7 @@ namespace kvorum::server {
 class OutgoingCopy {
  public:
   // REQUIRES: the map's current move has just begun to copy.
-  OutgoingCopy(MoveParts parts, std::shared_ptr<LinkChannel> channel);
+  OutgoingCopy(LeaderParts parts, std::shared_ptr<LinkChannel> channel);
   OutgoingCopy(const OutgoingCopy&) = delete;
   OutgoingCopy& operator=(const OutgoingCopy&) = delete;
   ~OutgoingCopy();
@@ -61,7 +61,7 @@ class OutgoingCopy {
   [[nodiscard]] bool send_committed_parts();
   [[nodiscard]] bool should_pause() const;
 
-  const MoveParts parts_;
+  const LeaderParts parts_;
   TaskContext& task_ = parts_.context.task;
   const std::shared_ptr<LinkChannel> channel_;
   const uint64_t attempt_ = parts_.state.map()->attempt;

@@ -73,10 +73,10 @@ void ShardState::store(const std::optional<ShardMap>& map) {
 std::string_view ShardState::key_refusal() const {
   if (!map_.has_value()) {
     const TaskContext& task = context_.task;
-    if (context_.status.alone_or_stopped && !task.log.started())
-      return "LOADING This node does not know its slots yet";
+    const bool has_secret = !task.options.shard_secret.empty();
+    if (has_secret && !task.log.started()) return "LOADING This node does not know its slots yet";
     // It may be a wiped shard, and would take writes for every slot.
-    const bool waits = context_.status.alone_or_stopped && task.keyspace().keys_of_clients() == 0 &&
+    const bool waits = has_secret && task.keyspace().keys_of_clients() == 0 &&
                        !task.changes.migration().follows_source();
     return waits ? "CLUSTERDOWN This cluster has shard-secret, and is not a shard yet: see SHARD "
                    "CREATE and SHARD ADD"

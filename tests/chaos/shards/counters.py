@@ -11,7 +11,8 @@ import time
 from harness.regions import Refused, value_of
 
 KEYS = [f"counter:{number}" for number in range(16)]
-PASSING = ("TRYAGAIN", "CLUSTERDOWN", "TIMEOUT", "LOADING", "NOREPLICAS")
+PATIENCE_S = 120
+TRANSIENT_ERRORS = ("TRYAGAIN", "CLUSTERDOWN", "TIMEOUT", "LOADING", "NOREPLICAS")
 Seen = collections.namedtuple("Seen", "key writes value begin end")
 
 
@@ -26,8 +27,9 @@ class Client(threading.Thread):
         self.finishing = threading.Event()
 
     def insist(self, *words):
-        port = None
+        port, deadline = None, time.monotonic() + PATIENCE_S
         while True:
+            assert time.monotonic() < deadline, f"no shard serves {words}"
             node, port = self.nodes[port or self.chance.choice(list(self.nodes))], None
             try:
                 with contextlib.closing(node.endpoint.connect()) as connection:
@@ -36,7 +38,7 @@ class Client(threading.Thread):
             except Refused as refusal:
                 if str(refusal).startswith("MOVED"):
                     port = int(str(refusal).rpartition(":")[2])
-                elif not str(refusal).startswith(PASSING):
+                elif not str(refusal).startswith(TRANSIENT_ERRORS):
                     raise
             except OSError:
                 pass

@@ -134,8 +134,8 @@ def play(world, arguments):
     for kills, victims in enumerate(itertools.cycle(([0], [1], [0, 1]))):
         if kills >= 3 and time.monotonic() > end:
             break
-        while not play_round(shards, next(directions), victims):
-            pass
+        rounds = (play_round(shards, next(directions), victims) for _ in range(50))
+        assert any(rounds), "no leader was killed during a move"
     for client in clients:
         client.finishing.set()
     wait_for(lambda: not any(client.is_alive() for client in clients), "all is answered")

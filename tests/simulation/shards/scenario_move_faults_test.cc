@@ -105,6 +105,7 @@ TEST(ShardMoveFaultTest, AReceiverThatDoesNotFitSaysWhy) {
   story.ask(kA, "ONCE id EVAL return(string.rep('x',2000000)) 1 bar");
   EXPECT_EQ(story.ask(kB, "CONFIG SET request-id-memory 1mb"), "OK");
   EXPECT_EQ(story.move(), "failed message the receiver has no room within request-id-memory");
+  EXPECT_EQ(story.ask(kB, "CONFIG SET request-id-memory 64mb"), "OK");
   story.site(kB).set_clocks(60'000'000);
   EXPECT_THAT(story.move(), StartsWith("failed message the receiver's clock is"));
   story.site(kB).set_clocks(0);
@@ -112,8 +113,44 @@ TEST(ShardMoveFaultTest, AReceiverThatDoesNotFitSaysWhy) {
   EXPECT_EQ(story.ask(kA, story.command()), "OK");
   story.run_ms(20'000);
   story.node(kB).free_disk();
-  EXPECT_THAT(story.outcome(), StartsWith("failed message"));
+  EXPECT_EQ(story.outcome(), "failed message the receiver's disk is full");
   EXPECT_EQ(story.ask(kA, "DBSIZE"), "1000");
+}
+
+TEST(ShardMoveFaultTest, ChangesThatPileUpOrALostLinkEndTheAttempt) {
+  for (const bool writes : {false, true}) {
+    MoveScenario story({1, 1});
+    story.repeat(4000, "'SET', '{bar}' .. i, string.rep('x', 1000)");
+    story.begin_and_reach(Step::kCopying);
+    EXPECT_EQ(story.ask(kB, "CLIENT PAUSE 60000 WRITE"), "OK");
+    const char* const reason = writes ? "written faster" : "link to the receiver's leader was lost";
+    if (!writes) story.cut(kA, kB);
+    const storage::Entry* passed = nullptr;  // the copy begins with this key
+    for (uint64_t cursor = 0; passed == nullptr;)
+      cursor = story.node(kA).node()->keyspace().scan(
+          0, cursor, 1, [&](const storage::Entry& entry) { passed = &entry; });
+    const std::string call = base::concat("'SET', '", passed->key(), "', string.rep('x', 50000)");
+    for (int i = 0; writes && i < 80; ++i) story.repeat(20, call);
+    EXPECT_TRUE(
+        story.eventually([&] { return shard_map_at(story.node(kA))->moves.back().failures > 0; }));
+    EXPECT_THAT(story.ask(kA, "SHARD LIST"), HasSubstr(reason));
+    story.reconnect();
+    EXPECT_EQ(story.ask(kB, "CLIENT UNPAUSE"), "OK");
+    EXPECT_EQ(story.outcome(), story.kSuccess);
+    EXPECT_EQ(story.ask(kB, "DBSIZE"), "4000");
+  }
+}
+
+TEST(ShardMoveFaultTest, AWriteIsSentOnlyOnceItIsCommitted) {
+  MoveScenario story({1, 1});
+  story.begin_and_reach(Step::kCopying);
+  story.node(kA).stick_disk(story.federation().world().now_us() + 250'000);
+  story.client(kA).send({"SET", "bar", "1"});
+  story.run_ms(200);
+  EXPECT_EQ(story.node(kA).node()->keyspace().size(0), 1u);
+  EXPECT_EQ(story.node(kB).node()->keyspace().size(0), 0u);
+  EXPECT_EQ(story.outcome(), story.kSuccess);
+  EXPECT_EQ(story.ask(kB, "GET bar"), "1");
 }
 
 TEST(ShardMoveFaultTest, AFlushOrACancellationEndsTheCopy) {
@@ -185,7 +222,9 @@ TEST(ShardMoveFaultTest, ABackupFromBeforeAMoveGivesTheSlotOneOwner) {
     EXPECT_EQ(story.ask(lost == kA ? kB : kA, "SHARD DETACH"), "OK");
     story.run_ms(2000);
     if (lost == kB) {
-      EXPECT_THAT(story.ask(kA, story.kCreate), HasSubstr("no listed cluster would own slot 5061"));
+      EXPECT_THAT(
+          story.ask(kA, story.kCreate),
+          HasSubstr("slot 5061 moved from node-11:7000 to node-21:7000, whose data is older"));
     }
     EXPECT_EQ(
         story.ask(kA, base::concat(story.kCreate, lost == kB ? " SLOTS 5061 5061 8192 16383" : "")),
@@ -193,6 +232,36 @@ TEST(ShardMoveFaultTest, ABackupFromBeforeAMoveGivesTheSlotOneOwner) {
     story.outcome();
     EXPECT_EQ(ask_owner(story, "GET bar"), lost == kA ? "new" : "nil");
   }
+}
+
+TEST(ShardMoveFaultTest, AnOldBackupDoesNotGetTheSlotsOfAShardThatIsNotListed) {
+  MoveScenario story({1, 1, 1});
+  EXPECT_EQ(story.ask(kA, "BACKUP /backup"), "OK");
+  EXPECT_EQ(story.ask(kA, "SHARD ADD node-31:7000"), "OK");
+  EXPECT_EQ(story.move(kA, kC), story.kSuccess);
+  story.run_ms(1000);
+  story.restart_with(kA, story.copy_files(kA, "/backup"));
+  for (const size_t site : {kB, kC}) EXPECT_EQ(story.ask(site, "SHARD DETACH"), "OK");
+  story.run_ms(2000);
+  EXPECT_THAT(story.ask(kA, story.kCreate), HasSubstr("slot 5061, which moved to node-31:7000"));
+  EXPECT_EQ(story.ask(kA, base::concat(story.kCreate, " node-31:7000")), "OK");
+  EXPECT_EQ(story.ask(kA, "GET bar"), "-MOVED 5061 node-31:7000");
+}
+
+TEST(ShardMoveFaultTest, HalfACopyIsNeverServed) {
+  MoveScenario story({1, 1});
+  story.repeat(8000, "'RPUSH', 'bar', string.rep('x', 1000)");
+  story.begin_and_reach(Step::kCopying);
+  ASSERT_TRUE(story.federation().run_until(
+      [&] { return story.node(kB).node()->keyspace().size(0) > 0; }, 1'000'000, 0));
+  EXPECT_EQ(story.ask(kB, "SHARD DETACH"), "OK");
+  story.restart_with(kA, {});
+  story.run_ms(2000);
+  EXPECT_THAT(story.ask(kA, base::concat(story.kCreate, " SLOTS 0 16383")),
+              HasSubstr("a part of the keys of slot 5061"));
+  EXPECT_EQ(story.ask(kA, "SHARD CREATE node-11:7000 SLOTS 0 8191 node-21:7000"), "OK");
+  story.outcome();
+  EXPECT_EQ(ask_owner(story, "LLEN bar"), "0");
 }
 
 }  // namespace

@@ -75,6 +75,55 @@ TEST(ShardReshapingTest, ARebalancingThatIsInterruptedAtAnyMomentIsFinishedByRep
   }
 }
 
+TEST(ShardReshapingTest, TheOtherCommandsCanBeInterruptedAtAnyMomentToo) {
+  for (int ms = 5; ms < 120; ms += 15) {
+    for (const size_t dies : {kA, kB}) {
+      SCOPED_TRACE(base::concat(ms, " ms, site ", dies));
+      MoveScenario story({3, 3, 1});
+      const auto interrupt = [&](std::string_view command) {
+        RegionClient client = story.client(kA);
+        client.send(words_of(command));
+        story.run_ms(ms);
+        story.fail_over(dies);
+        EXPECT_THAT(client.answer(), Not(testing::AnyOf("silence", HasSubstr("is not empty"))));
+        story.run_ms(3000);
+      };
+      for (const char* command : {"SHARD ADD node-31:7000", "SHARD REBALANCE", "SHARD STOP",
+                                  "SHARD DRAIN node-31:7000", "SHARD REMOVE node-31:7000"}) {
+        interrupt(command);
+        EXPECT_THAT(story.ask(kA, command), testing::AnyOf("OK", StartsWith("["))) << command;
+        slot_counts(story);
+      }
+      EXPECT_EQ(slot_counts(story), "0 8192 8192");
+      EXPECT_THAT(story.ask(kB, "SHARD LIST"), Not(HasSubstr("node-31")));
+      interrupt("SHARD BACKUP /first");
+      EXPECT_THAT(story.ask(kA, "SHARD BACKUP /second"), StartsWith("[[node "));
+    }
+  }
+}
+
+TEST(ShardReshapingTest, CommandsThatCannotWorkSayWhy) {
+  MoveScenario story({1, 1});
+  EXPECT_THAT(story.ask(kA, "SHARD DRAIN node-99:7000"), HasSubstr("no shard has the id or"));
+  EXPECT_THAT(story.ask(kA, "SHARD DRAIN node-11:7000 node-21:7000"),
+              HasSubstr("no shard would be left"));
+  story.site(kB).set_clocks(60'000'000);
+  story.ask(kA, "SHARD DRAIN node-11:7000");
+  EXPECT_THAT(story.ask(kB, "SHARD BACKUP /all"), StartsWith("-TRYAGAIN Slots are moving"));
+}
+
+TEST(ShardReshapingTest, ARemovalAsksAShardThatIsAddedMeanwhile) {
+  MoveScenario story({1, 1, 1, 1});
+  EXPECT_EQ(story.ask(kA, "SHARD ADD node-31:7000"), "OK");
+  story.run_ms(500);
+  RegionClient remover = story.client(kA);
+  story.node(kA).stick_disk(story.federation().world().now_us() + 500'000);
+  remover.send(words_of("SHARD REMOVE node-31:7000"));
+  EXPECT_EQ(story.ask(kB, "SHARD ADD node-41:7000"), "OK");
+  EXPECT_THAT(remover.answer(), HasSubstr("a shard was added meanwhile"));
+  EXPECT_EQ(remover.ask("SHARD REMOVE node-31:7000"), "OK");
+}
+
 TEST(ShardReshapingTest, APlanIsTriedUntilItIsStoppedAndADeadShardCanBeRemoved) {
   MoveScenario story({1, 1, 1});
   EXPECT_EQ(story.ask(kA, "SHARD ADD node-31:7000"), "OK");
@@ -108,7 +157,7 @@ TEST(ShardReshapingTest, ARemovedShardReturnsWithItsDiskOrWithAnEmptyOne) {
   }
 }
 
-TEST(ShardReshapingTest, OfARemovalAndAMoveToThatShardAtMostOneSucceeds) {
+TEST(ShardReshapingTest, ExactlyOneOfARemovalAndAConcurrentMoveSucceeds) {
   std::set<std::string> outcomes;
   for (int ms = 0; ms < 120; ms += 8) {
     MoveScenario story({1, 1, 1});
@@ -183,21 +232,23 @@ TEST(ShardScaleCampaignTest, AHundredShardsGrowByOne) {
                       [](size_t, server::Options& options) { options.shard_timeout_ms = 5000; });
   const OwnershipChecker owners(story.federation());
   World& world = story.federation().world();
-  const auto measure = [&](const char* what, const std::function<void()>& work) {
+  const auto totals = [&] {
     uint64_t links = 0, messages = 0, bytes = 0;
-    const auto count = [&](uint64_t sign) {
-      links = 0;
-      for (const Site& site : story.federation().sites()) {
-        server::Shards& shards = shards_of(*site.leader()->node());
-        links += shards.leader()->links().all().size();
-        messages += sign * shards.counters().received_messages;
-        bytes += sign * shards.counters().received_bytes;
-      }
-    };
+    for (const Site& site : story.federation().sites()) {
+      server::Shards& shards = shards_of(*site.leader()->node());
+      links += shards.leader()->links().all().size();
+      messages += shards.counters().received_messages;
+      bytes += shards.counters().received_bytes;
+    }
+    return std::tuple(links, messages, bytes);
+  };
+  const auto measure = [&](const char* what, const std::function<void()>& work) {
     const int64_t begin_us = world.now_us();
-    count(UINT64_MAX);
+    const auto [links_before, messages_before, bytes_before] = totals();
     work();
-    count(1);
+    auto [links, messages, bytes] = totals();
+    messages -= messages_before;
+    bytes -= bytes_before;
     std::puts(base::concat(what, ": ", links / 2, " links, ", messages, " messages, ", bytes / 1000,
                            " kB, ", (world.now_us() - begin_us) / 1000, " ms")
                   .c_str());

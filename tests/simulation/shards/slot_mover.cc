@@ -28,7 +28,7 @@ Words SlotMover::draw_move(size_t slot) {
   return words;
 }
 
-Words SlotMover::draw_joint_command() {
+Words SlotMover::draw_deployment_command() {
   Words words = {
       "SHARD", random_.pick(std::array{"REBALANCE", "STOP", "DRAIN", "DRAIN", "REMOVE", "REMOVE"})};
   if (words[1] == "DRAIN" || words[1] == "REMOVE")
@@ -51,7 +51,7 @@ void SlotMover::act() {
   const size_t slot = slot_of_tag(random_.below(kTags));
   const Site* const sender = owners_.owner_of(slot);
   if (sender == nullptr) return start();
-  const Words words = reshapes_ && random_.one_in(2) ? draw_joint_command()
+  const Words words = reshapes_ && random_.one_in(2) ? draw_deployment_command()
                       : random_.one_in(8)            ? words_of("CLUSTER CANCELSLOTMIGRATIONS")
                                                      : draw_move(slot);
   if (words.empty()) return start();

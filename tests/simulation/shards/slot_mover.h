@@ -21,7 +21,7 @@ class SlotMover {
 
  private:
   void act();
-  [[nodiscard]] Words draw_joint_command();
+  [[nodiscard]] Words draw_deployment_command();
   // Of `slot` and of further ones of its owner. Empty: the receiver's node is down.
   [[nodiscard]] Words draw_move(size_t slot);
 

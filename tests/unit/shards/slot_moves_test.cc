@@ -69,7 +69,7 @@ class MovingShards {
 
   void store(const ShardMap& map) {
     if (map == pasts_[map.self].back()) return;
-    ASSERT_TRUE(map.linked() && decode_shard_map(encode(map)) == map);
+    ASSERT_TRUE(map.serves_with_others() && decode_shard_map(encode(map)) == map);
     pasts_[map.self].push_back(map);
     SlotSet owned, awaited;
     for (const std::vector<ShardMap>& past : pasts_) {
@@ -95,6 +95,16 @@ TEST(SlotMovesTest, WithLateAndRepeatedStatusesEachSlotKeepsOneOwner) {
     releases += shards.releases;
   }
   EXPECT_GT(releases, 100);
+}
+
+TEST(SlotMovesTest, AFailureIsForgottenWhenSomeOfItsSlotsAreQueuedAgain) {
+  ShardMap map = even_map(2);
+  for (const unsigned slots : {0b0001U, 0b0110U, 0b1100U}) {
+    ASSERT_EQ(queue_move(SlotSet(slots), 1, 0, map), "");
+    fail_attempt({"no room", /*is_final=*/true}, 0, map);
+  }
+  ASSERT_EQ(map.moves.size(), 2u);
+  EXPECT_EQ(map.moves[0].slots | map.moves[1].slots, SlotSet(0b1101));
 }
 
 TEST(SlotMovesTest, TheQueueAndItsHistoryAreLimited) {

@@ -1,4 +1,4 @@
-// The parts of a ShardLeader that moves use. Belongs to the loop.
+// The parts of a ShardLeader that moves and the commands for all shards use. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,10 @@ namespace kvorum::server {
 // For how long a move works before clients are served again.
 inline constexpr int64_t kMoveSliceUs = 2000;
 
-struct MoveParts {
+struct LeaderParts {
   // Null unless this shard works together with others. Valid until the map changes.
-  [[nodiscard]] const storage::ShardMap* linked_map() const {
-    return state.map() != nullptr && state.map()->linked() ? state.map() : nullptr;
+  [[nodiscard]] const storage::ShardMap* serving_map() const {
+    return state.map() != nullptr && state.map()->serves_with_others() ? state.map() : nullptr;
   }
 
   const ShardContext& context;

@@ -1,4 +1,4 @@
-#include "server/shards/leader/order_desk.h"
+#include "server/shards/leader/order_executor.h"
 
 #include <utility>
 
@@ -19,11 +19,11 @@ std::string shard_backup_directory(std::string_view path, const storage::ShardId
   return base::concat(path, path.ends_with('/') ? "" : "/", replication_id_of(id));
 }
 
-void OrderDesk::take(Order order, Reply reply) {
+void OrderExecutor::take(Order order, Reply reply) {
   pending_.push_back({std::move(order), std::move(reply)});
 }
 
-void OrderDesk::tick() {
+void OrderExecutor::tick() {
   pending_.remove_if([this](const Pending& each) {
     if (each.result == nullptr || !each.result->has_value() || !parts_.keeper.settled())
       return false;
@@ -37,7 +37,7 @@ void OrderDesk::tick() {
   }
 }
 
-void OrderDesk::carry_out(const Order& order, const Result& result) {
+void OrderExecutor::carry_out(const Order& order, const Result& result) {
   const storage::ShardMap* const map = parts_.state.map();
   if (map == nullptr || map->deployment != order.deployment ||
       map->stage != storage::ShardStage::kServing) {
@@ -59,7 +59,7 @@ void OrderDesk::carry_out(const Order& order, const Result& result) {
   }
 }
 
-std::string OrderDesk::queue_moves(const Order& order) {
+std::string OrderExecutor::queue_moves(const Order& order) {
   storage::ShardMap map = *parts_.state.map();
   for (const Order::Move& each : order.moves) {
     const std::optional<uint16_t> receiver = map.index_of(each.receiver);
@@ -74,7 +74,7 @@ std::string OrderDesk::queue_moves(const Order& order) {
   return {};
 }
 
-void OrderDesk::back_up(const std::string& path, const Result& result) const {
+void OrderExecutor::back_up(const std::string& path, const Result& result) const {
   const auto done = [result](const absl::Status& status) {
     *result = std::string(status.message());
   };

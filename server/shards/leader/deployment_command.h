@@ -12,38 +12,31 @@
 #include <vector>
 
 #include "base/steps.h"
-#include "server/shards/leader/order_desk.h"
+#include "server/shards/leader/order_executor.h"
+#include "server/shards/leader/shard_outcome.h"
 
 namespace kvorum::server {
 
-struct JointOutcome {
-  using Row = std::vector<std::pair<std::string_view, std::string>>;  // names and values
-
-  bool ended = false;
-  std::string error;      // empty: none
-  std::vector<Row> rows;  // one for each move or backup
-};
-
-struct JointRequest {
+struct DeploymentRequest {
   enum class Kind : uint8_t { kMove, kStop, kRemove, kBackUp };
 
   Kind kind = Kind::kMove;
   std::vector<storage::ShardId> named = {};  // to drain or to remove
   bool dry_run = false;
   std::string path = {};
-  std::shared_ptr<JointOutcome> outcome = std::make_shared<JointOutcome>();
+  std::shared_ptr<ShardOutcome> outcome = std::make_shared<ShardOutcome>();
 };
 
-class JointCommand {
+class DeploymentCommand {
  public:
-  // Hands an order to this shard's own OrderDesk.
+  // Hands an order to this shard's own OrderExecutor.
   using OrderHere = std::function<void(const shard_link::Order&)>;
 
   // REQUIRES: this cluster has a map.
-  JointCommand(MoveParts parts, OrderHere order_here, JointRequest request);
-  JointCommand(const JointCommand&) = delete;
-  JointCommand& operator=(const JointCommand&) = delete;
-  ~JointCommand();
+  DeploymentCommand(LeaderParts parts, OrderHere order_here, DeploymentRequest request);
+  DeploymentCommand(const DeploymentCommand&) = delete;
+  DeploymentCommand& operator=(const DeploymentCommand&) = delete;
+  ~DeploymentCommand();
 
   // False: it has ended.
   [[nodiscard]] bool tick();
@@ -72,10 +65,10 @@ class JointCommand {
   // The steps are not continued afterwards.
   void fail(std::string_view code, std::string_view reason);
 
-  const MoveParts parts_;
+  const LeaderParts parts_;
   const TaskContext& task_ = parts_.context.task;
   const OrderHere order_here_;
-  const JointRequest request_;
+  const DeploymentRequest request_;
   const storage::RandomId deployment_ = parts_.state.map()->deployment;
   const storage::ShardId self_ = parts_.context.cluster.identity().incarnation;
   std::vector<Participant> participants_;

@@ -1,4 +1,4 @@
-#include "server/shards/leader/joint_command.h"
+#include "server/shards/leader/deployment_command.h"
 
 #include <algorithm>
 
@@ -9,41 +9,41 @@ namespace kvorum::server {
 
 using shard_link::Order;
 
-JointCommand::JointCommand(MoveParts parts, OrderHere order_here, JointRequest request)
+DeploymentCommand::DeploymentCommand(LeaderParts parts, OrderHere order_here,
+                                     DeploymentRequest request)
     : parts_(parts), order_here_(std::move(order_here)), request_(std::move(request)) {
   const storage::ShardMap& map = *parts_.state.map();
   for (const storage::Shard& shard : map.shards) {
-    const bool may_be_dead = request_.kind == JointRequest::Kind::kRemove &&
+    const bool may_be_dead = request_.kind == DeploymentRequest::Kind::kRemove &&
                              std::ranges::count(request_.named, shard.id) > 0;
     if (!map.is_gone(shard) && !may_be_dead) participants_.push_back({shard});
   }
   maps_.resize(participants_.size());
-  using enum JointRequest::Kind;
+  using enum DeploymentRequest::Kind;
   steps_ = request_.kind == kMove     ? move_slots()
            : request_.kind == kRemove ? remove_shards()
            : request_.kind == kBackUp ? back_up()
                                       : round(Order::Kind::kStop);
 }
 
-JointCommand::~JointCommand() {
+DeploymentCommand::~DeploymentCommand() {
   fail(has_begun_ ? "TIMEOUT" : "TRYAGAIN", "The leader has changed");
 }
 
-bool JointCommand::tick() {
-  if (!request_.outcome->ended && !steps_.advance()) request_.outcome->ended = true;
+bool DeploymentCommand::tick() {
+  if (!request_.outcome->ended && !steps_.advance()) request_.outcome->end();
   return !request_.outcome->ended;
 }
 
-void JointCommand::fail(std::string_view code, std::string_view reason) {
-  if (std::exchange(request_.outcome->ended, true)) return;
+void DeploymentCommand::fail(std::string_view code, std::string_view reason) {
   const std::string_view advice =
-      request_.kind == JointRequest::Kind::kBackUp
-          ? ". Do not use these backups together"
+      request_.kind == DeploymentRequest::Kind::kBackUp
+          ? ". What this command has written is incomplete: repeat it with a new path"
           : ". Some shards may have done their part: repeat the command to finish it";
-  request_.outcome->error = base::concat(code, " ", reason, has_begun_ ? advice : "");
+  request_.outcome->end(base::concat(code, " ", reason, has_begun_ ? advice : ""));
 }
 
-base::Steps JointCommand::move_slots() {
+base::Steps DeploymentCommand::move_slots() {
   co_await round(Order::Kind::kReport);
   const auto plan = plan_balance(maps_, request_.named);
   if (!plan.ok())
@@ -61,28 +61,30 @@ base::Steps JointCommand::move_slots() {
 
 // After OK the operator deletes these shards. So each other one has to confirm that it has stored
 // the mark, and had not released slots to them before.
-base::Steps JointCommand::remove_shards() {
+base::Steps DeploymentCommand::remove_shards() {
   co_await round(Order::Kind::kReport);
   if (const std::string why = obstacle_to_removing(); !why.empty()) co_return fail("ERR", why);
-  if (parts_.linked_map() == nullptr || !parts_.keeper.may_change())
+  if (parts_.serving_map() == nullptr || !parts_.keeper.may_change())
     co_return fail("TRYAGAIN", "This shard cannot change its map now");
   has_begun_ = true;
   mark_as_removed();
-  co_await round(Order::Kind::kReport);  // this shard answers when it has sent the mark
+  // After the first round, this shard has synced and sent the mark. The second collects the maps
+  // that the others have after receiving it.
+  co_await round(Order::Kind::kReport);
   co_await round(Order::Kind::kReport);
   if (const std::string why = obstacle_to_removing(); !why.empty()) co_return fail("ERR", why);
   for (const storage::ShardMap& map : maps_) {
     for (const storage::Shard& shard : map.shards) {
-      if (lacks_mark(shard)) fail("ERR", "a shard has not stored the removal");
+      if (lacks_mark(shard)) co_return fail("ERR", "a shard has not stored the removal");
     }
   }
 }
 
-bool JointCommand::lacks_mark(const storage::Shard& shard) const {
+bool DeploymentCommand::lacks_mark(const storage::Shard& shard) const {
   return !shard.removed() && std::ranges::count(request_.named, shard.id) > 0;
 }
 
-void JointCommand::mark_as_removed() {
+void DeploymentCommand::mark_as_removed() {
   parts_.keeper.change([this](storage::ShardMap& map) {
     for (storage::Shard& shard : map.shards) {
       if (lacks_mark(shard)) ++shard.removals;
@@ -90,8 +92,14 @@ void JointCommand::mark_as_removed() {
   });
 }
 
-std::string JointCommand::obstacle_to_removing() const {
+std::string DeploymentCommand::obstacle_to_removing() const {
   for (const storage::ShardMap& map : maps_) {
+    // A shard that was not asked might be sending them slots.
+    for (const storage::Shard& shard : map.shards) {
+      const auto is_it = [&](const Participant& each) { return each.shard.id == shard.id; };
+      if (!shard.removed() && !lacks_mark(shard) && std::ranges::none_of(participants_, is_it))
+        return "a shard was added meanwhile";
+    }
     for (const storage::ShardId& id : request_.named) {
       const std::optional<uint16_t> index = map.index_of(id);
       if (!index.has_value()) continue;
@@ -106,7 +114,7 @@ std::string JointCommand::obstacle_to_removing() const {
 }
 
 // The backups are of different moments, so a slot that moves could be in none of them.
-base::Steps JointCommand::back_up() {
+base::Steps DeploymentCommand::back_up() {
   co_await round(Order::Kind::kReport);
   const std::vector<storage::ShardMap> before = maps_;
   if (std::ranges::any_of(before, &storage::ShardMap::current_move))
@@ -125,7 +133,7 @@ base::Steps JointCommand::back_up() {
   if (!saved.all()) fail("ERR", "slots have begun to move meanwhile");
 }
 
-base::Steps JointCommand::round(Order::Kind kind) {
+base::Steps DeploymentCommand::round(Order::Kind kind) {
   kind_ = kind;
   ++number_;
   has_begun_ |= kind != Order::Kind::kReport;
@@ -141,15 +149,19 @@ base::Steps JointCommand::round(Order::Kind kind) {
   }
 }
 
-Order JointCommand::order_for(const Participant& each) const {
+Order DeploymentCommand::order_for(const Participant& each) const {
   return {number_, deployment_, kind_, request_.path, each.moves};
 }
 
-void JointCommand::keep_asking(Participant& each) {
+void DeploymentCommand::keep_asking(Participant& each) {
   if (each.answered) return;
   const ShardLink* const to = parts_.links.to_shard(each.shard.id, deployment_);
   if (to != nullptr &&
       (each.asked_over == nullptr || parts_.links.find_current(*each.asked_over) == nullptr)) {
+    // A second backup would find the first one's directory.
+    if (kind_ == Order::Kind::kBackUp && each.asked_over != nullptr)
+      return fail("TIMEOUT",
+                  base::concat("the link to ", each.shard.leader_address(), " was lost"));
     each.asked_over = to->channel;
     to->channel->send(encode(order_for(each)));
   }
@@ -162,7 +174,7 @@ void JointCommand::keep_asking(Participant& each) {
                                                     " does not answer: see SHARD LIST"));
 }
 
-void JointCommand::receive(const shard_link::Status& from, const shard_link::Answer& answer) {
+void DeploymentCommand::receive(const shard_link::Status& from, const shard_link::Answer& answer) {
   for (size_t i = 0; i < participants_.size() && answer.number == number_; ++i) {
     Participant& each = participants_[i];
     if (each.shard.id != from.sender.id || each.answered) continue;

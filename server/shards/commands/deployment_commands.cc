@@ -1,13 +1,11 @@
 // SHARD REBALANCE, DRAIN, STOP, REMOVE and BACKUP: any shard takes them for the whole deployment.
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/replies/map_fields.h"
-#include "server/engine/replies/waiting_sessions.h"
 #include "server/shards/commands/handlers.h"
+#include "server/shards/commands/outcome_reply.h"
 #include "server/shards/commands/shown_shards.h"
 #include "server/shards/core/shards.h"
 
@@ -15,18 +13,18 @@ namespace kvorum::server {
 
 namespace {
 
-using JointKind = JointRequest::Kind;
+using RequestKind = DeploymentRequest::Kind;
 
 // Null if it has replied with an error.
 const storage::ShardMap* map_of_deployment(CommandContext& context) {
   const storage::ShardMap* const map = shards_of(context.node).state().map();
   if (map != nullptr && map->stage == storage::ShardStage::kServing) return map;
-  context.reply.error("ERR this cluster is not a shard of a deployment: see SHARD CREATE");
+  context.reply.error("ERR this cluster is detached, stopped or not a shard: see SHARD CREATE");
   return nullptr;
 }
 
 // Each by its id, or the address of any member. False if it has replied with an error.
-bool read_named_shards(CommandContext& context, resp::Arguments names, JointRequest& request) {
+bool read_named_shards(CommandContext& context, resp::Arguments names, DeploymentRequest& request) {
   if (names.empty() || names.size() > storage::kMaxShards) return fail_with(context, kSyntaxError);
   const storage::ShardMap* const map = map_of_deployment(context);
   if (map == nullptr) return false;
@@ -52,28 +50,12 @@ bool read_named_shards(CommandContext& context, resp::Arguments names, JointRequ
   return true;
 }
 
-void write_outcome(resp::ReplyWriter reply, const JointOutcome& outcome, bool has_rows) {
-  if (!outcome.error.empty()) return reply.error(outcome.error);
-  if (!has_rows) return reply.ok();
-  reply.array(outcome.rows.size());
-  for (const JointOutcome::Row& row : outcome.rows) {
-    reply.map(row.size());
-    for (const auto& [name, value] : row) reply_field(reply, name, value);
-  }
-}
-
 // The work goes on if the client leaves.
-void run_jointly(CommandContext& context, JointRequest request) {
+void run_at_all_shards(CommandContext& context, DeploymentRequest request) {
   if (map_of_deployment(context) == nullptr) return;
-  const bool has_rows = request.kind == JointKind::kMove || request.kind == JointKind::kBackUp;
-  auto blocked = std::make_unique<Blocked>();
-  blocked->unblockable = false;
-  blocked->try_finish = [outcome = request.outcome, has_rows](Session& session) {
-    if (outcome->ended) write_outcome(session.writer(), *outcome, has_rows);
-    return outcome->ended;
-  };
-  shards_of(context.node).leader()->start(std::move(request));
-  context.node.waits().block(context.session, std::move(blocked));
+  const bool has_rows = request.kind == RequestKind::kMove || request.kind == RequestKind::kBackUp;
+  reply_when_ended(context, request.outcome, has_rows);
+  shards_of(context.node).leader()->start_command(std::move(request));
 }
 
 }  // namespace
@@ -82,20 +64,20 @@ void run_jointly(CommandContext& context, JointRequest request) {
 void shard_rebalance_command(CommandContext& context) {
   const bool dry_run = is_word(context.arguments.back(), "DRYRUN");
   if (context.arguments.size() != (dry_run ? 3u : 2u)) return context.reply.error(kSyntaxError);
-  run_jointly(context, {.dry_run = dry_run});
+  run_at_all_shards(context, {.dry_run = dry_run});
 }
 
 // SHARD DRAIN shard [shard ...] [DRYRUN]
 void shard_drain_command(CommandContext& context) {
-  JointRequest request{.dry_run = is_word(context.arguments.back(), "DRYRUN")};
+  DeploymentRequest request{.dry_run = is_word(context.arguments.back(), "DRYRUN")};
   const resp::Arguments names =
       context.arguments.subspan(2, context.arguments.size() - (request.dry_run ? 3 : 2));
-  if (read_named_shards(context, names, request)) run_jointly(context, std::move(request));
+  if (read_named_shards(context, names, request)) run_at_all_shards(context, std::move(request));
 }
 
 // SHARD STOP
 void shard_stop_command(CommandContext& context) {
-  run_jointly(context, {.kind = JointKind::kStop});
+  run_at_all_shards(context, {.kind = RequestKind::kStop});
 }
 
 // SHARD BACKUP path
@@ -104,18 +86,18 @@ void shard_backup_command(CommandContext& context) {
   if (!is_shard_backup_path(path))
     return context.reply.error(
         "ERR SHARD BACKUP needs an absolute path, of a directory on each leader's machine");
-  run_jointly(context, {.kind = JointKind::kBackUp, .path = std::string(path)});
+  run_at_all_shards(context, {.kind = RequestKind::kBackUp, .path = std::string(path)});
 }
 
 // SHARD REMOVE shard [shard ...]
 void shard_remove_command(CommandContext& context) {
-  JointRequest request{.kind = JointKind::kRemove};
+  DeploymentRequest request{.kind = RequestKind::kRemove};
   if (!read_named_shards(context, context.arguments.subspan(2), request)) return;
   const storage::ShardMap& map = *shards_of(context.node).state().map();
   const storage::Shard& self = map.shards[map.self];
   if (self.removed() || std::ranges::count(request.named, self.id) > 0)
     return context.reply.error("ERR send SHARD REMOVE to a shard that stays");
-  run_jointly(context, std::move(request));
+  run_at_all_shards(context, std::move(request));
 }
 
 }  // namespace kvorum::server

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "server/shards/moves/move_parts.h"
+#include "server/shards/moves/leader_parts.h"
 
 namespace kvorum::server {
 
@@ -16,11 +16,11 @@ namespace kvorum::server {
 // Where a shard puts its backup for SHARD BACKUP path.
 [[nodiscard]] std::string shard_backup_directory(std::string_view path, const storage::ShardId& id);
 
-class OrderDesk {
+class OrderExecutor {
  public:
   using Reply = std::function<void(const shard_link::Answer&)>;
 
-  explicit OrderDesk(MoveParts parts) : parts_(parts) {}
+  explicit OrderExecutor(LeaderParts parts) : parts_(parts) {}
 
   // `reply` is called in a later tick.
   void take(shard_link::Order order, Reply reply);
@@ -40,7 +40,7 @@ class OrderDesk {
   [[nodiscard]] std::string queue_moves(const shard_link::Order& order);
   void back_up(const std::string& path, const Result& result) const;
 
-  const MoveParts parts_;
+  const LeaderParts parts_;
   std::list<Pending> pending_;
 };
 
