@@ -55,8 +55,13 @@ void drop_outdated_claims(std::span<const ListedCluster> listed, std::span<SlotS
 std::vector<SlotSet> wanted_slots(std::span<const ListedCluster> listed) {
   std::vector<SlotSet> wanted;
   for (const ListedCluster& each : listed) {
-    wanted.push_back(each.slots.none() && each.map.has_value() ? former_slots(*each.map)
-                                                               : each.slots);
+    wanted.push_back(each.slots);
+    if (each.slots.any() || !each.map.has_value()) continue;
+    // Its backup may be from the time before the others were added.
+    const bool with_others = std::ranges::count_if(listed, [&](const ListedCluster& other) {
+                               return deployment_of(other.map) == each.map->deployment;
+                             }) > 1;
+    wanted.back() = with_others ? each.map->slots_of(each.map->self) : former_slots(*each.map);
   }
   drop_outdated_claims(listed, wanted);
   if (std::ranges::any_of(wanted, [](const SlotSet& slots) { return slots.any(); })) return wanted;
@@ -221,7 +226,8 @@ std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id, const
                                const SlotSet& occupied) {
   const std::optional<uint16_t> index = offered.index_of(id);
   if (!index.has_value()) return "it is not in the offered map";
-  if (own != nullptr && own->serves_with_others()) return "it is a shard of another deployment";
+  if (own != nullptr && own->serves_with_others() && !has_left(*own))
+    return "it is a shard of another deployment";
   if (offered.shards[*index].joined || (own != nullptr && own->deployment == offered.deployment)) {
     return "it has left this deployment, or was restored: SHARD DETACH the other shards, then "
            "SHARD CREATE";
@@ -237,7 +243,7 @@ std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id, const
     endangered &= former_slots(*own) & ~moved_since(*own, offered);
     // Clients would see only some of these keys, or half of a long value.
     if (const SlotSet partial = occupied & ~others & ~kept_slots(*own); partial.any())
-      return base::concat("a move has left it a part of the keys of ", name_slots(partial),
+      return base::concat("it has an incomplete copy of ", name_slots(partial),
                           ": give those to another cluster, or restore another moment");
   }
   if (endangered.none()) return {};

@@ -177,4 +177,8 @@ SlotSet kept_slots(const ShardMap& map) {
   return slots;
 }
 
+bool has_left(const ShardMap& map) {
+  return map.shards[map.self].removed() && kept_slots(map).none();
+}
+
 }  // namespace kvorum::storage

@@ -50,5 +50,7 @@ void follow_moves(const ShardMap& theirs, uint64_t now_s, ShardMap& map);
 [[nodiscard]] bool takes_part_in_move(uint16_t shard, const ShardMap& map);
 // The slots whose keys must stay: its own, and those between two owners.
 [[nodiscard]] SlotSet kept_slots(const ShardMap& map);
+// True if this shard was removed, and has no slots, not even in transit.
+[[nodiscard]] bool has_left(const ShardMap& map);
 
 }  // namespace kvorum::storage

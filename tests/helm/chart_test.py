@@ -231,6 +231,7 @@ class Chart(unittest.TestCase):
         for values, reason in (
             ({"replica": 3}, "replica"),
             ({"replicas": 0}, "replicas"),
+            ({"shards": 2, "persistence": {"deleteWithRelease": True}}, "could delete keys"),
             ({"shards": 129}, "shards"),
             ({"shards": 2, "archive": {"restoreFrom": "s3:b", "restoreUntil": 5}}, "is a time"),
             ({"shards": 2, "settings": {"shard-tls": True}}, "is set by the chart"),
@@ -324,6 +325,11 @@ class Shards(unittest.TestCase):
             archive = {"location": location, "restoreFrom": location, "existingClaim": claim}
             flags = Rendered({"shards": 2, "archive": archive}).flags_of("kvorum-shard2")
             self.assertEqual(flags[-2:], [f"--archive={expected}", f"--restore-from={expected}"])
+
+    def test_the_moment_that_shard_create_advises_can_be_restored(self):
+        archive = {"restoreFrom": "s3:bucket", "restoreUntil": 1798753461000}
+        self.assertEqual(Rendered({"shards": 2, "archive": archive}).flags[-1],
+                         "--restore-until=1798753461000")
 
     def test_a_shards_settings_override_the_common_ones(self):
         chart = Rendered({"shards": 3, "settings": {"a": True},

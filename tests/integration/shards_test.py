@@ -248,12 +248,14 @@ class Control(ShardsTest):
 
     LIBRARY = "#!lua name={0}\nredis.register_function('{0}', function() return 1 end)"
 
+    def peer_list(self, shard):
+        return ",".join(f"{i}={address(node)}" for i, node in enumerate(shard.nodes, 1))
+
+    def words(self, command, shards, *flags):
+        return [os.environ["KVORUM_CTL"], command, *flags, *map(self.peer_list, shards)]
+
     def ctl(self, command, shards, *flags, code=0):
-        lists = [
-            ",".join(f"{i}={address(node)}" for i, node in enumerate(shard.nodes, 1))
-            for shard in shards
-        ]
-        words = [os.environ["KVORUM_CTL"], command, "--timeout", "60", *flags, *lists]
+        words = self.words(command, shards, *flags)
         done = subprocess.run(words, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
@@ -273,13 +275,14 @@ class Control(ShardsTest):
                 self.ctl(command, shards)
             self.ctl("check", [third])
             third.ask("FUNCTION", "LOAD", self.LIBRARY.format("own"))
-            self.ctl("shrink", shards[:2], "--if-exists", self.directory / "missing")
-            self.assertRegex(self.ctl("shrink", shards[:2], code=1), "keep all shards.*'own'")
+            self.ctl("shrink", shards[:2], "--leaving", self.directory / "missing")
+            self.assertRegex(self.ctl("shrink", shards[:2], code=1), "do not stop.*'own'")
             self.check_slots(shards, 5461, 5461, 5462)
             third.ask("FUNCTION", "DELETE", "own")
             self.assertIn("SHARD REMOVE", self.ctl("shrink", shards[:2]))
             self.assertNotIn("SHARD", self.ctl("shrink", shards[:2]))
             self.check_slots(shards[:2], 8192, 8192)
+            third.ask("FUNCTION", "LOAD", self.LIBRARY.format("own"))  # gone when it returns
             self.assertEqual(sum(shard.leader().ask("DBSIZE") for shard in shards[:2]), 50)
 
     def test_a_growth_that_is_stuck_is_taken_back(self):
@@ -294,14 +297,34 @@ class Control(ShardsTest):
         self.check_slots([first], 16384)
         self.assertEqual(first.ask("DBSIZE"), 50)
 
-    def test_detached_shards_join_again(self):
+    def test_detached_shards_join_again_and_so_does_one_that_was_removed_before(self):
         shards = [self.candidate() for _ in range(2)]
         self.create(*shards)
-        for shard in shards:
-            shard.ask("SHARD", "DETACH")
-        self.assertIn("SHARD CREATE", self.ctl("join", shards))
-        self.ctl("shrink", shards[1:])
-        self.check_slots(shards[1:], 16384)
+        self.ctl("shrink", shards[:1])
+        wait_for(lambda: shards[1].leader().info("shards")["shard_state"] == "removed", "it knows")
+        shards[0].ask("SHARD", "DETACH")
+        self.assertIn("SHARD CREATE", self.ctl("join", shards[:1]))
+        for command in ("join", "rebalance"):
+            self.ctl(command, shards)
+        self.check_slots(shards, 8192, 8192)
+
+    def test_a_foreign_cluster_neither_joins_nor_leaves_and_undoes_no_shrink(self):
+        first, second, foreign, late = shards = [self.candidate() for _ in range(4)]
+        self.ctl("join", [foreign])
+        foreign.ask("SET", "key", 1)
+        self.ctl("join", [first])
+        join = subprocess.Popen(self.words("join", shards), stdout=subprocess.PIPE, text=True)
+        self.enterContext(join)
+        self.addCleanup(join.kill)
+        self.assertTrue(any("which it would not own" in line for line in join.stdout))
+        self.assertIn("SHARD REMOVE", self.ctl("shrink", [first, late]))
+        leaving = self.directory / "leaving"
+        leaving.write_text(self.peer_list(foreign))
+        refusal = self.ctl("shrink", [first], "--leaving", leaving, "--timeout", "0", code=1)
+        self.assertIn("still serves keys", refusal)
+        foreign.ask("FLUSHALL")
+        self.assertEqual(join.wait(60), 0)
+        self.assertNotIn(address(second.nodes[0]), str(first.ask("SHARD", "LIST")))
 
 
 class Operating(ShardsTest):

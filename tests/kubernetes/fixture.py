@@ -58,11 +58,6 @@ class KubernetesTest(unittest.TestCase):
                 "ssl_certfile": str(folder / "client.crt"),
                 "ssl_keyfile": str(folder / "client.key")}
 
-    def destroy(self):
-        self.release.helm("uninstall", "--wait")
-        wait_until("the volumes are deleted",
-                   lambda: not self.namespace.get("persistentvolumeclaims")["items"])
-
     def install_under_load(self, **values):
         self.release.install(**values)
         self.start_writers(password=self.release.password())

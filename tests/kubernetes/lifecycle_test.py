@@ -7,6 +7,7 @@ import redis
 import image
 from fixture import KubernetesTest
 from manual import CONTAINERS
+from namespace import wait_until
 from release import image_values
 from writers import connect
 
@@ -57,7 +58,9 @@ class Lifecycle(KubernetesTest):
 
     def destroy_and_restore(self):
         destroyed = time.monotonic()
-        self.destroy()
+        self.release.helm("uninstall", "--wait")
+        wait_until("the volumes are deleted",
+                   lambda: not self.namespace.get("persistentvolumeclaims")["items"])
         self.writers.stop()
         archive = self.release.values["archive"]
         self.release.install(archive={**archive, "restoreFrom": archive["location"]})

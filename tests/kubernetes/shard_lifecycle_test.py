@@ -13,8 +13,7 @@ class ShardLifecycle(ShardsTest):
 
     def test_a_cluster_in_use_grows_to_four_shrinks_to_two_and_is_restored(self):
         archive = self.start_store()
-        self.install_under_load(archive=archive, persistence={"deleteWithRelease": True},
-                                resources=SMALL)
+        self.install_under_load(archive=archive, resources=SMALL)
         self.node("kvorum-1").function_load(LIBRARY)
         with self.step("one shard"):
             self.release.upgrade(shards=1)
@@ -29,7 +28,8 @@ class ShardLifecycle(ShardsTest):
         self.writers.stop()
         for pod in self.leaders():
             self.wait_until_archived(pod)
-        self.destroy()
+        self.release.helm("uninstall", "--wait")
+        self.namespace.kubectl("delete", "persistentvolumeclaims", "--all")
         self.release.install(shards=2, archive={**archive, "restoreFrom": archive["location"]})
         self.writers.reconnect(self.namespace.service_address(), password=self.release.password())
         self.assertEqual(self.writers.missing(), {})

@@ -9,7 +9,7 @@ class Shards(ShardsTest):
         self.release.install(shards=3, replicas=1, resources=SMALL,
                              tls={"secretName": "tls", "mode": "peers"})
         self.start_writers(password=self.release.password(), **certificate)
-        self.assertIn("has 3 shards", self.release.refused_upgrade(shards=0))
+        self.assertIn("has shards=3", self.release.refused_upgrade(shards=0))
         with self.step("refused shrink"):
             self.node("kvorum-shard3-1").function_load(LIBRARY)
             self.release.refused_upgrade(shards=2)

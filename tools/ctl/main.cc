@@ -34,9 +34,6 @@ absl::Status run(const Options& options) {
       return rebalance_shards(options);
     case Options::Action::kShrink:
       return shrink_shards(options);
-    case Options::Action::kNothing:
-      std::cout << "nothing to do\n";
-      break;
   }
   return absl::OkStatus();
 }

@@ -88,13 +88,14 @@ join  makes the listed clusters shards of one deployment. Restored shards get th
          a new deployment the first gets all slots. The others must be empty, and get the members
          of their LIST.
 
-rebalance  waits until the listed clusters have joined, copies the first one's functions to those
-         without slots, and divides the slots evenly.
+rebalance  waits until the listed clusters have joined, replaces the functions of those without
+         slots by the first one's, and divides the slots evenly.
 
 shrink  moves all slots to the listed shards, and removes the others. Stop those only after it has
          succeeded.
 
---if-exists  FILE without which the command does nothing, and succeeds.
+--leaving  FILE with the LIST of a cluster that will be stopped. shrink also fails if that cluster
+         still serves keys. If FILE is missing, shrink does nothing.
 
 --option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
          and its file peers lists the current nodes, which are the default LIST of check. If peers
@@ -125,14 +126,13 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   Options options;
   bool help = false, version = false;
   int64_t timeout_s = options.timeout.count();
-  std::string needed_file;
   CLI::App app;
   app.allow_extras();
   app.set_help_flag();
   app.add_flag("-h,--help", help);
   app.add_flag("--version", version);
   app.add_option("--option-dir", options.option_dir)->check(CLI::ExistingDirectory);
-  app.add_option("--if-exists", needed_file);
+  app.add_option("--leaving", options.leaving_file);
   app.add_option("--timeout", timeout_s)->check(CLI::Range(0, kYearS));
   client::add_server_flags(app, options.login);
   try {
@@ -154,13 +154,15 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
     options.login.password_file = password_file;
   }
   if (absl::Status status = read_command(rest, options); !status.ok()) return status;
-  if (!needed_file.empty() && is_missing(needed_file)) options.action = Action::kNothing;
   return options;
 }
 
 absl::StatusOr<PeerList> read_present_peers(const Options& options) {
-  const std::string path = options.option_dir + "/peers";
-  if (options.option_dir.empty() || is_missing(path)) return PeerList();
+  return options.option_dir.empty() ? PeerList() : read_peer_file(options.option_dir + "/peers");
+}
+
+absl::StatusOr<PeerList> read_peer_file(const std::string& path) {
+  if (is_missing(path)) return PeerList();
   std::ifstream file(path);
   if (!file) return absl::InvalidArgumentError("cannot read " + path);
   std::ostringstream text;

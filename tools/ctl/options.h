@@ -21,19 +21,21 @@ struct Options {
     kCheck,
     kJoin,
     kRebalance,
-    kShrink,
-    kNothing
+    kShrink
   };
   Action action = Action::kHelp;
   PeerList nodes;                // the argument LIST; empty: not given
   std::vector<PeerList> shards;  // the arguments LIST...
   int metrics_port = 0;          // the argument PORT; 0: not given
   std::string option_dir;        // empty: not given
+  std::string leaving_file;      // empty: not given
   client::ServerOptions login;   // without an address
   std::chrono::seconds timeout{180};
 };
 
 [[nodiscard]] absl::StatusOr<Options> parse_options(const std::vector<std::string>& words);
+// Empty if there is no such file.
+[[nodiscard]] absl::StatusOr<PeerList> read_peer_file(const std::string& path);
 // The list in the option directory's file `peers`; empty if there is no such file.
 [[nodiscard]] absl::StatusOr<PeerList> read_present_peers(const Options& options);
 

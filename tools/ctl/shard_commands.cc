@@ -70,12 +70,15 @@ absl::Status send_and_say(WantedShards& shards, const Command& command) {
 absl::Status check_joined(const WantedShards& shards) {
   for (const WantedShard& each : shards) {
     if (each.state == "serving" && each.is_in(shards.front().known)) continue;
-    return absl::UnavailableError(each.node.address() + " does not serve in the deployment");
+    return absl::UnavailableError(base::concat(each.node.address(), " has not joined: it is ",
+                                               each.is_shard() ? each.state : "not a shard"));
   }
   return absl::OkStatus();
 }
 
-absl::Status make_join_steps(const Options& options, WantedShards& shards) {
+// `joined` counts the shards that this run is done with. It must not add them again, because the
+// `shrink` of a later upgrade may have removed them.
+absl::Status make_join_steps(const Options& options, WantedShards& shards, size_t& joined) {
   const auto is_stopped = [](const WantedShard& each) {
     return each.is_shard() && each.state != "serving" && each.state != "removed";
   };
@@ -88,7 +91,8 @@ absl::Status make_join_steps(const Options& options, WantedShards& shards) {
   // The first may have keys already, so it begins with all slots.
   if (std::ranges::none_of(shards, &WantedShard::is_shard))
     status = send_and_say(shards, {"SHARD", "CREATE"});
-  for (size_t i = 1; i < shards.size() && status.ok(); ++i) {
+  for (size_t i = joined; i < shards.size() && status.ok(); ++i) {
+    joined = i;
     if (shards[i].state == "serving" && shards[i].is_in(shards.front().known)) continue;
     // A shard that returns has missed the changes of members since its removal.
     status = make_member_steps(options.login, options.shards[i], addresses_of(options.shards[i]));
@@ -97,7 +101,7 @@ absl::Status make_join_steps(const Options& options, WantedShards& shards) {
   return status;
 }
 
-// A shard without the sender's libraries would refuse its slots.
+// A shard without the sender's libraries would refuse its slots. One that returns has old ones.
 absl::Status copy_functions_to_new_shards(WantedShards& shards) {
   WantedShard& first = shards.front();
   const absl::StatusOr<resp::Reply> dump = first.node.ask({"FUNCTION", "DUMP"});
@@ -105,8 +109,8 @@ absl::Status copy_functions_to_new_shards(WantedShards& shards) {
   absl::Status status = dump.status();
   for (const ListedShard& each : first.known) {
     const auto shard = std::ranges::find(shards, each.id, &WantedShard::id);
-    if (status.ok() && each.slots.empty() && shard != shards.end())
-      status = shard->node.ask({"FUNCTION", "RESTORE", dump->text, "REPLACE"}).status();
+    if (status.ok() && each.slots.empty() && each.id != first.id && shard != shards.end())
+      status = shard->node.ask({"FUNCTION", "RESTORE", dump->text, "FLUSH"}).status();
   }
   return status;
 }
@@ -153,6 +157,8 @@ absl::Status make_shrink_steps(WantedShards& shards, bool& drain_sent) {
   // A wiped shard has no map either, but it refuses reads.
   if (std::ranges::none_of(shards, &WantedShard::is_shard))
     return shards.front().node.ask({"DBSIZE"}).status();
+  std::erase_if(shards,
+                [](const WantedShard& each) { return !each.is_shard(); });  // they join later
   absl::Status status = check_joined(shards);
   if (!status.ok()) return status;
   const ShardList unwanted = unwanted_shards(shards);
@@ -171,11 +177,21 @@ absl::Status make_shrink_steps(WantedShards& shards, bool& drain_sent) {
   return status.ok() ? send_and_say(shards, command_for("REMOVE", unwanted)) : status;
 }
 
+// The shards that stay may not know of it, for example after the loss of their volumes.
+absl::Status check_serves_no_keys(const Options& options, const PeerList& nodes) {
+  absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses_of(nodes));
+  const absl::StatusOr<resp::Reply> keys =
+      cluster.ok() ? cluster->node.ask({"DBSIZE"}) : cluster.status();
+  if (!keys.ok() || keys->integer == 0) return absl::OkStatus();
+  return absl::UnavailableError(cluster->node.address() + " still serves keys");
+}
+
 }  // namespace
 
 absl::Status join_shards(const Options& options) {
+  size_t joined = 1;
   absl::Status status = keep_trying_shards(
-      options, [&](WantedShards& shards) { return make_join_steps(options, shards); });
+      options, [&](WantedShards& shards) { return make_join_steps(options, shards, joined); });
   if (status.ok()) say("all listed clusters are shards");
   return status;
 }
@@ -191,11 +207,19 @@ absl::Status rebalance_shards(const Options& options) {
 }
 
 absl::Status shrink_shards(const Options& options) {
+  const absl::StatusOr<PeerList> leaving = read_peer_file(options.leaving_file);
+  if (!leaving.ok()) return leaving.status();
+  if (!options.leaving_file.empty() && leaving->empty()) {
+    say("no shard leaves");
+    return absl::OkStatus();
+  }
   bool drain_sent = false;
-  absl::Status status = keep_trying_shards(
-      options, [&](WantedShards& shards) { return make_shrink_steps(shards, drain_sent); });
+  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
+    const absl::Status shrunk = make_shrink_steps(shards, drain_sent);
+    return shrunk.ok() && !leaving->empty() ? check_serves_no_keys(options, *leaving) : shrunk;
+  });
   if (!status.ok())
-    return {status.code(), base::concat("keep all shards running: ", status.message())};
+    return {status.code(), base::concat("do not stop any shard yet: ", status.message())};
   say("only the listed shards are left");
   return status;
 }

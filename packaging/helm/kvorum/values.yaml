@@ -11,8 +11,8 @@ imagePullSecrets: []
 # One node can grow, but a cluster cannot shrink to one.
 replicas: 3
 
-# The number of shards, each with `replicas` nodes. 0: one cluster, for any Redis client.
-# 1 also takes Redis Cluster clients, and from 2 on only those work. Leaving 0 restarts the pods.
+# The number of shards, each with `replicas` nodes. Raising it from 0 restarts the pods.
+# 0: no shards. 1: for plain and Redis Cluster clients. 2 or more: only for Redis Cluster clients.
 shards: 0
 # Each installation and upgrade divides the slots evenly. Turn it off to place them yourself.
 rebalance: true
@@ -106,10 +106,10 @@ persistence:
   size: 10Gi
   # Empty: the default class.
   storageClass: ""
-  # With true, `helm uninstall` deletes the volumes and their data.
+  # With true, `helm uninstall` deletes the volumes and their data. Not with several shards.
   deleteWithRelease: false
 
-# The Service for clients. Any node takes any command.
+# The Service for clients. Without shards, any node takes any command.
 service:
   type: ClusterIP
   annotations: {}

@@ -16,8 +16,7 @@ using storage::MoveState;
 
 std::string_view shard_state_word(const storage::ShardMap& map) {
   constexpr std::array kWords = {"serving", "detached", "restored", "superseded", "lost"};
-  if (map.serves_with_others() && map.shards[map.self].removed() && kept_slots(map).none())
-    return "removed";
+  if (map.serves_with_others() && has_left(map)) return "removed";
   return kWords.at(static_cast<size_t>(map.stage));
 }
 

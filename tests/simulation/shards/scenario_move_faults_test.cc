@@ -258,7 +258,7 @@ TEST(ShardMoveFaultTest, HalfACopyIsNeverServed) {
   story.restart_with(kA, {});
   story.run_ms(2000);
   EXPECT_THAT(story.ask(kA, base::concat(story.kCreate, " SLOTS 0 16383")),
-              HasSubstr("a part of the keys of slot 5061"));
+              HasSubstr("an incomplete copy of slot 5061"));
   EXPECT_EQ(story.ask(kA, "SHARD CREATE node-11:7000 SLOTS 0 8191 node-21:7000"), "OK");
   story.outcome();
   EXPECT_EQ(ask_owner(story, "LLEN bar"), "0");

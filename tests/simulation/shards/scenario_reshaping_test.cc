@@ -211,6 +211,18 @@ TEST(ShardReshapingTest, AllShardsAreRestoredFromOneCommandsBackups) {
   EXPECT_EQ(story.ask(kB, "GET bar") + story.ask(kA, "GET b"), "12");
 }
 
+TEST(ShardReshapingTest, ABackupFromBeforeTheSecondShardKeepsItsSlots) {
+  ShardScenario story({1, 1});
+  for (const char* command :
+       {"SHARD CREATE", "SET foo 1", "BACKUP /backup", "SHARD ADD node-21:7000"})
+    EXPECT_EQ(story.ask(kA, command), "OK");
+  EXPECT_EQ(story.ask(kB, "SHARD DETACH"), "OK");
+  story.restart_with(kA, story.copy_files(kA, "/backup"));
+  story.run_ms(2000);
+  story.create();
+  EXPECT_EQ(story.ask(kA, "GET foo"), "1");
+}
+
 TEST(ShardReshapingTest, ABackupMayTakeLongButNoSlotMayMoveMeanwhile) {
   for (const bool moves : {false, true}) {
     MoveScenario story({3, 1, 1});

@@ -30,7 +30,7 @@ A cluster without shards is number 1, so that it can become the first shard wher
 {{- if gt (int .shard) 1 }}-shard{{ .shard }}{{ end -}}
 {{- end -}}
 
-{{/* The release's name outside a shard, and for the first. */}}
+{{/* NAME for the first shard and for shared objects; NAME-shard2 and so on for the others. */}}
 {{- define "kvorum.shardName" -}}
 {{- include "kvorum.shortened" (print (include "kvorum.name" .) (include "kvorum.shardSuffix" .)) -}}
 {{- end -}}
@@ -59,12 +59,13 @@ app.kubernetes.io/name: kvorum
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
-{{/* Within a shard, they select only its nodes. */}}
+{{/* Selects the nodes of a shard, or outside one all nodes. */}}
 {{- define "kvorum.nodeLabels" -}}
 {{ include "kvorum.releaseSelector" . }}
-app.kubernetes.io/component: node
-{{- with .shard }}
-kvorum/shard: {{ quote . }}
+{{- if or .shard (le (int .Values.shards) 1) }}
+app.kubernetes.io/component: node{{ include "kvorum.shardSuffix" . }}
+{{- else }}
+kvorum/role: node
 {{- end }}
 {{- end -}}
 

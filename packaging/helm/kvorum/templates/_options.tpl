@@ -95,7 +95,7 @@ nodes and shards, or on the secrets, which reach running nodes through the optio
 
 {{- define "kvorum.settingsArguments" -}}
 {{- $settings := deepCopy .Values.settings }}
-{{- range $name, $value := dig (toString .shard) dict .Values.shardSettings }}
+{{- range $name, $value := dig (toString .shard) dict (.Values.shardSettings | default dict) }}
 {{- $_ := set $settings $name $value }}
 {{- end }}
 {{- range $name, $value := $settings }}

@@ -1,11 +1,9 @@
-{{/* Takes (list ROOT COMPONENT). Without the chart's version, so that a new one restarts no pod. */}}
+{{/* Takes (list ROOT ROLE). Without the chart's version, so that a new one restarts no pod. */}}
 {{- define "kvorum.podLabels" -}}
 {{- $root := first . -}}
 {{- $labels := include "kvorum.releaseSelector" $root | fromYaml -}}
-{{- $_ := set $labels "app.kubernetes.io/component" (last .) -}}
-{{- with $root.shard -}}
-  {{- $_ := set $labels "kvorum/shard" (toString .) -}}
-{{- end -}}
+{{- $_ := set $labels "app.kubernetes.io/component" (print (last .) (include "kvorum.shardSuffix" $root)) -}}
+{{- $_ := set $labels "kvorum/role" (last .) -}}
 {{- merge $labels $root.Values.podLabels | toYaml -}}
 {{- end -}}
 

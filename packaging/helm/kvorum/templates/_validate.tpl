@@ -72,14 +72,18 @@
 
 {{- define "kvorum.validateShards" -}}
 {{- $count := int .Values.shards -}}
-{{- if and (gt $count 1) (regexMatch "^[0-9]+$" (include "kvorum.text" .Values.archive.restoreUntil)) -}}
+{{- if and (gt $count 1) (regexMatch "^[0-9]{1,11}$" (include "kvorum.text" .Values.archive.restoreUntil)) -}}
   {{- fail "With several shards, archive.restoreUntil is a time: each shard has its own lsns" -}}
+{{- end -}}
+{{- /* With --no-hooks or --cleanup-on-fail, helm can delete the StatefulSet of a shard with keys. */ -}}
+{{- if and (gt $count 1) .Values.persistence.deleteWithRelease -}}
+  {{- fail "Several shards cannot have persistence.deleteWithRelease: a failed upgrade could delete keys" -}}
 {{- end -}}
 {{- $first := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.name" .) -}}
 {{- $installed := dig "metadata" "annotations" "kvorum/shards" "0" $first | int -}}
-{{- /* Most likely the upgrade has lost its values. */ -}}
-{{- if and (eq $count 0) (gt $installed 1) -}}
-  {{- fail (printf "This release has %d shards: keep that value, or shrink it with shards=1" $installed) -}}
+{{- /* The data would remain a shard's. Most likely the upgrade has lost its values. */ -}}
+{{- if and (eq $count 0) (gt $installed 0) -}}
+  {{- fail (printf "This release has shards=%d, and cannot go below 1" $installed) -}}
 {{- end -}}
 {{- /* A restore with too few shards has no ready pod, and is repaired by raising their number. */ -}}
 {{- $serves := gt (dig "status" "readyReplicas" 0 $first | int) 0 -}}

@@ -2,21 +2,21 @@
 {{- $arguments := concat (list "--timeout" .Values.hookTimeoutSeconds) $lists -}}
 
 {{- /*
-Empties the shards that helm is about to delete, or refuses the upgrade. There are some if the next
-shard still has its file `peers`. A rollback runs the hooks of its target, so every revision has this.
+Empties the shards that helm is about to delete, or refuses the upgrade. It acts only if the next shard
+still has its ConfigMap. A rollback runs the hooks of its target, so every revision has this one.
 */ -}}
 {{- $next := include "kvorum.shardName" (set (omit . "shard") "shard" (len $lists | add1)) -}}
-{{- $shrink := list (set (omit . "peersOf") "peersOf" $next) "shrink" "--if-exists" "/run/kvorum/options/peers" -}}
+{{- $shrink := list (set (omit . "peersOf") "peersOf" $next) "shrink" "--leaving" "/run/kvorum/options/peers" -}}
 {{ include "kvorum.hookJob" (concat (list "pre-upgrade,pre-rollback") $shrink $arguments) }}
 
 {{- if .Values.shards }}
 {{- /*
 Not a hook: new pods are not ready until they have joined, so with --wait it would never start. It
-waits for as long as a restore or a new machine takes. It moves no slots, so it cannot race a shrink.
+waits for as long as a restore or a new machine takes.
 */}}
 {{- $year := mul 365 24 3600 }}
 {{- $template := include "kvorum.jobTemplate" (concat (list . "join" "--timeout" $year) $lists) }}
-{{- /* A Job cannot be changed or repeated, so each revision has its own. Argo CD counts none. */}}
+{{- /* A Job cannot be changed or repeated, so it gets a new name. Under Argo CD the revision stays 1. */}}
 {{- $suffix := print .Release.Revision $template | sha256sum | trunc 5 | printf "-join-%s" }}
 ---
 apiVersion: batch/v1
@@ -28,7 +28,7 @@ spec:
     {{- $template | nindent 4 }}
 {{- end }}
 
-{{- if and .Values.rebalance (gt (len $lists) 1) }}
+{{- if and .Values.shards (dig "rebalance" true (omit .Values)) }}
 ---
 {{ include "kvorum.hookJob" (concat (list "post-install,post-upgrade,post-rollback" . "rebalance") $arguments) }}
 {{- end }}
