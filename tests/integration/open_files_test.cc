@@ -101,6 +101,10 @@ TEST(OpenFilesTest, PeersConnectHoweverManyClientsWait) {
   const std::unique_ptr<Client> client = cluster.connect(leader);
   const Crowd crowd = connect_crowd(cluster.port(leader), 400);
   ASSERT_TRUE(cluster.start(other)) << cluster.logs();
+  // A follower reports its link before the leader has its first answer.
+  ASSERT_TRUE(eventually([&] {
+    return info_field(client->ask({"INFO", "quorum"}), "reachable_voters") == "3";
+  })) << cluster.logs();
   EXPECT_EQ(client->ask({"CLIENT", "QUORUM", "3"}), "OK");
   EXPECT_EQ(client->ask({"SET", "a", "1"}), "OK") << cluster.logs();
 }
