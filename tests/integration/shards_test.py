@@ -161,7 +161,8 @@ class Reshaping(ShardsTest):
 
     def restore(self, shard, source, *flags):
         (node,) = shard.nodes
-        node.kill()
+        if node.process is not None:
+            node.stop()
         shutil.rmtree(self.directory / node.name)
         restore = ["restore", "--from", source, "--to", self.directory / node.name, *flags]
         subprocess.run([os.environ["KVORUM_WAL"], *restore], check=True, capture_output=True)
@@ -308,7 +309,7 @@ class Control(ShardsTest):
             self.ctl(command, shards)
         self.check_slots(shards, 8192, 8192)
 
-    def test_a_foreign_cluster_neither_joins_nor_leaves_and_undoes_no_shrink(self):
+    def test_a_join_that_waits_for_a_cluster_with_keys_undoes_no_shrink(self):
         first, second, foreign, late = shards = [self.candidate() for _ in range(4)]
         self.ctl("join", [foreign])
         foreign.ask("SET", "key", 1)
