@@ -87,7 +87,12 @@ class Node:
         self.process = None
 
     def log(self) -> str:
+        """A thread writes it, so a line may come after the reply that shows the same event."""
         return self._log.read_text(errors="replace") if self._log.exists() else ""
+
+    def wait_for_line(self, text: str) -> int:
+        """Returns how often the log has `text` by then."""
+        return wait_for(lambda: self.log().count(text), f"{self.name} logs {text}")
 
     def ask_all(self, *commands: Sequence[Any]) -> List[Any]:
         """One after the other, on a new connection; see value_of()."""

@@ -234,7 +234,8 @@ class S3(Archives):
                 self.assertEqual(self.archive_info()["archive_state"], "failing")
                 tool = wal_tool("stats", LOCATION)
                 self.assertNotEqual(tool.returncode, 0)
-                for text in (trouble, node.log(), tool.stdout):
+                node.wait_for_line("the credentials are refused")
+                for text in (trouble, tool.stdout):
                     self.assertIn("the credentials are refused", text)
                 for secret in (wrong, SECRET_KEY):
                     self.expect_no_secret(node, secret)

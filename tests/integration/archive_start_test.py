@@ -88,7 +88,7 @@ class Standalone(Archives):
         shutil.rmtree(self.archive)
         node.start()
         self.expect_keys(100)
-        self.assertEqual([node.log().count(text) for text in (RESTORING, IGNORED)], [1, 1])
+        self.assertEqual([node.wait_for_line(text) for text in (RESTORING, IGNORED)], [1, 1])
 
     def test_it_restores_until_a_point(self):
         node, = self.begin(1)
@@ -182,8 +182,9 @@ class Standalone(Archives):
 
 
 class Members(Archives):
-    def restores(self):
-        return [node.log().count(RESTORING) for node in self.cluster.nodes]
+    def expect_restores(self, *counts):
+        wait_for(lambda: tuple(n.log().count(RESTORING) for n in self.cluster.nodes) == counts,
+                 f"the nodes have restored {counts} times")
 
     def wait_for_voters(self):
         wait_for(lambda: all(node.info("quorum").get("node_role") in ("leader", "follower")
@@ -198,7 +199,7 @@ class Members(Archives):
             self.cluster.start()
             self.expect_keys(50 * times)
             self.expect_user()
-            self.assertEqual(self.restores(), [times, 0, 0])
+            self.expect_restores(times, 0, 0)
             self.assertEqual(int(pid_file.read_text()), founder.process.pid)
             self.wait_for_voters()
             self.write(self.cluster.leader(), f"round{times}-")
@@ -235,8 +236,8 @@ class Members(Archives):
         self.expect_keys(50)
         self.write(self.cluster.leader(), "new")
         self.expect_keys(100)
-        self.assertEqual(self.restores(), [0, 0, 0])
-        self.assertIn(IGNORED, second.log())
+        self.expect_restores(0, 0, 0)
+        second.wait_for_line(IGNORED)
 
     def test_a_killed_founder_goes_on(self):
         founder, *others = self.begin(3)
@@ -265,7 +266,7 @@ class Members(Archives):
             (self.root / f"volume-{node.name}").rename(self.root / node.name)
         self.cluster.start()
         self.expect_keys(50)
-        self.assertEqual(self.restores(), [1, 0, 0])
+        self.expect_restores(1, 0, 0)
 
     def test_a_missing_archive_founds_no_cluster(self):
         founder, *others = self.begin(3)

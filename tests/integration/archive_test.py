@@ -277,7 +277,7 @@ class Directory(Archives):
         node.start()
         self.keys(node)
         self.wait_until_current(cluster)
-        self.assertEqual(node.log().count("ALARM: the archive has a gap"), 1)
+        self.assertEqual(node.wait_for_line("ALARM: the archive has a gap"), 1)
         self.assertEqual(wal_tool("stats", archive).stdout.count("never pruned"), 1)
 
 

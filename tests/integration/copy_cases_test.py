@@ -88,7 +88,7 @@ class ToReplica(CaseTest):
         self.original.ask("HSETEX", "h", "PXAT", 1, "FIELDS", 1, "f", "v")
         self.assertEqual(commands_of(read_on(self.original, start)[0])[-1], "HDEL h f")
         self.check_follows(self.replica, self.original)
-        self.assertEqual(self.replica.log().count("Full resync from"), 1)
+        self.assertEqual(self.replica.wait_for_line("Full resync from"), 1)
 
     def test_functions_that_move_between_libraries_are_equal(self):
         maker = self.peer()
@@ -103,7 +103,7 @@ class ToReplica(CaseTest):
                     for each in functions)] for name, functions in libraries.items()))
             self.original.ask("FUNCTION", "RESTORE", maker.ask("FUNCTION", "DUMP"), "REPLACE")
             self.check_follows(self.replica, self.original)
-        self.assertEqual(self.replica.log().count("Full resync from"), 1)
+        self.assertEqual(self.replica.wait_for_line("Full resync from"), 1)
         changes, _ = read_on(self.original, start, *FOR_SERVER)
         self.run_all(maker, ["FUNCTION", "FLUSH"], *(change[5] for change in changes))
         self.check_equal(maker, self.original)

@@ -18,10 +18,10 @@ class Honoured(MigrationTest):
                          "--syslog-facility", "local3"]
         node.environment = {"LD_PRELOAD": os.environ["KVORUM_SYSLOG_LIBRARY"]}
         node.start()
-        self.wait_for_line(node, f"syslog {syslog.LOG_INFO} loaded: 0 keys")
+        node.wait_for_line(f"syslog {syslog.LOG_INFO} loaded: 0 keys")
         self.assertIn(f"openlog redis {syslog.LOG_LOCAL3}", node.log())
         node.ask_all(("CONFIG", "SET", "syslog-ident", "shop", "syslog-facility", "user"), ["SAVE"])
-        self.wait_for_line(node, f"openlog shop {syslog.LOG_USER}")
+        node.wait_for_line(f"openlog shop {syslog.LOG_USER}")
         node.ask("CONFIG", "SET", "syslog-enabled", "no")
         node.stop()
         self.assertEqual(node.log().count("got signal"), 1)
@@ -86,7 +86,7 @@ class Honoured(MigrationTest):
     def test_safe_keeps_a_node_that_the_majority_needs(self):
         node = self.cluster(2, "--shutdown-on-sigterm", "safe").leader()
         node.process.terminate()
-        self.wait_for_line(node, "too few voters")
+        node.wait_for_line("too few voters")
         self.assertEqual(node.ask("SET", "k", "v"), b"OK")
         node.ask("CONFIG", "SET", "shutdown-on-sigterm", "default")
         node.stop()

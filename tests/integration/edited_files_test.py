@@ -80,7 +80,7 @@ class Users(Files):
         self.restart(node, acl=EDITED)
         self.expect_edited(node)
         self.assertTrue(accepts(node, "added", "pw"))
-        self.assertIn("applied: app, default, gone", node.log())
+        node.wait_for_line("applied: app, default, gone")
 
     def test_a_damaged_note_is_named_and_written_again_also_after_a_failure(self):
         node, = self.begin(1)
@@ -91,7 +91,7 @@ class Users(Files):
         (obstacle / "inner").mkdir(parents=True)
         node.start()
         wait_for(lambda: "cannot write the file settings-read" in node.log(), "the write fails")
-        self.assertIn("settings-read is damaged", node.log())
+        node.wait_for_line("settings-read is damaged")
         shutil.rmtree(obstacle)
         wait_for(lambda: note.read_bytes() != b"damaged", "it is written")
         self.restart(node, acl=EDITED)
@@ -114,7 +114,7 @@ class Users(Files):
         admin(first, "ACL", "SETUSER", "app", "resetpass", ">newer")
         self.restart(second, acl=EDITED)
         self.assertTrue(accepts(second, "app", "newer"))
-        self.assertIn("settings in force: user app\n", second.log())
+        second.wait_for_line("settings in force: user app\n")
 
     def test_a_late_restart_brings_no_withdrawn_password_back(self):
         first, second, _ = self.begin(3)
@@ -390,7 +390,7 @@ class Options(Files):
         admin(first, "CONFIG", "SET", "election-timeout-ms", 600, "heartbeat-ms", 150)
         self.restart(first, conf="election-timeout-ms 400\n")
         self.expect_option("election-timeout-ms", "600")
-        self.assertIn("refused: heartbeat-ms (150) must be less", first.log())
+        first.wait_for_line("refused: heartbeat-ms (150) must be less")
         admin(first, "CONFIG", "SET", "heartbeat-ms", 50)
         self.restart(second, conf="election-timeout-ms 400\n")
         self.expect_option("election-timeout-ms", "400")

@@ -226,7 +226,7 @@ class Out(OutTest):
             self.follow(copy.node, node)
             self.compare_copy("full resync", original, copy, ("active-time",))
             copy.ask("REPLICAOF", "NO", "ONE")
-        self.assertEqual(replica.node.log().count("Full resync from"), 1)
+        self.assertEqual(replica.node.wait_for_line("Full resync from"), 1)
         self.assertEqual(replica.node.info("stats")["unexpected_error_replies"], "0")
 
     def test_kvorum_as_the_replica_has_what_only_redis_8_knows(self):
@@ -237,7 +237,7 @@ class Out(OutTest):
         for _ in self.seeds():
             self.run_commands_with_keys()
             self.compare_replica("replica", replica)
-        self.assertEqual(node.log().count("gets a full copy"), 1)
+        self.assertEqual(node.wait_for_line("gets a full copy"), 1)
 
 
 def large_values(key):
@@ -304,7 +304,7 @@ class Merged(OutTest):
             regions[0].start()
             self.world.settle()
             self.compare_replica("replica", replica)
-            self.assertEqual(replica.node.log().count("Full resync from"), 1)
+            self.assertEqual(replica.node.wait_for_line("Full resync from"), 1)
             replica.node.kill()
             self.world.settle()
             for node, position in zip(nodes, positions):

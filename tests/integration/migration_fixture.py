@@ -226,8 +226,5 @@ class MigrationTest(unittest.TestCase):
         for name in found.keys() | expected.keys():
             self.assertEqual(found.get(name), expected.get(name), f"{name}, seed {SEED}")
 
-    def wait_for_line(self, node, text):
-        wait_for(lambda: text in node.log(), f"it logs {text}")
-
     def wait_for_trouble(self, node, text):
         wait_for(lambda: text in replication(node).get("source_trouble", ""), f"it says {text}")

@@ -57,7 +57,7 @@ class Following(MigrationTest):
         node = self.node()
         self.follow(heir, source)
         self.follow(node, source)
-        self.wait_for_line(node, "following at offset")
+        node.wait_for_line("following at offset")
         self.assertEqual(source.ask_all(["INCR", "n"], ["WAIT", 2, 0])[1], 2)
         source.process.send_signal(signal.SIGSTOP)
         node.ask("CONFIG", "SET", "repl-timeout", 1)
@@ -142,14 +142,14 @@ class Following(MigrationTest):
         node.stop()
         node.command += ["--replicaof", "127.0.0.1", str(source.port)]
         node.start()
-        self.wait_for_line(node, "ALARM: replicaof is set, but")
+        node.wait_for_line("ALARM: replicaof is set, but")
         node.ask("DEL", "job")
         node.stop()
         node.start()
         wait_for(lambda: node.ask("SET", "short-lived", "v", "PX", 1), "it takes writes")
         wait_for(lambda: node.ask("DBSIZE") == 0, "it has done its periodic work")
         self.assertEqual(node.ask("SET", "job", "v"), b"OK")
-        self.assertEqual(node.log().count("replicaof is set"), 1)
+        self.assertEqual(node.wait_for_line("replicaof is set"), 1)
 
     def test_the_link_uses_tls(self):
         files = self.directory / "tls"
@@ -203,7 +203,7 @@ class Obstacles(MigrationTest):
             cluster = self.cluster(size, "--bind", "127.0.0.1,127.0.0.2")
             for node in cluster.nodes:
                 self.assertEqual(cluster.ask("REPLICAOF", "127.0.0.2", node.port), b"OK")
-                self.wait_for_line(cluster.leader(), f"no longer follows 127.0.0.2:{node.port}")
+                cluster.leader().wait_for_line(f"no longer follows 127.0.0.2:{node.port}")
                 cluster.leader().ask_all(["SET", "k", "v"], ["DEL", "k"])
 
     def test_a_cluster_is_no_region_and_a_replica_at_once(self):

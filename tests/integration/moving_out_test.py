@@ -32,7 +32,7 @@ class Replicas(MigrationTest):
         replica.ask("CLIENT", "KILL", "TYPE", "master")
         write_at_random(follower, self.rng, 300)
         self.check_follows(replica, follower)
-        self.assertEqual(follower.log().count("gets a full copy"), 1)
+        self.assertEqual(follower.wait_for_line("gets a full copy"), 1)
 
     def test_fields_that_expire_reach_a_server_that_knows_them(self):
         node, replica = self.node(), self.peer()
@@ -90,7 +90,7 @@ class Replicas(MigrationTest):
         self.assertLess(int(line.split(b"omem=")[1].split()[0]), 4_000_000)
         replica.process.send_signal(signal.SIGCONT)
         self.check_follows(replica, node)
-        self.assertEqual(node.log().count("gets a full copy"), 1)
+        self.assertEqual(node.wait_for_line("gets a full copy"), 1)
 
     def test_a_silent_replica_is_dropped_and_resumes_in_the_middle_of_the_log(self):
         node, replica = self.node(), self.peer()
@@ -99,12 +99,12 @@ class Replicas(MigrationTest):
         replica.process.send_signal(signal.SIGSTOP)
         node.ask_all(*[["RPUSH", "list", bytes([i]) * 100_000] for i in range(150)])
         node.ask("CONFIG", "SET", "repl-timeout", 1)
-        self.wait_for_line(node, "silent for repl-timeout")
+        node.wait_for_line("silent for repl-timeout")
         node.ask("CONFIG", "SET", "repl-timeout", 60)
         replica.process.send_signal(signal.SIGCONT)
         self.check_follows(replica, node)
-        self.assertIn("resumes without a full copy", node.log())
-        self.assertEqual(node.log().count("gets a full copy"), 1)
+        node.wait_for_line("resumes without a full copy")
+        self.assertEqual(node.wait_for_line("gets a full copy"), 1)
 
     def psync(self, node, known_id=b"?", offset=-2):
         """Returns the words of the answer, and the stream of commands after any copy."""
@@ -301,7 +301,7 @@ class Migrate(MigrationTest):
         node.ask("SET", "k", "v")
         client, target = self.begin_migrate(node)
         node.process.terminate()
-        self.wait_for_line(node, "stopping")
+        node.wait_for_line("stopping")
         return client, target
 
     def restart_when_stopped(self, node):

@@ -155,7 +155,7 @@ class Signals(MigrationTest):
         (node,) = self.world.add_cluster("import").nodes
         node.command[-2:] = ["--dir", str(self.directory / "peer0")]
         node.start()
-        self.wait_for_line(node, "importing")
+        node.wait_for_line("importing")
         node.process.send_signal(signal.SIGHUP)
         node.process.send_signal(signal.SIGUSR1)
         wait_for(lambda: node.ask("DBSIZE") == 500_000, "it serves")
@@ -164,7 +164,7 @@ class Signals(MigrationTest):
         node = self.node()
         with contextlib.closing(node.endpoint.connect()) as connection:
             connection.send_raw(b"""EVAL "redis.log(3, 'spins') while true do end" 0\r\n""")
-            self.wait_for_line(node, "spins")
+            node.wait_for_line("spins")
             node.process.send_signal(signal.SIGTERM)
             node.process.send_signal(signal.SIGINT)  # two of one kind may arrive as one
             self.assertEqual(node.process.wait(10), 1)

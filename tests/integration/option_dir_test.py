@@ -54,22 +54,22 @@ class Secrets(ContainerTest):
         self.run_first(1)
         node, = self.nodes
         self.put([node], "requirepass", "")
-        self.wait_for_line(node, "requirepass: it is empty")
+        node.wait_for_line("requirepass: it is empty")
         self.assertEqual(node.ask("CONFIG", "GET", "requirepass")[1], b"first")
         self.put([node], "requirepass", "first")
         self.put([node], "databases", "4")
         self.put([node], "timeout", "100")
         self.wait_for_option(node, "timeout", "100")
-        self.wait_for_line(node, "databases: it takes a restart")
+        node.wait_for_line("databases: it takes a restart")
         # Only a change of its own file undoes a command.
         node.ask("CONFIG", "SET", "timeout", 200)
         self.put([node], "maxclients", "50")
         self.wait_for_option(node, "maxclients", "50")
         self.assertEqual(node.ask("CONFIG", "GET", "timeout")[1], b"200")
-        self.assertEqual(node.log().count("it takes a restart"), 1)
+        self.assertEqual(node.wait_for_line("it takes a restart"), 1)
         node.ask("ACL", "SETUSER", "default", ">another")
         self.put([node], "requirepass", "second")
-        self.wait_for_line(node, "requirepass: an ACL rule has given the user default")
+        node.wait_for_line("requirepass: an ACL rule has given the user default")
 
 
 if __name__ == "__main__":

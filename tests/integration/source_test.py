@@ -59,7 +59,7 @@ class SourceTest(MigrationTest):
 
     def check_switch_is_refused(self, source, node, text):
         self.fail_over(source, node)
-        self.wait_for_line(node, f"the switch is refused: {text}")
+        node.wait_for_line(f"the switch is refused: {text}")
         wait_for(lambda: replication(source)["master_failover_state"] == "no-failover", "it ends")
         self.assertEqual(replication(source)["role"], "master")
         self.assertEqual(replication(node)["source_phase"], "following")
@@ -186,9 +186,8 @@ class Sentinels(SourceTest):
         wait_for(lambda: replication(heir)["slave_repl_offset"]
                  == replication(source)["master_repl_offset"], "the heir has all")
         source.kill()
-        self.wait_for_line(sentinel, f"+switch-master app 127.0.0.1 {source.port} 127.0.0.1 "
-                                     f"{heir.port}")
-        self.assertIn(f"+slave-reconf-done slave 127.0.0.1:{first.port}", sentinel.log())
+        sentinel.wait_for_line(f"+switch-master app 127.0.0.1 {source.port} 127.0.0.1 {heir.port}")
+        sentinel.wait_for_line(f"+slave-reconf-done slave 127.0.0.1:{first.port}")
         self.check_follows(first, heir)
         self.check_follows(other, heir)
         self.assertEqual(syncs(heir), 0)
@@ -203,7 +202,7 @@ class Sentinels(SourceTest):
         source.ask("SET", "only here", "v")
         wait_for(lambda: node.ask("GET", "only here"), "the cluster has it")
         source.kill()
-        self.wait_for_line(sentinel, "+switch-master")
+        sentinel.wait_for_line("+switch-master")
         self.wait_for_trouble(node, "it lacks writes of the earlier source")
         self.assertEqual(node.ask("GET", "only here"), b"v")
         self.assertEqual(syncs(heir), 0)
@@ -279,7 +278,7 @@ class Orders(SourceTest):
         node.ask_all(["CONFIG", "SET", "source-accept-loss", "yes"],
                      ["REPLICAOF", "127.0.0.1", heir.port])
         self.check_follows(node, heir)
-        self.assertIn("its copy replaces them", node.log())
+        node.wait_for_line("its copy replaces them")
 
     def test_a_second_failover_is_followed_though_the_first_was_not(self):
         heir, node = self.promote_early("SET", "only here", "v")
@@ -330,7 +329,7 @@ class Orders(SourceTest):
         follower = next(node for node in cluster.nodes if node is not cluster.leader())
         self.check_follows(follower, source)
         reconfigure(self.connect(follower), "127.0.0.1", earlier.port)
-        self.wait_for_line(cluster.leader(), "a Sentinel has named the unrelated server")
+        cluster.leader().wait_for_line("a Sentinel has named the unrelated server")
         sentinel = self.connect(cluster.leader())
         reconfigure(sentinel, "127.0.0.1", earlier.port)
         self.assertIn(b"replica_announced:0", value_of(sentinel.command("INFO")))
@@ -473,7 +472,7 @@ class Overwrites(SourceTest):
         node.ask("REPLICAOF", "NO", "ONE")
         source.ask("REPLICAOF", "127.0.0.1", node.port)
         self.check_follows(source, node)
-        self.assertIn("resumes without a full copy", node.log())
+        node.wait_for_line("resumes without a full copy")
 
 
 class Burden(SourceTest):
@@ -552,7 +551,7 @@ class Burden(SourceTest):
         for pause in (1, 4, 16):
             wait_for(lambda: replication(node)["master_sync_in_progress"] == "1", "it copies")
             source.ask("CLIENT", "KILL", "TYPE", "replica")
-            self.wait_for_line(node, f"The next copy is asked for in {pause} s")
+            node.wait_for_line(f"The next copy is asked for in {pause} s")
         source.ask("CONFIG", "SET", "rdb-key-save-delay", 0)
         self.follow(node, source)
 
@@ -578,7 +577,7 @@ class Settings(SourceTest):
             node = self.node(*tls, "--tls-replication", among_nodes)
             node.ask("REPLICAOF", "127.0.0.1", port)
             self.wait_for_trouble(node, f"set source-tls {right}")
-            self.assertIn(f"set source-tls {right}", node.log())
+            node.wait_for_line(f"set source-tls {right}")
             node.ask("CONFIG", "SET", "source-tls", right)
             self.check_follows(node, source)
             node.ask_all(["REPLICAOF", "NO", "ONE"], ["SET", right, "v"])
