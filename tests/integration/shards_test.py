@@ -327,8 +327,31 @@ class Control(ShardsTest):
         self.assertEqual(join.wait(60), 0)
         self.assertNotIn(address(second.nodes[0]), str(first.ask("SHARD", "LIST")))
 
+    def test_a_leaving_cluster_that_refuses_the_login_may_have_keys(self):
+        first, other = self.candidate(), self.candidate()
+        self.ctl("join", [first])
+        leaving = self.directory / "leaving"
+        leaving.write_text(self.peer_list(other))
+        flags = ("--leaving", leaving, "--timeout", "0")
+        self.ctl("shrink", [first], *flags)
+        other.ask("CONFIG", "SET", "requirepass", "another")
+        self.assertRegex(self.ctl("shrink", [first], *flags, code=1), "do not stop.*NOAUTH")
+        other.nodes[0].kill()
+        self.ctl("shrink", [first], *flags)
+
 
 class Operating(ShardsTest):
+    def test_a_node_that_restarts_without_the_secret_raises_an_alarm(self):
+        shards = [self.candidate() for _ in range(2)]
+        self.create(*shards)
+        (node,) = shards[0].nodes
+        node.stop()
+        self.assertNotIn("ALARM", node.log())
+        node.command = [word for word in node.command if word not in ("--shard-secret", "secret")]
+        node.start()
+        node.wait_for_line("ALARM: this node has no shard-secret")
+        self.assertEqual(shards[0].leader().ask("SET", "bar", 1), b"OK")
+
     def test_a_cluster_that_is_restored_is_stopped_until_it_is_listed_again(self):
         first, second = self.candidate(), self.candidate(3)
         self.create(first, second)

@@ -92,7 +92,7 @@ rebalance  waits until the listed clusters have joined, replaces the functions o
          slots by the first one's, and divides the slots evenly.
 
 shrink  moves all slots to the listed shards, and removes the others. Stop those only after it has
-         succeeded.
+         succeeded. It replaces functions as rebalance does.
 
 --leaving  FILE with the LIST of a cluster that will be stopped. shrink also fails if that cluster
          still serves keys. If FILE is missing, shrink does nothing.

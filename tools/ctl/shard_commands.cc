@@ -21,8 +21,8 @@ struct WantedShard {
   ShardList known = {};             // its SHARD LIST
 
   [[nodiscard]] bool is_shard() const { return !state.empty(); }
-  [[nodiscard]] bool is_in(const ShardList& list) const {
-    return std::ranges::count(list, id, &ListedShard::id) > 0;
+  [[nodiscard]] bool has_joined(const WantedShard& first) const {
+    return state == "serving" && std::ranges::count(first.known, id, &ListedShard::id) > 0;
   }
 };
 using WantedShards = std::vector<WantedShard>;  // the first takes the commands for all
@@ -69,7 +69,7 @@ absl::Status send_and_say(WantedShards& shards, const Command& command) {
 
 absl::Status check_joined(const WantedShards& shards) {
   for (const WantedShard& each : shards) {
-    if (each.state == "serving" && each.is_in(shards.front().known)) continue;
+    if (each.has_joined(shards.front())) continue;
     return absl::UnavailableError(base::concat(each.node.address(), " has not joined: it is ",
                                                each.is_shard() ? each.state : "not a shard"));
   }
@@ -79,10 +79,10 @@ absl::Status check_joined(const WantedShards& shards) {
 // `joined` counts the shards that this run is done with. It must not add them again, because the
 // `shrink` of a later upgrade may have removed them.
 absl::Status make_join_steps(const Options& options, WantedShards& shards, size_t& joined) {
-  const auto is_stopped = [](const WantedShard& each) {
+  const auto needs_create = [](const WantedShard& each) {
     return each.is_shard() && each.state != "serving" && each.state != "removed";
   };
-  if (std::ranges::any_of(shards, is_stopped)) {
+  if (std::ranges::any_of(shards, needs_create)) {
     Command create = {"SHARD", "CREATE"};
     for (const WantedShard& each : shards) create.push_back(each.node.address());
     return send_and_say(shards, create);
@@ -93,7 +93,7 @@ absl::Status make_join_steps(const Options& options, WantedShards& shards, size_
     status = send_and_say(shards, {"SHARD", "CREATE"});
   for (size_t i = joined; i < shards.size() && status.ok(); ++i) {
     joined = i;
-    if (shards[i].state == "serving" && shards[i].is_in(shards.front().known)) continue;
+    if (shards[i].has_joined(shards.front())) continue;
     // A shard that returns has missed the changes of members since its removal.
     status = make_member_steps(options.login, options.shards[i], addresses_of(options.shards[i]));
     if (status.ok()) status = send_and_say(shards, {"SHARD", "ADD", shards[i].node.address()});
@@ -182,7 +182,9 @@ absl::Status check_serves_no_keys(const Options& options, const PeerList& nodes)
   absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses_of(nodes));
   const absl::StatusOr<resp::Reply> keys =
       cluster.ok() ? cluster->node.ask({"DBSIZE"}) : cluster.status();
-  if (!keys.ok() || keys->integer == 0) return absl::OkStatus();
+  // It may never have started, or refuse reads because it has not joined.
+  if (absl::IsUnavailable(keys.status())) return absl::OkStatus();
+  if (!keys.ok() || keys->integer == 0) return keys.status();
   return absl::UnavailableError(cluster->node.address() + " still serves keys");
 }
 
