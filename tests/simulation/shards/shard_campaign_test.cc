@@ -36,5 +36,9 @@ TEST(ShardSeedTest, TheFirstSeedsBreakNoPromise) {
   EXPECT_GT(run_shard_seeds(1, 8).operations, 500u);
 }
 
+TEST(ShardSeedTest, APreferredNodeReturnsJustBeforeTheLastChecks) {
+  EXPECT_TRUE(run_shard_seeds(9501270, 1).failures.empty());
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

@@ -58,6 +58,10 @@ class ShardSimulation {
     clients_.finish();
     await([&] { return clients_.finished(); }, "a slot is not served");
     if (!world_.verdict.failed()) mover_.add_all();
+    // A late hand-over to a preferred node may lose the messages that are demanded below.
+    for (Site& site : federation_.sites()) {
+      for (const auto& node : site.nodes()) node->set_priority(100);
+    }
     // A link to a machine that has lost power ends only by its timeout.
     federation_.run_for(1000 * federation_.plan().region_timeout_ms);
     await([&] { return maps_agree(); }, "the maps differ, or a link is missing");
