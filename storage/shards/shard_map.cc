@@ -89,12 +89,12 @@ bool Shard::has_member_at(std::string_view address) const {
 
 bool ShardMap::is_gone(const Shard& shard) const {
   if (!shard.removed()) return false;
-  const auto is_it = [&](uint16_t index) { return shards[index].id == shard.id; };
-  return !is_it(self) && !(arrival.has_value() && is_it(arrival->sender)) &&
-         std::ranges::none_of(ranges,
-                              [&](const OwnedRange& each) { return is_it(each.owner.shard); }) &&
+  const auto has_its_id = [&](uint16_t index) { return shards[index].id == shard.id; };
+  return !has_its_id(self) && !(arrival.has_value() && has_its_id(arrival->sender)) &&
+         std::ranges::none_of(
+             ranges, [&](const OwnedRange& each) { return has_its_id(each.owner.shard); }) &&
          std::ranges::none_of(moves, [&](const Move& each) {
-           return each.state == MoveState::kReleased && is_it(each.receiver);
+           return each.state == MoveState::kReleased && has_its_id(each.receiver);
          });
 }
 

@@ -96,8 +96,8 @@ std::string DeploymentCommand::obstacle_to_removing() const {
   for (const storage::ShardMap& map : maps_) {
     // A shard that was not asked might be sending them slots.
     for (const storage::Shard& shard : map.shards) {
-      const auto is_it = [&](const Participant& each) { return each.shard.id == shard.id; };
-      if (!shard.removed() && !lacks_mark(shard) && std::ranges::none_of(participants_, is_it))
+      const auto has_its_id = [&](const Participant& each) { return each.shard.id == shard.id; };
+      if (!shard.removed() && !lacks_mark(shard) && std::ranges::none_of(participants_, has_its_id))
         return "a shard was added meanwhile";
     }
     for (const storage::ShardId& id : request_.named) {

@@ -222,9 +222,9 @@ TEST(ShardMoveFaultTest, ABackupFromBeforeAMoveGivesTheSlotOneOwner) {
     EXPECT_EQ(story.ask(lost == kA ? kB : kA, "SHARD DETACH"), "OK");
     story.run_ms(2000);
     if (lost == kB) {
-      EXPECT_THAT(
-          story.ask(kA, story.kCreate),
-          HasSubstr("slot 5061 moved from node-11:7000 to node-21:7000, whose data is older"));
+      EXPECT_THAT(story.ask(kA, story.kCreate),
+                  HasSubstr("no listed cluster would own slot 5061: slot 5061 moved from "
+                            "node-11:7000 to node-21:7000, whose data is older"));
     }
     EXPECT_EQ(
         story.ask(kA, base::concat(story.kCreate, lost == kB ? " SLOTS 5061 5061 8192 16383" : "")),

@@ -102,6 +102,32 @@ TEST(ShardReshapingTest, TheOtherCommandsCanBeInterruptedAtAnyMomentToo) {
   }
 }
 
+TEST(ShardReshapingTest, AnInterruptedStopCancelsAStuckMoveWhenItIsRepeated) {
+  for (int ms = 5; ms < 120; ms += 15) {
+    for (const size_t dies : {kA, kB}) {
+      SCOPED_TRACE(base::concat(ms, " ms, site ", dies));
+      MoveScenario story({3, 3, 1});
+      EXPECT_EQ(story.ask(kA, "SHARD ADD node-31:7000"), "OK");
+      story.site(kC).set_clocks(60'000'000);
+      EXPECT_THAT(story.ask(kA, "SHARD REBALANCE"), StartsWith("[[from"));
+      story.client(kA).send({"SHARD", "STOP"});
+      story.run_ms(ms);
+      story.fail_over(dies);
+      EXPECT_EQ(story.await(kA, "SHARD STOP", "OK"), "OK");
+      EXPECT_EQ(slot_counts(story), "0 8192 8192");
+    }
+  }
+}
+
+TEST(ShardReshapingTest, ABackupIsNotOrderedAgainOverANewLink) {
+  MoveScenario story({1, 3});
+  story.site(kB).leader()->stick_disk(story.federation().world().now_us() + 15'000'000);
+  RegionClient client = story.client(kA);
+  EXPECT_EQ(client.ask("SHARD BACKUP /all", 200), "silence");
+  story.fail_over(kB);
+  EXPECT_THAT(client.answer(30'000), testing::ContainsRegex("^-TIMEOUT the link to .* was lost"));
+}
+
 TEST(ShardReshapingTest, CommandsThatCannotWorkSayWhy) {
   MoveScenario story({1, 1});
   EXPECT_THAT(story.ask(kA, "SHARD DRAIN node-99:7000"), HasSubstr("no shard has the id or"));
@@ -140,6 +166,8 @@ TEST(ShardReshapingTest, APlanIsTriedUntilItIsStoppedAndADeadShardCanBeRemoved) 
   for (const size_t site : {kA, kA, kB})
     EXPECT_EQ(story.ask(site, "SHARD REMOVE node-31:7000"), "OK");
   EXPECT_EQ(story.ask(kB, "SHARD STOP"), "OK");
+  EXPECT_EQ(story.ask(kA, "PUBLISH news x"), "0");
+  EXPECT_THAT(story.ask(kA, "INFO shards"), HasSubstr("shard_dropped_messages:0\r"));
 }
 
 TEST(ShardReshapingTest, ARemovedShardReturnsWithItsDiskOrWithAnEmptyOne) {
