@@ -261,12 +261,14 @@ class Members(Archives):
             (self.root / node.name).rename(self.root / f"volume-{node.name}")
             node.start()
         self.start_and_die(founder, "snapshot.rename=kill-after")
+        logged = founder.log().count(RESTORING)  # the kill may come before the line is written
+        self.assertTrue(list((self.root / founder.name).rglob("*.kvs")), "it has restored")
         self.destroy(*others)
         for node in others:
             (self.root / f"volume-{node.name}").rename(self.root / node.name)
         self.cluster.start()
         self.expect_keys(50)
-        self.expect_restores(1, 0, 0)
+        self.expect_restores(logged, 0, 0)
 
     def test_a_missing_archive_founds_no_cluster(self):
         founder, *others = self.begin(3)
