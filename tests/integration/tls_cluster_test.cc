@@ -218,6 +218,8 @@ TEST_F(TlsCluster, FiveThousandClientsAtOnceCostNoElection) {
   // The clients verify nothing, so that they are faster than the server.
   const TlsContext context = authority_.client("client");
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_NONE, nullptr);
+  // A system may prefer P-384, which is too slow for so many handshakes before their timeout.
+  ASSERT_EQ(SSL_CTX_set1_groups_list(context.get(), "X25519:P-256"), 1);
   HandshakeStorm storm(context, cluster_->port(leader), kClients);
   storm.turn();
   cluster_->node(follower).launch(flags_of_node(std::to_string(follower)));
