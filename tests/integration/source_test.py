@@ -187,7 +187,7 @@ class Sentinels(SourceTest):
                  == replication(source)["master_repl_offset"], "the heir has all")
         source.kill()
         sentinel.wait_for_line(f"+switch-master app 127.0.0.1 {source.port} 127.0.0.1 {heir.port}")
-        sentinel.wait_for_line(f"+slave-reconf-done slave 127.0.0.1:{first.port}")
+        self.assertIn(f"+slave-reconf-done slave 127.0.0.1:{first.port}", sentinel.log())
         self.check_follows(first, heir)
         self.check_follows(other, heir)
         self.assertEqual(syncs(heir), 0)
