@@ -88,7 +88,7 @@ class Standalone(Archives):
         shutil.rmtree(self.archive)
         node.start()
         self.expect_keys(100)
-        self.assertEqual([node.wait_for_line(text) for text in (RESTORING, IGNORED)], [1, 1])
+        self.assertEqual([node.wait_for_line(text) for text in (IGNORED, RESTORING)], [1, 1])
 
     def test_it_restores_until_a_point(self):
         node, = self.begin(1)
@@ -236,8 +236,8 @@ class Members(Archives):
         self.expect_keys(50)
         self.write(self.cluster.leader(), "new")
         self.expect_keys(100)
-        self.expect_restores(0, 0, 0)
         second.wait_for_line(IGNORED)
+        self.expect_restores(0, 0, 0)
 
     def test_a_killed_founder_goes_on(self):
         founder, *others = self.begin(3)
@@ -262,6 +262,7 @@ class Members(Archives):
             node.start()
         self.start_and_die(founder, "snapshot.rename=kill-after")
         logged = founder.log().count(RESTORING)  # the kill may come before the line is written
+        self.assertLessEqual(logged, 1)
         self.assertTrue(list((self.root / founder.name).rglob("*.kvs")), "it has restored")
         self.destroy(*others)
         for node in others:
