@@ -339,6 +339,19 @@ class Control(ShardsTest):
         other.nodes[0].kill()
         self.ctl("shrink", [first], *flags)
 
+    def test_the_nodes_of_a_leaving_cluster_without_a_leader_are_asked_for_keys(self):
+        first, empty, used = self.candidate(), self.candidate(2), self.candidate(2)
+        self.ctl("join", [first])
+        self.ctl("join", [used])
+        used.leader().ask("SET", "key", 1)
+        wait_for(lambda: all("db0" in node.info("keyspace") for node in used.nodes), "both have it")
+        leaving = self.directory / "leaving"
+        flags = ("--leaving", leaving, "--timeout", "0")
+        for other, code, text in ((empty, 0, "only the listed"), (used, 1, "still has keys")):
+            other.leader().kill()
+            leaving.write_text(self.peer_list(other))
+            self.assertIn(text, self.ctl("shrink", [first], *flags, code=code))
+
 
 class Operating(ShardsTest):
     def test_a_node_that_restarts_without_the_secret_raises_an_alarm(self):

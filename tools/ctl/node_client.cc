@@ -131,6 +131,12 @@ absl::StatusOr<ShardList> NodeClient::read_shards() {
   return shards;
 }
 
+bool accepts_connections(const std::string& address) {
+  client::ServerOptions plain;
+  plain.address = address;
+  return client::complete_server(plain).ok() && client::Connection(kReplyTimeout).open(plain).ok();
+}
+
 absl::StatusOr<ReachedCluster> reach_cluster(const client::ServerOptions& login,
                                              const std::vector<std::string>& addresses) {
   absl::Status unavailable, refusal;

@@ -38,6 +38,9 @@ class NodeClient {
   std::unique_ptr<client::Connection> connection_;
 };
 
+// True also if TLS or the login would fail.
+[[nodiscard]] bool accepts_connections(const std::string& address);
+
 struct ReachedCluster {
   NodeClient node;
   ClusterState state;

@@ -177,13 +177,27 @@ absl::Status make_shrink_steps(WantedShards& shards, bool& drain_sent) {
   return status.ok() ? send_and_say(shards, command_for("REMOVE", unwanted)) : status;
 }
 
+// Without a leader each node can only speak for itself. One that is down may never have started.
+absl::Status check_no_node_has_keys(const Options& options, const PeerList& nodes) {
+  for (const std::string& address : addresses_of(nodes)) {
+    if (!accepts_connections(address)) continue;
+    absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
+    const absl::StatusOr<resp::Reply> info =
+        node.ok() ? node->ask({"INFO", "keyspace"}) : node.status();
+    if (!info.ok()) return info.status();
+    if (info->text.find("keys=") != std::string::npos)
+      return absl::UnavailableError(address + " has no leader, and still has keys");
+  }
+  return absl::OkStatus();
+}
+
 // The shards that stay may not know of it, for example after the loss of their volumes.
 absl::Status check_serves_no_keys(const Options& options, const PeerList& nodes) {
   absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses_of(nodes));
-  const absl::StatusOr<resp::Reply> keys =
-      cluster.ok() ? cluster->node.ask({"DBSIZE"}) : cluster.status();
-  // It may never have started, or refuse reads because it has not joined.
-  if (absl::IsUnavailable(keys.status())) return absl::OkStatus();
+  if (absl::IsUnavailable(cluster.status())) return check_no_node_has_keys(options, nodes);
+  if (!cluster.ok()) return cluster.status();
+  const absl::StatusOr<resp::Reply> keys = cluster->node.ask({"DBSIZE"});
+  if (absl::IsUnavailable(keys.status())) return absl::OkStatus();  // it has not joined
   if (!keys.ok() || keys->integer == 0) return keys.status();
   return absl::UnavailableError(cluster->node.address() + " still serves keys");
 }
