@@ -10,8 +10,8 @@ Federation::Federation(RegionPlan plan, bool print)
   world_.observer = this;
   for (size_t i = 0; i < plan_.sites.size(); ++i) sites_.emplace_back(world_, plan_, i, book_);
   world_.network.set_distance([this](Endpoint from, Endpoint to) -> int64_t {
-    if (std::max(from, to) >= kFirstClient || site_of(from) == site_of(to)) return 0;
-    if (site_of(from) >= sites_.size() || site_of(to) >= sites_.size()) return 0;  // no such site
+    if (site_of(from) == site_of(to)) return 0;
+    if (site_of(from) >= sites_.size() || site_of(to) >= sites_.size()) return 0;  // a client, say
     return plan_.sites[site_of(from)].distance_us + plan_.sites[site_of(to)].distance_us;
   });
 }
