@@ -135,7 +135,7 @@ class Standalone(Archives):
         port = free_port()
         node.command += ["--metrics-port", str(port)]
         self.start_with(node, STALLED)
-        wait_for(lambda: RESTORING in node.log(), "it restores")
+        node.wait_for_line(RESTORING)
         self.assertEqual([probe("live"), probe("ready")], [b"live\n", b"not ready: restoring\n"])
         node.process.terminate()
         self.assertEqual(node.process.wait(60), 1)
@@ -289,7 +289,7 @@ class Members(Archives):
         founder.command = usual + ["--restore-from", ""]
         self.cluster.start()
         for node in others:
-            wait_for(lambda: "ALARM: an empty cluster was founded" in node.log(), "the alarm")
+            node.wait_for_line("ALARM: an empty cluster was founded")
         self.destroy(founder)
         founder.command = usual
         founder.start()

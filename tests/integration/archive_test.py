@@ -201,7 +201,7 @@ class Directory(Archives):
             self.wait_until_current(cluster)
         shutil.rmtree(archive)
         self.write(node, "fourth")
-        wait_for(lambda: "ALARM: objects are missing" in node.log(), "it notices")
+        node.wait_for_line("ALARM: objects are missing")
         wait_for(lambda: node.info("archive")["archive_state"] == "current", "it has a snapshot")
         self.wait_until_current(cluster)
         self.assertEqual(self.restored(archive, "restored"), 200)

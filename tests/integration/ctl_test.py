@@ -71,7 +71,7 @@ class Members(ContainerTest):
         self.make_nodes(3)
         self.put(self.nodes, "peers", self.peer_list(3))
         self.nodes[0].start()
-        wait_for(lambda: "waiting for its other nodes" in self.nodes[0].log(), "it waits")
+        self.nodes[0].wait_for_line("waiting for its other nodes")
         self.nodes[0].stop()
         self.put(self.nodes, "peers", self.peer_list(1))
         alone = subprocess.run(self.nodes[0].command, capture_output=True, text=True, timeout=60)

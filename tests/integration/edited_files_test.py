@@ -90,7 +90,7 @@ class Users(Files):
         obstacle = note.with_suffix(".tmp")
         (obstacle / "inner").mkdir(parents=True)
         node.start()
-        wait_for(lambda: "cannot write the file settings-read" in node.log(), "the write fails")
+        node.wait_for_line("cannot write the file settings-read")
         node.wait_for_line("settings-read is damaged")
         shutil.rmtree(obstacle)
         wait_for(lambda: note.read_bytes() != b"damaged", "it is written")
@@ -212,7 +212,7 @@ class Users(Files):
         for node in self.nodes:
             self.restart(node, acl=EDITED)
         self.restart(first, acl=EDITED.replace("default", "defualt"))
-        wait_for(lambda: "are not in force: default" in first.log(), "the edit is held")
+        first.wait_for_line("are not in force: default")
         self.assertEqual([accepts(node) for node in self.nodes], [False] * 3)
         self.assertEqual(differences(first), ["default"])
         admin(first, "ACL", "SETUSER", "default", "on", ">d")
@@ -270,7 +270,7 @@ class Users(Files):
         admin(second, "CONFIG", "SET", "acl-pubsub-default", "allchannels")
         admin(second, "CONFIG", "REWRITE")
         self.restart(second)
-        wait_for(lambda: "in force: user app, user gone" in second.log(), "nothing was edited")
+        second.wait_for_line("in force: user app, user gone")
         self.assertTrue(accepts(first, "app", "new"))
         self.assertFalse(accepts(first, "gone", "pw"))
 
@@ -290,7 +290,7 @@ class Users(Files):
                             (["--requirepass", "d"], "user bob")):
             node.command = plain + flags
             node.start()
-            wait_for(lambda: f"settings in force: {name}\n" in node.log(), f"{name} is reported")
+            node.wait_for_line(f"settings in force: {name}\n")
             node.ask_all(("AUTH", "d"), ("ACL", "SETUSER", "bob"))
             node.stop()
 
@@ -300,7 +300,7 @@ class Users(Files):
         self.edit(node, acl="", conf="requirepass ignored\n")
         self.restart(node)
         self.expect_edited(node)
-        wait_for(lambda: "settings in force: requirepass, user" in node.log(), "it is reported")
+        node.wait_for_line("settings in force: requirepass, user")
 
 
 class Options(Files):

@@ -97,7 +97,7 @@ class UnderLoad(Servers):
             client.result()
         members[0].stop()
         members[0].start()
-        wait_for(lambda: "wrong cluster secret" in members[0].log(), "the old one is refused")
+        members[0].wait_for_line("wrong cluster secret")
 
 
 class SharedCertificate(Servers):
@@ -241,7 +241,7 @@ class ReadOnlyFiles(Servers):
         self.settings["cluster-secret"] = "old"
         self.install_file(node)
         node.start()
-        wait_for(lambda: "wrong cluster secret" in node.log(), "the old one is refused")
+        node.wait_for_line("wrong cluster secret")
 
     def test_the_cluster_moves_to_tls(self):
         tls = self.root / "tls"

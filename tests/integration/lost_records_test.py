@@ -98,7 +98,7 @@ class Standalone(Servers):
         os.truncate(next(self.root.glob("emptied/segment-*")), 4096)
         self.assertIn("lacks the file end-", wal_tool("verify", self.root / "emptied").stdout)
         node.start()
-        wait_for(lambda: "lacks the file end-" in node.log(), "it names the loss")
+        node.wait_for_line("lacks the file end-")
 
     def test_it_serves_reads_if_only_syncs_find_the_disk_full(self):
         node = self.node("full")
@@ -127,7 +127,7 @@ class Standalone(Servers):
         node.start()
         self.write(node)
         shutil.rmtree(self.root / node.name)
-        wait_for(lambda: "ALARM: the files of" in node.log(), "it notices")
+        node.wait_for_line("ALARM: the files of")
         node.ask("BACKUP", str(self.root / saved.name))
         saved.start()
         self.assertEqual(self.keys(saved), 50)

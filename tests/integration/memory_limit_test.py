@@ -95,7 +95,7 @@ class Changes(ContainerTest):
         for node in self.nodes[:2]:
             node.command += ["--maxmemory", "190mb"]
             self.restart(node, "512mb")
-            wait_for(lambda: "wait, and are not in force: maxmemory" in node.log(), "it is held")
+            node.wait_for_line("wait, and are not in force: maxmemory")
             self.assertEqual({each.info("memory")["maxmemory"] for each in self.nodes},
                              {str(38 << 20)})
         self.nodes[2].command += ["--maxmemory", "190mb"]

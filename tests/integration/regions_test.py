@@ -59,7 +59,7 @@ class Tls(RegionsTest):
 
             plain, _ = self.add(regions, "plain", "--region-join", f"127.0.0.1:{eu.nodes[0].port}")
             plain.start()
-            wait_for(lambda: "region-tls" in plain.nodes[0].log(), "the log names the option")
+            plain.nodes[0].wait_for_line("region-tls")
             self.assertEqual(eu.links(), {"us": "up"})
             with self.assertRaisesRegex(Refused, "^LOADING"):
                 plain.ask("GET", "visits")
