@@ -352,6 +352,16 @@ class Control(ShardsTest):
             leaving.write_text(self.peer_list(other))
             self.assertIn(text, self.ctl("shrink", [first], *flags, code=code))
 
+    def test_a_cluster_that_waits_for_its_other_nodes_may_leave(self):
+        first, other = self.candidate(), self.world.add_cluster("other", 3)
+        self.ctl("join", [first])
+        other.add_flags("--shard-secret", "secret")
+        other.nodes[0].start()
+        other.nodes[0].wait_for_line("Ready to accept connections")
+        leaving = self.directory / "leaving"
+        leaving.write_text(self.peer_list(other))
+        self.ctl("shrink", [first], "--leaving", leaving, "--timeout", "0")
+
 
 class Operating(ShardsTest):
     def test_a_node_that_restarts_without_the_secret_raises_an_alarm(self):

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "base/text.h"
 #include "tools/ctl/attempts.h"
@@ -184,8 +185,9 @@ absl::Status check_no_node_has_keys(const Options& options, const PeerList& node
     absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
     const absl::StatusOr<resp::Reply> info =
         node.ok() ? node->ask({"INFO", "keyspace"}) : node.status();
+    if (absl::StrContains(info.status().message(), "The cluster is forming")) continue;
     if (!info.ok()) return info.status();
-    if (info->text.find("keys=") != std::string::npos)
+    if (absl::StrContains(info->text, "keys="))
       return absl::UnavailableError(address + " has no leader, and still has keys");
   }
   return absl::OkStatus();
