@@ -4,6 +4,7 @@ import contextlib
 import os
 import re
 import shutil
+import signal
 import subprocess
 import time
 import unittest
@@ -261,6 +262,11 @@ class Control(ShardsTest):
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
+    def shrink_once(self, staying, leaving, code=0):
+        file = self.directory / "leaving"
+        file.write_text(self.peer_list(leaving))
+        return self.ctl("shrink", [staying], "--leaving", file, "--timeout", "0", code=code)
+
     def check_slots(self, shards, *counts):
         infos = [shard.leader().info("shards") for shard in shards]
         self.assertEqual(sorted(int(each["shard_slots"]) for each in infos), list(counts))
@@ -319,9 +325,7 @@ class Control(ShardsTest):
         self.addCleanup(join.kill)
         self.assertTrue(any("which it would not own" in line for line in join.stdout))
         self.assertIn("SHARD REMOVE", self.ctl("shrink", [first, late]))
-        leaving = self.directory / "leaving"
-        leaving.write_text(self.peer_list(foreign))
-        refusal = self.ctl("shrink", [first], "--leaving", leaving, "--timeout", "0", code=1)
+        refusal = self.shrink_once(first, foreign, code=1)
         self.assertIn("still serves keys", refusal)
         foreign.ask("FLUSHALL")
         self.assertEqual(join.wait(60), 0)
@@ -330,14 +334,11 @@ class Control(ShardsTest):
     def test_a_leaving_cluster_that_refuses_the_login_may_have_keys(self):
         first, other = self.candidate(), self.candidate()
         self.ctl("join", [first])
-        leaving = self.directory / "leaving"
-        leaving.write_text(self.peer_list(other))
-        flags = ("--leaving", leaving, "--timeout", "0")
-        self.ctl("shrink", [first], *flags)
+        self.shrink_once(first, other)
         other.ask("CONFIG", "SET", "requirepass", "another")
-        self.assertRegex(self.ctl("shrink", [first], *flags, code=1), "do not stop.*NOAUTH")
+        self.assertRegex(self.shrink_once(first, other, code=1), "do not stop.*NOAUTH")
         other.nodes[0].kill()
-        self.ctl("shrink", [first], *flags)
+        self.shrink_once(first, other)
 
     def test_the_nodes_of_a_leaving_cluster_without_a_leader_are_asked_for_keys(self):
         first, empty, used = self.candidate(), self.candidate(2), self.candidate(2)
@@ -345,12 +346,16 @@ class Control(ShardsTest):
         self.ctl("join", [used])
         used.leader().ask("SET", "key", 1)
         wait_for(lambda: all("db0" in node.info("keyspace") for node in used.nodes), "both have it")
-        leaving = self.directory / "leaving"
-        flags = ("--leaving", leaving, "--timeout", "0")
         for other, code, text in ((empty, 0, "only the listed"), (used, 1, "still has keys")):
             other.leader().kill()
-            leaving.write_text(self.peer_list(other))
-            self.assertIn(text, self.ctl("shrink", [first], *flags, code=code))
+            self.assertIn(text, self.shrink_once(first, other, code=code))
+
+    def test_a_leaving_node_that_does_not_answer_may_have_keys(self):
+        first, other = self.candidate(), self.candidate()
+        self.ctl("join", [first])
+        other.nodes[0].process.send_signal(signal.SIGSTOP)
+        self.addCleanup(other.nodes[0].kill)
+        self.assertRegex(self.shrink_once(first, other, code=1), "do not stop.*no answer")
 
     def test_a_cluster_that_waits_for_its_other_nodes_may_leave(self):
         first, other = self.candidate(), self.world.add_cluster("other", 3)
@@ -358,9 +363,7 @@ class Control(ShardsTest):
         other.add_flags("--shard-secret", "secret")
         other.nodes[0].start()
         other.nodes[0].wait_for_line("Ready to accept connections")
-        leaving = self.directory / "leaving"
-        leaving.write_text(self.peer_list(other))
-        self.ctl("shrink", [first], "--leaving", leaving, "--timeout", "0")
+        self.shrink_once(first, other)
 
 
 class Operating(ShardsTest):

@@ -95,7 +95,8 @@ shrink  moves all slots to the listed shards, and removes the others. Stop those
          succeeded. It replaces functions as rebalance does.
 
 --leaving  FILE with the LIST of a cluster that will be stopped. shrink also fails if that cluster
-         still has keys, or runs but cannot be asked. If FILE is missing, shrink does nothing.
+         still serves keys, has keys but no leader, or runs but cannot be asked. If FILE is missing,
+         shrink does nothing.
 
 --option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
          and its file peers lists the current nodes, which are the default LIST of check. If peers

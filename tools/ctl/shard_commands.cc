@@ -199,7 +199,7 @@ absl::Status check_serves_no_keys(const Options& options, const PeerList& nodes)
   if (absl::IsUnavailable(cluster.status())) return check_no_node_has_keys(options, nodes);
   if (!cluster.ok()) return cluster.status();
   const absl::StatusOr<resp::Reply> keys = cluster->node.ask({"DBSIZE"});
-  if (absl::IsUnavailable(keys.status())) return absl::OkStatus();  // it has not joined
+  if (absl::IsUnavailable(keys.status())) return absl::OkStatus();  // not joined, or stopped
   if (!keys.ok() || keys->integer == 0) return keys.status();
   return absl::UnavailableError(cluster->node.address() + " still serves keys");
 }
