@@ -3,11 +3,16 @@
 import contextlib
 import os
 import re
+import select
 import shutil
 import signal
+import socket
+import socketserver
 import subprocess
+import threading
 import time
 import unittest
+from types import SimpleNamespace
 
 from migration_fixture import (
     READERS,
@@ -43,6 +48,16 @@ class ShardsTest(MigrationTest):
         cluster.start()
         cluster.leader()
         return cluster
+
+    def restore_from_new_backup(self, shard):
+        backup = self.directory / "backup"
+        shard.leader().ask("BACKUP", str(backup))
+        for node in shard.nodes:
+            node.kill()
+            shutil.rmtree(self.directory / node.name)
+        restore = ["restore", "--from", backup, "--to", self.directory / shard.nodes[0].name]
+        subprocess.run([os.environ["KVORUM_WAL"], *restore], check=True, capture_output=True)
+        shard.start()
 
     def create(self, *shards):
         addresses = [address(shard.nodes[0]) for shard in shards]
@@ -357,6 +372,38 @@ class Control(ShardsTest):
         self.addCleanup(other.nodes[0].kill)
         self.assertRegex(self.shrink_once(first, other, code=1), "do not stop.*no answer")
 
+    def test_a_leaving_cluster_whose_count_of_keys_is_lost_may_have_keys(self):
+        first, other = self.candidate(), self.candidate()
+        for shard in (first, other):
+            self.ctl("join", [shard])
+        other.ask("SET", "key", 1)
+
+        class HangsUpAtDbsize(socketserver.BaseRequestHandler):
+            def handle(self):
+                with socket.create_connection(("127.0.0.1", other.nodes[0].port)) as node:
+                    ends = {node: self.request, self.request: node}
+                    while True:
+                        source = select.select(list(ends), [], [])[0][0]
+                        data = source.recv(65536)
+                        if not data or b"DBSIZE" in data:
+                            return
+                        ends[source].sendall(data)
+
+        relay = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), HangsUpAtDbsize))
+        threading.Thread(target=relay.serve_forever).start()
+        self.addCleanup(relay.shutdown)
+        relayed = SimpleNamespace(nodes=[SimpleNamespace(port=relay.server_address[1])])
+        self.assertIn("still has keys", self.shrink_once(first, relayed, code=1))
+
+    def test_a_stopped_shard_may_leave_with_its_keys(self):
+        first, other = self.candidate(), self.candidate()
+        for shard in (first, other):
+            self.ctl("join", [shard])
+        other.ask("SET", "key", 1)
+        self.restore_from_new_backup(other)
+        self.assertIn("db0", other.leader().info("keyspace"))
+        self.shrink_once(first, other)
+
     def test_a_cluster_that_waits_for_its_other_nodes_may_leave(self):
         first, other = self.candidate(), self.world.add_cluster("other", 3)
         self.ctl("join", [first])
@@ -382,14 +429,7 @@ class Operating(ShardsTest):
         first, second = self.candidate(), self.candidate(3)
         self.create(first, second)
         second.ask("SET", "foo", "kept")
-        backup = self.directory / "backup"
-        second.leader().ask("BACKUP", str(backup))
-        for node in second.nodes:
-            node.kill()
-            shutil.rmtree(self.directory / node.name)
-        restore = ["restore", "--from", backup, "--to", self.directory / second.nodes[0].name]
-        subprocess.run([os.environ["KVORUM_WAL"], *restore], check=True, capture_output=True)
-        second.start()
+        self.restore_from_new_backup(second)
         with self.assertRaisesRegex(Refused, "^CLUSTERDOWN This shard was restored"):
             second.leader().ask("GET", "foo")
         wait_for(

@@ -178,7 +178,7 @@ absl::Status make_shrink_steps(WantedShards& shards, bool& drain_sent) {
   return status.ok() ? send_and_say(shards, command_for("REMOVE", unwanted)) : status;
 }
 
-// Without a leader each node can only speak for itself. One that is down may never have started.
+// For a cluster that cannot answer as a whole. A node that is down may never have started.
 absl::Status check_no_node_has_keys(const Options& options, const PeerList& nodes) {
   for (const std::string& address : addresses_of(nodes)) {
     if (!accepts_connections(address)) continue;
@@ -188,7 +188,7 @@ absl::Status check_no_node_has_keys(const Options& options, const PeerList& node
     if (absl::StrContains(info.status().message(), "The cluster is forming")) continue;
     if (!info.ok()) return info.status();
     if (absl::StrContains(info->text, "keys="))
-      return absl::UnavailableError(address + " has no leader, and still has keys");
+      return absl::UnavailableError(address + " still has keys");
   }
   return absl::OkStatus();
 }
@@ -198,8 +198,13 @@ absl::Status check_serves_no_keys(const Options& options, const PeerList& nodes)
   absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses_of(nodes));
   if (absl::IsUnavailable(cluster.status())) return check_no_node_has_keys(options, nodes);
   if (!cluster.ok()) return cluster.status();
+  const absl::StatusOr<std::string> state = cluster->node.read_shard_state();
+  if (!state.ok()) return state.status();
+  const bool stopped = *state == "restored" || *state == "superseded" || *state == "lost";
+  if (stopped) return absl::OkStatus();  // no client can reach its keys
   const absl::StatusOr<resp::Reply> keys = cluster->node.ask({"DBSIZE"});
-  if (absl::IsUnavailable(keys.status())) return absl::OkStatus();  // not joined, or stopped
+  // It may wait to join, or have lost its leader just now.
+  if (absl::IsUnavailable(keys.status())) return check_no_node_has_keys(options, nodes);
   if (!keys.ok() || keys->integer == 0) return keys.status();
   return absl::UnavailableError(cluster->node.address() + " still serves keys");
 }
