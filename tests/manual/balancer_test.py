@@ -17,8 +17,15 @@ class Balancer(ManualTest):
         # The section `global` needs a second user.
         debians = Path("/etc/haproxy/haproxy.cfg").read_text()
         defaults = re.search(r"^defaults\n(\s.*\n)*", debians, re.M)[0]
-        self.front.write("haproxy.cfg", defaults + section)
-        return self.serve(self.front, "haproxy -f haproxy.cfg -n 100", CLIENT)
+        self.front.write("haproxy.cfg", defaults + "option log-health-checks\n" + section)
+        self.balancer = self.serve(self.front, "haproxy -f haproxy.cfg -n 100", CLIENT)
+
+    def wait_for_passed_checks(self, nodes):
+        """Until a node has passed a check, HAProxy drops it at the first failure, not the third."""
+        def newest_results():
+            pattern = r"Health check for server (\S+) (\w+)"
+            return list(dict(re.findall(pattern, self.balancer.output())).values())
+        wait_for("passed health checks", lambda: newest_results() == ["succeeded"] * len(nodes))
 
     def block_a_client_at_each(self, nodes):
         clients = {}
@@ -32,6 +39,7 @@ class Balancer(ManualTest):
         return clients
 
     def expect_loss_costs_only_its_clients(self, nodes, lose):
+        self.wait_for_passed_checks(nodes)
         clients = self.block_a_client_at_each(nodes)
         leader = leader_of(nodes)
         lose(leader)
@@ -48,12 +56,11 @@ class Balancer(ManualTest):
         nodes = self.production_cluster('metrics.bind = ["*"]', more_hosts="10.0.0.4", timing="")
         self.assertEqual([nodes[0].option(name) for name in ("fsync", "write-quorum")],
                          ["always", "majority"])
-        balancer = self.start_balancer(page["listen kvorum"], nodes)
+        self.start_balancer(page["listen kvorum"], nodes)
         lost = self.expect_loss_costs_only_its_clients(nodes, lambda node: node.set_cable("down"))
         lost.service.stop(signal.SIGKILL)
         lost.set_cable("up")
         lost.start_service()
-        wait_for_output(balancer, "is UP")
         self.expect_loss_costs_only_its_clients(
             nodes, lambda node: node.service.stop(signal.SIGKILL))
         self.assertEqual(self.front.run(f"{CLIENT} get shop:count"), '"4"\n')
