@@ -10,11 +10,15 @@ Alter = Callable[[bytes], bytes]
 
 
 class AlteringProxy:
-    """Listens on `endpoint`; what the server sends goes through `alter`, whole reads at a time."""
+    """Listens on `endpoint`; what the server sends goes through `alter`, whole reads at a time.
+    What the client sends goes through `alter_request`. Either may raise OSError to hang up."""
 
-    def __init__(self, server: Endpoint, alter: Alter) -> None:
+    def __init__(
+        self, server: Endpoint, alter: Alter = bytes, alter_request: Alter = bytes
+    ) -> None:
         self._server = server
         self._alter = alter
+        self._alter_request = alter_request
         self._listener = socket.create_server(("127.0.0.1", 0))
         port = self._listener.getsockname()[1]
         self.endpoint = Endpoint("127.0.0.1", port, server.password)
@@ -35,7 +39,7 @@ class AlteringProxy:
                 return
             server = socket.create_connection((self._server.host, self._server.port))
             for source, target, change in (
-                (client, server, lambda data: data),
+                (client, server, self._alter_request),
                 (server, client, self._alter),
             ):
                 arguments = (source, target, change)

@@ -3,15 +3,12 @@
 import contextlib
 import os
 import re
-import select
 import shutil
 import signal
-import socket
-import socketserver
 import subprocess
-import threading
 import time
 import unittest
+from functools import partial
 from types import SimpleNamespace
 
 from migration_fixture import (
@@ -24,6 +21,9 @@ from migration_fixture import (
     replication,
     wait_for,
 )
+
+from harness.altering_proxy import AlteringProxy
+from harness.servers import Endpoint
 
 
 def address(node):
@@ -372,37 +372,48 @@ class Control(ShardsTest):
         self.addCleanup(other.nodes[0].kill)
         self.assertRegex(self.shrink_once(first, other, code=1), "do not stop.*no answer")
 
-    def test_a_leaving_cluster_whose_count_of_keys_is_lost_may_have_keys(self):
+    def unrelated_shards(self):
+        """Two that know nothing of each other. The second has a key."""
         first, other = self.candidate(), self.candidate()
         for shard in (first, other):
             self.ctl("join", [shard])
         other.ask("SET", "key", 1)
+        return first, other
 
-        class HangsUpAtDbsize(socketserver.BaseRequestHandler):
-            def handle(self):
-                with socket.create_connection(("127.0.0.1", other.nodes[0].port)) as node:
-                    ends = {node: self.request, self.request: node}
-                    while True:
-                        source = select.select(list(ends), [], [])[0][0]
-                        data = source.recv(65536)
-                        if not data or b"DBSIZE" in data:
-                            return
-                        ends[source].sendall(data)
+    def behind_proxy(self, shard, **alterations):
+        server = Endpoint("127.0.0.1", shard.nodes[0].port)
+        proxy = self.enterContext(AlteringProxy(server, **alterations))
+        return SimpleNamespace(nodes=[proxy.endpoint])
 
-        relay = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), HangsUpAtDbsize))
-        threading.Thread(target=relay.serve_forever).start()
-        self.addCleanup(relay.shutdown)
-        relayed = SimpleNamespace(nodes=[SimpleNamespace(port=relay.server_address[1])])
-        self.assertIn("still has keys", self.shrink_once(first, relayed, code=1))
+    def test_a_leaving_cluster_whose_answer_is_lost_may_have_keys(self):
+        def hang_up_at(word, request):
+            if word in request:
+                raise ConnectionError
+            return request
 
-    def test_a_stopped_shard_may_leave_with_its_keys(self):
-        first, other = self.candidate(), self.candidate()
-        for shard in (first, other):
-            self.ctl("join", [shard])
-        other.ask("SET", "key", 1)
+        first, other = self.unrelated_shards()
+        for word, text in ((b"DBSIZE", "still has keys"), (b"shards", "do not stop any shard")):
+            with self.subTest(word):
+                proxied = self.behind_proxy(other, alter_request=partial(hang_up_at, word))
+                self.assertIn(text, self.shrink_once(first, proxied, code=1))
+
+    def test_a_restored_shard_may_leave_with_its_keys(self):
+        first, other = self.unrelated_shards()
         self.restore_from_new_backup(other)
         self.assertIn("db0", other.leader().info("keyspace"))
         self.shrink_once(first, other)
+
+    def test_only_a_stopped_shard_may_leave_with_its_keys(self):
+        def report(state, reply):
+            line = b"shard_state:" + state
+            return b"$%d\r\n%s\r\n" % (len(line), line) if b"shard_state:" in reply else reply
+
+        first, other = self.unrelated_shards()
+        for state, code in ((b"superseded", 0), (b"lost", 0), (b"serving", 1), (b"detached", 1)):
+            with self.subTest(state):
+                proxied = self.behind_proxy(other, alter=partial(report, state))
+                self.assertIn("still serves keys" if code else "only the listed",
+                              self.shrink_once(first, proxied, code=code))
 
     def test_a_cluster_that_waits_for_its_other_nodes_may_leave(self):
         first, other = self.candidate(), self.world.add_cluster("other", 3)
