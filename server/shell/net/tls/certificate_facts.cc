@@ -56,7 +56,8 @@ std::set<HostName> host_names(const X509& certificate) {
 bool is_loopback_name(const HostName& name) {
   const auto& [type, bytes] = name;
   if (type == GEN_DNS) return bytes == "localhost" || bytes.starts_with("localhost.");
-  return bytes.size() == 4 ? bytes.front() == 127 : bytes == std::string(15, '\0') + '\1';
+  const std::string_view ipv6(reinterpret_cast<const char*>(&in6addr_loopback), sizeof(in6_addr));
+  return bytes.size() == 4 ? bytes.front() == 127 : bytes == ipv6;
 }
 
 }  // namespace
