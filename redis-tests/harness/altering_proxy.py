@@ -9,12 +9,16 @@ from harness.servers import Endpoint
 Alter = Callable[[bytes], bytes]
 
 
+def unchanged(data: bytes) -> bytes:
+    return data
+
+
 class AlteringProxy:
     """Listens on `endpoint`; what the server sends goes through `alter`, whole reads at a time.
     What the client sends goes through `alter_request`. Either may raise OSError to hang up."""
 
     def __init__(
-        self, server: Endpoint, alter: Alter = bytes, alter_request: Alter = bytes
+        self, server: Endpoint, alter: Alter = unchanged, alter_request: Alter = unchanged
     ) -> None:
         self._server = server
         self._alter = alter

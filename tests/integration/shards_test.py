@@ -392,7 +392,7 @@ class Control(ShardsTest):
             return request
 
         first, other = self.unrelated_shards()
-        for word, text in ((b"DBSIZE", "still has keys"), (b"shards", "do not stop any shard")):
+        for word, text in ((b"DBSIZE", "still has keys"), (b"shards", "closed the connection")):
             with self.subTest(word):
                 proxied = self.behind_proxy(other, alter_request=partial(hang_up_at, word))
                 self.assertIn(text, self.shrink_once(first, proxied, code=1))

@@ -16,7 +16,8 @@ class Reference(ManualTest):
 
     @of_page("reference/metrics.md")
     def test_metrics(self, page):
-        self.play(self.node, page["curl"])
+        # /metrics may reuse a sample from just before the node became ready.
+        wait_to_see(self.node, *split_transcript(page["curl"]))
 
     @of_page("reference/versions.md")
     def test_versions(self, page):
