@@ -16,7 +16,6 @@
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -31,15 +30,6 @@ constexpr uint64_t kFailedWatch = UINT64_MAX;  // no stream has this id
 
 constexpr std::string_view kLeaderCannotRollBack =
     "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
-constexpr std::string_view kLeaderLost =
-    "TIMEOUT The leader was lost; the outcome of the command is unknown.";
-constexpr std::string_view kAskAgain =
-    "TRYAGAIN The leader was lost before it answered. Ask again.";
-constexpr std::string_view kLostTooOften =
-    "CLUSTERDOWN The leader was lost each time this command was sent; it has had no effect";
-constexpr std::string_view kLostWhileBusy =
-    "CLUSTERDOWN The leader was lost after this script had been under way for long; it has had no "
-    "effect";
 
 }  // namespace
 
@@ -61,6 +51,7 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
       node_(node),
       cluster_(shared.cluster),
       shared_(shared),
+      unanswered_(node, shared.cluster, shared.version, queue, trace_),
       writer_(node.cluster_status(), node.options().values(), node.monitors(),
               node.access().logins(), shared.links, SentScripts(node.commands(), node.scripts()),
               of, ++shared.newest_id) {}
@@ -164,7 +155,6 @@ bool ForwardedClient::begin_stream() {
   term_ = cluster_.term();
   sequence_ = applied_sequence_ = 0;
   closed_ = false;
-  give_up_us_ = kNeverUs;
   trace_ = StreamTrace(term_);
   writer_.begin_stream(leader_, term_);
   shared_.streams[stream_] = this;
@@ -176,7 +166,7 @@ void ForwardedClient::close_stream() {
   shared_.links.send_to_leader(leader_, peer::Gone{stream_});
   shared_.streams.erase(std::exchange(stream_, 0));
   closed_ = true;
-  lost_ = false;
+  unanswered_.stream_closed();
   trace_ = StreamTrace();
   session.forwarding.held_output_bytes -= std::exchange(reply_part_, {}).size();
   base::clear_and_free(calls_part_);
@@ -249,7 +239,7 @@ void ForwardedClient::send(size_t index) {
   command.stream = stream_;
   command.sequence = ++sequence_;
   command.after_lost_write = fate_of(cluster_.replica(), last_write_of(session)) != Fate::kKept;
-  if (command.at_most_once() && !shows_in_log(command)) trace_.doubt_through(sequence_);
+  if (command.at_most_once() && !unanswered_.shows_in_log(command)) trace_.doubt_through(sequence_);
   queue.set_state(command, State::kSent);
   move_deadline(command);
   writer_.add(command, /*oldest=*/index == 0, trace_.oldest_unanswered());
@@ -280,8 +270,8 @@ bool ForwardedClient::recall() {
 
 void ForwardedClient::recall_waiters() {
   for (ForwardedCommand& command : queue) {
-    command.to_recall =
-        command.state == State::kSent && command.waits_for_key() && shows_in_log(command);
+    command.to_recall = command.state == State::kSent && command.waits_for_key() &&
+                        unanswered_.shows_in_log(command);
   }
 }
 
@@ -289,7 +279,7 @@ void ForwardedClient::recall_waiters() {
 
 void ForwardedClient::receive(const peer::Relay& relay) {
   if (relay.sequence == peer::Relay::kEnded) return trace_.ends_by(relay.reflects);
-  if (lost_) return;  // the replies before these may be missing
+  if (unanswered_.waits_for_log()) return;  // the replies before these may be missing
   if (!relay.refused) return take_replies(relay.bytes, relay.sequence, relay.reflects, false);
   closed_ = true;
   refused_ = same_leader();  // sent at once, they would be refused again
@@ -300,8 +290,8 @@ void ForwardedClient::receive(const peer::Relay& relay) {
 
 void ForwardedClient::receive(const peer::Replies& replies) {
   if (replies.cut_off) return session.close_now();
-  if (lost_ || session.state() == SessionState::kClosed) return;
-  give_up_us_ = kNeverUs;  // a former leader that is still answering gets its time anew
+  if (unanswered_.waits_for_log() || session.state() == SessionState::kClosed) return;
+  unanswered_.leader_answered();
   if (!replies.calls.empty()) {
     base::append_long(calls_part_, replies.calls);
     const auto before_line = [&](uint64_t sequence, std::string& words) {
@@ -489,7 +479,8 @@ void ForwardedClient::refuse_waiting() {
   if (queue.waiting() == 0 || cluster_.leads()) return;
   const bool outage = cluster_.outage();
   // True if the commands wait for earlier ones of their own client, not for a leader.
-  const bool behind_own = queue.sent() > 0 && same_leader() && !lost_ && !outage;
+  const bool behind_own =
+      queue.sent() > 0 && same_leader() && !unanswered_.waits_for_log() && !outage;
   const int64_t now_us = node_.clock().patience_us(), renewed_us = deadline_us();
   for (size_t i = queue.first_waiting(); i < queue.size(); ++i) {
     ForwardedCommand& command = queue[i];
@@ -509,119 +500,52 @@ void ForwardedClient::refuse_waiting() {
 
 // --- Commands without an answer.
 
-// Where orphans are merged, a write that the log lacks may still take effect. The record of a
-// command that waits changes a part of a collection, and such records are never merged.
-bool ForwardedClient::shows_in_log(const ForwardedCommand& command) const {
-  const bool may_merge = cluster_.membership().divergence == replication::Divergence::kMerge;
-  return shared_.version >= storage::kRecordSourceVersion &&
-         command.repeat == ForwardedCommand::Repeat::kIfUnlogged &&
-         (!may_merge || command.waits_for_key());
-}
-
 void ForwardedClient::connection_lost(NodeId peer) {
-  if (stream_ != 0 && leader_ == peer && !lost_) stop_taking_answers();
+  if (stream_ != 0 && leader_ == peer && !unanswered_.waits_for_log()) stop_taking_answers();
 }
 
 // The commands that were sent and not answered never will be.
 void ForwardedClient::stop_taking_answers() {
-  const bool records_replies = node_.cluster_status().version >= storage::kRecordOutputVersion;
-  const bool log_will_tell = queue.any_from(0, [&](const auto& command) {
-    return command.state == State::kSent &&
-           command.repeat == ForwardedCommand::Repeat::kIfUnlogged &&
-           (command.sequence > trace_.in_doubt_through() || records_replies);
-  });
-  if (!log_will_tell) return settle_unanswered();
-  closed_ = lost_ = true;
-  give_up_us_ = deadline_us();
-  ask_us_ = 0;
+  if (!unanswered_.log_will_tell()) return settle_unanswered();
+  closed_ = true;
+  unanswered_.wait_for_log(deadline_us());
 }
 
-// A leader that is still there will answer, at the latest when a write's deadline there has passed,
-// or when a postponed command (CLIENT PAUSE, no room) can go on. A former leader is given an
-// election timeout to answer. This node always answers itself, and its log does not tell of that.
 void ForwardedClient::look_at_unanswered() {
+  using Step = UnansweredCommands::Step;
+  // This node always answers itself, and its log does not tell of that.
   if (shared_.links.is_self(leader_)) return;
-  const int64_t now_us = node_.clock().patience_us();
-  const bool overdue = now_us >= give_up_us_;
-  if (lost_) {
-    if (trace_.complete(node_.log()) || overdue || cluster_.outage()) return settle_unanswered();
-    // If only a connection was lost, no new term ends the stream, so the leader has to. It is asked
-    // again soon: it cannot answer before its own connection is up, too.
-    if (!shared_.links.takes_commands(leader_) || now_us < ask_us_) return;
-    ask_us_ = now_us + cluster_.heartbeat_us();
-    shared_.links.send_to_leader(leader_, peer::Gone{stream_});
-    recall();
-    return;
+  switch (unanswered_.next_step(same_leader(), shared_.links.takes_commands(leader_))) {
+    case Step::kWait:
+      return;
+    case Step::kStopTakingAnswers:
+      return stop_taking_answers();
+    case Step::kAskWhereStreamEnded:
+      shared_.links.send_to_leader(leader_, peer::Gone{stream_});
+      recall();
+      return;
+    case Step::kSettle:
+      return settle_unanswered();
   }
-  const ForwardedCommand& oldest = queue.front();
-  const bool unrecorded = oldest.state == State::kSent && oldest.at_most_once() &&
-                          oldest.sequence > trace_.in_doubt_through();
-  if (same_leader()) {
-    give_up_us_ = kNeverUs;
-  } else if (unrecorded && trace_.complete(node_.log())) {
-    settle_unanswered();  // nothing has taken effect, so no answer is worth waiting for
-  } else if (overdue) {
-    stop_taking_answers();
-  } else if (give_up_us_ == kNeverUs) {
-    give_up_us_ = now_us + cluster_.election_timeout_us();
-  }
-}
-
-// The newest unanswered command that has had an effect, or may have; 0: none.
-uint64_t ForwardedClient::newest_executed() {
-  const uint64_t in_doubt = trace_.complete(node_.log()) ? trace_.in_doubt_through() : sequence_;
-  uint64_t newest = 0;
-  for (const ForwardedCommand& command : queue) {
-    if (command.state != State::kSent || command.sequence > in_doubt) continue;
-    if (command.at_most_once() || trace_.has_answer(command.sequence)) newest = command.sequence;
-  }
-  return newest;
 }
 
 // Answers those that may have been executed, and lets the others wait for a leader again.
 void ForwardedClient::settle_unanswered() {
-  // Merging may have been turned on at the leader before this node knew.
-  for (const ForwardedCommand& command : queue) {
-    if (command.state == State::kSent && command.at_most_once() && !shows_in_log(command)) {
-      trace_.doubt_through(command.sequence);
-    }
-  }
-  const uint64_t executed = newest_executed();
-  bool counts_loss = true;
-  for (ForwardedCommand& command : queue) {
-    // A command that waits outlives any number of leaders, and those behind it have not begun.
-    counts_loss &= !command.waits();
-    if (command.state != State::kSent) continue;
-    command.losses += counts_loss ? 1 : 0;
-    settle(command, executed);
-  }
+  unanswered_.settle(sequence_, [&](ForwardedCommand& command, const auto& outcome) {
+    if (outcome.recorded != nullptr) return answer_from_log(command, *outcome.recorded);
+    if (!outcome.error.empty()) return answer_error(command, outcome.error);
+    send_again(command);
+  });
   close_stream();
 }
 
-void ForwardedClient::settle(ForwardedCommand& command, uint64_t executed) {
-  // A script that ran for so long is not sent again: it may never end, or a client may have killed
-  // it and been told OK.
-  const int64_t busy_ms = node_.options().values().busy_reply_threshold_ms;
-  const bool may_have_been_busy =
-      command.runs_scripts && busy_ms != 0 &&
-      (node_.clock().monotonic_us() - command.sent_us) / 1000 >= busy_ms;
-  const bool may_have_acted = command.repeat != ForwardedCommand::Repeat::kHarmless;
-  if (const auto* recorded = trace_.committed_answer(cluster_.replica(), command.sequence)) {
-    session.reads.see(recorded->record);
-    session.write_elsewhere = recorded->record;
-    take_reply(command, recorded->reply);
-    queue.count(command);
-    ++node_.statistics().replies_from_log;
-  } else if (command.sequence <= executed && !command.is_publish()) {
-    // A read that is executed only now might see what the client wrote after it.
-    answer_error(command, may_have_acted ? kLeaderLost : kAskAgain);
-  } else if (command.losses >= kMaxLosses) {
-    answer_error(command, command.may_have_published() ? kLeaderLost : kLostTooOften);
-  } else if (may_have_been_busy) {
-    answer_error(command, kLostWhileBusy);
-  } else {
-    send_again(command);
-  }
+void ForwardedClient::answer_from_log(ForwardedCommand& command,
+                                      const StreamTrace::Answer& recorded) {
+  session.reads.see(recorded.record);
+  session.write_elsewhere = recorded.record;
+  take_reply(command, recorded.reply);
+  queue.count(command);
+  ++node_.statistics().replies_from_log;
 }
 
 }  // namespace kvorum::server

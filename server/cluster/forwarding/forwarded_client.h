@@ -21,6 +21,7 @@
 #include "server/cluster/forwarding/forwarding_links.h"
 #include "server/cluster/forwarding/stream_trace.h"
 #include "server/cluster/forwarding/stream_writer.h"
+#include "server/cluster/forwarding/unanswered_commands.h"
 #include "server/cluster/leadership/read_index.h"
 #include "server/cluster/view/cluster_view.h"
 
@@ -31,9 +32,6 @@ std::string why_not_sent(const ClusterView& cluster);
 
 class ForwardedClient {
  public:
-  // A command that is lost this often is not sent again: it may be what kills the leaders.
-  static constexpr int kMaxLosses = 3;
-
   // What all clients of a node share.
   struct Shared {
     const ClusterView& cluster;
@@ -125,12 +123,10 @@ class ForwardedClient {
   int64_t deadline_us() const;
   void move_deadline(ForwardedCommand& command) const;
   void refuse_waiting();
-  bool shows_in_log(const ForwardedCommand& command) const;
   void stop_taking_answers();
   void look_at_unanswered();
-  uint64_t newest_executed();
   void settle_unanswered();
-  void settle(ForwardedCommand& command, uint64_t executed);
+  void answer_from_log(ForwardedCommand& command, const StreamTrace::Answer& recorded);
 
   Node& node_;
   const ClusterView& cluster_;
@@ -149,10 +145,8 @@ class ForwardedClient {
   uint64_t applied_sequence_ = 0;
   bool closed_ = true;    // nothing more is sent in this stream
   bool refused_ = false;  // the leader refused: send nothing until the next tick or leader
-  bool lost_ = false;     // replies are ignored: the log decides the outcomes
-  int64_t give_up_us_ = ForwardedCommand::kNever;  // on unanswered commands; patience_us()
-  int64_t ask_us_ = 0;                             // when to ask the leader where the stream ended
   StreamTrace trace_;
+  UnansweredCommands unanswered_;
   StreamWriter writer_;
   std::string reply_part_, calls_part_;  // an incomplete reply and CallReport
 };
