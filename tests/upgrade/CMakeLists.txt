@@ -33,9 +33,9 @@ target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
 upgrade_from(stand_in ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_before)
 
 # Built from the repository's history when their tests run, once for all build directories: the
-# releases a4ece05 (version 1), 451f3b7 (7), 39c35e5 (12) and 8d87a45 (13), and 823f0a1 (3), the
-# last that holds only strings.
-foreach(commit IN ITEMS a4ece05 823f0a1 451f3b7 39c35e5 8d87a45)
+# releases a4ece05 (version 1), 451f3b7 (7), 39c35e5 (12), 8d87a45 (13) and 87c0ab8 (14), and
+# 823f0a1 (3), the last that holds only strings.
+foreach(commit IN ITEMS a4ece05 823f0a1 451f3b7 39c35e5 8d87a45 87c0ab8)
   set(directory ${CMAKE_SOURCE_DIR}/build/earlier-servers/${commit})
   add_test(NAME upgrade_test.from_${commit}.build
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_earlier_server ${commit} ${CMAKE_SOURCE_DIR}
