@@ -74,10 +74,10 @@ def snapshot_running(client):
     return client.info("persistence").get("rdb_bgsave_in_progress") == "1"
 
 
-def begin_snapshot(client):
+def begin_snapshot(client, with_dump=False):
     """A snapshot that the server began by itself is waited for first."""
     if client.command("CONFIG", "GET", "write-dump"):  # each server writes one file, in its format
-        client.command("CONFIG", "SET", "write-dump", "no")
+        client.command("CONFIG", "SET", "write-dump", "yes" if with_dump else "no")
     deadline = time.monotonic() + SNAPSHOT_LIMIT_S
     while True:
         try:

@@ -43,7 +43,11 @@ class Scale:
     sweep_slices: int = 6
     sweep_slice_ms: int = 60
     sweep_jobs: int = 1000
-    sweep_rows: str = ""  # a regular expression
+    rows: str = ""  # a regular expression
+    element_mib: int = 64  # about what a row of element-sizes stores
+    drift_share: float = 1  # of the data in the section drift
+    drift_rest_s: float = 12  # jemalloc keeps freed pages for 10 s
+    data_gb: float = 0.4  # in the section full-nodes
 
     @staticmethod
     def quick():
@@ -52,7 +56,8 @@ class Scale:
                      counted_requests=50_000, failovers=5, missed_records=100_000,
                      election_minutes=0.25, type_slices=4, cache_seconds=6, pause_rounds=1,
                      type_requests=9_600, absence_writes=300_000, sweep_slices=2,
-                     sweep_slice_ms=10, sweep_jobs=50, archive_interval_s=1)
+                     sweep_slice_ms=10, sweep_jobs=50, archive_interval_s=1, element_mib=16,
+                     drift_share=0.25, drift_rest_s=1, data_gb=0.08)
 
 
 @dataclass

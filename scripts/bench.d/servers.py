@@ -2,6 +2,7 @@
 
 import copy
 import ctypes
+import itertools
 import os
 import shlex
 import shutil
@@ -11,12 +12,15 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
+from typing import Iterable
 
 REDIS_SERVER = "/usr/bin/redis-server"
 KVORUM_COMMAND = ("{build_dir}/kvorum-server --port {port} --data-dir {data_dir} --fsync {fsync} "
                   "--io-threads 1 {snapshots}")
 READY_LIMIT_S = 180
 STOP_LIMIT_S = 60
+PIPELINE = 200
+MIB = 1 << 20
 
 # What "durability" means for redis-server and as kvorum's --fsync. `log` is for start-up: all data
 # in an append-only log and nowhere else. Redis never rewrites its log here: no fork disturbs it.
@@ -39,6 +43,11 @@ class ReplyError(Exception):
     """An error reply of a server."""
 
 
+def encode(words: Iterable[object]) -> bytes:
+    encoded = [str(word).encode() for word in words]
+    return b"*%d\r\n" % len(encoded) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w) for w in encoded)
+
+
 class Client:
     """One blocking connection: command(...) returns str, int, None or a list of them."""
 
@@ -47,10 +56,17 @@ class Client:
         self._file = self._socket.makefile("rb")
 
     def command(self, *words):
-        encoded = [str(word).encode() for word in words]
-        self._socket.sendall(b"*%d\r\n" % len(encoded) +
-                             b"".join(b"$%d\r\n%s\r\n" % (len(w), w) for w in encoded))
+        self._socket.sendall(encode(words))
         return self._reply()
+
+    def pipeline(self, requests: Iterable[bytes]) -> None:
+        """Sends requests that encode() has made, and drops the replies. After a ReplyError the
+        connection is of no further use."""
+        rest = iter(requests)
+        while batch := list(itertools.islice(rest, PIPELINE)):
+            self._socket.sendall(b"".join(batch))
+            for _ in batch:
+                self._reply()
 
     def _reply(self):
         line = self._file.readline()
@@ -195,9 +211,11 @@ class Server:
             time.sleep(0.002)
         raise BenchError(f"{self.name} is not ready after {READY_LIMIT_S} s: {self._log_end()}")
 
+    def log(self) -> str:
+        return self.data_dir.with_suffix(".log").read_text(errors="replace")
+
     def _log_end(self):
-        lines = self.data_dir.with_suffix(".log").read_text(errors="replace").splitlines()
-        return " | ".join(lines[-3:])
+        return " | ".join(self.log().splitlines()[-3:])
 
     def stop(self):
         if self._process is None or self._process.poll() is not None:
@@ -235,6 +253,14 @@ class Server:
         """Without walking the page tables, which would hold the server up."""
         resident_pages = int(Path(f"/proc/{self.pid}/statm").read_text().split()[1])
         return resident_pages * os.sysconf("SC_PAGESIZE")
+
+    def take_peak_rss_bytes(self) -> int:
+        """The kernel's high-water mark since the start or the last call: it misses no peak."""
+        status = Path(f"/proc/{self.pid}/status").read_text()
+        if "VmHWM:" not in status:
+            raise BenchError(f"{self.name} has ended: {self._log_end()}")
+        Path(f"/proc/{self.pid}/clear_refs").write_text("5")
+        return int(status.split("VmHWM:")[1].split()[0]) * 1024
 
     def child_copies_bytes(self):
         """Memory that only forked children have: pages the parent changed since, and their own."""

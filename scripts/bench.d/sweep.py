@@ -32,7 +32,7 @@ def label_of(data: DataSet, load: Workload) -> str:
 
 
 def is_wanted(bench: Bench, section: str, label: str) -> bool:
-    return re.search(bench.scale.sweep_rows, f"{section} {label}") is not None
+    return re.search(bench.scale.rows, f"{section} {label}") is not None
 
 
 def fill(bench: Bench, servers: Sequence[Server], data: DataSet) -> None:
@@ -138,5 +138,5 @@ def sweep(bench: Bench) -> list[Row]:
         print(f"bench: {row.section} {row.label}: {ratio_text(row.ratio)}", file=sys.stderr)
         rows.append(row)
     if not rows:
-        raise BenchError(f"no row matches '{bench.scale.sweep_rows}'")
+        raise BenchError(f"no row matches '{bench.scale.rows}'")
     return [*rows, *summary(rows)]
