@@ -1,21 +1,21 @@
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 set(programs $<TARGET_FILE:kvorum-server> $<TARGET_FILE:kvorum-wal>)
 add_custom_target(kvorum_programs_of_promises)
-add_dependencies(kvorum_programs_of_promises kvorum-server kvorum-wal kvorum_shifted_clock)
+add_dependencies(kvorum_programs_of_promises kvorum-server kvorum-wal kvorum-ctl kvorum-compare
+                 kvorum_shifted_clock)
 
 # The tests start the programs themselves, so CMake cannot put the emulator before them.
 if(CMAKE_CROSSCOMPILING_EMULATOR)
   list(JOIN CMAKE_CROSSCOMPILING_EMULATOR "' '" emulator)
-  set(programs)
-  foreach(program IN ITEMS kvorum-server kvorum-wal)
+  set(programs ${CMAKE_CURRENT_BINARY_DIR}/kvorum-server ${CMAKE_CURRENT_BINARY_DIR}/kvorum-wal)
+  foreach(program IN ITEMS kvorum-server kvorum-wal kvorum-ctl kvorum-compare)
     file(GENERATE OUTPUT ${program}
          CONTENT "#!/bin/sh\nexec '${emulator}' '$<TARGET_FILE:${program}>' \"$@\"\n"
          FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE)
-    list(APPEND programs ${CMAKE_CURRENT_BINARY_DIR}/${program})
   endforeach()
 endif()
 
-foreach(list IN ITEMS commands info options programs scripts)
+foreach(list IN ITEMS chart commands info options programs scripts)
   add_test(NAME promises.released_${list}
            COMMAND ${Python3_EXECUTABLE} ${here}/released.py check ${programs} --only ${list})
   list(APPEND tests promises.released_${list})

@@ -68,10 +68,10 @@ def flatten(reply: Reply) -> bytes:
     return b"%s%d %s" % (reply.kind, len(reply.body), body)
 
 
-def questions(node: Node) -> Iterator[str]:
+def questions(node: Node, databases: int = DATABASES) -> Iterator[str]:
     """The commands that read every key of `node`, with all that is stored about it."""
     has_versions = b"object|version" in flatten(node.do("COMMAND", "INFO", "object"))
-    for database in range(DATABASES):
+    for database in range(databases):
         node.do("SELECT", database)
         yield f"{database} KEYS *"
         for key in strings(node.do("KEYS", "*")):

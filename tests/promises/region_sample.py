@@ -34,7 +34,8 @@ WINDOW = ["INCR window", "EXPIREAT window 325036800{reverse}"]
 
 def kinds(version: int) -> List[str]:
     """All kinds of samples that this version has."""
-    return [*samples.DIRECTORIES, *([KIND] if version >= SINCE else [])]
+    return [*samples.DIRECTORIES, *([KIND] if version >= SINCE else []),
+            *([samples.SHARDS] if version >= samples.SHARDS_SINCE else [])]
 
 
 def regions_on(server: Path, version: int, work: Path, clock: Environment) -> List[Node]:

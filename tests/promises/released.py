@@ -11,6 +11,7 @@ HERE = Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
 sys.path.append(str(HERE.parents[1] / "redis-tests"))
 
+import released_chart  # noqa: E402
 import released_commands  # noqa: E402
 import released_info  # noqa: E402
 import released_options  # noqa: E402
@@ -20,6 +21,7 @@ from build import Build  # noqa: E402
 
 # Each module has record() and check(), and describes the lines of its list.
 LISTS = {
+    "chart": released_chart,
     "commands": released_commands,
     "info": released_info,
     "options": released_options,
@@ -46,7 +48,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("action", choices=["check", "record"])
     parser.add_argument("server", type=absolute, help="kvorum-server")
-    parser.add_argument("wal", type=absolute, help="kvorum-wal")
+    parser.add_argument("wal", type=absolute, help="kvorum-wal, with the other tools beside it")
     parser.add_argument("--source", type=absolute, default=HERE.parents[1],
                         help="the checkout that they were built from (default: this one)")
     parser.add_argument("--only", choices=LISTS)

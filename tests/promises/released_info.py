@@ -3,8 +3,8 @@
 The section `default` stands for INFO without arguments; its fields are the sections in that.
 `followerN` stands for the line of a follower, whichever id it has.
 
-The roles `region`, `moving` (it follows a source) and `source` (it has a replica) have lines of
-their own, for the one section that they add to.
+The roles `region`, `moving` (it follows a source), `source` (it has a replica), `shard` and
+`archiving` have lines of their own, for the one section that they add to.
 """
 
 import re
@@ -88,6 +88,13 @@ def fields_of_linked_nodes(build: Build, work: Path) -> Iterator[Tuple[str, str]
                    "it has read its source's clock")
         for role, node in ("source", source), ("moving", moving):
             yield from ((field, role) for field in fields_of_section(node, "Replication"))
+    shard = Node(build.server, work / "shard", ["--archive", "archive"])
+    shard.command_line += ["--peers", f"1=127.0.0.1:{shard.port}"]
+    with running([shard]):
+        shard.do("SHARD", "CREATE")
+        wait_until(lambda: "archive_lsn" in shard.info("archive"), "it writes its archive")
+        for role, section in ("shard", "Shards"), ("archiving", "Archive"):
+            yield from ((field, role) for field in fields_of_section(shard, section))
 
 
 def record(build: Build, work: Path) -> Iterator[str]:

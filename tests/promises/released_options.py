@@ -44,6 +44,7 @@ SAFE_VALUES = {
     "metrics-port": ["0"],
     "rescue-access": ["no"],
     "region-tls": ["no"],
+    "shard-tls": ["no"],
     "source-tls": ["auto", "no"],
     "syslog-enabled": ["no"],
 }
@@ -51,7 +52,9 @@ SAFE_VALUES = {
 TWO_CORES = {**os.environ, "KVORUM_IO_THREADS": "1"}
 # What the table in the manual describes only in words.
 MORE_VALUES = {
+    "archive": ["archive"],
     "fsync": ["no"],
+    "memory-limit": ["64gb"],
     "maxmemory": ["3000k", "3000KB", "3m", "3Mb", "3g", "3GB"],
     "maxmemory-clients": ["10%", "1gb"],
     "masterauth": ["secret"],
@@ -61,6 +64,8 @@ MORE_VALUES = {
     "region-secret": ["secret"],
     "region-sources": ["127.0.0.1:{port}"],
     "region-write-quorum": ["2"],
+    "shard-secret": ["secret"],
+    "shard-previous-secret": ["previous"],
     "notify-keyspace-events": ["KEA", "Eg$lshzxe", "Ktdmn"],
     "unix-socket-permissions": ["770"],
 }

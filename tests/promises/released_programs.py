@@ -1,15 +1,17 @@
-"""Command lines of the two programs: `COMMAND LINE => EXIT-CODE MEMBER...`.
+"""Command lines of the programs: `COMMAND LINE => EXIT-CODE MEMBER...`.
 
 With --json the members of the output follow the exit code; `start.node` is one inside `start`,
-and + stands for a blank. They run on the samples of version 1, which every release can read.
+and + stands for a blank. They run on the samples of version 1, which every release can read, and
+on the first sample of an archive. {history} is its history, and {port} refuses connections.
 """
 
 import json
 import shutil
+import socket
 import subprocess
 import tarfile
 from pathlib import Path
-from typing import Dict, Iterator, List, Set
+from typing import Iterator, List, Set
 
 import samples
 from build import Build
@@ -17,6 +19,7 @@ from build import Build
 # One key `k` with the value `v`, without a checksum.
 RDB_FILE = b"REDIS0009\xfe\x00\x00\x01k\x01v\xff" + bytes(8)
 SEGMENT = "standalone/data/segment-0000000001.wal"
+ARCHIVE = "shards/first-archive"
 # Add a line for each new subcommand or flag. Those that a release refuses are not recorded.
 WAL_ARGUMENTS = [
     "dump node-1",
@@ -43,8 +46,25 @@ WAL_ARGUMENTS = [
     "export node-1 new.rdb",
     "export backup new.rdb --valkey",
     "export node-1 new.rdb --until 50 --snapshot backup",
+    *(f"{words}{history}" for history in ("", " --history {history}")
+      for words in (f"verify {ARCHIVE}", f"stats {ARCHIVE}", f"restore --from {ARCHIVE} --to new",
+                    f"export {ARCHIVE} new.rdb")),
 ]
+LOGIN = ["--{0}user name", "--{0}password-file file", "--{0}tls", "--{0}cacert file",
+         "--{0}cert file", "--{0}cert file --{0}key file", "--{0}tls-name name"]
+# Followed by --help, which these two programs obey only if they know the other flags.
+CLIENT_FLAGS = {
+    "kvorum-ctl": ["--option-dir .", "--leaving file", "--timeout 1",
+                   *(flag.format("") for flag in LOGIN)],
+    "kvorum-compare": ["--match a*", "--patience 1", "--timeout 1",
+                       *(flag.format(side) for flag in LOGIN for side in ("source-", "copy-"))],
+}
 ACCEPTED = [
+    *(f"{program} {flag}" for program in CLIENT_FLAGS for flag in ("--help", "-h", "--version")),
+    *(f"{program} {flag} --help" for program, flags in CLIENT_FLAGS.items() for flag in flags),
+    "kvorum-ctl ready {port}",
+    *(f"kvorum-ctl {command} --timeout 0 1=127.0.0.1:{{port}}"
+      for command in ("members", "check", "join", "rebalance", "shrink")),
     *(f"kvorum-server {flag}" for flag in ("--help", "-h", "--version", "-v")),
     *(f"kvorum-wal {flag}" for flag in ("--help", "-h", "--version", "help")),
     *(f"kvorum-wal {command} --help" for command in {words.split()[0] for words in WAL_ARGUMENTS}),
@@ -54,6 +74,10 @@ ACCEPTED = [
 ]
 # Mistakes, whose exit codes are promised too.
 REFUSED = [
+    *(f"{program} --no-such-flag --help" for program in CLIENT_FLAGS),
+    "kvorum-compare",
+    "kvorum-ctl no-such-command",
+    "kvorum-ctl members",
     "kvorum-server --no-such-flag 1",
     "kvorum-server --port many",
     "kvorum-server --config missing.toml",
@@ -69,7 +93,7 @@ REFUSED = [
     "kvorum-wal --json restore --from node-1 --to node-2",
     "kvorum-wal --json restore --from node-1 --to new --until 4000",
 ]
-WRONG_USAGE = {"kvorum-server": "1", "kvorum-wal": "2"}
+WRONG_USAGE = {"kvorum-server": "1", "kvorum-wal": "2", "kvorum-ctl": "2", "kvorum-compare": "2"}
 
 
 def prepare(work: Path) -> None:
@@ -77,6 +101,8 @@ def prepare(work: Path) -> None:
         archive.extractall(work)
     with tarfile.open(samples.archive(1, "standalone")) as archive:
         archive.extractall(work / "standalone")
+    with tarfile.open(samples.archive(samples.SHARDS_SINCE, samples.SHARDS)) as archive:
+        archive.extractall(work / "shards")
     (work / "dump.rdb").write_bytes(RDB_FILE)
     shutil.copytree(work / "backup", work / "damaged")
     snapshot = next((work / "damaged").glob("snapshot-*"))
@@ -97,9 +123,13 @@ def outcome(build: Build, work: Path, command_line: str) -> List[str]:
     program, *words = command_line.split()
     shutil.rmtree(work / "new", ignore_errors=True)
     (work / "new.rdb").unlink(missing_ok=True)
-    programs: Dict[str, Path] = {"kvorum-server": build.server, "kvorum-wal": build.wal}
-    result = subprocess.run([str(programs[program]), *words], cwd=work, capture_output=True,
-                            timeout=60, check=False)
+    programs = {"kvorum-server": build.server, "kvorum-wal": build.wal}
+    history = next((work / ARCHIVE).glob("history-*")).name.split("-")[1]
+    with socket.socket() as refusing:
+        refusing.bind(("127.0.0.1", 0))
+        words = [word.format(port=refusing.getsockname()[1], history=history) for word in words]
+        result = subprocess.run([str(programs.get(program, build.wal.with_name(program))), *words],
+                                cwd=work, capture_output=True, timeout=60, check=False)
     found: Set[str] = set()
     if "--json" in words:
         found.update(members([json.loads(line) for line in result.stdout.splitlines()]))

@@ -10,6 +10,7 @@ from nodes import MEMBERS, Environment, Node, cluster, wait_until
 FOLDER = Path(__file__).resolve().parent / "samples"
 # The data directories of each kind of sample. Its archive also has `backup`.
 DIRECTORIES = {"standalone": ["data"], "cluster": [f"node-{member}" for member in MEMBERS]}
+SHARDS, SHARDS_SINCE = "shards", 14
 # Samples are written and read with a shifted clock, so today's date does not matter. What
 # workload.txt lets expire in an hour has expired when they are read; request ids have not.
 WRITTEN_AT = 1_767_225_600  # 2026-01-01T00:00:00Z

@@ -18,6 +18,7 @@ sys.path.append(str(Path(__file__).resolve().parents[2] / "redis-tests"))
 import contents  # noqa: E402
 import region_sample  # noqa: E402
 import samples  # noqa: E402
+import shard_sample  # noqa: E402
 from nodes import Broken, Node, clock_at, running, settle  # noqa: E402
 
 # Each changes one value from the snapshot or the log. The first number is the version it needs.
@@ -156,10 +157,11 @@ def main():
         print(f"version {version}, {kind}", flush=True)
         with tempfile.TemporaryDirectory() as work, samples.own_ports(int(version)):
             Sample(programs, int(version), kind, Path(work)).check()
-    if int(version) >= region_sample.SINCE:
-        print(f"version {version}, {region_sample.KIND}", flush=True)
-        with tempfile.TemporaryDirectory() as work, samples.own_ports(int(version)):
-            region_sample.check(*programs, int(version), Path(work))
+    for kind, sample in (region_sample.KIND, region_sample), (samples.SHARDS, shard_sample):
+        if kind in region_sample.kinds(int(version)):
+            print(f"version {version}, {kind}", flush=True)
+            with tempfile.TemporaryDirectory() as work, samples.own_ports(int(version)):
+                sample.check(*programs, int(version), Path(work))
 
 
 if __name__ == "__main__":

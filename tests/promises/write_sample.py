@@ -17,6 +17,7 @@ sys.path.append(str(HERE.parents[1] / "redis-tests"))
 import contents  # noqa: E402
 import region_sample  # noqa: E402
 import samples  # noqa: E402
+import shard_sample  # noqa: E402
 from nodes import Broken, Node, clock_at, running, settle, text, wait_until  # noqa: E402
 
 RUNS = ("snapshot", "log")
@@ -119,6 +120,15 @@ def write_regions(arguments: argparse.Namespace, version: int, work: Path) -> No
     keep(arguments, version, region_sample.KIND, work, lines)
 
 
+def write_shards(arguments: argparse.Namespace, version: int, work: Path) -> None:
+    clock = clock_at(samples.WRITTEN_AT, arguments.clock, work / "clock")
+    shard_sample.write(arguments.server, version, work, clock)
+    pack(work, shard_sample.NAMES)
+    clock = clock_at(samples.READ_AT, arguments.clock, work / "clock")
+    keep(arguments, version, samples.SHARDS, work,
+         shard_sample.read(arguments.server, version, work, clock))
+
+
 def write_sample(arguments: argparse.Namespace, version: int, kind: str, work: Path) -> None:
     names = samples.DIRECTORIES[kind]
     directories = [work / name for name in names]
@@ -133,7 +143,7 @@ def write_sample(arguments: argparse.Namespace, version: int, kind: str, work: P
 
 def keep(arguments: argparse.Namespace, version: int, kind: str, work: Path,
          lines: Sequence[str]) -> None:
-    if errors := [line for line in lines if contents.ARROW + "-" in line]:
+    if errors := [line for line in lines if contents.ARROW + "-" in line and "MOVED" not in line]:
         raise Broken(f"the build cannot read what it wrote: {errors}")
     heading = f"# What the build of commit {arguments.commit} answered on this sample."
     samples.expected_contents(version, kind).write_text("\n".join([heading, *lines, ""]))
@@ -164,6 +174,9 @@ def main() -> None:
     if version >= region_sample.SINCE:
         with tempfile.TemporaryDirectory() as work, samples.own_ports(version):
             write_regions(arguments, version, Path(work))
+    if version >= samples.SHARDS_SINCE:
+        with tempfile.TemporaryDirectory() as work, samples.own_ports(version):
+            write_shards(arguments, version, Path(work))
 
 
 if __name__ == "__main__":
