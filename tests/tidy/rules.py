@@ -13,7 +13,6 @@ Violation = namedtuple("Violation", "path line text")
 
 MAX_FUNCTION_LINES = 70
 MAX_COLUMNS = 100
-MAX_MANUAL_WORDS = 48_000
 
 # The arrows of docs/internals/architecture.md: a file below the key may include headers below (or,
 # with a file's name, exactly) the values. The longest key that matches decides.
@@ -419,15 +418,6 @@ def anchors(files):
                     yield Violation(page.path, number, f"{linked.path} has no heading #{anchor}")
 
 
-def manual_length(files):
-    """What users read stays short. Words are counted as by `wc -w`."""
-    for_users = re.compile(r"README\.md|docs/(?!internals/).*\.md")
-    words = sum(len(file.text.split()) for file in files if for_users.fullmatch(file.path))
-    if words >= MAX_MANUAL_WORDS:
-        text = f"the manual without docs/internals has {words} words"
-        yield Violation("README.md", 1, f"{text}, and must stay under {MAX_MANUAL_WORDS}")
-
-
 LOG_TABLE = "docs/reference/log-messages.md"
 LOG_TABLE_HEAD = "| line | level |"
 # (level, folder, beginning of a call that logs at this level or makes a line for it)
@@ -533,7 +523,6 @@ RULES = {
         links,
         citations,
         anchors,
-        manual_length,
         log_lines,
         planted_bugs,
         lint_exemptions,

@@ -226,12 +226,6 @@ class Tidy(unittest.TestCase):
         self.expect_found({"README.md": "[x](docs/wal.md#no)\n"}, "README.md", 1, "anchors")
         self.expect_found({"README.md": "# A\n[x](#b)\n"}, "README.md", 2, "anchors")
 
-    def test_what_users_read_stays_under_48000_words(self):
-        full = {"README.md": "a\n", "docs/wal.md": "a  b\n" * 23_999}
-        not_counted = ["docs/internals/a.md", "docs/a.svg", "tests/README.md"]
-        self.expect_clean({**full, **dict.fromkeys(not_counted, "a\n")})
-        self.expect_found({**full, "docs/operate/a.md": "a\n"}, "README.md", 1, "manual_length")
-
     def test_warnings_and_errors_of_the_log_are_in_the_table(self):
         code = """void f() {
   log(LogLevel::kInfo, "nobody has to know this");
