@@ -16,9 +16,10 @@ class Regions(unittest.TestCase):
     def check_manual(self, node):
         manual = (ROOT / "docs/reference/metrics.md").read_text(encoding="utf-8")
         self.assertEqual(metric_names(node.get("/metrics")[1]) - metric_names(manual), set())
+        fields = (ROOT / "docs/reference/info.md").read_text(encoding="utf-8")
         for line in node.command("INFO", "regions").body.decode().splitlines():
             if ":" in line:
-                self.assertIn(f"`{line.partition(':')[0]}`", manual)
+                self.assertIn(f"`{line.partition(':')[0]}`", fields)
 
     def test_a_region_joins_is_absent_and_is_removed(self):
         eu, us = two_regions(self, "--region-timeout-ms", "1000")
