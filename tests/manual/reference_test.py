@@ -59,3 +59,11 @@ class Reference(ManualTest):
         machine.write("/etc/redis/redis.conf", "dir /var/lib/redis\nappendfsync everysec\n")
         self.serve(machine, page["/etc/redis/redis.conf"])
         self.assertIn("always", machine.run("redis-cli config get fsync"))
+
+
+class Tools(ManualTest):
+    @of_page("reference/kvorum-ctl.md")
+    def test_ctl(self, page):
+        machine = self.trial_cluster()
+        machine.run(page["kvorum-ctl check"])
+        wait_to_see(machine, "redis-cli -p 7000 info quorum", r"\bvoters:2")
