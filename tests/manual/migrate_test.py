@@ -64,9 +64,15 @@ class Migrate(ManualTest):
         self.assertEqual(self.new.run("redis-cli get visits"), '"9041"\n')
         self.new.run("mv dump.rdb /var/lib/redis")
         self.new.write("redis.conf", "dir /var/lib/redis\n" + page["import-dir"])
-        self.start_new("redis.conf")
+        server = self.start_new("redis.conf")
         self.wait_for_copy()
         self.assertTrue(self.new.path("/var/lib/redis/NAME/identity").exists())
+        self.new.run("redis-cli -p 7000 set visits 0")
+        server.stop()
+        self.new.run("cd /var/lib/redis/NAME\n" + page["rm -f"])
+        server = self.start_new("redis.conf")
+        self.wait_for_copy()
+        self.assertNotIn("damaged", server.output())
 
     @of_page("migrate/comparing.md")
     def test_comparing(self, page):
