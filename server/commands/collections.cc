@@ -38,13 +38,14 @@ Elements elements_of(const CommandContext& context, const Entry* entry, ValueTyp
   return entry == nullptr ? storage::inline_elements(type, seed, {}) : entry->elements(seed);
 }
 
-Elements elements_by_name(const CommandContext& context, const Entry* entry, ValueType type) {
+storage::ElementsByName elements_by_name(const CommandContext& context, const Entry* entry,
+                                         ValueType type) {
   const uint64_t seed = context.node.keyspace().hash_seed();
   return entry == nullptr ? storage::inline_elements(type, seed, {})
                           : entry->elements_by_name(seed);
 }
 
-int64_t for_each_named(const Elements& elements, resp::Arguments names, bool present,
+int64_t for_each_named(const storage::ElementsByName& elements, resp::Arguments names, bool present,
                        absl::FunctionRef<void(std::string_view)> visit) {
   if (names.size() == 1) {
     if (elements.find(names[0]).at_end() == present) return 0;
@@ -225,7 +226,7 @@ void remove_named(CommandContext& context, ValueType type, storage::CollectionEv
   const Entry* entry = nullptr;
   if (!find_collection(context, type, Lookup::kWrite, entry)) return;
   const resp::Arguments names = context.arguments.subspan(2);
-  const Elements elements = elements_by_name(context, entry, type);
+  const auto elements = elements_by_name(context, entry, type);
   CollectionEdit edit(context, context.arguments[1], entry, type);
   const int64_t removed = for_each_named(elements, names, /*present=*/true,
                                          [&edit](std::string_view name) { edit.take(name); });

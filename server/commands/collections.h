@@ -37,13 +37,13 @@ namespace kvorum::server {
 [[nodiscard]] storage::Elements elements_of(const CommandContext& context,
                                             const storage::Entry* entry, storage::ValueType type);
 // The same, to look names up.
-[[nodiscard]] storage::Elements elements_by_name(const CommandContext& context,
-                                                 const storage::Entry* entry,
-                                                 storage::ValueType type);
+[[nodiscard]] storage::ElementsByName elements_by_name(const CommandContext& context,
+                                                       const storage::Entry* entry,
+                                                       storage::ValueType type);
 
 // Calls `visit` once for each of the names that is among the elements, or is not, as `present`
 // says. Returns how often.
-int64_t for_each_named(const storage::Elements& elements, resp::Arguments names, bool present,
+int64_t for_each_named(const storage::ElementsByName& elements, resp::Arguments names, bool present,
                        absl::FunctionRef<void(std::string_view)> visit);
 
 // A value has to fit into a block of a snapshot, and a change into the record. True: the command is

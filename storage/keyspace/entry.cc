@@ -17,7 +17,7 @@ void EntryDeleter::operator()(Entry* entry) const {
   ::operator delete(entry, EntryPool::block_bytes(size));
 }
 
-Elements Entry::elements_by_name(uint64_t hash_seed) const {
+ElementsByName Entry::elements_by_name(uint64_t hash_seed) const {
   if (is_large()) return static_cast<const Collection*>(large())->by_name();
   return inline_elements(type(), hash_seed, inline_value());
 }

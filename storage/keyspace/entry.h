@@ -13,6 +13,7 @@
 #include "storage/keyspace/effect.h"
 #include "storage/values/allocation_size.h"
 #include "storage/values/elements.h"
+#include "storage/values/elements_by_name.h"
 #include "storage/values/field_expiry.h"
 #include "storage/values/large_string.h"
 
@@ -55,8 +56,8 @@ class Entry {
   uint64_t value_bytes() const {
     return is_large() ? large()->encoded_bytes() : inline_value().size();
   }
-  // The same, to look names up (in a sorted set: another tree).
-  Elements elements_by_name(uint64_t hash_seed) const;
+  // As elements(), to look names up.
+  ElementsByName elements_by_name(uint64_t hash_seed) const;
   // Of a string: built by APPEND or SETRANGE, OBJECT ENCODING answers "raw" whatever the length. Of
   // a collection: it has once been larger than Redis's encoding for small ones takes.
   bool raw() const { return (flags_ & kRaw) != 0; }

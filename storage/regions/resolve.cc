@@ -197,7 +197,7 @@ class Resolution {
   // Rows are compared as bytes, so a score of 0 replaces one of -0 in every region.
   bool put() {
     if (entry_ == nullptr) return grow(own_.value);
-    const Elements elements = entry_->elements_by_name(hash_seed_);
+    const auto elements = entry_->elements_by_name(hash_seed_);
     const auto is_there = [&elements](const Row& row, std::string_view bytes) {
       const auto place = elements.find(row.name);
       return !place.at_end() && place.bytes() == bytes;
@@ -207,7 +207,7 @@ class Resolution {
 
   bool take() {
     if (entry_ == nullptr) return true;
-    const Elements elements = entry_->elements_by_name(hash_seed_);
+    const auto elements = entry_->elements_by_name(hash_seed_);
     const std::string_view names = own_.value.substr(1);
     const auto all_are = [&](bool present) {
       return all_rows(names, RowTail::kNothing, [&](const Row& row, std::string_view) {

@@ -217,13 +217,14 @@ class ValueDifference {
   bool all_elements() {
     begin_elements();
     base::LongLoop loop;
-    const Elements wanted = to_.elements_by_name(hash_seed_), old = from_.elements(hash_seed_);
+    const Elements wanted = to_.elements(hash_seed_), old = from_.elements(hash_seed_);
+    const ElementsByName wanted_names = to_.elements_by_name(hash_seed_);
     for (auto place = wanted.begin(); !place.at_end(); place.next(), loop.step()) {
       if (!compare_element(place.row().name)) return false;
     }
     for (auto place = old.begin(); !place.at_end(); place.next(), loop.step()) {
       const std::string_view name = place.row().name;
-      if (wanted.find(name).at_end() && !compare_element(name)) return false;
+      if (wanted_names.find(name).at_end() && !compare_element(name)) return false;
     }
     return end_elements();
   }

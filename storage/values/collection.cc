@@ -1,6 +1,7 @@
 #include "storage/values/collection.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -41,6 +42,16 @@ void for_each_row(std::string_view rows, RowTail tail, Visit visit) {
     loop.step_over(static_cast<size_t>(next - at));
     at = next;
   }
+}
+
+bool has_long_member(std::string_view rows) {
+  base::LongLoop loop;
+  Row row;
+  for (const char* at = rows.begin(); at < rows.end(); loop.step()) {
+    at = load_row(at, RowTail::kScore, row);
+    if (long_names::is_long(row.name)) return true;
+  }
+  return false;
 }
 
 // Of a run of a list, as if it were one. Here and in hash_rows() the hash function is inlined: each
@@ -156,6 +167,7 @@ Collection::Collection(const Collection& other)
       dropped_(other.dropped_),
       rows_(other.rows_),
       index_(other.index_),
+      locators_(other.locators_ == nullptr ? nullptr : std::make_unique<Tree>(*other.locators_)),
       hash_(other.hash_),
       row_bytes_(other.row_bytes_) {}
 
@@ -163,6 +175,7 @@ Collection::~Collection() {
   if (dropped_ == nullptr) return;
   dropped_->add(std::move(rows_));
   dropped_->add(std::move(index_));
+  if (locators_ != nullptr) dropped_->add(std::move(*locators_));
 }
 
 Collection::Reference Collection::create(ValueType type, uint64_t seed, std::string_view rows,
@@ -191,6 +204,7 @@ Collection::Reference Collection::create_checked(ValueType type, uint64_t seed,
 bool Collection::build(std::string_view rows, bool outgrown) {
   // Few rows, and those of a small hash, keep their order.
   if (rows.size() <= 2 * Tree::kLeafBytes || (type_ == ValueType::kHash && !outgrown)) return false;
+  if (type_ == ValueType::kSortedSet && has_long_member(rows)) return false;
   // The names come first: a sorted set with too many of them is declined before anything is built.
   Tree names(Order::kHash, row_tail(type_), seed_);
   if (type_ == ValueType::kSortedSet && !build_tree(rows, names)) return false;
@@ -210,17 +224,18 @@ LargeValue::Reference Collection::clone() const {
 }
 
 size_t Collection::memory_bytes() const {
-  return allocation_bytes(sizeof(Collection)) + rows_.memory_bytes() + index_.memory_bytes();
+  return allocation_bytes(sizeof(Collection)) + rows_.memory_bytes() + index_.memory_bytes() +
+         (locators_ == nullptr ? 0 : sizeof(Tree) + locators_->memory_bytes());
 }
 
 void Collection::visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const {
   rows_.visit_leaves(visit);
 }
 
-Elements Collection::by_name() const {
+ElementsByName Collection::by_name() const {
   if (type_ != ValueType::kSortedSet) return rows_;
-  if (index_.size() > 0) return index_;
-  return {Order::kHash, row_tail(type_), seed_, rows_.only_leaf()};
+  if (is_indexed()) return {index_, locators_.get(), rows_};
+  return Elements(Order::kHash, row_tail(type_), seed_, rows_.only_leaf());
 }
 
 void Collection::insert(std::string_view row, const Place* absent) {
@@ -230,7 +245,11 @@ void Collection::insert(std::string_view row, const Place* absent) {
   if (is_expiring_field(row)) expiry_tree::add(index_, row);
   if (type_ == ValueType::kSortedSet) {
     rows_.insert(row);
-    if (index_.size() == 0) return index_names();
+    if (!is_indexed()) return index_names();
+    Row member;
+    load_row(row.data(), RowTail::kScore, member);
+    update_locators(member);
+    if (long_names::is_long(member.name)) return;
   }
   Tree& names = type_ == ValueType::kSortedSet ? index_ : rows_;
   absent != nullptr ? names.insert(*absent, row) : names.insert(row);
@@ -238,7 +257,32 @@ void Collection::insert(std::string_view row, const Place* absent) {
 
 void Collection::index_names() {
   if (!rows_.only_leaf().empty()) return;
-  for (Place place = rows_.begin(); !place.at_end(); place.next()) index_.insert(place.bytes());
+  std::optional<Row> previous;
+  for (Place place = rows_.begin(); !place.at_end(); place.next()) {
+    const Row member = place.row();
+    if (long_names::is_long(member.name)) {
+      long_names::add(locators(), member, previous ? &*previous : nullptr);
+    } else {
+      index_.insert(place.bytes());
+    }
+    previous = member;
+  }
+}
+
+void Collection::drop_needless_indexes() {
+  const bool one_leaf = !rows_.only_leaf().empty();
+  if (one_leaf) index_ = Tree(Order::kHash, row_tail(type_), seed_);
+  if (locators_ != nullptr && (one_leaf || locators_->size() == 0)) locators_ = nullptr;
+}
+
+void Collection::update_locators(const Row& inserted) {
+  if (locators_ == nullptr && !long_names::is_long(inserted.name)) return;
+  long_names::note_insertion(locators(), rows_, inserted);
+}
+
+Tree& Collection::locators() {
+  if (locators_ == nullptr) locators_ = std::make_unique<Tree>(long_names::make(seed_));
+  return *locators_;
 }
 
 // REQUIRES: the place is one of by_name().
@@ -249,10 +293,15 @@ void Collection::erase(const Place& place) {
   row_bytes_ -= row.size();
   if (type_ != ValueType::kSortedSet) return rows_.erase(place);
   const Row old = place.row();
-  rows_.erase(rows_.lower_bound(old.score, old.name));
-  if (index_.size() == 0) return index_names();  // even a leaf that shrinks may be divided
-  index_.erase(place);
-  if (!rows_.only_leaf().empty()) index_ = Tree(Order::kHash, row_tail(type_), seed_);
+  if (is_indexed() && long_names::is_long(old.name)) {
+    long_names::remove(*locators_, old);
+    rows_.erase(place);
+  } else {
+    rows_.erase(rows_.lower_bound(old.score, old.name));
+    if (!is_indexed()) return index_names();  // even a leaf that shrinks may be divided
+    index_.erase(place);
+  }
+  drop_needless_indexes();
 }
 
 void Collection::put(std::string_view row, std::string* undo) {
@@ -265,7 +314,7 @@ void Collection::put(std::string_view row, std::string* undo) {
   }
   const std::string_view old = place.bytes();
   if (undo != nullptr) add_step(CollectionChange::kPut, old, *undo);
-  if (type_ == ValueType::kSortedSet && index_.size() == 0) {
+  if (type_ == ValueType::kSortedSet && (!is_indexed() || long_names::is_long(wanted.name))) {
     erase(place);
     return insert(row);
   }
@@ -277,8 +326,8 @@ void Collection::put(std::string_view row, std::string* undo) {
     rows_.erase(rows_.lower_bound(before.score, before.name));
     rows_.insert(row);
     index_.replace(place, row);
-    if (!rows_.only_leaf().empty()) index_ = Tree(Order::kHash, row_tail(type_), seed_);
-    return;
+    update_locators(wanted);
+    return drop_needless_indexes();
   }
   if (is_expiring_field(old)) expiry_tree::remove(index_, old);
   if (is_expiring_field(row)) expiry_tree::add(index_, row);

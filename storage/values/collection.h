@@ -14,6 +14,7 @@
 #include "storage/values/compound_value.h"
 #include "storage/values/digest.h"
 #include "storage/values/dropped_trees.h"
+#include "storage/values/elements_by_name.h"
 #include "storage/values/field_expiry.h"
 #include "storage/values/tree.h"
 #include "storage/values/value_type.h"
@@ -83,8 +84,7 @@ class Collection final : public CompoundValue {
 
   // In the order of the type: hashes and sets by hash, sorted sets by score, lists by place.
   [[nodiscard]] const Elements& elements() const { return rows_; }
-  // The same by name: of sorted sets another tree.
-  [[nodiscard]] Elements by_name() const;
+  [[nodiscard]] ElementsByName by_name() const;
   // Of a hash: its fields that expire, for the functions of expiry_tree.
   [[nodiscard]] const Tree& expiring_fields() const { return index_; }
   [[nodiscard]] bool fields_expire() const {
@@ -116,15 +116,20 @@ class Collection final : public CompoundValue {
   [[nodiscard]] RowsHash sum_from(uint64_t rank, uint64_t rows) const;
   // The hash of a list that ends before this rank.
   [[nodiscard]] uint64_t hash_before(uint64_t rank) const;
-  // A sorted set gets its second tree when it outgrows one leaf.
+  // A sorted set has indexes while it has more than one leaf.
+  [[nodiscard]] bool is_indexed() const { return index_.size() != 0 || locators_ != nullptr; }
   void index_names();
+  void drop_needless_indexes();
+  void update_locators(const Row& inserted);
+  Tree& locators();
 
   const ValueType type_;
   const uint64_t seed_;
   const Dropped dropped_;
   Tree rows_;
-  // Of a sorted set with more than one leaf: its rows by name. Of a hash: see expiring_fields().
+  // Of a sorted set: its short members by name. Of a hash: see expiring_fields().
   Tree index_;
+  std::unique_ptr<Tree> locators_;  // of a sorted set's long members (long_names.h); never empty
   uint64_t hash_ = 0;
   uint64_t row_bytes_ = 0;
   RowsHash known_front_;  // of a list: the rows before the last change

@@ -131,6 +131,7 @@ class Elements {
   // floating-point numbers, which have 53. REQUIRES: order kHash.
   template <typename Visit>
   uint64_t scan(uint64_t cursor, size_t count, Visit visit) const;
+  static constexpr int kHashBitsUnused = 12;
 
  protected:
   struct Hashed {
@@ -157,8 +158,6 @@ class Elements {
   uint64_t rows_ = 0;  // of the tree
 
  private:
-  static constexpr int kHashBitsUnused = 12;
-
   // REQUIRES: in a tree, rank < size().
   [[nodiscard]] Place search_rank(uint64_t rank) const;
   [[nodiscard]] uint32_t child_for(TreeNode& node, uint64_t key, std::string_view name) const;

@@ -23,7 +23,7 @@ namespace {
 // Fields and values from the second argument on. Returns how many fields are new. A field that is
 // given twice gets the last value.
 int64_t set_fields(CommandContext& context, const Entry* entry) {
-  const Elements fields = elements_by_name(context, entry, ValueType::kHash);
+  const Elements fields = elements_of(context, entry, ValueType::kHash);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
   const resp::Arguments pairs = context.arguments.subspan(2);
   absl::flat_hash_set<std::string_view> seen;
@@ -86,7 +86,7 @@ void hmset_command(CommandContext& context) {
 void hsetnx_command(CommandContext& context) {
   const Entry* entry = lookup_collection(context, Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
-  const auto field = elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]);
+  const auto field = elements_of(context, entry, ValueType::kHash).find(context.arguments[2]);
   const bool free = field.at_end();
   if (free) set_field(context, entry, context.arguments[3], field, CollectionEvent::kHashSet);
   context.reply.integer(free ? 1 : 0);
@@ -98,7 +98,7 @@ void hincrby_command(CommandContext& context) {
   if (!read_integer(context, context.arguments[3], increment)) return;
   const Entry* entry = lookup_collection(context, Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
-  const auto field = elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]);
+  const auto field = elements_of(context, entry, ValueType::kHash).find(context.arguments[2]);
   int64_t value = 0;
   if (!field.at_end() &&
       !read_integer(context, field.row().value, value, "ERR hash value is not an integer")) {
@@ -132,7 +132,7 @@ void hincrbyfloat_command(CommandContext& context) {
   }
   const Entry* entry = lookup_collection(context, Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
-  const auto field = elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]);
+  const auto field = elements_of(context, entry, ValueType::kHash).find(context.arguments[2]);
   long double value = 0;
   if (!field.at_end() && !parse_long_double(field.row().value, value)) {
     context.reply.error("ERR hash value is not a float");

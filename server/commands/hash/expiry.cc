@@ -37,7 +37,7 @@ constexpr ExpiryMs kLongAgoMs = -1;
 class FieldExpiryEdit {
  public:
   FieldExpiryEdit(CommandContext& context, const Entry* entry, ExpiryMs expiry_ms)
-      : fields_(elements_by_name(context, entry, ValueType::kHash)),
+      : fields_(elements_of(context, entry, ValueType::kHash)),
         edit_(context, context.arguments[1], entry, ValueType::kHash),
         expiry_ms_(expiry_ms),
         deletes_(expiry_ms != 0 && expiry_ms <= context.node.clock().due_ms()) {
@@ -121,7 +121,7 @@ void reply_field_expiries(CommandContext& context, int64_t unit_ms, int64_t begi
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
   resp::Arguments names;
   if (!read_field_names(context, names)) return;
-  const Elements fields = elements_by_name(context, entry, ValueType::kHash);
+  const Elements fields = elements_of(context, entry, ValueType::kHash);
   context.reply.array(names.size());
   base::LongLoop loop;
   for (const std::string_view name : names) {
@@ -262,7 +262,7 @@ void hsetex_command(CommandContext& context) {
   const Entry* entry = lookup_collection(context, Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kHash)) return;
   if (options.key_must_exist == (entry == nullptr)) return context.reply.integer(0);
-  const Elements fields = elements_by_name(context, entry, ValueType::kHash);
+  const Elements fields = elements_of(context, entry, ValueType::kHash);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kHash);
   absl::flat_hash_set<std::string_view> added;
   added.reserve(options.fields.size() / 2);

@@ -41,15 +41,14 @@ void reply_parts(CommandContext& context, std::string_view Row::*part) {
 void hget_command(CommandContext& context) {
   const Entry* entry = nullptr;
   if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
-  reply_value(context,
-              elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]));
+  reply_value(context, elements_of(context, entry, ValueType::kHash).find(context.arguments[2]));
 }
 
 // HMGET key field [field ...]
 void hmget_command(CommandContext& context) {
   const Entry* entry = nullptr;
   if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
-  const Elements fields = elements_by_name(context, entry, ValueType::kHash);
+  const Elements fields = elements_of(context, entry, ValueType::kHash);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
   LongReply reply(context);
@@ -87,7 +86,7 @@ void hlen_command(CommandContext& context) { reply_size(context, ValueType::kHas
 void hexists_command(CommandContext& context) {
   const Entry* entry = nullptr;
   if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
-  const Elements fields = elements_by_name(context, entry, ValueType::kHash);
+  const Elements fields = elements_of(context, entry, ValueType::kHash);
   context.reply.integer(fields.find(context.arguments[2]).at_end() ? 0 : 1);
 }
 
@@ -95,7 +94,7 @@ void hexists_command(CommandContext& context) {
 void hstrlen_command(CommandContext& context) {
   const Entry* entry = nullptr;
   if (!find_collection(context, ValueType::kHash, Lookup::kRead, entry)) return;
-  const auto field = elements_by_name(context, entry, ValueType::kHash).find(context.arguments[2]);
+  const auto field = elements_of(context, entry, ValueType::kHash).find(context.arguments[2]);
   context.reply.integer(field.at_end() ? 0 : static_cast<int64_t>(field.row().value.size()));
 }
 

@@ -134,7 +134,7 @@ class Adder {
   }
 
   const AddOptions options_;
-  const Elements members_;
+  const storage::ElementsByName members_;
   CollectionEdit edit_;
   SourceZeros zeros_;
   absl::flat_hash_map<std::string_view, double> scores_;  // of those added so far

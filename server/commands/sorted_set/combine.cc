@@ -30,7 +30,7 @@ enum class Aggregate : uint8_t { kSum, kLowest, kHighest, kCount };
 
 struct Source {
   Elements members;
-  Elements by_name;
+  storage::ElementsByName by_name;
   uint64_t size = 0;
   double weight = 1;
   bool has_scores = false;  // otherwise each member has the score 1

@@ -70,7 +70,7 @@ void zscore_command(CommandContext& context) {
 void zmscore_command(CommandContext& context) {
   const Entry* entry = nullptr;
   if (!find_collection(context, ValueType::kSortedSet, Lookup::kRead, entry)) return;
-  const Elements members = elements_by_name(context, entry, ValueType::kSortedSet);
+  const auto members = elements_by_name(context, entry, ValueType::kSortedSet);
   const resp::Arguments names = context.arguments.subspan(2);
   context.reply.array(names.size());
   members.find_each(names, [&context](const Elements::Place& member) {

@@ -61,7 +61,7 @@ std::optional<Users::Row> Users::row_of(std::string_view name) const {
     const auto row = of_files_.rules.find(name);
     return row == of_files_.rules.end() ? std::nullopt : std::optional(Row{0, row->second});
   }
-  const auto place = users->elements_by_name(keys_.keyspace().hash_seed()).find(name);
+  const auto place = users->elements(keys_.keyspace().hash_seed()).find(name);
   if (place.at_end()) return std::nullopt;
   const std::string_view value = place.row().value;
   if (value.size() < sizeof(Row::id)) return Row();
@@ -85,7 +85,7 @@ UserRules Users::all() const {
   if (users == nullptr) return of_files_.rules;
   UserRules found;
   base::LongLoop loop;
-  const storage::Elements rows = users->elements_by_name(keys_.keyspace().hash_seed());
+  const storage::Elements rows = users->elements(keys_.keyspace().hash_seed());
   for (auto place = rows.begin(); !place.at_end(); place.next(), loop.step()) {
     const storage::Row row = place.row();
     found.emplace(row.name, row.value.substr(std::min(sizeof(Row::id), row.value.size())));

@@ -238,7 +238,7 @@ const Entry* Expiry::without_named_fields(int database, const Entry& hash,
                                           std::span<const std::string_view> names) {
   const DueFields due{clock_.due_ms()};
   if (!hash.has_due_fields(due.until_ms)) return &hash;
-  const storage::Elements fields = hash.elements_by_name(keyspace().hash_seed());
+  const storage::Elements fields = hash.elements(keyspace().hash_seed());
   absl::flat_hash_set<std::string_view> seen;
   std::vector<std::string_view> taken;
   std::string change;

@@ -57,7 +57,10 @@ TEST_P(CollectionTest, WhatIsTakenBackIsAsBefore) {
         EXPECT_EQ(Collection::create(type, kHashSeed, step.contents)->hash(), collection->hash());
         EXPECT_EQ(step.contents.size(), collection->encoded_bytes());
         if (type == ValueType::kSortedSet) {
-          EXPECT_TRUE(model_rows(type, collection->by_name()) == step.contents);
+          std::string scanned;
+          collection->by_name().scan(
+              0, SIZE_MAX, [&](const Row& row) { append_row(row, RowTail::kScore, scanned); });
+          EXPECT_TRUE(print_rows(type, parse_rows(type, scanned)) == step.contents);
         }
       }
       const std::string change =

@@ -73,7 +73,7 @@ TEST_F(ImportCommandsTest, NothingExpiresBeforeTheLastCommand) {
   EXPECT_EQ(string_at(*keyspace, "c"), "1");
   EXPECT_EQ(string_at(*keyspace, "d"), "v");
   EXPECT_EQ(string_at(*keyspace, "gone"), "(none)");
-  const storage::Elements fields = keyspace->find(0, "h")->elements_by_name(5);
+  const storage::Elements fields = keyspace->find(0, "h")->elements(5);
   EXPECT_EQ(fields.size(), 2U);
   EXPECT_EQ(fields.find("f").row().value, "2");
   EXPECT_EQ(report_.expired_keys(), 1U);

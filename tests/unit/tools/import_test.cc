@@ -43,7 +43,7 @@ TEST_F(ImportTest, AScoreOfZeroKeepsItsSign) {
   ASSERT_TRUE(status.ok()) << status;
   const auto keyspace = load();
   for (const std::string_view key : {"z", "p"}) {
-    const storage::Elements members = keyspace->find(0, key)->elements_by_name(5);
+    const auto members = keyspace->find(0, key)->elements_by_name(5);
     const auto member = members.find("m");
     ASSERT_FALSE(member.at_end()) << key;
     EXPECT_EQ(member.row().score, 0.0) << key;
