@@ -9,6 +9,7 @@
 #include "server/engine/host/random_hex.h"
 #include "server/engine/host/spare_time.h"
 #include "server/engine/keys/active_expiry.h"
+#include "server/engine/keys/defragmenter.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/expiry_piles.h"
@@ -83,6 +84,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       active_expiry_(std::make_unique<ActiveExpiry>(*tasks_, keys_.expiry(), latency_)),
       expiry_piles_(std::make_unique<ExpiryPiles>(*tasks_, keys_.expiry())),
       reclaimer_(std::make_unique<Reclaimer>(*tasks_)),
+      defragmenter_(std::make_unique<Defragmenter>(*tasks_, latency_)),
       commands_(parts.find_command),
       dispatch_(*this),
       client_eviction_(std::make_unique<ClientEviction>(options.values(), sessions_,
@@ -114,7 +116,8 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
   cluster_handle_.implementation = cluster_interface_.get();
   keys_.changes().regions().implementation = regions_.get();
   // Shards come first, as a region asks whether this cluster is one.
-  participants_ = {shards_.get(), regions_.get(), migration_.get(), archiver_.get()};
+  participants_ = {shards_.get(), regions_.get(), migration_.get(), archiver_.get(),
+                   defragmenter_.get()};
   std::erase(participants_, nullptr);
   next_session_id_ = first_client_id(options.values(), run_id_);
   refresh_clock();

@@ -35,6 +35,7 @@ namespace kvorum::server {
 class Access;
 class ActiveExpiry;
 class ClientEviction;
+class Defragmenter;
 class Eviction;
 class ExpiryPiles;
 class KeyWaiters;
@@ -156,6 +157,7 @@ class Node {
   ScriptInterface& scripts() { return *scripts_; }
   ExpiryPiles& expiry_piles() { return *expiry_piles_; }
   Eviction& eviction() { return *eviction_; }
+  const Defragmenter& defragmenter() const { return *defragmenter_; }
   ClientEviction& client_eviction() { return *client_eviction_; }
   Persistence& persistence() { return *persistence_; }
   ShutDown& shut_down() { return *shut_down_; }
@@ -241,6 +243,7 @@ class Node {
   const std::unique_ptr<ActiveExpiry> active_expiry_;
   const std::unique_ptr<ExpiryPiles> expiry_piles_;
   const std::unique_ptr<Reclaimer> reclaimer_;
+  const std::unique_ptr<Defragmenter> defragmenter_;
   CommandLookup commands_;
   Dispatch dispatch_;
   const std::unique_ptr<ClientEviction> client_eviction_;
@@ -254,7 +257,7 @@ class Node {
   std::unique_ptr<RegionInterface> regions_;
   std::unique_ptr<ShardInterface> shards_;
   std::unique_ptr<LoopParticipant> migration_, archiver_;
-  std::vector<LoopParticipant*> participants_;  // those of the four that exist
+  std::vector<LoopParticipant*> participants_;  // those of the four that exist, and defragmenter_
 
   decltype(NodeParts::describe_client) describe_client_;
 

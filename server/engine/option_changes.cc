@@ -33,7 +33,6 @@ constexpr std::string_view kSharedOptions[] = {
 // Redis' options that clients ask for and that have a fixed value here. `appendonly` hides the
 // option of that name: whatever was said of Redis's files, this server has a log.
 constexpr std::pair<std::string_view, std::string_view> kFixed[] = {
-    {"activedefrag", "no"},
     {"activerehashing", "yes"},
     {"aof-use-rdb-preamble", "yes"},
     {"appendonly", "yes"},

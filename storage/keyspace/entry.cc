@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "storage/keyspace/entry_access.h"
 #include "storage/values/inline_rows.h"
+#include "storage/values/relocation.h"
 #include "storage/values/stream.h"
 
 namespace kvorum::storage {
@@ -172,6 +173,24 @@ LargeValue& EntryAccess::writable_large(Entry& entry) {
     set_large(entry, copy.release());
   }
   return *entry.large();
+}
+
+uint64_t EntryAccess::relocate_value(Entry& entry, uint64_t cursor, Relocation& relocation) {
+  if (!entry.is_large() || entry.large()->shared()) return 0;
+  if (LargeValue::Reference moved = cursor == 0 ? entry.large()->relocate(relocation) : nullptr) {
+    drop_large(entry);
+    set_large(entry, moved.release());
+  }
+  return entry.large()->relocate_parts(cursor, relocation);
+}
+
+EntryPtr EntryAccess::copy_to_relocate(const Entry& entry, Relocation& relocation) {
+  const size_t size = entry.allocated_bytes();
+  if (!relocation.wants(&entry, allocation_bytes(size))) return nullptr;
+  EntryPtr copy(new (::operator new(EntryPool::block_bytes(size))) Entry);
+  std::memcpy(copy->bytes(), entry.bytes(), size);
+  if (entry.is_large()) set_large(*copy, entry.large()->share().release());
+  return copy;
 }
 
 void EntryAccess::restamp(Entry& entry, Stamp stamp, bool raw) {

@@ -70,6 +70,10 @@ class EntryAccess {
   static void share_large(Entry& entry, const Entry& from);
   // The large value, cloned first if anybody else holds it.
   static LargeValue& writable_large(Entry& entry);
+  // As LargeValue::relocate_parts(), for the value of any entry.
+  static uint64_t relocate_value(Entry& entry, uint64_t cursor, Relocation& relocation);
+  // An exact copy if the entry should move, else null.
+  static EntryPtr copy_to_relocate(const Entry& entry, Relocation& relocation);
   // Call it when the large value has been changed in place.
   // After a change of the large value: also notes whether fields expire now.
   static void restamp(Entry& entry, Stamp stamp, bool raw);

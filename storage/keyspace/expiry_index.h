@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "absl/container/btree_set.h"
 #include "absl/numeric/int128.h"
@@ -51,6 +52,9 @@ class ExpiryIndex {
     while (item != entries_.end() && visit(item->place(), *item->entry())) ++item;
   }
 
+  // Looks at a few nodes of the index, from `first` on. Returns where to go on; nullopt at the end.
+  std::optional<ExpiryPlace> relocate(ExpiryPlace first, Relocation& relocation);
+
   // Mean time left at `now_ms`, not below 0; 0 if nothing expires.
   [[nodiscard]] int64_t average_ttl_ms(int64_t now_ms) const {
     if (entries_.empty()) return 0;
@@ -58,8 +62,7 @@ class ExpiryIndex {
     return std::max<int64_t>(0, mean_ms - now_ms);
   }
 
-  // Nodes are about three quarters full.
-  [[nodiscard]] size_t memory_bytes() const { return entries_.size() * sizeof(Item) * 4 / 3; }
+  [[nodiscard]] size_t memory_bytes() const { return bytes_of(entries_.size()); }
 
  private:
   // A busy node gives hundreds of keys the same millisecond. Each comparison of two of them would
@@ -72,6 +75,8 @@ class ExpiryIndex {
     uint32_t tag() const { return Partition::tag_of(slot); }
     ExpiryPlace place() const { return {expiry_ms, tag()}; }
   };
+  // Nodes are about three quarters full.
+  static size_t bytes_of(size_t items) { return items * sizeof(Item) * 4 / 3; }
   static Item item_of(const Entry& entry, ExpiryMs expiry_ms) {
     return {expiry_ms, Partition::make_slot(hash_key(entry.key(), 0) % Partition::kTags, &entry)};
   }

@@ -35,6 +35,8 @@ class KeyspaceObserver {
   virtual void entry_changes(const Table& table, HashPrefix prefix, const Entry& entry) = 0;
   // `entry` is in `table` again, as it was before a change that is taken back.
   virtual void entry_returns(const Table& table, HashPrefix prefix, const Entry& entry) = 0;
+  // `to` is an exact copy of `from`, and takes its place.
+  virtual void entry_moves(const Entry& from, const Entry& to) = 0;
   // A record is about to be undone: a snapshot that was cut after it is void.
   virtual void undoing() = 0;
 };
@@ -148,6 +150,8 @@ class Keyspace {
   [[nodiscard]] uint32_t load_tombstones(std::string_view block, Hlc cut);
 
  private:
+  friend class RelocationPass;
+
   // Tables that nobody holds any more, waiting to be freed in slices.
   struct Graveyard {
     std::vector<std::unique_ptr<Table>> tables;

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "storage/values/allocation_size.h"
+#include "storage/values/relocation.h"
 
 namespace kvorum::storage {
 
@@ -87,6 +88,10 @@ void Partition::reserve(size_t size) {
   size_t slot_count = std::max<size_t>(slot_count_, 2);
   while (max_size(slot_count) < size) slot_count = next_slot_count(slot_count);
   if (slot_count > slot_count_) resize(slot_count);
+}
+
+void Partition::relocate_slots(Relocation& relocation) {
+  if (slot_count_ != 0) relocation.relocate(slots_, memory_bytes());
 }
 
 void Partition::shrink_if_sparse() {

@@ -68,6 +68,7 @@ class Partition {
   [[nodiscard]] Entry* remove(uint32_t tag, std::string_view key);
   // Makes room for `size` entries.
   void reserve(size_t size);
+  void relocate_slots(Relocation& relocation);
 
   // Calls visit(tag, const Entry&) in order from the first entry whose tag is at least `tag`, until
   // it returns false.

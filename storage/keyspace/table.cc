@@ -89,6 +89,17 @@ EntryPtr Table::exchange(HashPrefix prefix, EntryPtr entry) {
   return old;
 }
 
+EntryPtr Table::exchange_for_copy(HashPrefix prefix, EntryPtr copy) {
+  const Entry& added = *copy;
+  EntryPtr old(partition(prefix).exchange(tag_of(prefix), copy.release()));
+  CHECK(old != nullptr);
+  // The note is of a freed entry that had this address.
+  if (counted(added).entry == &added) counted(added) = {};
+  remove_expiries(*old);
+  add_expiries(added);
+  return old;
+}
+
 bool Table::insert(HashPrefix prefix, EntryPtr entry) {
   if (find(prefix, entry->key()) != nullptr) return false;
   exchange(prefix, std::move(entry));

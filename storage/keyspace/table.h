@@ -48,6 +48,8 @@ class Table {
   // Call them before and after changing a present entry in place; its key and expiry stay.
   void begin_change(HashPrefix prefix, const Entry& entry);
   void end_change(HashPrefix prefix, const Entry& entry);
+  // Like exchange(), for an exact copy of a present entry: nothing has to be counted again.
+  EntryPtr exchange_for_copy(HashPrefix prefix, EntryPtr copy);
   // Makes room for about `size` entries in all.
   void reserve(size_t size);
 
@@ -97,6 +99,8 @@ class Table {
   size_t release(size_t max);
 
  private:
+  friend class RelocationPass;
+
   static constexpr size_t kGroupCount = 64;  // groups of partitions, to find an entry by rank
   static constexpr size_t kPartitionsPerGroup = kPartitionCount / kGroupCount;
   // What count_in() found for a collection or a stream. One that changes often is counted out soon

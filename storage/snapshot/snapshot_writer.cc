@@ -96,6 +96,10 @@ void SnapshotWriter::entry_returns(const Table& table, HashPrefix prefix, const 
   if (awaited_in(table, prefix, entry).has_value()) returned_.insert(&entry);
 }
 
+void SnapshotWriter::entry_moves(const Entry& from, const Entry& to) {
+  if (returned_.erase(&from) != 0) returned_.insert(&to);
+}
+
 void SnapshotWriter::undoing() {
   if (abandoned_) return;
   abandoned_ = true;

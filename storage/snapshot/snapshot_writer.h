@@ -66,6 +66,7 @@ class SnapshotWriter final : public KeyspaceObserver {
   // KeyspaceObserver.
   void entry_changes(const Table& table, HashPrefix prefix, const Entry& entry) override;
   void entry_returns(const Table& table, HashPrefix prefix, const Entry& entry) override;
+  void entry_moves(const Entry& from, const Entry& to) override;
   void undoing() override;
 
  private:

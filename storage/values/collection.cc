@@ -1,6 +1,7 @@
 #include "storage/values/collection.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
 #include "storage/values/list_hash.h"
+#include "storage/values/relocation.h"
 #include "storage/values/stream_change.h"
 #include "storage/values/tree_builder.h"
 
@@ -221,6 +223,19 @@ bool Collection::build(std::string_view rows, bool outgrown) {
 
 LargeValue::Reference Collection::clone() const {
   return LargeValue::Reference(new Collection(*this));
+}
+
+LargeValue::Reference Collection::relocate(Relocation& relocation) {
+  const bool moves = relocation.wants(this, sizeof(*this)) ||
+                     (locators_ != nullptr && relocation.wants(locators_.get(), sizeof(Tree)));
+  if (!moves) return nullptr;
+  LargeValue::Reference moved = clone();
+  dropped_ = nullptr;  // the trees live on
+  return moved;
+}
+
+uint64_t Collection::relocate_parts(uint64_t cursor, Relocation& relocation) {
+  return Tree::relocate(std::array{&rows_, &index_, locators_.get()}, cursor, relocation);
 }
 
 size_t Collection::memory_bytes() const {

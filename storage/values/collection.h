@@ -76,6 +76,8 @@ class Collection final : public CompoundValue {
   void set_outgrown(bool outgrown) { rows_.keep_one_leaf(type_ == ValueType::kHash && !outgrown); }
 
   [[nodiscard]] LargeValue::Reference clone() const override;
+  [[nodiscard]] LargeValue::Reference relocate(Relocation& relocation) override;
+  uint64_t relocate_parts(uint64_t cursor, Relocation& relocation) override;
   [[nodiscard]] uint64_t hash() const override { return hash_; }
   [[nodiscard]] uint64_t size() const override { return rows_.size(); }
   [[nodiscard]] size_t memory_bytes() const override;
@@ -125,7 +127,7 @@ class Collection final : public CompoundValue {
 
   const ValueType type_;
   const uint64_t seed_;
-  const Dropped dropped_;
+  Dropped dropped_;
   Tree rows_;
   // Of a sorted set: its short members by name. Of a hash: see expiring_fields().
   Tree index_;

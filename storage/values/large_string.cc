@@ -1,13 +1,15 @@
 #include "storage/values/large_string.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <cstring>
+#include <new>
+#include <utility>
 
 #include "base/check.h"
 #include "base/long_work.h"
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
+#include "storage/values/relocation.h"
 
 namespace kvorum::storage {
 namespace {
@@ -34,7 +36,7 @@ void fill_with_zeros(char* to, size_t bytes) {
 
 }  // namespace
 
-LargeString::~LargeString() { std::free(data_); }
+LargeString::~LargeString() { ::operator delete(data_); }
 
 LargeString::Reference LargeString::create(std::string_view bytes) {
   Reference string(new LargeString);
@@ -68,6 +70,21 @@ LargeValue::Reference LargeString::clone() const {
   return copy;
 }
 
+LargeValue::Reference LargeString::relocate(Relocation& relocation) {
+  if (!relocation.wants(this, sizeof(*this))) return nullptr;
+  Reference moved(new LargeString);
+  moved->size_ = size_;
+  moved->capacity_ = capacity_;
+  moved->hash_ = hash_;
+  moved->data_ = std::exchange(data_, nullptr);
+  return moved;
+}
+
+uint64_t LargeString::relocate_parts(uint64_t /*cursor*/, Relocation& relocation) {
+  relocation.relocate(data_, capacity_);
+  return 0;
+}
+
 size_t LargeString::memory_bytes() const {
   return allocation_bytes(sizeof(LargeString)) + capacity_;
 }
@@ -75,14 +92,12 @@ size_t LargeString::memory_bytes() const {
 void LargeString::reserve(size_t capacity) {
   if (capacity <= capacity_ && data_ != nullptr) return;
   capacity = allocation_bytes(capacity);
-  // realloc() might copy a long value in one go, without keep_alive().
-  const bool moved = size_ > base::kStretchBytes;
-  char* data = static_cast<char*>(moved ? std::malloc(capacity) : std::realloc(data_, capacity));
+  char* data = static_cast<char*>(::operator new(capacity, std::nothrow));
   CHECK(data != nullptr) << "out of memory for " << capacity << " bytes";
   base::prepare_long(data, capacity);
-  if (moved) {
+  if (data_ != nullptr) {
     base::copy_long(data, view());
-    std::free(data_);
+    ::operator delete(data_);
   }
   data_ = data;
   capacity_ = capacity;

@@ -26,6 +26,8 @@ class LargeString final : public LargeValue {
   [[nodiscard]] std::string_view view() const { return {data_, size_}; }
 
   [[nodiscard]] LargeValue::Reference clone() const override;
+  [[nodiscard]] LargeValue::Reference relocate(Relocation& relocation) override;
+  uint64_t relocate_parts(uint64_t cursor, Relocation& relocation) override;
   [[nodiscard]] uint64_t hash() const override { return hash_; }
   [[nodiscard]] uint64_t size() const override { return size_; }
   [[nodiscard]] size_t memory_bytes() const override;

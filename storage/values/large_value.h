@@ -16,6 +16,8 @@
 
 namespace kvorum::storage {
 
+struct Relocation;
+
 class LargeValue {
  public:
   struct Release {
@@ -41,6 +43,13 @@ class LargeValue {
   // The contents as snapshots have them, in one piece or several.
   [[nodiscard]] virtual uint64_t encoded_bytes() const = 0;
   virtual void visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const = 0;
+
+  // --- Defragmenting. Contents and memory_bytes() stay the same. REQUIRES: !shared().
+  // The object that replaces this one, which may then only be released. Null: it stays.
+  [[nodiscard]] virtual Reference relocate(Relocation& relocation) = 0;
+  // Looks at a few of the blocks that it owns. Returns the cursor to go on from; 0 at the end. The
+  // value may change between calls.
+  virtual uint64_t relocate_parts(uint64_t cursor, Relocation& relocation) = 0;
 
  protected:
   LargeValue() = default;

@@ -7,6 +7,7 @@
 #include "storage/disk/byte_order.h"
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
+#include "storage/values/relocation.h"
 #include "storage/values/stream_change.h"
 
 namespace kvorum::storage {
@@ -48,7 +49,7 @@ Stream::Stream(const Stream& other)
 
 Stream::~Stream() {
   if (dropped_ == nullptr) return;
-  dropped_->add(entries_.release_tree());
+  dropped_->add(std::move(entries_.tree()));
   for (Tree& each : trees_) dropped_->add(std::move(each));
 }
 
@@ -66,6 +67,22 @@ Stream::Reference Stream::create(uint64_t seed, std::string_view rows,
 }
 
 LargeValue::Reference Stream::clone() const { return LargeValue::Reference(new Stream(*this)); }
+
+LargeValue::Reference Stream::relocate(Relocation& relocation) {
+  const bool moves = relocation.wants(this, sizeof(*this)) ||
+                     relocation.wants(head_row_.data(), head_row_.size()) ||
+                     entries_.wants_new_layouts(relocation);
+  if (!moves) return nullptr;
+  LargeValue::Reference moved = clone();
+  dropped_ = nullptr;  // the trees live on
+  return moved;
+}
+
+uint64_t Stream::relocate_parts(uint64_t cursor, Relocation& relocation) {
+  std::array<Tree*, 1 + kTrees> all = {&entries_.tree()};
+  for (size_t i = 0; i < kTrees; ++i) all[1 + i] = &trees_[i];
+  return Tree::relocate(all, cursor, relocation);
+}
 
 size_t Stream::memory_bytes() const {
   size_t bytes = allocation_bytes(sizeof(Stream)) + allocation_bytes(head_row_.size());

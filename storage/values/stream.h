@@ -35,6 +35,8 @@ class Stream final : public CompoundValue {
                           std::shared_ptr<DroppedTrees> dropped = nullptr);
 
   [[nodiscard]] LargeValue::Reference clone() const override;
+  [[nodiscard]] LargeValue::Reference relocate(Relocation& relocation) override;
+  uint64_t relocate_parts(uint64_t cursor, Relocation& relocation) override;
   [[nodiscard]] uint64_t hash() const override { return hash_; }
   [[nodiscard]] uint64_t size() const override { return rows_; }  // of all parts: see length()
   [[nodiscard]] size_t memory_bytes() const override;
@@ -117,7 +119,7 @@ class Stream final : public CompoundValue {
   void row_removed(std::string_view bytes, std::string* undo);
 
   const uint64_t seed_;
-  const std::shared_ptr<DroppedTrees> dropped_;
+  std::shared_ptr<DroppedTrees> dropped_;
   StreamHead head_;
   std::string head_row_;
   uint64_t head_hash_ = 0;

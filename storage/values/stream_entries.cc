@@ -8,6 +8,7 @@
 #include "base/buffers.h"
 #include "base/long_work.h"
 #include "storage/disk/byte_order.h"
+#include "storage/values/relocation.h"
 
 namespace kvorum::storage {
 
@@ -227,6 +228,13 @@ void StreamEntries::release_layout(uint8_t number) {
 }
 
 // By sizes, not capacities: a copy has to count as much as the original.
+bool StreamEntries::wants_new_layouts(Relocation& relocation) const {
+  return std::ranges::any_of(layouts_, [&](const Layout& layout) {
+    return relocation.wants(&layout, sizeof(layout)) ||
+           relocation.wants(layout.fields.data(), layout.fields.size());
+  });
+}
+
 void StreamEntries::count_layout_bytes() {
   layout_bytes_ = layouts_.size() * sizeof(Layout);
   for (const Layout& each : layouts_) layout_bytes_ += each.fields.size();

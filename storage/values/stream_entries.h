@@ -13,7 +13,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -45,8 +44,10 @@ class StreamEntries {
   // need not name entries. Calls `visit` with each entry before removing it.
   void erase(std::string_view first, std::string_view last,
              absl::FunctionRef<void(const StreamEntry&)> visit);
-  // For DroppedTrees. Nothing else may be done afterwards.
-  [[nodiscard]] Tree release_tree() { return std::move(rows_); }
+  // To relocate or to drop it. Its rows must not change.
+  [[nodiscard]] Tree& tree() { return rows_; }
+  // Whether the layouts should move, which they do with a copy.
+  [[nodiscard]] bool wants_new_layouts(Relocation& relocation) const;
 
  private:
   struct Layout {

@@ -12,6 +12,7 @@
 #include "base/long_work.h"
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
+#include "storage/values/relocation.h"
 #include "storage/values/row_run.h"
 
 namespace kvorum::storage {
@@ -81,6 +82,40 @@ bool Tree::release(size_t max) {
     }
   }
   return root_ != nullptr;
+}
+
+uint64_t Tree::relocate(std::span<Tree* const> trees, uint64_t cursor, Relocation& relocation) {
+  uint64_t next = 0, before = 0;
+  for (Tree* tree : trees) {
+    if (tree == nullptr) continue;
+    if (next == 0 && cursor < before + tree->rows_) {
+      next = before + tree->relocate_around(cursor - before, relocation);
+    }
+    before += tree->rows_;
+  }
+  return next < before ? next : 0;
+}
+
+// Looks at the leaf with this rank, its siblings and the nodes above. Returns the rank after them.
+// A shared node stays, with all below it: another thread may be reading them.
+uint64_t Tree::relocate_around(uint64_t rank, Relocation& relocation) {
+  const auto relocate_if_own = [&](Node*& node) {
+    if (node->shared()) return false;
+    relocation.relocate(node, sizeof(Node) + node->capacity);
+    return true;
+  };
+  uint64_t first = 0, rows = rows_;
+  for (Node** node = &root_; relocate_if_own(*node) && (*node)->level > 0;) {
+    Child* child = (*node)->children();
+    if ((*node)->level == 1) {
+      for (Child& leaf : std::span(child, (*node)->count)) relocate_if_own(leaf.node);
+      break;
+    }
+    for (; rank >= first + child->rows; ++child) first += child->rows;
+    rows = child->rows;
+    node = &child->node;
+  }
+  return first + rows;
 }
 
 std::string_view Tree::only_leaf() const {

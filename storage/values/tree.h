@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
@@ -17,6 +18,8 @@
 #include "storage/values/tree_node.h"
 
 namespace kvorum::storage {
+
+struct Relocation;
 
 class Tree : public Elements {
  public:
@@ -60,6 +63,9 @@ class Tree : public Elements {
   // left. Nothing else may be done with the tree afterwards.
   bool release(size_t max);
 
+  // As LargeValue::relocate_parts(). The cursor counts the rows of all `trees`; some may be null.
+  static uint64_t relocate(std::span<Tree* const> trees, uint64_t cursor, Relocation& relocation);
+
  private:
   using Node = TreeNode;
   using Child = TreeNode::Child;
@@ -72,6 +78,7 @@ class Tree : public Elements {
   static void drop(Node* node);
   Node* allocate(size_t bytes, uint8_t level);
   void free_node(Node* node);
+  uint64_t relocate_around(uint64_t rank, Relocation& relocation);
 
   [[nodiscard]] size_t leaf_limit() const {
     return keeps_one_leaf_ && root_->level == 0 ? kOneLeafBytes : kLeafBytes;

@@ -20,6 +20,8 @@ SimulatedHost::SimulatedHost(World& world, SimulatedNode& machine, uint64_t seed
                  {world, machine, LinkKind::kMigration},
                  {world, machine, LinkKind::kShard}}} {
   newest = machine.build();
+  // Waste that never ends, so that all entries move all the time, a slice in each tick.
+  memory.heap = {.allocated_bytes = 100 << 20, .active_bytes = 125 << 20};
   if (world.bucket != nullptr) {
     archive_store = [this] { return world_.bucket->store().connect(machine_.disk()); };
   }

@@ -15,10 +15,21 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/host/allocator.h"
 #include "server/engine/host/host.h"
 #include "tests/support/simulated_disk.h"
 
 namespace kvorum::server {
+
+// Reports what the test says.
+struct TestAllocator final : Allocator {
+  HeapUse use() override { return heap; }
+  bool worth_moving(const void*) override { return wants_moves; }
+  void bypass_cache(bool) override {}
+
+  HeapUse heap;
+  bool wants_moves = true;
+};
 
 class TestHost : public Host, public Dialler {
  public:
@@ -74,6 +85,7 @@ class TestHost : public Host, public Dialler {
   void hang_up(Slot peer) override { connections.erase(storage::NodeId{peer}); }
   void serve_while_busy(const Session&) override { while_busy(); }
   ProcessFigures process_figures() override { return figures; }
+  Allocator* allocator() override { return &memory; }
   NetworkBytes network_bytes() const override { return network; }
   void options_changed() override { ++option_changes; }
   absl::Status rewrite_configuration() override {
@@ -115,6 +127,7 @@ class TestHost : public Host, public Dialler {
   int dials = 0;
   int writes = 0;
   ProcessFigures figures;
+  TestAllocator memory;
   NetworkBytes network;
   int option_changes = 0;
   absl::Status rewrite_result;

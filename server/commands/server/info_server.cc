@@ -6,6 +6,7 @@
 #include "server/commands/server/info_sections.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/host/host.h"
+#include "server/engine/keys/defragmenter.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/options/tls_options.h"
@@ -194,7 +195,7 @@ void write_memory_section(Node& node, InfoLines& lines) {
   lines.add("mem_cluster_links", 0);
   lines.add("mem_aof_buffer", node.log().uncommitted_bytes());
   lines.add("mem_allocator", process.allocator);
-  lines.add("active_defrag_running", 0);
+  lines.add("active_defrag_running", node.defragmenter().effort_percent());
   lines.add("lazyfree_pending_objects", node.keyspace().unreclaimed());
   lines.add("lazyfreed_objects", node.statistics().lazily_freed);
 }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/host/host.h"
+#include "server/engine/keys/defragmenter.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/request_id_usage.h"
 #include "server/engine/node.h"
@@ -75,6 +76,17 @@ void write_io_thread_statistics(const IoThreadFigures& figures, InfoLines& lines
   lines.add("io_threaded_total_prefetch_entries", figures.prefetched_keys);
 }
 
+void write_defrag_statistics(Node& node, InfoLines& lines) {
+  const Statistics& statistics = node.statistics();
+  const int64_t running_us = node.defragmenter().running_us();
+  lines.add("active_defrag_hits", statistics.defrag_hits);
+  lines.add("active_defrag_misses", statistics.defrag_misses);
+  lines.add("active_defrag_key_hits", statistics.defrag_key_hits);
+  lines.add("active_defrag_key_misses", statistics.defrag_key_misses);
+  lines.add("total_active_defrag_time", (statistics.defrag_us + running_us) / 1000);
+  lines.add("current_active_defrag_time", running_us / 1000);
+}
+
 }  // namespace
 
 void write_stats_section(Node& node, InfoLines& lines) {
@@ -106,6 +118,7 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("evicted_scripts", statistics.evicted_scripts);
   lines.add("total_eviction_exceeded_time", statistics.maxmemory_exceeded_us / 1000);
   lines.add("current_eviction_exceeded_time", node.eviction().exceeded_us() / 1000);
+  write_defrag_statistics(node, lines);
   lines.add("keyspace_hits", statistics.keyspace_hits);
   lines.add("keyspace_misses", statistics.keyspace_misses);
   lines.add("pubsub_channels", node.pubsub().channel_count());

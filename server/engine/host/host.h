@@ -25,6 +25,7 @@ class FileSystem;
 
 namespace kvorum::server {
 
+class Allocator;
 struct LoadingProgress;
 
 enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
@@ -123,6 +124,8 @@ class Host : public SessionOwner {
   [[nodiscard]] virtual IoThreadFigures io_thread_figures() const { return {}; }
   // CONFIG RESETSTAT.
   virtual void reset_io_thread_figures() {}
+  // Null: it cannot be asked, as under a sanitizer.
+  virtual Allocator* allocator() { return nullptr; }
   // Gives the allocator's free pages back to the system now.
   virtual void release_free_memory() {}
   // The allocator's statistics, in its own words.

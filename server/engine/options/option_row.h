@@ -42,6 +42,7 @@ std::vector<OptionRow> archive_rows();
 std::vector<OptionRow> process_rows();
 // Validates the options of [process] that take several words.
 [[nodiscard]] absl::Status check_process_value(const Option& option, std::string_view text);
+std::vector<OptionRow> defrag_rows();
 // The rows of all options, in the order of the manual.
 const std::vector<OptionRow>& option_rows();
 

@@ -473,11 +473,12 @@ std::vector<Row> observe_rows() {
 const std::vector<OptionRow>& option_rows() {
   static const auto* const kRows = [] {
     auto* all = new std::vector<Row>();
-    std::array sections = {node_rows(),    connection_rows(), process_rows(),  users_rows(),
-                           tls_rows(),     metrics_rows(),    import_rows(),   peer_rows(),
-                           cluster_rows(), region_rows(),     shard_rows(),    migration_rows(),
-                           wal_rows(),     snapshot_rows(),   archive_rows(),  limits_rows(),
-                           script_rows(),  log_rows(),        encoding_rows(), observe_rows()};
+    std::array sections = {node_rows(),      connection_rows(), process_rows(),  defrag_rows(),
+                           users_rows(),     tls_rows(),        metrics_rows(),  import_rows(),
+                           peer_rows(),      cluster_rows(),    region_rows(),   shard_rows(),
+                           migration_rows(), wal_rows(),        snapshot_rows(), archive_rows(),
+                           limits_rows(),    script_rows(),     log_rows(),      encoding_rows(),
+                           observe_rows()};
     for (std::vector<Row>& section : sections) {
       for (Row& row : section) all->push_back(std::move(row));
     }

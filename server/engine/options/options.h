@@ -63,6 +63,12 @@ struct Options {
   std::string supervised = "no";  // no, systemd, upstart, auto
   std::string shutdown_on_sigterm = "default", shutdown_on_sigint = "default";
   std::string oom_score_adj = "no", oom_score_adj_values = "0 200 800";
+  // [defrag]
+  bool active_defrag = true;
+  uint64_t active_defrag_ignore_bytes = 8 << 20;
+  int64_t active_defrag_threshold_lower = 10, active_defrag_threshold_upper = 100;  // percent
+  int64_t active_defrag_cycle_min = 1, active_defrag_cycle_max = 25;                // percent
+  int64_t active_defrag_cycle_us = 500;
   // [users]
   std::string aclfile;
   std::string acl_pubsub_default = "resetchannels";  // or allchannels

@@ -1,4 +1,4 @@
-// The options of [process].
+// The options of [process] and [defrag].
 #include <algorithm>
 #include <string>
 
@@ -61,6 +61,33 @@ std::vector<OptionRow> process_rows() {
       {{"process", "oom-score-adj-values", "", kString, true, false, 0, 0, "",
         "Three OOM scores, as in Redis; only the first is used."},
        &Options::oom_score_adj_values},
+  };
+}
+
+std::vector<OptionRow> defrag_rows() {
+  using enum OptionType;
+  return {
+      {{"defrag", "activedefrag", "", kBoolean, true, false, 0, 1, "",
+        "Move data out of nearly empty pages in the background, so that they can be freed."},
+       &Options::active_defrag},
+      {{"defrag", "active-defrag-ignore-bytes", "", kBytes, true, false, 0, option_limits::kNoLimit,
+        "", "Less wasted memory than this is left alone."},
+       &Options::active_defrag_ignore_bytes},
+      {{"defrag", "active-defrag-threshold-lower", "", kInteger, true, false, 0, 1000, "",
+        "Waste, in percent of the used memory, at which defragmenting begins."},
+       &Options::active_defrag_threshold_lower},
+      {{"defrag", "active-defrag-threshold-upper", "", kInteger, true, false, 0, 1000, "",
+        "Waste, in percent of the used memory, at which defragmenting gets the most time."},
+       &Options::active_defrag_threshold_upper},
+      {{"defrag", "active-defrag-cycle-min", "", kInteger, true, false, 1, 99, "",
+        "Percent of the time that defragmenting gets at the lower threshold."},
+       &Options::active_defrag_cycle_min},
+      {{"defrag", "active-defrag-cycle-max", "", kInteger, true, false, 1, 99, "",
+        "Percent of the time at the upper threshold. Staying within memory-limit may take more."},
+       &Options::active_defrag_cycle_max},
+      {{"defrag", "active-defrag-cycle-us", "", kInteger, true, false, 0, 100'000, "",
+        "Microseconds that defragmenting works before clients are served again."},
+       &Options::active_defrag_cycle_us},
   };
 }
 

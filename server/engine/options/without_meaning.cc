@@ -10,10 +10,8 @@ namespace {
 
 // Each by its whole name, so that a misspelt `cluster-secret` is not taken for one of them.
 constexpr std::string_view kNamesWithoutMeaning =
-    "active-defrag-cycle-max active-defrag-cycle-min "
-    "active-defrag-cycle-us active-defrag-ignore-bytes active-defrag-max-scan-fields "
-    "active-defrag-threshold-lower active-defrag-threshold-upper active-expire-effort "
-    "activedefrag activerehashing always-show-logo aof-disable-auto-gc "
+    "active-defrag-max-scan-fields active-expire-effort "
+    "activerehashing always-show-logo aof-disable-auto-gc "
     "aof-load-corrupt-tail-max-size aof-rewrite-cpulist aof-rewrite-incremental-fsync "
     "aof-timestamp-enabled aof-use-rdb-preamble aof_rewrite_cpulist array-slice-size "
     "array-sparse-kmax array-sparse-kmin bgsave-cpulist bgsave_cpulist "

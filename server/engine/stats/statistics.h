@@ -80,9 +80,12 @@ struct Statistics {
   uint64_t error_replies = 0;
   uint64_t protocol_errors = 0;
   uint64_t rollbacks = 0;
-  uint64_t request_id_hits = 0;      // retries that got the first reply
-  uint64_t request_id_refusals = 0;  // for lack of room
-  uint64_t lazily_freed = 0;         // see Keyspace::unreclaimed()
+  uint64_t request_id_hits = 0;                 // retries that got the first reply
+  uint64_t request_id_refusals = 0;             // for lack of room
+  uint64_t lazily_freed = 0;                    // see Keyspace::unreclaimed()
+  uint64_t defrag_hits = 0, defrag_misses = 0;  // blocks that were moved, and left
+  uint64_t defrag_key_hits = 0, defrag_key_misses = 0;
+  int64_t defrag_us = 0;  // from the beginning to the end of each pass
   uint64_t denied_authentication = 0;
   uint64_t denied_commands = 0, denied_keys = 0, denied_channels = 0;
   int64_t denial_logged_us = 0;  // monotonic; a denied AUTH is logged once a second at most

@@ -8,9 +8,9 @@
 
 #include "base/text.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/options/memory_limit.h"
 #include "server/shell/config/config_file.h"
 #include "server/shell/config/flags.h"
-#include "server/shell/config/memory_limit.h"
 #include "server/shell/config/option_dir.h"
 
 namespace kvorum::server {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "server/shell/process/jemalloc.h"
 
 namespace kvorum::server {
 
@@ -46,6 +47,7 @@ void LaneThread::run(Job job) {
 }
 
 void LaneThread::serve() {
+  use_arena_of_loop();
   std::unique_lock lock(mutex_);
   while (true) {
     arrived_.wait(lock, [this] { return closing_ || !waiting_.empty(); });

@@ -12,7 +12,7 @@
 
 #include "base/check.h"
 #include "server/shell/logging/logging.h"
-#include "server/shell/process/process_figures.h"
+#include "server/shell/process/jemalloc.h"
 
 namespace kvorum::server {
 
@@ -62,6 +62,8 @@ uint64_t (*SystemHost::lane_clock_us())() {
 }
 
 void SystemHost::log(LogLevel level, std::string_view message) { write_log(level, message); }
+
+Allocator* SystemHost::allocator() { return process_allocator(); }
 
 void SystemHost::release_free_memory() { purge_allocator(); }
 

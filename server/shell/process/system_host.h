@@ -21,6 +21,7 @@ class SystemHost : public Host {
   std::array<uint8_t, 16> kernel_boot() final;
   uint64_t (*lane_clock_us())() final;
   void log(LogLevel level, std::string_view message) final;
+  Allocator* allocator() final;
   void release_free_memory() final;
   std::string allocator_report() final;
 

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <string>
 
+#include "server/engine/options/memory_limit.h"
 #include "server/shell/config/config_rewrite.h"
-#include "server/shell/config/memory_limit.h"
 #include "tests/unit/shell/config_directory.h"
 
 namespace kvorum::server {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/keyspace/relocation_pass.h"
 #include "storage/values/stream_rows.h"
 #include "tests/unit/storage/snapshot_test_files.h"
 
@@ -62,7 +63,10 @@ TEST_F(SnapshotWriterTest, CutHoldsWhateverChangesOrIsTakenBackWhileItIsWritten)
     SnapshotWriter writer(keyspace, test_info(hlc));
     EXPECT_EQ(writer.info().hash_seed, seed);
     std::vector<UnwrittenBlock> blocks;
+    RelocationPass pass;
+    Relocation relocation{[&](const void*) { return seed % 2 == 0; }};
     do {
+      if (!pass.step(keyspace, Hlc{hlc}, relocation)) pass = {};
       change(random.below(4));
       Inverse inverse;
       ++hlc;

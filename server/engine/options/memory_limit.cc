@@ -1,4 +1,4 @@
-#include "server/shell/config/memory_limit.h"
+#include "server/engine/options/memory_limit.h"
 
 #include <algorithm>
 #include <string>
@@ -85,6 +85,11 @@ absl::Status apply_memory_limit(OptionTable& options) {
     options.set_own_default(option, text);
   }
   return absl::OkStatus();
+}
+
+HeapMarks heap_marks(const Options& options) {
+  const uint64_t shared = options.memory_limit - static_cast<uint64_t>(fixed_memory_bytes(options));
+  return {.tight_bytes = shared / 100 * 80, .full_bytes = shared / 100 * 90};
 }
 
 // What is freed in this time is a small part of the limit, even at 500 MB/s.

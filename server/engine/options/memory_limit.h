@@ -13,6 +13,13 @@ namespace kvorum::server {
 // limit is too small for a node, or for the given maxmemory.
 [[nodiscard]] absl::Status apply_memory_limit(OptionTable& options);
 
+// Sizes of the heap's pages in use. REQUIRES: there is a memory-limit.
+struct HeapMarks {
+  uint64_t tight_bytes;  // above it, work that frees memory comes before clients
+  uint64_t full_bytes;   // the rest is for the allocator's tables, and for pages just freed
+};
+[[nodiscard]] HeapMarks heap_marks(const Options& options);
+
 // How long the allocator may keep freed memory, which counts against the limit. Nullopt: as usual.
 [[nodiscard]] std::optional<int64_t> allocator_delay_ms(const Options& options);
 
