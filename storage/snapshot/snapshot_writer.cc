@@ -71,7 +71,7 @@ bool SnapshotWriter::step(size_t budget) {
     if (stopped) {
       prefix_ = last + 1;
     } else {
-      ++database_;
+      tables_[database_++].reset();
       prefix_ = 0;
     }
   }
@@ -126,6 +126,8 @@ void SnapshotWriter::close_block(size_t database, LargeValue::Reference value) {
   block.bytes = std::exchange(open.bytes, {});
   block.value = std::move(value);
   open_bytes_ -= block.bytes.size();
+  // Before a referenced value there may be little more than its key, and thousands can queue up.
+  if (block.value != nullptr) block.bytes.shrink_to_fit();
   queue(std::move(block));
 }
 
@@ -135,9 +137,22 @@ void SnapshotWriter::queue(UnwrittenBlock block) {
   queue_.push_back(std::move(block));
 }
 
-std::vector<UnwrittenBlock> SnapshotWriter::take_blocks() {
-  queued_bytes_ = 0;
-  return std::exchange(queue_, {});
+std::vector<UnwrittenBlock> SnapshotWriter::take_blocks(size_t enough_bytes) {
+  std::vector<UnwrittenBlock> blocks;
+  size_t bytes = 0;
+  for (; !queue_.empty() && bytes < enough_bytes; queue_.pop_front()) {
+    bytes += blocks.emplace_back(std::move(queue_.front())).size();
+  }
+  queued_bytes_ -= bytes;
+  return blocks;
+}
+
+size_t SnapshotWriter::flushed_bytes() const {
+  size_t bytes = 0;
+  for (const auto& table : tables_) {
+    if (table.use_count() == 1) bytes += table->memory_bytes();
+  }
+  return bytes;
 }
 
 void SnapshotWriter::finish() {

@@ -9,6 +9,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -55,10 +56,12 @@ class SnapshotWriter final : public KeyspaceObserver {
   // Something was undone since the cut: the file must be discarded.
   [[nodiscard]] bool abandoned() const { return abandoned_; }
 
-  // The blocks finished since the last call, in file order.
-  std::vector<UnwrittenBlock> take_blocks();
+  // The blocks finished since the last call, in file order, until they have `enough_bytes`.
+  std::vector<UnwrittenBlock> take_blocks(size_t enough_bytes = SIZE_MAX);
   // Bytes in memory that were not taken yet: step no further while that is too much.
   [[nodiscard]] size_t pending_bytes() const { return queued_bytes_ + open_bytes_; }
+  // Of tables that were flushed since the cut, and that this keeps alive.
+  [[nodiscard]] size_t flushed_bytes() const;
 
   [[nodiscard]] const SnapshotInfo& info() const { return info_; }
   [[nodiscard]] uint64_t keys_done() const { return keys_done_; }
@@ -96,7 +99,7 @@ class SnapshotWriter final : public KeyspaceObserver {
   absl::flat_hash_set<const Entry*> returned_;
   std::array<OpenBlock, kTableCount> open_;
   size_t open_bytes_ = 0;
-  std::vector<UnwrittenBlock> queue_;
+  std::deque<UnwrittenBlock> queue_;
   size_t queued_bytes_ = 0;
   uint64_t keys_done_ = 0;
   bool complete_ = false;

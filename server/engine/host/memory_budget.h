@@ -15,6 +15,11 @@ class MemoryBudget {
   // For a job that begins now.
   MemoryBudget(Host& host, const Options& options);
 
+  // Whether freeing so much is worth delaying clients.
+  [[nodiscard]] static bool is_notable(uint64_t bytes, const Options& options) {
+    return options.memory_limit != 0 && bytes > options.memory_limit / 50;
+  }
+
   // 0 while the node is far from its limit, and 1 when the budget is spent.
   [[nodiscard]] double used() const;
   // For how long the job should hold the loop in this turn, to be finished before the budget is

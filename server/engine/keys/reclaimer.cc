@@ -21,6 +21,7 @@ bool Reclaimer::step(SpareTime& spare_time) {
   bool more = keyspace.reclaim(0);
   while (more && spare_time.left()) more = keyspace.reclaim(kReclaimedAtATime);
   if (backlog_limit_bytes_ != 0) catch_up();
+  stay_within_limit();
   task_.statistics.lazily_freed += before - std::min(before, keyspace.unreclaimed());
 
   const size_t bytes = keyspace.unreclaimed_bytes();
@@ -32,6 +33,24 @@ bool Reclaimer::step(SpareTime& spare_time) {
     step_ended_us_ = task_.host.stopwatch_us();
   }
   return more;
+}
+
+void Reclaimer::stay_within_limit() {
+  if (task_.options.memory_limit == 0) return;
+  storage::Keyspace& keyspace = task_.keyspace();
+  const size_t bytes = keyspace.unreclaimed_bytes();
+  if (bytes == 0) budget_.reset();
+  if (!budget_.has_value()) {
+    if (!MemoryBudget::is_notable(bytes, task_.options)) return;
+    budget_.emplace(task_.host, task_.options);
+    largest_backlog_bytes_ = 0;
+  }
+  largest_backlog_bytes_ = std::max(largest_backlog_bytes_, bytes);
+  const double done = 1 - static_cast<double>(bytes) / static_cast<double>(largest_backlog_bytes_);
+  const int64_t end_us = task_.host.stopwatch_us() + budget_->catch_up_us(done);
+  while (task_.host.stopwatch_us() < end_us && keyspace.reclaim(kReclaimedAtATime)) {
+    base::keep_alive();
+  }
 }
 
 // Freeing is faster than writing, so half of the loop's time is enough.

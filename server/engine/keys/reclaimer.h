@@ -1,10 +1,12 @@
 // Frees flushed keys and large deleted values: in spare time, unless they pile up faster than that
-// frees them. Belongs to the loop.
+// frees them, or new data needs their memory. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
+#include "server/engine/host/memory_budget.h"
 #include "server/engine/host/spare_time.h"
 #include "server/engine/keys/task_context.h"
 
@@ -19,10 +21,13 @@ class Reclaimer {
 
  private:
   void catch_up();
+  void stay_within_limit();
 
   TaskContext& task_;
-  size_t backlog_limit_bytes_ = 0;  // 0: none, as the backlog is small
-  int64_t step_ended_us_ = 0;       // by the stopwatch
+  size_t backlog_limit_bytes_ = 0;      // 0: none, as the backlog is small
+  int64_t step_ended_us_ = 0;           // by the stopwatch
+  std::optional<MemoryBudget> budget_;  // until a notable backlog is gone
+  size_t largest_backlog_bytes_ = 0;    // in that time
 };
 
 }  // namespace kvorum::server

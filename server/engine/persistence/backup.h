@@ -64,6 +64,7 @@ class Backup {
   bool writing() const { return taker_.in_progress(); }
   // See SnapshotTaker.
   bool step(SpareTime& time) { return taker_.step(time); }
+  SnapshotTaker& taker() { return taker_; }
   void abandon(std::unique_ptr<storage::Keyspace> keyspace) { taker_.abandon(std::move(keyspace)); }
   // Ends with this error, because this keyspace is wrong or old. REQUIRES: waiting().
   void fail(absl::Status status) { finish(std::move(status)); }

@@ -259,6 +259,7 @@ bool Persistence::step(SpareTime& time) {
   const bool another_plan = room_.tick();
   if (room_.files_are_deleted()) report_deleted_files();
   dump_->step();
+  keep_memory_budget();
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
   if (snapshot_requested_) return start_snapshot().ok() && !snapshot_requested_;
@@ -275,7 +276,24 @@ bool Persistence::step(SpareTime& time) {
   return snapshot_due() && start_snapshot().ok();
 }
 
+// Writers can wait for what they have replaced, as it leaves at the disk's pace. A flushed table
+// would stay until the end, so then the snapshot gives way to one of the data that is left.
+void Persistence::keep_memory_budget() {
+  SnapshotTaker& taker = backup_.writing() ? backup_.taker() : taker_;
+  writes_need_memory_ = false;
+  if (!taker.in_progress()) return budget_.reset();
+  if (!budget_.has_value()) budget_.emplace(task_.host, task_.options);
+  writes_need_memory_ = taker.has_backlog() && budget_->used() >= 1;
+  if (!MemoryBudget::is_notable(taker.flushed_bytes(), task_.options) || budget_->used() < 0.25) {
+    return;
+  }
+  task_.host.log(LogLevel::kInfo,
+                 "the snapshot begins again: it keeps too many flushed keys in memory");
+  if (taker.cancel() && &taker == &taker_) cancelled_ = snapshot_requested_ = true;
+}
+
 bool Persistence::must_wait_for_room(uint64_t bytes) {
+  if (writes_need_memory_) return true;
   // A follower that catches up could fill a small disk before its room is first measured, and would
   // then have none for a snapshot.
   constexpr uint64_t kUnplannedBytes = 64 << 10;

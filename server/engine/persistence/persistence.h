@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "server/engine/host/loading_progress.h"
+#include "server/engine/host/memory_budget.h"
 #include "server/engine/host/spare_time.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/backup.h"
@@ -128,7 +129,8 @@ class Persistence {
   // Bytes on the log's disk that the log can spare.
   uint64_t room_for_others() const { return room_.room_for_others(); }
   // True if the disk has little room left for a record of `bytes`, and a snapshot will free some:
-  // writes have to wait for that. If none is being taken, one is due now.
+  // writes have to wait for that. If none is being taken, one is due now. Also true while a
+  // snapshot keeps more alive than memory-limit has room for.
   bool must_wait_for_room(uint64_t bytes);
   // True while writes wait for a new snapshot, or would have to.
   bool writes_wait() const {
@@ -177,6 +179,7 @@ class Persistence {
   // is for a backup.
   std::optional<storage::SnapshotInfo> cut(bool another_node) const;
   bool step_backup(SpareTime& time);
+  void keep_memory_budget();
   void tell_of_waiting();
   void report_deleted_files();
   bool may_try_snapshot() const;
@@ -197,6 +200,8 @@ class Persistence {
   bool newborn_ = false;  // its log begins with this start
   std::unique_ptr<Loader> loader_;
   SnapshotTaker taker_;
+  std::optional<MemoryBudget> budget_;  // of the snapshot or backup that is being written
+  bool writes_need_memory_ = false;
   Backup backup_;
   Retention retention_;
   RoomKeeper room_;

@@ -69,6 +69,13 @@ bool SnapshotTaker::may_serialise() const {
          writer_->pending_bytes() < kMaxPendingBytes;
 }
 
+bool SnapshotTaker::has_backlog() const {
+  if (!in_progress()) return false;
+  return (blocks_.empty() ? 0 : bytes_of_blocks_) + writer_->pending_bytes() > 3 * kMaxPendingBytes;
+}
+
+size_t SnapshotTaker::flushed_bytes() const { return in_progress() ? writer_->flushed_bytes() : 0; }
+
 void SnapshotTaker::abandon(std::unique_ptr<storage::Keyspace> keyspace) {
   if (in_progress()) writer_->undoing();
   if (in_progress() && replaced_ == nullptr) {
@@ -107,8 +114,11 @@ void SnapshotTaker::run_blocking(std::function<absl::Status()> work, std::functi
 
 void SnapshotTaker::write_blocks() {
   if (!writer_->complete() && writer_->pending_bytes() < kJobBytes) return;
-  blocks_ = writer_->take_blocks();
-  const bool last = writer_->complete();
+  // Blocks are freed when their job ends, so a backlog goes in portions.
+  const size_t pending = writer_->pending_bytes();
+  blocks_ = writer_->take_blocks(kMaxPendingBytes);
+  bytes_of_blocks_ = pending - writer_->pending_bytes();
+  const bool last = writer_->complete() && writer_->pending_bytes() == 0;
   run_blocking([this] { return file_->write(blocks_); },
                [this, last] {
                  blocks_.clear();

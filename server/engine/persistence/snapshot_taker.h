@@ -58,6 +58,12 @@ class SnapshotTaker {
   // background thread has to catch up, or to finish.
   bool step(SpareTime& time);
 
+  // More waits for the disk than step() would queue: what writes have replaced, or a long value
+  // that they may change.
+  bool has_backlog() const;
+  // See SnapshotWriter.
+  size_t flushed_bytes() const;
+
   // Bytes of the spare that is being overwritten.
   uint64_t spare_bytes() const { return spare_.bytes; }
   uint64_t keys_done() const;
@@ -83,6 +89,7 @@ class SnapshotTaker {
   storage::SpareSnapshot spare_;
   std::unique_ptr<storage::SnapshotFile> file_;  // the background thread's while busy_
   std::vector<storage::UnwrittenBlock> blocks_;  // the background thread's while busy_
+  size_t bytes_of_blocks_ = 0;
   Stage stage_ = Stage::kWriting;
   bool busy_ = false;  // a job is on the background thread
 };

@@ -1,0 +1,78 @@
+// What snapshots and flushed keys keep alive stays within memory-limit.
+#include <gmock/gmock.h>
+
+#include "server/engine/host/spare_time.h"
+#include "server/engine/persistence/persistence.h"
+#include "tests/unit/node/node_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+class MemoryBudgetTest : public NodeFixture {
+ protected:
+  MemoryBudgetTest() {
+    set_option("memory-limit", "132mb");  // tight at 80 MiB, and full at 90
+    host.us_per_look = SpareTime::kSliceUs;
+    write_all_keys();
+    settle();
+  }
+  void write_all_keys() {
+    Session& writer = connect();
+    for (int i = 0; i < 500; ++i) execute(writer, {"SETRANGE", std::to_string(i), "32767", "x"});
+  }
+  // The log is written, but the snapshot's disk stands still.
+  void tick_with_heap(uint64_t mebibytes) {
+    host.memory.heap = {mebibytes << 20, mebibytes << 20};
+    advance_ms(10);
+    node->tick();
+    while (host.run_one(Lane::kWal)) node->end_turn();
+  }
+  void begin_save() {
+    execute(connect(), {"BGSAVE"});
+    tick_with_heap(70);
+    ASSERT_TRUE(node->persistence().snapshot_in_progress());
+  }
+  void expect_save_to_succeed() {
+    for (int i = 0; i < 100 && node->persistence().save_in_progress(); ++i) {
+      tick_with_heap(70);
+      settle();
+    }
+    EXPECT_FALSE(node->persistence().save_in_progress());
+    EXPECT_THAT(run({"INFO"}), testing::HasSubstr("rdb_last_bgsave_status:ok"));
+  }
+};
+
+TEST_F(MemoryBudgetTest, WritersWaitForTheDiskOfASnapshotOnlyWhenMemoryIsFull) {
+  begin_save();
+  write_all_keys();
+  tick_with_heap(85);
+  EXPECT_FALSE(node->persistence().must_wait_for_room(1));
+  tick_with_heap(91);
+  EXPECT_TRUE(node->persistence().must_wait_for_room(1));
+  settle();
+  tick_with_heap(91);
+  EXPECT_FALSE(node->persistence().must_wait_for_room(1));
+  expect_save_to_succeed();
+}
+
+TEST_F(MemoryBudgetTest, ASnapshotLetsFlushedKeysGoWhenNewOnesNeedTheMemory) {
+  begin_save();
+  execute(connect(), {"FLUSHALL"});
+  for (int i = 0; i < 2; ++i) tick_with_heap(79);
+  EXPECT_EQ(node->keyspace().unreclaimed(), 0u);
+  tick_with_heap(84);
+  EXPECT_GT(node->keyspace().unreclaimed(), 0u);
+  expect_save_to_succeed();
+  EXPECT_LT(node->persistence().figures().snapshot_last_bytes, 32'768u);
+}
+
+TEST_F(MemoryBudgetTest, FlushedKeysAreFreedAsFastAsNewOnesNeedTheMemory) {
+  run({"FLUSHALL"});
+  for (int i = 0; i < 2; ++i) tick_with_heap(79);
+  EXPECT_EQ(node->keyspace().unreclaimed(), 300u);
+  tick_with_heap(90);
+  EXPECT_EQ(node->keyspace().unreclaimed(), 0u);
+}
+
+}  // namespace
+}  // namespace kvorum::server
