@@ -1,11 +1,44 @@
 #include "storage/snapshot/snapshot_checker.h"
 
+#include <optional>
+
 #include "base/text.h"
 
 namespace kvorum::storage {
 
 absl::Status SnapshotChecker::damaged(uint64_t offset, std::string_view reason) const {
   return absl::DataLossError(base::concat(path_, ": offset ", offset, ": ", reason));
+}
+
+absl::Status SnapshotChecker::check(const SnapshotBlock& block,
+                                    absl::FunctionRef<bool(const EncodedEntry&)> take) {
+  if (block.kind != SnapshotBlockKind::kEntries) return check_footer(block);
+  // The entries that are left are in one of these two.
+  std::string_view in_memory = block.payload;
+  ByteRange in_file;
+  std::optional<ByteSource> file;
+  if (block.left_in != nullptr) {
+    in_file = {file.emplace(*block.left_in), block.offset, block.end_offset - block.offset};
+  }
+  uint32_t entries = 0;
+  EncodedEntry entry;
+  for (std::string buffer; !in_memory.empty() || !in_file.empty(); ++entries) {
+    const uint64_t offset = block.end_offset - in_memory.size() - in_file.size();
+    const bool whole = file ? take_entry(in_file, entry, buffer) : take_entry(in_memory, entry);
+    if (whole && entry.fields.stamp.hlc > info_.hlc) {
+      return damaged(offset, "an entry newer than the cut");
+    }
+    const bool is_new = whole && take(entry);
+    if (file && !file->status().ok()) {
+      const absl::Status& status = file->status();
+      return absl::IsDataLoss(status) ? damaged(offset, base::view(status.message())) : status;
+    }
+    if (!is_new) return damaged(offset, whole ? "a key for the second time" : "malformed entry");
+  }
+  if (entries != block.entries) return damaged(block.offset, "wrong number of entries in a block");
+  keys_in_[block.database] += entries;
+  keys_ += entries;
+  return absl::OkStatus();
 }
 
 absl::Status SnapshotChecker::check_footer(const SnapshotBlock& block) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "storage/snapshot/snapshot_entry.h"
 #include "storage/snapshot/snapshot_format.h"
@@ -20,10 +21,10 @@ class SnapshotChecker {
   SnapshotChecker(std::string path, const SnapshotInfo& info)
       : path_(std::move(path)), info_(info) {}
 
-  // Calls take(const EncodedEntry&) for each entry of the block; it returns false if the key was
+  // Calls `take` for each entry of the block; it returns false if the key was
   // there before. kDataLoss names file, offset and reason.
-  template <typename Take>
-  [[nodiscard]] absl::Status check(const SnapshotBlock& block, Take take);
+  [[nodiscard]] absl::Status check(const SnapshotBlock& block,
+                                   absl::FunctionRef<bool(const EncodedEntry&)> take);
 
   // Checks a block of tombstones. `marks` is what Tombstones::load returned for it.
   [[nodiscard]] absl::Status check_tombstones(const SnapshotBlock& block, uint32_t marks) const;
@@ -46,23 +47,5 @@ class SnapshotChecker {
   SnapshotFooter footer_;
   bool footer_seen_ = false;
 };
-
-template <typename Take>
-absl::Status SnapshotChecker::check(const SnapshotBlock& block, Take take) {
-  if (block.kind != SnapshotBlockKind::kEntries) return check_footer(block);
-  std::string_view rest = block.payload;
-  uint32_t entries = 0;
-  EncodedEntry entry;
-  for (; !rest.empty(); ++entries) {
-    const uint64_t offset = block.offset + block.payload.size() - rest.size();
-    if (!take_entry(rest, entry)) return damaged(offset, "malformed entry");
-    if (entry.fields.stamp.hlc > info_.hlc) return damaged(offset, "an entry newer than the cut");
-    if (!take(entry)) return damaged(offset, "a key for the second time");
-  }
-  if (entries != block.entries) return damaged(block.offset, "wrong number of entries in a block");
-  keys_in_[block.database] += entries;
-  keys_ += entries;
-  return absl::OkStatus();
-}
 
 }  // namespace kvorum::storage

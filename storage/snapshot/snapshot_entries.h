@@ -27,9 +27,9 @@ class SnapshotEntries {
       if (!more.ok() || !*more) return more;
       if (block_.kind != SnapshotBlockKind::kEntries) continue;
       const uint64_t size = block_.end_offset - block_.offset;
-      rest_ = block_.payload.size() == size
+      rest_ = block_.left_in == nullptr
                   ? ByteRange(source_.emplace(block_.payload), 0, size)
-                  : ByteRange(source_.emplace(reader_->file()), block_.offset, size);
+                  : ByteRange(source_.emplace(*block_.left_in), block_.offset, size);
     }
     taken_ = rest_;
     if (!take_entry(rest_, entry)) return status();

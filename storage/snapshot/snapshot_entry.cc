@@ -4,6 +4,8 @@
 #include "storage/disk/byte_order.h"
 #include "storage/disk/sized_bytes.h"
 #include "storage/values/collection.h"
+#include "storage/values/row_ranges.h"
+#include "storage/values/stream_rows.h"
 
 namespace kvorum::storage {
 
@@ -39,6 +41,30 @@ bool take_entry_head(std::string_view& bytes, EntryAccess::Fields& fields, uint3
     if (!take_little_endian(bytes, fields.expiry_ms) || fields.expiry_ms == 0) return false;
   }
   return key_bytes != kLongKey || (take_little_endian(bytes, key_bytes) && key_bytes >= kLongKey);
+}
+
+// Appends in pieces, as a source keeps its last reads.
+void append_range(ByteRange range, std::string& out) {
+  out.reserve(out.size() + range.size());
+  while (!range.empty()) out += range.take(ByteSource::kPageBytes).view();
+}
+
+// Takes whole rows from the front, about two pages of them. None if the source fails.
+ByteRange take_some_rows(ByteRange& rows, ValueType type) {
+  const ByteRange all = rows;
+  for (RowRanges row; !rows.empty() && all.size() - rows.size() < 2 * ByteSource::kPageBytes;) {
+    if (!take_row(rows, row_tail(type), row)) return {};
+  }
+  return all.before(rows);
+}
+
+bool are_later_rows(ValueType type, std::string_view rows) {
+  if (type != ValueType::kStream || rows.empty()) return are_rows(type, rows);
+  for (Row row; !rows.empty();) {
+    if (!take_row(rows, RowTail::kValue, row) || !is_stream_row(row)) return false;
+    if (part_of(row.name) == StreamPart::kHead) return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -107,11 +133,47 @@ bool take_entry(ByteRange& bytes, EntryRanges& entry) {
   return bytes.take_exactly(key_bytes, entry.key) && bytes.take_exactly(value_bytes, entry.value);
 }
 
+bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer) {
+  std::string_view head = bytes.view(kMaxHeadBytes);
+  uint32_t key_bytes = 0, value_bytes = 0;
+  EntryRanges ranges;
+  if (!take_entry_head(head, entry.fields, key_bytes, value_bytes) || !take_entry(bytes, ranges)) {
+    return bytes.malformed();
+  }
+  entry.more_rows = ranges.value;
+  const ByteRange value = ranges.type == ValueType::kString
+                              ? entry.more_rows.take(value_bytes)
+                              : take_some_rows(entry.more_rows, ranges.type);
+  buffer.clear();
+  append_range(ranges.key, buffer);
+  append_range(value, buffer);
+  if (buffer.size() != key_bytes + value.size()) return bytes.malformed();
+  entry.key_value = buffer;
+  entry.fields.key = entry.key_value.substr(0, key_bytes);
+  entry.value = entry.key_value.substr(key_bytes);
+  return is_known(ranges.type, entry.value) || bytes.malformed();
+}
+
+void EncodedEntry::visit_more_rows(absl::FunctionRef<void(std::string_view)> visit) const {
+  std::string rows;
+  for (ByteRange rest = more_rows; !rest.empty(); rows.clear()) {
+    append_range(take_some_rows(rest, fields.type), rows);
+    if (!are_later_rows(fields.type, rows)) {
+      rest.malformed();
+      return;
+    }
+    visit(rows);
+  }
+}
+
 uint64_t EncodedEntry::hash(uint64_t hash_seed) const {
   const EntryTraits traits{fields.stamp, fields.expiry_ms, fields.type, fields.raw,
                            fields.key.size()};
   if (fields.type != ValueType::kString) {
-    const RowsHash rows = hash_rows(fields.type, hash_seed, value);
+    RowsHash rows = hash_rows(fields.type, hash_seed, value);
+    visit_more_rows([&](std::string_view more) {
+      rows = joined(fields.type, rows, hash_rows(fields.type, hash_seed, more));
+    });
     return hash_large_entry(traits, fields.key, rows.hash, rows.rows, hash_seed);
   }
   if (value.size() <= kMaxInlineValueBytes) return hash_small_entry(traits, key_value, hash_seed);

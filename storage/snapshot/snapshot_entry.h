@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "storage/disk/byte_range.h"
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/entry_access.h"
@@ -26,12 +27,18 @@ struct EncodedEntry {
   EntryAccess::Fields fields;
   std::string_view value;
   std::string_view key_value;  // both, one after the other
+  // Of a long collection or stream in a file, `value` has only the first rows, and these follow.
+  ByteRange more_rows = {};
 
+  // Reads them in runs of whole rows. If they are malformed, their source fails.
+  void visit_more_rows(absl::FunctionRef<void(std::string_view)> visit) const;
   [[nodiscard]] uint64_t hash(uint64_t hash_seed) const;
 };
 
 // Takes one entry from the front of `bytes`. False if the bytes are not one; trusts no length.
 [[nodiscard]] bool take_entry(std::string_view& bytes, EncodedEntry& entry);
+// The same from a file. The strings point into `buffer`. After false, the source has failed.
+[[nodiscard]] bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer);
 
 // An encoded entry whose key and value have not been read.
 struct EntryRanges {

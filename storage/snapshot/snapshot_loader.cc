@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "storage/keyspace/entry_access.h"
 #include "storage/snapshot/snapshot_entry.h"
+#include "storage/values/compound_value.h"
 
 namespace kvorum::storage {
 
@@ -30,9 +31,16 @@ absl::Status SnapshotLoader::add(const SnapshotBlock& block) {
                                      keyspace_.load_tombstones(block.payload, checker_.info().hlc));
   }
   return checker_.check(block, [&](const EncodedEntry& encoded) {
-    return keyspace_.load(block.database, EntryAccess::make_of_type(encoded.fields, encoded.value,
-                                                                    checker_.info().hash_seed,
-                                                                    keyspace_.dropped_trees()));
+    EntryPtr entry = EntryAccess::make_of_type(
+        encoded.fields, encoded.value, checker_.info().hash_seed, keyspace_.dropped_trees());
+    if (!encoded.more_rows.empty()) {
+      // So many first rows fit into an entry only if they repeat their names.
+      if (!EntryAccess::is_large(*entry)) return encoded.more_rows.malformed();
+      auto& value = static_cast<CompoundValue&>(*EntryAccess::large(*entry));
+      encoded.visit_more_rows([&value](std::string_view rows) { value.add_rows(rows); });
+      EntryAccess::restamp(*entry, encoded.fields.stamp, encoded.fields.raw);
+    }
+    return keyspace_.load(block.database, std::move(entry));
   });
 }
 

@@ -99,6 +99,7 @@ absl::Status SnapshotReader::read_next(SnapshotBlock& block, size_t most_bytes) 
     return damaged(payload_offset, base::concat("cut short: a block of ", header.payload_bytes,
                                                 " bytes begins here"));
   }
+  if (header.kind != SnapshotBlockKind::kEntries) most_bytes = SIZE_MAX;
   uint32_t crc = 0;
   for (uint64_t done = 0; done < header.payload_bytes; done += block.payload.size()) {
     block.payload.resize(std::min<uint64_t>(header.payload_bytes - done, most_bytes));
@@ -109,6 +110,7 @@ absl::Status SnapshotReader::read_next(SnapshotBlock& block, size_t most_bytes) 
   }
   if (crc != header.payload_crc) return damaged(payload_offset, "wrong checksum of a block");
   if (header.payload_bytes != block.payload.size()) block.payload.clear();
+  block.left_in = header.payload_bytes > most_bytes ? file_.get() : nullptr;
   if (next_number_ == 0) seed_ = block_header_crc(head);
   ++next_number_;
   offset_ = payload_offset + header.payload_bytes;

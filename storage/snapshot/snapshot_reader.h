@@ -25,6 +25,7 @@ struct SnapshotBlock {
   uint64_t offset = 0;      // of its payload in the file
   uint64_t end_offset = 0;  // how far the file has been read
   std::string payload;
+  const File* left_in = nullptr;  // the reader's file, if the payload was too long to be kept
 };
 
 class SnapshotReader {
@@ -38,9 +39,9 @@ class SnapshotReader {
   [[nodiscard]] uint64_t file_bytes() const { return file_bytes_; }
 
   // The next block, the footer included; reuses block.payload's memory. False after the footer.
-  // A payload of more than `most_bytes` is checked but not kept: the caller reads it from file().
-  [[nodiscard]] absl::StatusOr<bool> read_block(SnapshotBlock& block, size_t most_bytes = SIZE_MAX);
-  [[nodiscard]] const File& file() const { return *file_; }
+  // Entries of more than `most_bytes` are checked but not kept: one collection can be most of the
+  // data. The caller reads them from the file, which any thread may do.
+  [[nodiscard]] absl::StatusOr<bool> read_block(SnapshotBlock& block, size_t most_bytes = 4 << 20);
 
  private:
   SnapshotReader(std::string path, std::unique_ptr<File> file, uint64_t file_bytes);

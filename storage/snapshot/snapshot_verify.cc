@@ -1,8 +1,10 @@
+#include <algorithm>
 #include <array>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "absl/container/flat_hash_set.h"
 #include "absl/strings/escaping.h"
 #include "base/text.h"
 #include "storage/keyspace/tombstones.h"
@@ -15,23 +17,50 @@ namespace kvorum::storage {
 
 namespace {
 
+// The set may be most of the data, and a follower still has its old copy. So only hashes are kept,
+// and of a long set a quarter of them at a time.
+bool has_member_twice(const EncodedEntry& set) {
+  const auto for_each_member = [&](auto visit) {
+    const auto visit_rows = [&](std::string_view rows) {
+      Row row;
+      for (const char* at = rows.begin(); at < rows.end();) {
+        at = load_row(at, RowTail::kScore, row);
+        visit(hash_key(row.name, 0), row.name);
+      }
+    };
+    visit_rows(set.value);
+    set.visit_more_rows(visit_rows);
+  };
+  const uint64_t last_part = set.more_rows.empty() ? 0 : 3;
+  std::vector<uint64_t> hashes;
+  bool twice = false;
+  for (uint64_t part = 0; part <= last_part && !twice; ++part, hashes.clear()) {
+    for_each_member([&](uint64_t hash, std::string_view) {
+      if ((hash & last_part) == part) hashes.push_back(hash);
+    });
+    std::ranges::sort(hashes);
+    if (std::ranges::adjacent_find(hashes) == hashes.end()) continue;
+    std::set<std::string> suspects;
+    for_each_member([&](uint64_t hash, std::string_view name) {
+      const auto [first, end] = std::equal_range(hashes.begin(), hashes.end(), hash);
+      if (!twice && end - first > 1) twice = !suspects.emplace(name).second;
+    });
+  }
+  return twice;
+}
+
 // Release 451f3b7 could store a member twice. The digest covers both rows, but loading keeps
 // only one, and then refuses the snapshot. Loading cannot repair it: the rows do not tell which
 // score is the newer one, and a node that replays the log instead gets exactly that.
 absl::Status check_members_differ(const std::string& path, int database,
                                   const EncodedEntry& entry) {
   constexpr size_t kShownKeyBytes = 200;
-  if (entry.fields.type != ValueType::kSortedSet) return absl::OkStatus();
-  absl::flat_hash_set<std::string_view> members;
-  std::string_view rows = entry.value;
-  for (Row row; !rows.empty() && take_row(rows, RowTail::kScore, row);) {
-    if (members.insert(row.name).second) continue;
-    const std::string key(entry.fields.key.substr(0, kShownKeyBytes));
-    return absl::DataLossError(base::concat(
-        path, ": the sorted set \"", absl::CHexEscape(key), "\" in database ", database,
-        " has a member twice, so this snapshot cannot be loaded (docs/reference/versions.md)"));
-  }
-  return absl::OkStatus();
+  if (entry.fields.type != ValueType::kSortedSet || !has_member_twice(entry))
+    return absl::OkStatus();
+  const std::string key(entry.fields.key.substr(0, kShownKeyBytes));
+  return absl::DataLossError(base::concat(
+      path, ": the sorted set \"", absl::CHexEscape(key), "\" in database ", database,
+      " has a member twice, so this snapshot cannot be loaded (docs/reference/versions.md)"));
 }
 
 }  // namespace

@@ -153,6 +153,13 @@ Elements inline_elements(ValueType type, uint64_t seed, std::string_view rows) {
   return result;
 }
 
+RowsHash joined(ValueType type, RowsHash front, RowsHash back) {
+  const uint64_t rows = front.rows + back.rows;
+  if (type != ValueType::kList) return {front.hash + back.hash, rows};
+  return {list_hash::add(front.hash, list_hash::shift(back.hash, static_cast<int64_t>(front.rows))),
+          rows};
+}
+
 // --- Collection.
 
 Collection::Collection(ValueType type, uint64_t seed, Dropped dropped)
@@ -198,9 +205,17 @@ Collection::Reference Collection::create_checked(ValueType type, uint64_t seed,
   Reference collection(new Collection(type, seed, std::move(dropped)));
   Collection& result = *collection;
   result.set_outgrown(outgrown);
-  if (result.build(rows, outgrown)) return collection;
-  for_each_row(rows, row_tail(type), [&result](std::string_view row) { result.put(row, nullptr); });
+  if (!result.build(rows, outgrown)) result.add_rows(rows);
   return collection;
+}
+
+void Collection::add_rows(std::string_view rows) {
+  if (type_ != ValueType::kList) {
+    return for_each_row(rows, row_tail(type_), [this](std::string_view row) { put(row, nullptr); });
+  }
+  hash_ = joined(type_, {hash_, size()}, sum_of_run(rows, seed_)).hash;
+  row_bytes_ += rows.size();
+  CHECK(build_tree(rows, rows_));
 }
 
 bool Collection::build(std::string_view rows, bool outgrown) {

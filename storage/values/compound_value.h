@@ -18,6 +18,8 @@ class CompoundValue : public LargeValue {
  public:
   // Appends to `undo`, unless null, what takes the change back. REQUIRES: !shared(), is_change().
   virtual void change(std::string_view change, std::string* undo) = 0;
+  // Adds well-formed rows as a snapshot has them, after those that are there. REQUIRES: !shared().
+  virtual void add_rows(std::string_view rows) = 0;
 
   // REQUIRES: `steps` are what change() appended, and nothing has changed since.
   void undo(std::string_view steps) {

@@ -90,5 +90,7 @@ struct RowsHash {
   uint64_t rows = 0;
 };
 [[nodiscard]] RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows);
+// The same of two runs, one after the other.
+[[nodiscard]] RowsHash joined(ValueType type, RowsHash front, RowsHash back);
 
 }  // namespace kvorum::storage

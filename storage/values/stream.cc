@@ -56,14 +56,18 @@ Stream::~Stream() {
 Stream::Reference Stream::create(uint64_t seed, std::string_view rows,
                                  std::shared_ptr<DroppedTrees> dropped) {
   Reference stream(new Stream(seed, std::move(dropped)));
+  stream->add_rows(rows);
+  return stream;
+}
+
+void Stream::add_rows(std::string_view rows) {
   Row row;
   for (base::LongLoop loop; !rows.empty(); loop.step()) {
     const auto size =
         static_cast<size_t>(load_row(rows.data(), RowTail::kValue, row) - rows.data());
-    stream->put(row, rows.substr(0, size), nullptr);
+    put(row, rows.substr(0, size), nullptr);
     rows.remove_prefix(size);
   }
-  return stream;
 }
 
 LargeValue::Reference Stream::clone() const { return LargeValue::Reference(new Stream(*this)); }

@@ -87,6 +87,7 @@ class Stream final : public CompoundValue {
                                                           StreamId id) const;
 
   void change(std::string_view change, std::string* undo) override;
+  void add_rows(std::string_view rows) override;
 
  private:
   Stream(uint64_t seed, std::shared_ptr<DroppedTrees> dropped);

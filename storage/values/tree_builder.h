@@ -10,7 +10,7 @@ namespace kvorum::storage {
 
 // Returns false and leaves the tree empty if the rows must be inserted one by one: for Order::kHash
 // if names may repeat, hashes cluster or there are too many rows; for Order::kScore if the rows are
-// not sorted. REQUIRES: the tree is empty, and its order is not kName.
+// not sorted. REQUIRES: the order is not kName. The tree is empty, unless its order is kPlace.
 [[nodiscard]] bool build_tree(std::string_view rows, Tree& tree);
 
 }  // namespace kvorum::storage

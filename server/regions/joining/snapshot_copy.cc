@@ -50,7 +50,7 @@ absl::Status SnapshotCopy::step(std::vector<std::string>& parts) {
 
 absl::Status SnapshotCopy::survey_some() {
   for (size_t bytes = 0; bytes < kPartsReadInStep * part_bytes_; bytes += block_.payload.size()) {
-    const absl::StatusOr<bool> more = surveyed_->read_block(block_);
+    const absl::StatusOr<bool> more = surveyed_->read_block(block_, SIZE_MAX);
     if (!more.ok()) return more.status();
     if (!*more) return end_survey();
     if (block_.kind != SnapshotBlockKind::kEntries || block_.database < kSystemDatabase) continue;
@@ -107,7 +107,7 @@ absl::Status SnapshotCopy::copy_some(std::vector<std::string>& parts) {
       if (const auto database = target_of(entry)) entry_.emplace(*database, entry, part_bytes_);
     } else {
       if (bytes >= kPartsReadInStep * part_bytes_) break;
-      const absl::StatusOr<bool> more = copied_->read_block(block_);
+      const absl::StatusOr<bool> more = copied_->read_block(block_, SIZE_MAX);
       if (!more.ok()) return more.status();
       if (!*more) {
         if (!part_.empty()) parts.push_back(std::exchange(part_, {}));

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "storage/values/collection.h"
+#include "storage/values/stream_change.h"
 #include "tests/support/collection_model.h"
 
 namespace kvorum::storage {
@@ -157,6 +159,19 @@ std::vector<OwnedEffect> RandomEffects::next_record(const ModelContents& content
     apply_to_model(record.back().view(), Stamp{}, later);
   }
   return record;
+}
+
+std::string change_that_adds(ValueType type, uint64_t number) {
+  const std::string name = std::to_string(number) + std::string(number % 80, 'n');
+  std::string change;
+  if (type == ValueType::kStream) {
+    const std::string_view words[] = {"field", name};
+    append_put_step(NewStreamEntry{{number, 0}, words}, change);
+    return change;
+  }
+  type == ValueType::kList ? begin_exchange(number, 0, change) : begin_put(change);
+  append_row({.name = name, .expiry_ms = type == ValueType::kHash ? 5 : 0}, row_tail(type), change);
+  return change;
 }
 
 }  // namespace kvorum::storage

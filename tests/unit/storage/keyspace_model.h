@@ -46,6 +46,9 @@ class RandomEffects {
   std::mt19937_64 random_;
 };
 
+// Adds the element with this number. Some names are long, and the fields of a hash expire.
+std::string change_that_adds(ValueType type, uint64_t number);
+
 inline Stamp stamp_at(uint64_t hlc, uint16_t origin = 1) { return {Hlc{hlc}, NodeId{origin}}; }
 
 }  // namespace kvorum::storage

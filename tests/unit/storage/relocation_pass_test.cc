@@ -6,8 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "storage/values/collection.h"
-#include "storage/values/stream_change.h"
 #include "tests/unit/storage/keyspace_model.h"
 
 namespace kvorum::storage {
@@ -39,20 +37,6 @@ TEST(RelocationPassTest, RecordsAreAppliedAndUndoneWhileEverythingMoves) {
     expect_consistent(keyspace);
     EXPECT_GT(relocation.moved_keys, 1000u);
   }
-}
-
-// Adds the element with this number. Some names are long, and the fields of a hash expire.
-std::string change_that_adds(ValueType type, uint64_t number) {
-  const std::string name = std::to_string(number) + std::string(number % 80, 'n');
-  std::string change;
-  if (type == ValueType::kStream) {
-    const std::string_view words[] = {"field", name};
-    append_put_step(NewStreamEntry{{number, 0}, words}, change);
-    return change;
-  }
-  type == ValueType::kList ? begin_exchange(number, 0, change) : begin_put(change);
-  append_row({.name = name, .expiry_ms = type == ValueType::kHash ? 5 : 0}, row_tail(type), change);
-  return change;
 }
 
 TEST(RelocationPassTest, APassReachesAllMemoryOfEachTypeInSmallSteps) {
