@@ -12,6 +12,7 @@
 #include "server/engine/host/host.h"
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/options/memory_limit.h"
 #include "server/engine/options/tls_options.h"
 #include "server/engine/options/without_meaning.h"
 
@@ -271,7 +272,11 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
   std::string error = find_options(options, arguments, scope, found, changes.without_meaning);
   if (!error.empty()) return {.error = std::move(error)};
   for (const NamedOption& named : found) {
-    const absl::Status status = add_change(named, scope, changes);
+    absl::Status status = add_change(named, scope, changes);
+    if (status.ok() && named.option->name == "maxmemory") {
+      status = check_maxmemory(options.values(),
+                               static_cast<uint64_t>(parse_bytes(named.value).value_or(0)));
+    }
     if (!status.ok())
       return {.error = config_set_failure(named.name, base::view(status.message()))};
   }

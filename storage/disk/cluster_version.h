@@ -35,6 +35,7 @@
 // |    | the log says that a cluster has left its region |
 // |    | a region's leader logs which keys it doubts |
 // |    | shards: their map and links |
+// | 15 | nodes tell each other their memory; the log has the default of maxmemory |
 #pragma once
 
 #include <cstdint>
@@ -112,6 +113,8 @@ inline constexpr uint32_t kMembershipOptionsVersion = 13;
 inline constexpr uint32_t kTermEndsVersion = 13;
 // Since when a cluster can be a shard.
 inline constexpr uint32_t kShardsVersion = 14;
+// Since when no node holds the data twice, so that memory-limit can give it more than half.
+inline constexpr uint32_t kMemoryShareVersion = 15;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

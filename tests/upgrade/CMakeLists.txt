@@ -28,7 +28,7 @@ endfunction()
 # history, and cannot show that a format has changed without a new version.
 add_executable(kvorum_server_before $<TARGET_OBJECTS:kvorum-server>
                                     ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
-target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-9)
+target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-10)
 target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
 upgrade_from(stand_in ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_before)
 

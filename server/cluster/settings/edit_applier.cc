@@ -26,11 +26,6 @@ std::optional<std::string_view> setting_in(const SettingValues& settings, std::s
   return found == settings.end() ? std::nullopt : std::optional<std::string_view>(found->second);
 }
 
-bool may_write_settings(Node& node) {
-  return node.tasks().may_write({}) && !node.log().record_open() &&
-         !node.cluster_status().membership_busy;
-}
-
 bool is_member(Node& node) { return node.cluster_interface().storage().has_peers(); }
 
 // Older builds keep this key like any other, so it can be written from kSharedOptionsVersion on.
@@ -111,6 +106,11 @@ absl::Status change_options(Node& node, const ClusterView& cluster,
 }
 
 }  // namespace
+
+bool may_write_settings(Node& node) {
+  return node.tasks().may_write({}) && !node.log().record_open() &&
+         !node.cluster_status().membership_busy;
+}
 
 std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
                                         const ProposeMembership& propose, storage::NodeId from,

@@ -25,4 +25,7 @@ using ProposeMembership = std::function<void(const replication::Membership&)>;
 // See EditHistory::note_files. False: nothing can be written now.
 [[nodiscard]] bool note_files_in_history(Node& node, const FilesOfNodes& files);
 
+// Whether this node leads, and may make a record of settings now.
+[[nodiscard]] bool may_write_settings(Node& node);
+
 }  // namespace kvorum::server

@@ -11,6 +11,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/options/memory_limit.h"
 #include "server/engine/shared_options.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
@@ -33,9 +34,7 @@ FileEdits::FileEdits(Node& node, const ClusterView& cluster, uint64_t start,
       cluster_(cluster),
       propose_(std::move(propose)),
       peer_files_(cluster, start),
-      fitting_maxmemory_(*base::parse_integer<uint64_t>(
-          node.options().own_default(*OptionTable::find("maxmemory")))),
-      default_maxmemory_(fitting_maxmemory_) {
+      memory_(node, cluster, peer_files_) {
   settings_[kOptionSettings] = settings_in(node.options());
 }
 
@@ -122,17 +121,10 @@ void FileEdits::use_own_value(SettingKind kind, const std::string& name, bool he
                                                    : line->second.value);
 }
 
-// Every node holds all data, so the default of maxmemory is the smallest that any member's
-// memory-limit gives. A limit that is raised node by node counts when all have it.
-void FileEdits::follow_smallest_limit() {
-  const uint64_t bytes = peer_files_.least_fitting_maxmemory();
-  if (bytes == 0 || std::exchange(default_maxmemory_, bytes) == bytes) return;
+void FileEdits::follow_memory_limits() {
+  if (!memory_.tick()) return;
   const std::string name = "maxmemory";
-  node_.options().set_own_default(*OptionTable::find(name), std::to_string(bytes));
   use_own_value(kOptionSettings, name, std::ranges::count(held_[kOptionSettings], name) != 0);
-  node_.host().log(
-      LogLevel::kInfo,
-      base::concat("by the members' smallest memory-limit, the default of maxmemory is ", bytes));
 }
 
 // Sorts the edits into those that are due and those that are held.
@@ -182,7 +174,7 @@ void FileEdits::tick() {
     history_outdated_ = true;
     review_us_ = 0;
   }
-  if (fitting_maxmemory_ != 0) follow_smallest_limit();
+  follow_memory_limits();
   // Only then does this node know which users and options are in force.
   const bool caught_up = cluster_.leader() != storage::kNobody &&
                          node_.log().applied().term == cluster_.term() &&
@@ -271,7 +263,7 @@ void FileEdits::tell_own_files() {
                  fields_of(on_disk_[kOptionSettings], &FileSetting::digest)},
                 digests_without(settings_[kOptionSettings], held_[kOptionSettings]),
                 !node_.options().values().requirepass.empty(),
-                fitting_maxmemory_};
+                usable_memory(node_.options().values())};
   peer_files_.set_own(std::move(own));
 }
 

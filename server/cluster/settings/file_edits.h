@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/cluster/settings/cluster_memory.h"
 #include "server/cluster/settings/edit_applier.h"
 #include "server/cluster/settings/file_settings.h"
 #include "server/cluster/settings/peer_files.h"
@@ -32,6 +33,7 @@ class FileEdits {
   void start();
   void tick();
   PeerFiles& peer_files() { return peer_files_; }
+  const ClusterMemory& memory() const { return memory_; }
   // Messages are only stored here, so that their effects happen outside a command.
   void receive(storage::NodeId from, const peer::Edits& edits) {
     received_[{from, edits.of_users}] = edits;
@@ -59,7 +61,7 @@ class FileEdits {
   const ByKind<FileSettings>& read_files_again();
   void take_edits_of(const FilesOfNodes& started);
   void use_own_value(SettingKind kind, const std::string& name, bool held);
-  void follow_smallest_limit();
+  void follow_memory_limits();
   void review(SettingKind kind);
   FileSettings settings_without(SettingKind kind, const Names& edits) const;
   void begin_report(SettingKind kind, FileSettings settings, bool only_note);
@@ -86,8 +88,7 @@ class FileEdits {
   int64_t started_us_ = 0, review_us_ = 0;  // monotonic, like the times below
 
   PeerFiles peer_files_;
-  const uint64_t fitting_maxmemory_;  // see NodeFiles
-  uint64_t default_maxmemory_;
+  ClusterMemory memory_;
   std::map<std::pair<storage::NodeId, bool>, peer::Edits> received_;
   std::optional<storage::Stamp> history_stamp_;
   bool history_outdated_ = true;  // it may lack what peer_files_ says

@@ -38,8 +38,7 @@ struct NodeFiles {
   ByKind<SettingValues> on_disk;  // when it last read its files
   SettingValues own_options;      // that it runs with
   bool has_requirepass = false;
-  // What its memory-limit gives. 0: it has no such limit.
-  uint64_t fitting_maxmemory = 0;
+  uint64_t usable_memory = 0;  // see usable_memory()
   bool operator==(const NodeFiles&) const = default;
 };
 using FilesOfNodes = std::map<storage::NodeId, const NodeFiles*>;

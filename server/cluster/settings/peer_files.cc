@@ -1,5 +1,8 @@
 #include "server/cluster/settings/peer_files.h"
 
+#include "server/engine/options/memory_limit.h"
+#include "storage/disk/cluster_version.h"
+
 namespace kvorum::server {
 
 void PeerFiles::set_own(NodeFiles own) {
@@ -16,10 +19,12 @@ void PeerFiles::tell_peers() {
     if (link == nullptr) return true;  // link_ready() follows, unless its build is too old
     if (link->full()) return false;
     const NodeFiles& own = files_[cluster_.identity().node];
+    const bool knows_usable = cluster_.link_since(peer, storage::kMemoryShareVersion) != nullptr;
     link->send_bulk(peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
                                 pack_settings(own.on_disk[kOptionSettings]),
                                 pack_settings(own.own_options), own.has_requirepass,
-                                own.fitting_maxmemory});
+                                fitting_maxmemory(own.usable_memory, peer::Files::kSince),
+                                knows_usable ? own.usable_memory : 0});
     return true;
   });
 }
@@ -31,19 +36,15 @@ void PeerFiles::receive(storage::NodeId from, const peer::Files& files) {
   files_[from] = {{*std::move(users), *std::move(options)},
                   *std::move(own),
                   files.has_requirepass,
-                  files.fitting_maxmemory};
+                  files.usable_memory != 0 ? files.usable_memory
+                                           : usable_memory_behind(files.fitting_maxmemory)};
   if (std::exchange(starts_[from], files.start) != files.start) started_[from] = &files_[from];
   changed_ = true;
 }
 
-uint64_t PeerFiles::least_fitting_maxmemory() const {
-  uint64_t least = 0;
-  for (const auto& [id, files] : files_) {
-    const bool counts = id == cluster_.identity().node || cluster_.membership().find(id) != nullptr;
-    if (!counts || files.fitting_maxmemory == 0) continue;
-    if (least == 0 || files.fitting_maxmemory < least) least = files.fitting_maxmemory;
-  }
-  return least;
+const NodeFiles* PeerFiles::last_of(storage::NodeId node) const {
+  const auto found = files_.find(node);
+  return found == files_.end() ? nullptr : &found->second;
 }
 
 FilesOfNodes PeerFiles::linked() const {

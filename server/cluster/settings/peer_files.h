@@ -26,8 +26,8 @@ class PeerFiles {
 
   // This node and its linked peers. The files of a node that is down may have changed.
   [[nodiscard]] FilesOfNodes linked() const;
-  // Of all members that have told one, also if they are down now; 0 if none has.
-  [[nodiscard]] uint64_t least_fitting_maxmemory() const;
+  // What the node has told last, also if it is down now; null if it has not.
+  [[nodiscard]] const NodeFiles* last_of(storage::NodeId node) const;
   // The peers that have started since the last call.
   [[nodiscard]] FilesOfNodes take_started() { return std::exchange(started_, {}); }
   // Whether any files have been told since the last call.

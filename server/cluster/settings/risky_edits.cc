@@ -8,6 +8,7 @@
 #include "server/engine/access/password.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
+#include "server/engine/options/memory_limit.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/shared_options.h"
 #include "storage/disk/cluster_version.h"
@@ -104,12 +105,13 @@ bool stops_service(Node& node, const ClusterView& cluster, const Option& option,
 }
 
 // While memory-limit is raised node by node, a maxmemory for the new limit would kill the others.
-bool outgrows_other_nodes(const ClusterView& cluster, const FilesOfNodes& files,
-                          const std::string& maxmemory) {
+bool outgrows_a_node(const Options& options, const ClusterView& cluster, const FilesOfNodes& files,
+                     const std::string& maxmemory) {
   const uint64_t wanted = base::parse_integer<uint64_t>(maxmemory).value_or(0);
-  const uint64_t own = files.at(cluster.identity().node)->fitting_maxmemory;
+  if (!check_maxmemory(options, wanted).ok()) return true;
+  const uint64_t own = fitting_maxmemory(usable_memory(options), cluster.version());
   return std::ranges::any_of(files, [&](const auto& each) {
-    const uint64_t fitting = each.second->fitting_maxmemory;
+    const uint64_t fitting = fitting_maxmemory(each.second->usable_memory, cluster.version());
     return fitting != 0 && fitting < own && (wanted == 0 || fitting < wanted);
   });
 }
@@ -130,7 +132,8 @@ Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& 
                          node.options().get(option) == line->second.value;
   if (confirmed) return Risk::kNone;
   const std::string& value = line->second.value;
-  if (name == "maxmemory" && outgrows_other_nodes(cluster, files, value)) return Risk::kMustWait;
+  if (name == "maxmemory" && outgrows_a_node(node.options().values(), cluster, files, value))
+    return Risk::kMustWait;
   return stops_service(node, cluster, option, value) ? Risk::kNeedsMajority : Risk::kNone;
 }
 

@@ -145,6 +145,7 @@ Message decode_files(FieldReader& fields, const storage::Incarnation&) {
   files.own_options = fields.bytes("own options");
   files.has_requirepass = fields.flag("has requirepass");
   files.fitting_maxmemory = fields.number<uint64_t>("fitting maxmemory");
+  if (fields.left() > 0) files.usable_memory = fields.number<uint64_t>("usable memory");
   return files;
 }
 

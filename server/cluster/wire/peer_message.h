@@ -116,6 +116,7 @@ struct Files {
   std::string users, options, own_options;  // see pack_settings
   bool has_requirepass = false;
   uint64_t fitting_maxmemory = 0;
+  uint64_t usable_memory = 0;  // since kMemoryShareVersion; not sent if 0
 };
 
 // A node's files have changed since it last read them (file_edits.h).

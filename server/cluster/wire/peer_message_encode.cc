@@ -181,8 +181,11 @@ struct Encode {
                          state.claim_unknown, state.waives_doubt);
   }
   std::string operator()(const Files& files) const {
-    return encode_fields(kFiles, files.start, files.users, files.options, files.own_options,
-                         files.has_requirepass, files.fitting_maxmemory);
+    const auto with = [&](auto... more) {
+      return encode_fields(kFiles, files.start, files.users, files.options, files.own_options,
+                           files.has_requirepass, files.fitting_maxmemory, more...);
+    };
+    return files.usable_memory == 0 ? with() : with(files.usable_memory);
   }
   std::string operator()(const Edits& edits) const {
     return encode_fields(kEdits, edits.of_users, edits.serial, edits.digests_before, edits.values,

@@ -9,6 +9,7 @@
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/option_row.h"
 #include "storage/archive/location.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 namespace {
@@ -20,6 +21,9 @@ constexpr int64_t kProcessBytes = 32 * kMiB;
 // Both are largest while they list a week of objects.
 constexpr int64_t kArchiveBytes = 64 * kMiB, kRcloneBytes = 160 * kMiB;
 constexpr int64_t kLeastSharedBytes = 64 * kMiB;
+// Of the usable memory.
+constexpr int64_t kFitsTwicePerMille = 400, kMostDataPerMille = 760;
+constexpr int64_t kTightPerMille = 800, kFullPerMille = 900;  // see HeapMarks
 
 struct MemoryShare {
   std::string_view option;
@@ -27,10 +31,8 @@ struct MemoryShare {
   int64_t unit_bytes = 1;  // what one unit of the option takes
 };
 
+// Upper limits, not reservations: they are seldom reached together.
 constexpr MemoryShare kMemoryShares[] = {
-    // The data can be there twice: a snapshot keeps what writes replace until the disk has it, and
-    // a follower that receives a snapshot keeps its old data until the end.
-    {"maxmemory", 400},
     {"maxmemory-clients", 120},
     // Counted once, but held in the disk's queue and for the followers too.
     {"max-uncommitted-bytes", 20},
@@ -52,44 +54,86 @@ int64_t fixed_memory_bytes(const Options& options) {
   return kProcessBytes + kArchiveBytes + (remote ? kRcloneBytes : 0);
 }
 
-absl::Status bad_memory_limit(const OptionTable& options, std::string_view why) {
-  return absl::InvalidArgumentError(base::concat(
-      options.origin(*OptionTable::find("memory-limit")), ": memory-limit ",
-      bytes_text(static_cast<int64_t>(options.values().memory_limit)), " is too small: ", why));
+std::string too_small(const Options& options, std::string_view why) {
+  return base::concat("memory-limit ", bytes_text(static_cast<int64_t>(options.memory_limit)),
+                      " is too small: ", why);
+}
+
+int64_t share_of(int64_t bytes, int64_t per_mille) {
+  return bytes / 1000 * per_mille / kMiB * kMiB;
+}
+
+void set_memory_default(OptionTable& options, const Option& option, const std::string& text) {
+  if (!options.has_origin(option)) CHECK(options.set(option, text).ok()) << option.name;
+  // Set as a default, because an edited value would apply to all nodes at once.
+  options.set_own_default(option, text);
 }
 
 }  // namespace
 
 absl::Status apply_memory_limit(OptionTable& options) {
-  const auto limit = static_cast<int64_t>(options.values().memory_limit);
-  if (limit == 0) return absl::OkStatus();
-  const int64_t fixed = fixed_memory_bytes(options.values());
-  if (limit < fixed + kLeastSharedBytes) {
-    return bad_memory_limit(options, base::concat("a node with these options needs at least ",
-                                                  bytes_text(fixed + kLeastSharedBytes)));
+  const Options& values = options.values();
+  if (values.memory_limit == 0) return absl::OkStatus();
+  const int64_t least = fixed_memory_bytes(values) + kLeastSharedBytes;
+  const absl::Status status =
+      static_cast<int64_t>(values.memory_limit) >= least
+          ? check_maxmemory(values, values.maxmemory)
+          : absl::InvalidArgumentError(
+                too_small(values, "a node with these options needs at least " + bytes_text(least)));
+  if (!status.ok()) {
+    return absl::InvalidArgumentError(
+        base::concat(options.origin(*OptionTable::find("memory-limit")), ": ", status.message()));
   }
-  if (static_cast<int64_t>(options.values().maxmemory) > limit - fixed) {
-    return bad_memory_limit(
-        options, base::concat("a node needs ", bytes_text(fixed), " beside its maxmemory"));
-  }
+  const uint64_t usable = usable_memory(values);
+  set_memory_default(options, *OptionTable::find("maxmemory"),
+                     std::to_string(fitting_maxmemory(usable, storage::newest_version())));
   for (const MemoryShare& share : kMemoryShares) {
     const Option& option = *OptionTable::find(share.option);
-    const int64_t mebibytes = (limit - fixed) / 1000 * share.per_mille / kMiB;
-    const int64_t value = std::max(mebibytes, int64_t{1}) * kMiB / share.unit_bytes;
+    const int64_t value =
+        std::max(share_of(static_cast<int64_t>(usable), share.per_mille), kMiB) / share.unit_bytes;
     // A large container is no reason for larger buffers. 0 means no limit.
     const int64_t usual = *base::parse_integer<int64_t>(OptionTable::default_value(option));
-    if (usual != 0 && usual <= value) continue;
-    const std::string text = std::to_string(value);
-    if (!options.has_origin(option)) CHECK(options.set(option, text).ok()) << option.name;
-    // Set as a default, because an edited value would apply to all nodes at once.
-    options.set_own_default(option, text);
+    if (usual == 0 || usual > value) set_memory_default(options, option, std::to_string(value));
   }
   return absl::OkStatus();
 }
 
+uint64_t usable_memory(const Options& options) {
+  if (options.memory_limit == 0) return 0;
+  return options.memory_limit - static_cast<uint64_t>(fixed_memory_bytes(options));
+}
+
+uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version) {
+  // Clients and disks are no slower at a small node, so it needs a larger part for what they pile
+  // up.
+  constexpr int64_t kLeastSlackBytes = 160 * kMiB;
+  const auto usable = static_cast<int64_t>(std::min<uint64_t>(usable_bytes, INT64_MAX));
+  const int64_t fits_twice = share_of(usable, kFitsTwicePerMille);
+  if (version < storage::kMemoryShareVersion) return static_cast<uint64_t>(fits_twice);
+  return static_cast<uint64_t>(std::clamp(share_of(usable, kTightPerMille) - kLeastSlackBytes,
+                                          fits_twice, share_of(usable, kMostDataPerMille)));
+}
+
+uint64_t usable_memory_behind(uint64_t fitting_bytes) {
+  return (fitting_bytes + kFitsTwicePerMille - 1) / kFitsTwicePerMille * 1000;
+}
+
+absl::Status check_maxmemory(const Options& options, uint64_t maxmemory) {
+  if (options.memory_limit != 0 && maxmemory > usable_memory(options)) {
+    return absl::InvalidArgumentError(
+        too_small(options, base::concat("a node needs ", bytes_text(fixed_memory_bytes(options)),
+                                        " beside its maxmemory")));
+  }
+  const MemberMemory& smallest = options.smallest_member;
+  if (smallest.usable_bytes == 0 || maxmemory <= smallest.usable_bytes) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      base::concat("the memory-limit of node ", smallest.node.value(), " allows at most ",
+                   bytes_text(static_cast<int64_t>(smallest.usable_bytes))));
+}
+
 HeapMarks heap_marks(const Options& options) {
-  const uint64_t shared = options.memory_limit - static_cast<uint64_t>(fixed_memory_bytes(options));
-  return {.tight_bytes = shared / 100 * 80, .full_bytes = shared / 100 * 90};
+  const uint64_t usable = usable_memory(options);
+  return {usable / 1000 * kTightPerMille, usable / 1000 * kFullPerMille};
 }
 
 // What is freed in this time is a small part of the limit, even at 500 MB/s.

@@ -13,6 +13,17 @@ namespace kvorum::server {
 // limit is too small for a node, or for the given maxmemory.
 [[nodiscard]] absl::Status apply_memory_limit(OptionTable& options);
 
+// memory-limit without the fixed part: what the data and the buffers share. 0: there is no limit.
+[[nodiscard]] uint64_t usable_memory(const Options& options);
+// The default of maxmemory for so much usable memory, in a cluster of this format version.
+[[nodiscard]] uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version);
+// Builds before kMemoryShareVersion tell only that default. The least usable memory that gives it.
+[[nodiscard]] uint64_t usable_memory_behind(uint64_t fitting_bytes);
+
+// Whether this node, and every member that it knows, could start with this maxmemory. The start,
+// CONFIG SET and edits of files all go by this.
+[[nodiscard]] absl::Status check_maxmemory(const Options& options, uint64_t maxmemory);
+
 // Sizes of the heap's pages in use. REQUIRES: there is a memory-limit.
 struct HeapMarks {
   uint64_t tight_bytes;  // above it, work that frees memory comes before clients

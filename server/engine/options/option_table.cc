@@ -13,6 +13,7 @@
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/edit_distance.h"
 #include "server/engine/options/keyspace_events.h"
+#include "server/engine/options/memory_limit.h"
 #include "server/engine/options/option_row.h"
 #include "server/engine/options/options.h"
 #include "server/engine/options/version.h"
@@ -259,6 +260,10 @@ void OptionTable::set_origin(const Option& option, std::vector<std::string> orig
 bool OptionTable::has_origin(const Option& option) const { return origins_.contains(option.name); }
 
 bool OptionTable::belongs_in_file(const Option& option) const {
+  // The cluster's value may be too large for this node, which would not start with it.
+  if (option.name == "maxmemory" && values_.memory_limit != 0 &&
+      values_.maxmemory > usable_memory(values_))
+    return false;
   const auto has_value = [&](const auto& values) {
     const auto found = values.find(option.name);
     return found != values.end() && found->second == get(option);

@@ -29,6 +29,11 @@ struct UserLine {
   std::string origin;              // "redis.conf:12"
 };
 
+struct MemberMemory {
+  storage::NodeId node{0};
+  uint64_t usable_bytes = 0;  // see usable_memory()
+};
+
 // The values in force, by the names of the options: `write-timeout-ms` → write_timeout_ms.
 struct Options {
   // [node]
@@ -215,6 +220,7 @@ struct Options {
   CommandNames command_names;        // not shown by CONFIG GET: a new name may be a secret
   bool data_dir_is_shared = false;   // given as Redis's `dir`, which may hold anybody's files
   int64_t default_io_threads = 1;    // what suits this machine
+  MemberMemory smallest_member;      // of those that have told a memory-limit
 
   int64_t io_threads_in_force() const { return io_threads != 0 ? io_threads : default_io_threads; }
 };
@@ -273,6 +279,7 @@ class OptionTable {
   void add_user_line(UserLine line) { values_.user_lines.push_back(std::move(line)); }
   void set_data_dir_shared(bool shared) { values_.data_dir_is_shared = shared; }
   void set_default_io_threads(int64_t threads) { values_.default_io_threads = threads; }
+  void set_smallest_member(MemberMemory member) { values_.smallest_member = member; }
 
   // Gives this node another default, as memory-limit does. The value in force does not change.
   void set_own_default(const Option& option, std::string text);

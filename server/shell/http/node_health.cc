@@ -74,6 +74,9 @@ std::string_view why_state_is_not_ready(Node& node) {
   if (!cluster.leads() && cluster.ready_link(cluster.leader()) == nullptr) return "no leader";
   if (cluster.snapshots().receiving()) return "receiving a snapshot";
   if (cluster.keyspace_differs()) return "its keyspace differs from the majority's";
+  if (cluster_of(node).file_edits().memory().too_small() && !cluster.leads_alone()) {
+    return "its memory-limit is too small for the data";
+  }
   if (cluster.leads()) return cluster.replica().settled() ? "" : "taking over as leader";
   if (!has_caught_up(node) || cluster.replica().doubtful()) return "catching up with the leader";
   if (waits_for_vote(cluster)) return "not yet a voter";

@@ -172,6 +172,7 @@ std::vector<Golden> other_messages() {
       {Leaderless{{{0xab}, true, {Term{7}, Lsn{41}}, {Term{7}, Lsn{43}}, false, true}},
        "REPLCONF LEADERLESS ab000000000000000000000000000000 1 7 41 7 43 0 1"},
       {Files{5, "users", "options", "own", true, 64}, "REPLCONF FILES 5 users options own 1 64"},
+      {Files{5, "u", "o", "own", true, 64, 160}, "REPLCONF FILES 5 u o own 1 64 160"},
       {Edits{true, 9, "old", "new"}, "REPLCONF EDITS 1 9 old new 0"},
       {Edited{9, {Term{7}, Lsn{43}}, "done"}, "REPLCONF EDITED 9 7 43 done"},
       {SnapshotWanted{Lsn{41}}, "REPLCONF SNAPSHOT-WANTED 41"},

@@ -81,10 +81,22 @@ TEST_F(MemoryLimit, BuffersShrinkWithASmallLimitAndNeverGrow) {
   EXPECT_EQ(options.values().max_uncommitted_bytes, 4u << 20);
   EXPECT_EQ(allocator_delay_ms(options.values()), 64);
   ASSERT_EQ(start({"--memory-limit", "64gb"}), "");
-  EXPECT_EQ(options.values().maxmemory >> 30, 25u);
+  EXPECT_EQ(options.values().maxmemory >> 30, 48u);
   EXPECT_EQ(options.values().backlog_size, Options().backlog_size);
   EXPECT_EQ(options.values().max_uncommitted_bytes, Options().max_uncommitted_bytes);
   EXPECT_EQ(allocator_delay_ms(options.values()), std::nullopt);
+}
+
+TEST_F(MemoryLimit, DataGetsThreeQuartersOfALargeNode) {
+  const auto percent = [&] {
+    return 100 * options.values().maxmemory / options.values().memory_limit;
+  };
+  ASSERT_EQ(start({"--memory-limit", "1gb"}), "");
+  EXPECT_EQ(percent(), 61u);
+  ASSERT_EQ(start({"--memory-limit", "4gb"}), "");
+  EXPECT_EQ(percent(), 75u);
+  ASSERT_EQ(start({"--memory-limit", "4gb", "--archive", "s3:bucket"}), "");
+  EXPECT_EQ(percent(), 71u);
 }
 
 TEST_F(MemoryLimit, GivenValuesStayAlsoIfTheyAreTheDefault) {

@@ -1,0 +1,51 @@
+// The default of maxmemory, from the memory-limits of all members. Every node holds all data, so
+// it rises only when all can bear that. It falls only when a majority of the voters asks for it, so
+// one node's mistake costs no keys. The leader keeps it in the log. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "server/cluster/settings/peer_files.h"
+#include "server/cluster/view/cluster_view.h"
+
+namespace kvorum::server {
+
+class Node;
+
+inline constexpr uint64_t kUnlimitedMemory = UINT64_MAX;
+
+struct MemberFit {
+  bool voter = true;
+  std::optional<uint64_t> bytes;  // what its limit gives, or kUnlimitedMemory; nullopt: not told
+};
+// The rule. `present`: the default so far, or kUnlimitedMemory if there is none; then the smallest
+// limit decides, if the data fits it.
+[[nodiscard]] uint64_t agreed_maxmemory(std::span<const MemberFit> members, uint64_t present,
+                                        uint64_t data_bytes);
+
+class ClusterMemory {
+ public:
+  ClusterMemory(Node& node, const ClusterView& cluster, const PeerFiles& files);
+
+  // True if this node's default of maxmemory has changed.
+  [[nodiscard]] bool tick();
+  // The cluster has more data than this node's memory-limit is good for.
+  [[nodiscard]] bool too_small() const;
+
+ private:
+  [[nodiscard]] uint64_t agree();
+  // How much data this node can bear, if maxmemory allows more than that.
+  [[nodiscard]] std::optional<uint64_t> exceeded_capacity() const;
+  void warn_if_exceeded();
+
+  Node& node_;
+  const ClusterView& cluster_;
+  const PeerFiles& files_;
+  const uint64_t usable_bytes_;  // of this node
+  uint64_t default_bytes_;       // 0: no limit
+  bool warned_ = false;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,55 @@
+// Which default of maxmemory follows from the members' limits.
+#include "server/cluster/settings/cluster_memory.h"
+
+#include <gtest/gtest.h>
+
+#include <vector>
+
+#include "server/engine/options/memory_limit.h"
+
+namespace kvorum::server {
+namespace {
+
+uint64_t agreed_by(const std::vector<std::optional<uint64_t>>& voters, uint64_t present,
+                   uint64_t data_bytes = 0) {
+  std::vector<MemberFit> members;
+  members.reserve(voters.size());
+  for (const auto& bytes : voters) members.push_back({true, bytes});
+  return agreed_maxmemory(members, present, data_bytes);
+}
+
+TEST(AgreedMaxmemory, RisesOnlyWhenAllCanBearIt) {
+  EXPECT_EQ(agreed_by({90, 90, 40}, 40), 40u);
+  EXPECT_EQ(agreed_by({90, 90, std::nullopt}, 40), 40u);
+  EXPECT_EQ(agreed_by({90, kUnlimitedMemory, 80}, 40), 80u);
+  EXPECT_EQ(agreed_maxmemory(std::vector<MemberFit>{{true, 90}, {false, 50}}, 40, 0), 50u);
+}
+
+TEST(AgreedMaxmemory, FallsOnlyWithAMajorityOfTheVoters) {
+  EXPECT_EQ(agreed_by({90, 90, 40}, 90), 90u);
+  EXPECT_EQ(agreed_by({90, 40}, 90), 90u);
+  EXPECT_EQ(agreed_by({std::nullopt, std::nullopt, 40}, 90), 90u);
+  EXPECT_EQ(agreed_by({90, 50, 40}, 90, 90), 50u);
+  EXPECT_EQ(agreed_by({40}, 90, 90), 40u);
+  EXPECT_EQ(agreed_maxmemory(std::vector<MemberFit>{{true, 90}, {false, 9}, {false, 9}}, 90, 0),
+            90u);
+}
+
+TEST(AgreedMaxmemory, BeginsWithTheSmallestLimitIfTheDataFitsIt) {
+  EXPECT_EQ(agreed_by({90, 90, 40}, kUnlimitedMemory, 30), 40u);
+  EXPECT_EQ(agreed_by({90, 90, 40}, kUnlimitedMemory, 60), 90u);
+  EXPECT_EQ(agreed_by({kUnlimitedMemory, kUnlimitedMemory, 40}, kUnlimitedMemory, 60),
+            kUnlimitedMemory);
+}
+
+TEST(AgreedMaxmemory, AnOlderBuildIsTakenAtItsWord) {
+  EXPECT_EQ(fitting_maxmemory(992 << 20, 14), 396u << 20);
+  for (uint64_t usable = 0; usable < uint64_t{1} << 40; usable = usable * 9 / 8 + (64 << 20)) {
+    const uint64_t told = fitting_maxmemory(usable, 14);
+    EXPECT_EQ(fitting_maxmemory(usable_memory_behind(told), 14), told);
+    EXPECT_LE(usable_memory_behind(told), usable);
+  }
+}
+
+}  // namespace
+}  // namespace kvorum::server
