@@ -19,6 +19,17 @@ namespace kvorum::storage {
 
 // --- Nodes.
 
+// With a leaf of its own, a long row would pay for a header, a place in the parent, and up to a
+// quarter more for the allocator's size classes.
+bool Tree::fit_in_leaf(size_t bytes, size_t rows) const {
+  constexpr size_t kLongRows = 8, kLongLeafBytes = 8192 - sizeof(Node);
+  return bytes <= kLeafBytes || rows == 1 || (rows <= kLongRows && bytes <= kLongLeafBytes);
+}
+
+inline bool Tree::needs_dividing(size_t bytes, size_t rows) const {
+  return keeps_one_leaf_ && root_->level == 0 ? bytes > kOneLeafBytes : !fit_in_leaf(bytes, rows);
+}
+
 TreeNode* Tree::allocate(size_t bytes, uint8_t level) {
   const size_t size = allocation_bytes(sizeof(Node) + bytes);
   CHECK(size <= UINT32_MAX);
@@ -149,7 +160,7 @@ void Tree::insert(Place place, std::string_view row) {
 }
 
 void Tree::append_leaf(std::string_view rows, size_t row_count) {
-  CHECK(row_count == 1 || rows.size() <= kLeafBytes);
+  CHECK(fit_in_leaf(rows.size(), row_count));
   Node* leaf = allocate(rows.size(), 0);
   base::copy_long(leaf->data(), rows);
   leaf->bytes = static_cast<uint32_t>(rows.size());
@@ -197,7 +208,7 @@ void Tree::erase(uint64_t rank, uint64_t rows, absl::FunctionRef<void(std::strin
 bool Tree::put_beside(Place& place, std::string_view bytes) {
   Node* large = place.leaf();
   if (large->bytes < kLeafBytes / 2) return false;
-  if (large->bytes + bytes.size() <= leaf_limit()) return false;
+  if (!needs_dividing(large->bytes + bytes.size(), 2)) return false;
   Row row;
   Row other;
   load_row(bytes.data(), tail_, row);
@@ -214,7 +225,7 @@ bool Tree::put_beside(Place& place, std::string_view bytes) {
   Child* children = parent.node->children();
   if (behind && parent.at + 1 < parent.node->count) {
     Node* next = children[parent.at + 1].node;
-    if (next->bytes + bytes.size() <= kLeafBytes) {
+    if (fit_in_leaf(next->bytes + bytes.size(), next->count + 1u)) {
       children[++parent.at].least = key;
       place.way_[place.levels_++] = {next, 0};
       place.descend();
@@ -278,7 +289,7 @@ void Tree::splice(Place& place, size_t removed, std::string_view row, int change
   const Node& leaf = *place.leaf();
   if (leaf.count == 0) {
     remove_node(place, level);
-  } else if (leaf.bytes > leaf_limit()) {
+  } else if (needs_dividing(leaf.bytes, leaf.count)) {
     divide(place, side);
   } else if (leaf.bytes < kLeafBytes / 4 && change <= 0) {
     join_neighbour(place, level);
@@ -379,7 +390,7 @@ void Tree::divide(Place& place, Side side) {
   if (!again) return;
   for (const uint64_t begin : {rank + lower_rows, rank}) {
     Place half = at_rank(begin);
-    if (half.leaf()->bytes > kLeafBytes) divide(half, Side::kInside);
+    if (!fit_in_leaf(half.leaf()->bytes, half.leaf()->count)) divide(half, Side::kInside);
   }
 }
 
@@ -416,7 +427,7 @@ TreeNode* Tree::cut_sorted(Place& place, Side side) {
   upper->count = static_cast<uint16_t>(leaf->count - lower_rows);
   leaf->bytes -= upper->bytes;
   leaf->count = lower_rows;
-  reserve(place, place.levels_ - 1, leaf->bytes);
+  reallocate(place, place.levels_ - 1, leaf->bytes);
   return upper;
 }
 
@@ -470,6 +481,8 @@ void Tree::add_child(Place& place, size_t level, const Child& child) {
   upper->count = static_cast<uint16_t>(node->count - cut);
   node->bytes -= upper->bytes;
   node->count = cut;
+  reallocate(place, level, node->bytes);
+  node = place.way_[level].node;
   if (level == 0) {
     raise_root(place);
     ++level;

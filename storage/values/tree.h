@@ -1,6 +1,7 @@
 // A counted B+ tree of packed rows, for collections that are too large for their entry. Rows lie
 // next to each other in leaves of about 1 KiB, and every node knows how many are below it, so a row
-// is found by its rank as quickly as by its name. A row that is larger has a leaf of its own.
+// is found by its rank as quickly as by its name. Long rows have larger leaves, and very long ones
+// one each.
 //
 // Nodes are reference-counted. A copy of a tree shares them all, and a change first clones those on
 // its way that somebody else holds: one path, however large the tree is.
@@ -24,6 +25,8 @@ struct Relocation;
 class Tree : public Elements {
  public:
   static constexpr size_t kLeafBytes = 1008;  // with its header a size class of the allocator
+  // Whether rows of this size in all belong into one leaf.
+  [[nodiscard]] bool fit_in_leaf(size_t bytes, size_t rows) const;
 
   Tree(Order order, RowTail tail, uint64_t seed) : Elements(order, tail, seed) {}
   Tree(const Tree& other);
@@ -80,9 +83,7 @@ class Tree : public Elements {
   void free_node(Node* node);
   uint64_t relocate_around(uint64_t rank, Relocation& relocation);
 
-  [[nodiscard]] size_t leaf_limit() const {
-    return keeps_one_leaf_ && root_->level == 0 ? kOneLeafBytes : kLeafBytes;
-  }
+  [[nodiscard]] bool needs_dividing(size_t bytes, size_t rows) const;
   bool put_beside(Place& place, std::string_view row);
   [[nodiscard]] static Side side_of(const Place& place);
   // Puts `row` in the place of `removed` bytes; the leaf then has `change` rows more.

@@ -1,8 +1,8 @@
 #include "storage/values/tree_builder.h"
 
-#include <array>
 #include <bit>
 #include <numeric>
+#include <string>
 #include <tuple>
 #include <vector>
 
@@ -15,8 +15,9 @@ namespace {
 
 // Sorting takes up to 40 bytes for each row, and this bounds that memory.
 constexpr size_t kMostRowsToSort = size_t{1} << 20;
-// A size class of the allocator. A fuller leaf takes longer to search, and is divided sooner.
-constexpr size_t kBuiltHashLeafBytes = 768 - sizeof(TreeNode);
+// What is left is a size class of the allocator. A fuller leaf takes longer to search, and is
+// divided sooner.
+constexpr size_t kFreeHashLeafBytes = 256;
 
 struct HashedRow {
   uint64_t hash;
@@ -66,19 +67,22 @@ std::vector<HashedRow> sorted_by_hash(const std::vector<HashedRow>& rows) {
 
 bool build_by_hash(std::string_view rows, Tree& tree) {
   const std::vector<HashedRow> sorted = sorted_by_hash(hash_names(rows, tree));
-  std::array<char, kBuiltHashLeafBytes> leaf;
+  std::string leaf;
   base::LongLoop loop;
   for (auto row = sorted.begin(); row != sorted.end();) {
-    const auto first = row;
-    size_t size = 0;
-    for (; row != sorted.end() && size + row->size <= leaf.size(); ++row) {
-      size += rows.copy(leaf.data() + size, row->size, row->offset);
+    const auto first = row++;
+    size_t size = first->size;
+    while (row != sorted.end() &&
+           tree.fit_in_leaf(size + row->size + kFreeHashLeafBytes, row - first + 1)) {
+      size += row++->size;
     }
-    if (row == first) {
-      tree.append_leaf(rows.substr(row->offset, row->size), 1);
-      ++row;
+    if (row == first + 1) {
+      tree.append_leaf(rows.substr(first->offset, size), 1);
     } else {
-      tree.append_leaf({leaf.data(), size}, row - first);
+      leaf.resize(size);
+      char* to = leaf.data();
+      for (auto each = first; each != row; ++each) to += rows.copy(to, each->size, each->offset);
+      tree.append_leaf(leaf, row - first);
     }
     loop.step(row - first + first->size / 1024);
   }
@@ -104,7 +108,7 @@ void build_in_order(std::string_view rows, Tree& tree) {
     size_t size = 0, count = 0;
     for (; size < rows.size(); ++count) {
       const size_t end = load_row(rows.data() + size, tree.tail(), row) - rows.data();
-      if (count > 0 && end > Tree::kLeafBytes) break;
+      if (!tree.fit_in_leaf(end, count + 1)) break;
       size = end;
     }
     tree.append_leaf(rows.substr(0, size), count);
