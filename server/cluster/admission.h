@@ -27,6 +27,7 @@ class Admission final : public ClusterStorage {
   std::optional<SnapshotLabel> snapshot_label(bool another_node) const override;
   void log_replaced(const storage::SnapshotInfo& info) override { cluster_.log_replaced(info); }
   bool keyspace_differs() const override { return cluster_.keyspace_differs(); }
+  bool keyspace_dropped() const override { return cluster_.snapshots().keyspace_dropped(); }
   bool has_writes_until(int64_t time_us) override {
     return cluster_.read_index().has_writes_until(time_us);
   }

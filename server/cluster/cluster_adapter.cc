@@ -193,7 +193,7 @@ void ClusterAdapter::tick_tracking() {
 }
 
 int64_t ClusterAdapter::users_sure_until_us() {
-  if (!cluster_.started() || cluster_.keyspace_check().reads_refused()) return INT64_MIN;
+  if (!cluster_.started() || cluster_.keyspace_check().unreliable()) return INT64_MIN;
   // The end of its log may withdraw a right, and is applied only when it begins to lead.
   if (cluster_.only_voter() && !node_.log().leading()) return INT64_MIN;
   cluster_.read_index().update_current();

@@ -18,6 +18,7 @@
 #include "server/engine/log/record_applier.h"
 #include "server/engine/options/client_ids.h"
 #include "server/engine/options/keyspace_events.h"
+#include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/engine/replies/monitor.h"
@@ -384,6 +385,7 @@ bool Node::tick() {
   if (dismissed_before_ != 0) close_dismissed();
   shut_down_->tick();
   end_turn();
+  if (cluster_interface_->storage().keyspace_dropped()) return more;  // nothing can be applied
   return more || log_.applied().lsn < std::min(log_.commit(), log_.last()).lsn;
 }
 
@@ -413,9 +415,9 @@ bool Node::may_write(WriteNeed need) {
 bool Node::use_spare_time() {
   const uint64_t commands = std::exchange(seen_commands_, statistics_.commands_processed);
   const Lsn applied = std::exchange(seen_applied_, log_.applied().lsn);
-  spare_time_->begin_tick(clock_.monotonic_us(),
-                          commands != seen_commands_ || applied != seen_applied_,
-                          persistence_->writes_wait());
+  spare_time_->begin_tick(
+      clock_.monotonic_us(), commands != seen_commands_ || applied != seen_applied_,
+      persistence_->writes_wait() || cluster_interface_->storage().keyspace_dropped());
   // The first of the two may need the whole slice. So they take turns at being the first.
   const bool frees_first = spare_time_->slices() % 2 == 0;
   work_waits_ = frees_first && reclaimer_->step(*spare_time_);

@@ -10,6 +10,7 @@ from container_fixture import ContainerTest
 from migration_fixture import Refused, wait_for
 
 LIMIT_MB = 128
+PROCESS_MB = 32  # what memory-limit sets aside for the program itself
 SANITIZED = os.environ.get("KVORUM_SANITIZED") == "1"
 
 
@@ -56,6 +57,35 @@ class CatchUp(ContainerTest):
         self.run_first(3)
         if not SANITIZED:
             self.assertLess(peak_mb(self.nodes[2]), LIMIT_MB * 3 / 4)
+
+    def test_a_follower_that_needs_a_snapshot_does_not_hold_the_data_twice(self):
+        self.make_nodes(3, "--segment-size", "1mb", "--snapshot-wal-size", "1mb",
+                        "--backlog-size", "1mb")
+        self.run_first(3)
+        follower = self.nodes[2]
+        batches = 20 if SANITIZED else 200
+        self.write_batches(batches, b"old.")
+        wait_for(lambda: f"keys={batches * 500 + 1}," in follower.info("keyspace").get("db0", ""),
+                 "the follower has all keys")
+        follower.stop()
+        self.write_batches(20, b"new.")
+        for node in self.nodes[:2]:
+            wait_for(lambda: node.ask("SAVE"), "a snapshot replaces the log")
+        self.run_first(3)
+        follower.wait_for_line(f"dropping {batches * 500 + 1} keys")
+        wait_for(lambda: len({node.info("replication")["digest"] for node in self.nodes}) == 1,
+                 "the follower has the new values")
+        if not SANITIZED:
+            data_mb = int(follower.info("memory")["used_memory_dataset"]) / 2**20
+            self.assertLess(peak_mb(follower), data_mb * 1.1 + PROCESS_MB)
+
+    def write_batches(self, count, word):
+        """Each has 500 values of 1,200 bytes."""
+        with contextlib.closing(wait_for(self.serving_connection, "a leader")) as connection:
+            for batch in range(count):
+                connection.send(b"MSET", *(part for number in range(500)
+                                           for part in (b"%d:%d" % (batch, number), word * 300)))
+                self.assertEqual(connection.read().body, b"OK")
 
     def serving_connection(self):
         self.nodes[0].ask("SET", "key", "value")

@@ -222,6 +222,7 @@ void NodeObserver::follow_log(SimulatedNode& machine, Seen& seen) {
 }
 
 void NodeObserver::follow_keyspace(SimulatedNode& machine, Seen& seen) {
+  if (cluster_of(*machine.node()).snapshots().keyspace_dropped()) return;
   if (seen.keyspace_damaged) {
     const bool differs = cluster_of(*machine.node()).keyspace_differs();
     seen.keyspace_damaged = differs || !seen.damage_found;

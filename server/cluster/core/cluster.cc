@@ -70,6 +70,7 @@ Cluster::Cluster(Node& node)
       snapshots_(*this, member_links_, node.host(), node.options().values(), clock_, log_,
                  node.keys(), node.persistence(),
                  {.sent = std::bind_front(&Cluster::snapshot_sent, this),
+                  .dropped = [this] { read_index_.wake_all(); },  // these reads go to the leader
                   .installed = std::bind_front(&Cluster::snapshot_installed, this)}),
       orphan_merge_(*this, clock_, log_, node.keys(),
                     {.writes_held = [&node] { return !node.tasks().may_write({}); },
@@ -269,6 +270,10 @@ void Cluster::tick_as_leader() {
   snapshots_.serve();
 }
 
+void Cluster::apply_committed() {
+  if (!snapshots_.keyspace_dropped()) log_.apply_some(kAppliedPerTurn);
+}
+
 void Cluster::end_turn() {
   if (!started()) return;
   driver_.propose_sealed();
@@ -278,14 +283,15 @@ void Cluster::end_turn() {
     driver_.ship();
     if (replica().has_ready()) driver_.do_ready();  // shipping leaves the status as it is
   }
-  log_.apply_some(kAppliedPerTurn);
+  apply_committed();
   // Before the next write, which has to be synced if a region has begun.
   if (node_.region_status().active != region_ && !log_.record_open()) region_changed();
   read_index_.end_turn();
   message_receiver_.end_turn();
   message_sender_.end_turn();
   log_.recent().trim(node_.options().values().backlog_size + snapshots_.wanted_record_bytes(),
-                     std::min({log_.commit().lsn, log_.applied().lsn, log_.wal().written().lsn}));
+                     std::min({log_.commit().lsn, log_.applied().lsn, log_.wal().written().lsn,
+                               snapshots_.needs_records_after()}));
   log_.disk().start_write();
 }
 
@@ -325,6 +331,7 @@ void Cluster::membership_changed() {
 void Cluster::role_changed() {
   leader_watch_.role_changed();
   if (replica().leading() && !leads()) {
+    CHECK(!snapshots_.keyspace_dropped()) << "a node without its keys was elected";
     driver_.begin_leading();
     keyspace_check_.began_leading();
   }
@@ -341,7 +348,7 @@ void Cluster::role_changed() {
 }
 
 void Cluster::progressed() {
-  log_.apply_some(kAppliedPerTurn);
+  apply_committed();
   read_index_.serve();
   orphan_merge_.serve();
   orphan_offer_.step();
@@ -417,6 +424,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
   // This node has applied all of it, but a full disk has cut records off its log: only the log is
   // replaced.
   const bool newer_here = !keyspace_only && cut.lsn <= log_.applied().lsn;
+  CHECK(newer_here == (keyspace == nullptr)) << "records were applied to a dropped keyspace";
   if (cut.lsn > log_.applied().lsn) listener_->records_skipped();
   if (!newer_here) node_.replace_keyspace(std::move(keyspace));
   if (keyspace_only) {

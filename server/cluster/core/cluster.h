@@ -126,6 +126,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void update_keep_recent();
   void region_changed();
   void tick_as_leader();
+  void apply_committed();
 
   // What the parts report.
   void leadership_ended() override;

@@ -1,6 +1,6 @@
 // Whether this node's keyspace may be read: not if it differs from the majority's, which the nodes
-// find by comparing digests (DigestVote), and not before it has caught up after it began empty or
-// was replaced. Belongs to the loop.
+// find by comparing digests (DigestVote), not while it is dropped for a snapshot, and not before it
+// has caught up after it began empty or was replaced. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,9 @@ class KeyspaceCheck {
         keys_(keys) {}
 
   bool differs() const { return differs_; }
-  bool reads_refused() const { return differs_ || log_.applied().lsn < reads_from_; }
+  // Even the system database may be wrong, or older than what clients have seen here.
+  bool unreliable() const { return differs_ || log_.applied().lsn < reads_from_; }
+  bool reads_refused() const { return unreliable() || snapshots_.keyspace_dropped(); }
   const DigestVote& digests() const { return digests_; }
 
   // --- Any node.

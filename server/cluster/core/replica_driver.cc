@@ -104,6 +104,13 @@ void ReplicaDriver::propose_sealed() {
   replica_->hold_transfer(sends_messages || node_.migration_status().delays_leaving);
 }
 
+bool ReplicaDriver::has_room_for_records(uint64_t bytes) {
+  if (log_.disk().full() || node_.persistence().must_wait_for_room(bytes)) return false;
+  // Records stay in memory until they are applied, and none is while a snapshot is loaded.
+  return !node_.cluster_interface().storage().keyspace_dropped() ||
+         log_.recent().bytes() / 2 < node_.options().values().backlog_size;
+}
+
 void ReplicaDriver::receive(const Session& from, Message& message) {
   if (replica_ == nullptr || log_.disk().closing() || replica_->has_last_copy()) return;
   message.from = from.peer;
@@ -117,11 +124,11 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
       cluster_.link_since(from.peer, replication::ClusterTime::kSince) == nullptr) {
     message.wall_us = 0;
   }
-  // On a full disk a follower cannot take records, and only notes that the leader is alive. If it
+  // Without room a follower cannot take records, and only notes that the leader is alive. If it
   // answered, the leader would at once send more.
   uint64_t bytes = 0;
   for (const storage::RecordView& record : message.records) bytes += record.bytes.size();
-  if (bytes > 0 && (log_.disk().full() || node_.persistence().must_wait_for_room(bytes))) {
+  if (bytes > 0 && !has_room_for_records(bytes)) {
     replica_->heard_from_leader(message.from, message.term);
     return;
   }

@@ -116,6 +116,7 @@ class ReplicaDriver {
   GateView gate_view() const;
 
  private:
+  bool has_room_for_records(uint64_t bytes);
   void do_log_changes(const replication::Ready& ready);
   void stop_leading();
   void send(const replication::Message& message);

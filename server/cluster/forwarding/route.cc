@@ -301,7 +301,7 @@ Route route_to_catch_up(Node& node, Session& session) {
   // With users the node asks at each heartbeat, and may soon hear that it has them all.
   const Route lagging =
       !too_long && node.access().needs_read_index_each_heartbeat() ? Route::kLater : Route::kBehind;
-  if (cluster.keyspace_check().reads_refused()) return lagging;
+  if (cluster.keyspace_check().unreliable()) return lagging;
   if (cluster.only_voter()) return too_long ? Route::kLeaderless : Route::kLater;
   const bool indexed = cluster.leads() ? cluster.replica().reads_until_us() >=
                                              node.clock().monotonic_us() - waited_us

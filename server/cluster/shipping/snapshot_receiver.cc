@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "storage/snapshot/incoming_snapshot.h"
 #include "storage/snapshot/snapshot_loader.h"
@@ -45,19 +46,22 @@ struct SnapshotReceiver::Transfer {
   absl::Status status;
   bool abandoned = false;
 
-  absl::Status open(storage::FileSystem& files, const storage::AccessClock& clock);
+  absl::Status open(storage::FileSystem& files);
+  void make_keyspace(const storage::AccessClock& clock);
   absl::Status load_some();
 };
 
-absl::Status SnapshotReceiver::Transfer::open(storage::FileSystem& files,
-                                              const storage::AccessClock& clock) {
+absl::Status SnapshotReceiver::Transfer::open(storage::FileSystem& files) {
   auto opened = storage::SnapshotReader::open(files, file->path());
   if (!opened.ok()) return opened.status();
   reader = *std::move(opened);
+  return absl::OkStatus();
+}
+
+void SnapshotReceiver::Transfer::make_keyspace(const storage::AccessClock& clock) {
   keyspace = std::make_unique<storage::Keyspace>(reader->info().hash_seed);
   keyspace->access_clock() = clock;
   loader = std::make_unique<storage::SnapshotLoader>(*keyspace, *reader);
-  return absl::OkStatus();
 }
 
 absl::Status SnapshotReceiver::Transfer::load_some() {
@@ -116,11 +120,14 @@ void SnapshotReceiver::run_on_lane(std::function<absl::Status(Transfer&)> work,
       });
 }
 
+bool SnapshotReceiver::is_of_this_transfer(const peer::SnapshotChunk& chunk) const {
+  return stage_ != Stage::kNone && chunk.term == term_ && chunk.cut == cut_ &&
+         chunk.total_bytes == total_bytes_ && chunk.keyspace_only == keyspace_only_;
+}
+
 void SnapshotReceiver::receive(peer::SnapshotChunk&& chunk) {
   if (chunk.term < term_) return;
-  const bool other = chunk.term != term_ || chunk.cut != cut_ ||
-                     chunk.total_bytes != total_bytes_ || chunk.keyspace_only != keyspace_only_;
-  if (other || stage_ == Stage::kNone) begin(chunk);
+  if (!is_of_this_transfer(chunk)) begin(chunk);
   last_io_us_ = host_.monotonic_us();
   if (stage_ != Stage::kReceiving || chunk.offset != received_) return acknowledge();
   const uint64_t size = chunk.bytes.size();
@@ -180,23 +187,40 @@ void SnapshotReceiver::write_on() {
 }
 
 void SnapshotReceiver::verify() {
-  stage_ = Stage::kLoading;
+  stage_ = Stage::kVerifying;
   run_on_lane(
-      [&files = host_.file_system(), identity = identity_,
-       clock = events_.access_clock()](Transfer& transfer) {
+      [&files = host_.file_system(), identity = identity_](Transfer& transfer) {
         const auto report = transfer.file->finish(identity);
-        return report.ok() ? transfer.open(files, clock) : report.status();
+        return report.ok() ? transfer.open(files) : report.status();
       },
-      [this] { load(); });
+      [this] { stage_ = Stage::kVerified; });
+}
+
+void SnapshotReceiver::skip_load() {
+  CHECK(verified());
+  install();
 }
 
 // Nobody uses the new keyspace yet, so the background thread can build it without stopping the
 // loop.
 void SnapshotReceiver::load() {
+  CHECK(verified());
+  stage_ = Stage::kLoading;
+  run_on_lane(
+      [&host = host_, clock = events_.access_clock()](Transfer& transfer) {
+        // The allocator may keep the pages of the old keys for the thread that allocated them.
+        host.release_free_memory();
+        transfer.make_keyspace(clock);
+        return absl::OkStatus();
+      },
+      [this] { load_on(); });
+}
+
+void SnapshotReceiver::load_on() {
   run_on_lane([](Transfer& transfer) { return transfer.load_some(); },
               [this] {
                 if (transfer_->loaded) return install();
-                load();
+                load_on();
               });
 }
 

@@ -1,6 +1,7 @@
 // Receives a snapshot from the leader: a background thread writes the chunks to a file, and they
-// are acknowledged when they are there. When the file is whole, verified and durable, that thread
-// loads it into a new keyspace. Knows nothing of sockets. Belongs to the loop.
+// are acknowledged when they are there. When the file is whole, verified and durable, the owner
+// decides whether and when that thread loads it into a new keyspace. Knows nothing of sockets.
+// Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +27,8 @@ class SnapshotReceiver {
     // Also from inside receive().
     std::function<void(const peer::SnapshotAck& ack)> acknowledge;
     // The file `path`, of `bytes`, is durable under its name, and `keyspace` has its contents,
-    // which may be moved from it. When this returns, the snapshot is acknowledged as a whole: by
-    // then the log has to go on at the cut.
+    // which may be moved from it; null after skip_load(). When this returns, the snapshot is
+    // acknowledged as a whole: by then the log has to go on at the cut.
     std::function<void(std::unique_ptr<storage::Keyspace>&& keyspace,
                        const storage::SnapshotInfo& info, const std::string& path, uint64_t bytes)>
         installed;
@@ -50,8 +51,16 @@ class SnapshotReceiver {
   // an earlier term is ignored. A repeated chunk is acknowledged again; one that leaves a gap is
   // answered with where to go on.
   void receive(peer::SnapshotChunk&& chunk);
+  bool is_of_this_transfer(const peer::SnapshotChunk& chunk) const;
+
+  // True while the file is verified and durable, and waits for one of the next two calls.
+  bool verified() const { return stage_ == Stage::kVerified; }
+  void load();
+  // Ends the transfer at once, without a keyspace.
+  void skip_load();
 
   // Of the transfer under way.
+  storage::Position cut() const { return cut_; }
   bool keyspace_only() const { return keyspace_only_; }
   uint64_t total_bytes() const { return total_bytes_; }
   uint64_t read_bytes() const { return received_; }
@@ -59,7 +68,7 @@ class SnapshotReceiver {
   int64_t last_io_us() const { return last_io_us_; }  // monotonic: of a chunk
 
  private:
-  enum class Stage : uint8_t { kNone, kReceiving, kLoading, kInstalled };
+  enum class Stage : uint8_t { kNone, kReceiving, kVerifying, kVerified, kLoading, kInstalled };
   struct Transfer;
 
   void begin(const peer::SnapshotChunk& chunk);
@@ -67,7 +76,7 @@ class SnapshotReceiver {
   static void let_go(Host& host, std::shared_ptr<Transfer> transfer);
   void write_on();
   void verify();
-  void load();
+  void load_on();
   void install();
   void acknowledge();
   void fail(const absl::Status& status);

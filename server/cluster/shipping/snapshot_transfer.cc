@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "server/engine/persistence/persistence.h"
 #include "storage/log/wal.h"
@@ -143,6 +144,8 @@ std::string_view SnapshotTransfer::sending_state(NodeId follower) const {
 void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
   // Only from the current leader: it alone knows what is committed.
   if (from != cluster_.leader() || chunk.term != cluster_.term() || cluster_.leads()) return;
+  // The other snapshot might never arrive in full. Its sender repeats what is not acknowledged.
+  if (dropped_ && !receiver_->is_of_this_transfer(chunk)) return;
   if (receiver_ == nullptr) {
     const Lsn here = std::min(log_.applied().lsn, log_.last().lsn);
     if (chunk.keyspace_only ? wanted_ == Lsn{0} : chunk.cut.lsn <= here) {
@@ -159,11 +162,7 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
                               uint64_t bytes) {
       installed(std::move(keyspace), info, path, bytes);
     };
-    events.failed = [this](const absl::Status& status) {
-      host_.log(LogLevel::kWarning,
-                base::concat("a snapshot could not be received: ", status.message()));
-      over_ = true;
-    };
+    events.failed = [this](const absl::Status& status) { receive_failed(status); };
     events.take_spare = [this] { return persistence_.take_spare(); };
     events.access_clock = [this] { return keys_.keyspace().access_clock(); };
     receiver_ = std::make_unique<SnapshotReceiver>(host_, cluster_.identity(), options_.data_dir,
@@ -182,22 +181,74 @@ std::set<NodeId> SnapshotTransfer::receivers() const {
   return followers;
 }
 
+void SnapshotTransfer::receive_failed(const absl::Status& status) {
+  if (dropped_) {
+    // The disk has failed on a file that it has just verified. A start loads that file, or puts it
+    // aside if it is damaged.
+    host_.log(
+        LogLevel::kError,
+        base::concat("the received snapshot cannot be loaded: ", status.message(), "; stopping"));
+    return host_.stopped(1);
+  }
+  host_.log(LogLevel::kWarning,
+            base::concat("a snapshot could not be received: ", status.message()));
+  over_ = true;
+}
+
+bool SnapshotTransfer::received_replaces_keyspace() const {
+  const Lsn cut = receiver_->cut().lsn;
+  if (!receiver_->keyspace_only()) return cut > log_.applied().lsn;
+  // The log goes on from the snapshot's cut: the records after it have to be in memory, and the
+  // cut has to be committed.
+  return cut >= log_.recent().base().lsn && cut <= log_.commit().lsn && cut >= wanted_;
+}
+
+void SnapshotTransfer::make_room_and_load() {
+  if (!dropped_) {
+    if (!received_replaces_keyspace()) return receiver_->skip_load();
+    // An own snapshot that is being published may restart the log, and so change that answer.
+    if (!persistence_.postpone_snapshots()) return;
+    drop_keyspace();
+  }
+  if (!persistence_.writes_snapshot() && keys_.keyspace().unreclaimed() == 0) receiver_->load();
+}
+
+// As after FLUSHALL, the Reclaimer frees the tables in slices. The system database stays, so that
+// users, options and the map of shards remain in force.
+void SnapshotTransfer::drop_keyspace() {
+  CHECK(cluster_.replica().role() == replication::Role::kFollower);
+  storage::Keyspace& keyspace = keys_.keyspace();
+  host_.log(LogLevel::kInfo,
+            base::concat("dropping ", keyspace.keys_of_clients(),
+                         " keys to load the snapshot at lsn ", receiver_->cut().lsn.value()));
+  keyspace.keep_tombstones(false, {});
+  for (uint8_t table = 0; table < storage::kTableCount; ++table) {
+    if (table == storage::kSystemDatabase) continue;
+    storage::Inverse inverse;
+    keyspace.apply({.kind = storage::EffectKind::kFlush, .database = table}, {}, inverse);
+  }
+  keyspace.release_pool();
+  dropped_ = true;
+  events_.dropped();
+}
+
 void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
                                  const storage::SnapshotInfo& info, const std::string& path,
                                  uint64_t bytes) {
   over_ = true;
   const Lsn cut = info.position.lsn;
   const bool keyspace_only = receiver_->keyspace_only();
+  const bool loaded = keyspace != nullptr;
+  CHECK(loaded == dropped_) << "the keys are dropped exactly if a snapshot is loaded";
+  dropped_ = false;
   if (keyspace_only) {
-    // The log goes on from the snapshot's cut: the records after it have to be in memory, and the
-    // cut has to be committed.
-    if (cut < log_.recent().base().lsn || cut > log_.commit().lsn || cut < wanted_) {
+    if (!loaded) {
       host_.log(LogLevel::kWarning, base::concat("the snapshot at lsn ", cut.value(),
                                                  " has come too late, asking for another one"));
       return persistence_.snapshot_refused(path);
     }
     wanted_ = Lsn{0};
-  } else if (cut <= std::min(log_.applied().lsn, log_.last().lsn) || cluster_.leads()) {
+  } else if (!loaded && cut <= log_.last().lsn) {
     return persistence_.snapshot_refused(path);
   }
   host_.log(LogLevel::kInfo, base::concat("installed the snapshot at lsn ", cut.value(), ": ",
@@ -223,9 +274,10 @@ void SnapshotTransfer::tick() {
   const int64_t now_us = clock_.monotonic_us();
   // The leader is gone, or has stopped sending. The next transfer begins from the start.
   constexpr int64_t kSilenceUs = 10'000'000;
-  if (receiver_ != nullptr && (cluster_.leads() || now_us - heard_us_ > kSilenceUs)) {
+  if (receiver_ != nullptr && !dropped_ && (cluster_.leads() || now_us - heard_us_ > kSilenceUs)) {
     receiver_ = nullptr;
   }
+  if (receiver_ != nullptr && receiver_->verified()) make_room_and_load();
   if (wanted_ == Lsn{0} || receiver_ != nullptr || now_us - asked_us_ < kAskIntervalUs) return;
   PeerLink* link = cluster_.ready_link(cluster_.leader());
   if (link == nullptr) return;

@@ -1,6 +1,6 @@
 // Sends and receives snapshots: a leader sends its newest one to followers whose log ends before
-// the leader's begins, and to one whose keyspace differs; a follower receives, makes it durable and
-// takes its keyspace over. Belongs to the loop.
+// the leader's begins, and to one whose keyspace differs; a follower receives, makes it durable,
+// frees its own keys and loads those of the snapshot. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,10 @@ class SnapshotTransfer {
   struct Events {
     // The follower has installed a snapshot, and its log goes on after `cut`.
     std::function<void(storage::NodeId follower, storage::Position cut)> sent;
-    // A received snapshot is durable: the node's keyspace and log go on from it.
+    // keyspace_dropped() has become true.
+    std::function<void()> dropped;
+    // A received snapshot is durable: the node's keyspace and log go on from it. `keyspace` is null
+    // if the node has applied the cut already, and only its log lacks it.
     std::function<void(std::unique_ptr<storage::Keyspace> keyspace,
                        const storage::SnapshotInfo& info, bool keyspace_only)>
         installed;
@@ -59,6 +62,14 @@ class SnapshotTransfer {
   void want_keyspace(storage::Lsn at_least);
   void tick();
   bool receiving() const { return receiver_ != nullptr; }
+  // True from when the keys are dropped to make room for a snapshot until that is installed. Only
+  // the system database is left, as of the applied record. So the node must not read keys, apply
+  // records, take snapshots or lead. Nothing but the end of the process stops the install.
+  bool keyspace_dropped() const { return dropped_; }
+  // The records after this one have to stay in memory, for the keyspace that is being loaded.
+  storage::Lsn needs_records_after() const {
+    return dropped_ ? receiver_->cut().lsn : storage::Lsn::max();
+  }
   // While this node waits for a keyspace: how many more bytes of records than usual to keep in
   // memory, because the records after the snapshot's cut have to be applied to it. As many as there
   // is data, as the transfer takes longer with more data.
@@ -90,6 +101,10 @@ class SnapshotTransfer {
   const PublishedSnapshot* snapshot_for(storage::NodeId follower, const Order& order) const;
   void start_sending(storage::NodeId follower, Order& order);
   void finished(storage::NodeId follower, const absl::Status& status);
+  void receive_failed(const absl::Status& status);
+  bool received_replaces_keyspace() const;
+  void make_room_and_load();
+  void drop_keyspace();
   void installed(std::unique_ptr<storage::Keyspace>&& keyspace, const storage::SnapshotInfo& info,
                  const std::string& path, uint64_t bytes);
 
@@ -104,7 +119,8 @@ class SnapshotTransfer {
   const Events events_;
   std::map<storage::NodeId, Order> orders_;
   std::unique_ptr<SnapshotReceiver> receiver_;
-  bool over_ = false;  // the receiver has ended: the next tick destroys it
+  bool over_ = false;     // the receiver has ended: the next tick destroys it
+  bool dropped_ = false;  // if so, receiver_ stays, and begins no other transfer
   int64_t heard_us_ = 0;
   storage::Lsn wanted_{0};  // 0: our keyspace is right
   int64_t asked_us_ = 0;

@@ -126,7 +126,7 @@ class Host : public SessionOwner {
   virtual void reset_io_thread_figures() {}
   // Null: it cannot be asked, as under a sanitizer.
   virtual Allocator* allocator() { return nullptr; }
-  // Gives the allocator's free pages back to the system now.
+  // Gives the allocator's free pages back to the system now. Background threads may call it, too.
   virtual void release_free_memory() {}
   // The allocator's statistics, in its own words.
   virtual std::string allocator_report() { return {}; }

@@ -298,9 +298,10 @@ void RecordLog::install(storage::Keyspace& keyspace, Position cut, Hlc hlc, bool
   }
   if (cut.lsn > commit_.lsn) {
     commit_ = cut;
-    commit_hlc_ = hlc;
     wal_->set_commit(told_commit_ = cut.lsn);
   }
+  // Also if the cut was known to be committed: a follower's commit_hlc_ moves only as it applies.
+  commit_hlc_ = std::max(commit_hlc_, hlc);
   events_.keyspace_changed();
 }
 
@@ -309,6 +310,7 @@ void RecordLog::replace_keyspace(storage::Keyspace& keyspace, Position cut, Hlc 
   keyspace_ = &keyspace;
   applied_ = cut;
   applied_hlc_ = hlc;
+  commit_hlc_ = std::max(commit_hlc_, hlc);
   events_.keyspace_changed();
 }
 

@@ -47,6 +47,9 @@ class ClusterStorage {
   virtual void log_replaced(const storage::SnapshotInfo& info) = 0;
   // True if this keyspace is known to be wrong.
   virtual bool keyspace_differs() const = 0;
+  // True while the keyspace has only its system database, to make room for a leader's snapshot.
+  // May be called before the start, too.
+  virtual bool keyspace_dropped() const = 0;
   // True if the keyspace is known to have every write that any node answered before this time
   // (monotonic). If not, the node sets out to learn it: ask again later.
   virtual bool has_writes_until(int64_t time_us) = 0;

@@ -245,8 +245,17 @@ void Persistence::snapshot_installed(PublishedSnapshot snapshot) {
   retention_.retire();
 }
 
+bool Persistence::postpone_snapshots() {
+  if (backup_.writing()) return backup_.taker().cancel();
+  if (!taker_.in_progress()) return true;
+  if (!taker_.cancel()) return false;
+  // Whoever waits for this snapshot gets the received one, unless a client had cancelled it.
+  snapshot_requested_ |= !std::exchange(cancelled_, true);
+  return true;
+}
+
 void Persistence::release_keyspace(std::unique_ptr<storage::Keyspace> keyspace) {
-  snapshot_requested_ = false;
+  if (std::exchange(snapshot_requested_, false)) cancelled_ = false;
   if (backup_.writing()) return backup_.abandon(std::move(keyspace));
   taker_.abandon(std::move(keyspace));
 }
@@ -289,7 +298,7 @@ void Persistence::keep_memory_budget() {
   }
   task_.host.log(LogLevel::kInfo,
                  "the snapshot begins again: it keeps too many flushed keys in memory");
-  if (taker.cancel() && &taker == &taker_) cancelled_ = snapshot_requested_ = true;
+  postpone_snapshots();
 }
 
 bool Persistence::must_wait_for_room(uint64_t bytes) {
@@ -404,6 +413,7 @@ bool Persistence::save_in_progress() const {
 std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
   // Inside a transaction the cut has to wait for the end of its record.
   if (task_.log.record_open()) return std::nullopt;
+  if (cluster().keyspace_dropped()) return std::nullopt;
   std::optional<SnapshotLabel> label = cluster().snapshot_label(another_node);
   if (!label.has_value()) return std::nullopt;
   storage::SnapshotInfo info;

@@ -96,6 +96,11 @@ class Persistence {
   void snapshot_refused(const std::string& path) { retention_.drop(path); }
   // The reserved file, for a snapshot that is going to be received.
   storage::SpareSnapshot take_spare() { return retention_.take_spare(); }
+  // Makes a snapshot or backup in progress let go of its keys, and begin again as soon as it can.
+  // False: it is as good as finished.
+  bool postpone_snapshots();
+  // True while a snapshot or backup, even a postponed one, may refer to values of the keyspace.
+  bool writes_snapshot() const { return taker_.in_progress() || backup_.writing(); }
   // This keyspace was replaced: fails a snapshot in progress, and frees it.
   void release_keyspace(std::unique_ptr<storage::Keyspace> keyspace);
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
+#include "server/engine/persistence/cluster_storage.h"
 #include "storage/keyspace/table.h"
 
 namespace kvorum::server {
@@ -77,6 +78,7 @@ std::string_view ShardState::key_refusal() const {
     if (has_secret && !task.log.started()) return "LOADING This node does not know its slots yet";
     // It may be a wiped shard, and would take writes for every slot.
     const bool waits = has_secret && task.keyspace().keys_of_clients() == 0 &&
+                       !task.cluster->storage().keyspace_dropped() &&
                        !task.changes.migration().follows_source();
     return waits ? "CLUSTERDOWN This cluster has shard-secret, and is not a shard yet: see SHARD "
                    "CREATE and SHARD ADD"

@@ -9,7 +9,7 @@
 
 namespace kvorum::server {
 
-// See Host for these three.
+// See Host for these three. Any thread may purge.
 Allocator* process_allocator();
 void purge_allocator();
 std::string read_allocator_report();

@@ -186,6 +186,7 @@ void Site::check_time(SimulatedNode& machine) {
 // Also the bases and the regions' state, which snapshots, undo and recovery have to keep.
 void Site::check_node(SimulatedNode& machine) {
   if (machine.node()->log().applied() != committed()) return;
+  if (cluster_of(*machine.node()).snapshots().keyspace_dropped()) return;
   const auto [checked, first] = checked_us_.emplace(machine.id(), world_.now_us());
   if (!first && world_.now_us() < checked->second + kNodeCheckIntervalUs) return;
   checked->second = world_.now_us();

@@ -89,6 +89,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage, privat
   std::optional<SnapshotLabel> snapshot_label(bool) const override { return std::nullopt; }
   void log_replaced(const storage::SnapshotInfo&) override {}
   bool keyspace_differs() const override { return false; }
+  bool keyspace_dropped() const override { return false; }
   bool has_writes_until(int64_t) override { return true; }
   uint32_t version() const override { return storage::newest_version(); }
   std::vector<storage::Lsn> follower_positions() const override { return {}; }

@@ -1,5 +1,6 @@
 // A follower whose keyspace differs gets a new one while writes go on.
 #include "server/cluster/shipping/snapshot_transfer.h"
+#include "server/engine/persistence/persistence.h"
 #include "storage/keyspace/inverse.h"
 #include "tests/unit/node/cluster_fixture.h"
 
@@ -58,6 +59,28 @@ TEST_F(KeyspaceTransferTest, ASnapshotThatComesTooLateIsRequestedAgainAndRemoved
   const auto names = wrong_->host.disk.list(wrong_->options.values().data_dir);
   ASSERT_TRUE(names.ok());
   EXPECT_THAT(*names, testing::Contains(HasSubstr(".kvs")).Times(1));
+}
+
+TEST_F(KeyspaceTransferTest, AFailedLoadStopsTheNodeAndItsNextStartRecovers) {
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  TestClient& client = connect(*leader());
+  EXPECT_EQ(ask(client, {"SET", "key", std::string(4 << 20, 'v')}), "+OK\r\n");
+  run_ms(2000);
+  wrong_ = &follower();
+  storage::Inverse inverse;
+  wrong_->node->keyspace().apply({.key = "key", .value = "wrong"},
+                                 {wrong_->node->log().applied_hlc(), NodeId{1}}, inverse);
+  EXPECT_EQ(ask(client, {"SET", "other", "value"}), "+OK\r\n");
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*wrong_->node).snapshots().keyspace_dropped(); }));
+  wrong_->host.disk.flip_bit(leader()->node->persistence().newest_snapshot()->path, 3 << 20, 1);
+  ASSERT_TRUE(wait_for([&] { return lines_with("the received snapshot cannot be loaded") > 0; }));
+  EXPECT_EQ(wrong_->host.exit_code, 1);
+  kill(*wrong_);
+  open(*wrong_);
+  EXPECT_TRUE(wait_for([&] {
+    return settled() && wrong_->node->keyspace().digest() == leader()->node->keyspace().digest();
+  }));
 }
 
 }  // namespace

@@ -109,6 +109,7 @@ class SnapshotTransferTest : public ::testing::Test {
   bool run_lanes() {
     const bool leader = leader_.run_one(Lane::kBackground);
     const bool follower = follower_.run_one(Lane::kBackground);
+    if (receiver_ != nullptr && receiver_->verified()) receiver_->load();
     return leader || follower;
   }
   // Delivers one message each way; false if there was none.

@@ -1,0 +1,216 @@
+// What happens at a follower between dropping its keys and having loaded the leader's snapshot.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "server/engine/persistence/persistence.h"
+#include "tests/simulation/scenario_support.h"
+
+namespace kvorum::simulation {
+namespace {
+
+using testing::StartsWith;
+
+class ScenarioInstallTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    story.elect();
+    leader = story.leader();
+    behind = story.follower();
+    ScenarioClient client = story.client(leader);
+    ASSERT_EQ(client.ask({"ACL", "SETUSER", "bob", "on", ">word", "~key", "+@all"}), "OK");
+    ASSERT_EQ(client.ask({"CONFIG", "SET", "maxmemory-policy", "volatile-ttl"}), "OK");
+    ASSERT_EQ(client.ask({"SET", "key", "old"}), "OK");
+    story.run_ms(2000);
+  }
+  server::Node& node() { return *story.node(behind).node(); }
+  bool dropped() { return cluster_of(node()).snapshots().keyspace_dropped(); }
+  bool soon(const std::function<bool()>& condition) {
+    return step_until(story, condition, 30 * kSecondUs);
+  }
+
+  void write_much() {
+    ScenarioClient client = story.client(story.leader());
+    for (int i = 0; i < 60; ++i) {
+      ASSERT_EQ(client.ask({"SET", "filler", std::string(60'000, 'f')}), "OK");
+    }
+    story.run_ms(2000);
+  }
+  void fall_behind() {
+    for (const auto& each : story.simulation().nodes()) each->set_option("backlog-size", "1mb");
+    story.cut_off(behind);
+    ASSERT_EQ(story.client(leader).ask({"SET", "key", "new"}), "OK");
+    write_much();
+    story.reconnect();
+  }
+  void differ() {
+    story.simulation().node_observer().keyspace_damaged(story.node(behind));
+    storage::Inverse inverse;
+    node().keyspace().apply({.key = "key", .value = "wrong"},
+                            node().keyspace().find(0, "key")->stamp(), inverse);
+    ASSERT_EQ(story.client(leader).ask({"SET", "other", "value"}), "OK");
+  }
+  // Occupies the background thread for about so long. The log's thread goes on.
+  void delay_background(int64_t seconds) {
+    story.node(behind).stick_disk(story.simulation().world().now_us() + seconds * kSecondUs);
+    node().host().run(
+        server::Lane::kBackground, [] {}, [] {});
+    story.node(behind).stick_disk(0);
+  }
+  void drop_for(int64_t seconds) {
+    ASSERT_TRUE(soon([&] { return dropped(); })) << story.simulation().world().verdict.text();
+    delay_background(seconds);
+  }
+  void expect_installed() {
+    ASSERT_TRUE(dropped());
+    ASSERT_TRUE(soon([&] { return !dropped(); }));
+    EXPECT_NE(node().keyspace().find(0, "key"), nullptr);
+  }
+  ScenarioClient prefix_reader() {
+    ScenarioClient client = story.client(behind);
+    EXPECT_EQ(client.ask({"CLIENT", "CONSISTENCY", "prefix"}), "OK");
+    return client;
+  }
+
+  Scenario story{3};
+  Endpoint leader = 0, behind = 0;
+};
+
+TEST_F(ScenarioInstallTest, KeysAreFreedAndReadsAreForwarded) {
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(2));
+  ScenarioClient client = prefix_reader();
+  EXPECT_EQ(client.ask({"GET", "key"}), "new");
+  EXPECT_EQ(client.ask({"DBSIZE"}), "2");
+  EXPECT_EQ(node().keyspace().keys_of_clients() + node().keyspace().unreclaimed(), 0u);
+  expect_installed();
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, UsersAndOptionsStayInForce) {
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(5));
+  ScenarioClient bob = story.client(behind);
+  EXPECT_THAT(bob.ask({"AUTH", "bob", "wrong"}), StartsWith("-WRONGPASS"));
+  EXPECT_EQ(bob.ask({"AUTH", "bob", "word"}), "OK");
+  EXPECT_EQ(bob.ask({"GET", "key"}), "new");
+  EXPECT_THAT(bob.ask({"GET", "filler"}), StartsWith("-NOPERM"));
+  EXPECT_EQ(node().options().values().maxmemory_policy, "volatile-ttl");
+  expect_installed();
+  story.expect_recovery();
+}
+
+// A transfer is given up after ten seconds of silence, but not a load.
+TEST_F(ScenarioInstallTest, WithoutALeaderReadsAreRefusedAndTheLoadGoesOn) {
+  ScenarioClient client = prefix_reader();
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(15));
+  story.cut_off(behind);
+  story.run_ms(12'000);
+  EXPECT_THAT(client.ask({"GET", "key"}), StartsWith("-LOADING"));
+  EXPECT_EQ(replica_of(story, behind).role(), replication::Role::kFollower);
+  expect_installed();
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, ANewLeadersSnapshotWaitsForTheLoad) {
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(15));
+  const storage::Lsn written = log_of(story, leader).last().lsn;
+  write_much();
+  story.hand_over(other_than(leader, behind));
+  story.run_ms(3000);
+  expect_installed();
+  EXPECT_LE(node().log().applied().lsn, written);
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, AStartAfterAPowerCutLoadsTheSnapshot) {
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(2));
+  story.power_cut(behind);
+  story.cut_off(behind);
+  story.start(behind);
+  ASSERT_TRUE(soon([&] { return story.node(behind).loaded(); }));
+  EXPECT_EQ(node().keyspace().keys_of_clients(), 2u);
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, ACleanStopDoesNotWaitForTheLoad) {
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(60));
+  story.node(behind).stop_cleanly();
+  ASSERT_TRUE(soon([&] { return story.node(behind).node() == nullptr; }));
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, SaveWaitsForTheInstall) {
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(1));
+  ScenarioClient client = story.client(behind);
+  EXPECT_EQ(client.ask({"SAVE"}, 300), "silence");
+  EXPECT_FALSE(node().persistence().writes_snapshot());
+  expect_installed();
+  EXPECT_EQ(client.answer(), "OK");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, AnOwnSnapshotGivesWay) {
+  fall_behind();
+  server::Persistence& persistence = node().persistence();
+  ASSERT_TRUE(soon([&] {
+    persistence.want_snapshot();
+    return dropped();
+  }));
+  const uint64_t taken = persistence.figures().snapshots_taken;
+  expect_installed();
+  EXPECT_EQ(persistence.figures().snapshots_taken, taken);
+  EXPECT_TRUE(persistence.last_snapshot_written());
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, WatchAndTrackingNoticeSkippedWrites) {
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(2));
+  ScenarioClient watcher = story.client(behind), cache = story.client(behind);
+  cache.ask({"HELLO", "3"});
+  EXPECT_EQ(cache.ask({"CLIENT", "TRACKING", "on"}), "OK");
+  std::string last_heard;
+  cache.listen([&](const std::string& reply) { last_heard = reply; });
+  cache.send({"GET", "key"});
+  EXPECT_EQ(watcher.ask({"WATCH", "key"}), "OK");
+  EXPECT_EQ(story.client(leader).ask({"SET", "key", "newer"}), "OK");
+  expect_installed();
+  watcher.ask({"MULTI"});
+  watcher.ask({"SET", "key", "lost"});
+  EXPECT_EQ(watcher.ask({"EXEC"}), "nil");
+  EXPECT_THAT(last_heard, StartsWith("[invalidate"));
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, RecordsAreAcknowledgedAndAppliedLater) {
+  differ();
+  ASSERT_NO_FATAL_FAILURE(drop_for(3));
+  const storage::Position applied = node().log().applied();
+  story.crash(other_than(leader, behind));
+  EXPECT_EQ(story.client(leader).ask({"APPEND", "key", "er"}), "5");
+  story.run_ms(1500);
+  EXPECT_EQ(node().log().applied(), applied);
+  expect_installed();
+  EXPECT_EQ(prefix_reader().ask({"GET", "key"}), "older");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, RecordsInMemoryAreBounded) {
+  story.node(behind).set_option("backlog-size", "1mb");
+  differ();
+  ASSERT_NO_FATAL_FAILURE(drop_for(15));
+  write_much();
+  EXPECT_LT(node().log().recent().bytes(), 5u << 19);
+  expect_installed();
+  story.expect_recovery();
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
