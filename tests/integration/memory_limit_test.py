@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from container_fixture import ContainerTest
-from migration_fixture import Refused, wait_for
+from migration_fixture import Refused, free_port, wait_for
 
 LIMIT_MB = 128
 PROCESS_MB = 32  # what memory-limit sets aside for the program itself
@@ -92,7 +92,7 @@ class CatchUp(ContainerTest):
         return self.nodes[0].endpoint.connect()
 
 
-class Changes(ContainerTest):
+class ThreeLimits(ContainerTest):
     def restart(self, node, limit):
         node.stop()
         node.command += ["--memory-limit", limit]
@@ -104,20 +104,25 @@ class Changes(ContainerTest):
                      f"{node.name} has {mebibytes} MiB")
             self.assertNotIn("alarm=1", node.ask("INFO", "settings").decode())
 
-    def test_the_smallest_limit_counts_and_a_command_outlasts_new_limits(self):
+
+class Changes(ThreeLimits):
+    def test_maxmemory_follows_the_limits_and_a_command_outlasts_new_limits(self):
         self.make_nodes(3, "--memory-limit", "128mb")
         self.run_first(3)
         for node in self.nodes:
             self.expect_maxmemory(38)
             self.restart(node, "1gb")
-        self.expect_maxmemory(396)
-        self.restart(self.nodes[0], "256mb")
+        self.expect_maxmemory(633)
+        for node in self.nodes[:2]:
+            self.expect_maxmemory(633)
+            self.restart(node, "256mb")
         self.expect_maxmemory(89)
         self.nodes[1].ask("CONFIG", "SET", "maxmemory", "100mb")
-        self.restart(self.nodes[0], "512mb")
+        for node in self.nodes[:2]:
+            self.restart(node, "512mb")
         self.expect_maxmemory(100)
         self.nodes[1].ask("CONFIG", "SET", "maxmemory", "own")
-        self.expect_maxmemory(191)
+        self.expect_maxmemory(223)
 
     def test_a_maxmemory_that_comes_with_a_new_limit_waits_for_the_last_node(self):
         self.make_nodes(3, "--memory-limit", "128mb", "--maxmemory", "38mb")
@@ -140,6 +145,85 @@ class Changes(ContainerTest):
         for command in (("SETBIT", "key", 2**31, 1), ("EVAL", script, 0)):
             self.assertRaises(Refused, node.ask, *command)
         self.assertEqual(node.ask("DBSIZE"), 0)
+
+
+class SmallNode(ThreeLimits):
+    def readiness(self, port):
+        return self.run_ctl("ready", "--metrics-port", str(port))
+
+    def test_it_is_not_ready_and_costs_no_keys_until_the_cache_is_shrunk_on_purpose(self):
+        self.make_nodes(3, "--memory-limit", "256mb", "--maxmemory-policy", "allkeys-lru")
+        small, port = self.nodes[2], free_port()
+        small.command += ["--metrics-port", str(port)]
+        self.run_first(3)
+        for number in range(56):
+            self.nodes[0].ask("SETRANGE", number, 1_000_000, "v")
+        self.restart(small, "128mb")
+        small.wait_for_line("or send CONFIG SET maxmemory 38mb")
+        wait_for(lambda: "memory-limit is too small" in self.readiness(port).stdout, "it says why")
+        self.expect_maxmemory(89)
+        small.ask("SET", "key", "value")
+        self.assertEqual(small.ask("DBSIZE"), 57)
+        small.ask("CONFIG", "SET", "maxmemory", "38mb")
+        wait_for(lambda: small.ask("DBSIZE") <= 38, "keys are evicted")
+        wait_for(lambda: self.readiness(port).returncode == 0, "it is ready")
+
+    def test_what_a_command_accepts_every_start_accepts(self):
+        self.make_nodes(3, "--memory-limit", "1gb")
+        large, small = self.nodes[0], self.nodes[2]
+        (self.directory / "small.toml").touch()
+        small.command += ["--config", str(self.directory / "small.toml")]
+        self.run_first(3)
+        with self.assertRaisesRegex(Refused, "a node needs 32mb beside its maxmemory"):
+            large.ask("CONFIG", "SET", "maxmemory", "1gb")
+        large.ask("CONFIG", "SET", "maxmemory", "900mb")
+        self.restart(small, "256mb")
+        self.expect_maxmemory(900)
+        small.ask("CONFIG", "REWRITE")
+        self.restart(small, "256mb")
+        with self.assertRaisesRegex(Refused, "node 3 allows at most 224mb"):
+            large.ask("CONFIG", "SET", "maxmemory", "225mb")
+
+
+@unittest.skipIf(SANITIZED, "a sanitizer replaces jemalloc")
+class Drift(ContainerTest):
+    # Each pair adds and removes element number i, whose text is v.
+    KINDS = {
+        "strings that expire": ("'SET', i, v, 'EX', 9999", "'DEL', i"),
+        "small streams": ("'XADD', i, '*', 'field', v", "'DEL', i"),
+        "small sorted sets": ("'ZADD', i, 1, v:rep(3), 2, v:rep(4)", "'DEL', i"),
+        "ten lists": ("'RPUSH', i % 10, v", "'DEL', i % 10"),
+        "ten hashes": ("'HSET', i % 10, i, v", "'DEL', i % 10"),
+    }
+
+    def test_every_node_frees_the_pages_of_every_type(self):
+        self.make_nodes(3, "--memory-limit", "512mb", "--activedefrag", "no",
+                        "--active-defrag-ignore-bytes", "1mb", "--active-defrag-cycle-min", "25")
+        self.run_first(3)
+        for kind, (add, remove) in self.KINDS.items():
+            with self.subTest(kind):
+                count = 20_000 if kind.startswith("small") else 100_000
+                self.for_each(count, f"redis.call({add})")
+                self.for_each(count, f"if i % 10 > 0 then redis.call({remove}) end")
+                for node in self.nodes:
+                    self.check_waste_goes(node)
+                self.assertEqual(len({n.info("replication")["digest"] for n in self.nodes}), 1)
+                self.nodes[0].ask("FLUSHALL")
+
+    def for_each(self, count, statement):
+        for first in range(0, count, 1000):
+            self.nodes[0].ask("EVAL", f"local v = string.rep('v', 200) "
+                              f"for i = {first}, {first + 999} do {statement} end", 0)
+
+    def check_waste_goes(self, node):
+        def wasted_mb():
+            return int(node.info("memory")["allocator_frag_bytes"]) / 2**20
+
+        node.ask("DBSIZE")  # waits until the node has applied all
+        wait_for(lambda: wasted_mb() > 6, "memory is wasted")
+        node.ask("CONFIG", "SET", "activedefrag", "yes")
+        wait_for(lambda: wasted_mb() < 3, "the waste is gone")
+        node.ask("CONFIG", "SET", "activedefrag", "no")
 
 
 if __name__ == "__main__":

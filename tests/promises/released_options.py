@@ -50,6 +50,8 @@ SAFE_VALUES = {
 }
 # The default of io-threads follows the cores. The lists are those of a machine with two.
 TWO_CORES = {**os.environ, "KVORUM_IO_THREADS": "1"}
+# Defaults that have changed on purpose, as docs/changelog.md says.
+NEW_DEFAULTS = {"default activedefrag": "yes"}
 # What the table in the manual describes only in words.
 MORE_VALUES = {
     "archive": ["archive"],
@@ -193,7 +195,7 @@ def record(build: Build, work: Path) -> Iterator[str]:
 
 
 def check(build: Build, work: Path, lines: List[str]) -> Iterator[str]:
-    released = dict(line.split(" => ") for line in lines)
+    released = dict(line.split(" => ") for line in lines) | NEW_DEFAULTS
     try:
         today = answers(build, work, list(released))
     except Broken as failure:

@@ -25,6 +25,9 @@ MANY = " ".join(f"{number:060}" for number in range(300))
 # From this version on, the log notes that a node has restarted with other flags.
 EDITS_SINCE = 13
 EDIT = ["--maxmemory-samples", "9"]
+# From this version on, the log has the default of maxmemory.
+LIMIT_SINCE = 15
+LIMIT = ["--memory-limit", "1gb"]
 
 
 def workload(version: int, run: str, tags: Set[str]) -> Iterator[str]:
@@ -73,6 +76,7 @@ def write(nodes: Sequence[Node], version: int, kind: str, backup: Path) -> None:
         if kind == "cluster":
             for node in nodes:
                 node.command_line += EDIT if version >= EDITS_SINCE else []
+                node.command_line += LIMIT if version >= LIMIT_SINCE else []
             merge_an_orphan(nodes)
         store(nodes, workload(version, "log", {kind}))
         leader = settle(nodes)
