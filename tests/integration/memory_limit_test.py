@@ -149,7 +149,7 @@ class Changes(ThreeLimits):
 
 class SmallNode(ThreeLimits):
     def readiness(self, port):
-        return self.run_ctl("ready", "--metrics-port", str(port))
+        return self.run_ctl("ready", str(port))
 
     def test_it_is_not_ready_and_costs_no_keys_until_the_cache_is_shrunk_on_purpose(self):
         self.make_nodes(3, "--memory-limit", "256mb", "--maxmemory-policy", "allkeys-lru")
