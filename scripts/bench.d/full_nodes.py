@@ -14,7 +14,8 @@ from typing import Iterator, Optional
 
 from cluster_sections import FAILOVER_CLIENTS, running
 from clusters import Cluster
-from data_sections import POLL_S, begin_snapshot, take_snapshot, wait_for_snapshot
+from data_sections import (POLL_S, begin_snapshot, settled_rss_bytes, take_snapshot,
+                           wait_for_snapshot)
 from drift import maxmemory
 from eviction import counted_bytes
 from failover_clients import FailoverClients
@@ -190,6 +191,7 @@ class FullCluster:
         followers = [server for server in self._cluster.servers if server is not leader]
         for follower in followers:
             wait_until_in_step(follower, offset_of(leader))
+        settled_rss_bytes(self._cluster.servers)  # or the next phase would inherit this peak
         peaks = [server.take_peak_rss_bytes() / MIB for server in (leader, *followers)]
         self._add(f"peak resident size, {phase}", "MiB", max(peaks),
                   Goal("ours", at_most=self._limit_mib),
