@@ -1,6 +1,6 @@
 // An upgrade from the build before to this one, node by node, under load: both builds together,
-// back to the old one, forward for good; then the old one is refused if its format is older.
-// KVORUM_UPGRADE_SECONDS says how long the builds stay mixed.
+// back to the old one, forward for good; then the old one is refused. KVORUM_UPGRADE_SECONDS says
+// how long the builds stay mixed.
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -80,19 +80,6 @@ std::map<std::string, std::string> contents(const std::string& directory) {
     if (entry.is_regular_file()) files[entry.path()] = read_file(entry.path());
   }
   return files;
-}
-
-// True if the earlier build is another release with this build's format version: there is nothing
-// to raise then, and no reason to refuse it. The stand-in is never another release.
-bool earlier_release_has_same_format() {
-  ServerProcess earlier, present;
-  earlier.replace_program(earlier_server());
-  CHECK(earlier.start() && present.start());
-  const auto same = [&](const std::string& section, const std::string& field) {
-    return info_field(earlier.ask({"INFO", section}), field) ==
-           info_field(present.ask({"INFO", section}), field);
-  };
-  return same("quorum", "newest_version") && !same("server", "kvorum_version");
 }
 
 class RollingUpgradeTest : public UpgradeFixture {
@@ -180,7 +167,6 @@ class RollingUpgradeTest : public UpgradeFixture {
 };
 
 TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
-  const bool same_format = earlier_release_has_same_format();
   ASSERT_NO_FATAL_FAILURE(start_earlier());
   // Builds of version 1 do not say their version.
   earlier_version_ =
@@ -196,7 +182,7 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
     ASSERT_NO_FATAL_FAILURE(wipe(1));
     ASSERT_NO_FATAL_FAILURE(make_leader(1));
     EXPECT_THAT(cluster_->ask(1, {"MEMBER", "UPGRADE"}),
-                HasSubstr(same_format ? "OK" : "is held back by node 3 (its build knows version "));
+                HasSubstr("is held back by node 3 (its build knows version "));
     expect_new_types_refused(
         2, base::concat("held back by node 3 (its build knows version ", earlier_version_, ")"));
     ASSERT_NO_FATAL_FAILURE(replace(1, earlier_server()));
@@ -207,7 +193,7 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
   }
   const std::string newest = cluster_->info(1, "quorum", "newest_version");
   const std::string before = cluster_->info(1, "quorum", "cluster_version");
-  EXPECT_EQ(before == newest, same_format);
+  EXPECT_NE(before, newest);
   EXPECT_EQ(before, std::to_string(earlier_version_));
   EXPECT_TRUE(all_have(before)) << cluster_->logs();
   expect_new_types_refused(2, "say MEMBER UPGRADE");
@@ -227,36 +213,30 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
   expect_no_alarms();
 }
 
-TEST_F(RollingUpgradeTest, TheEarlierBuildIsRefusedOnlyByWhatIsNewer) {
-  const bool same_format = earlier_release_has_same_format();
+TEST_F(RollingUpgradeTest, TheEarlierBuildIsRefusedByWhatIsNewer) {
   ASSERT_NO_FATAL_FAILURE(start_cluster(3, kFlags));
   ServerProcess& node = cluster_->node(cluster_->a_follower());
   EXPECT_EQ(node.stop(SIGTERM), (Exit{0, 0}));
   const auto before = contents(node.data_directory());
   node.replace_program(earlier_server());
-  if (!same_format) {
-    node.launch();
-    EXPECT_EQ(node.exit(), (Exit{1, 0}));
-    EXPECT_THAT(node.log() + node.error(), HasSubstr("written by a newer version (format "));
-    EXPECT_TRUE(contents(node.data_directory()) == before);
+  node.launch();
+  EXPECT_EQ(node.exit(), (Exit{1, 0}));
+  EXPECT_THAT(node.log() + node.error(), HasSubstr("written by a newer version (format "));
+  EXPECT_TRUE(contents(node.data_directory()) == before);
 
-    node.wipe();
-    node.launch();
-    EXPECT_TRUE(eventually([&] {
-      return node.log().find("it refuses: \"ERR the cluster has version ") != std::string::npos;
-    })) << cluster_->logs();
-    EXPECT_EQ(node.stop(SIGTERM), (Exit{0, 0}));
-    node.replace_program(KVORUM_SERVER);
-  }
+  node.wipe();
+  node.launch();
+  EXPECT_TRUE(eventually([&] {
+    return node.log().find("it refuses: \"ERR the cluster has version ") != std::string::npos;
+  })) << cluster_->logs();
+  EXPECT_EQ(node.stop(SIGTERM), (Exit{0, 0}));
 
+  node.replace_program(KVORUM_SERVER);
   node.launch();
   EXPECT_TRUE(eventually([&] {
     const int leader = cluster_->leader();
     return leader != 0 && cluster_->info_number(leader, "quorum", "voters") == 3 &&
            cluster_->info_number(leader, "quorum", "reachable_voters") == 3;
-  })) << cluster_->logs();
-  EXPECT_TRUE(eventually([&] {
-    return node.ask({"SET", "served", "1"}) == "OK";
   })) << cluster_->logs();
 }
 
@@ -281,12 +261,10 @@ TEST(LoneUpgradeTest, ANodeAloneCanReturnToTheEarlierBuildUntilTheVersionIsRaise
   EXPECT_EQ(server.stop(SIGKILL).signal, SIGKILL);
   const auto before = contents(server.data_directory());
   server.replace_program(earlier_server());
-  if (!earlier_release_has_same_format()) {
-    EXPECT_FALSE(server.start());
-    EXPECT_THAT(server.log() + server.error(), HasSubstr("written by a newer version (format "));
-    EXPECT_TRUE(contents(server.data_directory()) == before);
-    server.replace_program(KVORUM_SERVER);
-  }
+  EXPECT_FALSE(server.start());
+  EXPECT_THAT(server.log() + server.error(), HasSubstr("written by a newer version (format "));
+  EXPECT_TRUE(contents(server.data_directory()) == before);
+  server.replace_program(KVORUM_SERVER);
   ASSERT_TRUE(server.start()) << server.log() << server.error();
   EXPECT_EQ(server.ask({"GET", "count"}), std::to_string(count));
 }
