@@ -415,9 +415,10 @@ bool Node::may_write(WriteNeed need) {
 bool Node::use_spare_time() {
   const uint64_t commands = std::exchange(seen_commands_, statistics_.commands_processed);
   const Lsn applied = std::exchange(seen_applied_, log_.applied().lsn);
-  spare_time_->begin_tick(
-      clock_.monotonic_us(), commands != seen_commands_ || applied != seen_applied_,
-      persistence_->writes_wait() || cluster_interface_->storage().keyspace_dropped());
+  spare_time_->begin_tick(clock_.monotonic_us(),
+                          commands != seen_commands_ || applied != seen_applied_,
+                          persistence_->writes_wait() || persistence_->writes_wait_for_memory() ||
+                              cluster_interface_->storage().keyspace_dropped());
   // The first of the two may need the whole slice. So they take turns at being the first.
   const bool frees_first = spare_time_->slices() % 2 == 0;
   work_waits_ = frees_first && reclaimer_->step(*spare_time_);

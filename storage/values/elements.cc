@@ -245,6 +245,7 @@ Elements::Place Elements::leaf_for(uint64_t key, std::string_view name) const {
 [[gnu::flatten]] Elements::Place Elements::find(std::string_view name) const {
   Place place = start();
   if (root_ != nullptr) {
+    CHECK(order_ == Order::kHash) << "this tree is not searched by name";
     if (root_->level > 0) find_way(hash_key(name, seed_), name, place);
     place.descend();
   }

@@ -227,7 +227,6 @@ void StreamEntries::release_layout(uint8_t number) {
   count_layout_bytes();
 }
 
-// By sizes, not capacities: a copy has to count as much as the original.
 bool StreamEntries::wants_new_layouts(Relocation& relocation) const {
   return std::ranges::any_of(layouts_, [&](const Layout& layout) {
     return relocation.wants(&layout, sizeof(layout)) ||
@@ -235,6 +234,7 @@ bool StreamEntries::wants_new_layouts(Relocation& relocation) const {
   });
 }
 
+// By sizes, not capacities: a copy has to count as much as the original.
 void StreamEntries::count_layout_bytes() {
   layout_bytes_ = layouts_.size() * sizeof(Layout);
   for (const Layout& each : layouts_) layout_bytes_ += each.fields.size();

@@ -10,6 +10,7 @@
 #include "server/engine/node.h"
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/memory_limit.h"
+#include "server/engine/shared_options.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
 
@@ -23,17 +24,61 @@ bool all_have_told(std::span<const MemberFit> members) {
   return std::ranges::all_of(members, [](const MemberFit& each) { return each.bytes.has_value(); });
 }
 
+// A full node is a little above its maxmemory. And a node that gets an archive has a little less
+// room than before, which must not stop a rolling restart.
+bool data_fits(uint64_t data_bytes, uint64_t maxmemory) {
+  return data_bytes / 11 * 10 <= maxmemory;
+}
+
+MemberMemory smallest_member(const ClusterView& cluster, const PeerFiles& files) {
+  MemberMemory smallest;
+  for (const replication::Member& member : cluster.membership().members) {
+    const NodeFiles* told = files.last_of(member.id);
+    if (told == nullptr || told->usable_memory == 0) continue;
+    if (smallest.usable_bytes == 0 || told->usable_memory < smallest.usable_bytes) {
+      smallest = {member.id, told->usable_memory};
+    }
+  }
+  return smallest;
+}
+
+// The format version whose share applies. A region has bases and other regions' databases outside
+// maxmemory, so it keeps the smaller share, unless that would cost keys.
+uint32_t version_of_share(Node& node) {
+  constexpr uint32_t kSmaller = storage::kMemoryShareVersion - 1;
+  const uint64_t usable = node.options().values().smallest_member.usable_bytes;
+  const bool keeps_smaller = node.region_status().active &&
+                             data_fits(node.used_bytes(), fitting_maxmemory(usable, kSmaller));
+  return keeps_smaller ? kSmaller : node.cluster_status().version;
+}
+
+void store_default(Node& node, uint64_t bytes) {
+  if (node.cluster_status().version < storage::kSharedOptionsVersion || !may_write_settings(node)) {
+    return;
+  }
+  const std::string text = std::to_string(bytes);
+  node.keys().change({.kind = storage::EffectKind::kSet,
+                      .database = storage::kSystemDatabase,
+                      .key = kDefaultMaxmemoryKey,
+                      .value = text});
+  node.keys().changes().seal();
+}
+
 }  // namespace
 
 uint64_t agreed_maxmemory(std::span<const MemberFit> members, uint64_t present,
                           uint64_t data_bytes) {
   uint64_t least = kUnlimitedMemory;
   absl::InlinedVector<uint64_t, 8> of_voters;
+  size_t without_limit = 0;
   for (const MemberFit& member : members) {
     least = std::min(least, member.bytes.value_or(kUnlimitedMemory));
     if (member.voter) of_voters.push_back(member.bytes.value_or(kUnlimitedMemory));
+    if (member.voter && member.bytes == kUnlimitedMemory) ++without_limit;
   }
-  if (present == kUnlimitedMemory && data_bytes <= least) return least;
+  // Not for a standalone node that grows, nor for the first node that gets a limit.
+  const bool smallest_decides = of_voters.size() > 1 && 2 * without_limit < of_voters.size();
+  if (present == kUnlimitedMemory && smallest_decides && data_fits(data_bytes, least)) return least;
   std::ranges::sort(of_voters);
   if (!of_voters.empty()) present = std::min(present, of_voters[of_voters.size() / 2]);
   return all_have_told(members) ? std::max(present, least) : present;
@@ -47,10 +92,12 @@ ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerF
       default_bytes_(fitting_maxmemory(usable_bytes_, storage::newest_version())) {}
 
 bool ClusterMemory::tick() {
+  node_.options().set_smallest_member(smallest_member(cluster_, files_));
   const uint64_t agreed = agree();
   if (usable_bytes_ == 0) return false;
   const uint64_t bytes = agreed == kUnlimitedMemory ? 0 : agreed;
-  if (std::exchange(default_bytes_, bytes) == bytes) {
+  const uint64_t before = std::exchange(default_bytes_, bytes);
+  if (before == bytes) {
     warn_if_exceeded();
     return false;
   }
@@ -58,40 +105,32 @@ bool ClusterMemory::tick() {
   node_.host().log(
       LogLevel::kInfo,
       base::concat("by the members' memory-limits, the default of maxmemory is ", bytes));
-  return true;
+  // What CONFIG SET has given a standalone node is not in the log, and has to stay.
+  return node_.options().values().maxmemory == before ||
+         node_.shared_options().has_clusters_value("maxmemory");
 }
 
 uint64_t ClusterMemory::agree() {
-  absl::InlinedVector<MemberFit, 8> members;
-  MemberMemory smallest;
-  for (const replication::Member& member : cluster_.membership().members) {
-    MemberFit& fit = members.emplace_back(MemberFit{member.voter, std::nullopt});
-    const NodeFiles* told = files_.last_of(member.id);
-    if (told == nullptr) continue;
-    const uint64_t usable = told->usable_memory;
-    fit.bytes = usable == 0 ? kUnlimitedMemory : fitting_maxmemory(usable, cluster_.version());
-    if (usable != 0 && (smallest.usable_bytes == 0 || usable < smallest.usable_bytes)) {
-      smallest = {member.id, usable};
-    }
-  }
-  node_.options().set_smallest_member(smallest);
-
   const uint64_t stored =
       base::parse_integer<uint64_t>(system_string(node_.keyspace(), kDefaultMaxmemoryKey))
           .value_or(kUnlimitedMemory);
-  if (stored == kUnlimitedMemory ? smallest.usable_bytes == 0 : !cluster_.leads()) return stored;
+  const bool is_first = stored == kUnlimitedMemory;
+  if (!is_first && !cluster_.leads()) return stored;
+  if (is_first && node_.options().values().smallest_member.usable_bytes == 0) return stored;
+
+  const uint32_t version = version_of_share(node_);
+  absl::InlinedVector<MemberFit, 8> members;
+  for (const replication::Member& member : cluster_.membership().members) {
+    MemberFit& fit = members.emplace_back(MemberFit{member.voter, std::nullopt});
+    if (const NodeFiles* told = files_.last_of(member.id)) {
+      const uint64_t usable = told->usable_memory;
+      fit.bytes = usable == 0 ? kUnlimitedMemory : fitting_maxmemory(usable, version);
+    }
+  }
   const uint64_t agreed = agreed_maxmemory(members, stored, node_.used_bytes());
   // The first value waits for all members, as a smaller one could not lower it later.
-  const bool settled = stored != kUnlimitedMemory || (members.size() > 1 && all_have_told(members));
-  if (agreed != stored && settled && cluster_.version() >= storage::kSharedOptionsVersion &&
-      may_write_settings(node_)) {
-    const std::string text = std::to_string(agreed);
-    node_.keys().change({.kind = storage::EffectKind::kSet,
-                         .database = storage::kSystemDatabase,
-                         .key = kDefaultMaxmemoryKey,
-                         .value = text});
-    node_.keys().changes().seal();
-  }
+  const bool waits = is_first && (members.size() == 1 || !all_have_told(members));
+  if (agreed != stored && !waits) store_default(node_, agreed);
   return agreed;
 }
 
@@ -108,7 +147,7 @@ std::optional<uint64_t> ClusterMemory::exceeded_capacity() const {
 
 bool ClusterMemory::too_small() const {
   const std::optional<uint64_t> capacity = exceeded_capacity();
-  return capacity.has_value() && node_.used_bytes() > *capacity;
+  return capacity.has_value() && !data_fits(node_.used_bytes(), *capacity);
 }
 
 void ClusterMemory::warn_if_exceeded() {

@@ -1,6 +1,6 @@
 // The default of maxmemory, from the memory-limits of all members. Every node holds all data, so
-// it rises only when all can bear that. It falls only when a majority of the voters asks for it, so
-// one node's mistake costs no keys. The leader keeps it in the log. Belongs to the loop.
+// it rises only when all have room for it. It falls only when a majority of the voters asks for it,
+// so one node's mistake costs no keys. The leader keeps it in the log. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ class ClusterMemory {
  public:
   ClusterMemory(Node& node, const ClusterView& cluster, const PeerFiles& files);
 
-  // True if this node's default of maxmemory has changed.
+  // True if the default of maxmemory has changed, and this node's own value has to follow.
   [[nodiscard]] bool tick();
   // The cluster has more data than this node's memory-limit is good for.
   [[nodiscard]] bool too_small() const;

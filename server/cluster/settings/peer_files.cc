@@ -36,8 +36,9 @@ void PeerFiles::receive(storage::NodeId from, const peer::Files& files) {
   files_[from] = {{*std::move(users), *std::move(options)},
                   *std::move(own),
                   files.has_requirepass,
-                  files.usable_memory != 0 ? files.usable_memory
-                                           : usable_memory_behind(files.fitting_maxmemory)};
+                  files.usable_memory != 0
+                      ? files.usable_memory
+                      : usable_memory_from_old_default(files.fitting_maxmemory)};
   if (std::exchange(starts_[from], files.start) != files.start) started_[from] = &files_[from];
   changed_ = true;
 }

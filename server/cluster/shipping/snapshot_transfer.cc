@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/options/memory_limit.h"
 #include "server/engine/persistence/persistence.h"
 #include "storage/log/wal.h"
 
@@ -207,7 +208,7 @@ void SnapshotTransfer::make_room_and_load() {
   if (!dropped_) {
     if (!received_replaces_keyspace()) return receiver_->skip_load();
     // An own snapshot that is being published may restart the log, and so change that answer.
-    if (!persistence_.postpone_snapshots()) return;
+    if (!persistence_.restart_snapshot_later()) return;
     drop_keyspace();
   }
   if (!persistence_.writes_snapshot() && keys_.keyspace().unreclaimed() == 0) receiver_->load();
@@ -263,7 +264,11 @@ void SnapshotTransfer::want_keyspace(Lsn at_least) {
 }
 
 size_t SnapshotTransfer::wanted_record_bytes() const {
-  return wanted_ == Lsn{0} ? 0 : keys_.keyspace().snapshot_limit_bytes();
+  if (wanted_ == Lsn{0}) return 0;
+  const size_t bytes = keys_.keyspace().snapshot_limit_bytes();
+  if (options_.memory_limit == 0) return bytes;
+  const uint64_t full_bytes = heap_marks(options_).full_bytes;
+  return std::min(bytes, full_bytes - std::min(full_bytes, bytes));
 }
 
 void SnapshotTransfer::tick() {

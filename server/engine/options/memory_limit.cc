@@ -114,7 +114,7 @@ uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version) {
                                           fits_twice, share_of(usable, kMostDataPerMille)));
 }
 
-uint64_t usable_memory_behind(uint64_t fitting_bytes) {
+uint64_t usable_memory_from_old_default(uint64_t fitting_bytes) {
   return (fitting_bytes + kFitsTwicePerMille - 1) / kFitsTwicePerMille * 1000;
 }
 

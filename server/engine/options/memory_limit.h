@@ -18,7 +18,7 @@ namespace kvorum::server {
 // The default of maxmemory for so much usable memory, in a cluster of this format version.
 [[nodiscard]] uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version);
 // Builds before kMemoryShareVersion tell only that default. The least usable memory that gives it.
-[[nodiscard]] uint64_t usable_memory_behind(uint64_t fitting_bytes);
+[[nodiscard]] uint64_t usable_memory_from_old_default(uint64_t fitting_bytes);
 
 // Whether this node, and every member that it knows, could start with this maxmemory. The start,
 // CONFIG SET and edits of files all go by this.

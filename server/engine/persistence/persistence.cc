@@ -245,7 +245,7 @@ void Persistence::snapshot_installed(PublishedSnapshot snapshot) {
   retention_.retire();
 }
 
-bool Persistence::postpone_snapshots() {
+bool Persistence::restart_snapshot_later() {
   if (backup_.writing()) return backup_.taker().cancel();
   if (!taker_.in_progress()) return true;
   if (!taker_.cancel()) return false;
@@ -286,23 +286,36 @@ bool Persistence::step(SpareTime& time) {
 }
 
 // Writers can wait for what they have replaced, as it leaves at the disk's pace. A flushed table
-// would stay until the end, so then the snapshot gives way to one of the data that is left.
+// stays until the end, and a stuck disk frees nothing: then the snapshot gives way. It does so only
+// once, or it might never be finished.
 void Persistence::keep_memory_budget() {
-  SnapshotTaker& taker = backup_.writing() ? backup_.taker() : taker_;
-  writes_need_memory_ = false;
-  if (!taker.in_progress()) return budget_.reset();
-  if (!budget_.has_value()) budget_.emplace(task_.host, task_.options);
-  writes_need_memory_ = taker.has_backlog() && budget_->used() >= 1;
-  if (!MemoryBudget::is_notable(taker.flushed_bytes(), task_.options) || budget_->used() < 0.25) {
-    return;
+  constexpr int64_t kLongestWaitUs = 2'000'000;
+  const SnapshotTaker& taker = backup_.writing() ? backup_.taker() : taker_;
+  const int64_t now_us = task_.clock.monotonic_us();
+  const int64_t since_us = std::exchange(budget_spent_us_, std::nullopt).value_or(now_us);
+  if (!taker.in_progress()) {
+    gave_way_ &= snapshot_requested_ || backup_.waiting();
+    return budget_.reset();
   }
-  task_.host.log(LogLevel::kInfo,
-                 "the snapshot begins again: it keeps too many flushed keys in memory");
-  postpone_snapshots();
+  if (!budget_.has_value()) budget_.emplace(task_.host, task_.options);
+  const bool holds_flushed = MemoryBudget::is_notable(taker.flushed_bytes(), task_.options);
+  if (!holds_flushed && !taker.has_backlog()) return;
+  const double used = budget_->used();
+  // Early for flushed keys, as freeing them needs a budget too.
+  if (!gave_way_ && (holds_flushed ? used >= 0.25 : now_us - since_us > kLongestWaitUs)) {
+    task_.host.log(LogLevel::kInfo, "the snapshot begins again: it keeps too much in memory");
+    gave_way_ = restart_snapshot_later();
+  } else if (used >= 1) {
+    budget_spent_us_ = since_us;
+    if (now_us < next_wait_log_us_) return;
+    next_wait_log_us_ = now_us + kWaitLogIntervalUs;
+    task_.host.log(LogLevel::kWarning,
+                   "little is left of memory-limit: writes wait while a snapshot is written");
+  }
 }
 
 bool Persistence::must_wait_for_room(uint64_t bytes) {
-  if (writes_need_memory_) return true;
+  if (writes_wait_for_memory()) return true;
   // A follower that catches up could fill a small disk before its room is first measured, and would
   // then have none for a snapshot.
   constexpr uint64_t kUnplannedBytes = 64 << 10;

@@ -97,9 +97,9 @@ class Persistence {
   // The reserved file, for a snapshot that is going to be received.
   storage::SpareSnapshot take_spare() { return retention_.take_spare(); }
   // Makes a snapshot or backup in progress let go of its keys, and begin again as soon as it can.
-  // False: it is as good as finished.
-  bool postpone_snapshots();
-  // True while a snapshot or backup, even a postponed one, may refer to values of the keyspace.
+  // False: it is already being published.
+  bool restart_snapshot_later();
+  // True while a snapshot or backup, even a cancelled one, may refer to values of the keyspace.
   bool writes_snapshot() const { return taker_.in_progress() || backup_.writing(); }
   // This keyspace was replaced: fails a snapshot in progress, and frees it.
   void release_keyspace(std::unique_ptr<storage::Keyspace> keyspace);
@@ -142,6 +142,8 @@ class Persistence {
     return writes_need_snapshot_ ||
            (freeing_room() && !room_.plan_has_room(0) && !retention_.snapshot_is_futile());
   }
+  // True while writes wait because a snapshot keeps too much in memory.
+  bool writes_wait_for_memory() const { return budget_spent_us_.has_value(); }
   // On a full disk: true if a snapshot may free some room. Then it gets what little room there is,
   // before the log.
   bool snapshot_may_free_room() const;
@@ -205,8 +207,9 @@ class Persistence {
   bool newborn_ = false;  // its log begins with this start
   std::unique_ptr<Loader> loader_;
   SnapshotTaker taker_;
-  std::optional<MemoryBudget> budget_;  // of the snapshot or backup that is being written
-  bool writes_need_memory_ = false;
+  std::optional<MemoryBudget> budget_;      // of the snapshot or backup that is being written
+  std::optional<int64_t> budget_spent_us_;  // since when writes wait for it; monotonic
+  bool gave_way_ = false;                   // it has begun again to free memory
   Backup backup_;
   Retention retention_;
   RoomKeeper room_;

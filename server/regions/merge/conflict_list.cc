@@ -75,9 +75,9 @@ void ConflictList::report_overwritten(const storage::SharedChange& winner, const
   if (entry != nullptr && entry->type() != effect.type) return;  // the winner is refused
   conflict.element = element->name;
   const bool takes = effect.value.front() == static_cast<char>(storage::CollectionChange::kTake);
-  const storage::Elements elements = entry == nullptr
-                                         ? storage::inline_elements(effect.type, 0, {})
-                                         : entry->elements(task_.keyspace().hash_seed());
+  const storage::ElementsByName elements =
+      entry == nullptr ? storage::inline_elements(effect.type, 0, {})
+                       : entry->elements_by_name(task_.keyspace().hash_seed());
   const storage::Elements::Place place = elements.find(element->name);
   if (place.at_end()) {
     if (!takes) report(conflict, nullptr, nullptr);

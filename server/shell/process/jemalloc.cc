@@ -44,6 +44,8 @@ struct SlabUse {
 class Jemalloc final : public Allocator {
  public:
   Jemalloc() {
+    // Before 5.3 the query may read through a null pointer, when a bin has no current slab.
+    if (JEMALLOC_VERSION_MAJOR * 100 + JEMALLOC_VERSION_MINOR < 503) return;
     size_t length = query_.size();
     has_query_ = mallctlnametomib("experimental.utilization.query", query_.data(), &length) == 0;
   }

@@ -37,8 +37,11 @@ TEST(AgreedMaxmemory, FallsOnlyWithAMajorityOfTheVoters) {
 
 TEST(AgreedMaxmemory, BeginsWithTheSmallestLimitIfTheDataFitsIt) {
   EXPECT_EQ(agreed_by({90, 90, 40}, kUnlimitedMemory, 30), 40u);
+  EXPECT_EQ(agreed_by({90, 90, 40}, kUnlimitedMemory, 42), 40u);
+  EXPECT_EQ(agreed_maxmemory(std::vector<MemberFit>{{true, 90}, {false, 9}}, kUnlimitedMemory, 0),
+            90u);
   EXPECT_EQ(agreed_by({90, 90, 40}, kUnlimitedMemory, 60), 90u);
-  EXPECT_EQ(agreed_by({kUnlimitedMemory, kUnlimitedMemory, 40}, kUnlimitedMemory, 60),
+  EXPECT_EQ(agreed_by({kUnlimitedMemory, kUnlimitedMemory, 40}, kUnlimitedMemory, 0),
             kUnlimitedMemory);
 }
 
@@ -46,8 +49,8 @@ TEST(AgreedMaxmemory, AnOlderBuildIsTakenAtItsWord) {
   EXPECT_EQ(fitting_maxmemory(992 << 20, 14), 396u << 20);
   for (uint64_t usable = 0; usable < uint64_t{1} << 40; usable = usable * 9 / 8 + (64 << 20)) {
     const uint64_t told = fitting_maxmemory(usable, 14);
-    EXPECT_EQ(fitting_maxmemory(usable_memory_behind(told), 14), told);
-    EXPECT_LE(usable_memory_behind(told), usable);
+    EXPECT_EQ(fitting_maxmemory(usable_memory_from_old_default(told), 14), told);
+    EXPECT_LE(usable_memory_from_old_default(told), usable);
   }
 }
 

@@ -55,6 +55,18 @@ TEST_F(MemoryBudgetTest, WritersWaitForTheDiskOfASnapshotOnlyWhenMemoryIsFull) {
   expect_save_to_succeed();
 }
 
+TEST_F(MemoryBudgetTest, ASnapshotOnAStuckDiskGivesWayButOnlyOnce) {
+  begin_save();
+  for (const bool second_time : {false, true}) {
+    write_all_keys();
+    for (int i = 0; i < 250; ++i) tick_with_heap(91);
+    EXPECT_EQ(node->persistence().must_wait_for_room(1), second_time);
+    settle();
+    for (int i = 0; i < 2; ++i) tick_with_heap(70);
+  }
+  expect_save_to_succeed();
+}
+
 TEST_F(MemoryBudgetTest, ASnapshotLetsFlushedKeysGoWhenNewOnesNeedTheMemory) {
   begin_save();
   execute(connect(), {"FLUSHALL"});
