@@ -1,6 +1,7 @@
 #include "storage/values/tree.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstring>
 #include <new>
 #include <numeric>
@@ -14,6 +15,7 @@
 #include "storage/values/digest.h"
 #include "storage/values/relocation.h"
 #include "storage/values/row_run.h"
+#include "storage/values/tree_builder.h"
 
 namespace kvorum::storage {
 
@@ -22,8 +24,10 @@ namespace kvorum::storage {
 // With a leaf of its own, a long row would pay for a header, a place in the parent, and up to a
 // quarter more for the allocator's size classes.
 bool Tree::fit_in_leaf(size_t bytes, size_t rows) const {
-  constexpr size_t kLongRows = 8, kLongLeafBytes = 8192 - sizeof(Node);
-  return bytes <= kLeafBytes || rows == 1 || (rows <= kLongRows && bytes <= kLongLeafBytes);
+  constexpr size_t kLongRows = 8;
+  // In order kHash each insertion copies a leaf that is not in the processor's cache.
+  const size_t most_bytes = (order_ == Order::kHash ? 4096 : 8192) - sizeof(Node);
+  return bytes <= kLeafBytes || rows == 1 || (rows <= kLongRows && bytes <= most_bytes);
 }
 
 inline bool Tree::needs_dividing(size_t bytes, size_t rows) const {
@@ -398,27 +402,25 @@ TreeNode* Tree::cut_sorted(Place& place, Side side) {
   Node* leaf = place.leaf();
   const char* const begin = leaf->data();
   const char* const end = begin + leaf->bytes;
-  // A tree that grows at one end gets full leaves.
-  const size_t wanted = side == Side::kInside  ? leaf->bytes / 2
-                        : side == Side::kFirst ? 1
-                                               : leaf->bytes;
+  // A tree that grows at one end leaves behind the leaf that wastes the least.
+  const auto cost_of = [&](size_t lower_bytes, size_t rows) {
+    const size_t rest = leaf->bytes - lower_bytes;
+    if (side == Side::kInside) return static_cast<float>(std::max(lower_bytes, rest));
+    if (side == Side::kFirst) return fit_in_leaf(lower_bytes, rows) ? leaf_cost(rest) : INFINITY;
+    return fit_in_leaf(rest, leaf->count - rows) ? leaf_cost(lower_bytes) : INFINITY;
+  };
   uint16_t lower_rows = 0;
-  Row row;
   const char* cut = begin;
-  for (const char* next = begin; next < end; cut = next) {
-    next = load_row(cut, tail_, row);
-    if (next == end) break;
-    ++lower_rows;
-    const auto behind = static_cast<size_t>(next - begin);
-    if (behind < wanted) continue;
-    // The boundary that is nearer to the middle, but never the beginning.
-    const auto before = static_cast<size_t>(cut - begin);
-    if (before == 0 || behind - wanted <= wanted - before) {
-      cut = next;
-    } else {
-      --lower_rows;
-    }
-    break;
+  const char* next = begin;
+  float least = INFINITY;
+  Row row;
+  for (uint16_t rows = 1; rows < leaf->count; ++rows) {
+    next = load_row(next, tail_, row);
+    const float cost = cost_of(static_cast<size_t>(next - begin), rows);
+    if (cost >= least) continue;
+    least = cost;
+    cut = next;
+    lower_rows = rows;
   }
   const auto upper_bytes = static_cast<size_t>(end - cut);
   Node* upper = allocate(upper_bytes, 0);

@@ -106,10 +106,12 @@ void build_in_order(std::string_view rows, Tree& tree) {
   base::LongLoop loop;
   for (Row row; !rows.empty();) {
     size_t size = 0, count = 0;
-    for (; size < rows.size(); ++count) {
-      const size_t end = load_row(rows.data() + size, tree.tail(), row) - rows.data();
-      if (!tree.fit_in_leaf(end, count + 1)) break;
+    for (size_t end = 0, seen = 1; end < rows.size(); ++seen) {
+      end = load_row(rows.data() + end, tree.tail(), row) - rows.data();
+      if (!tree.fit_in_leaf(end, seen)) break;
+      if (size > Tree::kLeafBytes / 2 && leaf_cost(end) > leaf_cost(size)) continue;
       size = end;
+      count = seen;
     }
     tree.append_leaf(rows.substr(0, size), count);
     rows.remove_prefix(size);
