@@ -73,7 +73,7 @@ class CatchUp(ContainerTest):
             wait_for(lambda: node.ask("SAVE"), "a snapshot replaces the log")
         self.run_first(3)
         follower.wait_for_line(f"dropping {batches * 500 + 1} keys")
-        wait_for(lambda: len({node.info("replication")["digest"] for node in self.nodes}) == 1,
+        wait_for(lambda: len({node.info("quorum")["digest"] for node in self.nodes}) == 1,
                  "the follower has the new values")
         if not SANITIZED:
             data_mb = int(follower.info("memory")["used_memory_dataset"]) / 2**20
@@ -207,7 +207,7 @@ class Drift(ContainerTest):
                 self.for_each(count, f"if i % 10 > 0 then redis.call({remove}) end")
                 for node in self.nodes:
                     self.check_waste_goes(node)
-                self.assertEqual(len({n.info("replication")["digest"] for n in self.nodes}), 1)
+                self.assertEqual(len({n.info("quorum")["digest"] for n in self.nodes}), 1)
                 self.nodes[0].ask("FLUSHALL")
 
     def for_each(self, count, statement):

@@ -92,6 +92,7 @@ void draw_further_clients(Parameters& p, Random& random) {
   draw_users(p);
   draw_option_changes(p);
   draw_change_consumers(p);
+  p.memory_limits = !p.begins_old() && Random(p.seed ^ 0x6d656d6f7279u).one_in(8);
 }
 
 void draw_losses_and_backups(Parameters& p) {

@@ -40,6 +40,7 @@ struct Parameters {
   uint64_t segment_bytes = 64 << 10;
   uint64_t snapshot_wal_bytes = 32 << 10;
   // Never drawn: the clients of random worlds expect their keys to stay.
+  bool memory_limits = false;  // unequal ones, which change with each boot
   uint64_t maxmemory = 0;
   std::string maxmemory_policy = "noeviction";
 

@@ -62,6 +62,21 @@ TEST(RegionMergingTest, EqualValuesThatAreWrittenAtOnceAreNoConflict) {
   EXPECT_EQ(story.ask(kA, "REGION CONFLICTS"), "[]");
 }
 
+TEST(RegionMergingTest, EqualScoresInALargeSortedSetAreNoConflict) {
+  RegionScenario story({1, 1});
+  story.form();
+  const std::string padding(100, 'm');
+  for (int i = 0; i < 40; ++i) story.ask(kA, base::concat("ZADD z ", i, " ", i, padding));
+  story.expect_agreement();
+  story.isolate(kB);
+  for (const size_t site : {kA, kB}) {
+    EXPECT_EQ(story.ask(site, "ZADD z 20.5 7" + padding), "0");
+    story.run_ms(100);
+  }
+  story.expect_agreement();
+  EXPECT_EQ(story.ask(kA, "REGION CONFLICTS"), "[]");
+}
+
 TEST(RegionMergingTest, AChangeAfterAnOverwriteThatItHasNotSeenIsKeptAndListedAsRebased) {
   RegionScenario story({1, 1});
   story.form();
