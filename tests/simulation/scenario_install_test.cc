@@ -19,8 +19,6 @@ class ScenarioInstallTest : public testing::Test {
     leader = story.leader();
     behind = story.follower();
     ScenarioClient client = story.client(leader);
-    ASSERT_EQ(client.ask({"ACL", "SETUSER", "bob", "on", ">word", "~key", "+@all"}), "OK");
-    ASSERT_EQ(client.ask({"CONFIG", "SET", "maxmemory-policy", "volatile-ttl"}), "OK");
     ASSERT_EQ(client.ask({"SET", "key", "old"}), "OK");
     story.run_ms(2000);
   }
@@ -53,14 +51,18 @@ class ScenarioInstallTest : public testing::Test {
   }
   // Occupies the background thread for about so long. The log's thread goes on.
   void delay_background(int64_t seconds) {
-    story.node(behind).stick_disk(story.simulation().world().now_us() + seconds * kSecondUs);
-    node().host().run(
-        server::Lane::kBackground, [] {}, [] {});
-    story.node(behind).stick_disk(0);
+    const auto work = [this, seconds] {
+      // The host ends a job after a quarter of the disk's delay.
+      story.node(behind).stick_disk(story.simulation().world().now_us() + 4 * seconds * kSecondUs);
+      story.node(behind).after(0, [this] { story.node(behind).stick_disk(0); });
+    };
+    node().host().run(server::Lane::kBackground, work, [] {});
   }
   void drop_for(int64_t seconds) {
     ASSERT_TRUE(soon([&] { return dropped(); })) << story.simulation().world().verdict.text();
     delay_background(seconds);
+    // A short snapshot can arrive before this node has dialled the leader again.
+    ASSERT_TRUE(soon([&] { return !cluster_of(node()).outage(); }));
   }
   void expect_installed() {
     ASSERT_TRUE(dropped());
@@ -89,6 +91,10 @@ TEST_F(ScenarioInstallTest, KeysAreFreedAndReadsAreForwarded) {
 }
 
 TEST_F(ScenarioInstallTest, UsersAndOptionsStayInForce) {
+  ScenarioClient client = story.client(leader);
+  ASSERT_EQ(client.ask({"ACL", "SETUSER", "bob", "on", ">word", "~key", "+@all"}), "OK");
+  ASSERT_EQ(client.ask({"CONFIG", "SET", "maxmemory-policy", "volatile-ttl"}), "OK");
+  story.run_ms(200);
   fall_behind();
   ASSERT_NO_FATAL_FAILURE(drop_for(5));
   ScenarioClient bob = story.client(behind);
@@ -146,8 +152,9 @@ TEST_F(ScenarioInstallTest, ACleanStopDoesNotWaitForTheLoad) {
 }
 
 TEST_F(ScenarioInstallTest, SaveWaitsForTheInstall) {
+  story.node(behind).set_option("write-dump", "no");  // a dump waits only for write-timeout-ms
   fall_behind();
-  ASSERT_NO_FATAL_FAILURE(drop_for(1));
+  ASSERT_NO_FATAL_FAILURE(drop_for(3));
   ScenarioClient client = story.client(behind);
   EXPECT_EQ(client.ask({"SAVE"}, 300), "silence");
   EXPECT_FALSE(node().persistence().writes_snapshot());

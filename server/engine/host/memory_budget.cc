@@ -18,7 +18,7 @@ MemoryBudget::MemoryBudget(Host& host, const Options& options)
 
 double MemoryBudget::used() const {
   if (allocator_ == nullptr) return 0;
-  const uint64_t bytes = std::clamp(allocator_->use().active_bytes, from_bytes_, to_bytes_);
+  const uint64_t bytes = std::max(allocator_->use().active_bytes, from_bytes_);
   return static_cast<double>(bytes - from_bytes_) / static_cast<double>(to_bytes_ - from_bytes_);
 }
 

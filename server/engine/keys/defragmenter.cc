@@ -8,10 +8,11 @@
 
 namespace kvorum::server {
 
+// Also while the node loads: replaying the log wastes memory just as the writes did.
 bool Defragmenter::tick() {
   constexpr int64_t kLookIntervalUs = 100'000;
   Allocator* allocator = task_.host.allocator();
-  if (allocator == nullptr || !task_.options.active_defrag || !task_.cluster.status.started) {
+  if (allocator == nullptr || !task_.options.active_defrag) {
     if (pass_) end_pass();
     return false;
   }

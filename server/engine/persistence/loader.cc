@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/buffers.h"
+#include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/persistence/earlier_terms.h"
 #include "server/engine/persistence/region_fsync.h"
@@ -285,6 +286,9 @@ void Loader::apply_committed(storage::Lsn commit) {
                                   return true;
                                 });
   result_.recent.trim(0, result_.applied.lsn);
+  // No client is served yet, and the log refills a flushed database faster than spare time frees
+  // it.
+  while (keyspace_->reclaim(1000)) base::keep_alive();
 }
 
 void Loader::apply(const storage::RecordView& record) {

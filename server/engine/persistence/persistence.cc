@@ -302,7 +302,7 @@ void Persistence::keep_memory_budget() {
   if (!holds_flushed && !taker.has_backlog()) return;
   const double used = budget_->used();
   // Early for flushed keys, as freeing them needs a budget too.
-  if (!gave_way_ && (holds_flushed ? used >= 0.25 : now_us - since_us > kLongestWaitUs)) {
+  if (!gave_way_ && (holds_flushed ? used >= 0.1 : now_us - since_us > kLongestWaitUs)) {
     task_.host.log(LogLevel::kInfo, "the snapshot begins again: it keeps too much in memory");
     gave_way_ = restart_snapshot_later();
   } else if (used >= 1) {

@@ -166,7 +166,7 @@ uint64_t Retention::add_excess(uint64_t excess, size_t& first, Lsn& first_lsn) c
 }
 
 void Retention::retire(uint64_t excess) {
-  if (retiring_) return;  // the next snapshot will try again
+  if (retiring_) return;  // tried again for each new snapshot
   note_backlog();
   const BacklogHold::Files kept = held();
   held_from_ = kept.first_lsn;
@@ -227,7 +227,11 @@ void Retention::release_spares(uint64_t bytes) {
 void Retention::start(std::shared_ptr<Job> job) {
   retiring_ = true;
   task_.host.run(
-      Lane::kBackground, [this, job] { run(*job); }, [this, job] { finish(*job); });
+      Lane::kBackground, [this, job] { run(*job); },
+      [this, job, newest = newest_lsn()] {
+        finish(*job);
+        if (newest_lsn() != newest) retire();  // a snapshot has come meanwhile
+      });
 }
 
 // Runs on the background thread.
