@@ -27,7 +27,7 @@ EDITS_SINCE = 13
 EDIT = ["--maxmemory-samples", "9"]
 # From this version on, the log has the default of maxmemory.
 LIMIT_SINCE = 15
-LIMIT = ["--memory-limit", "1gb"]
+LIMIT = ["--memory-limit", "2gb"]
 
 
 def workload(version: int, run: str, tags: Set[str]) -> Iterator[str]:
