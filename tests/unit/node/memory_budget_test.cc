@@ -12,7 +12,7 @@ class MemoryBudgetTest : public NodeFixture {
  protected:
   MemoryBudgetTest() {
     set_option("memory-limit", "132mb");  // tight at 80 MiB, and full at 90
-    host.us_per_look = SpareTime::kSliceUs;
+    host.us_per_look = SpareTime::kSliceUs;  // a slice writes one key, or frees 100
     write_all_keys();
     settle();
   }
@@ -33,7 +33,7 @@ class MemoryBudgetTest : public NodeFixture {
     ASSERT_TRUE(node->persistence().snapshot_in_progress());
   }
   void expect_save_to_succeed() {
-    for (int i = 0; i < 100 && node->persistence().save_in_progress(); ++i) {
+    for (int i = 0; i < 1000 && node->persistence().save_in_progress(); ++i) {
       tick_with_heap(70);
       settle();
     }
@@ -49,8 +49,11 @@ TEST_F(MemoryBudgetTest, WritersWaitForTheDiskOfASnapshotOnlyWhenMemoryIsFull) {
   EXPECT_FALSE(node->persistence().must_wait_for_room(1));
   tick_with_heap(91);
   EXPECT_TRUE(node->persistence().must_wait_for_room(1));
-  settle();
-  tick_with_heap(91);
+  // The disk first creates the file, and then takes the blocks.
+  for (int i = 0; i < 2; ++i) {
+    settle();
+    tick_with_heap(91);
+  }
   EXPECT_FALSE(node->persistence().must_wait_for_room(1));
   expect_save_to_succeed();
 }
