@@ -449,6 +449,8 @@ bool may_lack(const Message& message, size_t fields) {
     if (forward->oldest_unanswered != 0) return fields == 1 || fields == 3;
     return forward->rolls_back && fields == 2;
   }
+  if (const auto* files = std::get_if<Files>(&message))
+    return files->usable_memory != 0 && fields == 1;
   const auto* published = std::get_if<Published>(&message);
   return published != nullptr && published->number != 0 && fields == 3;
 }

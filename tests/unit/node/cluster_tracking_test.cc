@@ -223,7 +223,10 @@ TEST_F(ClusterTracking, SnapshotFromTheLeaderInvalidatesAll) {
   node.keyspace().apply({.key = "k", .value = "?"}, {node.log().applied_hlc(), NodeId{1}}, inverse);
   EXPECT_EQ(ask(client, {"GET", "k"}), "$1\r\n?\r\n");
   write("other", "1");
-  ASSERT_TRUE(wait_for([&] { return node.keyspace().find(0, "k")->string() == "1"; }));
+  ASSERT_TRUE(wait_for([&] {
+    const storage::Entry* entry = node.keyspace().find(0, "k");  // null while the snapshot loads
+    return entry != nullptr && entry->string() == "1";
+  }));
   EXPECT_EQ(pipeline(client, {}), kInvalidateAll);
 }
 

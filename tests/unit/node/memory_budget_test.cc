@@ -11,7 +11,7 @@ namespace {
 class MemoryBudgetTest : public NodeFixture {
  protected:
   MemoryBudgetTest() {
-    set_option("memory-limit", "132mb");  // tight at 80 MiB, and full at 90
+    set_option("memory-limit", "132mb");     // tight at 80 MiB, and full at 90
     host.us_per_look = SpareTime::kSliceUs;  // a slice writes one key, or frees 100
     write_all_keys();
     settle();
