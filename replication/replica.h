@@ -311,6 +311,8 @@ class Replica {
   storage::Position durable_on(size_t voters) const;
   // Voters heard from within an election timeout, this node included.
   size_t reachable_voters() const;
+  // Voters that this leader has not heard from yet, as it has led for less than that time.
+  size_t awaited_voters() const;
   // Leader: when a majority of the voters was last heard from. This node itself counts as heard
   // now.
   int64_t majority_heard_us() const { return newest_of_majority(&Progress::heard_us); }

@@ -19,6 +19,15 @@ size_t Replica::reachable_voters() const {
   return reachable;
 }
 
+size_t Replica::awaited_voters() const {
+  size_t awaited = 0;
+  for (const auto& [id, progress] : progress_) {
+    const bool had_time = now_us_ - progress.heard_us >= election_timeout_us();
+    if (!progress.active && progress.counts && !had_time) ++awaited;
+  }
+  return awaited;
+}
+
 // The newest time that `clock` has reached for a majority of the voters. This node itself counts as
 // now, and a follower only if it has acknowledged the log up to `having`.
 int64_t Replica::newest_of_majority(int64_t Progress::*clock, storage::Position having) const {

@@ -1,5 +1,7 @@
 #include "server/engine/gate_choice.h"
 
+#include <algorithm>
+
 #include "server/engine/access/access.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/reply_gates.h"
@@ -12,6 +14,14 @@ using storage::Position;
 
 replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Session& session) {
   return session.settings.write_quorum.value_or(cluster.write_quorum);
+}
+
+size_t missing_voters(Node& node, const Session& session) {
+  const size_t needed =
+      std::max(write_quorum_of(node.cluster_status(), session).needed(node.cluster_status().voters),
+               static_cast<size_t>(node.options().values().min_replicas_to_write) + 1);
+  if (needed <= 1) return 0;
+  return needed - std::min(needed, node.cluster_interface().quorum().reachable_voters());
 }
 
 namespace {

@@ -2,6 +2,7 @@
 // sent (reply_gates.h). nullopt: the reply need not wait. Belongs to the loop.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -20,6 +21,8 @@ struct Command;
 
 // The quorum set with CLIENT QUORUM, or else the cluster's default.
 replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Session& session);
+// How many more voters would have to be reachable for a write of this session. REQUIRES: it leads.
+size_t missing_voters(Node& node, const Session& session);
 
 // Also updates what the session has seen. `written`: the record that the reply acknowledges, if
 // any. `recorded`: the command has just sealed a record of effects.

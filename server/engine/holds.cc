@@ -1,5 +1,6 @@
 #include "server/engine/holds.h"
 
+#include "server/engine/gate_choice.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/engine/rights.h"
@@ -95,6 +96,12 @@ constexpr HoldRule kHoldRules[] = {
      }},
     // Neither the old rules nor the new ones are certain to hold for this write.
     {Verdict::kHold, [](const Attempt& a) { return a.cluster().changes_write_rules; }},
+    // A new leader learns within an election timeout whether the write's quorum is there.
+    {Verdict::kHold,
+     [](const Attempt& a) {
+       return a.cluster().awaited_voters != 0 && a.does(kWrite) &&
+              missing_voters(a.node, a.session) != 0;
+     }},
     {Verdict::kHold,
      [](const Attempt& a) {
        return a.cluster().membership_busy && a.is(kOfMembers) && a.is(kSetsOptions);

@@ -1,7 +1,5 @@
 #include "server/engine/refusals.h"
 
-#include <algorithm>
-
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/gate_choice.h"
@@ -24,11 +22,9 @@ constexpr std::string_view kDiskFull =
 constexpr std::string_view kFollowsSource = "READONLY You can't write against a read only replica.";
 constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to write.";
 
+// While a new leader still awaits enough voters, the write is held instead (holds.cc).
 bool lacks_voters(Node& node, const Session& session) {
-  const size_t needed =
-      std::max(write_quorum_of(node.cluster_status(), session).needed(node.cluster_status().voters),
-               static_cast<size_t>(node.options().values().min_replicas_to_write) + 1);
-  return needed > 1 && needed > node.cluster_interface().quorum().reachable_voters();
+  return missing_voters(node, session) > node.cluster_status().awaited_voters;
 }
 
 // Request ids have a limit of their own, so ONCE id DEL key can make room.

@@ -16,7 +16,8 @@ ClusterStatus ClusterView::status() const {
           .being_removed = being_removed(),
           .membership_busy = leads() && !(replica_->settled() && replica_->membership_committed()),
           .changes_write_rules =
-              leads() && !membership().same_write_rules(replica_->committed_membership())};
+              leads() && !membership().same_write_rules(replica_->committed_membership()),
+          .awaited_voters = leads() ? replica_->awaited_voters() : 0};
 }
 
 std::string_view ClusterView::role_text() const {

@@ -43,6 +43,7 @@ struct ClusterStatus {
   bool being_removed = false;        // its own removal is in the log, but not committed yet
   bool membership_busy = false;      // no new membership can be appended yet
   bool changes_write_rules = false;  // a change of the write quorum or of merging is uncommitted
+  size_t awaited_voters = 0;         // not heard from yet, as this node has just begun to lead
 
   bool operator==(const ClusterStatus&) const = default;
 };

@@ -42,6 +42,28 @@ TEST_F(QuorumTest, TooFewReachableVotersRefuseAWriteBeforeItExecutes) {
   EXPECT_EQ(ask(client, {"SET", "a", "2"}), "+OK\r\n");
 }
 
+TEST_F(QuorumTest, ANewLeaderWaitsForVotersThatItHasNotHeardYet) {
+  start_three();
+  for (const bool answers : {true, false}) {
+    Member* old = leader();
+    Member& next = follower();
+    const NodeId third{static_cast<uint16_t>(6 - old->id.value() - next.id.value())};
+    held.emplace_back(third, next.id);
+    ASSERT_TRUE(cluster_of(*old->node).transfer(next.id));
+    ASSERT_TRUE(wait_for([&] { return leader() == &next; }));
+    TestClient& client = connect(next);
+    EXPECT_EQ(ask(client, {"SET", "a", "majority"}, 20), "+OK\r\n");
+    ask(client, {"CLIENT", "QUORUM", "all"});
+    client.send({"SET", "a", "all"});
+    run_ms(50);
+    EXPECT_EQ(client.unexecuted(), 1u);
+    if (answers) heal();
+    ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }, 300));
+    EXPECT_THAT(client.take(), StartsWith(answers ? "+OK" : "-NOREPLICAS"));
+    EXPECT_THAT(ask(client, {"GET", "a"}), HasSubstr(answers ? "all" : "majority"));
+  }
+}
+
 TEST_F(QuorumTest, AQuorumThatDoesNotComeInTimeLeavesTheOutcomeUnknown) {
   start_three({{"write-timeout-ms", "500"}});
   Member& slow = follower();
