@@ -42,14 +42,19 @@ MemberMemory smallest_member(const ClusterView& cluster, const PeerFiles& files)
   return smallest;
 }
 
-// The format version whose share applies. A region has bases and other regions' databases outside
-// maxmemory, so it keeps the smaller share, unless that would cost keys.
-uint32_t version_of_share(Node& node) {
-  constexpr uint32_t kSmaller = storage::kMemoryShareVersion - 1;
-  const uint64_t usable = node.options().values().smallest_member.usable_bytes;
-  const bool keeps_smaller = node.region_status().active &&
-                             data_fits(node.used_bytes(), fitting_maxmemory(usable, kSmaller));
-  return keeps_smaller ? kSmaller : node.cluster_status().version;
+using MemberFits = absl::InlinedVector<MemberFit, 8>;
+
+// With the share of this format version.
+MemberFits member_fits(const ClusterView& cluster, const PeerFiles& files, uint32_t version) {
+  MemberFits members;
+  for (const replication::Member& member : cluster.membership().members) {
+    MemberFit& fit = members.emplace_back(MemberFit{member.voter, std::nullopt});
+    if (const NodeFiles* told = files.last_of(member.id)) {
+      const uint64_t usable = told->usable_memory;
+      fit.bytes = usable == 0 ? kUnlimitedMemory : fitting_maxmemory(usable, version);
+    }
+  }
+  return members;
 }
 
 void store_default(Node& node, uint64_t bytes) {
@@ -82,6 +87,15 @@ uint64_t agreed_maxmemory(std::span<const MemberFit> members, uint64_t present,
   std::ranges::sort(of_voters);
   if (!of_voters.empty()) present = std::min(present, of_voters[of_voters.size() / 2]);
   return all_have_told(members) ? std::max(present, least) : present;
+}
+
+uint64_t maxmemory_of_region(std::span<const MemberFit> members,
+                             std::span<const MemberFit> with_smaller_share, uint64_t present,
+                             uint64_t data_bytes) {
+  const uint64_t smaller = agreed_maxmemory(with_smaller_share, present, data_bytes);
+  if (data_fits(data_bytes, smaller)) return smaller;
+  return std::clamp(present, smaller,
+                    std::max(smaller, agreed_maxmemory(members, present, data_bytes)));
 }
 
 ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerFiles& files)
@@ -118,16 +132,13 @@ uint64_t ClusterMemory::agree() {
   if (!is_first && !cluster_.leads()) return stored;
   if (is_first && node_.options().values().smallest_member.usable_bytes == 0) return stored;
 
-  const uint32_t version = version_of_share(node_);
-  absl::InlinedVector<MemberFit, 8> members;
-  for (const replication::Member& member : cluster_.membership().members) {
-    MemberFit& fit = members.emplace_back(MemberFit{member.voter, std::nullopt});
-    if (const NodeFiles* told = files_.last_of(member.id)) {
-      const uint64_t usable = told->usable_memory;
-      fit.bytes = usable == 0 ? kUnlimitedMemory : fitting_maxmemory(usable, version);
-    }
-  }
-  const uint64_t agreed = agreed_maxmemory(members, stored, node_.used_bytes());
+  const MemberFits members = member_fits(cluster_, files_, node_.cluster_status().version);
+  const uint64_t agreed =
+      node_.region_status().active
+          ? maxmemory_of_region(members,
+                                member_fits(cluster_, files_, storage::kMemoryShareVersion - 1),
+                                stored, node_.used_bytes())
+          : agreed_maxmemory(members, stored, node_.used_bytes());
   // The first value waits for all members, as a smaller one could not lower it later.
   const bool waits = is_first && (members.size() == 1 || !all_have_told(members));
   if (agreed != stored && !waits) store_default(node_, agreed);

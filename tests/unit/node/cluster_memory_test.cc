@@ -45,6 +45,18 @@ TEST(AgreedMaxmemory, BeginsWithTheSmallestLimitIfTheDataFitsIt) {
             kUnlimitedMemory);
 }
 
+TEST(AgreedMaxmemory, ARegionKeepsTheSmallerShareUnlessThatCostsKeys) {
+  const auto of_region = [](uint64_t third_limit, uint64_t present, uint64_t data_bytes) {
+    const std::vector<MemberFit> usual{{true, 750}, {true, 750}, {true, third_limit * 3 / 4}};
+    const std::vector<MemberFit> smaller{{true, 400}, {true, 400}, {true, third_limit * 2 / 5}};
+    return maxmemory_of_region(usual, smaller, present, data_bytes);
+  };
+  EXPECT_EQ(of_region(1000, 750, 300), 400u);
+  EXPECT_EQ(of_region(1000, 750, 600), 750u);
+  EXPECT_EQ(of_region(1000, 400, 500), 400u) << "data above maxmemory does not raise it";
+  EXPECT_EQ(of_region(800, 400, 390), 400u) << "nor does one small node";
+}
+
 TEST(AgreedMaxmemory, AnOlderBuildIsTakenAtItsWord) {
   EXPECT_EQ(fitting_maxmemory(992 << 20, 14), 396u << 20);
   for (uint64_t usable = 0; usable < uint64_t{1} << 40; usable = usable * 9 / 8 + (64 << 20)) {
