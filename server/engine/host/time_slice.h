@@ -1,7 +1,7 @@
 // Limits how long background work holds the loop before clients are served again. Each task asks
 // for a slice. If the slices that ran out in one turn add up to more than the budget, all slices of
-// the next turn shrink in proportion, so the budget is a soft target. Eviction and the Reclaimer
-// are exempt, as they bound memory. Belongs to the loop.
+// the next turn shrink in proportion, so the budget is a soft target. Eviction, the Reclaimer and
+// the Defragmenter are exempt, as they bound memory. Belongs to the loop.
 #pragma once
 
 #include <algorithm>

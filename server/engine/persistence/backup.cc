@@ -72,7 +72,6 @@ void Backup::run_blocking(std::function<absl::Status()> work,
 
 void Backup::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
   if (absl::IsAborted(outcome.status)) {
-    // Records in the snapshot were undone, or it had to free its memory: take another one.
     host_.log(LogLevel::kInfo,
               base::concat("backup ", directory_, ": ", outcome.status.message(), ", begun again"));
     return begin_waiting();

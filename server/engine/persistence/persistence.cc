@@ -84,6 +84,7 @@ Persistence::Persistence(const TaskContext& task, Events events)
       events_(std::move(events)),
       taker_(task.host, task.log,
              [this](const SnapshotTaker::Outcome& outcome) { snapshot_taken(outcome); }),
+      budget_(task),
       backup_(task.host, task.log),
       retention_(task),
       room_(task, retention_, taker_),
@@ -249,7 +250,7 @@ bool Persistence::restart_snapshot_later() {
   if (backup_.writing()) return backup_.taker().cancel();
   if (!taker_.in_progress()) return true;
   if (!taker_.cancel()) return false;
-  // Whoever waits for this snapshot gets the received one, unless a client had cancelled it.
+  // A snapshot that a client has cancelled does not begin again.
   snapshot_requested_ |= !std::exchange(cancelled_, true);
   return true;
 }
@@ -268,7 +269,12 @@ bool Persistence::step(SpareTime& time) {
   const bool another_plan = room_.tick();
   if (room_.files_are_deleted()) report_deleted_files();
   dump_->step();
-  keep_memory_budget();
+  if (writes_snapshot()) {
+    budget_.watch(backup_.writing() ? backup_.taker() : taker_,
+                  [this] { return restart_snapshot_later(); });
+  } else {
+    budget_.rest(/*resumes=*/snapshot_requested_ || backup_.waiting());
+  }
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
   if (snapshot_requested_) return start_snapshot().ok() && !snapshot_requested_;
@@ -283,35 +289,6 @@ bool Persistence::step(SpareTime& time) {
     return true;
   }
   return snapshot_due() && start_snapshot().ok();
-}
-
-// Writers can wait for what they have replaced, as it leaves at the disk's pace. A flushed table
-// stays until the end, and a stuck disk frees nothing: then the snapshot gives way. It does so only
-// once, or it might never be finished.
-void Persistence::keep_memory_budget() {
-  constexpr int64_t kLongestWaitUs = 2'000'000;
-  const SnapshotTaker& taker = backup_.writing() ? backup_.taker() : taker_;
-  const int64_t now_us = task_.clock.monotonic_us();
-  const int64_t since_us = std::exchange(budget_spent_us_, std::nullopt).value_or(now_us);
-  if (!taker.in_progress()) {
-    gave_way_ &= snapshot_requested_ || backup_.waiting();
-    return budget_.reset();
-  }
-  if (!budget_.has_value()) budget_.emplace(task_.host, task_.options);
-  const bool holds_flushed = MemoryBudget::is_notable(taker.flushed_bytes(), task_.options);
-  if (!holds_flushed && !taker.has_backlog()) return;
-  const double used = budget_->used();
-  // Early for flushed keys, as freeing them needs a budget too.
-  if (!gave_way_ && (holds_flushed ? used >= 0.1 : now_us - since_us > kLongestWaitUs)) {
-    task_.host.log(LogLevel::kInfo, "the snapshot begins again: it keeps too much in memory");
-    gave_way_ = restart_snapshot_later();
-  } else if (used >= 1) {
-    budget_spent_us_ = since_us;
-    if (now_us < next_wait_log_us_) return;
-    next_wait_log_us_ = now_us + kWaitLogIntervalUs;
-    task_.host.log(LogLevel::kWarning,
-                   "little is left of memory-limit: writes wait while a snapshot is written");
-  }
 }
 
 bool Persistence::must_wait_for_room(uint64_t bytes) {

@@ -11,12 +11,12 @@
 
 #include "absl/status/status.h"
 #include "server/engine/host/loading_progress.h"
-#include "server/engine/host/memory_budget.h"
 #include "server/engine/host/spare_time.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/backup.h"
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/room_keeper.h"
+#include "server/engine/persistence/snapshot_budget.h"
 #include "server/engine/persistence/snapshot_taker.h"
 #include "storage/log/identity.h"
 
@@ -143,7 +143,7 @@ class Persistence {
            (freeing_room() && !room_.plan_has_room(0) && !retention_.snapshot_is_futile());
   }
   // True while writes wait because a snapshot keeps too much in memory.
-  bool writes_wait_for_memory() const { return budget_spent_us_.has_value(); }
+  bool writes_wait_for_memory() const { return budget_.writes_wait(); }
   // On a full disk: true if a snapshot may free some room. Then it gets what little room there is,
   // before the log.
   bool snapshot_may_free_room() const;
@@ -186,7 +186,6 @@ class Persistence {
   // is for a backup.
   std::optional<storage::SnapshotInfo> cut(bool another_node) const;
   bool step_backup(SpareTime& time);
-  void keep_memory_budget();
   void tell_of_waiting();
   void report_deleted_files();
   bool may_try_snapshot() const;
@@ -207,9 +206,7 @@ class Persistence {
   bool newborn_ = false;  // its log begins with this start
   std::unique_ptr<Loader> loader_;
   SnapshotTaker taker_;
-  std::optional<MemoryBudget> budget_;      // of the snapshot or backup that is being written
-  std::optional<int64_t> budget_spent_us_;  // since when writes wait for it; monotonic
-  bool gave_way_ = false;                   // it has begun again to free memory
+  SnapshotBudget budget_;
   Backup backup_;
   Retention retention_;
   RoomKeeper room_;

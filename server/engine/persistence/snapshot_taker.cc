@@ -19,8 +19,6 @@ constexpr size_t kMaxPendingBytes = 4 << 20;
 // Serialised bytes worth a job of their own.
 constexpr size_t kJobBytes = 512 << 10;
 
-absl::Status undone() { return absl::AbortedError("records in it were undone"); }
-
 }  // namespace
 
 SnapshotTaker::SnapshotTaker(Host& host, RecordLog& log, Done done)
@@ -41,6 +39,7 @@ void SnapshotTaker::start(storage::Keyspace& keyspace, storage::SnapshotInfo inf
   writer_ = std::make_unique<storage::SnapshotWriter>(keyspace, std::move(info));
   spare_ = std::move(spare);
   stage_ = Stage::kWriting;
+  cancelled_ = false;
   run_blocking(
       [this, directory, cut]() -> absl::Status {
         auto file = storage::SnapshotFile::create(host_.file_system(), directory, cut, spare_);
@@ -54,7 +53,7 @@ void SnapshotTaker::start(storage::Keyspace& keyspace, storage::SnapshotInfo inf
 bool SnapshotTaker::step(SpareTime& time) {
   if (!in_progress()) return false;
   if (!busy_ && writer_->abandoned()) {
-    finish(undone());
+    finish_abandoned();
     return false;
   }
   if (stage_ == Stage::kWaitingForLog && !busy_) publish_when_logged();
@@ -87,6 +86,7 @@ void SnapshotTaker::abandon(std::unique_ptr<storage::Keyspace> keyspace) {
 
 bool SnapshotTaker::cancel() {
   if (!in_progress() || stage_ == Stage::kPublishing) return false;
+  cancelled_ = true;
   writer_->undoing();
   return true;
 }
@@ -107,7 +107,7 @@ void SnapshotTaker::run_blocking(std::function<absl::Status()> work, std::functi
         busy_ = false;
         if (!status->ok()) return finish(*status);
         // Once the file gets its name, the cut is committed: only newer records can be undone.
-        if (writer_->abandoned() && stage_ != Stage::kPublishing) return finish(undone());
+        if (writer_->abandoned() && stage_ != Stage::kPublishing) return finish_abandoned();
         next();
       });
 }
@@ -151,6 +151,10 @@ void SnapshotTaker::publish_when_logged() {
   }
   stage_ = Stage::kPublishing;
   run_blocking([this] { return file_->publish(); }, [this] { finish(absl::OkStatus()); });
+}
+
+void SnapshotTaker::finish_abandoned() {
+  finish(absl::AbortedError(cancelled_ ? "its keys had to be freed" : "records in it were undone"));
 }
 
 void SnapshotTaker::finish(absl::Status status) {

@@ -78,6 +78,7 @@ class SnapshotTaker {
   void write_blocks();
   void sync_file();
   void publish_when_logged();
+  void finish_abandoned();
   void finish(absl::Status status);
   void free_in_background(std::shared_ptr<storage::Keyspace> keyspace);
 
@@ -92,6 +93,7 @@ class SnapshotTaker {
   size_t bytes_of_blocks_ = 0;
   Stage stage_ = Stage::kWriting;
   bool busy_ = false;  // a job is on the background thread
+  bool cancelled_ = false;
 };
 
 }  // namespace kvorum::server

@@ -81,6 +81,32 @@ TEST_F(MemoryBudgetTest, ASnapshotLetsFlushedKeysGoWhenNewOnesNeedTheMemory) {
   EXPECT_LT(node->persistence().figures().snapshot_last_bytes, 32'768u);
 }
 
+TEST_F(MemoryBudgetTest, ABackupLetsFlushedKeysGoAndSaysWhy) {
+  Session& asking = connect();
+  execute(asking, {"BACKUP", "/backup"});
+  settle();
+  tick_with_heap(70);
+  ASSERT_TRUE(node->persistence().writes_snapshot());
+  execute(connect(), {"FLUSHALL"});
+  for (const uint64_t mebibytes : {79u, 79u, 84u}) tick_with_heap(mebibytes);
+  EXPECT_GT(node->keyspace().unreclaimed(), 0u);
+  for (int i = 0; i < 1000 && node->persistence().figures().backup.in_progress; ++i) {
+    settle();
+    tick_with_heap(70);
+  }
+  EXPECT_EQ(take(asking), kOk);
+  EXPECT_THAT(host.log_lines,
+              testing::Contains("backup /backup: its keys had to be freed, begun again"));
+}
+
+TEST_F(MemoryBudgetTest, KeysThatTheLogFlushesAreFreedWhileItIsReplayed) {
+  run({"FLUSHALL"});
+  run({"SET", "key", "value"});
+  restart();
+  EXPECT_EQ(node->keyspace().unreclaimed(), 0u);
+  EXPECT_EQ(run({"DBSIZE"}), ":1\r\n");
+}
+
 TEST_F(MemoryBudgetTest, FlushedKeysAreFreedAsFastAsNewOnesNeedTheMemory) {
   run({"FLUSHALL"});
   for (int i = 0; i < 2; ++i) tick_with_heap(79);

@@ -53,7 +53,9 @@ absl::Status verify_sorted_set(std::initializer_list<std::string_view> members) 
 // Builds of version 8 could write this: docs/reference/versions.md, Repairing a sorted set.
 TEST(VerifyTest, AMemberThatIsTwiceInASortedSetIsReportedWithItsKey) {
   const std::string long_member(1000, 'x');
-  for (const std::string_view other : {std::string_view("b"), std::string_view(long_member)}) {
+  const std::string read_in_pieces(5 << 20, 'x');
+  for (const std::string_view other :
+       std::initializer_list<std::string_view>{"b", long_member, read_in_pieces}) {
     const absl::Status sound = verify_sorted_set({"a", other, "c"});
     EXPECT_TRUE(sound.ok()) << sound;
     const absl::Status twice = verify_sorted_set({"a", other, "a"});
