@@ -94,8 +94,8 @@ uint64_t maxmemory_of_region(std::span<const MemberFit> members,
                              uint64_t data_bytes) {
   const uint64_t smaller = agreed_maxmemory(with_smaller_share, present, data_bytes);
   if (data_fits(data_bytes, smaller)) return smaller;
-  return std::clamp(present, smaller,
-                    std::max(smaller, agreed_maxmemory(members, present, data_bytes)));
+  const uint64_t usual = agreed_maxmemory(members, present, data_bytes);
+  return data_fits(data_bytes, present) ? std::min(present, usual) : usual;
 }
 
 ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerFiles& files)

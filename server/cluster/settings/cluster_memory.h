@@ -25,7 +25,7 @@ struct MemberFit {
 [[nodiscard]] uint64_t agreed_maxmemory(std::span<const MemberFit> members, uint64_t present,
                                         uint64_t data_bytes);
 // A region has bases and other regions' databases outside maxmemory, so it gets a smaller share. If
-// that would cost keys, it keeps what it has.
+// that would cost keys, it keeps its present value, or else gets the usual one.
 [[nodiscard]] uint64_t maxmemory_of_region(std::span<const MemberFit> members,
                                            std::span<const MemberFit> with_smaller_share,
                                            uint64_t present, uint64_t data_bytes);

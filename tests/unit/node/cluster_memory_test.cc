@@ -53,8 +53,9 @@ TEST(AgreedMaxmemory, ARegionKeepsTheSmallerShareUnlessThatCostsKeys) {
   };
   EXPECT_EQ(of_region(1000, 750, 300), 400u);
   EXPECT_EQ(of_region(1000, 750, 600), 750u);
-  EXPECT_EQ(of_region(1000, 400, 500), 400u) << "data above maxmemory does not raise it";
-  EXPECT_EQ(of_region(800, 400, 390), 400u) << "nor does one small node";
+  EXPECT_EQ(of_region(1000, 400, 600), 750u) << "it has taken over another region's databases";
+  EXPECT_EQ(of_region(1000, 500, 490), 500u);
+  EXPECT_EQ(of_region(800, 400, 390), 400u) << "one small node does not raise it";
 }
 
 TEST(AgreedMaxmemory, AnOlderBuildIsTakenAtItsWord) {
