@@ -6,7 +6,6 @@ import time
 from fixture import KubernetesTest
 from namespace import wait_until
 
-LIMIT_MB = 256
 VALUE_BYTES = 4000
 
 
@@ -16,14 +15,22 @@ class Memory(KubernetesTest):
             "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "archive"},
             "spec": {"accessModes": ["ReadWriteOnce"],
                      "resources": {"requests": {"storage": "5Gi"}}}})
+        nodes = self.overfill(256, archive={"existingClaim": "archive", "location": "kvorum"})
+        wait_until("the archive is current", lambda: any(
+            node.info("archive")["archive_state"] == "current" for node in nodes))
+
+    def test_full_nodes_survive_with_most_of_the_memory_for_data(self):
+        for node in self.overfill(1024):
+            self.assertGreater(node.info("memory")["used_memory"], 0.6 * 2**30)
+
+    def overfill(self, limit_mb, **values):
         # Only the load's keys expire, so the writers' keys are never evicted.
         self.install_under_load(settings={"maxmemory-policy": "volatile-lru"},
-                                resources={"limits": {"memory": f"{LIMIT_MB}Mi"}},
-                                archive={"existingClaim": "archive", "location": "kvorum"})
+                                resources={"limits": {"memory": f"{limit_mb}Mi"}}, **values)
         containers = self.namespace.containers()
         nodes = [self.node(pod) for pod in containers]
-        with self.step("three times the limit, with BGSAVE"):
-            with self.start_load(3 * LIMIT_MB * 2**20 // VALUE_BYTES) as load:
+        with self.step("the limit and 512 MiB more, with BGSAVE"):
+            with self.start_load((limit_mb + 512) * 2**20 // VALUE_BYTES) as load:
                 try:
                     self.save_until_the_end(load, nodes)
                 finally:
@@ -32,8 +39,7 @@ class Memory(KubernetesTest):
         self.assertEqual(self.namespace.containers(), containers, "a node has restarted")
         self.assertGreater(sum(node.info()["evicted_keys"] for node in nodes), 0)
         self.assertEqual([node.info()["rdb_last_bgsave_status"] for node in nodes], ["ok"] * 3)
-        wait_until("the archive is current", lambda: any(
-            node.info("archive")["archive_state"] == "current" for node in nodes))
+        return nodes
 
     def start_load(self, writes):
         return subprocess.Popen(

@@ -30,7 +30,7 @@ class Procedures(KubernetesTest):
         self.assertEqual(self.maxmemory(), 89 << 20)
         with self.step("more memory"):
             self.release.upgrade(resources={"limits": {"memory": "1Gi"}})
-            wait_until("maxmemory has risen", lambda: self.maxmemory() == 396 << 20)
+            wait_until("maxmemory has risen", lambda: self.maxmemory() == 633 << 20)
 
     def test_a_failed_installation_is_replaced_under_a_quota_and_shrinks_after_a_stop(self):
         self.namespace.kubectl("create", "quota", "cpu", "--hard=limits.cpu=20")
