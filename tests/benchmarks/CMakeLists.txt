@@ -21,6 +21,11 @@ add_executable(kvorum_link_proxy link_proxy.cc)
 target_include_directories(kvorum_link_proxy PRIVATE ${CMAKE_SOURCE_DIR})
 set_target_properties(kvorum_link_proxy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
+# The slow disks and distant peers of the section `cloud`.
+add_library(kvorum_cloud_machine MODULE cloud_machine.cc)
+set_target_properties(kvorum_cloud_machine PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY
+                                                                ${CMAKE_BINARY_DIR})
+
 add_subdirectory(unit)
 add_test(NAME load_truth_test
          COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/load_truth_test.py

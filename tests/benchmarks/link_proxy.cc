@@ -7,6 +7,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -172,8 +173,9 @@ class LinkProxy {
         direction.watch(now, sockets, wake);
       }
     }
-    const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(wake - now);
-    const int ready = poll(sockets.data(), sockets.size(), static_cast<int>(timeout.count()));
+    const int64_t wait_ns = std::chrono::nanoseconds(wake - now).count();
+    const timespec timeout{wait_ns / 1'000'000'000, wait_ns % 1'000'000'000};
+    const int ready = ppoll(sockets.data(), sockets.size(), &timeout, nullptr);
     if (ready < 0 && errno != EINTR) succeeded(ready, "poll");
   }
 
@@ -214,6 +216,7 @@ int main(int argc, char** argv) {
   kvorum::load::LinkProxy proxy{std::chrono::milliseconds(small_number(argv[1]))};
   for (int i = 2; i < argc; i += 2)
     proxy.add_route(small_number(argv[i]), small_number(argv[i + 1]));
+  prctl(PR_SET_TIMERSLACK, 1000);
   std::puts("listening");
   std::fflush(stdout);
   proxy.run();

@@ -55,6 +55,13 @@ class LoadTruth(unittest.TestCase):
         self.assertGreaterEqual(target["latency_us"]["max"], 0.99 * STALL_S * 1e6)
         self.assertEqual(target["unanswered"], 0)
 
+    def test_random_arrivals_keep_the_rate_but_not_in_each_window(self):
+        target, = Load(self.workspace, PROGRAM, [self.server], workload="set", rate=2000,
+                       arrivals="random", slice_ms=500, window_ms=10).results()
+        self.assertAlmostEqual(target["requests"], 1000, delta=100)
+        counts = [window["count"] for window in windows(target)]
+        self.assertGreater(max(counts) - min(counts), 10)
+
     def test_closed_loop_sees_the_stall_once_per_connection(self):
         target = self.stalled_run()
         self.assertGreaterEqual(target["latency_us"]["max"], 0.95 * STALL_S * 1e6)

@@ -24,6 +24,7 @@ constexpr std::string_view kUsage =
     "  --inline 'WORD ...' instead of a workload: this line, in the inline protocol\n"
     "  --keys N  --key-prefix TEXT  --key-size BYTES  --value-size BYTES  --mset-keys N\n"
     "  --connections N  --pipeline N  --rate REQUESTS_PER_SECOND (0: closed loop)\n"
+    "  --arrivals regular|random: the gaps between the requests of --rate\n"
     "  --slices N  --slice-ms N  --warmup-slices N  --requests N_PER_SLICE  --window-ms N\n"
     "--wait-replicas is for the target before it: each pipeline ends with WAIT N 0, and its "
     "requests\n"
@@ -140,6 +141,9 @@ Options parse_options(int argc, char** argv) {
       options.command = value;
     } else if (flag == "--key-prefix") {
       options.key_prefix = value;
+    } else if (flag == "--arrivals") {
+      if (value != "random" && value != "regular") refuse("unknown arrivals '" + value + "'");
+      options.random_arrivals = value == "random";
     } else if (flag == "--order") {
       if (value != "random" && value != "sequential") refuse("unknown order '" + value + "'");
       options.sequential = value == "sequential";

@@ -36,7 +36,8 @@ struct Options {
   // Further connections, subscribed to "channel". Each request has to publish one message there.
   uint64_t subscribers = 0;
   uint64_t pipeline = 1;
-  uint64_t rate = 0;  // requests per second on one schedule; 0: closed loop
+  uint64_t rate = 0;             // requests per second on one schedule; 0: closed loop
+  bool random_arrivals = false;  // at `rate`, with independent gaps in place of equal ones
   uint64_t slices = 1;
   uint64_t slice_ms = 400;     // 0: until `requests` are done
   uint64_t warmup_slices = 0;  // run first, not reported

@@ -162,11 +162,9 @@ void TargetLoad::issue(Connection& connection, uint64_t requests, int64_t start_
 
 void TargetLoad::run_fixed_rate(SliceResult& result) {
   const double interval_ns = static_cast<double>(kSecondNs) / static_cast<double>(options_.rate);
-  const auto next_due_ns = [&] {
-    return result.start_ns + static_cast<int64_t>(static_cast<double>(issued_) * interval_ns);
-  };
+  double intervals = 0;  // since the start, until the next request is due
   while (!target_is_dead()) {
-    const int64_t due_ns = next_due_ns();
+    const int64_t due_ns = result.start_ns + static_cast<int64_t>(intervals * interval_ns);
     const bool more = may_issue() && due_ns < deadline_ns_;
     if (!more && outstanding_ == 0) return;
     int64_t wait_ns = kSecondNs;
@@ -175,9 +173,13 @@ void TargetLoad::run_fixed_rate(SliceResult& result) {
       if (late_ns >= 0) {
         result.send_lag.record(late_ns);
         issue(*connections_[issued_ % connections_.size()], 1, due_ns);
+        intervals += options_.random_arrivals ? std::exponential_distribution<>()(gaps_) : 1;
       }
       // After a send only look for replies: while it catches up they must not wait for it.
       wait_ns = std::max<int64_t>(0, -late_ns);
+    } else if (!replicas_.empty()) {
+      ask_replicas();
+      wait_ns = kAskReplicasAfterNs;
     }
     wait_and_receive(result, wait_ns);
   }

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -81,6 +82,7 @@ class TargetLoad {
   std::vector<std::unique_ptr<Connection>> subscribers_;
   uint64_t undelivered_ = 0;  // messages that they still have to get
   int64_t last_asked_ns_ = 0;
+  std::mt19937_64 gaps_{options_.seed};
   // Of the current slice:
   uint64_t issued_ = 0;
   uint64_t outstanding_ = 0;
