@@ -33,7 +33,6 @@ Replica::Replica(ReplicaStart start)
     : id_(start.id),
       instance_(start.instance),
       newborn_(start.newborn),
-      max_inflight_messages_(std::max(start.max_inflight_messages, uint32_t{1})),
       commit_news_delay_us_(start.commit_news_delay_us),
       learner_(start.learner),
       lease_based_reads_(start.lease_based_reads),

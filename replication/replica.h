@@ -63,8 +63,6 @@ struct ReplicaStart {
   // binds the id to this instance ends `learner`, one that binds it to another begins it. Zeros:
   // not known, only `learner` counts.
   storage::InstanceId instance{};
-  // How many messages with records may be in flight to one follower.
-  uint32_t max_inflight_messages = 64;
   // How long a new commit index waits for an append that can carry it.
   int64_t commit_news_delay_us = 0;
   bool lease_based_reads = true;  // see set_lease_based_reads()
@@ -83,7 +81,7 @@ struct Progress {
   storage::Position match;    // newest record that is durable there and matches ours
   storage::Lsn synced{0};     // up to `match`: what is synced there, whatever its fsync policy
   storage::Lsn next{1};       // next record to send
-  uint32_t inflight = 0;      // messages with records sent and not yet acknowledged
+  size_t inflight_bytes = 0;  // of the records that are sent and not yet acknowledged
   int64_t heard_us = 0;       // when its last message was received
   int64_t acked_sent_us = 0;  // newest of our clock readings that it has sent back
   bool active = false;        // heard from within an election timeout
@@ -93,7 +91,11 @@ struct Progress {
 
   // Bookkeeping.
   std::optional<storage::InstanceId> instance;  // of its last message
-  std::deque<storage::Lsn> inflight_ends;       // last record of each message in flight
+  struct Append {
+    storage::Lsn last{0};
+    size_t bytes = 0;
+  };
+  std::deque<Append> inflight;  // oldest first
   int64_t shipped_us = 0;       // when the window began to fill, moved, or was last asked about
   int64_t probed_us = 0;        // when it last went back to `next`: see probe()
   int64_t asked_us = 0;         // when it was first asked what of that has arrived; 0: not yet
@@ -160,6 +162,8 @@ class Replica {
   // Part of a long append from the leader of `term` has arrived. It restarts the election timer,
   // but does not count for the lease.
   void heard_from_leader(storage::NodeId from, storage::Term term);
+  // The leader of `term` has said, outside an append, that its log is committed up to here.
+  void learn_commit(storage::Term term, storage::Lsn commit);
   // The connection on which this node's messages came has ended. If it is the leader, it has
   // probably died: unless it is heard again, the voters campaign early, in the order of their ids
   // (docs/internals/replication.md, When the leader dies). None does so within T of hearing it.
@@ -195,12 +199,13 @@ class Replica {
   void compacted(storage::Lsn base);
 
   // --- Sending records (leader).
-  // What the follower should get next; nullopt: nothing now (the window is full, nothing is new, a
-  // probe is not answered yet, or it needs a snapshot).
-  std::optional<Shipment> shipment(storage::NodeId follower) const;
+  // What the follower should get next; nullopt: nothing now (`window_bytes` are in flight, nothing
+  // is new, a probe is not answered yet, or it needs a snapshot).
+  std::optional<Shipment> shipment(storage::NodeId follower, size_t window_bytes) const;
   // The append for the shipment's records up to `last`, which then count as sent. The driver adds
-  // the records.
-  Message append_message(storage::NodeId follower, const Shipment& shipment, storage::Lsn last);
+  // the records, which take `bytes`.
+  Message append_message(storage::NodeId follower, const Shipment& shipment, storage::Lsn last,
+                         size_t bytes);
   // The shipment's records are no longer in the log. The follower is in state kSnapshot until
   // snapshot_done(), even if its connection is lost.
   void need_snapshot(storage::NodeId follower);
@@ -311,7 +316,7 @@ class Replica {
   storage::Position durable_on(size_t voters) const;
   // Voters heard from within an election timeout, this node included.
   size_t reachable_voters() const;
-  // Voters that this leader has not heard from yet, as it has led for less than that time.
+  // Voters that this leader has not heard from yet, in less than an election timeout of leading.
   size_t awaited_voters() const;
   // Leader: when a majority of the voters was last heard from. This node itself counts as heard
   // now.
@@ -474,7 +479,6 @@ class Replica {
   const storage::NodeId id_;
   const storage::InstanceId instance_;
   const bool newborn_;
-  const uint32_t max_inflight_messages_;
   const int64_t commit_news_delay_us_;
   bool learner_;
   bool lease_based_reads_;

@@ -33,6 +33,11 @@ void Replica::step_append(const Message& message) {
   acknowledge();
 }
 
+void Replica::learn_commit(Term term, Lsn commit) {
+  if (role_ != Role::kFollower || term != this->term() || has_last_copy_) return;
+  commit_to(std::min(commit, matched_));
+}
+
 // The records follow `position` without a gap, their terms never fall and are not above the
 // leader's, and each membership can be read.
 bool Replica::is_well_formed(const Message& message) {

@@ -107,25 +107,27 @@ void Replica::follow_membership() {
 
 // --- Shipping.
 
-std::optional<Shipment> Replica::shipment(NodeId follower) const {
+std::optional<Shipment> Replica::shipment(NodeId follower, size_t window_bytes) const {
   const auto found = progress_.find(follower);
   if (found == progress_.end()) return std::nullopt;
   const Progress& progress = found->second;
   if (progress.state == Progress::State::kSnapshot) return std::nullopt;
   if (progress.next > log_.last().lsn) return std::nullopt;
   const bool probing = progress.state == Progress::State::kProbe;
-  if (progress.inflight >= (probing ? 1 : max_inflight_messages_)) return std::nullopt;
+  if (!progress.inflight.empty() && (probing || progress.inflight_bytes >= window_bytes)) {
+    return std::nullopt;
+  }
   const Lsn before = progress.next.previous();
   return Shipment{{*log_.term_at(before), before}, progress.next, log_.last().lsn};
 }
 
-Message Replica::append_message(NodeId follower, const Shipment& shipment, Lsn last) {
+Message Replica::append_message(NodeId follower, const Shipment& shipment, Lsn last, size_t bytes) {
   Progress* progress = progress_of(follower);
   CHECK(progress != nullptr && progress->state != Progress::State::kSnapshot);
   CHECK(shipment.first == progress->next && shipment.first <= last && last <= log_.last().lsn);
-  if (progress->inflight_ends.empty()) progress->shipped_us = now_us_;
-  progress->inflight_ends.push_back(last);
-  progress->inflight = static_cast<uint32_t>(progress->inflight_ends.size());
+  if (progress->inflight.empty()) progress->shipped_us = now_us_;
+  progress->inflight.push_back({last, bytes});
+  progress->inflight_bytes += bytes;
   if (progress->state == Progress::State::kReplicate) progress->next = last.next();
   progress->commit_told = std::max(progress->commit_told, std::min(commit_.lsn, last));
   newest_sent_us_ = now_us_;
@@ -166,8 +168,8 @@ void Replica::link_lost(NodeId follower) {
 // before it matches.
 void Replica::probe(Progress& progress, Lsn next) {
   progress.next = next;
-  progress.inflight_ends.clear();
-  progress.inflight = 0;
+  progress.inflight.clear();
+  progress.inflight_bytes = 0;
   progress.probed_us = now_us_;
   progress.asked_us = 0;
   progress.commit_told = Lsn{0};
@@ -209,13 +211,14 @@ void Replica::step_ack(const Message& message, const InstanceId& instance) {
   }
   progress->match = durable;
   progress->synced = std::max(progress->synced, std::min(durable.lsn, message.synced));
-  auto& ends = progress->inflight_ends;
-  while (!ends.empty() && ends.front() <= durable.lsn) ends.pop_front();
-  progress->inflight = static_cast<uint32_t>(ends.size());
+  auto& inflight = progress->inflight;
+  for (; !inflight.empty() && inflight.front().last <= durable.lsn; inflight.pop_front()) {
+    progress->inflight_bytes -= inflight.front().bytes;
+  }
   const bool probe_matches = durable.lsn.next() >= progress->next;
   if (progress->state == Progress::State::kProbe && probe_matches) {
     progress->state = Progress::State::kReplicate;
-    if (!ends.empty()) progress->next = ends.back().next();  // those in flight will match too
+    if (!inflight.empty()) progress->next = inflight.back().last.next();  // these will match too
   }
   progress->next = std::max(progress->next, durable.lsn.next());
   want_commit_news();
@@ -306,7 +309,7 @@ bool Replica::commit_news_pending() const {
 }
 
 bool Replica::lacks_commit_news(const Progress& progress) const {
-  const bool appends_follow = progress.next <= log_.last().lsn || progress.inflight > 0;
+  const bool appends_follow = progress.next <= log_.last().lsn || !progress.inflight.empty();
   const bool knows = std::min(commit_.lsn, progress.match.lsn) <= progress.commit_told;
   return progress.state == Progress::State::kReplicate && !appends_follow && !knows;
 }
@@ -324,7 +327,7 @@ void Replica::send_commit_news() {
 // rejects the question, and then gets them again.
 void Replica::ask_what_has_arrived() {
   for (auto& [id, progress] : progress_) {
-    if (progress.inflight == 0) continue;
+    if (progress.inflight.empty()) continue;
     const bool probing = progress.state == Progress::State::kProbe;
     const int64_t patience_us = probing ? heartbeat_us() : election_timeout_us();
     if (now_us_ - progress.shipped_us < patience_us) continue;
@@ -333,7 +336,7 @@ void Replica::ask_what_has_arrived() {
     // questions.
     if (progress.asked_us == 0) progress.asked_us = now_us_;
     Message question = empty_append(id, progress, now_us_);
-    const Lsn last = progress.inflight_ends.back();
+    const Lsn last = progress.inflight.back().last;
     question.position = {*log_.term_at(last), last};
     question.in_order = true;
     send(std::move(question));

@@ -32,6 +32,9 @@ class Admission final : public ClusterStorage {
     return cluster_.read_index().has_writes_until(time_us);
   }
   uint32_t version() const override { return cluster_.version(); }
+  bool has_snapshot_turn(uint64_t data_bytes) override {
+    return cluster_.snapshot_turns().ask(data_bytes);
+  }
   std::vector<storage::Lsn> follower_positions() const override;
   Supplement backup_supplement() const override;
 

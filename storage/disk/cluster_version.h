@@ -35,7 +35,7 @@
 // |    | the log says that a cluster has left its region |
 // |    | a region's leader logs which keys it doubts |
 // |    | shards: their map and links |
-// | 15 | nodes tell each other their memory; the log has the default of maxmemory |
+// | 15 | nodes tell each other of memory and snapshots; the log has the default of maxmemory |
 #pragma once
 
 #include <cstdint>

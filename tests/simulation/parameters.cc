@@ -166,6 +166,7 @@ Parameters Parameters::draw(uint64_t seed) {
   p.segment_bytes = random.pick(kSegments);
   constexpr std::array<uint64_t, 5> kSnapshots = {8 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20};
   p.snapshot_wal_bytes = random.pick(kSnapshots);
+  if (seed % 8 == 7) p.max_uncommitted_bytes = 2 << 10;
 
   p.latency_us = random.one_in(5) ? random.between(1000, 15'000) : random.between(30, 500);
   p.jitter_us = random.between(10, 2 * p.latency_us);

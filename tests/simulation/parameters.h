@@ -39,6 +39,7 @@ struct Parameters {
   int64_t election_timeout_ms = 300;
   uint64_t segment_bytes = 64 << 10;
   uint64_t snapshot_wal_bytes = 32 << 10;
+  uint64_t max_uncommitted_bytes = 0;  // also the window to a follower; 0: the default
   // Never drawn: the clients of random worlds expect their keys to stay.
   bool memory_limits = false;  // unequal ones, which change with each boot
   uint64_t maxmemory = 0;

@@ -132,6 +132,33 @@ TEST_F(ScenarioInstallTest, ANewLeadersSnapshotWaitsForTheLoad) {
   story.expect_recovery();
 }
 
+TEST_F(ScenarioInstallTest, TheLeaderKeepsTheLogThatFollowsTheSnapshot) {
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(15));
+  write_much();
+  const storage::Lsn written = log_of(story, leader).last().lsn;
+  expect_installed();
+  ASSERT_TRUE(soon([&] { return dropped() || node().log().applied().lsn >= written; }));
+  EXPECT_FALSE(dropped()) << "a second snapshot";
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, TheLeaderKeepsNoLogForAFollowerThatHasStalled) {
+  const auto pins = [&] {
+    int count = 0;
+    story.node(leader).node()->log().pins().for_each([&](storage::Lsn) { ++count; });
+    return count;
+  };
+  fall_behind();
+  ASSERT_NO_FATAL_FAILURE(drop_for(140));
+  story.run_ms(100'000);
+  EXPECT_EQ(pins(), 1);
+  story.run_ms(30'000);
+  EXPECT_EQ(pins(), 0);
+  expect_installed();
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioInstallTest, AStartAfterAPowerCutLoadsTheSnapshot) {
   fall_behind();
   ASSERT_NO_FATAL_FAILURE(drop_for(2));

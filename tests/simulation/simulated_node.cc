@@ -61,6 +61,9 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
   options.segment_size = parameters.segment_bytes;
   options.snapshot_wal_size = parameters.snapshot_wal_bytes;
   options.snapshot_interval_s = 0;
+  if (parameters.max_uncommitted_bytes != 0) {
+    options.max_uncommitted_bytes = parameters.max_uncommitted_bytes;
+  }
   if (parameters.memory_limits)
     options.memory_limit = (192 + 32 * ((id_ + kernel_boots()) % 4)) << 20;
   options.maxmemory = parameters.maxmemory;

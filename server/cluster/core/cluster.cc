@@ -89,6 +89,7 @@ Cluster::Cluster(Node& node)
       pause_(*this, requests_, node.options().values(), clock_, node.client_pause(), node.waits()),
       driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, *this),
       standings_(*this, driver_, node.options().values(), clock_),
+      snapshot_turns_(*this, standings_, clock_),
       succession_(*this, driver_, standings_, snapshots_, node.host(), clock_, log_),
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
                     clock_, log_),
@@ -235,6 +236,7 @@ void Cluster::tick() {
   driver_.advance_time();
   keyspace_check_.find_own_binding();
   standings_.tick();
+  snapshot_turns_.tick(node_.persistence().writes_large_file());
   succession_.tick();
   own_membership_.update();
   member_links_.tick();
@@ -516,7 +518,10 @@ void Cluster::dispatch(Session& session, peer::Message& message) {
       [&](const peer::MessagesAck& ack) { message_sender_.receive(session.peer, ack); },
       [&](const peer::ReadIndex& request) { receive_read_index(session, request); },
       [&](const peer::ReadIndexAck& ack) {
-        if (started()) read_index_.receive(session.peer, ack);
+        if (!started()) return;
+        // While records are in flight, the leader tells its commit only with the next of them.
+        if (!ack.refused) driver_.replica().learn_commit(ack.term, ack.index);
+        read_index_.receive(session.peer, ack);
       },
       [&](const peer::Published& published) { message_receiver_.receive(published); },
       [&](const peer::Subscribers& report) { subscriber_reports_->receive(session, report); },

@@ -14,6 +14,7 @@
 #include "server/cluster/core/keyspace_check.h"
 #include "server/cluster/core/member_watch.h"
 #include "server/cluster/core/replica_driver.h"
+#include "server/cluster/core/snapshot_turns.h"
 #include "server/cluster/core/succession.h"
 #include "server/cluster/leadership/leader_watch.h"
 #include "server/cluster/leadership/read_index.h"
@@ -106,6 +107,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   const LeaderWatch& leader_watch() const { return leader_watch_; }
   ReadIndex& read_index() { return read_index_; }
   const SnapshotTransfer& snapshots() const { return snapshots_; }
+  SnapshotTurns& snapshot_turns() { return snapshot_turns_; }
   const OrphanMerge& orphan_merge() const { return orphan_merge_; }
   OrphanOffer& orphan_offer() { return orphan_offer_; }
   MessageSender& message_sender() { return message_sender_; }
@@ -179,6 +181,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   ClusterPause pause_;
   ReplicaDriver driver_;
   Standings standings_;
+  SnapshotTurns snapshot_turns_;
   Succession succession_;
   MemberWatch member_watch_;
   KeyspaceCheck keyspace_check_;

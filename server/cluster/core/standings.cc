@@ -1,6 +1,7 @@
 #include "server/cluster/core/standings.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace kvorum::server {
 
@@ -19,12 +20,15 @@ void Standings::receive(NodeId from, const peer::Standing& standing) {
 }
 
 void Standings::link_ready(NodeId peer) const {
-  cluster_.send_to(peer, own_, peer::Standing::kSince);
+  peer::Standing told = own_;
+  if (cluster_.link_since(peer, peer::Standing::kSnapshotSince) == nullptr) told.snapshot = {};
+  cluster_.send_to(peer, told, peer::Standing::kSince);
 }
 
 void Standings::tick() {
   peer::Standing now{static_cast<uint32_t>(options_.replica_priority), own_.chosen_term};
   now.announced = options_.replica_announced;
+  now.snapshot = own_.snapshot;
   if (now.priority != own_.priority) chosen_term_ = storage::Term{0};
   replication::Replica& replica = driver_.replica();
   replica.set_priority(replica.id(), now.priority);
@@ -35,12 +39,19 @@ void Standings::tick() {
   if (now != own_) announce(now);
 }
 
-void Standings::choose_next_leader() {
-  announce({own_.priority, cluster_.term().next(), own_.silent, own_.announced});
-}
+void Standings::choose_next_leader() { announce_chosen_term(cluster_.term().next()); }
 
 void Standings::hand_over_ended() {
-  if (cluster_.leads()) announce({own_.priority, storage::Term{0}, own_.silent, own_.announced});
+  if (cluster_.leads()) announce_chosen_term(storage::Term{0});
+}
+
+void Standings::announce_chosen_term(storage::Term term) {
+  own_.chosen_term = term;
+  announce(own_);
+}
+
+void Standings::set_snapshot(peer::Standing::Snapshot state) {
+  if (std::exchange(own_.snapshot, state) != state) announce(own_);
 }
 
 void Standings::announce(const peer::Standing& standing) {

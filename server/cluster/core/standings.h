@@ -1,5 +1,5 @@
-// Exchanges hints between members: their priorities for leadership, and which members are silent.
-// No vote or commit depends on these hints. Belongs to the loop.
+// Exchanges hints between members: their priorities for leadership, which members are silent, and
+// who writes a snapshot. No vote or commit depends on these hints. Belongs to the loop.
 #pragma once
 
 #include <map>
@@ -37,9 +37,13 @@ class Standings {
   bool is_silent(storage::NodeId member) const;
   // The last known value of the member's option replica-announced.
   bool is_announced(storage::NodeId member) const;
+  void set_snapshot(peer::Standing::Snapshot state);
+  // As last heard, also from nodes that are gone.
+  const std::map<storage::NodeId, peer::Standing>& others() const { return others_; }
 
  private:
   void announce(const peer::Standing& standing);
+  void announce_chosen_term(storage::Term term);
 
   const ClusterView& cluster_;
   ReplicaDriver& driver_;

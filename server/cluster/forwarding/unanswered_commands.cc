@@ -70,12 +70,27 @@ UnansweredCommands::Step UnansweredCommands::next_step(bool same_leader, bool ca
   const ForwardedCommand& oldest = queue_.front();
   const bool unrecorded = oldest.state == State::kSent && oldest.at_most_once() &&
                           oldest.sequence > trace_.in_doubt_through();
-  // Nothing has taken effect, so no answer is worth waiting for.
-  if (unrecorded && trace_.complete(node_.log())) return Step::kSettle;
+  // No answer is worth waiting for if nothing has taken effect, or if the log has all replies.
+  const bool complete = trace_.complete(node_.log());
+  if (complete && (unrecorded || settles_without_errors())) return Step::kSettle;
   if (overdue) return Step::kStopTakingAnswers;
   if (give_up_us_ == ForwardedCommand::kNever)
     give_up_us_ = now_us + cluster_.election_timeout_us();
   return Step::kWait;
+}
+
+// True if settle() would give no command an error. REQUIRES: the trace is complete.
+bool UnansweredCommands::settles_without_errors() const {
+  const uint64_t executed = newest_executed(trace_.in_doubt_through());
+  return !queue_.any_from(0, [&](const ForwardedCommand& command) {
+    if (command.state != State::kSent) return false;
+    const Outcome outcome = outcome_of(command, executed);
+    if (outcome.recorded != nullptr) return false;
+    return !outcome.error.empty() || (command.at_most_once() && !shows_in_log(command)) ||
+           (command.watch == ForwardedCommand::Watch::kEnds &&
+            command.repeat == Repeat::kByMessageId) ||
+           command.first_leader_only || command.losses + 1 >= kMaxLosses;
+  });
 }
 
 // --- Settling.

@@ -38,7 +38,7 @@ void ReadIndex::ask(Session& session) {
   wait.index = ReadWait::Index::kAsked;
   // Waits for the next request, not for the one under way: the leader may have answered that one
   // before this read came.
-  wait.round = round_;
+  wait.round = wanted_round_ = round_;
   wait.inputs = session.connection.inputs;
   asking_.push_back(&session);
 }
@@ -56,16 +56,19 @@ void ReadIndex::session_closed(Session& session) {
 }
 
 void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
-  const bool expected = in_flight_ != 0 && from == asked_ && ack.term == asked_term_ &&
-                        ack.sequence == first_sequence_ + in_flight_;
-  if (!expected) return;
-  const uint64_t round = std::exchange(in_flight_, 0);
+  const uint64_t round = ack.sequence - first_sequence_;
+  const auto answered = std::ranges::find(in_flight_, round, &Round::number);
+  if (answered == in_flight_.end() || from != asked_ || ack.term != asked_term_) return;
+  const int64_t sent_us = answered->sent_us;
+  in_flight_.erase(in_flight_.begin(), answered + 1);  // it serves the earlier reads too
   if (ack.refused) {
     refused_ = true;
     return;
   }
-  if (!answer_.has_value()) answer_ = Answer{sent_us_, ack.index};
-  if (ack.users == users_.revision()) users_us_ = sent_us_;
+  if (!answer_.has_value()) answer_ = Answer{sent_us, ack.index};
+  if (ack.users == users_.revision()) users_us_ = sent_us;
+  shortest_round_us_ =
+      std::min(shortest_round_us_.value_or(INT64_MAX), clock_.monotonic_us() - sent_us);
   std::erase_if(asking_, [&](Session* session) {
     std::optional<ReadWait>& wait = session->reads.wait;
     // It does not wait for this any more.
@@ -88,17 +91,29 @@ void ReadIndex::end_turn() {
     if (!waits) waits_.wake(*session);
     return !waits;
   });
-  const bool may_ask = started() && in_flight_ == 0 && !refused_ && !cluster_.leads();
+  const bool may_ask = started() && !refused_ && !cluster_.leads();
   if ((asking_.empty() && !probe_due_) || !may_ask) return;
   PeerLink* link = cluster_.ready_link(cluster_.leader());
-  if (link == nullptr) return;
-  in_flight_ = round_++;
+  if (link == nullptr || !(in_flight_.empty() || may_overlap(*link))) return;
   asked_ = cluster_.leader();
   asked_term_ = cluster_.term();
   sent_us_ = clock_.monotonic_us();
   probe_due_ = false;
   ++requests_;
-  link->send(peer::ReadIndex{asked_term_, first_sequence_ + in_flight_});
+  in_flight_.push_back({round_++, sent_us_});
+  link->send(peer::ReadIndex{asked_term_, first_sequence_ + in_flight_.back().number});
+}
+
+// A read that waits for the request under way takes up to two round trips. Near the leader that
+// costs less than more messages would.
+bool ReadIndex::may_overlap(const PeerLink& link) const {
+  constexpr int64_t kFarUs = 500;
+  const int64_t round_us = shortest_round_us_.value_or(0);
+  // Most of them are spread over the round trip, or a burst of reads would use them up.
+  const bool is_spaced = in_flight_.size() < kMostRounds / 4 ||
+                         clock_.monotonic_us() - sent_us_ >= round_us / int64_t{kMostRounds / 2};
+  return wanted_round_ == round_ && round_us >= kFarUs && in_flight_.size() < kMostRounds &&
+         is_spaced && link.version() >= peer::ReadIndex::kOverlapSince;
 }
 
 void ReadIndex::wake_all() {
@@ -111,14 +126,15 @@ void ReadIndex::wake_all() {
 }
 
 void ReadIndex::leader_changed() {
-  in_flight_ = 0;
+  in_flight_.clear();
+  shortest_round_us_.reset();
   refused_ = false;
   if (cluster_.leads()) wake_all();
 }
 
 void ReadIndex::link_lost(NodeId peer) {
-  if (peer == asked_) in_flight_ = 0;
-  open_.erase(peer);
+  if (peer == asked_) in_flight_.clear();
+  std::erase_if(open_, [&](const Request& request) { return request.follower == peer; });
 }
 
 void ReadIndex::update_current() {
@@ -149,7 +165,8 @@ void ReadIndex::tick() {
   refused_ = false;
   const int64_t now_us = clock_.monotonic_us();
   const int64_t election_us = cluster_.election_timeout_us();
-  if (in_flight_ != 0 && now_us - sent_us_ >= election_us) in_flight_ = 0;
+  std::erase_if(in_flight_,
+                [&](const Round& each) { return now_us - each.sent_us >= election_us; });
   const auto overdue = std::find_if(confirmed_.begin(), confirmed_.end(), [&](Session* session) {
     const std::optional<ReadWait>& wait = session->reads.wait;
     return wait.has_value() && clock_.patience_us() - wait->since_us >= election_us;
@@ -172,18 +189,20 @@ void ReadIndex::tick() {
 Lsn ReadIndex::index() const { return std::max(log_.commit().lsn, gates_.newest_early_write()); }
 
 void ReadIndex::receive(Session& from, const peer::ReadIndex& message) {
-  Request request{from.id, message.term, message.sequence, Lsn{0}, clock_.monotonic_us()};
+  Request request{from.peer,        from.id, message.term,
+                  message.sequence, Lsn{0},  clock_.monotonic_us()};
   if (!cluster_.leads() || message.term != cluster_.term()) {
-    answer(from.peer, request, /*refused=*/true);
+    answer(request, /*refused=*/true);
     return;
   }
-  const auto row = open_.find(from.peer);
-  if (row != open_.end() && row->second.sequence > request.sequence) return;  // overtaken
+  if (std::ranges::count(open_, from.peer, &Request::follower) == ptrdiff_t{kMostRounds}) {
+    open_.erase(std::ranges::find(open_, from.peer, &Request::follower));  // it was given up
+  }
   if (cluster_.replica().settled()) request.index = index();
   if (!cluster_.replica().lease_covers(request.read_us)) {
     request.read_us = confirm_leadership_(request.read_us);
   }
-  open_[from.peer] = request;
+  open_.push_back(request);
   serve();
 }
 
@@ -191,32 +210,29 @@ void ReadIndex::serve() {
   if (open_.empty()) return;
   const replication::Replica& replica = cluster_.replica();
   if (!replica.settled()) return;
-  for (auto& [follower, request] : open_) {
+  for (Request& request : open_) {
     if (request.index == Lsn{0}) request.index = index();
   }
-  std::erase_if(open_, [&](const auto& row) {
-    const Request& request = row.second;
+  std::erase_if(open_, [&](const Request& request) {
     if (request.index > log_.commit().lsn) return false;
     if (replica.reads_until_us() < request.read_us) return false;
-    answer(row.first, request, /*refused=*/false);
+    answer(request, /*refused=*/false);
     return true;
   });
 }
 
 void ReadIndex::stop_leading() {
-  for (const auto& [follower, request] : std::exchange(open_, {})) {
-    answer(follower, request, /*refused=*/true);
-  }
+  for (const Request& request : std::exchange(open_, {})) answer(request, /*refused=*/true);
 }
 
 void ReadIndex::peer_session_closed(const Session& session) {
-  if (session.peer == asked_) in_flight_ = 0;
-  std::erase_if(open_, [&](const auto& row) { return row.second.link == session.id; });
+  if (session.peer == asked_) in_flight_.clear();
+  std::erase_if(open_, [&](const Request& request) { return request.link == session.id; });
 }
 
-void ReadIndex::answer(NodeId follower, const Request& request, bool refused) {
+void ReadIndex::answer(const Request& request, bool refused) {
   // Without a link the follower asks again.
-  if (PeerLink* link = cluster_.ready_link(follower)) {
+  if (PeerLink* link = cluster_.ready_link(request.follower)) {
     peer::ReadIndexAck ack{request.term, request.sequence, request.index, refused};
     if (!refused && keeps_current_ && link->version() >= peer::ReadIndexAck::kUsersSince) {
       ack.users = users_.revision();

@@ -1,14 +1,13 @@
 // Linearizable reads at followers: the read index of the Raft dissertation, section 6.4. The
 // follower asks the leader for its commit position, which the leader tells once it is sure that it
 // led when it was asked; the follower applies up to there and reads by itself. One request serves
-// all reads that came before it was sent, and one is under way at a time.
+// all reads that came before it was sent. Several are under way only if the leader is far away.
 // docs/internals/replication.md, Lease and reads. Belongs to the loop.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -103,6 +102,7 @@ class ReadIndex {
  private:
   // A follower's, on the leader.
   struct Request {
+    storage::NodeId follower{0};
     uint64_t link = 0;  // id of the session on which it came
     storage::Term term{0};
     uint64_t sequence = 0;
@@ -110,8 +110,16 @@ class ReadIndex {
     int64_t read_us = 0;    // leadership is to be confirmed for then
   };
 
+  // A request that this follower has sent.
+  struct Round {
+    uint64_t number = 0;
+    int64_t sent_us = 0;
+  };
+  static constexpr size_t kMostRounds = 16;  // in flight
+
+  bool may_overlap(const PeerLink& link) const;
   storage::Lsn index() const;
-  void answer(storage::NodeId follower, const Request& request, bool refused);
+  void answer(const Request& request, bool refused);
 
   const ClusterView& cluster_;
   const Options& options_;
@@ -127,11 +135,13 @@ class ReadIndex {
   std::vector<Session*> asking_;     // wait for an answer
   std::vector<Session*> confirmed_;  // know their index, which is not applied
   uint64_t first_sequence_ = 0;
-  uint64_t round_ = 1;      // of the next request
-  uint64_t in_flight_ = 0;  // the round that is under way; 0: none
+  uint64_t round_ = 1;                        // of the next request
+  uint64_t wanted_round_ = 0;                 // the newest that a read waits for
+  std::vector<Round> in_flight_;              // oldest first
+  std::optional<int64_t> shortest_round_us_;  // with this leader
   storage::NodeId asked_{0};
   storage::Term asked_term_{0};
-  int64_t sent_us_ = 0;
+  int64_t sent_us_ = 0;   // of the newest request
   bool refused_ = false;  // asked again with the next tick, or when somebody else leads
   uint64_t requests_ = 0;
   int64_t users_us_ = 0;
@@ -148,8 +158,8 @@ class ReadIndex {
   int64_t applied_us_ = 0;  // the same, but goes on while the disk is full
   int64_t wanted_us_ = 0;   // by has_writes_until()
 
-  // Leader: of each follower the newest request, until it is answered.
-  std::map<storage::NodeId, Request> open_;
+  // Leader: the requests that are not answered yet, oldest first.
+  std::vector<Request> open_;
 };
 
 }  // namespace kvorum::server

@@ -1,5 +1,6 @@
 #include "server/cluster/shipping/shipper.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/text.h"
@@ -18,6 +19,8 @@ namespace {
 // How much of the segments one background job reads. A follower gets at most one such slice in a
 // turn of the loop, and has to gain on the clients' writes.
 constexpr size_t kShippedSliceBytes = 512 << 10;
+// A follower holds what is in flight in memory until its disk has it.
+constexpr uint64_t kMostInflightBytes = 16 << 20;
 
 }  // namespace
 
@@ -35,8 +38,9 @@ void Shipper::ship(Replica& replica) {
 void Shipper::stop() { catchups_.clear(); }
 
 void Shipper::ship_to(Replica& replica, NodeId follower, PeerLink& link) {
+  const size_t window_bytes = std::min(kMostInflightBytes, options_.max_uncommitted_bytes);
   while (!link.full()) {
-    const std::optional<Shipment> shipment = replica.shipment(follower);
+    const std::optional<Shipment> shipment = replica.shipment(follower, window_bytes);
     if (!shipment.has_value()) return;
     const bool in_memory = shipment->first > log_.recent().base().lsn;
     const bool sent = in_memory ? ship_recent(replica, follower, link, *shipment)
@@ -48,18 +52,16 @@ void Shipper::ship_to(Replica& replica, NodeId follower, PeerLink& link) {
 bool Shipper::ship_recent(Replica& replica, NodeId follower, PeerLink& link,
                           const Shipment& shipment) {
   catchups_.erase(follower);
-  std::optional<RecentRecords::Block> block = log_.recent().from(shipment.first);
-  if (!block.has_value() || block->last.lsn > shipment.last) return false;
-  const Message message = replica.append_message(follower, shipment, block->last.lsn);
+  std::optional<RecentRecords::Block> block = log_.recent().batch(shipment.first, shipment.last);
+  if (!block.has_value()) return false;
+  const Message message =
+      replica.append_message(follower, shipment, block->last.lsn, block->bytes->size());
   link.send_append(message, std::move(block->bytes));
   return true;
 }
 
 bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
                              const Shipment& shipment) {
-  // The follower holds the slices in memory until its disk has them.
-  const uint64_t held_bytes = replica.progress().at(follower).inflight * kShippedSliceBytes;
-  if (held_bytes > options_.max_uncommitted_bytes) return false;
   std::shared_ptr<SegmentReader>& catchup = catchups_[follower];
   if (catchup == nullptr) catchup = std::make_shared<SegmentReader>();
   if (catchup->busy()) return false;
@@ -81,7 +83,8 @@ bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
     catchup->begin(host_, log_.wal(), shipment.first, kShippedSliceBytes, read_);
     return false;
   }
-  const Message message = replica.append_message(follower, shipment, slice->last.lsn);
+  const Message message =
+      replica.append_message(follower, shipment, slice->last.lsn, slice->bytes.size());
   link.send_append(message, std::make_shared<const std::string>(std::move(slice->bytes)));
   return true;
 }

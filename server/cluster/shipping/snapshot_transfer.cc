@@ -1,6 +1,7 @@
 #include "server/cluster/shipping/snapshot_transfer.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -18,11 +19,15 @@ namespace {
 constexpr int64_t kAskIntervalUs = 1'000'000;
 // After so many failures the snapshot before the backlog may be damaged: the newest one is sent.
 constexpr int kTriesBeforeBacklog = 3;
+// How long the log is kept for a follower that gets no further, and more while its snapshot
+// travels.
+constexpr int64_t kLogPatienceUs = 120'000'000;
+constexpr uint64_t kSlowTransferBytesPerUs = 2;
 }  // namespace
 
 SnapshotTransfer::SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links,
                                    Host& host, const Options& options, const TurnClock& clock,
-                                   const RecordLog& log, KeyAccess& keys, Persistence& persistence,
+                                   RecordLog& log, KeyAccess& keys, Persistence& persistence,
                                    Events events)
     : cluster_(cluster),
       member_links_(member_links),
@@ -48,6 +53,29 @@ void SnapshotTransfer::serve() {
     } else {
       order.sender->tick();
     }
+  }
+  release_needless_log();
+}
+
+// Moves each pin forward. Drops it when the follower is so near that the log is kept anyway, when
+// the follower has stalled, or when a shortage of disk has already cost that log.
+void SnapshotTransfer::release_needless_log() {
+  const int64_t now_us = clock_.monotonic_us();
+  for (auto row = needed_log_.begin(); row != needed_log_.end();) {
+    auto& [pin, until_us] = row->second;
+    const auto progress = cluster_.replica().progress().find(row->first);
+    const bool is_member = progress != cluster_.replica().progress().end();
+    const Lsn match = is_member ? progress->second.match.lsn : Lsn{0};
+    if (match > *pin) {
+      *pin = match;
+      until_us = now_us + kLogPatienceUs;
+    }
+    const bool near =
+        match == *pin && (match >= log_.recent().base().lsn ||
+                          log_.wal().bytes_since(match) <= options_.snapshot_wal_size);
+    const bool drops =
+        !is_member || near || now_us > until_us || pin->next() < log_.wal().oldest_lsn();
+    row = drops ? needed_log_.erase(row) : std::next(row);
   }
 }
 
@@ -94,6 +122,11 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   order.sender = std::make_unique<SnapshotSender>(host_, std::move(source), cluster_.term(),
                                                   order.keyspace_only, std::move(events));
   order.pin = persistence_.pin(*snapshot);
+  if (!order.keyspace_only) {
+    const auto transfer_us = static_cast<int64_t>(snapshot->bytes / kSlowTransferBytesPerUs);
+    needed_log_[follower] = {log_.pins().add(snapshot->lsn),
+                             clock_.monotonic_us() + transfer_us + kLogPatienceUs};
+  }
   order.sender->start();
 }
 
@@ -108,6 +141,7 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
                                                " did not arrive: ", status.message()));
     found->second.sender = nullptr;
     found->second.pin = nullptr;
+    needed_log_.erase(follower);
     ++found->second.failures;
     found->second.begin_us = clock_.monotonic_us() + kAskIntervalUs;
     return;
@@ -116,9 +150,15 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
   if (!keyspace_only) events_.sent(follower, cut);
 }
 
-void SnapshotTransfer::stop_sending() { orders_.clear(); }
+void SnapshotTransfer::stop_sending() {
+  orders_.clear();
+  needed_log_.clear();
+}
 
-void SnapshotTransfer::link_lost(NodeId follower) { orders_.erase(follower); }
+void SnapshotTransfer::link_lost(NodeId follower) {
+  orders_.erase(follower);
+  needed_log_.erase(follower);
+}
 
 void SnapshotTransfer::handle(NodeId from, const peer::SnapshotAck& ack) {
   const auto order = orders_.find(from);

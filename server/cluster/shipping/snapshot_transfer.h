@@ -43,8 +43,8 @@ class SnapshotTransfer {
   };
 
   SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links, Host& host,
-                   const Options& options, const TurnClock& clock, const RecordLog& log,
-                   KeyAccess& keys, Persistence& persistence, Events events);
+                   const Options& options, const TurnClock& clock, RecordLog& log, KeyAccess& keys,
+                   Persistence& persistence, Events events);
   ~SnapshotTransfer();
 
   // Leading, every tick: begins and goes on with what followers need. A snapshot is taken if the
@@ -100,6 +100,7 @@ class SnapshotTransfer {
 
   const PublishedSnapshot* snapshot_for(storage::NodeId follower, const Order& order) const;
   void start_sending(storage::NodeId follower, Order& order);
+  void release_needless_log();
   void finished(storage::NodeId follower, const absl::Status& status);
   void receive_failed(const absl::Status& status);
   bool received_replaces_keyspace() const;
@@ -113,11 +114,18 @@ class SnapshotTransfer {
   Host& host_;
   const Options& options_;
   const TurnClock& clock_;
-  const RecordLog& log_;
+  RecordLog& log_;
   KeyAccess& keys_;
   Persistence& persistence_;
   const Events events_;
   std::map<storage::NodeId, Order> orders_;
+  // The log that a follower needs after its snapshot, until it has nearly caught up. Without it,
+  // the leader's next snapshot would cost the follower another one.
+  struct NeededLog {
+    LogPin pin;
+    int64_t until_us = 0;  // given up then, unless the follower has got further; monotonic
+  };
+  std::map<storage::NodeId, NeededLog> needed_log_;
   std::unique_ptr<SnapshotReceiver> receiver_;
   bool over_ = false;     // the receiver has ended: the next tick destroys it
   bool dropped_ = false;  // if so, receiver_ stays, and begins no other transfer

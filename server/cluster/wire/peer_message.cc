@@ -123,6 +123,10 @@ Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
   standing.silent.resize(fields.number<uint16_t>("silent nodes"));
   for (storage::NodeId& id : standing.silent) id = storage::NodeId{fields.number<uint16_t>("node")};
   standing.announced = fields.flag("announced");
+  if (fields.left() > 0) {
+    standing.snapshot = fields.flag("writes snapshot") ? Standing::Snapshot::kWriting
+                                                       : Standing::Snapshot::kWaiting;
+  }
   return standing;
 }
 

@@ -100,6 +100,9 @@ struct Standing {
   storage::Term chosen_term{0};  // its leader was chosen on purpose, whatever the priorities say
   std::vector<storage::NodeId> silent = {};  // from a leader: connected, but not answering
   bool announced = true;                     // the sender's replica-announced
+  static constexpr uint32_t kSnapshotSince = 15;
+  enum class Snapshot : uint8_t { kNone, kWaiting, kWriting };  // see snapshot_turns.h
+  Snapshot snapshot = Snapshot::kNone;                          // not sent if kNone
   bool operator==(const Standing&) const = default;
 };
 
@@ -206,6 +209,8 @@ struct Relay {
 
 // A follower's reads wait for the leader's commit position (read_index.h).
 struct ReadIndex {
+  // Older leaders keep only the newest request of a follower.
+  static constexpr uint32_t kOverlapSince = 15;
   storage::Term term{0};  // of the leader it is meant for: another one refuses it
   uint64_t sequence = 0;  // identifies the request, even across restarts of the follower
 };

@@ -168,12 +168,15 @@ struct Encode {
   }
   std::string operator()(const Sync& sync) const { return encode_fields(kSync, sync.through); }
   std::string operator()(const Standing& standing) const {
-    FieldWriter out(kStanding, 4 + standing.silent.size());
+    const bool has_snapshot = standing.snapshot != Standing::Snapshot::kNone;
+    FieldWriter out(kStanding, (has_snapshot ? 5 : 4) + standing.silent.size());
     out.number(standing.priority)
         .number(standing.chosen_term.value())
         .number(standing.silent.size());
     for (const storage::NodeId id : standing.silent) out.number(id.value());
-    return out.flag(standing.announced).take();
+    out.flag(standing.announced);
+    if (has_snapshot) out.flag(standing.snapshot == Standing::Snapshot::kWriting);
+    return out.take();
   }
   std::string operator()(const Leaderless& report) const {
     const replication::VoterState& state = report.state;

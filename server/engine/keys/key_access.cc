@@ -29,7 +29,7 @@ const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mod
     entry = expiry_.without_expired(database, *entry);
   }
   if (entry == nullptr) {
-    depend_on(log_.newest_removal());
+    depend_on(log_.newest_removal(database, key));
     if (mode == Lookup::kRead) {
       ++statistics_.keyspace_misses;
       notify('m', "keymiss", key, database);

@@ -120,6 +120,24 @@ std::optional<RecentRecords::Block> RecentRecords::from(Lsn first) const {
                std::make_shared<const std::string>(block.bytes->substr(begin))};
 }
 
+std::optional<RecentRecords::Block> RecentRecords::batch(Lsn first, Lsn last) const {
+  std::optional<Block> result = from(first);
+  if (!result.has_value() || result->last.lsn > last) return std::nullopt;
+  if (result->last.lsn == last) return result;
+  const size_t begin = block_with(first) + 1;
+  size_t end = begin, bytes = result->bytes->size();
+  for (; end < blocks_.size() && blocks_[end].last.lsn <= last; ++end) {
+    if (bytes + blocks_[end].bytes->size() > kBlockBytes) break;
+    bytes += blocks_[end].bytes->size();
+  }
+  if (end == begin) return result;
+  auto joined = std::make_shared<std::string>();
+  joined->reserve(bytes);
+  *joined += *result->bytes;
+  for (size_t i = begin; i < end; ++i) *joined += *blocks_[i].bytes;
+  return Block{result->previous, first, blocks_[end - 1].last, std::move(joined)};
+}
+
 void RecentRecords::for_each(Lsn after, Lsn last,
                              const std::function<bool(const RecordView&)>& visit) const {
   CHECK(after >= base_.lsn && last <= last_.lsn);

@@ -46,6 +46,9 @@ class RecentRecords {
   // The records from `first` on that one block holds, at least one; nullopt: before the oldest or
   // after the newest.
   std::optional<Block> from(storage::Lsn first) const;
+  // Like from(), but joined with the short blocks after it, for one message. nullopt also if the
+  // first block goes beyond `last`.
+  std::optional<Block> batch(storage::Lsn first, storage::Lsn last) const;
   // Calls `visit` for each record after `after` up to `last`, oldest first, until it returns false.
   // REQUIRES: after >= base().lsn and last <= last().lsn.
   void for_each(storage::Lsn after, storage::Lsn last,

@@ -25,7 +25,9 @@ constexpr size_t kRecordOverheadBytes = 128;
 // Room for more uncommitted records than this is given back when all are committed.
 constexpr size_t kKeptUncommitted = 1 << 14;
 
-bool removes(EffectKind kind) {
+enum class Removed : uint8_t { kNothing, kItsKey, kAnyKey };
+
+Removed removed_by(EffectKind kind) {
   switch (kind) {
     case EffectKind::kSet:
     case EffectKind::kSplice:
@@ -35,15 +37,16 @@ bool removes(EffectKind kind) {
     case EffectKind::kMerge:
     case EffectKind::kRegionNote:
     case EffectKind::kForgetTombstones:
-      return false;
+      return Removed::kNothing;
     case EffectKind::kDelete:
     case EffectKind::kRename:
     case EffectKind::kMove:
+      return Removed::kItsKey;
     case EffectKind::kSwapDatabases:
     case EffectKind::kFlush:
-      return true;
+      return Removed::kAnyKey;
   }
-  return true;
+  return Removed::kAnyKey;
 }
 
 }  // namespace
@@ -88,7 +91,8 @@ void RecordLog::lead(storage::Term term, uint64_t now_ms) {
     });
   }
   if (!keep_recent_) recent_.reset(last_);
-  newest_removal_ = newest_swap_ = last_.lsn;
+  newest_swap_ = last_.lsn;
+  removals_.add_all_keys(last_.lsn);
   leading_ = true;
   ++generation_;
   add(RecordKind::kNoop, {}, now_ms);
@@ -98,12 +102,15 @@ void RecordLog::lead(storage::Term term, uint64_t now_ms) {
 bool RecordLog::change(const Effect& effect, uint64_t now_ms) {
   CHECK(leading_);
   if (!open_) open_record(now_ms);
-  open_removes_ |= removes(effect.kind);
   open_swaps_ |= effect.kind == EffectKind::kSwapDatabases;
   storage::encode_effect(effect, builder_.bytes());
   // Fill the inverse in its place in the queue: to move it there costs more than to fill it.
   const bool emptied = keyspace_->apply(effect, builder_.stamp(), uncommitted_.back().inverse);
-  open_removes_ |= emptied;
+  const Removed removed = emptied ? Removed::kItsKey : removed_by(effect.kind);
+  if (started()) {  // an import commits nothing
+    if (removed == Removed::kItsKey) removals_.add(effect.database, effect.key, next().lsn);
+    if (removed == Removed::kAnyKey) removals_.add_all_keys(next().lsn);
+  }
   changes_.step();
   return emptied;
 }
@@ -115,7 +122,6 @@ Position RecordLog::seal(storage::RecordSource source, const storage::RecordOutp
   if (effects_reader_) [[unlikely]]
     effects_reader_(std::string_view(builder_.bytes()).substr(storage::kRecordHeaderBytes));
   close_record(RecordKind::kEffects, source, output);
-  if (std::exchange(open_removes_, false)) newest_removal_ = last_.lsn;
   if (std::exchange(open_swaps_, false)) newest_swap_ = last_.lsn;
   return last_;
 }
@@ -124,7 +130,8 @@ void RecordLog::abandon() {
   CHECK(open_);
   keyspace_->take_back(std::move(uncommitted_.back().inverse));
   uncommitted_.pop_back();
-  open_ = open_removes_ = open_swaps_ = false;
+  removals_.add_all_keys(last_.lsn);  // its own may never be committed
+  open_ = open_swaps_ = false;
   builder_.clear();
   if (tell_record_ends_) events_.record_ends(false);
   events_.keyspace_changed();
@@ -208,7 +215,7 @@ void RecordLog::undo_above(Lsn kept) {
     ++undone_records_;
     generation_of_last_undo_ = ++generation_;
   }
-  newest_removal_ = std::min(newest_removal_, kept);
+  removals_.add_all_keys(kept);
   newest_swap_ = std::min(newest_swap_, kept);
   events_.keyspace_changed();
 }
@@ -228,7 +235,7 @@ void RecordLog::keep_unlogged() {
   CHECK(!started() && open_);
   uncommitted_.pop_back();
   last_hlc_ = commit_hlc_ = builder_.stamp().hlc;
-  open_ = open_removes_ = open_swaps_ = false;
+  open_ = open_swaps_ = false;
   builder_.clear();
 }
 
@@ -347,6 +354,7 @@ void RecordLog::forget_committed() {
     uncommitted_.pop_front();
   }
   uncommitted_.release_above(kKeptUncommitted);
+  removals_.forget_until(commit_.lsn);
 }
 
 bool RecordLog::apply_some(size_t budget) {

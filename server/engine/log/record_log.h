@@ -17,6 +17,7 @@
 #include "base/ring.h"
 #include "server/engine/log/pins.h"
 #include "server/engine/log/recent_records.h"
+#include "server/engine/log/recent_removals.h"
 #include "server/engine/log/record_builder.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/inverse.h"
@@ -155,8 +156,10 @@ class RecordLog {
   storage::Lsn lsn_of(storage::Hlc hlc) const;
   // Of the record; nullopt: it is not in memory.
   std::optional<storage::Hlc> hlc_of(storage::Lsn lsn) const;
-  // Newest record that removed anything: what the absence of a key may depend on.
-  storage::Lsn newest_removal() const { return newest_removal_; }
+  // Newest record that the absence of this key may depend on.
+  storage::Lsn newest_removal(int database, std::string_view key) {
+    return std::min(removals_.newest_of(database, key), last_.lsn);
+  }
   // Newest record that swapped databases: what any key's presence may depend on, as a swap leaves
   // the stamps of the entries alone.
   storage::Lsn newest_swap() const { return newest_swap_; }
@@ -222,7 +225,8 @@ class RecordLog {
   storage::Hlc commit_hlc_{0}, last_hlc_{0}, applied_hlc_{0};
   storage::Lsn settings_changed_at_{0};
   storage::Lsn told_commit_{0};  // newest commit the WAL was told
-  storage::Lsn newest_removal_{0}, newest_swap_{0};
+  storage::Lsn newest_swap_{0};
+  RecentRemovals removals_;
   Pins<storage::Lsn> pins_;
   RecentRecords recent_;
   bool keep_recent_ = false;
@@ -233,7 +237,7 @@ class RecordLog {
   uint64_t due_fields_in_turn_ = 0;
 
   bool open_ = false;
-  bool open_removes_ = false, open_swaps_ = false;
+  bool open_swaps_ = false;
   uint64_t time_ms_ = 0;  // while a record is open: its own
   RecordBuilder builder_;
   base::LongLoop changes_;

@@ -56,6 +56,9 @@ class ClusterStorage {
   // The cluster's version: nothing that needs a later one may be written
   // (storage/disk/cluster_version.h).
   virtual uint32_t version() const = 0;
+  // For a snapshot that can wait: true if it may begin now, as no other member writes one. Ask at
+  // each tick until then. `data_bytes` tells how long that may take.
+  virtual bool has_snapshot_turn(uint64_t data_bytes) = 0;
   // At the leader: up to which record each follower has the log on disk.
   virtual std::vector<storage::Lsn> follower_positions() const = 0;
   // Writes what a backup needs besides the snapshot and the identity; runs on the background

@@ -278,18 +278,26 @@ bool Persistence::step(SpareTime& time) {
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
   if (snapshot_requested_) return start_snapshot().ok() && !snapshot_requested_;
-  if (!another_plan && !writes_need_snapshot_ &&
+  if (!another_plan && !writes_need_snapshot_ && !awaits_turn_ &&
       task_.clock.monotonic_us() - last_check_us_ < kCheckIntervalUs)
     return false;
   last_check_us_ = task_.clock.monotonic_us();
-  if (events_.stopping()) return false;
-  if (dump_->due() && may_try_snapshot() && !backlog_needs_the_room() &&
-      !task_.log.disk().waits_for_room()) {
-    dump_->begin();
-    return true;
-  }
-  return snapshot_due() && start_snapshot().ok();
+  return !events_.stopping() && begin_what_is_due();
 }
+
+bool Persistence::begin_what_is_due() {
+  const bool dump_due = dump_->due() && may_try_snapshot() && !backlog_needs_the_room() &&
+                        !task_.log.disk().waits_for_room();
+  const Due due = std::max(snapshot_due(), dump_due ? Due::kInTurn : Due::kNo);
+  awaits_turn_ =
+      due == Due::kInTurn && !cluster().has_snapshot_turn(task_.keyspace().snapshot_limit_bytes());
+  if (due == Due::kNo || awaits_turn_) return false;
+  if (!dump_due) return start_snapshot().ok();
+  dump_->begin();
+  return true;
+}
+
+bool Persistence::writes_large_file() const { return writes_snapshot() || dump_->in_progress(); }
 
 bool Persistence::must_wait_for_room(uint64_t bytes) {
   if (writes_wait_for_memory()) return true;
@@ -332,24 +340,27 @@ bool Persistence::may_try_snapshot() const {
   return !failed && !snapshot_requested_ && !taker_.in_progress();
 }
 
-bool Persistence::snapshot_due() const {
-  if (changes_since_snapshot() == 0) return false;
-  if (!may_try_snapshot()) return false;
-  if (writes_need_snapshot_) return true;
-  if (backlog_needs_the_room()) return false;
+Persistence::Due Persistence::snapshot_due() const {
+  if (changes_since_snapshot() == 0 || !may_try_snapshot()) return Due::kNo;
+  if (writes_need_snapshot_) return Due::kNow;
+  if (backlog_needs_the_room()) return Due::kNo;
   if (task_.log.disk().waits_for_room()) {
-    return snapshot_may_free_room() || task_.clock.monotonic_us() - failed_us_ >= kMaxRetryUs;
+    const bool retries = task_.clock.monotonic_us() - failed_us_ >= kMaxRetryUs;
+    return snapshot_may_free_room() || retries ? Due::kNow : Due::kNo;
   }
   const auto exceeds = [this](uint64_t bytes, uint64_t limit) {
     return bytes > limit / 100 * limit_percent_;
   };
-  if (exceeds(retention_.bytes_to_free(), room_.plan().snapshot_at)) return true;
-  if (task_.options.snapshot_wal_size != 0 &&
-      exceeds(task_.log.wal().bytes_since(retention_.newest_lsn()),
-              std::max(task_.options.snapshot_wal_size, retention_.newest_bytes()))) {
-    return true;
+  if (exceeds(retention_.bytes_to_free(), room_.plan().snapshot_at)) return Due::kNow;
+  if (task_.options.snapshot_wal_size != 0) {
+    const uint64_t log_bytes = task_.log.wal().bytes_since(retention_.newest_lsn());
+    const uint64_t limit = std::max(task_.options.snapshot_wal_size, retention_.newest_bytes());
+    // The next start replays the log, so it may only double while the snapshot waits.
+    if (exceeds(log_bytes, limit)) return exceeds(log_bytes / 2, limit) ? Due::kNow : Due::kInTurn;
   }
-  return save_rule_applies(task_.options, retention_.newest_age_ms(), changes_since_snapshot());
+  return save_rule_applies(task_.options, retention_.newest_age_ms(), changes_since_snapshot())
+             ? Due::kInTurn
+             : Due::kNo;
 }
 
 // While a region is absent, a snapshot only shortens the next start, and the one before the backlog
@@ -367,8 +378,8 @@ bool Persistence::snapshot_may_free_room() const {
          may_try_snapshot();
 }
 
-// Drawn at random: the nodes of a cluster have the same log, and would all take their snapshots at
-// once.
+// Drawn at random: the nodes of a cluster have the same log, and not every snapshot can wait for
+// its turn.
 void Persistence::draw_limit() { limit_percent_ = 75 + task_.host.random() % 26; }
 
 absl::Status Persistence::start_snapshot() {

@@ -101,6 +101,8 @@ class Persistence {
   bool restart_snapshot_later();
   // True while a snapshot or backup, even a cancelled one, may refer to values of the keyspace.
   bool writes_snapshot() const { return taker_.in_progress() || backup_.writing(); }
+  // True while a snapshot, backup or dump is being written.
+  bool writes_large_file() const;
   // This keyspace was replaced: fails a snapshot in progress, and frees it.
   void release_keyspace(std::unique_ptr<storage::Keyspace> keyspace);
 
@@ -178,7 +180,9 @@ class Persistence {
   absl::Status judge_directory(LoadedLog& result);
   absl::Status prepare_log(LoadedLog& result);
   ClusterStorage& cluster() const;
-  bool snapshot_due() const;
+  enum class Due : uint8_t { kNo, kInTurn, kNow };
+  Due snapshot_due() const;
+  bool begin_what_is_due();
   bool backlog_needs_the_room() const;
   void update_fsync();
   void draw_limit();
@@ -213,6 +217,7 @@ class Persistence {
   const std::unique_ptr<Dump> dump_;
   bool snapshot_requested_ = false;    // a snapshot was asked for, and has not begun yet
   bool writes_need_snapshot_ = false;  // writes wait for the next snapshot
+  bool awaits_turn_ = false;           // a snapshot or dump is due, but another member has one
   bool syncs_for_region_ = false;
   storage::Lsn left_region_at_{0};  // syncing goes on until this record is on disk; 0: none
   bool last_ok_ = true;

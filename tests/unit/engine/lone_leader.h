@@ -92,6 +92,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage, privat
   bool keyspace_dropped() const override { return false; }
   bool has_writes_until(int64_t) override { return true; }
   uint32_t version() const override { return storage::newest_version(); }
+  bool has_snapshot_turn(uint64_t) override { return true; }
   std::vector<storage::Lsn> follower_positions() const override { return {}; }
   Supplement backup_supplement() const override {
     return [](storage::FileSystem&, const std::string&) { return absl::OkStatus(); };

@@ -104,6 +104,24 @@ TEST_F(QuorumTest, ASmallQuorumIsAnsweredBeforeTheCommitAndAReadIsNot) {
   EXPECT_EQ(client.take(), "$1\r\n1\r\n");
 }
 
+TEST_F(QuorumTest, TheAbsenceOfAKeyThatHasMovedWaitsForTheCommit) {
+  start_three();
+  TestClient &writer = connect(*leader()), &reader = connect(*leader());
+  for (const char* command : {"RENAME", "MOVE"}) {
+    ask(writer, {"SET", "k", "v"});
+    for (Member* member : alive()) member->disk_stuck = member != leader();
+    writer.send({command, "k", "1"});
+    reader.send({"EXISTS", "other"});
+    reader.send({"EXISTS", "k"});
+    run_ms(50);
+    EXPECT_EQ(reader.take(), ":0\r\n") << command;
+    for (Member* member : alive()) member->disk_stuck = false;
+    run_ms(50);
+    EXPECT_EQ(reader.take(), ":0\r\n") << command;
+    writer.take();
+  }
+}
+
 TEST_F(QuorumTest, WritesWaitWhileLeadershipIsHandedOver) {
   start_three();
   Member& slow = follower();

@@ -125,6 +125,20 @@ TEST_F(RecentRecordsTest, AClosedBlockIsNeverChanged) {
   EXPECT_EQ(records_.from(Lsn{12})->previous, (Position{Term{1}, Lsn{11}}));
 }
 
+TEST_F(RecentRecordsTest, ABatchJoinsShortBlocksButCopiesNoLongOne) {
+  for (const uint64_t lsn : {11u, 12u, 13u, 14u, 15u}) {
+    append(lsn, 1, lsn == 14 ? 70'000 : 100);
+    if (lsn != 11) records_.close_block();
+  }
+  const auto joined = records_.batch(Lsn{12}, Lsn{15});
+  EXPECT_EQ(joined->previous.lsn, Lsn{11});
+  EXPECT_EQ(joined->last.lsn, Lsn{13});
+  EXPECT_EQ(*joined->bytes, *records_.from(Lsn{12})->bytes + *records_.from(Lsn{13})->bytes);
+  EXPECT_EQ(records_.batch(Lsn{11}, Lsn{12})->bytes, records_.from(Lsn{11})->bytes);
+  EXPECT_EQ(records_.batch(Lsn{14}, Lsn{15})->bytes, records_.from(Lsn{14})->bytes);
+  EXPECT_FALSE(records_.batch(Lsn{11}, Lsn{11}).has_value());
+}
+
 TEST_F(RecentRecordsTest, AShortBlockAfterALongOneKeepsLittleRoom) {
   append(11, 1, 60'000);
   records_.close_block();

@@ -26,9 +26,9 @@ class CommitNewsTest : public ::testing::Test {
     return start;
   }
   Message ship() {
-    const auto shipment = leader_->shipment(NodeId{2});
+    const auto shipment = leader_->shipment(NodeId{2}, kWideWindow);
     EXPECT_TRUE(shipment.has_value());
-    return leader_->append_message(NodeId{2}, *shipment, shipment->last);
+    return leader_->append_message(NodeId{2}, *shipment, shipment->last, kRecordBytes);
   }
   void acknowledge() { leader_.step(2, LoneReplica::ack(1, leader_->log().last())); }
   std::vector<Message> news() { return leader_.sent(MessageKind::kAppend); }
@@ -78,6 +78,15 @@ TEST_F(CommitNewsTest, AHeartbeatTellsTheCommitToo) {
   leader_->confirm_leadership(leader_.now_us());
   EXPECT_EQ(news().size(), 2u) << "to each follower";
   EXPECT_FALSE(leader_->commit_news_pending());
+}
+
+TEST(LearnedCommitTest, CoversOnlyRecordsThatAreKnownToMatchTheLeaders) {
+  LoneReplica follower(start_of(3, {1, 1, 1}));
+  follower.step(2, LoneReplica::append(2, at(1, 2)));
+  follower->learn_commit(storage::Term{1}, storage::Lsn{3});
+  EXPECT_EQ(follower->commit(), storage::Position());
+  follower->learn_commit(storage::Term{2}, storage::Lsn{3});
+  EXPECT_EQ(follower->commit(), at(1, 2));
 }
 
 }  // namespace

@@ -240,7 +240,8 @@ class Story {
     for (const auto& [follower, progress] : replica.progress()) {
       say("  " + std::to_string(follower.value()) + " " + kStates.at(progress.state) + " match " +
           position_text(progress.match) + " next " + std::to_string(progress.next.value()) +
-          " inflight " + std::to_string(progress.inflight) + (progress.active ? "" : " silent"));
+          " inflight " + std::to_string(progress.inflight.size()) +
+          (progress.active ? "" : " silent"));
     }
   }
 

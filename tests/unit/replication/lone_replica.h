@@ -182,12 +182,16 @@ inline const Progress& progress(LoneReplica& leader, uint16_t id) {
   return leader->progress().at(storage::NodeId{id});
 }
 
+inline constexpr size_t kRecordBytes = 100, kWideWindow = SIZE_MAX;
+
 // Ships everything, `records` in each message; returns the number of messages.
-inline size_t ship(LoneReplica& leader, uint16_t id, uint64_t records = 1) {
+inline size_t ship(LoneReplica& leader, uint16_t id, uint64_t records = 1,
+                   size_t window_bytes = kWideWindow) {
   size_t messages = 0;
-  while (const auto shipment = leader->shipment(storage::NodeId{id})) {
+  while (const auto shipment = leader->shipment(storage::NodeId{id}, window_bytes)) {
     const storage::Lsn wanted{shipment->first.value() + records - 1};
-    leader->append_message(storage::NodeId{id}, *shipment, std::min(wanted, shipment->last));
+    leader->append_message(storage::NodeId{id}, *shipment, std::min(wanted, shipment->last),
+                           records * kRecordBytes);
     ++messages;
   }
   return messages;

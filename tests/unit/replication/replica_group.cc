@@ -123,7 +123,6 @@ void ReplicaGroup::start(Node& node, bool newborn) {
   start.claim_unknown = node.claim_unknown;
   start.learner = node.learner;
   start.instance = node.instance;
-  start.max_inflight_messages = options_.window;
   node.replica = std::make_unique<Replica>(std::move(start));
   node.commit = node.replica->commit();
 }
@@ -343,7 +342,8 @@ void ReplicaGroup::do_ready(Node& node, Ready ready) {
 void ReplicaGroup::ship(Node& node) {
   if (!node.replica->leading()) return;
   for (const auto& [id, progress] : node.replica->progress()) {
-    while (const auto shipment = node.replica->shipment(id)) {
+    // Each message counts as one byte.
+    while (const auto shipment = node.replica->shipment(id, options_.window)) {
       if (shipment->previous.lsn < node.log.base.lsn) {
         node.replica->need_snapshot(id);
         break;
@@ -353,7 +353,8 @@ void ReplicaGroup::ship(Node& node) {
       for (; lsn <= shipment->last && records.size() < options_.batch; ++lsn) {
         records.push_back(node.log.record(lsn));
       }
-      send(node, node.replica->append_message(id, *shipment, lsn.previous()), std::move(records));
+      send(node, node.replica->append_message(id, *shipment, lsn.previous(), 1),
+           std::move(records));
     }
   }
 }

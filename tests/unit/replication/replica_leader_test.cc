@@ -86,7 +86,7 @@ TEST(ReplicaLeaderTest, ALearnerGetsRecordsAndCountsInNoQuorum) {
   start.membership.members[3].voter = false;
   LoneReplica leader(std::move(start));
   leader.win({2});
-  EXPECT_TRUE(leader->shipment(NodeId{4}).has_value());
+  EXPECT_TRUE(leader->shipment(NodeId{4}, kWideWindow).has_value());
   leader.step(4, LoneReplica::ack(1, at(1, 1), leader.now_us()));
   EXPECT_EQ(progress(leader, 4).match, at(1, 1));
   EXPECT_EQ(leader->commit(), Position());

@@ -58,21 +58,19 @@ TEST(ReplicaShippingTest, ARejectionGoesBackByAWholeTerm) {
   reject.kind = MessageKind::kReject;
   leader.step(2, reject);
   EXPECT_EQ(progress(leader, 2).next, Lsn{3}) << "our newest record of a term up to 2 is 1.2";
-  EXPECT_EQ(leader->shipment(NodeId{2})->previous, at(1, 2));
+  EXPECT_EQ(leader->shipment(NodeId{2}, kWideWindow)->previous, at(1, 2));
 }
 
-TEST(ReplicaShippingTest, TheWindowIsBounded) {
-  ReplicaStart start = start_of(3);
-  start.max_inflight_messages = 3;
-  LoneReplica leader(std::move(start));
-  leader.win({2});
+TEST(ReplicaShippingTest, TheWindowIsBoundedInBytes) {
+  LoneReplica leader = leader_of(3);
   leader.step(2, LoneReplica::ack(1, at(1, 1)));
-  leader->propose(at(1, 10));
-  EXPECT_EQ(ship(leader, 2), 3u);
-  EXPECT_EQ(progress(leader, 2).inflight, 3u);
+  leader->propose(at(1, 2000));
+  EXPECT_EQ(ship(leader, 2, 1, 3 * kRecordBytes), 3u);
   leader.step(2, LoneReplica::ack(1, at(1, 3)));
-  EXPECT_EQ(ship(leader, 2), 2u);
-  EXPECT_EQ(progress(leader, 3).inflight, 0u) << "the other one is another matter";
+  EXPECT_EQ(progress(leader, 2).inflight_bytes, kRecordBytes);
+  EXPECT_EQ(ship(leader, 2, 5, 3 * kRecordBytes), 1u);
+  EXPECT_EQ(ship(leader, 2, 1, 1006 * kRecordBytes), 1000u) << "not in messages";
+  EXPECT_EQ(progress(leader, 3).inflight_bytes, 0u) << "the other one is another matter";
 }
 
 TEST(ReplicaShippingTest, ALostLinkGoesBackToWhatIsAcknowledged) {
@@ -82,7 +80,7 @@ TEST(ReplicaShippingTest, ALostLinkGoesBackToWhatIsAcknowledged) {
   ship(leader, 2);
   leader->link_lost(NodeId{2});
   EXPECT_EQ(progress(leader, 2).next, Lsn{2});
-  EXPECT_EQ(progress(leader, 2).inflight, 0u);
+  EXPECT_EQ(progress(leader, 2).inflight.size(), 0u);
 }
 
 // The follower may be receiving or writing a long record.
@@ -126,8 +124,8 @@ TEST(ReplicaShippingTest, LostRecordsAreSentAgain) {
   Message reject = LoneReplica::ack(1, at(1, 2));
   reject.kind = MessageKind::kReject;
   leader.step(2, reject);
-  ASSERT_TRUE(leader->shipment(NodeId{2}).has_value());
-  EXPECT_EQ(leader->shipment(NodeId{2})->first, Lsn{3});
+  ASSERT_TRUE(leader->shipment(NodeId{2}, kWideWindow).has_value());
+  EXPECT_EQ(leader->shipment(NodeId{2}, kWideWindow)->first, Lsn{3});
 }
 
 // Each message after a lost one is rejected, and a heartbeat may come between two rejections.
@@ -210,19 +208,19 @@ TEST(ReplicaShippingTest, AFollowerBehindTheLogsBeginningNeedsASnapshot) {
   reject.kind = MessageKind::kReject;
   leader.step(3, reject);
   EXPECT_EQ(progress(leader, 3).state, State::kSnapshot);
-  EXPECT_FALSE(leader->shipment(NodeId{3}).has_value());
+  EXPECT_FALSE(leader->shipment(NodeId{3}, kWideWindow).has_value());
   leader->link_lost(NodeId{3});
   EXPECT_EQ(progress(leader, 3).state, State::kSnapshot);
   leader->snapshot_done(NodeId{3}, false, {});
   EXPECT_EQ(progress(leader, 3).state, State::kSnapshot) << "there is no other way";
   leader->snapshot_done(NodeId{3}, true, at(1, 7));
-  EXPECT_EQ(leader->shipment(NodeId{3})->previous, at(1, 7));
+  EXPECT_EQ(leader->shipment(NodeId{3}, kWideWindow)->previous, at(1, 7));
 }
 
 TEST(ReplicaShippingTest, RecordsThatAreGoneMeanASnapshot) {
   LoneReplica leader = leader_of(3);
   leader->need_snapshot(NodeId{3});
-  EXPECT_FALSE(leader->shipment(NodeId{3}).has_value());
+  EXPECT_FALSE(leader->shipment(NodeId{3}, kWideWindow).has_value());
   leader->snapshot_done(NodeId{3}, false, {});
   EXPECT_EQ(progress(leader, 3).state, State::kProbe);
 }

@@ -1,0 +1,169 @@
+// How long replies wait where syncs are slow, in virtual time.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "server/engine/persistence/persistence.h"
+#include "tests/simulation/scenario_support.h"
+
+namespace kvorum::simulation {
+namespace {
+
+class ScenarioWaitsTest : public testing::Test {
+ protected:
+  // A write waits for the sync that is under way, and for its own. A slow one takes up to 220 ms.
+  static constexpr int64_t kTwoSlowSyncsUs = 450'000;
+
+  void SetUp() override {
+    story.elect();
+    leader = story.leader();
+    story.run_ms(500);
+  }
+  int64_t now_us() { return story.simulation().world().now_us(); }
+  void slow_down_disk(Endpoint id) { story.node(id).slow_disk(250, INT64_MAX); }
+
+  // Sends 2,000 writes a second, each in a turn of its own, and returns the longest wait.
+  int64_t longest_wait_of_independent_writes_us() {
+    ScenarioClient client = story.client(leader);
+    std::deque<int64_t> sent_us;
+    int64_t longest_us = 0;
+    client.listen([&](const std::string& reply) {
+      EXPECT_EQ(reply, "OK");
+      longest_us = std::max(longest_us, now_us() - sent_us.front());
+      sent_us.pop_front();
+    });
+    for (int i = 0; i < 2000; ++i) {
+      sent_us.push_back(now_us());
+      client.send({"SET", "k", "v"});
+      story.simulation().run_for(500);
+    }
+    EXPECT_TRUE(step_until(
+        story, [&] { return sent_us.empty(); }, 10 * kSecondUs));
+    client.listen(nullptr);
+    return longest_us;
+  }
+
+  // Whether reading each of the two keys waits for the commit of `removal`.
+  std::string reads_after(const std::vector<std::string>& removal) {
+    ScenarioClient writer = story.client(leader), of_removed = story.client(leader),
+                   of_other = story.client(leader);
+    EXPECT_EQ(writer.ask({"FLUSHALL"}), "OK");
+    EXPECT_EQ(writer.ask({"RPUSH", "k", "v"}), "1");
+    for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 500'000);
+    writer.send(removal);
+    story.run_ms(30);
+    const std::string removed = of_removed.ask({"EXISTS", "k"}, 100);
+    const std::string other = of_other.ask({"EXISTS", "other"}, 100);
+    if (removed == "silence") {
+      EXPECT_EQ(of_removed.answer(), "0");
+    }
+    story.run_ms(1000);
+    return removed + " " + other;
+  }
+
+  Scenario story{3, [](Parameters& parameters) {
+                   parameters.segment_bytes = 16 << 20;
+                   parameters.snapshot_wal_bytes = 0;
+                 }};
+  Endpoint leader = 0;
+};
+
+TEST_F(ScenarioWaitsTest, AMissWaitsForARemovalOfItsKeyOnly) {
+  EXPECT_EQ(reads_after({"DEL", "k"}), "silence 0");
+  EXPECT_EQ(reads_after({"LPOP", "k"}), "silence 0");
+  EXPECT_EQ(reads_after({"PEXPIRE", "k", "1"}), "silence 0");
+  EXPECT_EQ(reads_after({"FLUSHDB"}), "silence silence");
+  EXPECT_EQ(reads_after({"SWAPDB", "0", "1"}), "silence silence");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, IndependentWritesDoNotQueueUp) {
+  for (Endpoint id = 1; id <= 3; ++id) slow_down_disk(id);
+  EXPECT_LT(longest_wait_of_independent_writes_us(), kTwoSlowSyncsUs);
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, ASlowFollowerKeepsUpWithLargerBatches) {
+  slow_down_disk(story.follower(0));
+  EXPECT_LT(longest_wait_of_independent_writes_us(), 20'000);
+  story.crash(story.follower(1));
+  EXPECT_EQ(story.client(leader).ask({"SET", "k", "w"}, kTwoSlowSyncsUs / 1000), "OK");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, MembersTakeTurnsWithTimedSnapshots) {
+  ScenarioClient client = story.client(leader);
+  for (Endpoint id = 1; id <= 3; ++id) {
+    slow_down_disk(id);
+    story.node(id).set_option("snapshot-changes", "1");
+    story.node(id).set_option("snapshot-interval", "2");
+  }
+  for (uint64_t round = 1; round <= 3; ++round) {
+    ASSERT_EQ(client.ask({"INCR", "n"}), std::to_string(round));
+    int most_at_once = 0;
+    const auto all_have_one = [&] {
+      int writing = 0, done = 0;
+      for (const auto& each : story.simulation().nodes()) {
+        writing += each->node()->persistence().writes_snapshot() ? 1 : 0;
+        done += each->node()->persistence().figures().snapshots_taken >= round ? 1 : 0;
+      }
+      most_at_once = std::max(most_at_once, writing);
+      return done == 3;
+    };
+    EXPECT_TRUE(step_until(story, all_have_one, 5 * kSecondUs));
+    EXPECT_EQ(most_at_once, 1);
+  }
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, AReadAtAFollowerDoesNotWaitForThatFollowersDisk) {
+  ScenarioClient writer = story.client(leader), reader = story.client(story.follower());
+  story.node(story.follower()).stick_disk(now_us() + kSecondUs);
+  EXPECT_EQ(writer.ask({"SET", "k", "v"}, 20), "OK");
+  EXPECT_EQ(reader.ask({"GET", "k"}, 20), "v");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, AReadAtADistantFollowerTakesOneRoundTrip) {
+  const Endpoint distant = story.follower();
+  network_of(story).set_distance([distant](Endpoint from, Endpoint to) {
+    return std::max(from, to) <= 3 && (from == distant || to == distant) ? 20'000 : 0;
+  });
+  ScenarioClient writer = story.client(leader), first = story.client(distant),
+                 second = story.client(distant);
+  EXPECT_EQ(first.ask({"GET", "k"}), "nil");
+  first.send({"GET", "k"});
+  story.run_ms(22);  // the leader has answered that request
+  writer.send({"SET", "k", "new"});
+  story.run_ms(5);
+  EXPECT_EQ(writer.answer(0), "OK");
+  const int64_t sent_us = now_us();
+  std::string seen;
+  second.listen([&](const std::string& reply) { seen = reply; });
+  second.send({"GET", "k"});
+  EXPECT_TRUE(step_until(
+      story, [&] { return !seen.empty(); }, kSecondUs));
+  EXPECT_EQ(seen, "new");
+  EXPECT_LT(now_us() - sent_us, 45'000);
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, AForwardedWriteIsAnsweredAsSoonAsTheLogHasItsReply) {
+  const Endpoint asked = story.follower();
+  ScenarioClient client = story.client(asked);
+  EXPECT_EQ(client.ask({"INCR", "n"}), "1");
+  network_of(story).block(leader, asked);
+  client.send({"INCR", "n"});
+  story.run_ms(20);
+  story.power_cut(leader);
+  story.wait_for_leader();
+  EXPECT_EQ(client.answer(100), "2");
+  EXPECT_EQ(client.ask({"GET", "n"}), "2");
+  story.expect_recovery();
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
