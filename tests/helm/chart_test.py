@@ -340,6 +340,6 @@ class Shards(unittest.TestCase):
 
 if __name__ == "__main__":
     if not shutil.which("helm"):
-        print("Skipped: there is no helm in PATH.")
+        print("there is no helm in PATH")
         sys.exit(SKIPPED)
     unittest.main()

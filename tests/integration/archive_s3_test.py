@@ -245,7 +245,7 @@ class S3(Archives):
 
 if __name__ == "__main__":
     if WEED is None:
-        print("skipped: SeaweedFS's program `weed` is in no folder of KVORUM_PEERS or PATH; "
+        print("SeaweedFS's program `weed` is in no folder of KVORUM_PEERS or PATH; "
               "see docs/internals/contributing.md")
         sys.exit(SKIPPED)
     unittest.main()

@@ -59,6 +59,7 @@ class Outage(MigrationTest):
 if __name__ == "__main__":
     if IN_NAMESPACE not in sys.argv:
         if subprocess.run([*UNSHARE, "ip", "link", "set", "lo", "up"]).returncode != 0:
+            print("the system allows no user and network namespaces")
             sys.exit(SKIPPED)
         os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, "-B", *sys.argv, IN_NAMESPACE])
     sys.argv.remove(IN_NAMESPACE)

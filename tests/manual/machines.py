@@ -36,6 +36,7 @@ def enter_own_namespaces():
     """Starts this program again as the first process of new namespaces."""
     if "KVORUM_IN_NAMESPACES" not in os.environ:
         if subprocess.run([*UNSHARE, "true"]).returncode != 0:
+            print("the system allows no user namespaces")
             sys.exit(SKIPPED)
         os.environ["KVORUM_IN_NAMESPACES"] = "yes"
         os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, "-B", *sys.argv])

@@ -43,10 +43,23 @@ class TestScript(unittest.TestCase):
 
     def test_the_last_line_adds_up_the_parts(self):
         first = "echo 1 passed, 0 failed; echo 7 passed, 0 failed"
-        self.assertEqual(self.totals(first, "echo 5 passed, 0 failed"), (0, "12 passed, 0 failed"))
+        self.assertEqual(self.totals(first, "echo 5 passed, 0 failed, 1 skipped"),
+                         (0, "12 passed, 0 failed, 1 skipped"))
         self.assertEqual(self.totals("echo 3 passed, 2 failed; exit 1", first),
-                         (1, "10 passed, 2 failed"))
-        self.assertEqual(self.totals(first, "exit 1"), (1, "7 passed, 1 failed"))
+                         (1, "10 passed, 2 failed, 0 skipped"))
+        self.assertEqual(self.totals(first, "exit 1"), (1, "7 passed, 1 failed, 0 skipped"))
+
+    def test_a_skip_is_named_with_its_reason_and_fails_unless_it_is_expected(self):
+        (self.directory / "CTestTestfile.cmake").write_text(
+            'add_test(runs true)\nadd_test(lacks sh -c "echo no tool; exit 77")\n'
+            'set_tests_properties(lacks PROPERTIES SKIP_RETURN_CODE 77)\n')
+        part = f"ctest --output-junit junit.xml && python3 '{PARTS}/skips.py' junit.xml"
+        for expected, status, totals in (("lacks", 0, "1 passed, 0 failed, 1 skipped"),
+                                         ("lack", 1, "1 passed, 1 failed, 0 skipped")):
+            (self.directory / "list").write_text(f"# a comment\n\n{expected}\n")
+            result = self.bash("totals.sh", 'run part sh -c "$1"; expect_skips list; finish', part)
+            self.assertEqual((result.returncode, result.stdout.splitlines()[-2:]),
+                             (status, ["skipped lacks: no tool", totals]))
 
 
 if __name__ == "__main__":
