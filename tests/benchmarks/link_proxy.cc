@@ -61,6 +61,8 @@ class Direction {
  public:
   Direction(int from, int to) : from_(from), to_(to) {}
 
+  int source() const { return from_; }
+
   // Adds what it waits for, and moves `wake` forward to its next delivery.
   void watch(Clock::time_point now, std::vector<pollfd>& sockets, Clock::time_point& wake) const {
     if (reads()) sockets.push_back({from_, POLLIN, 0});
@@ -145,11 +147,13 @@ class LinkProxy {
   [[noreturn]] void run() {
     for (;;) {
       wait();
-      for (const Route& route : routes_) accept_connection(route);
+      for (const Route& route : routes_) {
+        if (is_ready(route.listener)) accept_connection(route);
+      }
       const Clock::time_point now = Clock::now();
       connections_.remove_if([&](ProxiedConnection& connection) {
         for (Direction& direction : connection.directions()) {
-          direction.receive(now + delay_);
+          if (is_ready(direction.source())) direction.receive(now + delay_);
           if (!direction.deliver(now)) return true;
         }
         return false;
@@ -166,17 +170,22 @@ class LinkProxy {
   void wait() {
     const Clock::time_point now = Clock::now();
     Clock::time_point wake = now + std::chrono::minutes(1);
-    std::vector<pollfd> sockets;
-    for (const Route& route : routes_) sockets.push_back({route.listener, POLLIN, 0});
+    sockets_.clear();
+    for (const Route& route : routes_) sockets_.push_back({route.listener, POLLIN, 0});
     for (ProxiedConnection& connection : connections_) {
       for (const Direction& direction : connection.directions()) {
-        direction.watch(now, sockets, wake);
+        direction.watch(now, sockets_, wake);
       }
     }
     const int64_t wait_ns = std::chrono::nanoseconds(wake - now).count();
     const timespec timeout{wait_ns / 1'000'000'000, wait_ns % 1'000'000'000};
-    const int ready = ppoll(sockets.data(), sockets.size(), &timeout, nullptr);
+    const int ready = ppoll(sockets_.data(), sockets_.size(), &timeout, nullptr);
     if (ready < 0 && errno != EINTR) succeeded(ready, "poll");
+  }
+
+  bool is_ready(int fd) const {
+    return std::ranges::any_of(
+        sockets_, [fd](const pollfd& each) { return each.fd == fd && each.revents != 0; });
   }
 
   void accept_connection(const Route& route) {
@@ -192,6 +201,7 @@ class LinkProxy {
 
   const std::chrono::milliseconds delay_;
   std::vector<Route> routes_;
+  std::vector<pollfd> sockets_;  // of the last wait()
   std::list<ProxiedConnection> connections_;
 };
 

@@ -404,6 +404,7 @@ TEST_F(ForwardingTest, ExecAnswersNilIfWatchIsAnsweredAfterBecomingLeader) {
   TestClient& client = connect(*asked);
   held.push_back({old->id, asked->id});
   client.send({"WATCH", "a"});
+  client.send({"MEMBER", "UPGRADE"});  // the log cannot tell its outcome, so both are waited for
   run_ms(10);
   ASSERT_TRUE(cluster_of(*old->node).transfer(others[1]->id));
   ASSERT_TRUE(wait_for([&] { return cluster_of(*others[1]->node).leads(); }));
@@ -413,7 +414,7 @@ TEST_F(ForwardingTest, ExecAnswersNilIfWatchIsAnsweredAfterBecomingLeader) {
   EXPECT_EQ(client.take(), "");
   held.clear();
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
-  EXPECT_EQ(client.take(), "+OK\r\n");
+  EXPECT_EQ(client.take(), "+OK\r\n+OK\r\n");
   EXPECT_EQ(ask(client, {"MULTI"}), "+OK\r\n");
   EXPECT_EQ(ask(client, {"SET", "a", "mine"}), "+QUEUED\r\n");
   EXPECT_EQ(ask(client, {"EXEC"}), "*-1\r\n");

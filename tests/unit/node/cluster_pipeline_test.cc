@@ -168,8 +168,11 @@ TEST_F(ClusterPipelineTest, AnInvalidationFollowsTheReplyOfItsWriteAndPrecedesTh
 TEST_F(ClusterPipelineTest, ANodeThatLagsPassesReadsOn) {
   start_three();
   asked->disk_stuck = true;
-  // The leader sends no more appends than a window, until they are acknowledged.
+  // The leader sends no more than a window, until that is acknowledged.
+  set(*leads, "max-uncommitted-bytes", "1mb");
   TestClient& writer = connect(*leads);
+  ask(writer, {"SET", "n", std::string(1 << 20, 'v')});
+  ask(writer, {"DEL", "n"});
   for (int i = 0; i < 100; ++i) ask(writer, {"INCR", "n"});
   ASSERT_LT(asked->node->log().last(), leads->node->log().commit());
   TestClient& client = connect(*asked);
