@@ -23,6 +23,7 @@ set_target_properties(kvorum_link_proxy PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CM
 
 # The slow disks and distant peers of the section `cloud`.
 add_library(kvorum_cloud_machine MODULE cloud_machine.cc)
+target_include_directories(kvorum_cloud_machine PRIVATE ${CMAKE_SOURCE_DIR})
 set_target_properties(kvorum_cloud_machine PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY
                                                                 ${CMAKE_BINARY_DIR})
 

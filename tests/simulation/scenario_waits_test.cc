@@ -50,7 +50,9 @@ class ScenarioWaitsTest : public testing::Test {
   std::string reads_after(const std::vector<std::string>& removal) {
     ScenarioClient writer = story.client(leader), of_removed = story.client(leader),
                    of_other = story.client(leader);
-    EXPECT_EQ(writer.ask({"FLUSHALL"}), "OK");
+    // The checkers allow no flush or swap of database 0.
+    for (auto* each : {&writer, &of_removed, &of_other})
+      EXPECT_EQ(each->ask({"SELECT", "1"}), "OK");
     EXPECT_EQ(writer.ask({"RPUSH", "k", "v"}), "1");
     for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 500'000);
     writer.send(removal);
@@ -76,7 +78,7 @@ TEST_F(ScenarioWaitsTest, AMissWaitsForARemovalOfItsKeyOnly) {
   EXPECT_EQ(reads_after({"LPOP", "k"}), "silence 0");
   EXPECT_EQ(reads_after({"PEXPIRE", "k", "1"}), "silence 0");
   EXPECT_EQ(reads_after({"FLUSHDB"}), "silence silence");
-  EXPECT_EQ(reads_after({"SWAPDB", "0", "1"}), "silence silence");
+  EXPECT_EQ(reads_after({"SWAPDB", "1", "2"}), "silence silence");
   story.expect_recovery();
 }
 
