@@ -316,7 +316,7 @@ class Replica {
   storage::Position durable_on(size_t voters) const;
   // Voters heard from within an election timeout, this node included.
   size_t reachable_voters() const;
-  // Voters that this leader has not heard from yet, in less than an election timeout of leading.
+  // Voters that a new leader has not heard from yet. After an election timeout there are none.
   size_t awaited_voters() const;
   // Leader: when a majority of the voters was last heard from. This node itself counts as heard
   // now.

@@ -15,7 +15,7 @@ from follower_sections import a_follower
 from load import Load, Spread
 from report import Goal, Row
 from sections import CONNECTIONS, Bench
-from servers import Server
+from servers import READY_LIMIT_S, BenchError, Server
 from write_sections import with_waitaof
 
 SECTION = "imitated cloud"
@@ -42,7 +42,7 @@ def run(bench: Bench, servers: list[Server], **options: Any) -> list[Target]:
 
 
 @contextlib.contextmanager
-def beside(bench: Bench, server: Server, **options: Any) -> Iterator[None]:
+def background_load(bench: Bench, server: Server, **options: Any) -> Iterator[None]:
     """Requests arrive at the server meanwhile."""
     load: Load = bench.load([server], keys=FEW_KEYS, slice_ms=600_000, **ARRIVING, **options)
     try:
@@ -67,7 +67,7 @@ def write_rows(bench: Bench, clusters: list[Cluster]) -> Iterator[Row]:
 
 def read_rows(bench: Bench, cluster: Cluster) -> Iterator[Row]:
     leader, follower = a_follower(cluster)
-    with beside(bench, leader, command="SET brief:{0} v PX 20", rate=2000):
+    with background_load(bench, leader, command="SET brief:{0} v PX 20", rate=2000):
         hit, miss = (milliseconds(run(bench, [leader], workload="get", key_prefix=prefix, rate=1000,
                                       slices=1, **ARRIVING)[0], "p50")
                      for prefix in ("key:", "not:"))
@@ -82,7 +82,7 @@ def snapshots_taken(server: Server) -> int:
         return int(client.info("persistence")["rdb_saves"])
 
 
-def set_at_all(cluster: Cluster, *names_and_values: object) -> None:
+def configure_all(cluster: Cluster, *names_and_values: object) -> None:
     for server in cluster.servers:
         with contextlib.closing(server.client()) as client:
             client.command("CONFIG", "SET", *names_and_values)
@@ -91,18 +91,21 @@ def set_at_all(cluster: Cluster, *names_and_values: object) -> None:
 def snapshot_row(bench: Bench, cluster: Cluster) -> Row:
     """From when all nodes are due until each has written one."""
     leader = cluster.wait_until_complete()
-    set_at_all(cluster, "snapshot-wal-size", 0)
+    configure_all(cluster, "snapshot-wal-size", 0)
     bench.fill([leader], bench.scale.keys)
     writes = {"workload": "set", "rate": 2000, **ARRIVING}
     quiet, = run(bench, [leader], **writes)
     before = {server: snapshots_taken(server) for server in cluster.servers}
     load = bench.load([leader], keys=FEW_KEYS, slice_ms=600_000, **writes)
-    set_at_all(cluster, "snapshot-changes", 1, "snapshot-interval", 5)
+    configure_all(cluster, "snapshot-changes", 1, "snapshot-interval", 5)
+    deadline = time.monotonic() + READY_LIMIT_S
     while any(snapshots_taken(server) == taken for server, taken in before.items()):
+        if time.monotonic() > deadline:
+            raise BenchError(f"a node has written no snapshot in {READY_LIMIT_S} s")
         time.sleep(0.05)
     load.stop()
     busy, = load.results()
-    set_at_all(cluster, "snapshot-interval", 0)
+    configure_all(cluster, "snapshot-interval", 0)
     return ratio_row("SET while every node has a snapshot due, p99", milliseconds(busy, "p99"),
                      "without snapshots", milliseconds(quiet, "p99"), 2)
 
@@ -133,7 +136,7 @@ def write_without_faster_follower_ms(bench: Bench, cluster: Cluster) -> float:
     for server, sync_ms in zip((leader, faster, slower), UNEQUAL_SYNCS_MS):
         set_sync_ms(server, sync_ms)
     leader = leader.view(replica_ports=[slower.port])
-    with beside(bench, leader, workload="set", rate=20_000):
+    with background_load(bench, leader, workload="set", rate=20_000):
         faster.kill()
         first, = bench.load([leader], workload="set", connections=1, requests=1,
                             slice_ms=0).results()

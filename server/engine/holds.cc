@@ -99,8 +99,8 @@ constexpr HoldRule kHoldRules[] = {
     // A new leader learns within an election timeout whether the write's quorum is there.
     {Verdict::kHold,
      [](const Attempt& a) {
-       return a.cluster().awaited_voters != 0 && a.does(kWrite) && !changes_membership(a.command) &&
-              !writes_only_options(a.session, a.command) && missing_voters(a.node, a.session) != 0;
+       return a.cluster().awaited_voters != 0 && a.needs_write_quorum() &&
+              missing_voters(a.node, a.session) != 0;
      }},
     {Verdict::kHold,
      [](const Attempt& a) {

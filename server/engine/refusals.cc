@@ -165,9 +165,8 @@ constexpr RefusalRule kRefusals[] = {
       "for them"}},
 
     {[](const Attempt& a) {
-       return a.does(kWrite) && a.leads() && !changes_membership(a.command) &&
-              lacks_voters(a.node, a.session) && !a.is(kScript) &&
-              !writes_only_options(a.session, a.command);
+       return a.leads() && a.needs_write_quorum() && !a.is(kScript) &&
+              lacks_voters(a.node, a.session);
      },
      {.reason = kNoReplicas}},
 };

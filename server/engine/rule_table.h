@@ -16,6 +16,11 @@ struct Attempt {
   [[nodiscard]] bool is(uint64_t flags) const { return (command.flags & flags) != 0; }
   // Like is(), but EXEC also has the flags of its queued commands.
   [[nodiscard]] bool does(uint64_t flags) const { return has_flag(session, command, flags); }
+  // Changes of members and options need only a majority, so that they can lower the write quorum.
+  [[nodiscard]] bool needs_write_quorum() const {
+    return does(command_flag::kWrite) && !changes_membership(command) &&
+           !writes_only_options(session, command);
+  }
   [[nodiscard]] bool leads() const { return node.log().leading(); }
   [[nodiscard]] const ClusterStatus& cluster() const { return node.cluster_status(); }
   [[nodiscard]] const Options& options() const { return node.options().values(); }

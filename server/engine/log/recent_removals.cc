@@ -41,9 +41,7 @@ void RecentRemovals::forget_until(storage::Lsn committed) {
 
 storage::Lsn RecentRemovals::search(int database, std::string_view key) {
   for (base::LongLoop loop; indexed_ < removals_.size(); ++indexed_, loop.step()) {
-    const Removal& removal = removals_[indexed_];
-    storage::Lsn& newest = index_.try_emplace(removal.hash, removal.record).first->second;
-    newest = std::max(newest, removal.record);
+    index_.insert_or_assign(removals_[indexed_].hash, removals_[indexed_].record);
   }
   const auto row = index_.find(hash_of_removed(database, key));
   return row == index_.end() ? of_all_keys_ : std::max(of_all_keys_, row->second);

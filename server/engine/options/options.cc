@@ -284,7 +284,7 @@ std::vector<Row> snapshot_rows() {
       {{"snapshot", "snapshot-wal-size", "", kBytes, true, false, 0, kNoLimit, "",
         "Take a snapshot when the new log exceeds both this and the last snapshot's size; 0: "
         "never. One is also taken when the log fills half its disk space. Nodes start up to a "
-        "quarter earlier, to take turns."},
+        "quarter earlier, and wait while another node writes one."},
        &Options::snapshot_wal_size},
       {{"snapshot", "snapshot-interval", "", kSeconds, true, false, 0, kNoLimit, "",
         "Take a snapshot when the last one is this many seconds old; 0: never."},

@@ -20,7 +20,7 @@ class SnapshotBudget {
   // On each tick while `taker` is in progress. `begin_again` returns false if it is too late for
   // that.
   void watch(const SnapshotTaker& taker, absl::FunctionRef<bool()> begin_again);
-  // On each other tick. `resumes`: the last snapshot is going to begin again.
+  // On each tick without a snapshot. `resumes`: the last one is going to begin again.
   void rest(bool resumes);
 
   [[nodiscard]] bool writes_wait() const { return spent_since_us_.has_value(); }
