@@ -6,8 +6,8 @@
 
 namespace kvorum::storage {
 
-// The library cannot move a node. But it frees those of a range that is erased, and makes new ones
-// when the range is inserted again.
+// absl::btree_set cannot move a node. So a range is erased and inserted again, which frees its
+// nodes and allocates new ones.
 std::optional<ExpiryPlace> ExpiryIndex::relocate(ExpiryPlace first, Relocation& relocation) {
   constexpr size_t kItems = 512, kItemsPerNode = 12;
   std::vector<Item> items;

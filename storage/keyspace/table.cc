@@ -93,7 +93,7 @@ EntryPtr Table::exchange_for_copy(HashPrefix prefix, EntryPtr copy) {
   const Entry& added = *copy;
   EntryPtr old(partition(prefix).exchange(tag_of(prefix), copy.release()));
   CHECK(old != nullptr);
-  // The note is of a freed entry that had this address.
+  // Forget the cached hash and size of a freed entry that had the copy's address.
   if (counted(added).entry == &added) counted(added) = {};
   remove_expiries(*old);
   add_expiries(added);

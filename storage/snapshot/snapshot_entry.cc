@@ -43,7 +43,7 @@ bool take_entry_head(std::string_view& bytes, EntryAccess::Fields& fields, uint3
   return key_bytes != kLongKey || (take_little_endian(bytes, key_bytes) && key_bytes >= kLongKey);
 }
 
-// Appends in pieces, as a source keeps its last reads.
+// Reads in pieces: a ByteSource keeps its last reads, so one long read would be in memory twice.
 void append_range(ByteRange range, std::string& out) {
   out.reserve(out.size() + range.size());
   while (!range.empty()) out += range.take(ByteSource::kPageBytes).view();

@@ -34,7 +34,7 @@ absl::Status SnapshotLoader::add(const SnapshotBlock& block) {
     EntryPtr entry = EntryAccess::make_of_type(
         encoded.fields, encoded.value, checker_.info().hash_seed, keyspace_.dropped_trees());
     if (!encoded.more_rows.empty()) {
-      // So many first rows fit into an entry only if they repeat their names.
+      // The first rows are too long to be stored inline, unless a damaged file repeats names.
       if (!EntryAccess::is_large(*entry)) return encoded.more_rows.malformed();
       auto& value = static_cast<CompoundValue&>(*EntryAccess::large(*entry));
       encoded.visit_more_rows([&value](std::string_view rows) { value.add_rows(rows); });

@@ -126,7 +126,7 @@ void SnapshotWriter::close_block(size_t database, LargeValue::Reference value) {
   block.bytes = std::exchange(open.bytes, {});
   block.value = std::move(value);
   open_bytes_ -= block.bytes.size();
-  // Before a referenced value there may be little more than its key, and thousands can queue up.
+  // A block that refers to a large value may hold only its key, and thousands can queue up.
   if (block.value != nullptr) block.bytes.shrink_to_fit();
   queue(std::move(block));
 }

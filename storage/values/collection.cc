@@ -245,7 +245,7 @@ LargeValue::Reference Collection::relocate(Relocation& relocation) {
                      (locators_ != nullptr && relocation.wants(locators_.get(), sizeof(Tree)));
   if (!moves) return nullptr;
   LargeValue::Reference moved = clone();
-  dropped_ = nullptr;  // the trees live on
+  dropped_ = nullptr;  // the clone shares the trees, so do not queue them for freeing
   return moved;
 }
 

@@ -17,7 +17,8 @@ void ElementsByName::find_each(std::span<const std::string_view> names,
   }
 }
 
-// Both indexes are read up to one hash: where the first of them has given `count` rows.
+// One cursor serves both indexes, so both stop at the same hash: the lowest at which either has
+// given `count` rows.
 uint64_t ElementsByName::scan(uint64_t cursor, size_t count,
                               absl::FunctionRef<void(const Row&)> visit) const {
   constexpr int kShift = Elements::kHashBitsUnused;

@@ -14,7 +14,7 @@ namespace kvorum::storage::long_names {
 
 namespace {
 
-// All of it is in the name of a row. The hash is big-endian, so that rows sort by it.
+// Encoded in the name of a row. The hash is big-endian, so that rows sort by it.
 struct Locator {
   uint64_t hash;
   double score;
@@ -34,7 +34,7 @@ Elements::Place first_from(const Elements& locators, uint64_t hash) {
   return locators.lower_bound({name, sizeof(name)});
 }
 
-// Calls visit(place, locator) for those that may be of this name: hardly ever more than one.
+// Calls visit(place, locator) for each locator that matches this name: rarely more than one.
 template <typename Visit>
 void visit_candidates(const Elements& locators, std::string_view name, Visit visit) {
   const uint64_t hash = hash_key(name, locators.seed());

@@ -78,7 +78,7 @@ LargeValue::Reference Stream::relocate(Relocation& relocation) {
                      entries_.wants_new_layouts(relocation);
   if (!moves) return nullptr;
   LargeValue::Reference moved = clone();
-  dropped_ = nullptr;  // the trees live on
+  dropped_ = nullptr;  // the clone shares the trees, so do not queue them for freeing
   return moved;
 }
 

@@ -15,8 +15,8 @@ namespace {
 
 // Sorting takes up to 40 bytes for each row, and this bounds that memory.
 constexpr size_t kMostRowsToSort = size_t{1} << 20;
-// What is left is a size class of the allocator. A fuller leaf takes longer to search, and is
-// divided sooner.
+// A leaf of 1 KiB is filled only to 768 bytes, a size class of the allocator. A fuller leaf takes
+// longer to search, and is divided sooner.
 constexpr size_t kFreeHashLeafBytes = 256;
 
 struct HashedRow {

@@ -24,8 +24,8 @@ bool all_have_told(std::span<const MemberFit> members) {
   return std::ranges::all_of(members, [](const MemberFit& each) { return each.bytes.has_value(); });
 }
 
-// A full node is a little above its maxmemory. And a node that gets an archive has a little less
-// room than before, which must not stop a rolling restart.
+// Allows a tenth more, as a full node is a little above its maxmemory. On a large node, that also
+// covers the room that a new archive takes, so the rolling restart goes on.
 bool data_fits(uint64_t data_bytes, uint64_t maxmemory) {
   return data_bytes / 11 * 10 <= maxmemory;
 }
@@ -44,7 +44,7 @@ MemberMemory smallest_member(const ClusterView& cluster, const PeerFiles& files)
 
 using MemberFits = absl::InlinedVector<MemberFit, 8>;
 
-// With the share of this format version.
+// The maxmemory that each member's limit gives in this format version.
 MemberFits member_fits(const ClusterView& cluster, const PeerFiles& files, uint32_t version) {
   MemberFits members;
   for (const replication::Member& member : cluster.membership().members) {
@@ -81,7 +81,8 @@ uint64_t agreed_maxmemory(std::span<const MemberFit> members, uint64_t present,
     if (member.voter) of_voters.push_back(member.bytes.value_or(kUnlimitedMemory));
     if (member.voter && member.bytes == kUnlimitedMemory) ++without_limit;
   }
-  // Not for a standalone node that grows, nor for the first node that gets a limit.
+  // A single limit must not decide when a standalone node grows into a cluster, or when only the
+  // first node of a cluster has got one.
   const bool smallest_decides = of_voters.size() > 1 && 2 * without_limit < of_voters.size();
   if (present == kUnlimitedMemory && smallest_decides && data_fits(data_bytes, least)) return least;
   std::ranges::sort(of_voters);
@@ -148,7 +149,7 @@ uint64_t ClusterMemory::agree() {
 std::optional<uint64_t> ClusterMemory::exceeded_capacity() const {
   if (usable_bytes_ == 0) return std::nullopt;
   const uint64_t maxmemory = node_.options().values().maxmemory;
-  // A value that somebody has set may be as large as a start accepts.
+  // An explicit maxmemory may take all usable memory, as check_maxmemory() allows.
   const bool is_default = maxmemory == default_bytes_;
   const uint64_t capacity =
       is_default ? fitting_maxmemory(usable_bytes_, storage::newest_version()) : usable_bytes_;

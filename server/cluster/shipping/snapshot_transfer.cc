@@ -185,7 +185,8 @@ std::string_view SnapshotTransfer::sending_state(NodeId follower) const {
 void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
   // Only from the current leader: it alone knows what is committed.
   if (from != cluster_.leader() || chunk.term != cluster_.term() || cluster_.leads()) return;
-  // The other snapshot might never arrive in full. Its sender repeats what is not acknowledged.
+  // Once the keys are dropped, finish this snapshot: another might never arrive in full. Ignored
+  // chunks are not acknowledged, so their sender repeats them.
   if (dropped_ && !receiver_->is_of_this_transfer(chunk)) return;
   if (receiver_ == nullptr) {
     const Lsn here = std::min(log_.applied().lsn, log_.last().lsn);
@@ -247,7 +248,8 @@ bool SnapshotTransfer::received_replaces_keyspace() const {
 void SnapshotTransfer::make_room_and_load() {
   if (!dropped_) {
     if (!received_replaces_keyspace()) return receiver_->skip_load();
-    // An own snapshot that is being published may restart the log, and so change that answer.
+    // Wait while this node publishes its own snapshot. That may restart the log, and so change
+    // received_replaces_keyspace().
     if (!persistence_.restart_snapshot_later()) return;
     drop_keyspace();
   }

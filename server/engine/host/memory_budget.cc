@@ -12,7 +12,7 @@ MemoryBudget::MemoryBudget(Host& host, const Options& options)
   if (allocator_ == nullptr) return;
   const HeapMarks marks = heap_marks(options);
   from_bytes_ = std::max(allocator_->use().active_bytes, marks.tight_bytes);
-  // A node that is too full for other reasons still serves.
+  // Even a heap that is already full may grow by 2 %, so that clients are still served.
   to_bytes_ = std::max(marks.full_bytes, from_bytes_ + marks.full_bytes / 50);
 }
 

@@ -8,7 +8,7 @@
 
 namespace kvorum::server {
 
-// Also while the node loads: replaying the log wastes memory just as the writes did.
+// Runs while the node loads, too: replaying the log wastes memory just as the writes did.
 bool Defragmenter::tick() {
   constexpr int64_t kLookIntervalUs = 100'000;
   Allocator* allocator = task_.host.allocator();
@@ -26,7 +26,7 @@ bool Defragmenter::tick() {
       static_cast<double>(pass_->seen_bytes) / static_cast<double>(task_.keyspace().kept_bytes()));
   if (catch_up_us == 0 && now_us < next_slice_us_) return false;
   const int64_t slice_us = std::max<int64_t>(task_.options.active_defrag_cycle_us, 1);
-  // Ticks come late, so the time that was missed is made up for, but only for one slice.
+  // After a late tick the next slice comes sooner, by at most half an interval.
   const int64_t interval_us = slice_us * 100 / pass_->effort_percent;
   next_slice_us_ = std::clamp(next_slice_us_, now_us - interval_us / 2, now_us) + interval_us;
   run_slice(*allocator, std::max(slice_us, catch_up_us));

@@ -104,8 +104,7 @@ uint64_t usable_memory(const Options& options) {
 }
 
 uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version) {
-  // Clients and disks are no slower at a small node, so it needs a larger part for what they pile
-  // up.
+  // Buffers fill as fast on a small node as on a large one, so their room has a fixed minimum.
   constexpr int64_t kLeastSlackBytes = 160 * kMiB;
   const auto usable = static_cast<int64_t>(std::min<uint64_t>(usable_bytes, INT64_MAX));
   const int64_t fits_twice = share_of(usable, kFitsTwicePerMille);
