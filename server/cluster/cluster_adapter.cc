@@ -75,6 +75,11 @@ class ClusterAdapter final : public ClusterOwner {
                                              cluster_.forming_waits_for())
                               : "LOADING kvorum is loading the dataset in memory";
   }
+  size_t queued_link_bytes() const override {
+    size_t bytes = 0;
+    for (const auto& [peer, link] : cluster_.links()) bytes += link->queued_bytes();
+    return bytes;
+  }
   std::string why_cannot_elect() const override {
     return cluster_.why_cannot_elect().empty() ? "" : why_not_sent(cluster_);
   }

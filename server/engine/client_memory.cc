@@ -28,6 +28,21 @@ size_t buffer_bytes_of(const Session& session) {
          bytes_without_input(session);
 }
 
+SessionBuffers sum_buffers(const Sessions& sessions) {
+  SessionBuffers sums;
+  for (const auto& [id, session] : sessions) {
+    const size_t bytes = buffer_bytes_of(*session);
+    if (session->is_replica) {
+      sums.replica_bytes += bytes;
+    } else if (is_client(*session)) {
+      sums.client_bytes += bytes;
+    } else {
+      sums.link_bytes += bytes;
+    }
+  }
+  return sums;
+}
+
 void ClientEviction::evict() {
   const uint64_t limit = limit_of_client_buffers(options_);
   if (limit != 0) evict_down_to(limit, buffer_bytes_of);

@@ -17,6 +17,14 @@ uint64_t limit_of_client_buffers(const Options& options);
 // Bytes of the session's input buffer, queued transaction, forwarded commands and unsent replies.
 size_t buffer_bytes_of(const Session& session);
 
+// Sums of buffer_bytes_of(), by who is at the other end.
+struct SessionBuffers {
+  size_t client_bytes = 0;
+  size_t replica_bytes = 0;  // Redis replicas
+  size_t link_bytes = 0;     // other members, regions and shards
+};
+SessionBuffers sum_buffers(const Sessions& sessions);
+
 // Closes clients, those with the largest buffers first, until the rest is within the limit. Clients
 // of other nodes count with what they hold here. Those that have said CLIENT NO-EVICT count, but
 // are never closed; other nodes do not count.

@@ -435,6 +435,8 @@ void Node::sample_rates() {
   statistics_.loop_us_rate.sample(now_us, statistics_.loop_us);
   statistics_.input_rate.sample(now_us, network.input);
   statistics_.output_rate.sample(now_us, network.output);
+  statistics_.replication_input_rate.sample(now_us, statistics_.replication_input_bytes);
+  statistics_.replication_output_rate.sample(now_us, statistics_.replication_output_bytes);
   if (statistics_.hot_keys != nullptr && statistics_.hot_keys->active) {
     const ProcessFigures figures = host_.process_figures();
     statistics_.hot_keys->look_at({now_us, figures.cpu_user_seconds, figures.cpu_system_seconds});

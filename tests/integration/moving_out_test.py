@@ -34,6 +34,20 @@ class Replicas(MigrationTest):
         self.check_follows(replica, follower)
         self.assertEqual(follower.wait_for_line("gets a full copy"), 1)
 
+    def test_info_counts_copies_resumptions_and_bytes(self):
+        node, replica = self.node(), self.node()
+        self.follow(replica, node)
+        node.ask("SET", "first", "v")
+        self.check_follows(replica, node)
+        node.ask("CLIENT", "KILL", "TYPE", "replica")
+        node.ask("SET", "second", "v" * 10_000)
+        self.check_follows(replica, node)
+        stats = node.info("stats")
+        self.assertEqual([stats["sync_full"], stats["sync_partial_ok"], stats["sync_partial_err"]],
+                         ["1", "1", "0"])
+        self.assertGreater(int(stats["total_net_repl_output_bytes"]), 10_000)
+        self.assertGreater(int(replica.info("stats")["total_net_repl_input_bytes"]), 10_000)
+
     def test_fields_that_expire_reach_a_server_that_knows_them(self):
         node, replica = self.node(), self.peer()
         if replica.ask("COMMAND", "INFO", "HPEXPIREAT") == [None]:

@@ -69,6 +69,11 @@ class ScenarioInstallTest : public testing::Test {
     ASSERT_TRUE(soon([&] { return !dropped(); }));
     EXPECT_NE(node().keyspace().find(0, "key"), nullptr);
   }
+  double info(Endpoint id, const std::string& field) {
+    const std::string text = story.client(id).ask({"INFO", "stats", "memory"});
+    const size_t at = text.find("\n" + field + ":");
+    return at == std::string::npos ? -1 : std::stod(text.substr(at + field.size() + 2));
+  }
   ScenarioClient prefix_reader() {
     ScenarioClient client = story.client(behind);
     EXPECT_EQ(client.ask({"CLIENT", "CONSISTENCY", "prefix"}), "OK");
@@ -88,6 +93,37 @@ TEST_F(ScenarioInstallTest, KeysAreFreedAndReadsAreForwarded) {
   EXPECT_EQ(node().keyspace().keys_of_clients() + node().keyspace().unreclaimed(), 0u);
   expect_installed();
   story.expect_recovery();
+}
+
+TEST_F(ScenarioInstallTest, InfoCountsASnapshot) {
+  ASSERT_EQ(story.client(leader).ask({"CONFIG", "RESETSTAT"}), "OK");
+  fall_behind();
+  ASSERT_TRUE(soon([&] { return node().keyspace().find(0, "filler") != nullptr; }));
+  story.run_ms(1000);
+  EXPECT_GE(info(leader, "sync_full"), 1);
+  EXPECT_GE(info(leader, "sync_partial_err"), 1);
+  EXPECT_EQ(info(behind, "sync_full"), 0);
+  EXPECT_GT(info(behind, "total_net_repl_input_bytes"), 60'000);
+  ASSERT_EQ(story.client(leader).ask({"CONFIG", "RESETSTAT"}), "OK");
+  EXPECT_EQ(info(leader, "sync_full"), 0);
+  EXPECT_EQ(info(leader, "sync_partial_err"), 0);
+}
+
+TEST_F(ScenarioInstallTest, InfoCountsAFollowerThatNeedsOnlyTheLog) {
+  ASSERT_EQ(story.client(leader).ask({"CONFIG", "RESETSTAT"}), "OK");
+  story.crash(behind);
+  story.run_ms(200);
+  story.start(behind);
+  story.run_ms(3000);
+  EXPECT_EQ(info(leader, "sync_partial_ok"), 1);
+  EXPECT_EQ(info(leader, "sync_full"), 0);
+  ASSERT_EQ(story.client(leader).ask({"SET", "key", std::string(10'000, 'v')}), "OK");
+  story.run_ms(300);
+  EXPECT_GT(info(leader, "total_net_repl_output_bytes"), 20'000);
+  EXPECT_GT(info(behind, "total_net_repl_input_bytes"), 10'000);
+  EXPECT_GT(info(leader, "instantaneous_output_repl_kbps"), 1);
+  EXPECT_GT(info(behind, "instantaneous_input_repl_kbps"), 1);
+  EXPECT_GT(info(leader, "mem_replication_backlog"), 0);
 }
 
 TEST_F(ScenarioInstallTest, UsersAndOptionsStayInForce) {

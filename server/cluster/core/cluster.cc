@@ -65,10 +65,10 @@ Cluster::Cluster(Node& node)
                   node.tracking(), node.access().users(),
                   [this](int64_t read_us) { return driver_.confirm_leadership(read_us); }),
       shipper_(
-          node.host(), node.options().values(), log_,
+          node.host(), node.options().values(), log_, node.statistics(),
           [this](NodeId peer) { return member_links_.member_link(peer); }, [this] { end_turn(); }),
       snapshots_(*this, member_links_, node.host(), node.options().values(), clock_, log_,
-                 node.keys(), node.persistence(),
+                 node.keys(), node.persistence(), node.statistics(),
                  {.sent = std::bind_front(&Cluster::snapshot_sent, this),
                   .dropped = [this] { read_index_.wake_all(); },  // these reads go to the leader
                   .installed = std::bind_front(&Cluster::snapshot_installed, this)}),

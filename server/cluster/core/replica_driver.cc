@@ -128,6 +128,7 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
   // answered, the leader would at once send more.
   uint64_t bytes = 0;
   for (const storage::RecordView& record : message.records) bytes += record.bytes.size();
+  node_.statistics().replication_input_bytes += bytes;
   if (bytes > 0 && !has_room_for_records(bytes)) {
     replica_->heard_from_leader(message.from, message.term);
     return;

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/log/segment_reader.h"
+#include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
 
@@ -24,9 +25,14 @@ constexpr uint64_t kMostInflightBytes = 16 << 20;
 
 }  // namespace
 
-Shipper::Shipper(Host& host, const Options& options, RecordLog& log,
+Shipper::Shipper(Host& host, const Options& options, RecordLog& log, Statistics& statistics,
                  std::function<PeerLink*(NodeId)> link, std::function<void()> read)
-    : host_(host), options_(options), log_(log), link_(std::move(link)), read_(std::move(read)) {}
+    : host_(host),
+      options_(options),
+      log_(log),
+      statistics_(statistics),
+      link_(std::move(link)),
+      read_(std::move(read)) {}
 
 void Shipper::ship(Replica& replica) {
   for (const auto& [follower, progress] : replica.progress()) {
@@ -56,6 +62,7 @@ bool Shipper::ship_recent(Replica& replica, NodeId follower, PeerLink& link,
   if (!block.has_value()) return false;
   const Message message =
       replica.append_message(follower, shipment, block->last.lsn, block->bytes->size());
+  statistics_.replication_output_bytes += block->bytes->size();
   link.send_append(message, std::move(block->bytes));
   return true;
 }
@@ -85,6 +92,7 @@ bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
   }
   const Message message =
       replica.append_message(follower, shipment, slice->last.lsn, slice->bytes.size());
+  statistics_.replication_output_bytes += slice->bytes.size();
   link.send_append(message, std::make_shared<const std::string>(std::move(slice->bytes)));
   return true;
 }

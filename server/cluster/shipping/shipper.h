@@ -19,12 +19,13 @@
 namespace kvorum::server {
 
 class SegmentReader;
+struct Statistics;
 
 class Shipper {
  public:
   // All of these outlive it. `link` gives the link to a peer if messages may be sent; `read` is
   // called when a slice has been read: ship() again.
-  Shipper(Host& host, const Options& options, RecordLog& log,
+  Shipper(Host& host, const Options& options, RecordLog& log, Statistics& statistics,
           std::function<PeerLink*(storage::NodeId)> link, std::function<void()> read);
 
   // Sends every follower what it may be sent now. REQUIRES: replica.leading().
@@ -43,6 +44,7 @@ class Shipper {
   Host& host_;
   const Options& options_;
   RecordLog& log_;
+  Statistics& statistics_;
   const std::function<PeerLink*(storage::NodeId)> link_;
   const std::function<void()> read_;
   // For the followers that are fed from the segments.

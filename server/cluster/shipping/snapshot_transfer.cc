@@ -28,7 +28,7 @@ constexpr uint64_t kSlowTransferBytesPerUs = 2;
 SnapshotTransfer::SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links,
                                    Host& host, const Options& options, const TurnClock& clock,
                                    RecordLog& log, KeyAccess& keys, Persistence& persistence,
-                                   Events events)
+                                   Statistics& statistics, Events events)
     : cluster_(cluster),
       member_links_(member_links),
       host_(host),
@@ -37,6 +37,7 @@ SnapshotTransfer::SnapshotTransfer(const ClusterView& cluster, const MemberLinks
       log_(log),
       keys_(keys),
       persistence_(persistence),
+      statistics_(statistics),
       events_(std::move(events)) {}
 
 SnapshotTransfer::~SnapshotTransfer() = default;
@@ -44,8 +45,11 @@ SnapshotTransfer::~SnapshotTransfer() = default;
 // --- Leading.
 
 void SnapshotTransfer::serve() {
+  using State = replication::Progress::State;
   for (const auto& [follower, progress] : cluster_.replica().progress()) {
-    if (progress.state == replication::Progress::State::kSnapshot) orders_.try_emplace(follower);
+    if (progress.state == State::kSnapshot) orders_.try_emplace(follower);
+    const bool is_new = progress.state != State::kProbe && counted_.insert(follower).second;
+    if (is_new && progress.state == State::kReplicate) ++statistics_.partial_syncs;
   }
   for (auto& [follower, order] : orders_) {
     if (order.sender == nullptr) {
@@ -111,7 +115,10 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   SnapshotSender::Source source{snapshot->path, {*term, snapshot->lsn}, snapshot->bytes};
   SnapshotSender::Events events;
   events.send = [this, follower = follower](peer::SnapshotChunk&& chunk) {
-    if (PeerLink* link = cluster_.ready_link(follower)) link->send_bulk(std::move(chunk));
+    PeerLink* const link = cluster_.ready_link(follower);
+    if (link == nullptr) return;
+    statistics_.replication_output_bytes += chunk.bytes.size();
+    link->send_bulk(std::move(chunk));
   };
   events.finished = [this, follower = follower](const absl::Status& status) {
     finished(follower, status);
@@ -127,7 +134,17 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
     needed_log_[follower] = {log_.pins().add(snapshot->lsn),
                              clock_.monotonic_us() + transfer_us + kLogPatienceUs};
   }
+  count_full_sync(follower, order);
   order.sender->start();
+}
+
+// As in Redis, a follower that begins with nothing has not failed to resume.
+void SnapshotTransfer::count_full_sync(NodeId follower, const Order& order) {
+  ++statistics_.full_syncs;
+  const auto& followers = cluster_.replica().progress();
+  const auto row = followers.find(follower);
+  const bool has_log = row != followers.end() && row->second.next > Lsn{1};
+  if (has_log && !order.keyspace_only) ++statistics_.failed_partial_syncs;
 }
 
 void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
@@ -151,11 +168,13 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
 }
 
 void SnapshotTransfer::stop_sending() {
+  counted_.clear();
   orders_.clear();
   needed_log_.clear();
 }
 
 void SnapshotTransfer::link_lost(NodeId follower) {
+  counted_.erase(follower);
   orders_.erase(follower);
   needed_log_.erase(follower);
 }
@@ -183,6 +202,7 @@ std::string_view SnapshotTransfer::sending_state(NodeId follower) const {
 // --- Following.
 
 void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
+  statistics_.replication_input_bytes += chunk.bytes.size();
   // Only from the current leader: it alone knows what is committed.
   if (from != cluster_.leader() || chunk.term != cluster_.term() || cluster_.leads()) return;
   // Once the keys are dropped, finish this snapshot: another might never arrive in full. Ignored

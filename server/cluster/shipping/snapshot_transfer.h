@@ -22,6 +22,7 @@
 #include "server/engine/keys/key_access.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
+#include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
 
@@ -44,7 +45,7 @@ class SnapshotTransfer {
 
   SnapshotTransfer(const ClusterView& cluster, const MemberLinks& member_links, Host& host,
                    const Options& options, const TurnClock& clock, RecordLog& log, KeyAccess& keys,
-                   Persistence& persistence, Events events);
+                   Persistence& persistence, Statistics& statistics, Events events);
   ~SnapshotTransfer();
 
   // Leading, every tick: begins and goes on with what followers need. A snapshot is taken if the
@@ -100,6 +101,7 @@ class SnapshotTransfer {
 
   const PublishedSnapshot* snapshot_for(storage::NodeId follower, const Order& order) const;
   void start_sending(storage::NodeId follower, Order& order);
+  void count_full_sync(storage::NodeId follower, const Order& order);
   void release_needless_log();
   void finished(storage::NodeId follower, const absl::Status& status);
   void receive_failed(const absl::Status& status);
@@ -117,8 +119,11 @@ class SnapshotTransfer {
   RecordLog& log_;
   KeyAccess& keys_;
   Persistence& persistence_;
+  Statistics& statistics_;
   const Events events_;
   std::map<storage::NodeId, Order> orders_;
+  // Followers that have resumed from the log, or needed a snapshot, since their link came up.
+  std::set<storage::NodeId> counted_;
   // The log that a follower needs after its snapshot, until it has nearly caught up. Without it,
   // the leader's next snapshot would cost the follower another one.
   struct NeededLog {

@@ -82,6 +82,7 @@ uint32_t version_that_holds(const RdbValue& value) {
 }
 
 bool read_payload(CommandContext& context, RdbValue& value) {
+  ++context.node.statistics().checked_dump_payloads;
   const absl::Status status =
       storage::load_dump(context.arguments[3], context.keys.room_in_record(), value);
   if (absl::IsInvalidArgument(status)) {

@@ -78,7 +78,11 @@ void config_get_command(CommandContext& context) {
 
 // CONFIG RESETSTAT
 void config_resetstat_command(CommandContext& context) {
-  context.node.statistics().reset();
+  Statistics& statistics = context.node.statistics();
+  statistics.reset();
+  const NetworkBytes network = context.node.host().network_bytes();
+  statistics.input_bytes_at_reset = network.input;
+  statistics.output_bytes_at_reset = network.output;
   context.node.host().reset_io_thread_figures();
   context.reply.ok();
 }

@@ -154,14 +154,13 @@ void write_memory_section(Node& node, InfoLines& lines) {
   const uint64_t used = used_memory(node, process);
   const uint64_t dataset = std::min<uint64_t>(node.keyspace().memory_bytes(), used);
   const uint64_t peak = std::max(process.peak_resident_bytes, used);
-  size_t client_bytes = 0;
-  for (const auto& [id, session] : node.sessions()) client_bytes += buffer_bytes_of(*session);
+  const SessionBuffers buffers = sum_buffers(node.sessions());
   lines.add_bytes("used_memory", used);
   lines.add_bytes("used_memory_rss", process.resident_bytes);
   lines.add_bytes("used_memory_peak", peak);
   lines.add_percent("used_memory_peak_perc", static_cast<double>(used), static_cast<double>(peak));
   lines.add("used_memory_overhead", used - dataset);
-  lines.add("used_memory_startup", 0);
+  lines.add("used_memory_startup", process.startup_bytes);
   lines.add("used_memory_dataset", dataset);
   lines.add_percent("used_memory_dataset_perc", static_cast<double>(dataset),
                     static_cast<double>(used));
@@ -188,11 +187,11 @@ void write_memory_section(Node& node, InfoLines& lines) {
   lines.add_real("mem_fragmentation_ratio", ratio(process.resident_bytes, used), 2);
   lines.add("mem_fragmentation_bytes", difference(process.resident_bytes, used));
   lines.add("mem_not_counted_for_evict", used - std::min<uint64_t>(used, node.used_bytes()));
-  lines.add("mem_replication_backlog", 0);
-  lines.add("mem_total_replication_buffers", 0);
-  lines.add("mem_clients_slaves", 0);
-  lines.add("mem_clients_normal", client_bytes);
-  lines.add("mem_cluster_links", 0);
+  lines.add("mem_replication_backlog", node.log().recent().bytes());
+  lines.add("mem_total_replication_buffers", node.log().recent().bytes() + buffers.replica_bytes);
+  lines.add("mem_clients_slaves", buffers.replica_bytes);
+  lines.add("mem_clients_normal", buffers.client_bytes);
+  lines.add("mem_cluster_links", buffers.link_bytes + node.cluster_interface().queued_link_bytes());
   lines.add("mem_aof_buffer", node.log().uncommitted_bytes());
   lines.add("mem_allocator", process.allocator);
   lines.add("active_defrag_running", node.defragmenter().effort_percent());

@@ -36,6 +36,38 @@ std::vector<CommandFigures> sorted_commands(Node& node) {
 
 double kilobytes(const RateMeter& meter) { return meter.per_second() / 1024; }
 
+// Estimates how many of the keys with an expiry are due, but not yet removed.
+double stale_percent(const storage::Keyspace& keyspace, int64_t due_ms) {
+  constexpr uint64_t kSample = 128, kSpread = 0x9e3779b97f4a7c15;
+  double stale = 0, all = 0;
+  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    const auto keys = static_cast<double>(keyspace.expires(database));
+    all += keys;
+    if (keys == 0 || !keyspace.next_to_expire(database)->expires_by(due_ms)) continue;
+    int expiring = 0, due = 0;
+    for (uint64_t i = 0; i < kSample; ++i) {
+      const storage::Entry& entry = *keyspace.random_entry(database, i * kSpread);
+      if (entry.expiry_ms() != 0) ++expiring;
+      if (entry.expires_by(due_ms)) ++due;
+    }
+    if (expiring != 0) stale += keys * due / expiring;
+  }
+  return all == 0 ? 0 : 100 * stale / all;
+}
+
+void write_network_statistics(const Statistics& statistics, NetworkBytes network,
+                              InfoLines& lines) {
+  lines.add("total_net_input_bytes", network.input - statistics.input_bytes_at_reset);
+  lines.add("total_net_output_bytes", network.output - statistics.output_bytes_at_reset);
+  lines.add("total_net_repl_input_bytes", statistics.replication_input_bytes);
+  lines.add("total_net_repl_output_bytes", statistics.replication_output_bytes);
+  lines.add_real("instantaneous_input_kbps", kilobytes(statistics.input_rate), 2);
+  lines.add_real("instantaneous_output_kbps", kilobytes(statistics.output_rate), 2);
+  lines.add_real("instantaneous_input_repl_kbps", kilobytes(statistics.replication_input_rate), 2);
+  lines.add_real("instantaneous_output_repl_kbps", kilobytes(statistics.replication_output_rate),
+                 2);
+}
+
 void write_loop_statistics(const Statistics& statistics, InfoLines& lines) {
   const double turns = statistics.turns_rate.per_second();
   lines.add("eventloop_cycles", statistics.loop_turns);
@@ -95,23 +127,16 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("total_commands_processed", statistics.commands_processed);
   lines.add("instantaneous_ops_per_sec",
             static_cast<int64_t>(statistics.commands_rate.per_second()));
-  lines.add("total_net_input_bytes", node.host().network_bytes().input);
-  lines.add("total_net_output_bytes", node.host().network_bytes().output);
-  lines.add("total_net_repl_input_bytes", 0);
-  lines.add("total_net_repl_output_bytes", 0);
-  lines.add_real("instantaneous_input_kbps", kilobytes(statistics.input_rate), 2);
-  lines.add_real("instantaneous_output_kbps", kilobytes(statistics.output_rate), 2);
-  lines.add("instantaneous_input_repl_kbps", "0.00");
-  lines.add("instantaneous_output_repl_kbps", "0.00");
+  write_network_statistics(statistics, node.host().network_bytes(), lines);
   lines.add("rejected_connections", statistics.connections_rejected);
-  lines.add("sync_full", 0);
-  lines.add("sync_partial_ok", 0);
-  lines.add("sync_partial_err", 0);
+  lines.add("sync_full", statistics.full_syncs);
+  lines.add("sync_partial_ok", statistics.partial_syncs);
+  lines.add("sync_partial_err", statistics.failed_partial_syncs);
   lines.add("expired_keys", statistics.expired_keys);
   lines.add("expired_subkeys", statistics.expired_fields);
   lines.add("expired_fields", statistics.expired_fields);
-  lines.add("expired_stale_perc", "0.00");
-  lines.add("expired_time_cap_reached_count", 0);
+  lines.add_real("expired_stale_perc", stale_percent(node.keyspace(), node.clock().due_ms()), 2);
+  lines.add("expired_time_cap_reached_count", statistics.unfinished_expiry_cycles);
   lines.add("expire_cycle_cpu_milliseconds", statistics.active_expiry_us / 1000);
   lines.add("evicted_keys", statistics.evicted_keys);
   lines.add("evicted_clients", statistics.evicted_clients);
@@ -133,7 +158,7 @@ void write_stats_section(Node& node, InfoLines& lines) {
   lines.add("tracking_total_prefixes", node.tracking().prefixes());
   lines.add("unexpected_error_replies", 0);
   lines.add("total_error_replies", statistics.error_replies);
-  lines.add("dump_payload_sanitizations", 0);
+  lines.add("dump_payload_sanitizations", statistics.checked_dump_payloads);
   lines.add("total_reads_processed", statistics.reads_processed);
   lines.add("total_writes_processed", statistics.writes_processed);
   write_io_thread_statistics(node.host().io_thread_figures(), lines);

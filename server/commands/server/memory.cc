@@ -64,14 +64,13 @@ void memory_stats_command(CommandContext& context) {
   const auto resident = static_cast<double>(process.allocator_resident_bytes);
   const auto process_resident = static_cast<double>(process.resident_bytes);
   const auto keys = static_cast<double>(node.keyspace().keys_of_clients());
-  size_t client_bytes = 0;
-  for (const auto& [id, session] : node.sessions()) client_bytes += buffer_bytes_of(*session);
+  const SessionBuffers buffers = sum_buffers(node.sessions());
   const Figure figures[] = {
       {"peak.allocated", peak},
       {"total.allocated", total},
-      {"startup.allocated", 0},
-      {"replication.backlog", 0},
-      {"clients.normal", static_cast<double>(client_bytes)},
+      {"startup.allocated", static_cast<double>(process.startup_bytes)},
+      {"replication.backlog", static_cast<double>(node.log().recent().bytes())},
+      {"clients.normal", static_cast<double>(buffers.client_bytes)},
       {"aof.buffer", static_cast<double>(node.log().uncommitted_bytes())},
       {"overhead.total", total - dataset},
       {"keys.count", keys},

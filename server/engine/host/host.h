@@ -65,6 +65,7 @@ struct ProcessFigures {
   uint64_t resident_bytes = 0;
   uint64_t peak_resident_bytes = 0;
   uint64_t allocated_bytes = 0;  // live allocations, allocator's count
+  uint64_t startup_bytes = 0;    // allocated before any data was loaded
   uint64_t allocator_active_bytes = 0;
   uint64_t allocator_resident_bytes = 0;
   uint64_t allocator_muzzy_bytes = 0;  // free, and the system may take them back

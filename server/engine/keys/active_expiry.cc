@@ -36,7 +36,10 @@ bool ActiveExpiry::tick() {
     latency_.sample("expire-cycle", (task_.host.stopwatch_us() - begin_us) / 1000,
                     task_.clock.now_us() / 1'000'000);
   }
-  if (more) behind_ = Behind{count_expiring(task_.changes), task_.host.stopwatch_us()};
+  if (more) {
+    behind_ = Behind{count_expiring(task_.changes), task_.host.stopwatch_us()};
+    ++task_.statistics.unfinished_expiry_cycles;
+  }
   return more;
 }
 

@@ -159,6 +159,8 @@ class ClusterInterface : protected ClusterQuorum,
   virtual std::string why_cannot_elect() const { return {}; }
   // What an operator has to do for the newest version, and which members hold it back.
   virtual std::string how_to_upgrade() = 0;
+  // Of the messages that wait to be sent to other members.
+  virtual size_t queued_link_bytes() const { return 0; }
 
   // --- Events of RecordLog, RecordApplier and DiskWriter.
   virtual void log_persisted(storage::Position durable, const storage::HardState& saved) = 0;

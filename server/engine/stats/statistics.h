@@ -75,6 +75,14 @@ struct Statistics {
   uint64_t evicted_keys = 0;
   uint64_t evicted_scripts = 0;
   int64_t active_expiry_us = 0;
+  uint64_t unfinished_expiry_cycles = 0;  // they left expired keys for the next one
+  uint64_t checked_dump_payloads = 0;
+  // Of followers and of Redis replicas: copies that were begun, and whether the log reached back to
+  // where they had stopped.
+  uint64_t full_syncs = 0, partial_syncs = 0, failed_partial_syncs = 0;
+  uint64_t replication_input_bytes = 0, replication_output_bytes = 0;
+  // Host::network_bytes() at the last reset, which the host does not know of.
+  uint64_t input_bytes_at_reset = 0, output_bytes_at_reset = 0;
   int64_t maxmemory_exceeded_us = 0;
   uint64_t reads_processed = 0, writes_processed = 0;  // socket reads and writes
   uint64_t error_replies = 0;
@@ -95,6 +103,7 @@ struct Statistics {
   uint64_t loop_us = 0;      // of these turns, without the wait for events
   uint64_t commands_us = 0;  // of that, in commands that ran here
   RateMeter commands_rate, turns_rate, loop_us_rate, input_rate, output_rate;
+  RateMeter replication_input_rate, replication_output_rate;
   std::shared_ptr<HotKeys> hot_keys;  // from HOTKEYS START to HOTKEYS RESET
   // Rows stay where they are.
   absl::node_hash_map<const Command*, CommandStatistics, SameCommand, SameCommand> commands;

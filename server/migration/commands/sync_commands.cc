@@ -238,6 +238,7 @@ void psync_command(CommandContext& context) {
     return send_current_copy(context, /*uses_psync=*/true);
   }
   std::shared_ptr<Feed> feed = migration.replicas().take_feed(id, offset);
+  if (feed == nullptr && id != "?") ++context.node.statistics().failed_partial_syncs;
   OutsideReplica& replica = migration.replicas().add(context.session);
   feed != nullptr ? replica.go_on_with(std::move(feed))
                   : replica.begin_with_copy(/*uses_psync=*/true);

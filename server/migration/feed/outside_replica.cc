@@ -40,12 +40,14 @@ void OutsideReplica::begin_with_copy(bool uses_psync) {
                   return open_rdb_copy(files, path, form);
                 });
   if (options_.only_copy) copy_->release_log();
+  ++node_.statistics().full_syncs;
   log(LogLevel::kInfo, "gets a full copy");
 }
 
 void OutsideReplica::go_on_with(std::shared_ptr<Feed> feed) {
   feed_ = std::move(feed);
   first_line_ = base::concat("+CONTINUE ", feed_->id(), "\r\n");
+  ++node_.statistics().partial_syncs;
   log(LogLevel::kInfo, "resumes without a full copy");
 }
 
@@ -112,6 +114,7 @@ void OutsideReplica::refuse_copy() {
 
 void OutsideReplica::flush() {
   if (session_.output.unsealed().empty()) return;
+  node_.statistics().replication_output_bytes += session_.output.unsealed().size();
   node_.gates().seal_now(session_);
   session_.make_ready();
 }

@@ -74,6 +74,7 @@ void SourceLink::closed(std::string_view reason) {
 }
 
 void SourceLink::received(std::string_view bytes) {
+  node_.statistics().replication_input_bytes += bytes.size();
   if (failure_.has_value() || !is_current()) return;
   do {
     const std::string_view piece = connection_->take(bytes);

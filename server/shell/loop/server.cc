@@ -109,6 +109,7 @@ int Server::run(absl::Status& status) {
   LaneThread& log_thread = *lanes_[static_cast<size_t>(Lane::kWal)];
   log_lane_ = std::make_unique<LogLane>(log_thread, stand_in, LogLane::Limits());
   node_ = std::make_unique<Node>(options_, *this, whole_node());
+  startup_bytes_ = read_process_figures().allocated_bytes;
   input_queue_ = std::make_unique<InputQueue>(&loop_, *node_, io_threads_);
   metrics_port_ = std::make_unique<MetricsPort>(&loop_, *node_, log_thread.cpu_clock());
   option_watch_ = std::make_unique<OptionWatch>(*node_, settings_.read_option_dir);
@@ -546,6 +547,7 @@ ProcessFigures Server::process_figures() {
   figures.executable = settings_.executable;
   figures.config_file = settings_.config_file;
   figures.supervised = settings_.service->manager();
+  figures.startup_bytes = startup_bytes_;
   figures.client_room = client_room_;
   figures.tls = certificates_.figures();
   handshakes_.add_figures(figures.tls);

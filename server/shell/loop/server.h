@@ -170,6 +170,7 @@ class Server : public SystemHost {
   size_t client_room_ = 0;            // how many of them the limit of open files allows
   std::deque<Connection*> unproven_;  // oldest first
   uint64_t input_bytes_ = 0, output_bytes_ = 0;
+  uint64_t startup_bytes_ = 0;  // see ProcessFigures
   ClientUpkeep client_upkeep_;
   ShortWait short_wait_;
   bool wrote_briefly_ = false;  // on the main thread, since the last poll

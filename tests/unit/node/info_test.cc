@@ -98,6 +98,29 @@ TEST_F(Info, FiguresOfTheProcessComeFromTheHost) {
   EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("total_net_input_bytes:12345\r\n"));
 }
 
+TEST_F(Info, ResetstatRestartsTheNetworkCounts) {
+  host.network = {.input = 100, .output = 200};
+  EXPECT_EQ(run({"CONFIG", "RESETSTAT"}), "+OK\r\n");
+  host.network = {.input = 101, .output = 202};
+  EXPECT_THAT(run({"INFO", "stats"}),
+              HasSubstr("total_net_input_bytes:1\r\ntotal_net_output_bytes:2\r\n"));
+}
+
+TEST_F(Info, CountsCheckedPayloads) {
+  EXPECT_THAT(run({"RESTORE", "key", "0", "no payload"}), StartsWith("-ERR"));
+  EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("dump_payload_sanitizations:1\r\n"));
+}
+
+TEST_F(Info, ShowsThatExpiryIsBehind) {
+  for (int i = 0; i < 3000; ++i) run({"SET", std::to_string(i), "v", "PX", "100000"});
+  EXPECT_THAT(run({"INFO", "stats"}),
+              HasSubstr("expired_stale_perc:0.00\r\nexpired_time_cap_reached_count:0\r\n"));
+  advance_ms(200'000);
+  EXPECT_THAT(run({"INFO", "stats"}), HasSubstr("expired_stale_perc:100.00\r\n"));
+  tick();
+  EXPECT_THAT(run({"INFO", "stats"}), Not(HasSubstr("expired_time_cap_reached_count:0\r\n")));
+}
+
 TEST_F(Info, ClientsCountsConnectionsAndWaiters) {
   connect();
   connect();
