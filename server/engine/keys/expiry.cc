@@ -126,7 +126,9 @@ bool Expiry::only_hides(int database, const Entry& entry) const {
 
 bool Expiry::due_only_by_clock(const Entry& entry) const {
   const ClockDoubt& doubt = changes_.regions().doubt;
-  if (entry.expires_by(clock_.due_ms())) return !entry.expires_by(doubt.due_ms);
+  if (entry.expires_by(clock_.due_ms())) {
+    return !entry.expires_by(doubt.due_ms) && !changes_.regions()->gave_expiry(entry);
+  }
   return entry.has_due_fields(clock_.due_ms()) &&
          entry.count_due_fields({clock_.due_ms()}) > entry.count_due_fields({doubt.due_ms});
 }

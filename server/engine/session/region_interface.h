@@ -13,8 +13,9 @@
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::storage {
+class Entry;
 struct SharedChange;
-}
+}  // namespace kvorum::storage
 
 namespace kvorum::server {
 
@@ -78,6 +79,9 @@ class RegionInterface : public LoopParticipant {
   // The time of day that the region goes by, if its own clocks show `own_us`. Called whenever the
   // clocks are read. REQUIRES: RegionStatus::active.
   virtual int64_t judge_time(int64_t /*monotonic_us*/, int64_t own_us) { return own_us; }
+  // True if the key is known to have got its expiry from the unconfirmed clock that this leader
+  // still goes by. ClockDoubt's stamps do not apply to such a key.
+  [[nodiscard]] virtual bool gave_expiry(const storage::Entry& /*entry*/) const { return false; }
 };
 
 struct RegionHandle {

@@ -451,6 +451,7 @@ bool Regions::change(const Effect& effect) {
     keys.refuse(error);
     return false;
   }
+  time_.note_change(effect);
   // The source of a copy has the same value in other regions only if it is written here.
   const RegionStatus& status = node_.region_status();
   const uint32_t source = effect.kind == EffectKind::kCopy ? 1U << effect.database : 0;

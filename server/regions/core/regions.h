@@ -60,6 +60,9 @@ class Regions final : public RegionInterface {
   int64_t judge_time(int64_t monotonic_us, int64_t own_us) override {
     return time_.judge(monotonic_us, own_us);
   }
+  [[nodiscard]] bool gave_expiry(const storage::Entry& entry) const override {
+    return time_.gave_expiry(entry);
+  }
   void keyspace_changed() override { refresh(); }
   bool tick() override;
   [[nodiscard]] bool tick_wanted() const override;

@@ -80,6 +80,7 @@ int64_t RegionTime::judge(int64_t monotonic_us, int64_t own_us) {
   vote_.read(monotonic_us, own_us, alone_ && !stays_in_doubt);
   pace_stamps();
   doubt_keys();
+  review_own_expiries(monotonic_us);
   return vote_.now_us();
 }
 
@@ -104,6 +105,17 @@ void RegionTime::doubt_keys() {
   task_.changes.regions().doubt = {.due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
                                    .hides_up_to = log.leading() ? until : none,
                                    .refuses_up_to = in_doubt() ? until : none};
+}
+
+// After a step of the time, the expiries from before it are those of another clock.
+void RegionTime::review_own_expiries(int64_t monotonic_us) {
+  const int64_t offset_us = vote_.now_us() - monotonic_us;
+  const bool stepped = std::abs(offset_us - expiries_offset_us_) > ClockVote::kToleranceUs;
+  if (stepped || !is_range() || !task_.log.leading()) {
+    own_expiries_.clear();
+    expiries_offset_us_ = offset_us;
+  }
+  own_expiries_.forget_before(vote_.earliest_us() / 1000);
 }
 
 // Stamps that are ahead would only count records until the time has caught up, and the busier

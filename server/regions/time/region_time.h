@@ -12,6 +12,7 @@
 #include "server/engine/keys/task_context.h"
 #include "server/regions/state/alarms.h"
 #include "server/regions/time/clock_vote.h"
+#include "server/regions/time/own_expiries.h"
 #include "server/regions/transport/link_messages.h"
 #include "storage/regions/region_state.h"
 
@@ -32,6 +33,10 @@ class RegionTime {
   void hear(storage::RegionId region, int64_t asked_us, link::Clocks clocks);
   // Call it before a client's write. While in_doubt(), stamps ignore the clock until such a write.
   void write_begins();
+  // Call it before this leader applies an effect of its own.
+  void note_change(const storage::Effect& effect) {
+    if (is_range()) own_expiries_.note(task_.keyspace(), effect, vote_.now_us() / 1000);
+  }
   // See ClockVote::set_absent.
   void set_absent(std::vector<storage::RegionId> regions) { vote_.set_absent(std::move(regions)); }
   // Adds the last trusted time to the open record, at most twice a second, for the next start.
@@ -48,12 +53,17 @@ class RegionTime {
   [[nodiscard]] bool is_range() const { return vote_.earliest_us() < vote_.now_us(); }
   // True if that range is longer than a minute, which an ordinary restart does not explain.
   [[nodiscard]] bool in_doubt() const;
+  // See RegionInterface::gave_expiry.
+  [[nodiscard]] bool gave_expiry(const storage::Entry& entry) const {
+    return own_expiries_.contains(task_.keyspace(), entry);
+  }
   // Raises alarms for clocks that disagree, and while in_doubt().
   void raise_alarms(const storage::RegionTable& table, RegionAlarms& alarms) const;
 
  private:
   void adopt_doubt(const storage::StoredTime& stored, int64_t monotonic_us, int64_t own_us);
   void doubt_keys();
+  void review_own_expiries(int64_t monotonic_us);
   void pace_stamps();
 
   TaskContext& task_;
@@ -67,6 +77,8 @@ class RegionTime {
   // go by it, so they may only look expired.
   std::optional<storage::Hlc> doubted_until_;
   int64_t doubted_offset_us_ = 0;  // own_offset_us_ when doubted_until_ was set
+  OwnExpiries own_expiries_;
+  int64_t expiries_offset_us_ = 0;  // the time that gave them, minus the monotonic one
   bool wrote_in_doubt_ = false;
   // The stamps' lead over the time of day. They keep it once a wrong clock has moved them ahead.
   int64_t stamps_ahead_ms_ = 0;
