@@ -2,14 +2,12 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
 #include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/pubsub/subscriber_reports.h"
 #include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
-#include "server/engine/keys/key_usage.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
@@ -29,14 +27,6 @@ namespace {
 
 // Records applied in one turn of a follower's loop.
 constexpr size_t kAppliedPerTurn = 2000;
-
-// One overload set from several lambdas, for std::visit.
-template <class... Handler>
-struct MessageHandlers : Handler... {
-  using Handler::operator()...;
-};
-template <class... Handler>
-MessageHandlers(Handler...) -> MessageHandlers<Handler...>;
 
 }  // namespace
 
@@ -96,7 +86,15 @@ Cluster::Cluster(Node& node)
       keyspace_check_(*this, driver_, snapshots_, node.host(), clock_, log_, node.keys()),
       file_edits_(
           node, *this, handshake_.start_number(),
-          [this](const replication::Membership& changed) { driver_.change_membership(changed); }) {}
+          [this](const replication::Membership& changed) { driver_.change_membership(changed); }),
+      dispatcher_(node, *this, {birth_,          sessions_,         versions_,
+                                member_links_,   own_membership_,   handshake_,
+                                leader_watch_,   read_index_,       snapshots_,
+                                orphan_merge_,   orphan_offer_,     *subscriber_reports_,
+                                message_sender_, message_receiver_, busy_nodes_,
+                                requests_,       silence_watch_,    pause_,
+                                driver_,         standings_,        keyspace_check_,
+                                file_edits_}) {}
 
 Cluster::~Cluster() = default;
 
@@ -447,7 +445,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
   end_turn();
 }
 
-// --- What comes in.
+// --- Peers.
 
 void Cluster::session_closed(Session& session) {
   sessions_.session_closed(session);
@@ -463,148 +461,6 @@ void Cluster::session_closed(Session& session) {
   orphan_merge_.peer_session_closed(session);
   subscriber_reports_->peer_session_closed(session);
   message_receiver_.peer_session_closed(session);
-}
-
-void Cluster::receive(Session& session, resp::Arguments arguments) {
-  if (session.peer != NodeId{0}) return handle_message(session, arguments);
-  const auto hello = handshake_.receive(session, arguments, birth_ != nullptr);
-  if (!hello.has_value()) return;
-  silence_watch_.heard(hello->node);
-  if (birth_ != nullptr) birth_->heard(*hello);
-}
-
-void Cluster::handle_message(Session& session, resp::Arguments arguments) {
-  absl::StatusOr<peer::Message> message = peer::decode(identity_.incarnation, arguments);
-  if (!message.ok()) return handshake_.refuse_malformed(session, message.status());
-  silence_watch_.heard(session.peer);
-  // These come all the time, so they are no sign that an election is under way.
-  if (!std::holds_alternative<peer::Subscribers>(*message) &&
-      !std::holds_alternative<peer::Leaderless>(*message) &&
-      !std::holds_alternative<peer::Request>(*message) &&
-      !std::holds_alternative<peer::Answer>(*message)) {
-    sessions_.heard(session.peer, clock_.monotonic_us());
-  }
-  dispatch(session, *message);
-  if (!std::holds_alternative<peer::Members>(*message)) driver_.forget_members(session);
-}
-
-void Cluster::dispatch(Session& session, peer::Message& message) {
-  const MessageHandlers handlers{
-      [&](const peer::Hello&) {
-        handshake_.refuse_malformed(session,
-                                    absl::InvalidArgumentError("HELLO after the handshake"));
-      },
-      [&](const peer::Members& members) { receive_members(session, members); },
-      [&](replication::Message& raft) { driver_.receive(session, raft); },
-      [&](const peer::Part& part) { receive_part(session, part); },
-      [&](const peer::DirectoryVersion& noted) { versions_.receive(session.peer, noted); },
-      [&](const peer::Birth& birth) { receive_birth(session, birth); },
-      [&](peer::SnapshotChunk& chunk) { receive_chunk(session, chunk); },
-      [&](const peer::SnapshotAck& ack) {
-        if (started()) snapshots_.handle(session.peer, ack);
-      },
-      [&](const peer::SnapshotWanted& wanted) {
-        if (started()) snapshots_.handle(session.peer, wanted);
-      },
-      [&](const peer::Sync& sync) {
-        if (started()) driver_.sync_for_leader(sync.through);
-      },
-      [&](const peer::Standing& standing) { standings_.receive(session.peer, standing); },
-      [&](const peer::Leaderless& report) { leader_watch_.receive(session.peer, report); },
-      [&](const peer::Files& files) { file_edits_.peer_files().receive(session.peer, files); },
-      [&](const peer::Edits& edits) { file_edits_.receive(session.peer, edits); },
-      [&](const peer::Edited& answer) { file_edits_.receive(answer); },
-      [&](const peer::Messages& messages) { message_receiver_.receive(session, messages); },
-      [&](const peer::MessagesAck& ack) { message_sender_.receive(session.peer, ack); },
-      [&](const peer::ReadIndex& request) { receive_read_index(session, request); },
-      [&](const peer::ReadIndexAck& ack) {
-        if (!started()) return;
-        // While records are in flight, the leader tells its commit only with the next of them.
-        if (!ack.refused) driver_.replica().learn_commit(ack.term, ack.index);
-        read_index_.receive(session.peer, ack);
-      },
-      [&](const peer::Published& published) { message_receiver_.receive(published); },
-      [&](const peer::Subscribers& report) { subscriber_reports_->receive(session, report); },
-      [&](const peer::Used& used) {
-        if (started()) node_.eviction().usage().note_reported(node_.keyspace(), used.keys);
-      },
-      [&](const peer::DigestReport& report) { keyspace_check_.receive(session.peer, report); },
-      [&](const peer::Differs& differs) { keyspace_check_.receive(session.peer, differs); },
-      [&](const peer::Orphans& orphans) { receive_orphans(session, orphans); },
-      [&](const peer::OrphansAck& ack) {
-        if (started()) orphan_offer_.receive(session.peer, ack);
-      },
-      [&](const peer::Request& request) {
-        silence_watch_.receive(session.peer, request);
-        requests_.receive(session, request);
-      },
-      [&](const peer::Answer& answer) { requests_.receive(session, answer); },
-      [&](const peer::Pause& pause) { pause_.receive(session, pause); },
-      [&](const peer::Busy& busy) { busy_nodes_.receive(session, busy); },
-      [&](const peer::Commands&) { listener_->receive(session, message); },
-      [&](const peer::Replies&) { listener_->receive(session, message); },
-      [&](const peer::Forward&) { listener_->receive(session, message); },
-      [&](const peer::Relay&) { listener_->receive(session, message); },
-      [&](const peer::Gone&) { listener_->receive(session, message); },
-      [&](const peer::Recall&) { listener_->receive(session, message); },
-      [](const peer::Alive&) {},  // it only has to be heard
-  };
-  std::visit(handlers, message);
-}
-
-void Cluster::receive_members(Session& session, const peer::Members& members) {
-  driver_.note_members(session, members);
-  if (!member_links_.note(members)) return;
-  if (!started()) return member_links_.review();
-  if (members.lsn <= replica().membership_lsn()) return;
-  if (!leads() && members.membership.find(identity_.node) == nullptr) {
-    own_membership_.told_removed(session.peer);
-    driver_.step_down();
-  }
-  own_membership_.update();
-  member_links_.review();
-}
-
-void Cluster::receive_part(Session& session, const peer::Part& part) {
-  // A long append arrives in parts for a while, so a part counts as a sign of the leader. Other
-  // messages do not count: a former leader still relays replies.
-  if (started()) {
-    driver_.advance_time();
-    driver_.replica().heard_from_leader(session.peer, term());
-  }
-  peer::PartAssembler* whole = sessions_.add_part(session, part);
-  if (whole == nullptr) return;
-  handle_message(session, whole->arguments());
-  whole->release();
-}
-
-void Cluster::receive_birth(Session& session, const peer::Birth& birth) {
-  if (birth_ == nullptr) return;
-  if (absl::Status status = birth_->received(birth); !status.ok()) {
-    node_.host().log(LogLevel::kWarning,
-                     base::concat("node ", session.peer.value(), ": ", status.message()));
-    if (absl::IsAlreadyExists(status)) handshake_.shut_out(session, status);
-  }
-}
-
-void Cluster::receive_chunk(Session& session, peer::SnapshotChunk& chunk) {
-  if (!started()) return;
-  driver_.advance_time();
-  driver_.replica().heard_from_leader(session.peer, chunk.term);
-  snapshots_.handle(session.peer, std::move(chunk));
-}
-
-void Cluster::receive_read_index(Session& session, const peer::ReadIndex& request) {
-  if (!started()) return;
-  driver_.advance_time();
-  read_index_.receive(session, request);
-  driver_.do_ready();
-}
-
-void Cluster::receive_orphans(Session& session, const peer::Orphans& orphans) {
-  if (!started()) return;
-  driver_.advance_time();
-  orphan_merge_.receive(session, orphans);
 }
 
 }  // namespace kvorum::server

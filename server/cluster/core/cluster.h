@@ -1,6 +1,6 @@
 // The node as a member of its cluster: owns the parts, and calls them in the right order when time
-// passes, a link comes or goes, a message arrives or the replica's role changes. A standalone node
-// is a cluster of one. Belongs to the loop.
+// passes, a link comes or goes, or the replica's role changes. A standalone node is a cluster of
+// one. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include "server/cluster/core/cluster_listener.h"
 #include "server/cluster/core/keyspace_check.h"
 #include "server/cluster/core/member_watch.h"
+#include "server/cluster/core/peer_dispatcher.h"
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/snapshot_turns.h"
 #include "server/cluster/core/succession.h"
@@ -50,7 +51,10 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   ~Cluster();
 
   // Call it once, before anything else.
-  void report_to(ClusterListener& listener) { listener_ = &listener; }
+  void report_to(ClusterListener& listener) {
+    listener_ = &listener;
+    dispatcher_.report_to(listener);
+  }
   // This node is not yet a member of any cluster: talks to the configured peers (`seed`) until it
   // is born or told to join. `born` makes that durable; start() follows.
   void form(const storage::Identity& identity, replication::Membership seed,
@@ -93,7 +97,9 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   // --- Peers.
   // A message from another node, on a connection that it has dialled: REPLCONF with one of our own
   // words.
-  void receive(Session& session, resp::Arguments arguments);
+  void receive(Session& session, resp::Arguments arguments) {
+    dispatcher_.receive(session, arguments);
+  }
   void session_closed(Session& session);
 
   // --- Passed on to a part; see its header.
@@ -144,16 +150,6 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
                           const storage::SnapshotInfo& info, bool keyspace_only);
 
-  // Each message goes to its part.
-  void handle_message(Session& session, resp::Arguments arguments);
-  void dispatch(Session& session, peer::Message& message);
-  void receive_members(Session& session, const peer::Members& members);
-  void receive_part(Session& session, const peer::Part& part);
-  void receive_birth(Session& session, const peer::Birth& birth);
-  void receive_chunk(Session& session, peer::SnapshotChunk& chunk);
-  void receive_read_index(Session& session, const peer::ReadIndex& request);
-  void receive_orphans(Session& session, const peer::Orphans& orphans);
-
   Node& node_;
   ClusterListener* listener_ = nullptr;
   std::unique_ptr<Birth> birth_;  // null: a standalone node, or one that is loading
@@ -186,6 +182,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   MemberWatch member_watch_;
   KeyspaceCheck keyspace_check_;
   FileEdits file_edits_;
+  PeerDispatcher dispatcher_;
 };
 
 }  // namespace kvorum::server
