@@ -36,7 +36,9 @@ void Standings::tick() {
   for (const auto& [id, progress] : replica.progress()) {
     if (is_silent(id)) now.silent.push_back(id);
   }
-  if (now != own_) announce(now);
+  if (now == own_) return;
+  own_ = std::move(now);
+  announce();
 }
 
 void Standings::choose_next_leader() { announce_chosen_term(cluster_.term().next()); }
@@ -47,15 +49,14 @@ void Standings::hand_over_ended() {
 
 void Standings::announce_chosen_term(storage::Term term) {
   own_.chosen_term = term;
-  announce(own_);
+  announce();
 }
 
 void Standings::set_snapshot(peer::Standing::Snapshot state) {
-  if (std::exchange(own_.snapshot, state) != state) announce(own_);
+  if (std::exchange(own_.snapshot, state) != state) announce();
 }
 
-void Standings::announce(const peer::Standing& standing) {
-  own_ = standing;
+void Standings::announce() const {
   for (const auto& [peer, link] : cluster_.links()) link_ready(peer);
 }
 

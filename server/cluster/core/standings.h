@@ -42,7 +42,7 @@ class Standings {
   const std::map<storage::NodeId, peer::Standing>& others() const { return others_; }
 
  private:
-  void announce(const peer::Standing& standing);
+  void announce() const;
   void announce_chosen_term(storage::Term term);
 
   const ClusterView& cluster_;
