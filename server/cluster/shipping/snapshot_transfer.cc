@@ -129,22 +129,14 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   order.sender = std::make_unique<SnapshotSender>(host_, std::move(source), cluster_.term(),
                                                   order.keyspace_only, std::move(events));
   order.pin = persistence_.pin(*snapshot);
+  ++statistics_.full_syncs;
   if (!order.keyspace_only) {
+    ++statistics_.failed_partial_syncs;
     const auto transfer_us = static_cast<int64_t>(snapshot->bytes / kSlowTransferBytesPerUs);
     needed_log_[follower] = {log_.pins().add(snapshot->lsn),
                              clock_.monotonic_us() + transfer_us + kLogPatienceUs};
   }
-  count_full_sync(follower, order);
   order.sender->start();
-}
-
-// As in Redis, a follower that begins with nothing has not failed to resume.
-void SnapshotTransfer::count_full_sync(NodeId follower, const Order& order) {
-  ++statistics_.full_syncs;
-  const auto& followers = cluster_.replica().progress();
-  const auto row = followers.find(follower);
-  const bool has_log = row != followers.end() && row->second.next > Lsn{1};
-  if (has_log && !order.keyspace_only) ++statistics_.failed_partial_syncs;
 }
 
 void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {

@@ -101,7 +101,6 @@ class SnapshotTransfer {
 
   const PublishedSnapshot* snapshot_for(storage::NodeId follower, const Order& order) const;
   void start_sending(storage::NodeId follower, Order& order);
-  void count_full_sync(storage::NodeId follower, const Order& order);
   void release_needless_log();
   void finished(storage::NodeId follower, const absl::Status& status);
   void receive_failed(const absl::Status& status);
