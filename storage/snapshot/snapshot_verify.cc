@@ -31,12 +31,12 @@ bool has_member_twice(const EncodedEntry& set) {
     visit_rows(set.value);
     set.visit_more_rows(visit_rows);
   };
-  const uint64_t last_part = set.more_rows.empty() ? 0 : 3;
+  const uint64_t parts = set.more_rows.empty() ? 1 : 4;
   std::vector<uint64_t> hashes;
   bool twice = false;
-  for (uint64_t part = 0; part <= last_part && !twice; ++part, hashes.clear()) {
+  for (uint64_t part = 0; part < parts && !twice; ++part, hashes.clear()) {
     for_each_member([&](uint64_t hash, std::string_view) {
-      if ((hash & last_part) == part) hashes.push_back(hash);
+      if (hash % parts == part) hashes.push_back(hash);
     });
     std::ranges::sort(hashes);
     if (std::ranges::adjacent_find(hashes) == hashes.end()) continue;

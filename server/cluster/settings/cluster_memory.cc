@@ -104,7 +104,8 @@ ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerF
       cluster_(cluster),
       files_(files),
       usable_bytes_(usable_memory(node.options().values())),
-      default_bytes_(fitting_maxmemory(usable_bytes_, storage::newest_version())) {}
+      fitting_bytes_(fitting_maxmemory(usable_bytes_, storage::newest_version())),
+      default_bytes_(fitting_bytes_) {}
 
 bool ClusterMemory::tick() {
   node_.options().set_smallest_member(smallest_member(cluster_, files_));
@@ -151,8 +152,7 @@ std::optional<uint64_t> ClusterMemory::exceeded_capacity() const {
   const uint64_t maxmemory = node_.options().values().maxmemory;
   // An explicit maxmemory may take all usable memory, as check_maxmemory() allows.
   const bool is_default = maxmemory == default_bytes_;
-  const uint64_t capacity =
-      is_default ? fitting_maxmemory(usable_bytes_, storage::newest_version()) : usable_bytes_;
+  const uint64_t capacity = is_default ? fitting_bytes_ : usable_bytes_;
   const bool exceeded = maxmemory > capacity || (is_default && maxmemory == 0);
   return exceeded ? std::optional(capacity) : std::nullopt;
 }
@@ -165,12 +165,11 @@ bool ClusterMemory::too_small() const {
 void ClusterMemory::warn_if_exceeded() {
   const bool exceeded = exceeded_capacity().has_value() && cluster_.leader() != storage::kNobody;
   if (std::exchange(warned_, exceeded) || !exceeded) return;
-  const uint64_t fitting = fitting_maxmemory(usable_bytes_, storage::newest_version());
   node_.host().log(
       LogLevel::kWarning,
       base::concat("memory-limit is too small for the cluster's maxmemory: this node is not ready "
                    "while the data does not fit. Raise the limit, or send CONFIG SET maxmemory ",
-                   bytes_text(static_cast<int64_t>(fitting))));
+                   bytes_text(static_cast<int64_t>(fitting_bytes_))));
 }
 
 }  // namespace kvorum::server

@@ -48,8 +48,9 @@ class ClusterMemory {
   Node& node_;
   const ClusterView& cluster_;
   const PeerFiles& files_;
-  const uint64_t usable_bytes_;  // of this node
-  uint64_t default_bytes_;       // 0: no limit
+  const uint64_t usable_bytes_;   // of this node
+  const uint64_t fitting_bytes_;  // the largest maxmemory that they bear
+  uint64_t default_bytes_;        // 0: no limit
   bool warned_ = false;
 };
 

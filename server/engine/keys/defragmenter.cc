@@ -19,7 +19,7 @@ bool Defragmenter::tick() {
   const int64_t now_us = task_.clock.monotonic_us();
   if (now_us >= next_look_us_) {
     next_look_us_ = now_us + kLookIntervalUs;
-    look_at_heap(allocator->use());
+    start_or_adjust_pass(allocator->use());
   }
   if (!pass_) return false;
   const int64_t catch_up_us = pass_->budget.catch_up_us(
@@ -38,7 +38,7 @@ bool Defragmenter::tick_wanted() const {
   return pass_ && task_.options.active_defrag_cycle_us * 100 < kUsualTickUs * pass_->effort_percent;
 }
 
-void Defragmenter::look_at_heap(const HeapUse& use) {
+void Defragmenter::start_or_adjust_pass(const HeapUse& use) {
   const int64_t now_us = task_.clock.monotonic_us();
   immovable_bytes_ = now_us >= retry_at_us_ ? 0 : std::min(immovable_bytes_, use.wasted_bytes());
   const int64_t effort = effort_for(use);
@@ -90,8 +90,10 @@ void Defragmenter::run_slice(Allocator& allocator, int64_t length_us) {
   pass_->seen_bytes += relocation.seen_bytes;
   pass_->moved_blocks += relocation.moved_blocks;
   pass_->kept_blocks += relocation.kept_blocks;
-  if (more) return;
+  if (!more) finish_pass();
+}
 
+void Defragmenter::finish_pass() {
   constexpr int64_t kFirstRetryUs = 1'000'000, kLastRetryUs = 600'000'000;
   const bool futile = pass_->moved_blocks <= pass_->kept_blocks / 100;
   retry_pause_us_ = futile ? std::clamp(2 * retry_pause_us_, kFirstRetryUs, kLastRetryUs) : 0;

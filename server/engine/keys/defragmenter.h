@@ -38,10 +38,11 @@ class Defragmenter final : public LoopParticipant {
     storage::RelocationPass walk = {};
   };
 
-  void look_at_heap(const HeapUse& use);
+  void start_or_adjust_pass(const HeapUse& use);
   // 0: the waste is not worth a pass.
   [[nodiscard]] int64_t effort_for(const HeapUse& use) const;
   void run_slice(Allocator& allocator, int64_t length_us);
+  void finish_pass();
   void end_pass();
 
   TaskContext& task_;

@@ -103,6 +103,10 @@ uint64_t usable_memory(const Options& options) {
   return options.memory_limit - static_cast<uint64_t>(fixed_memory_bytes(options));
 }
 
+bool exceeds_own_limit(const Options& options, uint64_t maxmemory) {
+  return options.memory_limit != 0 && maxmemory > usable_memory(options);
+}
+
 uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version) {
   // Buffers fill as fast on a small node as on a large one, so their room has a fixed minimum.
   constexpr int64_t kLeastSlackBytes = 160 * kMiB;
@@ -118,7 +122,7 @@ uint64_t usable_memory_from_old_default(uint64_t fitting_bytes) {
 }
 
 absl::Status check_maxmemory(const Options& options, uint64_t maxmemory) {
-  if (options.memory_limit != 0 && maxmemory > usable_memory(options)) {
+  if (exceeds_own_limit(options, maxmemory)) {
     return absl::InvalidArgumentError(
         too_small(options, base::concat("a node needs ", bytes_text(fixed_memory_bytes(options)),
                                         " beside its maxmemory")));

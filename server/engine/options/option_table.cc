@@ -261,9 +261,7 @@ bool OptionTable::has_origin(const Option& option) const { return origins_.conta
 
 bool OptionTable::belongs_in_file(const Option& option) const {
   // The cluster's value may be too large for this node, which would not start with it.
-  if (option.name == "maxmemory" && values_.memory_limit != 0 &&
-      values_.maxmemory > usable_memory(values_))
-    return false;
+  if (option.name == "maxmemory" && exceeds_own_limit(values_, values_.maxmemory)) return false;
   const auto has_value = [&](const auto& values) {
     const auto found = values.find(option.name);
     return found != values.end() && found->second == get(option);

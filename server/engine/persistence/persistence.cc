@@ -273,7 +273,7 @@ bool Persistence::step(SpareTime& time) {
     budget_.watch(backup_.writing() ? backup_.taker() : taker_,
                   [this] { return restart_snapshot_later(); });
   } else {
-    budget_.rest(/*resumes=*/snapshot_requested_ || backup_.waiting());
+    budget_.end_watch(/*begins_again=*/snapshot_requested_ || backup_.waiting());
   }
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);

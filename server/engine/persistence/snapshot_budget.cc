@@ -32,10 +32,10 @@ void SnapshotBudget::watch(const SnapshotTaker& taker, absl::FunctionRef<bool()>
   }
 }
 
-void SnapshotBudget::rest(bool resumes) {
+void SnapshotBudget::end_watch(bool begins_again) {
   budget_.reset();
   spent_since_us_.reset();
-  gave_way_ = gave_way_ && resumes;
+  gave_way_ = gave_way_ && begins_again;
 }
 
 }  // namespace kvorum::server

@@ -20,8 +20,8 @@ class SnapshotBudget {
   // On each tick while `taker` is in progress. `begin_again` returns false if it is too late for
   // that.
   void watch(const SnapshotTaker& taker, absl::FunctionRef<bool()> begin_again);
-  // On each tick without a snapshot. `resumes`: the last one is going to begin again.
-  void rest(bool resumes);
+  // On each tick without a snapshot. `begins_again`: the last one has only given way.
+  void end_watch(bool begins_again);
 
   [[nodiscard]] bool writes_wait() const { return spent_since_us_.has_value(); }
 
