@@ -189,6 +189,8 @@ class ClusterAdapter final : public ClusterOwner {
   Admission admission_;
   CleanStop clean_stop_;
   SentinelWatch sentinel_watch_;
+  // The heartbeat by which users are trusted, and when it was last the cluster's (monotonic).
+  int64_t users_heartbeat_us_ = INT64_MAX, users_heartbeat_seen_us_ = 0;
 };
 
 void ClusterAdapter::tick_tracking() {
@@ -205,7 +207,13 @@ int64_t ClusterAdapter::users_sure_until_us() {
   const int64_t current_us = cluster_.only_voter() ? node_.clock().monotonic_us()
                                                    : cluster_.read_index().users_current_us();
   if (current_us == 0 && !cluster_.only_voter()) return INT64_MIN;
-  return current_us + 2 * cluster_.heartbeat_us();
+  // A longer heartbeat counts only for what is confirmed after the change. Otherwise it would bring
+  // back rights whose withdrawal this node has not received yet.
+  if (cluster_.heartbeat_us() <= users_heartbeat_us_ || current_us > users_heartbeat_seen_us_) {
+    users_heartbeat_us_ = cluster_.heartbeat_us();
+    users_heartbeat_seen_us_ = node_.clock().monotonic_us();
+  }
+  return current_us + 2 * users_heartbeat_us_;
 }
 
 Placement ClusterAdapter::catch_up(Session& session) {

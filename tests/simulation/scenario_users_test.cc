@@ -64,6 +64,26 @@ TEST_F(ScenarioUsersTest, CutOffNodeDoesNotGoByItsUsers) {
   story.expect_recovery();
 }
 
+TEST(ScenarioLaggingUsersTest, ALongerHeartbeatBringsNoRightBack) {
+  Scenario story(3, [](Parameters& parameters) { parameters.max_uncommitted_bytes = 2 << 10; });
+  story.elect();
+  ScenarioClient admin = story.client(story.leader()), bob = story.client(story.follower());
+  EXPECT_EQ(admin.ask({"ACL", "SETUSER", "bob", "on", ">old", "~k", "+@all"}), "OK");
+  story.run_ms(200);
+  EXPECT_EQ(bob.ask({"AUTH", "bob", "old"}), "OK");
+  EXPECT_EQ(bob.ask({"CLIENT", "CONSISTENCY", "prefix"}), "OK");
+  // The follower's window fills, so it gets no more records. It is still told of the new timing.
+  story.node(story.follower()).stick_disk(story.simulation().world().now_us() + 2 * kSecondUs);
+  EXPECT_EQ(admin.ask({"SET", "long", std::string(4000, 'x')}), "OK");
+  EXPECT_EQ(admin.ask({"ACL", "SETUSER", "bob", "resetkeys"}), "OK");
+  story.run_ms(200);
+  EXPECT_EQ(admin.ask({"CONFIG", "SET", "election-timeout-ms", "3300", "heartbeat-ms", "1000"}),
+            "OK");
+  story.run_ms(100);
+  EXPECT_THAT(bob.ask({"GET", "k"}), AnyOf(StartsWith("-NOPERM"), StartsWith("-TRYAGAIN")));
+  story.expect_well();
+}
+
 TEST_F(ScenarioUsersTest, CutOffNodeDeniesNoGrant) {
   ScenarioClient bob = bob_at(follower);
   story.cut_off(follower);
