@@ -16,8 +16,13 @@ target_link_libraries(upgrade_test PRIVATE kvorum_integration GTest::gmock GTest
 
 # upgrade_from(<name> <server> [<property of the tests> <value>]...)
 function(upgrade_from name server)
+  set(filter "-MemoryUpgradeTest.*")
+  if(name MATCHES "stand_in|87c0ab8") # the others have no memory-limit
+    set(filter "*")
+  endif()
   gtest_discover_tests(
     upgrade_test
+    TEST_FILTER ${filter}
     TEST_PREFIX "upgrade_test.${name}."
     DISCOVERY_MODE PRE_TEST
     DISCOVERY_TIMEOUT 60

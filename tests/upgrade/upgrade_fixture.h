@@ -31,7 +31,7 @@ class UpgradeFixture : public ClusterLoadFixture {
   // Three nodes of the build before, and clients that write at all of them.
   void start_earlier(const std::vector<Surroundings>& surroundings = std::vector<Surroundings>(3)) {
     cluster_ =
-        std::make_unique<ClusterProcess>(surroundings, kFlags, ClusterProcess::Links::kDirect);
+        std::make_unique<ClusterProcess>(surroundings, flags_, ClusterProcess::Links::kDirect);
     for (int node = 1; node <= 3; ++node) {
       cluster_->node(node).replace_program(earlier_server());
     }
@@ -47,6 +47,8 @@ class UpgradeFixture : public ClusterLoadFixture {
     ASSERT_TRUE(cluster_->start(node)) << cluster_->logs();
     ASSERT_NO_FATAL_FAILURE(expect_progress());
   }
+
+  ClusterProcess::Flags flags_ = kFlags;
 };
 
 }  // namespace kvorum::integration

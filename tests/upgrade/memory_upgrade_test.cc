@@ -1,0 +1,38 @@
+// An upgrade of nodes with memory-limit. The earlier build may hold its data twice, so data gets
+// its larger share only when no node can go back to that build.
+#include <string>
+
+#include "tests/upgrade/upgrade_fixture.h"
+
+namespace kvorum::integration {
+namespace {
+
+class MemoryUpgradeTest : public UpgradeFixture {
+ protected:
+  void expect_maxmemory_mib(long long mib) {
+    for (int node = 1; node <= 3; ++node) {
+      std::string shown;
+      EXPECT_TRUE(eventually([&] {
+        shown = cluster_->ask(node, {"CONFIG", "GET", "maxmemory"});
+        return shown.find(std::to_string(mib << 20)) != std::string::npos;
+      })) << "node "
+          << node << ": " << shown;
+    }
+  }
+};
+
+TEST_F(MemoryUpgradeTest, TheShareRisesWithTheFormatVersion) {
+  flags_.insert(flags_.end(), {"--memory-limit", "1gb"});
+  ASSERT_NO_FATAL_FAILURE(start_earlier());
+  for (int node = 1; node <= 3; ++node) {
+    expect_maxmemory_mib(396);
+    ASSERT_NO_FATAL_FAILURE(replace(node, KVORUM_SERVER));
+    ASSERT_NO_FATAL_FAILURE(make_leader(node));
+  }
+  expect_maxmemory_mib(396);
+  EXPECT_EQ(cluster_->ask(1, {"MEMBER", "UPGRADE"}), "OK");
+  expect_maxmemory_mib(633);
+}
+
+}  // namespace
+}  // namespace kvorum::integration
