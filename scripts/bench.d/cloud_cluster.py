@@ -30,6 +30,13 @@ def set_sync_ms(server: Server, sync_ms: float) -> None:
         file.write(struct.pack("3q", int(sync_ms * 1000), DISK_BYTES_PER_S, DISK_REQUESTS_PER_S))
 
 
+def with_rented_disk(bench: Bench, server: Server, sync_ms: float) -> list[str]:
+    """Makes the disk, and returns the command under which the server has to run."""
+    disk_file(server).write_bytes(bytes(32))
+    set_sync_ms(server, sync_ms)
+    return ["env", f"LD_PRELOAD={bench.build_dir / LIBRARY}.so", f"CLOUD_DISK={disk_file(server)}"]
+
+
 @contextlib.contextmanager
 def in_the_cloud(bench: Bench, index: int, sync_ms: float) -> Iterator[Cluster]:
     """A running cluster of this contender. Clients reach its nodes without a delay."""
@@ -42,11 +49,8 @@ def in_the_cloud(bench: Bench, index: int, sync_ms: float) -> Iterator[Cluster]:
             subprocess.PIPE)
         proxy.stdout.readline()
         for server in cluster.servers:
-            disk_file(server).write_bytes(bytes(32))
-            set_sync_ms(server, sync_ms)
             server.launch("always", [
-                "env", f"LD_PRELOAD={bench.build_dir / LIBRARY}.so",
-                f"CLOUD_DISK={disk_file(server)}",
+                *with_rented_disk(bench, server, sync_ms),
                 "CLOUD_ROUTES=" + " ".join(f"{own} {proxied}" for own, proxied in routes.items())])
         for server in cluster.servers:
             server.wait_until_ready(time.monotonic() + READY_LIMIT_S)

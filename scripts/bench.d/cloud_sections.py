@@ -8,14 +8,14 @@ import statistics
 import time
 from typing import Any, Iterator
 
-from cloud_cluster import ROUND_TRIP_MS, in_the_cloud, set_sync_ms
+from cloud_cluster import ROUND_TRIP_MS, TMPFS, in_the_cloud, set_sync_ms, with_rented_disk
 from clusters import Cluster
 from comparison import Target, compare, latency_row
 from follower_sections import a_follower
 from load import Load, Spread
 from report import Goal, Row
 from sections import CONNECTIONS, Bench
-from servers import READY_LIMIT_S, BenchError, Server
+from servers import READY_LIMIT_S, BenchError, Server, Workspace
 from write_sections import with_waitaof
 
 SECTION = "imitated cloud"
@@ -110,6 +110,23 @@ def snapshot_row(bench: Bench, cluster: Cluster) -> Row:
                      "without snapshots", milliseconds(quiet, "p99"), 2)
 
 
+def lone_snapshot_row(bench: Bench) -> Row:
+    """A standalone node has no other disk that could answer meanwhile."""
+    with contextlib.closing(Workspace(TMPFS)) as workspace:
+        server = Server(workspace, bench.names[0], bench.templates[0], bench.build_dir)
+        server.start("always", with_rented_disk(bench, server, SYNC_MS))
+        bench.fill([server], bench.scale.keys)
+        writes = {"workload": "set", "rate": 2000, **ARRIVING}
+        quiet, = run(bench, [server], **writes)
+        load = bench.load([server], keys=FEW_KEYS, slice_ms=600_000, **writes)
+        with contextlib.closing(server.client()) as client:
+            client.command("SAVE")
+        load.stop()
+        busy, = load.results()
+    return ratio_row("SET at a standalone node during SAVE, p99", milliseconds(busy, "p99"),
+                     "without snapshots", milliseconds(quiet, "p99"), 2)
+
+
 def silent_leader_row(bench: Bench, cluster: Cluster) -> Row:
     """The longest wait of a follower's writers. No connection ends, as when a machine is lost."""
     with contextlib.closing(cluster.servers[0].client()) as client:
@@ -155,5 +172,6 @@ def cloud(bench: Bench) -> list[Row]:
         _, lacking = with_waitaof(clusters)
         waits = {cluster.name: [write_without_faster_follower_ms(bench, cluster)]
                  for cluster in clusters if cluster.name not in lacking}
+    rows.append(lone_snapshot_row(bench))
     return [*rows, compare(SECTION, "first SET after the faster follower dies", "ms", waits,
                            goal=Goal("ratio", at_most=2))]

@@ -4,16 +4,15 @@ import contextlib
 import re
 import resource
 import statistics
-import subprocess
 import sys
 from dataclasses import replace
-from pathlib import Path
 from typing import Iterator, Sequence
 
 from comparison import compare, latency_row, rate_row
+from job_queues import APPLICATIONS, job_rates
 from load import Spread
 from report import Goal, Row, ratio_text
-from sections import Bench, rotated
+from sections import Bench
 from servers import BenchError, Server
 from sweep_rows import DATA_SETS, SCRIPTS, DataSet, Workload
 
@@ -21,10 +20,6 @@ POLICIES = ("everysec", "always")
 READS = "reads"  # they write no log, so they are measured once and count for both policies
 NOT_BEHIND = 0.95
 MEAN, WORST = "geometric mean", "worst: "  # how the labels of the summary begin
-PROGRAMS = Path(__file__).resolve().parents[2] / "redis-tests/applications/programs"
-# Each takes a port and a number of jobs, and prints the jobs per second.
-APPLICATIONS = {"BullMQ": ["node", "bullmq_rate.mjs"],
-                "Sidekiq": ["/usr/bin/ruby", "sidekiq_rate.rb"]}
 
 
 def label_of(data: DataSet, load: Workload) -> str:
@@ -76,13 +71,8 @@ def rows_of_data(bench: Bench, policy: str, data: DataSet) -> Iterator[Row]:
 
 
 def application_row(bench: Bench, policy: str, name: str) -> Row:
-    rates: dict[str, list[float]] = {each: [] for each in bench.names}
     with bench.running(policy) as servers:
-        for turn in range(bench.scale.sweep_slices // 2):
-            for server in rotated(servers, turn):
-                command = [*APPLICATIONS[name], str(server.port), str(bench.scale.sweep_jobs)]
-                output = subprocess.check_output(command, cwd=PROGRAMS, timeout=120)
-                rates[server.name].append(float(output))
+        rates = job_rates(bench, servers, name)
     return compare(policy, f"jobs: {name}", "/s", rates, higher_is_better=True,
                    goal=Goal("ratio", at_least=NOT_BEHIND))
 

@@ -1,11 +1,12 @@
 // For scripts/bench: prints how many jobs a second are added and completed.
 //
-//   node bullmq_rate.mjs PORT JOBS
+//   node bullmq_rate.mjs PORT JOBS [PAYLOAD_BYTES]
 import { Queue, Worker } from "#bullmq";
 import Redis from "#ioredis";
 
 const AT_ONCE = 20;
-const [port, jobs] = process.argv.slice(2).map(Number);
+const [port, jobs, bytes] = process.argv.slice(2).map(Number);
+const payload = bytes && "x".repeat(bytes);
 const connect = () => new Redis(port, "127.0.0.1", { maxRetriesPerRequest: null });
 const queue = new Queue("rate", { connection: connect() });
 const worker = new Worker("rate", async (job) => job.data.number, {
@@ -23,6 +24,8 @@ worker.on("completed", () => {
   process.exit(0);
 });
 async function produce() {
-  while (added < jobs) await queue.add("count", { number: added++ }, { removeOnComplete: true });
+  while (added < jobs) {
+    await queue.add("count", { number: added++, payload }, { removeOnComplete: true });
+  }
 }
 await Promise.all(Array.from({ length: AT_ONCE }, produce));
