@@ -17,10 +17,13 @@
 namespace kvorum::storage {
 namespace {
 
-// A batch frame is closed when it reaches this, unless one record alone is larger: the disk's
-// throughput is reached long before, and recovery reads a frame whole.
-constexpr size_t kMaxBatchBytes = size_t{1} << 20;
-constexpr size_t kMaxFreeBuffers = 4;
+// A batch frame is closed at this size, unless one record alone is larger. A slow disk keeps up
+// only with large batches, but recovery reads a frame whole, and a small disk has short segments.
+size_t max_batch_bytes(uint64_t segment_bytes) {
+  return std::clamp<uint64_t>(segment_bytes / 16, 1 << 20, 4 << 20);
+}
+
+constexpr size_t kMaxFreeBuffers = 4, kMaxFreeBytes = 8 << 20;
 constexpr uint64_t kSyncIntervalMs = 1000;  // everysec
 // Writes wait for a SyncJob that takes longer, as in Redis. That bounds what a power cut loses.
 constexpr uint64_t kSyncPatienceMs = 2000;
@@ -130,14 +133,16 @@ LogState Wal::state() const {
 
 void Wal::give_back_buffer(BatchRecords buffer) {
   buffer.clear();
-  if (free_buffers_.size() < kMaxFreeBuffers && buffer.capacity() <= 2 * kMaxBatchBytes) {
+  size_t bytes = buffer.capacity();
+  for (const BatchRecords& each : free_buffers_) bytes += each.capacity();
+  if (free_buffers_.size() < kMaxFreeBuffers && bytes <= kMaxFreeBytes) {
     free_buffers_.push_back(std::move(buffer));
   }
 }
 
 Wal::Batch& Wal::open_batch(size_t record_bytes) {
-  if (queue_.empty() ||
-      kFrameHeaderBytes + queue_.back().records.bytes() + record_bytes > kMaxBatchBytes) {
+  if (queue_.empty() || kFrameHeaderBytes + queue_.back().records.bytes() + record_bytes >
+                            max_batch_bytes(options_.segment_bytes)) {
     Batch& batch = queue_.emplace_back();
     if (!free_buffers_.empty()) {
       batch.records = std::move(free_buffers_.back());
@@ -413,7 +418,7 @@ std::unique_ptr<RetireJob> Wal::retire_before(Lsn lsn, bool keeps_history) {
   CHECK(lsn <= synced_.lsn.next()) << "a snapshot's cut is synced in the log first";
   return segments_->retire_before(lsn, {.keep_bytes = keeps_history ? options_.keep_bytes : 0,
                                         .segment_bytes = options_.segment_bytes,
-                                        .max_spares = options_.max_spares});
+                                        .max_spares = max_spares()});
 }
 
 std::unique_ptr<RetireJob> Wal::release_spares(uint64_t bytes) {

@@ -163,6 +163,9 @@ class Wal {
 
   void set_fsync(FsyncPolicy policy) { options_.fsync = policy; }
   void set_retention(uint64_t keep_bytes) { options_.keep_bytes = keep_bytes; }
+  // So many retired segments are kept besides WalOptions::max_spares.
+  void set_extra_spares(size_t count) { extra_spares_ = count; }
+  size_t max_spares() const { return options_.max_spares + extra_spares_; }
   // For the segments to come.
   void set_sizes(uint64_t segment_bytes, uint64_t grow_bytes);
 
@@ -226,6 +229,7 @@ class Wal {
 
   FileSystem& files_;
   WalOptions options_;
+  size_t extra_spares_ = 0;
   const std::unique_ptr<WalWriter> writer_;  // the job's while one is out
   std::shared_ptr<const LogOpening> opening_;
 

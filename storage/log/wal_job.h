@@ -32,6 +32,7 @@ class WriteJob {
  public:
   // It only puts a few records into the page cache. Ask before run().
   bool is_brief() const;
+  [[nodiscard]] bool syncs_records() const { return sync_ && !records_.empty(); }
   // Blocks on the disk. Call once.
   void run();
 

@@ -43,13 +43,14 @@ bool parse_name(std::string_view name, std::string_view prefix, std::string_view
 
 }  // namespace
 
-absl::Status write_snapshot_bytes(File& file, uint64_t offset, std::string_view bytes) {
+absl::Status write_snapshot_bytes(File& file, uint64_t offset, std::string_view bytes,
+                                  uint64_t sync_bytes) {
   while (!bytes.empty()) {
-    const std::string_view part = bytes.substr(0, kSnapshotSyncBytes - offset % kSnapshotSyncBytes);
+    const std::string_view part = bytes.substr(0, sync_bytes - offset % sync_bytes);
     absl::Status status = file.write_at(offset, {&part, 1});
     offset += part.size();
     bytes.remove_prefix(part.size());
-    if (status.ok() && offset % kSnapshotSyncBytes == 0) status = file.sync();
+    if (status.ok() && offset % sync_bytes == 0) status = file.sync();
     if (!status.ok()) return status;
   }
   return absl::OkStatus();
@@ -102,7 +103,8 @@ SnapshotFile::~SnapshotFile() {
   files_.remove(temporary_path_).IgnoreError();
 }
 
-absl::Status SnapshotFile::write(const std::vector<UnwrittenBlock>& blocks) {
+absl::Status SnapshotFile::write(const std::vector<UnwrittenBlock>& blocks, uint64_t sync_bytes) {
+  sync_bytes_ = sync_bytes;
   for (const UnwrittenBlock& block : blocks) {
     if (absl::Status status = write_block(block); !status.ok()) return status;
   }
@@ -128,11 +130,12 @@ absl::Status SnapshotFile::write_block(const UnwrittenBlock& block) {
 
   const uint64_t behind = offset_ + head.size() + block.bytes.size();
   absl::Status status;
-  if (behind / kSnapshotSyncBytes == offset_ / kSnapshotSyncBytes) {  // one call will do
+  if (behind / sync_bytes_ == offset_ / sync_bytes_) {  // one call will do
     status = file_->write_at(offset_, std::array<std::string_view, 2>{head_bytes, block.bytes});
   } else {
-    status = write_snapshot_bytes(*file_, offset_, head_bytes);
-    if (status.ok()) status = write_snapshot_bytes(*file_, offset_ + head.size(), block.bytes);
+    status = write_snapshot_bytes(*file_, offset_, head_bytes, sync_bytes_);
+    if (status.ok())
+      status = write_snapshot_bytes(*file_, offset_ + head.size(), block.bytes, sync_bytes_);
   }
   if (status.ok() && block.value != nullptr) status = write_value(*block.value, behind);
   if (!status.ok()) return status;
@@ -148,7 +151,7 @@ absl::Status SnapshotFile::write_value(const LargeValue& value, uint64_t offset)
   absl::Status status;
   std::string collected;
   const auto write = [&](std::string_view bytes) {
-    if (status.ok()) status = write_snapshot_bytes(*file_, offset, bytes);
+    if (status.ok()) status = write_snapshot_bytes(*file_, offset, bytes, sync_bytes_);
     offset += bytes.size();
   };
   value.visit_encoded([&](std::string_view piece) {

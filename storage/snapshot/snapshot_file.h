@@ -20,10 +20,10 @@ namespace kvorum::storage {
 // long.
 inline constexpr uint64_t kSnapshotSyncBytes = 4 << 20;
 
-// Writes the next bytes of a snapshot's file, and syncs it exactly at each multiple of that. So no
-// later write touches a sector with synced bytes.
-[[nodiscard]] absl::Status write_snapshot_bytes(File& file, uint64_t offset,
-                                                std::string_view bytes);
+// Writes the next bytes of a snapshot's file, and syncs it exactly at each multiple of
+// `sync_bytes`. So no later write touches a sector with synced bytes.
+[[nodiscard]] absl::Status write_snapshot_bytes(File& file, uint64_t offset, std::string_view bytes,
+                                                uint64_t sync_bytes = kSnapshotSyncBytes);
 
 class SnapshotFile {
  public:
@@ -36,9 +36,10 @@ class SnapshotFile {
   SnapshotFile(const SnapshotFile&) = delete;
   SnapshotFile& operator=(const SnapshotFile&) = delete;
 
-  // Appends. What is written is synced every few megabytes, so that the disk is not flooded at the
+  // Appends. What is written is synced every `sync_bytes`, so that the disk is not flooded at the
   // end. After an error (kResourceExhausted: disk full) the snapshot is lost: destroy this.
-  [[nodiscard]] absl::Status write(const std::vector<UnwrittenBlock>& blocks);
+  [[nodiscard]] absl::Status write(const std::vector<UnwrittenBlock>& blocks,
+                                   uint64_t sync_bytes = kSnapshotSyncBytes);
   // Makes the contents durable. REQUIRES: the footer was written.
   [[nodiscard]] absl::Status sync();
   // Gives the file its name, `snapshot-<lsn>.kvs`, durably. REQUIRES: sync() was OK, the cut is
@@ -62,6 +63,7 @@ class SnapshotFile {
   uint64_t spare_bytes_ = 0;  // that the file had before; 0: it is a new one
   std::unique_ptr<File> file_;
   uint64_t offset_ = 0;
+  uint64_t sync_bytes_ = kSnapshotSyncBytes;
   uint32_t next_number_ = 0;
   uint32_t seed_;
   bool footer_written_ = false;

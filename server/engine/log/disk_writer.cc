@@ -110,6 +110,7 @@ void DiskWriter::run_sync(std::unique_ptr<storage::SyncJob> job) {
 }
 
 void DiskWriter::write_finished() {
+  if (job_->syncs_records()) pace_.log_synced(job_started_us_, host_.monotonic_us());
   const storage::WriteResult result = wal_->finish(std::move(job_));
   if (!result.status.ok() && !absl::IsResourceExhausted(result.status)) {
     // Nobody knows what reached the disk: never write or sync again.

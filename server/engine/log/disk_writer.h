@@ -17,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "server/engine/host/host.h"
+#include "server/engine/log/background_pace.h"
 #include "storage/log/identity.h"
 #include "storage/log/record.h"
 
@@ -88,6 +89,9 @@ class DiskWriter {
   bool closing() const { return closed_ != nullptr; }
   bool quiet() const;  // nothing is queued or being written
 
+  // See BackgroundPace.
+  uint64_t next_background_piece_bytes() { return pace_.next_piece_bytes(host_.monotonic_us()); }
+
   const std::string& directory() const { return directory_; }
   storage::Wal& wal() { return *wal_; }
   const storage::HardState& hard_state() const { return hard_state_; }
@@ -121,6 +125,7 @@ class DiskWriter {
   std::unique_ptr<storage::WriteJob> job_;  // the running write; null if there is none
   std::unique_ptr<storage::SyncJob> sync_job_;
   int64_t job_started_us_ = 0, sync_started_us_ = 0;
+  BackgroundPace pace_;
   int saving_ = 0;                // number of unfinished orphan files
   std::vector<Orphans> unsaved_;  // the ones that failed on a full disk; probe() retries them
   std::function<void(const absl::Status&)> closed_;  // the callback of close_cleanly()

@@ -273,7 +273,8 @@ std::vector<Row> wal_rows() {
         "Bytes of extra log to keep, with the snapshot before it."},
        &Options::keep_bytes},
       {{"wal", "max-uncommitted-bytes", "", kBytes, true, false, kMiB, kNoLimit, "",
-        "Maximum log that is uncommitted, or waits for the leader's disk; above it, writes wait."},
+        "Maximum log that is uncommitted, or waits for the leader's disk; above it, writes wait. "
+        "It also limits what is in flight to a follower."},
        &Options::max_uncommitted_bytes},
   };
 }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/save_rules.h"
 
 namespace kvorum::server {
@@ -46,7 +47,9 @@ void Dump::step() {
     }
     if (!persistence_.snapshot_in_progress()) write_file();
   }
-  if (stage_ == Stage::kWriting && writer_->made()) finish(writer_->status());
+  if (stage_ != Stage::kWriting) return;
+  *pace_ = task_.log.disk().next_background_piece_bytes();
+  if (writer_->made()) finish(writer_->status());
 }
 
 void Dump::write_file() {
@@ -54,10 +57,10 @@ void Dump::write_file() {
   if (persistence_.last_snapshot_written()) snapshot_ = persistence_.lend_snapshot(cut_);
   if (snapshot_ == nullptr) return finish(absl::UnavailableError("its snapshot has failed"));
   stage_ = Stage::kWriting;
+  pace_ = std::make_shared<std::atomic<uint64_t>>(task_.log.disk().next_background_piece_bytes());
   writer_.emplace(task_.host,
-                  [place = place(), path = snapshot_->path, room = persistence_.room_for_others()] {
-                    return open_dump_writer(place, path, room);
-                  });
+                  [place = place(), path = snapshot_->path, room = persistence_.room_for_others(),
+                   pace = pace_] { return open_dump_writer(place, path, room, pace); });
 }
 
 bool Dump::cancel() {

@@ -54,6 +54,7 @@ class Dump {
   bool last_ok_ = true;  // cancelling leaves it as it is
   absl::Status outcome_;
   std::shared_ptr<const PublishedSnapshot> snapshot_;
+  DumpPace pace_;
   std::optional<BackgroundParts> writer_;
 };
 

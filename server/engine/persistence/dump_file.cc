@@ -1,7 +1,6 @@
 #include "server/engine/persistence/dump_file.h"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -11,6 +10,7 @@
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
+#include "storage/snapshot/snapshot_file.h"
 
 namespace kvorum::server {
 namespace {
@@ -55,11 +55,12 @@ absl::Status keep_foreign_dump(const DumpPlace& place) {
 class DumpWriter final : public PartMaker {
  public:
   DumpWriter(DumpPlace place, std::unique_ptr<PartMaker> copy, std::unique_ptr<storage::File> file,
-             uint64_t max_bytes)
+             uint64_t max_bytes, DumpPace pace)
       : place_(std::move(place)),
         copy_(std::move(copy)),
         file_(std::move(file)),
-        max_bytes_(max_bytes) {}
+        max_bytes_(max_bytes),
+        pace_(std::move(pace)) {}
 
   absl::StatusOr<bool> step(std::vector<std::string>& /*parts*/) override {
     std::vector<std::string> made;
@@ -79,8 +80,7 @@ class DumpWriter final : public PartMaker {
       return absl::ResourceExhaustedError(base::concat(
           "no space left on device: ", max_bytes_, " bytes are left besides what the log needs"));
     }
-    absl::Status status = file_->write_at(bytes_, std::array<std::string_view, 1>{part});
-    file_->write_back(bytes_, part.size());
+    absl::Status status = storage::write_snapshot_bytes(*file_, bytes_, part, *pace_);
     bytes_ += part.size();
     return status;
   }
@@ -102,6 +102,7 @@ class DumpWriter final : public PartMaker {
   const std::unique_ptr<PartMaker> copy_;
   const std::unique_ptr<storage::File> file_;
   const uint64_t max_bytes_;
+  const DumpPace pace_;
   uint64_t bytes_ = 0;
 };
 
@@ -116,7 +117,7 @@ DumpOwner find_dump_owner(const DumpPlace& place) {
 
 absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(const DumpPlace& place,
                                                             const std::string& snapshot,
-                                                            uint64_t max_bytes) {
+                                                            uint64_t max_bytes, DumpPace pace) {
   if (!storage::is_free_name(place.name)) {
     return absl::InvalidArgumentError(
         "dbfilename must be a plain file name, and not that of one of kvorum's other files");
@@ -126,7 +127,8 @@ absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(const DumpPlace& pla
   auto file =
       storage::create_anew(place.files, path_beside_dump(place, storage::kUnfinishedDumpName));
   if (!file.ok()) return file.status();
-  return std::make_unique<DumpWriter>(place, *std::move(copy), *std::move(file), max_bytes);
+  return std::make_unique<DumpWriter>(place, *std::move(copy), *std::move(file), max_bytes,
+                                      std::move(pace));
 }
 
 void remove_unfinished_dump(const DumpPlace& place) {

@@ -2,6 +2,7 @@
 // never overwritten. Blocks on the disk.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -21,10 +22,13 @@ struct DumpPlace {
 enum class DumpOwner : uint8_t { kNoFile, kThisServer, kOther };
 [[nodiscard]] DumpOwner find_dump_owner(const DumpPlace& place);
 
+// How much is written between two syncs. The loop changes it meanwhile (BackgroundPace).
+using DumpPace = std::shared_ptr<std::atomic<uint64_t>>;
+
 // Returns a PartMaker whose steps write the dump; the last step renames the file into place. It
 // produces no parts, and fails rather than write more than `max_bytes`.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(
-    const DumpPlace& place, const std::string& snapshot, uint64_t max_bytes);
+    const DumpPlace& place, const std::string& snapshot, uint64_t max_bytes, DumpPace pace);
 void remove_unfinished_dump(const DumpPlace& place);
 
 }  // namespace kvorum::server

@@ -270,8 +270,10 @@ bool Persistence::step(SpareTime& time) {
   if (room_.files_are_deleted()) report_deleted_files();
   dump_->step();
   if (writes_snapshot()) {
-    budget_.watch(backup_.writing() ? backup_.taker() : taker_,
-                  [this] { return restart_snapshot_later(); });
+    SnapshotTaker& taker = backup_.writing() ? backup_.taker() : taker_;
+    budget_.watch(taker, [this] { return restart_snapshot_later(); });
+    taker.set_urgent(writes_wait() || writes_wait_for_memory() ||
+                     retention_.bytes_to_free() > room_.plan().snapshot_at / 2);
   } else {
     budget_.end_watch(/*begins_again=*/snapshot_requested_ || backup_.waiting());
   }

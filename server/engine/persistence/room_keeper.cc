@@ -101,6 +101,20 @@ uint64_t RoomKeeper::usable_bytes(const storage::WalStats& stats) {
   return free_bytes_ - std::min(free_bytes_, forbidden_bytes_);
 }
 
+// With `fsync always` a new file is written twice, first with zeros. So a disk with much room keeps
+// as many retired segments as the log will fill again before the next snapshot.
+void RoomKeeper::limit_spares(const storage::WalStats& stats, uint64_t segment_bytes) {
+  constexpr uint64_t kPartOfRoom = 16, kMostExtraSpares = 64;
+  storage::Wal& wal = task_.log.wal();
+  const bool writes_zeros = task_.options.fsync == storage::FsyncPolicy::kAlways;
+  const uint64_t bytes = std::min(writes_zeros ? task_.options.snapshot_wal_size : 0,
+                                  (plan_.log_left + stats.spare_bytes) / kPartOfRoom);
+  // A disk that has made the segments shorter has no room to spare.
+  const bool has_room = segment_bytes == task_.options.segment_size;
+  wal.set_extra_spares(has_room ? std::min(bytes / segment_bytes, kMostExtraSpares) : 0);
+  if (stats.spares > wal.max_spares()) retention_.release_spares(1);  // one for each look
+}
+
 void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   looking_ = false;
   changed_ = true;
@@ -126,6 +140,7 @@ void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   const uint64_t least = kMinSegmentSectors * wal.sector_bytes();
   const uint64_t segment_bytes = std::min(wanted, std::max(plan_.segment_bytes, least));
   wal.set_sizes(segment_bytes, growth_of_segments(segment_bytes));
+  limit_spares(stats, segment_bytes);
   if (plan_.hold > 0 && !taker_.in_progress()) retention_.hold(plan_.hold);
   if (plan_.excess == 0 || retention_.retiring()) return;
   const bool looks_for_copies = task_.clock.monotonic_us() >= next_excess_us_;

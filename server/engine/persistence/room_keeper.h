@@ -58,6 +58,7 @@ class RoomKeeper {
   uint64_t log_bytes() const;
   uint64_t usable_bytes(const storage::WalStats& stats);
   void expect_snapshot(DiskUse& use) const;
+  void limit_spares(const storage::WalStats& stats, uint64_t segment_bytes);
   void looked(const absl::StatusOr<uint64_t>& free);
 
   const TaskContext& task_;

@@ -119,7 +119,9 @@ void SnapshotTaker::write_blocks() {
   blocks_ = writer_->take_blocks(kMaxPendingBytes);
   bytes_of_blocks_ = pending - writer_->pending_bytes();
   const bool last = writer_->complete() && writer_->pending_bytes() == 0;
-  run_blocking([this] { return file_->write(blocks_); },
+  const uint64_t paced_bytes = log_.disk().next_background_piece_bytes();
+  const uint64_t sync_bytes = urgent_ || has_backlog() ? storage::kSnapshotSyncBytes : paced_bytes;
+  run_blocking([this, sync_bytes] { return file_->write(blocks_, sync_bytes); },
                [this, last] {
                  blocks_.clear();
                  if (last) {

@@ -57,6 +57,8 @@ class SnapshotTaker {
   // Serialises the next slice, if there is time for it. False if more time would be of no use: the
   // background thread has to catch up, or to finish.
   bool step(SpareTime& time);
+  // Writes wait for its end, or soon would. So it does not yield to the log's syncs.
+  void set_urgent(bool urgent) { urgent_ = urgent; }
 
   // More waits for the disk than step() would queue: what writes have replaced, or a long value
   // that they may change.
@@ -93,6 +95,7 @@ class SnapshotTaker {
   size_t bytes_of_blocks_ = 0;
   Stage stage_ = Stage::kWriting;
   bool busy_ = false;  // a job is on the background thread
+  bool urgent_ = false;
   bool cancelled_ = false;
 };
 
