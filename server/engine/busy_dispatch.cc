@@ -64,6 +64,7 @@ Execution execute_while_busy(Node& node, Session& session, resp::Arguments argum
     node.dispatch().queue_in_transaction(session, *command, arguments);
   } else {
     CommandContext context{node, node.keys(), session, *command, arguments, session.writer()};
+    session.output.forget_commands();
     command->handler(context);
     account_for_call(context, 0, session.output.unsealed());
     session.apply_reply_mode();

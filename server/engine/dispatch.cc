@@ -30,6 +30,7 @@
 #include "server/engine/session/transactions.h"
 #include "server/engine/transaction_undo.h"
 #include "server/engine/uncommitted_settings.h"
+#include "server/engine/watch_turns.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
 
@@ -73,6 +74,33 @@ bool may_meet_uncommitted_settings(Node& node, const Session& session, const Com
 void reply_discarded(Session& session, std::string_view error) {
   if (error.starts_with("ERR ")) error.remove_prefix(4);
   session.writer().error(base::concat("EXECABORT Transaction discarded because of: ", error));
+}
+
+// False where no other leader can take the command over, or its own node sees to that.
+bool may_go_to_next_leader(Node& node, const Session& session) {
+  return !node.cluster_status().only_voter && session.proxy.client == nullptr &&
+         node.log().leading();
+}
+
+void keep_for_next_leader(const CommandContext& context, OutputKind kind, bool answered) {
+  Session& session = context.session;
+  const bool may_go = may_go_to_next_leader(context.node, session);
+  // A write without a reply (CLIENT REPLY) is not repeated. Only the errors of later commands can
+  // tell of its loss, so none is kept until it is committed.
+  if (may_go && !answered && kind == OutputKind::kWrite)
+    session.write_elsewhere = session.last_write;
+  if (may_go && answered && kind != OutputKind::kPublishingRead &&
+      session.write_elsewhere <= context.node.log().commit()) {
+    context.node.cluster_interface().forwarded().keep(session, context.command, context.arguments);
+  } else if (session.output.kept_bytes() != 0) {
+    session.output.forget_commands();
+  }
+}
+
+auto prepare_undo(Node& node, Session& session, const Command& command) {
+  if ((command.flags & command_flag::kExec) && may_go_to_next_leader(node, session))
+    node.cluster_interface().forwarded().note_transaction(session);
+  return TransactionUndo::prepare(node, session, command);
 }
 
 // The command has met a limit while it ran: nothing of it remains but an error.
@@ -210,6 +238,7 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
     if (const auto waits = follow(place_by_newest_users(node_, session), session, command))
       return waits;
   }
+  if (session.output.kept_are_in_doubt()) return come_again(session);
   if (!node_.log().leading() || session.forwarding.commands != 0 || session.forwarding.watches) {
     if (const auto elsewhere = send_elsewhere(session, command, arguments)) return elsewhere;
   }
@@ -227,8 +256,9 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   if (node_.shard_status().alone_or_stopped) [[unlikely]] {
     if (const auto refused = place_in_shard(session, command, arguments)) return refused;
   }
-  if ((command.flags & ExpiryPiles::kMayMeetPile) &&
-      meets_pile(node_, session, {command, arguments})) {
+  if ((command.flags & (ExpiryPiles::kMayMeetPile | command_flag::kWatches)) &&
+      (meets_pile(node_, session, {command, arguments}) ||
+       waits_for_turn_to_watch(node_, session, command, arguments))) {
     return come_again(session);
   }
   return std::nullopt;
@@ -253,7 +283,6 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
 void Dispatch::run(Session& session, const Command& command, resp::Arguments arguments) {
   RecordLog& log = node_.log();
   KeyAccess& keys = node_.keys();
-  ReplyGates& gates = gates_;
   if (&command != session.activity.last_command) {
     session.activity.last_command = &command;
     session.activity.last_statistics = &node_.statistics().commands[&command];
@@ -261,7 +290,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   const int64_t begin_us = node_.clock().monotonic_us();
   const bool writing = writes(session, command);  // EXEC forgets what it carried
   const auto undo = command.flags & (command_flag::kExec | command_flag::kSetsOptions)
-                        ? TransactionUndo::prepare(node_, session, command)
+                        ? prepare_undo(node_, session, command)
                         : nullptr;
 
   // The handler looks keys up, and changes them with KeyAccess::change: each effect is added to the
@@ -270,7 +299,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   if (log.settings_may_be_uncommitted() && shows_uncommitted_settings(node_, session, command)) {
     keys.depend_on(log.last().lsn);
   }
-  gates.reply_begins(session);
+  gates_.reply_begins(session);
   CommandContext context{node_, keys, session, command, arguments, session.writer()};
   call(context);
   if (writing && session.proxy.client != nullptr) {
@@ -296,19 +325,24 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   if (node_.region_status().active) [[unlikely]]
     wait_for_regions(node_, session, writing, written, gate);
   if (basis.expired_unlogged && !recorded) answer_unlogged(session);
-  OutputKind read_kind = OutputKind::kRead;
+  OutputKind kind = written.lsn != Lsn{0} ? OutputKind::kWrite : OutputKind::kRead;
   if (node_.publications().any()) {
-    if (node_.publications().any_message()) read_kind = OutputKind::kPublishingRead;
+    if (kind == OutputKind::kRead && node_.publications().any_message())
+      kind = OutputKind::kPublishingRead;
     node_.publications().publish(recorded ? record : record_behind_messages(node_, session, gate),
                                  &session);
   }
   if (session.waits_for == nullptr) session.apply_reply_mode();
   const bool answered = !session.output.unsealed().empty();
   const bool failed = undo != nullptr && session.output.unsealed().starts_with('-');
-  seal(session, gate, written.lsn != Lsn{0} ? OutputKind::kWrite : read_kind);
-  if (waits_.tries_again(session) && gate && answered) session.output.make_revocable();
+  seal(session, gate, kind);
+  if (waits_.tries_again(session)) {
+    if (gate && answered) session.output.make_revocable();
+  } else if (session.output.gated() || !answered) {
+    keep_for_next_leader(context, kind, answered);
+  }
   if (undo != nullptr && answered) undo->follow_reply(node_, session, failed);
-  gates.reply_ended(session);
+  gates_.reply_ended(session);
   // A waiter that is being tried again is still listed at its keys: the others come after it.
   if (waits_.key_waiters().any_filled() && !waits_.tries_again(session) &&
       !node_.scripts().delays_waiters()) {

@@ -93,6 +93,7 @@ std::optional<Gate> choose_gate(Node& node, Session& session, const Command& com
     session.reads.see(written);
     gate =
         Gate{.lsn = written.lsn, .term = written.term, .deadline_us = node.gates().deadline_us()};
+    gate->is_new_record = recorded;
     if (recorded && !(command.flags & kWaitsForMajority)) wait_for_voters(node, session, *gate);
   } else {
     if (node.log().leading()) gate = read_gate(node, session, begin_us);

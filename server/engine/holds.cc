@@ -74,7 +74,7 @@ constexpr HoldRule kHoldRules[] = {
     {Verdict::kHold, [](const Attempt& a) { return stopping(a) && a.does(kScript); }},
     {Verdict::kHold,
      [](const Attempt& a) {
-       return a.cluster().time_unknown && a.does(kWrite | kReadOnly | kKeyspaceWide);
+       return a.cluster().time_unknown && a.does(kWrite | kReadOnly | kKeyspaceWide | kWatches);
      }},
     {Verdict::kHold,
      [](const Attempt& a) {

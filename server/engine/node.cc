@@ -263,7 +263,7 @@ void Node::open_gates() {
   if (gates_->any()) {
     GateView view = cluster_interface_->quorum().gate_view();
     if (region_status().active) view.in_regions = regions_->confirmed();
-    gates_->open(view);
+    for (Session* session : gates_->open(view)) cluster_interface_->forwarded().repeat(*session);
   }
   tracking_->broadcast();
   waits_->check();

@@ -137,7 +137,7 @@ TEST_F(ClusterConsistencyTest, WithoutALeaseALeaderAsksTheOthersForEachRead) {
     if (node != leader_) cluster_->node(node).send_signal(SIGSTOP);
   }
   // With a lease it would still answer.
-  EXPECT_THAT(at_leader_->ask({"GET", "key"}), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(at_leader_->ask({"GET", "key"}), StartsWith("-CLUSTERDOWN"));
   for (int node = 1; node <= 3; ++node) cluster_->node(node).send_signal(SIGCONT);
   EXPECT_TRUE(ask_until(*at_leader_, {"GET", "key"}, "199")) << cluster_->logs();
 }

@@ -58,23 +58,31 @@ INSTANTIATE_TEST_SUITE_P(Parts, FirstSeedsTest, testing::Range<uint64_t>(0, 4));
 // catches up on a small disk (615), a follower does not know its restarted leader as a member
 // (621012), damage removes a membership (621370), a leader removes itself while a read waits
 // (3311146), and a node is killed inside its first write (7400471).
-TEST(SeedTest, SeedsOfRareCasesPass) {
+// Each runs without the clients that would change its course of events.
+std::vector<Parameters> rare_worlds() {
+  std::vector<Parameters> worlds;
   for (const uint64_t seed : {615, 600629, 601441, 601735, 602588, 621012, 621370, 2601912, 3100098,
                               3201160, 3201367, 1225001411, 1232003571}) {
-    Parameters parameters = Parameters::draw(seed);
-    // Consumers or an archive would change the course of events.
-    parameters.change_consumers = 0;
-    parameters.archive_interval_s = 0;
-    EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
+    worlds.emplace_back(Parameters::draw(seed)).change_consumers = 0;
   }
   for (const uint64_t seed : {1307, 1308, 3311146, 6400349, 6402142, 7400471}) {
-    Parameters parameters = Parameters::draw(seed);
-    parameters.archive_interval_s = 0;
-    EXPECT_EQ(Simulation(parameters, /*print=*/false).run().failure, "") << seed;
+    worlds.push_back(Parameters::draw(seed));
   }
+  for (Parameters& world : worlds) world.archive_interval_s = 0;
   // No log may be damaged while only the leader knows that a change to two voters is committed.
-  EXPECT_EQ(Simulation(Parameters::draw(8000294), /*print=*/false).run().failure, "");
+  worlds.push_back(Parameters::draw(8000294));
+  for (Parameters& world : worlds) world.independent_writers = false;
+  return worlds;
 }
+
+class RareWorldTest : public testing::TestWithParam<size_t> {};
+
+TEST_P(RareWorldTest, BreaksNoPromise) {
+  const Parameters world = rare_worlds()[GetParam()];
+  EXPECT_EQ(Simulation(world, /*print=*/false).run().failure, "") << world.seed;
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, RareWorldTest, testing::Range<size_t>(0, rare_worlds().size()));
 
 }  // namespace
 }  // namespace kvorum::simulation

@@ -84,6 +84,12 @@ void draw_change_consumers(Parameters& p) {
   if (p.nodes > 1 && random.one_in(3)) p.change_consumers = static_cast<int>(random.between(1, 2));
 }
 
+// Where syncs are slow. Their log needs room, and a merge would overwrite their counts.
+void draw_independent_writers(Parameters& p) {
+  p.independent_writers = p.sync_us > 3000 && p.disk_bytes == UINT64_MAX && p.write_quorum != "1" &&
+                          p.weight(Fault::kOptionChange) == 0;
+}
+
 void draw_further_clients(Parameters& p, Random& random) {
   p.caching_client = p.nodes > 1 && random.one_in(2);
   draw_collections(p);
@@ -92,6 +98,7 @@ void draw_further_clients(Parameters& p, Random& random) {
   draw_users(p);
   draw_option_changes(p);
   draw_change_consumers(p);
+  draw_independent_writers(p);
   p.memory_limits = !p.begins_old() && Random(p.seed ^ 0x6d656d6f7279u).one_in(8);
 }
 

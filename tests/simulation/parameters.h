@@ -74,12 +74,13 @@ struct Parameters {
   int64_t think_us = 20'000;
   size_t value_bytes = 8;  // besides what makes it unique
   int64_t client_timeout_us = 4'000'000;
-  bool own_quorums = true;        // CLIENT QUORUM
-  bool own_levels = true;         // CLIENT CONSISTENCY, CLIENT TOKEN
-  bool caching_client = false;    // caching_client.h
-  bool other_databases = false;   // other_databases.h
-  bool delivery_clients = false;  // delivery_clients.h
-  bool users = false;             // user_clients.h
+  bool own_quorums = true;           // CLIENT QUORUM
+  bool own_levels = true;            // CLIENT CONSISTENCY, CLIENT TOKEN
+  bool caching_client = false;       // caching_client.h
+  bool other_databases = false;      // other_databases.h
+  bool delivery_clients = false;     // delivery_clients.h
+  bool independent_writers = false;  // independent_writer.h
+  bool users = false;                // user_clients.h
   // The kinds of keys that they use besides strings. Few, so that their commands meet.
   std::vector<const KindModel*> collections;
 

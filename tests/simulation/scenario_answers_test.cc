@@ -62,13 +62,13 @@ TEST_F(ScenarioAnswersTest, AReplacedWriteThatALaterLeaderCommitsIsAnsweredAsExe
   story.expect_recovery();
 }
 
-TEST_F(ScenarioAnswersTest, AReplacedWriteIsNotExecutedOnceTheOtherIsCommitted) {
+TEST_F(ScenarioAnswersTest, AReplacedWriteIsRepeatedOnceTheOtherIsCommitted) {
   Scenario story(5);
   ASSERT_NO_FATAL_FAILURE(replace_the_write(story));
   story.crash(witness_);
   story.reconnect();
-  EXPECT_THAT(client_->ask({"PING"}), StartsWith("-TRYAGAIN The leader changed")) << "to INCR";
-  EXPECT_EQ(story.client(old_).ask({"GET", "n"}), "nil");
+  EXPECT_EQ(client_->ask({"PING"}), "1") << "to INCR";
+  EXPECT_EQ(story.client(old_).ask({"GET", "n"}), "1");
   story.start(witness_);
   story.expect_recovery();
 }

@@ -74,7 +74,7 @@ TEST_F(ScenarioConsistencyTest, AWriteThatChangesNothingIsConfirmedOnTheLevelPre
   cut_off(story, leader_, follower_);
   cut_off(story, leader_, other_than(leader_, follower_));
   EXPECT_EQ(client.ask({"GET", "k"}), "old");
-  EXPECT_THAT(client.ask({"SETNX", "k", "new"}), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(client.ask({"SETNX", "k", "new"}), StartsWith("-CLUSTERDOWN"));
   story.reconnect();
   story.expect_recovery();
 }
@@ -222,7 +222,7 @@ class ScenarioSuspendedTest : public ScenarioConsistencyTest {
 };
 
 TEST_F(ScenarioSuspendedTest, ASuspendedLeaderWithoutALeaseServesNoStaleRead) {
-  EXPECT_THAT(read_at_suspended_leader(/*lease_based_reads=*/false), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(read_at_suspended_leader(/*lease_based_reads=*/false), StartsWith("-CLUSTERDOWN"));
 }
 
 // For this reason docs/concepts/consistency.md says which machines must not use a lease.

@@ -165,7 +165,9 @@ TEST_F(ScenarioMembershipOptionsTest, AWriteThatWasMadeWithoutMergingIsNeverMerg
                 .ask({"CONFIG", "SET", "write-quorum", "1", "divergence", "merge"}),
             "OK");
   story.run_ms(100);
-  ASSERT_EQ(story.client(leader).ask({"SET", "k", "never"}, 5), "silence");
+  ScenarioClient writer = story.client(leader);
+  ASSERT_EQ(writer.ask({"SET", "k", "never"}, 5), "silence");
+  ASSERT_EQ(writer.ask({"SELECT", "0"}, 5), "silence");  // so that the write is not repeated
   story.reconnect();
   story.run_ms(5000);
   EXPECT_EQ(story.client(follower).ask({"GET", "k"}), "nil");

@@ -27,7 +27,9 @@ class ScenarioRepliesTest : public testing::Test {
   }
   void write_in_vain(std::initializer_list<std::string_view> words) {
     story.cut_off(leader);
-    EXPECT_EQ(story.client(leader).ask(words, 5), "silence");
+    ScenarioClient writer = story.client(leader);
+    EXPECT_EQ(writer.ask(words, 5), "silence");
+    writer.send({"SELECT", "0"});  // so that the write is not repeated at the next leader
   }
   // Soon enough for the old leader to learn the fate of its records before it assumes an outage.
   void replace_leader() {
@@ -129,7 +131,7 @@ TEST_F(ScenarioRepliesTest, LostRightsAllowAndDenyNothing) {
   bob.send({"GET", "old"});
   bob.send({"PUBLISH", "c", "m"});
   replace_leader();
-  EXPECT_THAT(bob.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(bob.answer(), StartsWith("-NOPERM"));
   EXPECT_THAT(bob.answer(), StartsWith("-TRYAGAIN"));
   EXPECT_THAT(bob.answer(), StartsWith("-NOPERM"));
   EXPECT_EQ(subscriber.answer(), "silence");
@@ -179,8 +181,8 @@ TEST_F(ScenarioRepliesTest, LostOptionShapesNoReply) {
   client.send({"OBJECT", "FREQ", "h"});
   client.send({"OBJECT", "IDLETIME", "h"});
   replace_leader();
-  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
-  EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(client.answer(), StartsWith("-ERR An LFU maxmemory policy is not selected"));
+  EXPECT_THAT(client.answer(), testing::MatchesRegex("[0-9]+"));
 }
 
 TEST_F(ScenarioRepliesTest, LostKeysCauseNoOutOfMemory) {
@@ -192,7 +194,7 @@ TEST_F(ScenarioRepliesTest, LostKeysCauseNoOutOfMemory) {
   script.send({"EVAL", "return redis.call('set', 'k', 'v')", "0"});
   replace_leader();
   EXPECT_THAT(client.answer(), StartsWith("-TRYAGAIN"));
-  EXPECT_THAT(script.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_THAT(script.answer(), "OK");
   EXPECT_EQ(client.ask({"CONFIG", "SET", "maxmemory", "0"}), "OK");
 }
 

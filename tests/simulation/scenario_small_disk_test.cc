@@ -144,7 +144,12 @@ TEST_F(ScenarioSmallDiskTest, WritesGoOnWhenThereIsRoomAgain) {
   }
   story_.run_ms(500);
   for (Endpoint id = 1; id <= 3; ++id) {
-    EXPECT_GT(story_.node(id).node()->persistence().figures().wal_room_bytes, kDiskBytes / 8);
+    EXPECT_EQ(log_of(story_, id).wal().stats().free_when_full, 0u);
+    // The room falls until the next snapshot is written, so one moment would not tell.
+    const auto has_room = [&] {
+      return story_.node(id).node()->persistence().figures().wal_room_bytes > kDiskBytes / 3;
+    };
+    EXPECT_TRUE(step_until(story_, has_room, kSecondUs)) << "node " << id;
   }
   from_us_ = now_us();
   answers_ = 0;

@@ -129,6 +129,68 @@ TEST_F(ScenarioWaitsTest, AReadAtAFollowerDoesNotWaitForThatFollowersDisk) {
   story.expect_recovery();
 }
 
+TEST_F(ScenarioWaitsTest, ASessionReadDoesNotWaitForThatFollowersDisk) {
+  ScenarioClient client = story.client(story.follower());
+  EXPECT_EQ(client.ask({"CLIENT", "CONSISTENCY", "session"}), "OK");
+  story.node(story.follower()).stick_disk(now_us() + kSecondUs);
+  EXPECT_EQ(client.ask({"SET", "k", "v"}, 20), "OK");
+  EXPECT_EQ(client.ask({"GET", "k"}, 20), "v");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, WatchAtAFollowerWaitsForItsOwnKeysOnly) {
+  ScenarioClient writer = story.client(leader), watcher = story.client(story.follower());
+  for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 200'000);
+  EXPECT_EQ(writer.ask({"SET", "k", "new"}, 20), "silence");
+  EXPECT_EQ(watcher.ask({"WATCH", "other"}, 20), "OK");
+  EXPECT_EQ(watcher.ask({"WATCH", "k"}), "OK");
+  EXPECT_EQ(watcher.ask({"GET", "k"}), "new");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, ClientsThatWatchOneKeyTakeTurns) {
+  EXPECT_EQ(story.client(leader).ask({"SET", "n", "0"}), "OK");
+  for (Endpoint id = 1; id <= 3; ++id) story.node(id).slow_disk(20, INT64_MAX);
+  std::vector<ScenarioClient> clients;
+  for (Endpoint i = 0; i < 8; ++i) clients.push_back(story.client(1 + i % 3));
+  std::vector<int> wins(clients.size());
+  int tries = 0, successes = 0;
+  for (size_t i = 0; i < clients.size(); ++i) {
+    clients[i].listen([&, i, replies = 0](const std::string& reply) mutable {
+      ScenarioClient& client = clients[i];
+      const int step = replies++ % 5;
+      if (step == 0) client.send({"GET", "n"});
+      if (step == 1) {
+        client.send({"MULTI"});
+        client.send({"SET", "n", std::to_string(std::stoi(reply) + 1)});
+        client.send({"EXEC"});
+      }
+      if (step != 4) return;
+      wins[i] += reply == "[OK]" ? 1 : 0;
+      successes += reply == "[OK]" ? 1 : 0;
+      if (++tries < 200) client.send({"WATCH", "n"});
+    });
+    clients[i].send({"WATCH", "n"});
+  }
+  story.run_ms(10'000);
+  EXPECT_EQ(story.client(leader).ask({"GET", "n"}), std::to_string(successes));
+  EXPECT_GT(successes, 180);
+  EXPECT_GT(std::ranges::min(wins), 10);
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioWaitsTest, AClientThatDoesNotUseItsTurnToWatchLosesIt) {
+  ScenarioClient writer = story.client(leader), idle = story.client(leader),
+                 next = story.client(leader);
+  for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 200'000);
+  EXPECT_EQ(writer.ask({"SET", "k", "v"}, 20), "silence");
+  EXPECT_EQ(idle.ask({"WATCH", "k"}, 20), "OK");
+  EXPECT_EQ(next.ask({"WATCH", "k"}, 20), "silence");
+  EXPECT_EQ(writer.answer(), "OK");
+  EXPECT_EQ(next.answer(30), "OK");
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioWaitsTest, AReadAtADistantFollowerTakesOneRoundTrip) {
   const Endpoint distant = story.follower();
   network_of(story).set_distance([distant](Endpoint from, Endpoint to) {

@@ -75,6 +75,12 @@ void Simulation::start_clients() {
   for (const auto& client : request_clients_) client->start();
   for (const auto& subscriber : subscribers_) subscriber->connect();
   if (world_.parameters.caching_client) caching_client_.connect();
+  for (const Endpoint id : world_.members.all) {
+    if (!world_.parameters.independent_writers || independent_writers_.size() == 3) break;
+    independent_writers_.push_back(
+        std::make_unique<IndependentWriter>(world_, of_independent_writers_, id));
+    independent_writers_.back()->connect();
+  }
   if (world_.parameters.users) user_clients_.start();
   for (int number = 0; number < world_.parameters.change_consumers; ++number) {
     consumers_.push_back(std::make_unique<ChangeConsumer>(world_, nodes_, logs(), number));
@@ -280,6 +286,7 @@ void Simulation::demand_progress() {
   for (const auto& client : clients_) client->stop();
   for (const auto& client : request_clients_) client->stop();
   delivery_clients_.pause(true);
+  of_independent_writers_.paused = true;
   user_clients_.stop();
   const bool agree =
       run_until([this] { return all_serve() && all_agree(); }, world_.parameters.heal_us);

@@ -16,6 +16,7 @@
 #include "tests/simulation/caching_client.h"
 #include "tests/simulation/change_consumer.h"
 #include "tests/simulation/delivery_clients.h"
+#include "tests/simulation/independent_writer.h"
 #include "tests/simulation/nemesis.h"
 #include "tests/simulation/node_observer.h"
 #include "tests/simulation/planned_changes.h"
@@ -128,6 +129,8 @@ class Simulation final : public Observer {
   std::vector<std::unique_ptr<SimulatedClient>> clients_;
   std::vector<std::unique_ptr<SimulatedClient>> probes_;
   std::vector<std::unique_ptr<RequestClient>> request_clients_;
+  Deliveries of_independent_writers_;
+  std::vector<std::unique_ptr<IndependentWriter>> independent_writers_;
   std::vector<std::unique_ptr<RequestSubscriber>> subscribers_;
   std::vector<std::unique_ptr<ChangeConsumer>> consumers_;
   CachingClient caching_client_{world_, observer_.logs().model()};

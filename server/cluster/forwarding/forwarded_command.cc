@@ -87,12 +87,12 @@ void take_transaction(Node& node, Session& session, ForwardedCommand& forwarded)
 }  // namespace
 
 void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session,
-                       const Command& command, resp::Arguments arguments) {
+                       const Command& command, resp::Arguments arguments, bool again) {
   take_settings(node, session, forwarded);
   forwarded.command = &command;
   forwarded.silent = session.must_drop_reply();
   if (node.tracking().anyone()) {
-    auto tracked = node.tracking().command_forwarded(session, command, arguments, /*again=*/false);
+    auto tracked = node.tracking().command_forwarded(session, command, arguments, again);
     if (tracked != nullptr) forwarded.more().tracked = std::move(tracked);
   }
   if (session.multi.open && may_split(session)) forwarded.more().kept = split_transaction(session);

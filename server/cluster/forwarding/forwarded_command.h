@@ -120,7 +120,7 @@ struct ForwardedCommand {
 // These three initialise `forwarded`. REQUIRES: all its fields have their defaults.
 // For a client's command. An EXEC takes the queued commands along, which ends the transaction.
 void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session,
-                       const Command& command, resp::Arguments arguments);
+                       const Command& command, resp::Arguments arguments, bool again);
 // For a command that started here and now needs the leader: WAIT or BLPOP at a former leader, XREAD
 // BLOCK at a follower, a script that has found an expired key.
 void fill_from_wait(ForwardedCommand& forwarded, Node& node, Session& session, Blocked wait,

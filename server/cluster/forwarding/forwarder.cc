@@ -40,9 +40,10 @@ bool Forwarder::has_room(const Session& session) {
   return session.forwarding.commands == 0 || client_of(session).queue.has_room();
 }
 
-void Forwarder::take(Session& session, const Command& command, resp::Arguments arguments) {
+void Forwarder::take(Session& session, const Command& command, resp::Arguments arguments,
+                     bool again) {
   std::unique_ptr<ForwardedCommand> forwarded = shared_.pool.take();
-  fill_from_command(*forwarded, node_, session, command, arguments);
+  fill_from_command(*forwarded, node_, session, command, arguments, again);
   add(session, std::move(forwarded));
 }
 

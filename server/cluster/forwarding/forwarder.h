@@ -10,6 +10,7 @@
 
 #include "absl/container/btree_map.h"
 #include "server/cluster/forwarding/forwarded_client.h"
+#include "server/cluster/forwarding/own_commands.h"
 #include "server/engine/session/cluster_interface.h"
 
 namespace kvorum::server {
@@ -20,8 +21,10 @@ class Forwarder final : public ForwardedClients {
 
   // --- For dispatch. See ForwardedClients, ForwardedClient and CommandQueue.
   bool has_room(const Session& session);
-  // Forwards the command. Its reply will be the session's next one.
-  void take(Session& session, const Command& command, resp::Arguments arguments);
+  // Forwards the command. Its reply will be the session's next one. `again`: it has run here, and
+  // was undone.
+  void take(Session& session, const Command& command, resp::Arguments arguments,
+            bool again = false);
   // Forwards a command that has already blocked at this node. `silent`: its reply is dropped.
   void take_wait(Session& session, Blocked wait, bool silent);
   // REQUIRES of these three: the session has forwarded commands.
@@ -32,6 +35,11 @@ class Forwarder final : public ForwardedClients {
   void database_selected(Session& session) { client_of(session).queue.database_selected(); }
   void unwatch(Session& session) override;
   void unblock(Session& session, bool with_error) override;
+  void note_transaction(const Session& session) override { own_.note_transaction(session); }
+  void keep(Session& session, const Command& command, resp::Arguments arguments) override {
+    own_.keep(session, command, arguments);
+  }
+  void repeat(Session& session) override { own_.repeat(session); }
   void input_ended(Session& session);
   void session_closed(Session& session);
 
@@ -71,6 +79,7 @@ class Forwarder final : public ForwardedClients {
   void schedule(ForwardedClient& client);
 
   Node& node_;
+  OwnCommands own_{node_, *this};
   ForwardedClient::Shared shared_;
   absl::btree_map<uint64_t, std::unique_ptr<ForwardedClient>> clients_;  // by session id
   ForwardedClient* last_used_ = nullptr;  // a pipeline asks for the same one many times

@@ -18,6 +18,7 @@
 #include "server/engine/session/script_interface.h"
 #include "server/engine/shared_options.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 
@@ -57,6 +58,10 @@ Route route_of_local_read(Node& node, Session& session) {
     cluster.read_index().ask(session);
     return Route::kIndexed;
   }
+  // Unasked, the leader may tell that these records are committed only after this node's sync.
+  const storage::Position seen = session.reads.seen;
+  if (seen > node.log().commit() && seen > node.log().wal().durable() && seen <= node.log().last())
+    cluster.read_index().ask_for_commit();
   // This node has been behind for too long: better read at the leader.
   const bool long_behind = waited_us >= cluster.election_timeout_us();
   return long_behind && cluster.leader() != storage::NodeId{0} ? Route::kLeader : Route::kLater;

@@ -16,7 +16,7 @@ using namespace command_flag;
 
 bool belongs_to_own_node(const Command& command) {
   return !(command.flags & (kWrite | kReadOnly | kKeyspaceWide | kMayReplicate | kScript |
-                            kSelects | kWaitsForFollowers | kNoEffect));
+                            kSelects | kWatches | kWaitsForFollowers | kNoEffect));
 }
 
 bool needs_own_connection(const Command& command) {

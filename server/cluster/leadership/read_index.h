@@ -57,6 +57,8 @@ class ReadIndex {
   // It is not ready: the session is woken when it is, when this node leads, or when it has waited
   // for write-timeout-ms. REQUIRES: session.reads.wait.
   void ask(Session& session);
+  // Sends a request only for the commit position that its answer brings.
+  void ask_for_commit() { probe_due_ = true; }
   void session_closed(Session& session);
   // Wakes all sessions that wait: each checks again whether it still has to.
   void wake_all();

@@ -95,9 +95,9 @@ void append_arguments(const Arguments& arguments, std::string& out) {
   size_t bytes = 0;
   for (const auto& each : arguments) bytes += storage::varint_size(each.size()) + each.size();
   bytes += storage::varint_size(arguments.size());
-  if (out.empty() && bytes <= kShortWordsBytes) {
-    out.resize(bytes);
-    char* to = store_varint(out.data(), arguments.size());
+  if (const size_t begin = out.size(); bytes <= kShortWordsBytes && begin < base::kStretchBytes) {
+    out.resize(begin + bytes);
+    char* to = store_varint(out.data() + begin, arguments.size());
     for (const auto& each : arguments) {
       to = std::copy(each.begin(), each.end(), store_varint(to, each.size()));
     }

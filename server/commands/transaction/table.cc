@@ -17,6 +17,7 @@
 #include "server/engine/session/session.h"
 #include "server/engine/session/transactions.h"
 #include "server/engine/transaction_undo.h"
+#include "server/engine/watch_turns.h"
 #include "server/migration/commands/handlers.h"
 
 namespace kvorum::server {
@@ -39,6 +40,7 @@ void discard(CommandContext& context) {
     context.reply.error("ERR DISCARD without MULTI");
     return;
   }
+  end_turn_to_watch(context.node, context.session);
   context.node.transactions().discard(context.session);
   context.node.cluster_interface().forwarded().unwatch(context.session);
   context.reply.ok();
@@ -119,6 +121,7 @@ void exec(CommandContext& context) {
   // That no watched key has changed is a read: a newer leader may know better.
   context.keys.basis().reads |= !broken && !touched && !session.watches.keys().empty();
   const std::vector<QueuedCommand> queued = std::move(session.multi.queued);
+  end_turn_to_watch(context.node, session);
   context.node.transactions().discard(session);
   context.node.cluster_interface().forwarded().unwatch(session);
   if (broken) {
@@ -164,6 +167,8 @@ void watch(CommandContext& context) {
     context.reply.error("ERR WATCH inside MULTI is not allowed");
     return;
   }
+  storage::Lsn& dependency = context.keys.basis().dependency;
+  const storage::Lsn without_keys = dependency;
   base::LongLoop loop;
   for (std::string_view key : context.arguments.subspan(1)) {
     loop.step();
@@ -171,11 +176,16 @@ void watch(CommandContext& context) {
     if (context.node.loaded()) context.keys.lookup_whole(key, Lookup::kPeek);
     context.node.transactions().watch(context.session, context.session.database, key);
   }
+  begin_turn_to_watch(context.node, context.session, dependency);
+  // The reply shows nothing of the keys. But a follower's client goes on to read them at its own
+  // node, which learns from this reply how far it has to be for that.
+  if (context.session.proxy.client == nullptr) dependency = without_keys;
   context.reply.ok();
 }
 
 // UNWATCH
 void unwatch(CommandContext& context) {
+  end_turn_to_watch(context.node, context.session);
   context.node.transactions().unwatch(context.session);
   context.node.cluster_interface().forwarded().unwatch(context.session);
   context.reply.ok();
@@ -192,8 +202,7 @@ constexpr Command kCommands[] = {
      kNoKeys, discard, "transactions", "2.0.0", "", "Drop the queued commands"},
     // Its reply waits for the newest record, so that later reads at a follower show nothing older.
     {"watch", -2,
-     kNoScript | kLoading | kStale | kFast | kAllowBusy | kKeyspaceWide | kRunsInMulti | kWatches |
-         kWholeHash,
+     kNoScript | kLoading | kStale | kFast | kAllowBusy | kRunsInMulti | kWatches | kWholeHash,
      keys_at(1, -1, 1, "RO"), watch, "transactions", "2.2.0", "key*",
      "Make EXEC fail if one of these keys changes first"},
     {"unwatch", 1, kNoScript | kLoading | kStale | kFast | kAllowBusy | kRunsAhead | kNoEffect,

@@ -27,7 +27,7 @@ constexpr OutputQueue::Errors kReplacedErrors = {
 // The same, but the records are offered to that leader, which may merge them.
 constexpr OutputQueue::Errors kOfferedErrors = {
     "-TIMEOUT The leader changed and is offered the write, to merge it: outcome unknown.\r\n",
-    kReplacedErrors.read};
+    kReplacedErrors.read, /*write_may_take_effect=*/true};
 constexpr OutputQueue::Errors kLeadershipLostErrors = {
     "",
     "-TRYAGAIN This node is no longer the leader and cannot confirm what was read. Ask again.\r\n"};
@@ -124,13 +124,19 @@ void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
 
 // --- Opening.
 
-void ReplyGates::open(const GateView& view) {
-  std::erase_if(waiting_, [&view](Session* session) {
+std::vector<Session*> ReplyGates::open(const GateView& view) {
+  std::vector<Session*> to_repeat;
+  std::erase_if(waiting_, [&](Session* session) {
+    // A connection that is closing would not wait for another leader's answer.
+    if (session->closing()) session->output.forget_commands();
     const bool opened = session->output.open(view);
-    session->gated_ = session->output.gated();
+    const bool repeats = session->output.must_repeat() && session != replying_;
+    if (repeats) to_repeat.push_back(session);
+    session->gated_ = session->output.gated() && !repeats;
     if (opened) session->make_ready();  // its owner seals and closes nothing in this call
     return !session->gated_;
   });
+  return to_repeat;
 }
 
 void ReplyGates::drop_above(Lsn kept) {

@@ -63,8 +63,9 @@ class ReplyGates {
   // --- Opening.
   bool any() const { return !waiting_.empty(); }
   // Sends the replies that may leave, after the commit, a durable position or the lease has
-  // changed.
-  void open(const GateView& view);
+  // changed. Returns the sessions whose commands have to be executed again
+  // (OutputQueue::take_repeated).
+  [[nodiscard]] std::vector<Session*> open(const GateView& view);
   // The records above `kept` are gone, and no other node has them (a full disk).
   void drop_above(storage::Lsn kept);
   // The records above `kept` were cut off this log, but a later leader may commit them: writes wait

@@ -107,6 +107,14 @@ class ForwardedClients {
   // If a forwarded command of the session has been applied here, but not answered yet: takes the
   // push, sends it after that reply, and returns true.
   virtual bool hold_push(Session& session, std::string_view bytes) = 0;
+
+  // --- The leader's own clients, whose commands go to the next leader if they are undone.
+  // The session's EXEC is about to run.
+  virtual void note_transaction(const Session& session) = 0;
+  // The command has run, and its reply is the last that waits in the session's output.
+  virtual void keep(Session& session, const Command& command, resp::Arguments arguments) = 0;
+  // REQUIRES: OutputQueue::must_repeat().
+  virtual void repeat(Session& session) = 0;
 };
 
 // Pub/Sub between the nodes.

@@ -10,6 +10,7 @@ namespace kvorum::server {
 namespace {
 // A buffer that grew beyond this is given back once everything in it has left.
 constexpr size_t kKeptBytes = 64 * 1024;
+constexpr size_t kKeptCommandBytes = 16 * 1024;
 constexpr size_t kKeptMarks = 64;
 // Sent bytes are cut off the front once they are this many and the larger half.
 constexpr size_t kCompactBytes = 64 * 1024;
@@ -70,10 +71,14 @@ void OutputQueue::wait_for_message(uint64_t message) {
 
 bool OutputQueue::open(const GateView& view) {
   const size_t before = open_;
-  while (!marks_.empty() && (!marks_.front().gate || view.opens(*marks_.front().gate))) {
-    open_ = marks_.front().end;
-    marks_.pop_front();
+  must_repeat_ = false;
+  for (; !marks_.empty(); marks_.pop_front()) {
+    const Mark& mark = marks_.front();
+    if (mark.undone ? !may_pass_undone(view) : mark.gate && !view.opens(*mark.gate)) break;
+    open_ = mark.end;
+    kept_bytes_ -= mark.command_bytes;
   }
+  if (kept_end_ != kept_bytes_) drop_passed_commands();
   marks_.release_above(kKeptMarks);
   return open_ > before;
 }
@@ -96,7 +101,11 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
     Mark& mark = marks_[i];
     const std::string_view bytes = std::string_view(buffer_).substr(begin, mark.end - begin);
     begin = mark.end;
-    if (!mark.gate || !hopeless(*mark.gate, mark.kind)) {
+    if (mark.undone && !revokes && hopeless(*mark.gate, mark.kind)) {
+      mark.undone = false;
+      mark.gate.reset();
+    }
+    if (mark.undone || !mark.gate || !hopeless(*mark.gate, mark.kind)) {
       rebuilt.append(bytes);
       keep_shared(mark.end);
     } else {
@@ -111,7 +120,8 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
         rebuilt.append(mark.kind == OutputKind::kWrite ? errors.write : errors.read);
       }
       watched_replaced_ |= mark.watched;
-      mark.gate.reset();
+      mark.undone = revokes && !(mark.kind == OutputKind::kWrite && errors.write_may_take_effect);
+      if (!mark.undone) mark.gate.reset();  // else its deadline still holds
     }
     mark.end = rebuilt.size();
   }
@@ -144,6 +154,18 @@ bool OutputQueue::settle(const Committed& committed, const Errors& errors) {
 }
 
 void OutputQueue::drop_reads(int64_t reads_until_us, const Errors& errors) {
+  kept_in_doubt_ = kept_bytes_ != 0;
+  // A record that was made after the read is committed only if no newer leader had committed
+  // anything by then.
+  storage::Lsn next_write{0};
+  for (size_t i = marks_.size(); i-- > 0;) {
+    std::optional<Gate>& gate = marks_[i].gate;
+    if (!gate || gate->cut_off) continue;
+    if (gate->is_new_record) next_write = gate->lsn;
+    if (gate->read_us <= reads_until_us || next_write == storage::Lsn{0}) continue;
+    gate->read_us = INT64_MIN;
+    gate->lsn = next_write;
+  }
   replace_if(errors, /*revokes=*/true, [&](const Gate& gate, OutputKind kind) {
     const bool reads = kind == OutputKind::kRead || kind == OutputKind::kPublishingRead;
     return reads && gate.read_us > reads_until_us;
@@ -160,6 +182,69 @@ bool OutputQueue::has_revocable() const {
     if (marks_[i].revocable) return true;
   }
   return false;
+}
+
+void OutputQueue::keep_command() {
+  Mark& mark = marks_.back();
+  CHECK(mark.command_bytes == 0 && mark.kind != OutputKind::kPush);
+  mark.command_bytes = static_cast<uint32_t>(commands_.size() - kept_end_);
+  kept_bytes_ += mark.command_bytes;
+  kept_end_ = commands_.size();
+}
+
+void OutputQueue::forget_commands() {
+  for (size_t i = marks_.size(); kept_bytes_ != 0;) {
+    kept_bytes_ -= std::exchange(marks_[--i].command_bytes, 0);
+  }
+  drop_passed_commands();
+}
+
+void OutputQueue::drop_passed_commands() {
+  if (kept_bytes_ == 0) {
+    kept_in_doubt_ = false;
+    base::clear_for_reuse(commands_, kKeptCommandBytes);
+  } else if (kept_bytes_ < commands_.size() / 4) {
+    commands_.erase(0, commands_.size() - kept_bytes_);
+  }
+  kept_end_ = commands_.size();
+}
+
+// True if the first reply stays an error: its command is not kept, or a later write has taken
+// effect.
+bool OutputQueue::may_pass_undone(const GateView& view) {
+  if (marks_.front().command_bytes == 0) {
+    if (marks_.front().kind == OutputKind::kWrite) forget_commands();  // they may build on it
+    return true;
+  }
+  for (size_t i = 1; i < marks_.size(); ++i) {
+    const Mark& later = marks_[i];
+    if (later.undone) continue;
+    if (later.gate && !view.opens(*later.gate)) return false;
+    if (later.kind != OutputKind::kWrite) continue;
+    while (i > 0) kept_bytes_ -= std::exchange(marks_[--i].command_bytes, 0);
+    return true;
+  }
+  must_repeat_ = true;
+  return false;
+}
+
+std::vector<OutputQueue::Repeated> OutputQueue::take_repeated() {
+  CHECK(std::exchange(must_repeat_, false) && sealed_ == buffer_.size());
+  std::vector<Repeated> repeated;
+  for (size_t begin = open_; !marks_.empty(); marks_.pop_front()) {
+    const Mark& mark = marks_.front();
+    Repeated& each = repeated.emplace_back();
+    each.command = commands_.substr(kept_end_ - kept_bytes_, mark.command_bytes);
+    each.is_push = mark.kind == OutputKind::kPush;
+    if (each.command.empty()) each.output = buffer_.substr(begin, mark.end - begin);
+    kept_bytes_ -= mark.command_bytes;
+    begin = mark.end;
+  }
+  drop_passed_commands();
+  sealed_ = open_;
+  drop_unsealed();
+  unsealed_shared_bytes_ = 0;
+  return repeated;
 }
 
 void OutputQueue::watch_last_reply() {

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/ring.h"
 #include "storage/disk/types.h"
@@ -25,6 +26,7 @@ struct Gate {
   storage::Term term{0};  // of a write's record
   // The write's record was cut off this node's log. Another leader may still commit it.
   bool cut_off = false;
+  bool is_new_record = false;  // the command has made it; not so for a retry
   // Voters that must hold the record on disk, the leader included; below a majority it need not be
   // committed. 0: it needs to be committed: a read, or a write quorum of a majority.
   uint16_t voters = 0;
@@ -89,6 +91,7 @@ class OutputQueue {
 
   struct Errors {
     std::string_view write, read;  // whole error lines
+    bool write_may_take_effect = false;
   };
   // The records above `kept` are gone for good: the replies that wait for them become error lines,
   // their pushes vanish. REQUIRES: nothing unsealed.
@@ -100,7 +103,8 @@ class OutputQueue {
   // write whose record can never be committed becomes an error. True: some are not known yet.
   using Committed = std::function<std::optional<bool>(storage::Position)>;
   bool settle(const Committed& committed, const Errors& errors);
-  // Leadership is lost: reads that wait for its confirmation beyond `reads_until_us` become errors.
+  // Leadership is lost: reads that wait for its confirmation beyond `reads_until_us` become errors,
+  // unless the commit of a later write can still confirm them.
   void drop_reads(int64_t reads_until_us, const Errors& errors);
   // Gates whose deadline has passed become errors: the outcome of a write is then unknown.
   void expire(int64_t patience_us, const Errors& errors);
@@ -113,6 +117,27 @@ class OutputQueue {
   bool has_revocable() const;
   // True, once, if it has vanished.
   bool take_revoked() { return std::exchange(revoked_, false); }
+
+  // --- Commands that are kept while their replies wait. If a change of leader undoes such a
+  // command, it is executed again with all that follow it, and the client sees no error. Output
+  // between them that has no command stays as it is.
+  // Append the command of the last reply here, and call keep_command(). REQUIRES: gated().
+  std::string& command_buffer() { return commands_; }
+  void keep_command();
+  size_t kept_bytes() const { return kept_bytes_; }
+  // They ran in a leadership that has ended. No new command may overtake them.
+  bool kept_are_in_doubt() const { return kept_in_doubt_; }
+  // The kept commands must not be executed after what the session has done since.
+  void forget_commands();
+  // After open(): the next reply is undone, and no later command has taken effect or can.
+  bool must_repeat() const { return must_repeat_; }
+  struct Repeated {
+    std::string command;  // empty: the output stays
+    std::string output;
+    bool is_push = false;
+  };
+  // Removes all that waits. REQUIRES: must_repeat().
+  std::vector<Repeated> take_repeated();
 
   // Follows the reply that was sealed last, until its gate opens or an error replaces it. For one
   // reply at a time. REQUIRES: gated().
@@ -147,12 +172,16 @@ class OutputQueue {
     OutputKind kind;
     bool revocable = false;
     bool watched = false;
+    bool undone = false;  // the reply is an error now, which leaves only if it cannot be repeated
+    uint32_t command_bytes = 0;
   };
   struct Shared {
     size_t at;  // it comes before this byte of buffer_, and may leave when that may
     std::string_view unsent;
     storage::LargeValue::Reference owner;
   };
+  bool may_pass_undone(const GateView& view);
+  void drop_passed_commands();
   size_t pass_shared(size_t bytes);
   template <class Predicate>
   void replace_if(const Errors& errors, bool revokes, const Predicate& hopeless);
@@ -164,6 +193,10 @@ class OutputQueue {
   base::Ring<Mark> marks_;
   base::Ring<Shared> shared_;
   size_t shared_bytes_ = 0, unsealed_shared_bytes_ = 0;
+  std::string commands_;   // ends with those of marks_
+  size_t kept_bytes_ = 0;  // the sum of Mark::command_bytes
+  size_t kept_end_ = 0;    // in commands_
+  bool kept_in_doubt_ = false, must_repeat_ = false;
   bool revoked_ = false;
   bool watched_replaced_ = false;
 };

@@ -29,6 +29,8 @@ void Transactions::unwatch(Session& session) {
   }
   session.watches.keys_.clear();
   session.watches.touched_ = false;
+  leave_queue(session);
+  session.watches.turn = {};
   if (touched_in_attempt_.has_value()) std::erase(*touched_in_attempt_, &session);
 }
 
@@ -58,10 +60,33 @@ void Transactions::touch_all() {
   touch_where([](const WatchedKey&) { return true; });
 }
 
-void Transactions::touch_key(int database, std::string_view key) {
+std::span<Session* const> Transactions::watchers_of(int database, std::string_view key) const {
   const auto row = watchers_.find(WatchedKey{database, std::string(key)});
-  if (row == watchers_.end()) return;
-  for (Session* session : row->second) mark(*session);
+  if (row == watchers_.end()) return {};
+  return row->second;
+}
+
+std::span<Session* const> Transactions::queue_at(int database, std::string_view key) const {
+  const auto row = queues_.find(WatchedKey{database, std::string(key)});
+  if (row == queues_.end()) return {};
+  return row->second;
+}
+
+void Transactions::join_queue(Session& session, int database, std::string_view key) {
+  queues_[session.watches.turn.queued_at.emplace(database, key)].push_back(&session);
+}
+
+void Transactions::leave_queue(Session& session) {
+  std::optional<WatchedKey>& key = session.watches.turn.queued_at;
+  if (!key.has_value()) return;
+  const auto row = queues_.find(*key);
+  std::erase(row->second, &session);
+  if (row->second.empty()) queues_.erase(row);
+  key.reset();
+}
+
+void Transactions::touch_key(int database, std::string_view key) {
+  for (Session* session : watchers_of(database, key)) mark(*session);
 }
 
 void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& keyspace) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -22,6 +23,11 @@ class Transactions {
   void unwatch(Session& session);
   // Forgets MULTI's state and what was watched: DISCARD, EXEC, RESET, disconnect.
   void discard(Session& session);
+  std::span<Session* const> watchers_of(int database, std::string_view key) const;
+  // Those that wait for their turn to watch the key, oldest first. Each waits at one key.
+  std::span<Session* const> queue_at(int database, std::string_view key) const;
+  void join_queue(Session& session, int database, std::string_view key);
+  void leave_queue(Session& session);
   size_t watched_keys() const { return watchers_.size(); }
   // Marks every session that watches any key.
   void touch_all();
@@ -43,7 +49,7 @@ class Transactions {
   template <class Predicate>
   void touch_where(const Predicate& changes);
 
-  absl::flat_hash_map<WatchedKey, std::vector<Session*>> watchers_;
+  absl::flat_hash_map<WatchedKey, std::vector<Session*>> watchers_, queues_;
   std::optional<std::vector<Session*>> touched_in_attempt_;
 };
 

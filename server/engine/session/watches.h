@@ -1,9 +1,13 @@
 // The keys that one session watches. Transactions keeps them in step with its index of all watches.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "storage/disk/types.h"
 
 namespace kvorum::server {
 
@@ -13,6 +17,15 @@ class Watches {
 
   const std::vector<Key>& keys() const { return keys_; }
   bool touched() const { return touched_; }  // a watched key has changed: EXEC answers nil
+
+  // See watch_turns.h. The times are monotonic.
+  struct Turn {
+    storage::Lsn change{0};
+    int64_t ends_us = 0;           // 0: it has none
+    int64_t awaited_until_us = 0;  // 0: it has not waited
+    std::optional<Key> queued_at;  // kept by Transactions
+  };
+  Turn turn;
 
  private:
   friend class Transactions;

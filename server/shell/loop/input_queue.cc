@@ -29,6 +29,7 @@ void InputQueue::close() { uv_close(reinterpret_cast<uv_handle_t*>(&turning_), n
 void InputQueue::tick() {
   for (ReplySender* sender : deferred_) sender->stop_deferring();
   deferred_.clear();
+  tick_wanted_ = false;
 }
 
 void InputQueue::forget(Connection& connection) {

@@ -29,6 +29,9 @@ class InputQueue {
   void add(Connection& connection) { queue_.push_back(&connection); }
   // The next tick() calls stop_deferring(), so that a stuck write does not delay earlier replies.
   void defer(ReplySender& sender) { deferred_.push_back(&sender); }
+  // A deferred reply is one that its client may be waiting for.
+  void want_tick() { tick_wanted_ = true; }
+  bool tick_wanted() const { return tick_wanted_; }
   void tick();
   void forget(Connection& connection);
 
@@ -50,6 +53,7 @@ class InputQueue {
   uv_idle_t turning_;               // while it is active, the loop does not block
   std::vector<Connection*> queue_;  // null: closed since
   std::vector<ReplySender*> deferred_;
+  bool tick_wanted_ = false;
   int64_t turn_input_us_ = 0;  // when the first input of this turn was executed; 0: not yet
 };
 

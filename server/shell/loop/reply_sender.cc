@@ -35,7 +35,12 @@ bool ReplySender::can_join_later_replies() const {
 
 void ReplySender::defer() {
   if (!can_join_later_replies()) return;
-  deferred_bytes_ = session_->output.sendable().size();
+  const std::string_view ready = session_->output.sendable();
+  deferred_bytes_ = ready.size();
+  // Only the replies inside a transaction are of no use alone. Others must not wait for a slow
+  // sync.
+  if (!ready.starts_with("+OK\r\n+QUEUED") || !ready.ends_with("+QUEUED\r\n"))
+    server_.input_queue().want_tick();
   if (!std::exchange(awaits_tick_, true)) server_.input_queue().defer(*this);
 }
 

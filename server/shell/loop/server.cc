@@ -270,7 +270,7 @@ void Server::end_turn() {
   if (const int64_t begin_us = node_->clock().end_turn(); begin_us != 0) {
     node_->statistics().loop_us += static_cast<uint64_t>(monotonic_us() - begin_us);
   }
-  if (!node_->tick_wanted()) {
+  if (!node_->tick_wanted() && !input_queue_->tick_wanted()) {
     uv_timer_stop(&soon_);
   } else if (!uv_is_active(as_handle(&soon_))) {
     uv_timer_start(

@@ -35,6 +35,9 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage, privat
   bool needs_leader(int, const Command&, resp::Arguments) override { return false; }
   void unwatch(Session&) override {}
   void hold_reply(Session&) override {}
+  void note_transaction(const Session&) override {}
+  void keep(Session&, const Command&, resp::Arguments) override {}
+  void repeat(Session&) override {}
   uint64_t applying_command(storage::RecordSource) override { return 0; }
   bool hold_push(Session&, std::string_view) override { return false; }
   void for_each_remote_session(absl::FunctionRef<void(Session&)>) override {}

@@ -112,13 +112,14 @@ TEST_F(EventsTest, EveryNodeAnnouncesEachChangeOnceWhoeverLeads) {
   Member& deposed = *leader();
   // Only this node has the record in its log.
   isolate(deposed);
-  connect(deposed).send({"SET", "lost", "1"});
+  connect(deposed).send({"SET", "repeated", "1"});
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != &deposed; }));
   ask(connect(*leader()), {"SET", "a", "1"});
   heal();
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   ask(connect(deposed), {"SET", "b", "1"});
-  for (TestClient* listener : listeners) EXPECT_EQ(heard(*listener), "0:set a, 0:set b");
+  for (TestClient* listener : listeners)
+    EXPECT_EQ(heard(*listener), "0:set a, 0:set repeated, 0:set b");
 }
 
 TEST_F(EventsTest, PlainSetAnnouncesWhatWasDueThoughTheLeaderHasNotLooked) {

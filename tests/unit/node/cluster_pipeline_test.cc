@@ -107,7 +107,7 @@ TEST_F(ClusterPipelineTest, AWatchThatADeposedLeaderCouldNotConfirmStillGuardsIt
   start_three();
   TestClient& client = connect(*asked);
   leads->disk_stuck = third->disk_stuck = true;
-  send(*leads, {{"SET", "other", "1"}});
+  send(*leads, {{"SET", "k", "1"}});
   client.send({"WATCH", "k"});
   ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
   ASSERT_THAT(client.take(), StartsWith("-TRYAGAIN"));

@@ -249,7 +249,8 @@ TEST_F(QuorumTest, AnIsolatedLeaderAnswersNoReadBeyondItsLease) {
   EXPECT_EQ(client.take(), "");
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != old; }));
   EXPECT_EQ(ask(connect(*leader()), {"SET", "a", "2"}), "+OK\r\n");
-  EXPECT_THAT(client.take(), StartsWith("-TRYAGAIN"));
+  ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
+  EXPECT_THAT(client.take(), StartsWith("-CLUSTERDOWN"));
   EXPECT_FALSE(cluster_of(*old->node).leads());
 }
 

@@ -161,6 +161,7 @@ TEST_F(ClusterScriptingTest, DeposedLeaderForgetsAFunctionThatWasNotCommitted) {
   held = {{old_->id, asked_->id}, {old_->id, third_->id}};
   TestClient &loader = connect(*old_), &caller = connect(*old_);
   loader.send(load("return 2"));
+  loader.send({"SELECT", "0"});  // so that it is not repeated at the next leader
   caller.send({"FCALL", "f", "0"});
   run_ms(20);
   EXPECT_EQ(loader.take() + caller.take(), "");

@@ -91,7 +91,8 @@ TEST_F(ClusterStreams, AnIdleConsumerAtAFollowerOutlivesTheLeader) {
 TEST_F(ClusterStreams, TheLastIdOfAnUndoneEntryHidesNothing) {
   Member& old = *leader();
   isolate(old);
-  connect(old).send({"XADD", "s", "9", "f", "v"});
+  // The SELECT keeps it from being repeated at the next leader.
+  waiter(old, {"XADD", "s", "9", "f", "v"}).send({"SELECT", "0"});
   TestClient& reader = waiter(old, read_new_);
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != &old; }));
   add(*leader(), "2");
@@ -119,7 +120,8 @@ TEST_F(ClusterStreams, AReaderGoesOnAfterTheLastUndoneEntryThatSurvives) {
   for (Member* member : alive()) held.push_back({member->id, old.id});
   waiter(old, {"XADD", "s", "2", "f", "v"});
   isolate(old);
-  waiter(old, {"XADD", "s", "9", "f", "v"});
+  // The SELECT keeps it from being repeated at the next leader.
+  waiter(old, {"XADD", "s", "9", "f", "v"}).send({"SELECT", "0"});
   TestClient& reader = waiter(old, read_new_);
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != &old; }));
   heal();

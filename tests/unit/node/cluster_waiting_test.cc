@@ -222,7 +222,8 @@ TEST_F(ClusterWaitingTest, WorkersWhosePopIsUndoneGoOnWaiting) {
   TestClient& local = begin(*old_, {{"BLPOP", "q", "0"}, {"PING"}});
   TestClient& remote = worker(*asked_);
   held = {{old_->id, asked_->id}, {old_->id, third_->id}};
-  TestClient& producer = begin(*old_, {{"RPUSH", "q", "a", "b"}});
+  // The SELECT keeps the push from being repeated at the next leader.
+  TestClient& producer = begin(*old_, {{"RPUSH", "q", "a", "b"}, {"SELECT", "0"}});
   depose_unheard_leader();
   EXPECT_THAT(producer.take(), StartsWith("-TRYAGAIN"));
   say({"RPUSH", "q", "c"});
