@@ -111,6 +111,7 @@ void ReplyWriter::integer(int64_t value) { append_number_line(out_, ':', value);
 void ReplyWriter::begin_bulk(size_t bytes) { append_number_line(out_, '$', bytes); }
 
 void ReplyWriter::bulk(std::string_view bytes) {
+  if (!has_room(0)) return;
   char reply[kLineBytes + kSmallBulkBytes + 2];
   char* const data = reply + kLineBytes;
   const char* const begin = write_number_line(data, '$', bytes.size());

@@ -2,7 +2,7 @@
 // 7.0 does: a map as a flat array, a set or push as an array, a boolean as an integer, a double,
 // big number or verbatim string as a bulk string.
 //
-// A writer holds nothing but a reference to the buffer and the version: make one where it is
+// A writer holds little but a reference to the buffer and the version: make one where it is
 // needed. Thread: that of the buffer's owner.
 #pragma once
 
@@ -26,6 +26,11 @@ class ReplyWriter {
   ReplyWriter(std::string& out, Protocol protocol) : out_(out), protocol_(protocol) {}
 
   Protocol protocol() const { return protocol_; }
+
+  // Bulk strings are left out once the buffer is longer than this. The caller has to drop such a
+  // reply.
+  void stop_after(size_t buffer_bytes) { last_bytes_ = buffer_bytes; }
+  bool has_room(size_t bytes) const { return out_.size() + bytes <= last_bytes_; }
 
   // The most common reply. In a large batch of files GCC would not inline the append by itself.
   [[gnu::flatten]] void ok() { out_.append("+OK\r\n", 5); }
@@ -73,6 +78,7 @@ class ReplyWriter {
 
   std::string& out_;
   Protocol protocol_;
+  size_t last_bytes_ = SIZE_MAX;
 };
 
 }  // namespace kvorum::resp

@@ -96,6 +96,9 @@ void CollectionEdit::put(const Row& row, bool added) {
 
 void CollectionEdit::take(std::string_view name) {
   if (change_.empty()) storage::begin_take(change_);
+  // make() will refuse it. The names of a whole range could take as much memory as the data.
+  if (change_.size() > base::kStretchBytes && change_.size() > context_.keys.room_in_record())
+    return;
   storage::append_row({.name = name}, storage::RowTail::kNothing, change_);
 }
 

@@ -9,7 +9,7 @@ bool LongReply::grow() {
   OutputQueue& output = context_.session.output;
   if (output.unsealed().size() > context_.node.options().values().max_reply_bytes &&
       !replays_source(context_.node)) {
-    context_.keys.refuse("ERR the reply would be larger than max-reply-bytes");
+    context_.keys.refuse(kReplyTooLong);
     return false;
   }
   base::reserve_long(output.buffer(), 0);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/call_accounting.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/command_record.h"
 #include "server/engine/current_users.h"
 #include "server/engine/gate_choice.h"
@@ -15,6 +16,7 @@
 #include "server/engine/node.h"
 #include "server/engine/refusals.h"
 #include "server/engine/renamed_commands.h"
+#include "server/engine/replayed_command.h"
 #include "server/engine/replies/monitor.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
@@ -158,6 +160,8 @@ void Dispatch::options_changed() {
   options_ask_for_regions_ = !options.region_name.empty() || !options.region_join.empty() ||
                              options.region_read_quorum != "1" ||
                              options.region_write_quorum != "1";
+  const uint64_t of_clients = options.memory_limit == 0 ? 0 : limit_of_client_buffers(options);
+  longest_reply_bytes_ = of_clients == 0 ? 0 : std::max(of_clients, options.max_reply_bytes);
 }
 
 inline bool Dispatch::expects_regions(const Session& session) const {
@@ -363,7 +367,7 @@ void Dispatch::call(CommandContext& context) {
   const size_t reply_begin = session.output.buffer().size();
   const int64_t begin_us = node_.clock().monotonic_us();
   ++running_calls_;
-  command.handler(context);
+  longest_reply_bytes_ == 0 ? command.handler(context) : call_with_limited_reply(context);
   if (context.keys.refused() && !session.inside.any()) take_back(context, reply_begin);
   ReplyBasis& basis = node_.keys().basis();
   if (command.flags & command_flag::kKeyspaceWide) basis.dependency = node_.log().last().lsn;
@@ -380,6 +384,17 @@ void Dispatch::call(CommandContext& context) {
   if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
   account_for_call(context, duration_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
+}
+
+void Dispatch::call_with_limited_reply(CommandContext& context) {
+  OutputQueue& output = context.session.output;
+  const size_t begin = output.buffer().size();
+  if (!context.session.settings.no_evict) context.reply.stop_after(begin + longest_reply_bytes_);
+  context.command.handler(context);
+  if (context.reply.has_room(0) || replays_source(node_)) return;
+  output.drop_from(begin);
+  context.reply.error(kReplyTooLong);
+  context.keys.refuse(kReplyTooLong);
 }
 
 Refusal Dispatch::refusal_of_place(const Session& session, const Command& command,

@@ -25,6 +25,9 @@ struct Placement;
 // While more replies than this wait for a forwarded command, no further command runs ahead of it.
 inline constexpr size_t kMaxHeldOutputBytes = size_t{1} << 20;
 
+inline constexpr std::string_view kReplyTooLong =
+    "ERR the reply would be larger than max-reply-bytes";
+
 enum class Execution : uint8_t {
   kDone,       // reply written, or none due
   kComeAgain,  // not executed: call again with the same command once the session is ready
@@ -107,6 +110,7 @@ class Dispatch {
   Verdict deny_without_right(Session& session, const Command& command, resp::Arguments arguments);
   Verdict wait_until_users_are_trusted(Session& session, const Command& command);
   void seal(Session& session, const std::optional<Gate>& gate, OutputKind kind);
+  void call_with_limited_reply(CommandContext& context);
   void answer_unlogged(Session& session) const;
 
   Node& node_;
@@ -116,6 +120,8 @@ class Dispatch {
   Monitors& monitors_;
   Tracking& tracking_;
   BlockedCommands blocked_;
+  // With memory-limit: a longer reply would only get its client disconnected. 0: no limit.
+  size_t longest_reply_bytes_ = 0;
   int running_calls_ = 0;  // more than one inside EXEC or a script
   bool options_ask_for_regions_ = false;
 };

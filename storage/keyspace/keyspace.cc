@@ -241,7 +241,8 @@ bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse)
   }
   due_fields_taken_ += due;
   if (known && EntryAccess::is_large(*entry)) {
-    change_in_place(effect, prefix, *entry, stamp, inverse);
+    if (effect.type != ValueType::kList || !trim_a_clone(effect, prefix, entry, stamp, inverse))
+      change_in_place(effect, prefix, *entry, stamp, inverse);
     return shrink(effect, prefix, *entry, stamp, inverse);
   }
   const bool raw = effect.raw || (known && entry->raw());
@@ -255,6 +256,22 @@ bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse)
   }
   put(effect.database, prefix, std::move(changed), false, inverse);
   return false;
+}
+
+// A short record can trim most of a node's data, and its undo would copy all of that. A clone
+// shares the tree instead, and the old entry is the inverse.
+bool Keyspace::trim_a_clone(const Effect& effect, HashPrefix prefix, Entry*& entry, Stamp stamp,
+                            Inverse& inverse) {
+  constexpr uint64_t kLongUndoBytes = 2 << 20;
+  const auto& value = static_cast<const CompoundValue&>(*EntryAccess::large(*entry));
+  const uint64_t bytes = value.encoded_bytes();
+  const uint64_t trimmed = bytes < kLongUndoBytes ? 0 : value.count_trimmed(effect.value);
+  if (trimmed < 2 || bytes / value.size() * trimmed < kLongUndoBytes) return false;
+  EntryPtr clone = EntryAccess::make_sharing(*entry, entry->key(), entry->expiry_ms(), stamp);
+  static_cast<CompoundValue&>(EntryAccess::writable_large(*clone)).change(effect.value, nullptr);
+  EntryAccess::restamp(*clone, stamp, entry->raw() || effect.raw);
+  entry = put(effect.database, prefix, std::move(clone), false, inverse);
+  return true;
 }
 
 void Keyspace::change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
@@ -312,7 +329,9 @@ void Keyspace::apply_stream_change(const Effect& effect, Stamp stamp, Inverse& i
     put(effect.database, prefix, std::move(made), false, inverse);
     return;
   }
-  change_in_place(effect, prefix, *entry, stamp, inverse);
+  if (effect.event != CollectionEvent::kStreamTrim ||
+      !trim_a_clone(effect, prefix, entry, stamp, inverse))
+    change_in_place(effect, prefix, *entry, stamp, inverse);
 }
 
 // Puts the new key in before taking the old one out. Undo goes in reverse order: the old entry gets

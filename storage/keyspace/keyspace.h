@@ -163,6 +163,9 @@ class Keyspace {
   void apply_splice(const Effect& effect, Stamp stamp, Inverse& inverse);
   bool apply_change(const Effect& effect, Stamp stamp, Inverse& inverse);
   bool shrink(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp, Inverse& inverse);
+  // False: the change does not trim so much.
+  bool trim_a_clone(const Effect& effect, HashPrefix prefix, Entry*& entry, Stamp stamp,
+                    Inverse& inverse);
   void change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
                        Inverse& inverse);
   static uint64_t count_taken_as_due(const Entry& hash, std::string_view change);

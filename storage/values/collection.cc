@@ -371,6 +371,12 @@ void Collection::take(std::string_view name, std::string* undo) {
   erase(place);
 }
 
+uint64_t Collection::count_trimmed(std::string_view change) const {
+  if (static_cast<CollectionChange>(change.front()) != CollectionChange::kExchange) return 0;
+  change.remove_prefix(1);
+  return take_exchanged_range(change, rows_.size()).removed;
+}
+
 void Collection::change(std::string_view change, std::string* undo) {
   CHECK(!shared());
   const auto kind = static_cast<CollectionChange>(change.front());

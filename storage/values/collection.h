@@ -96,6 +96,7 @@ class Collection final : public CompoundValue {
   [[nodiscard]] std::string_view only_run() const { return rows_.only_leaf(); }
 
   void change(std::string_view change, std::string* undo) override;
+  [[nodiscard]] uint64_t count_trimmed(std::string_view change) const override;
   void add_rows(std::string_view rows) override;
 
  private:

@@ -18,6 +18,8 @@ class CompoundValue : public LargeValue {
  public:
   // Appends to `undo`, unless null, what takes the change back. REQUIRES: !shared(), is_change().
   virtual void change(std::string_view change, std::string* undo) = 0;
+  // How many elements the change removes by ranges, without naming them. REQUIRES: is_change().
+  [[nodiscard]] virtual uint64_t count_trimmed(std::string_view change) const = 0;
   // Adds well-formed rows as a snapshot has them, after those that are there. REQUIRES: !shared().
   virtual void add_rows(std::string_view rows) = 0;
 

@@ -239,6 +239,17 @@ std::optional<StreamPending> Stream::find_pending(std::string_view group, Stream
 
 // --- Changing.
 
+uint64_t Stream::count_trimmed(std::string_view change) const {
+  uint64_t count = 0;
+  StreamStep step;
+  for (base::LongLoop loop; !change.empty(); loop.step()) {
+    CHECK(take_stream_step(change, step));
+    if (step.kind == StreamStep::Kind::kTakeRange && part_of(step.row.name) == StreamPart::kEntry)
+      count += entries_.count_between(step.row.name, step.last_name);
+  }
+  return count;
+}
+
 void Stream::change(std::string_view change, std::string* undo) {
   CHECK(!shared());
   constexpr size_t kUsualUndoBytes = 95;  // enough for XADD

@@ -87,6 +87,7 @@ class Stream final : public CompoundValue {
                                                           StreamId id) const;
 
   void change(std::string_view change, std::string* undo) override;
+  [[nodiscard]] uint64_t count_trimmed(std::string_view change) const override;
   void add_rows(std::string_view rows) override;
 
  private:

@@ -169,6 +169,11 @@ void StreamEntries::insert(const StreamEntry& entry) {
   rows_.insert(rows_.end(), {begin, end});
 }
 
+uint64_t StreamEntries::count_between(std::string_view first, std::string_view last) const {
+  const uint64_t begin = count_names(first, false);
+  return std::max(begin, count_names(last, true)) - begin;
+}
+
 void StreamEntries::erase(std::string_view first, std::string_view last,
                           absl::FunctionRef<void(const StreamEntry&)> visit) {
   const uint64_t begin = count_names(first, false);

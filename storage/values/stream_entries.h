@@ -44,6 +44,8 @@ class StreamEntries {
   // need not name entries. Calls `visit` with each entry before removing it.
   void erase(std::string_view first, std::string_view last,
              absl::FunctionRef<void(const StreamEntry&)> visit);
+  // How many erase() would remove.
+  [[nodiscard]] uint64_t count_between(std::string_view first, std::string_view last) const;
   // To relocate or to drop it. Its rows must not change.
   [[nodiscard]] Tree& tree() { return rows_; }
   // Whether the layouts should move, which they do with a copy.

@@ -104,11 +104,11 @@ foreach(test IN ITEMS ${operating_tests}
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members lost_records.WholeCluster
                       live_reading.Healthy live_reading.Damaged
-                      shards.MovingIn shards.MovingSlots shards.Reshaping shards.Operating
+                      shards.FullSender shards.MovingIn shards.MovingSlots shards.Reshaping shards.Operating
                       shards.Control archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       memory_limit.CatchUp memory_limit.Changes memory_limit.SmallNode
-                      memory_limit.Drift
+                      memory_limit.Drift memory_limit.WholeKeys
                       dump.Standalone dump.Members dump.LargeCollections dump.LongElements
                       dump.LargeGroups
                       archive_start.Standalone archive_start.Members archive_start.Histories

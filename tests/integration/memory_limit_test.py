@@ -137,6 +137,28 @@ class Changes(ThreeLimits):
         self.restart(self.nodes[2], "512mb")
         self.expect_maxmemory(190)
 
+    def test_a_node_without_a_limit_has_the_maxmemory_of_the_others(self):
+        self.make_nodes(3, "--memory-limit", "128mb")
+        self.run_first(3)
+        for node in self.nodes:
+            self.expect_maxmemory(38)
+            self.restart(node, "0")
+        self.expect_maxmemory(0)
+
+    def test_a_cache_that_was_shrunk_starts_within_the_lower_limit(self):
+        self.make_nodes(1, "--memory-limit", "512mb", "--maxmemory-policy", "allkeys-lru")
+        self.run_first(1)
+        node, = self.nodes
+        for number in range(150):
+            node.ask("SETRANGE", number, 1_000_000, "v")
+        node.ask("CONFIG", "SET", "maxmemory", "38mb")
+        node.wait_for_line("snapshot at lsn")
+        node.stop()
+        node.command += ["--memory-limit", f"{LIMIT_MB}mb"]
+        self.run_first(1)
+        if not SANITIZED:
+            self.assertLess(peak_mb(node), LIMIT_MB)
+
     def test_one_command_cannot_fill_the_memory(self):
         self.make_nodes(1, "--memory-limit", "128mb")
         self.run_first(1)
@@ -145,6 +167,46 @@ class Changes(ThreeLimits):
         for command in (("SETBIT", "key", 2**31, 1), ("EVAL", script, 0)):
             self.assertRaises(Refused, node.ask, *command)
         self.assertEqual(node.ask("DBSIZE"), 0)
+
+
+class WholeKeys(ContainerTest):
+    def test_reading_or_trimming_all_data_does_not_double_it(self):
+        self.make_nodes(1, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "70mb")
+        self.run_first(1)
+        node, = self.nodes
+        for add, refused, trim in (
+                ("'XADD', 'k', '*', 'f', v", ["XRANGE k - +", "DUMP k"], "XTRIM k MAXLEN 10"),
+                ("'RPUSH', 'k', v", ["LRANGE k 0 -1"], "LTRIM k 0 9"),
+                ("'ZADD', 'k', i, i .. v", ["ZRANGE k 0 -1", "ZREMRANGEBYRANK k 1 -1"], "DEL k"),
+                ("'SET', i .. v, 1", ["KEYS *"], "FLUSHALL")):
+            for first in range(0, 60_000, 1000):
+                node.ask("EVAL", f"local v = string.rep('v', 950) "
+                         f"for i = {first}, {first + 999} do redis.call({add}) end", 0)
+            for command in refused:
+                with self.assertRaisesRegex(Refused, "max-(reply|record)-bytes"):
+                    node.ask(*command.split())
+            node.ask(*trim.split())
+            node.ask("FLUSHALL")
+            if not SANITIZED:
+                self.assertLess(peak_mb(node), LIMIT_MB, add)
+
+    def test_a_long_trim_is_rolled_back(self):
+        self.make_nodes(1)
+        self.run_first(1)
+        node, = self.nodes
+        node.ask("EVAL", "for i = 1, 5000 do local v = i .. string.rep('v', 950) "
+                 "redis.call('XADD', 's', '*', 'f', v) redis.call('RPUSH', 'l', v) end", 0)
+        before = node.ask("DUMP", "s"), node.ask("DUMP", "l")
+        trim = (b"redis.call('RPUSH', 'l', 1) redis.call('XTRIM', 's', 'MAXLEN', 10) "
+                b"redis.call('LTRIM', 'l', 3, 9) redis.call('XADD', 's', '*', 'f', 1) ")
+        with contextlib.closing(node.endpoint.connect()) as connection:
+            connection.send(b"CLIENT", b"ROLLBACK", b"ON")
+            connection.send(b"EVAL", trim + b"redis.call('INCR', 'l')", b"0")
+            self.assertEqual(connection.read().body, b"OK")
+            self.assertIn(b"WRONGTYPE", connection.read().body)
+        self.assertTrue((node.ask("DUMP", "s"), node.ask("DUMP", "l")) == before)
+        node.ask("EVAL", trim.decode(), 0)
+        self.assertEqual((node.ask("XLEN", "s"), node.ask("LLEN", "l")), (11, 7))
 
 
 class SmallNode(ThreeLimits):

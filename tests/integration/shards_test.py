@@ -11,6 +11,7 @@ import unittest
 from functools import partial
 from types import SimpleNamespace
 
+from memory_limit_test import LIMIT_MB, SANITIZED, peak_mb
 from migration_fixture import (
     READERS,
     MigrationTest,
@@ -62,6 +63,33 @@ class ShardsTest(MigrationTest):
     def create(self, *shards):
         addresses = [address(shard.nodes[0]) for shard in shards]
         self.assertEqual(shards[0].leader().ask("SHARD", "CREATE", *addresses), b"OK")
+
+
+class FullSender(ShardsTest):
+    def test_a_large_key_is_overwritten_while_it_moves(self):
+        flags = ("--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "75mb")
+        shards = [self.candidate(1, *flags) for _ in range(2)]
+        self.create(*shards)
+        sender, receiver = (shard.leader() for shard in shards)
+
+        def write(letter):
+            for first in range(0, 60_000, 500):
+                sender.ask("EVAL", f"for i = {first}, {first + 499} do "
+                           "redis.call('HSET', KEYS[1], i, ARGV[1]) end", 1, "b", letter * 950)
+
+        write("v")
+        sender.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 3300, 3300,
+                   "NODE", receiver.ask("CLUSTER", "MYID").decode())
+        while int(receiver.info("memory")["used_memory_dataset"]) < 1 << 20:
+            pass
+        receiver.process.send_signal(signal.SIGSTOP)
+        try:
+            write("w")
+        finally:
+            receiver.process.send_signal(signal.SIGCONT)
+        wait_for(lambda: receiver.ask("HGET", "b", 59_999) == b"w" * 950, "the key has moved")
+        if not SANITIZED:
+            self.assertLess(max(peak_mb(sender), peak_mb(receiver)), LIMIT_MB)
 
 
 class MovingIn(ShardsTest):

@@ -109,8 +109,8 @@ ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerF
 
 bool ClusterMemory::tick() {
   node_.options().set_smallest_member(smallest_member(cluster_, files_));
+  // A node without a limit takes the value too: as the leader it would fill the others.
   const uint64_t agreed = agree();
-  if (usable_bytes_ == 0) return false;
   const uint64_t bytes = agreed == kUnlimitedMemory ? 0 : agreed;
   const uint64_t before = std::exchange(default_bytes_, bytes);
   if (before == bytes) {

@@ -169,6 +169,9 @@ void dump_command(CommandContext& context) {
   const Entry* entry = context.keys.lookup_whole(context.arguments[1], Lookup::kRead);
   if (entry == nullptr) {
     context.reply.null();
+  } else if (!context.reply.has_room(
+                 std::min<uint64_t>(entry->value_bytes(), entry->memory_bytes()))) {
+    context.keys.refuse(kReplyTooLong);
   } else if (entry->type() == ValueType::kString) {
     context.reply.bulk(storage::dump_string(entry->string()));
   } else if (entry->type() == ValueType::kStream) {

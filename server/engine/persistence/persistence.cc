@@ -264,6 +264,8 @@ void Persistence::release_keyspace(std::unique_ptr<storage::Keyspace> keyspace) 
 bool Persistence::step(SpareTime& time) {
   if (!task_.cluster.status.started) return false;
   retention_.tick();
+  if (task_.options.memory_limit != 0)
+    largest_data_bytes_ = std::max(largest_data_bytes_, task_.keyspace().kept_bytes());
   if (retention_.snapshot_is_futile()) writes_need_snapshot_ = false;
   if (left_region_at_ != storage::Lsn{0}) update_fsync();
   const bool another_plan = room_.tick();
@@ -354,6 +356,11 @@ Persistence::Due Persistence::snapshot_due() const {
     return bytes > limit / 100 * limit_percent_;
   };
   if (exceeds(retention_.bytes_to_free(), room_.plan().snapshot_at)) return Due::kNow;
+  // A start goes through every size that the data has had since the snapshot. After maxmemory was
+  // lowered, the next start may have a lower memory-limit.
+  const uint64_t most = task_.options.memory_limit == 0 ? 0 : task_.options.maxmemory;
+  if (largest_data_bytes_ / 5 * 4 > most && task_.keyspace().kept_bytes() / 11 * 10 < most)
+    return Due::kNow;
   if (task_.options.snapshot_wal_size != 0) {
     const uint64_t log_bytes = task_.log.wal().bytes_since(retention_.newest_lsn());
     const uint64_t limit = std::max(task_.options.snapshot_wal_size, retention_.newest_bytes());
@@ -396,6 +403,7 @@ absl::Status Persistence::start_snapshot() {
   started_us_ = task_.clock.monotonic_us();
   writes_need_snapshot_ = false;
   if (room_.plan().spare_to_give > 0) retention_.release_spares(room_.plan().spare_to_give);
+  largest_data_bytes_ = 0;
   room_.snapshot_begins(info->position.lsn);
   taker_.start(task_.keyspace(), *std::move(info), directory_.path, retention_.take_spare());
   return absl::OkStatus();

@@ -225,6 +225,7 @@ class Persistence {
   uint64_t limit_percent_ = 100;  // of the length at which the log asks for the next snapshot
   int64_t last_seconds_ = -1;
   uint64_t taken_ = 0;
+  size_t largest_data_bytes_ = 0;                               // since the last snapshot began
   int64_t started_us_ = 0, failed_us_ = 0, last_check_us_ = 0;  // monotonic
   int64_t retry_us_ = 0;          // how long to wait after one has failed
   int64_t next_wait_log_us_ = 0;  // the next log line that says that writes wait

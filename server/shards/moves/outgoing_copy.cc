@@ -74,6 +74,11 @@ std::optional<MoveFailure> OutgoingCopy::find_failure() const {
   if (flush_.flushed()) return MoveFailure{"the sender was flushed"};
   if (copy_.backlog_bytes() > kMaxMoveBacklogBytes + copy_.longest_bytes())
     return MoveFailure{"the slots are written faster than the receiver takes the changes"};
+  // The copy keeps the changes that wait, and what is overwritten of the value that it is sending.
+  if (copy_.backlog_bytes() != 0 &&
+      MemoryBudget::is_notable(copy_.backlog_bytes() + copy_.longest_bytes(), task_.options) &&
+      memory_.used() >= 1)
+    return MoveFailure{"the slots are written faster than the sender's memory-limit allows"};
   if (stage_ == Stage::kEnded && !copy_.complete())
     return MoveFailure{"a key has changed during the pause"};
   if (stage_ >= Stage::kPaused &&

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/engine/host/memory_budget.h"
 #include "server/engine/log/log_fence.h"
 #include "server/shards/moves/leader_parts.h"
 #include "storage/shards/slot_copy.h"
@@ -68,6 +69,7 @@ class OutgoingCopy {
   const storage::SlotSet slots_ = parts_.state.map()->current_move()->slots;
   const LogFence fence_{task_.log};
   const storage::FlushWatch flush_{task_.keyspace()};
+  const MemoryBudget memory_{task_.host, task_.options};
   storage::SlotCopy copy_;
   Stage stage_ = Stage::kAwaitingSync;
   std::deque<HeldPart> held_;
