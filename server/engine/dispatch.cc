@@ -99,7 +99,7 @@ void keep_for_next_leader(const CommandContext& context, OutputKind kind, bool a
   }
 }
 
-auto prepare_undo(Node& node, Session& session, const Command& command) {
+auto prepare_undo_and_repeat(Node& node, Session& session, const Command& command) {
   if ((command.flags & command_flag::kExec) && may_go_to_next_leader(node, session))
     node.cluster_interface().forwarded().note_transaction(session);
   return TransactionUndo::prepare(node, session, command);
@@ -294,7 +294,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   const int64_t begin_us = node_.clock().monotonic_us();
   const bool writing = writes(session, command);  // EXEC forgets what it carried
   const auto undo = command.flags & (command_flag::kExec | command_flag::kSetsOptions)
-                        ? prepare_undo(node_, session, command)
+                        ? prepare_undo_and_repeat(node_, session, command)
                         : nullptr;
 
   // The handler looks keys up, and changes them with KeyAccess::change: each effect is added to the
@@ -367,7 +367,11 @@ void Dispatch::call(CommandContext& context) {
   const size_t reply_begin = session.output.buffer().size();
   const int64_t begin_us = node_.clock().monotonic_us();
   ++running_calls_;
-  longest_reply_bytes_ == 0 ? command.handler(context) : call_with_limited_reply(context);
+  if (longest_reply_bytes_ == 0) {
+    command.handler(context);
+  } else {
+    call_with_limited_reply(context);
+  }
   if (context.keys.refused() && !session.inside.any()) take_back(context, reply_begin);
   ReplyBasis& basis = node_.keys().basis();
   if (command.flags & command_flag::kKeyspaceWide) basis.dependency = node_.log().last().lsn;
@@ -389,9 +393,10 @@ void Dispatch::call(CommandContext& context) {
 void Dispatch::call_with_limited_reply(CommandContext& context) {
   OutputQueue& output = context.session.output;
   const size_t begin = output.buffer().size();
-  if (!context.session.settings.no_evict) context.reply.stop_after(begin + longest_reply_bytes_);
+  if (!context.session.settings.no_evict && !replays_source(node_))
+    context.reply.stop_after(begin + longest_reply_bytes_);
   context.command.handler(context);
-  if (context.reply.has_room(0) || replays_source(node_)) return;
+  if (context.reply.has_room(0)) return;
   output.drop_from(begin);
   context.reply.error(kReplyTooLong);
   context.keys.refuse(kReplyTooLong);

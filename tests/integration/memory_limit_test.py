@@ -190,6 +190,20 @@ class WholeKeys(ContainerTest):
             if not SANITIZED:
                 self.assertLess(peak_mb(node), LIMIT_MB, add)
 
+    def test_a_transaction_whose_last_reply_is_too_long_selects_no_database(self):
+        self.make_nodes(1, "--memory-limit", f"{LIMIT_MB}mb")
+        self.run_first(1)
+        node, = self.nodes
+        node.ask("SETRANGE", "k", 7_000_000, "v")
+        node.ask("MOVE", "k", 1)
+        with contextlib.closing(node.endpoint.connect()) as connection:
+            for command in (b"MULTI", b"SELECT 1", b"GET k", b"GET k", b"EXEC"):
+                connection.send(*command.split())
+                reply = connection.read()
+            self.assertIn(b"max-reply-bytes", reply.body)
+            connection.send(b"TYPE", b"k")
+            self.assertEqual(connection.read().body, b"none")
+
     def test_a_long_trim_is_rolled_back(self):
         self.make_nodes(1)
         self.run_first(1)

@@ -92,6 +92,7 @@ bool run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
     if (failed) reply_rolled_back(context, i + 1, *each.command, answer);
   }
   context.session.inside.transaction = false;
+  if (!context.reply.has_room(0)) context.keys.refuse(kReplyTooLong);
   if (failed || context.keys.refused()) {
     context.session.database = database;
     context.session.protocol = protocol;
@@ -200,7 +201,6 @@ constexpr Command kCommands[] = {
      "transactions", "1.2.0", "", "Run the queued commands as one"},
     {"discard", 1, kNoScript | kLoading | kStale | kFast | kAllowBusy | kRunsInMulti | kRunsAhead,
      kNoKeys, discard, "transactions", "2.0.0", "", "Drop the queued commands"},
-    // Its reply waits for the newest record, so that later reads at a follower show nothing older.
     {"watch", -2,
      kNoScript | kLoading | kStale | kFast | kAllowBusy | kRunsInMulti | kWatches | kWholeHash,
      keys_at(1, -1, 1, "RO"), watch, "transactions", "2.2.0", "key*",

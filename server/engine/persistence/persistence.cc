@@ -77,6 +77,14 @@ storage::WalOptions wal_options(const Options& options, Host& host,
   return result;
 }
 
+// A start goes through every size that the data has had since the snapshot. After maxmemory was
+// lowered, the next start may have a lower memory-limit.
+bool has_shrunk_to_maxmemory(const TaskContext& task, uint64_t largest_bytes) {
+  const uint64_t most = task.options.maxmemory;
+  return most != 0 && largest_bytes > most + most / 4 &&
+         task.keyspace().kept_bytes() < most + most / 10;
+}
+
 }  // namespace
 
 Persistence::Persistence(const TaskContext& task, Events events)
@@ -356,17 +364,13 @@ Persistence::Due Persistence::snapshot_due() const {
     return bytes > limit / 100 * limit_percent_;
   };
   if (exceeds(retention_.bytes_to_free(), room_.plan().snapshot_at)) return Due::kNow;
-  // A start goes through every size that the data has had since the snapshot. After maxmemory was
-  // lowered, the next start may have a lower memory-limit.
-  const uint64_t most = task_.options.memory_limit == 0 ? 0 : task_.options.maxmemory;
-  if (largest_data_bytes_ / 5 * 4 > most && task_.keyspace().kept_bytes() / 11 * 10 < most)
-    return Due::kNow;
   if (task_.options.snapshot_wal_size != 0) {
     const uint64_t log_bytes = task_.log.wal().bytes_since(retention_.newest_lsn());
     const uint64_t limit = std::max(task_.options.snapshot_wal_size, retention_.newest_bytes());
     // The next start replays the log, so it may only double while the snapshot waits.
     if (exceeds(log_bytes, limit)) return exceeds(log_bytes / 2, limit) ? Due::kNow : Due::kInTurn;
   }
+  if (has_shrunk_to_maxmemory(task_, largest_data_bytes_)) return Due::kInTurn;
   return save_rule_applies(task_.options, retention_.newest_age_ms(), changes_since_snapshot())
              ? Due::kInTurn
              : Due::kNo;

@@ -10,7 +10,7 @@ namespace kvorum::server {
 namespace {
 // A buffer that grew beyond this is given back once everything in it has left.
 constexpr size_t kKeptBytes = 64 * 1024;
-constexpr size_t kKeptCommandBytes = 16 * 1024;
+constexpr size_t kReusedCommandBytes = 16 * 1024;
 constexpr size_t kKeptMarks = 64;
 // Sent bytes are cut off the front once they are this many and the larger half.
 constexpr size_t kCompactBytes = 64 * 1024;
@@ -173,6 +173,7 @@ void OutputQueue::drop_reads(int64_t reads_until_us, const Errors& errors) {
 }
 
 void OutputQueue::expire(int64_t patience_us, const Errors& errors) {
+  forget_commands();  // they may build on what fails now
   replace_if(errors, /*revokes=*/false,
              [&](const Gate& gate, OutputKind) { return gate.deadline_us <= patience_us; });
 }
@@ -202,7 +203,7 @@ void OutputQueue::forget_commands() {
 void OutputQueue::drop_passed_commands() {
   if (kept_bytes_ == 0) {
     kept_in_doubt_ = false;
-    base::clear_for_reuse(commands_, kKeptCommandBytes);
+    base::clear_for_reuse(commands_, kReusedCommandBytes);
   } else if (kept_bytes_ < commands_.size() / 4) {
     commands_.erase(0, commands_.size() - kept_bytes_);
   }

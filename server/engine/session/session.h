@@ -121,7 +121,7 @@ class Session {
   OutputQueue output;
   storage::Position last_write;  // newest record this session made
   // For WAIT: its last write if that is not in last_write, because it was forwarded or was cut off
-  // this log. Of the two, the later one counts.
+  // this log. Of the two, the later one counts. A write without a reply is noted here too.
   storage::Position write_elsewhere;
   resp::ReplyWriter writer() { return {output.buffer(), protocol}; }
   // The running command's reply goes to a socket that takes pieces, and nothing reads it before.
