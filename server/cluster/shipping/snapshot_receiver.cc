@@ -208,7 +208,7 @@ void SnapshotReceiver::load() {
   stage_ = Stage::kLoading;
   run_on_lane(
       [&host = host_, clock = events_.access_clock()](Transfer& transfer) {
-        // The allocator may keep the pages of the old keys for the thread that allocated them.
+        // The allocator may take new pages while it still has those of the old keys.
         host.release_free_memory();
         transfer.make_keyspace(clock);
         return absl::OkStatus();

@@ -4,7 +4,10 @@
 
 #include <array>
 #include <chrono>
+#include <string>
+#include <thread>
 
+#include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/host/allocator.h"
 
@@ -119,8 +122,18 @@ void use_arena_of_loop() {
 void purge_allocator() {
   if (mallctl == nullptr) return;
   mallctl("thread.tcache.flush", nullptr, nullptr, nullptr, 0);
-  mallctl(base::concat("arena.", MALLCTL_ARENAS_ALL, ".purge").c_str(), nullptr, nullptr, nullptr,
-          0);
+  // jemalloc skips an arena without a word while its own thread purges some pages of it.
+  constexpr uint64_t kFewBytes = 8 << 20;
+  const std::string purge = base::concat("arena.", MALLCTL_ARENAS_ALL, ".purge");
+  const std::string dirty = base::concat("stats.arenas.", MALLCTL_ARENAS_ALL, ".pdirty");
+  const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  while (std::chrono::steady_clock::now() < end) {
+    mallctl(purge.c_str(), nullptr, nullptr, nullptr, 0);
+    refresh_allocator_figures();
+    if (allocator_figure(dirty.c_str()) * allocator_figure("arenas.page") < kFewBytes) return;
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    base::keep_alive();
+  }
 }
 
 void set_allocator_delay(int64_t delay_ms) {
