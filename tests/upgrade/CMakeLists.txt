@@ -11,14 +11,16 @@ add_executable(upgrade_test ${upgrade_tests} ${CMAKE_SOURCE_DIR}/tests/chaos/wal
 kvorum_build_together(upgrade_test ${upgrade_tests})
 target_compile_definitions(upgrade_test
                            PRIVATE KVORUM_SHIFTED_CLOCK="$<TARGET_FILE:kvorum_shifted_clock>")
-add_dependencies(upgrade_test kvorum_shifted_clock kvorum_server_before)
+add_dependencies(upgrade_test kvorum_shifted_clock kvorum_server_before kvorum_server_14)
 target_link_libraries(upgrade_test PRIVATE kvorum_integration GTest::gmock GTest::gtest_main)
 
 # upgrade_from(<name> <server> [<property of the tests> <value>]...)
 function(upgrade_from name server)
-  set(filter "-MemoryUpgradeTest.*")
-  if(name MATCHES "stand_in|87c0ab8") # the others have no memory-limit
+  set(filter "-MemoryUpgradeTest.*") # memory-limit came with version 14
+  if(name STREQUAL "from_87c0ab8")
     set(filter "*")
+  elseif(name STREQUAL "stand_in_14")
+    set(filter "MemoryUpgradeTest.*")
   endif()
   gtest_discover_tests(
     upgrade_test
@@ -36,6 +38,13 @@ add_executable(kvorum_server_before $<TARGET_OBJECTS:kvorum-server>
 target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-10)
 target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
 upgrade_from(stand_in ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_before)
+
+# The same for version 14, the last that gives data the smaller share of memory-limit.
+add_executable(kvorum_server_14 $<TARGET_OBJECTS:kvorum-server>
+                                ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
+target_compile_definitions(kvorum_server_14 PRIVATE KVORUM_LATER_VERSIONS=-1)
+target_link_libraries(kvorum_server_14 PRIVATE kvorum_shell)
+upgrade_from(stand_in_14 ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_14)
 
 # Built from the repository's history when their tests run, once for all build directories: the
 # releases a4ece05 (version 1), 451f3b7 (7), 39c35e5 (12), 8d87a45 (13) and 87c0ab8 (14), and

@@ -13,8 +13,8 @@ class MemoryUpgradeTest : public UpgradeFixture {
     for (int node = 1; node <= 3; ++node) {
       std::string shown;
       EXPECT_TRUE(eventually([&] {
-        shown = cluster_->ask(node, {"CONFIG", "GET", "maxmemory"});
-        return shown.find(std::to_string(mib << 20)) != std::string::npos;
+        shown = cluster_->info(node, "memory", "maxmemory");
+        return shown == std::to_string(mib << 20);
       })) << "node "
           << node << ": " << shown;
     }
