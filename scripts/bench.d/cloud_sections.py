@@ -110,7 +110,7 @@ def snapshot_row(bench: Bench, cluster: Cluster) -> Row:
                      "without snapshots", milliseconds(quiet, "p99"), 2)
 
 
-def lone_snapshot_row(bench: Bench) -> Row:
+def standalone_save_row(bench: Bench) -> Row:
     """A standalone node has no other disk that could answer meanwhile."""
     with contextlib.closing(Workspace(TMPFS)) as workspace:
         server = Server(workspace, bench.names[0], bench.templates[0], bench.build_dir)
@@ -172,6 +172,6 @@ def cloud(bench: Bench) -> list[Row]:
         _, lacking = with_waitaof(clusters)
         waits = {cluster.name: [write_without_faster_follower_ms(bench, cluster)]
                  for cluster in clusters if cluster.name not in lacking}
-    rows.append(lone_snapshot_row(bench))
+    rows.append(standalone_save_row(bench))
     return [*rows, compare(SECTION, "first SET after the faster follower dies", "ms", waits,
                            goal=Goal("ratio", at_most=2))]

@@ -80,6 +80,7 @@ class FullSender(ShardsTest):
         write("v")
         sender.ask("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 3300, 3300,
                    "NODE", receiver.ask("CLUSTER", "MYID").decode())
+        # Without a pause, or the copy could end before the receiver is stopped.
         while int(receiver.info("memory")["used_memory_dataset"]) < 1 << 20:
             pass
         receiver.process.send_signal(signal.SIGSTOP)

@@ -101,10 +101,6 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
     Mark& mark = marks_[i];
     const std::string_view bytes = std::string_view(buffer_).substr(begin, mark.end - begin);
     begin = mark.end;
-    if (mark.undone && !revokes && hopeless(*mark.gate, mark.kind)) {
-      mark.undone = false;
-      mark.gate.reset();
-    }
     if (mark.undone || !mark.gate || !hopeless(*mark.gate, mark.kind)) {
       rebuilt.append(bytes);
       keep_shared(mark.end);
@@ -230,7 +226,8 @@ bool OutputQueue::may_pass_undone(const GateView& view) {
 }
 
 std::vector<OutputQueue::Repeated> OutputQueue::take_repeated() {
-  CHECK(std::exchange(must_repeat_, false) && sealed_ == buffer_.size());
+  CHECK(must_repeat_ && sealed_ == buffer_.size());
+  must_repeat_ = false;
   std::vector<Repeated> repeated;
   for (size_t begin = open_; !marks_.empty(); marks_.pop_front()) {
     const Mark& mark = marks_.front();

@@ -29,7 +29,8 @@ struct PacedDisk {
   std::vector<int64_t> syncs_us;
 };
 
-TEST(BackgroundPace, KeepsTheLogsSyncsShortOnAnyDisk) {
+// Below 132 MB/s even the shortest piece takes longer than a sync.
+TEST(BackgroundPace, AtMostDoublesTheLogsSyncs) {
   for (const uint64_t bytes_per_us : {135, 250, 500, 1000, 4000}) {
     const PacedDisk disk(bytes_per_us);
     EXPECT_LE(disk.syncs_us[disk.syncs_us.size() * 99 / 100], 2 * PacedDisk::kSyncUs)

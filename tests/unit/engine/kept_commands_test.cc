@@ -38,5 +38,13 @@ TEST(KeptCommands, AreNotRepeatedIfALaterWriteHasTakenEffectOrMay) {
             "-read -write ");
 }
 
+TEST(KeptCommands, AreNotRepeatedAfterTheirDeadline) {
+  OutputQueue output = read_and_write_after_cut(/*committed=*/false, /*offered=*/false);
+  output.expire(INT64_MAX, {"-late ", "-late "});
+  EXPECT_TRUE(output.open({}));
+  EXPECT_FALSE(output.must_repeat());
+  EXPECT_EQ(output.sendable(), "-read -write ");
+}
+
 }  // namespace
 }  // namespace kvorum::server
