@@ -114,9 +114,8 @@ def restart_all(cluster: StartedCluster, loads: List[Load]) -> Dict[str, str]:
 
 
 def run(report: Report, server_command: str, versions: Versions) -> None:
-    libraries = versions.select(
-        {name: command for name, command in LIBRARIES.items() if report.wants(NAME.format(name))}
-    )
+    covered = versions.select(LIBRARIES)
+    libraries = {name: each for name, each in covered.items() if report.wants(NAME.format(name))}
     if not libraries:
         return
     problems: Dict[str, str] = {}

@@ -86,7 +86,8 @@ def run(report: Report, server_command: str, seed: int, quick: bool) -> None:
             continue
         peer = find_server(family)
         if peer is None:
-            print(f"not run: {prefix}: no {family}-server {version} in KVORUM_PEERS or on PATH")
+            reason = f"no {family}-server {version} in KVORUM_PEERS or on PATH"
+            report.skip([*files, *names], reason)
             continue
         servers = partial(both_servers, peer, server_command)
         sequences = random_test.tests(servers, seed, quick)

@@ -22,21 +22,19 @@ class Report:
         self._left_out = left_out
         self._prefix = ""
         self._missing: Optional[str] = None
-        self._not_run = False
         self.passed = 0
         self.failed: List[str] = []
+        self.skipped: Dict[str, str] = {}  # the reason for each name
 
     @contextlib.contextmanager
     def group(self, prefix: str, missing: Optional[str]) -> Iterator[None]:
         """Puts `prefix` before each name. If something is `missing`, no test of the group runs,
-        and one line says so if any was asked for."""
-        self._prefix, self._missing, self._not_run = prefix, missing, False
+        and each that was asked for counts as skipped."""
+        self._prefix, self._missing = prefix, missing
         try:
             yield
         finally:
             self._prefix, self._missing = "", None
-        if self._not_run:
-            print(f"not run: {prefix}: {missing}")
 
     def wants(self, name: str) -> bool:
         name = self._prefix + name
@@ -44,8 +42,13 @@ class Report:
             return False
         if self._only is not None and self._only not in name:
             return False
-        self._not_run = self._missing is not None
-        return not self._not_run
+        if self._missing is not None:
+            self.skipped[name] = self._missing
+        return self._missing is None
+
+    def skip(self, names: Iterable[str], reason: str) -> None:
+        """Counts those that the caller wants as skipped."""
+        self.skipped.update({self._prefix + name: reason for name in names if self.wants(name)})
 
     def wants_any(self, names: Iterable[str]) -> bool:
         return any(self.wants(name) for name in names)
@@ -87,10 +90,14 @@ class Report:
 
     def finish(self) -> int:
         """Prints the totals; returns the exit code."""
-        if not self.passed and not self.failed:
+        if not self.passed and not self.failed and not self.skipped:
             print(f"no test has {self._only!r} in its name")
             return 2
         for name in self.failed:
             print(f"failed: {name}")
-        print(f"{self.passed} passed, {len(self.failed)} failed")
-        return 1 if self.failed else 0
+        for name, reason in self.skipped.items():
+            print(f"skipped {name}: {reason}")
+        print(f"{self.passed} passed, {len(self.failed)} failed, {len(self.skipped)} skipped")
+        if self.failed:
+            return 1
+        return 0 if self.passed else 2

@@ -186,11 +186,11 @@ def exit_code_tells(reference: Endpoint, server: Endpoint) -> Optional[str]:
         return subprocess.run(words, capture_output=True, text=True, timeout=60, check=False)
 
     good = run_suite(server.port)
-    if good.returncode != 0 or not good.stdout.endswith("2 passed, 0 failed\n"):
+    if good.returncode != 0 or not good.stdout.endswith("2 passed, 0 failed, 0 skipped\n"):
         return f"against an honest server: {good.returncode}\n{good.stdout}{good.stderr}"
     with AlteringProxy(server, lambda data: data.replace(b"$1\r\nv", b"$1\r\nV")) as proxy:
         bad = run_suite(proxy.endpoint.port)
-    if bad.returncode != 1 or not bad.stdout.endswith("0 passed, 2 failed\n"):
+    if bad.returncode != 1 or not bad.stdout.endswith("0 passed, 2 failed, 0 skipped\n"):
         return f"against a liar: {bad.returncode}\n{bad.stdout}{bad.stderr}"
     return None
 

@@ -61,6 +61,23 @@ class TestScript(unittest.TestCase):
             self.assertEqual((result.returncode, result.stdout.splitlines()[-2:]),
                              (status, ["skipped lacks: no tool", totals]))
 
+    def test_the_suite_redis_names_and_counts_each_wanted_test_that_it_cannot_run(self):
+        (self.directory / "part.py").write_text("""
+from harness.report import Report
+report = Report(left_out="long")
+with report.group("new/", "no library"):
+    report.wants_any(["a", "b", "long"])
+    report.run("a", lambda: "it has run")
+report.skip(["c", "long"], "no server")
+report.run("d", lambda: None)
+raise SystemExit(report.finish())
+""")
+        result = self.bash("totals.sh", 'PYTHONPATH=$1 run part python3 -B part.py; finish',
+                           PARTS.parents[1] / "redis-tests")
+        self.assertEqual((result.returncode, result.stdout.splitlines()[-4:]),
+                         (0, ["skipped c: no server", "skipped new/a: no library",
+                              "skipped new/b: no library", "1 passed, 0 failed, 3 skipped"]))
+
 
 if __name__ == "__main__":
     unittest.main()
