@@ -122,7 +122,7 @@ foreach(test IN ITEMS ${operating_tests}
   set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT "${programs}")
 endforeach()
 set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
-set_tests_properties(link_timeouts.Outage PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(link_timeouts.Outage memory_limit.Drift PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(archive_s3.S3 PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
 
 add_test(NAME equal_copy.more_seeds COMMAND ${Python3_EXECUTABLE} -B
@@ -139,6 +139,7 @@ foreach(folder IN LISTS folders)
     file(GLOB peer ${folder}/redis-server)
   endif()
   if(peer)
+    set(has_peer ON)
     add_test(NAME migration.with${peer}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer migration_test moving_out_test
                      shards_test.MovingIn shards_test.MovingSlots ${source_classes}
@@ -158,3 +159,9 @@ foreach(folder IN LISTS folders)
                                                           ENVIRONMENT "${programs};KVORUM_PEER=${peer}")
   endif()
 endforeach()
+if(NOT has_peer)
+  foreach(test IN ITEMS migration.with_peers equal_copy.with_peers compare.with_peers)
+    add_test(NAME ${test} COMMAND sh -c "echo no Redis or Valkey in KVORUM_PEERS && exit 77")
+    set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 60 SKIP_RETURN_CODE 77)
+  endforeach()
+endif()

@@ -3,6 +3,7 @@
 import contextlib
 import os
 import subprocess
+import sys
 import unittest
 from pathlib import Path
 
@@ -11,6 +12,7 @@ from migration_fixture import Refused, free_port, wait_for
 
 LIMIT_MB = 128
 PROCESS_MB = 32  # what memory-limit sets aside for the program itself
+SKIPPED = 77
 SANITIZED = os.environ.get("KVORUM_SANITIZED") == "1"
 
 
@@ -261,7 +263,6 @@ class SmallNode(ThreeLimits):
             large.ask("CONFIG", "SET", "maxmemory", "225mb")
 
 
-@unittest.skipIf(SANITIZED, "a sanitizer replaces jemalloc")
 class Drift(ContainerTest):
     # Each pair adds and removes element number i, whose text is v.
     KINDS = {
@@ -303,4 +304,7 @@ class Drift(ContainerTest):
 
 
 if __name__ == "__main__":
+    if SANITIZED and sys.argv[1:] == ["Drift"]:
+        print("a sanitizer replaces jemalloc")
+        sys.exit(SKIPPED)
     unittest.main()

@@ -334,6 +334,19 @@ def markers(files):
                     yield Violation(file.path, number, f"{match.group(0)} left in the tree")
 
 
+def uncounted_skips(files):
+    """No skip by unittest, which exits with 0 and so counts as passed."""
+    pattern = re.compile(r"\b(skipIf|skipUnless|[sS]kipTest|expectedFailure|unittest\.skip)\b"
+                         r"|@skip\b")
+    for file in files:
+        if file.is_python() and file.path not in ("tests/tidy/rules.py", "tests/tidy/tidy_test.py"):
+            for number, line in enumerate(file.lines, 1):
+                if match := pattern.search(line):
+                    text = (f"{match.group(0)} would count as passed: print the reason, exit with "
+                            "77, and give the test SKIP_RETURN_CODE 77")
+                    yield Violation(file.path, number, text)
+
+
 def machine_paths(files):
     """Nobody's home directory."""
     pattern = re.compile(r"(?<![\w.~}/)-])/(home|root|Users|work|mnt)/")
@@ -518,6 +531,7 @@ RULES = {
         banned_code,
         length,
         markers,
+        uncounted_skips,
         machine_paths,
         names,
         whitespace,

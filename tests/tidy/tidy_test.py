@@ -198,6 +198,15 @@ class Tidy(unittest.TestCase):
             with self.subTest(word=word):
                 self.expect_found({"base/a.cc": f"// {word}\n"}, "base/a.cc", 1, "markers")
 
+    def test_skips_that_would_count_as_passed_are_found(self):
+        for line in ("@unittest.skipIf(a, 'b')", "@skipUnless(a, 'b')", "@unittest.skip('b')",
+                     "@skip('b')", "self.skipTest('b')", "raise unittest.SkipTest('b')",
+                     "@unittest.expectedFailure"):
+            with self.subTest(line=line):
+                files = {"scripts/a.py": f"{line}\ndef f():\n    pass\n"}
+                self.expect_found(files, "scripts/a.py", 1, "uncounted_skips")
+        self.expect_clean({"scripts/a.py": "sys.exit(SKIPPED)  # isort: skip\n"})
+
     def test_paths_of_one_machine_are_found(self):
         self.expect_found({"scripts/a": "cd /home/someone\n"}, "scripts/a", 1, "machine_paths")
         self.expect_clean({"scripts/a": "cd ~/work/a $HOME/work/b example.org/home/\n"})
