@@ -90,9 +90,9 @@ void keep_for_next_leader(const CommandContext& context, OutputKind kind, bool a
   // A write without a reply (CLIENT REPLY) is not repeated. Only the errors of later commands can
   // tell of its loss, so none is kept until it is committed.
   if (may_go && !answered && kind == OutputKind::kWrite)
-    session.write_elsewhere = session.last_write;
+    session.unanswered_write = session.last_write;
   if (may_go && answered && kind != OutputKind::kPublishingRead &&
-      session.write_elsewhere <= context.node.log().commit()) {
+      std::max(session.write_elsewhere, session.unanswered_write) <= context.node.log().commit()) {
     context.node.cluster_interface().forwarded().keep(session, context.command, context.arguments);
   } else if (session.output.kept_bytes() != 0) {
     session.output.forget_commands();
@@ -531,6 +531,7 @@ void Dispatch::refuse(Session& session, const Command* command, const Refusal& r
   } else {
     session.writer().error(error);
   }
+  node_.transactions().leave_queue(session);
   tracking_.command_refused(session);
   account_for_refusal(node_.statistics(), session, command, session.output.unsealed());
   session.apply_reply_mode();

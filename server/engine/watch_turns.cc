@@ -28,7 +28,7 @@ bool is_another_first(Node& node, const Session& session, std::string_view key) 
   const Transactions& transactions = node.transactions();
   for (const Session* each : transactions.queue_at(session.database, key)) {
     if (each == &session) break;
-    // One whose WATCH was refused meanwhile is still listed.
+    // One whose WATCH was forwarded meanwhile is still listed.
     if (node.clock().monotonic_us() < each->watches.turn.awaited_until_us) return true;
   }
   return std::ranges::any_of(transactions.watchers_of(session.database, key),

@@ -100,6 +100,16 @@ TEST_F(ScenarioGapTest, TheCommitOfALaterWriteConfirmsARead) {
   EXPECT_EQ(end_gap(), "nil;1;2;");
 }
 
+TEST_F(ScenarioGapTest, NoMoreIsKeptThanAFollowerWouldQueue) {
+  ScenarioClient client = connect();
+  story.cut_off(old);
+  for (int n = 0; n < 9; ++n) client.send({"SET", "long", std::string(1 << 20, 'x')});
+  replace_leader();
+  std::string expected;
+  for (int n = 0; n < 9; ++n) expected += "-TRYAGAIN;";
+  EXPECT_EQ(end_gap(), expected);
+}
+
 TEST_F(ScenarioGapTest, NoLengthOfAShortGapGivesAnError) {
   int written = 0;
   for (int gap_ms = 200; gap_ms <= 700; gap_ms += 50) {

@@ -19,8 +19,6 @@ namespace kvorum::server {
 
 namespace {
 
-// Limits of one client's queue. Further input waits in its socket, as it would for a busy Redis.
-constexpr size_t kMaxQueuedBytes = size_t{8} << 20;
 constexpr size_t kLeastQueuedBytes = size_t{32} << 10;
 
 size_t memory_of(const ForwardedCommand& command) {

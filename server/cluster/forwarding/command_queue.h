@@ -14,6 +14,9 @@
 
 namespace kvorum::server {
 
+// For one client. Further input waits in its socket, as it would for a busy Redis.
+inline constexpr size_t kMaxQueuedBytes = size_t{8} << 20;
+
 class CommandQueue {
  public:
   using State = ForwardedCommand::State;

@@ -7,6 +7,7 @@
 
 #include "base/buffers.h"
 #include "base/check.h"
+#include "server/cluster/forwarding/command_queue.h"
 #include "server/cluster/forwarding/forwarder.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/reply_gates.h"
@@ -17,9 +18,6 @@ namespace kvorum::server {
 namespace {
 
 using namespace command_flag;
-
-// For one connection; as much as a follower queues for it.
-constexpr size_t kMaxKeptBytes = size_t{8} << 20;
 
 // It acts only through the log, and leaves the session as it was.
 bool can_be_repeated(const Command& command) {
@@ -45,7 +43,7 @@ void OwnCommands::note_transaction(const Session& session) {
   const bool watches = !session.watches.keys().empty();
   // Nil would be wrong if another attempt with that id has been executed.
   if (watches && any_queued_has(session, kGivesRequestId)) return;
-  if (!multi.open || multi.broken || multi.bytes > kMaxKeptBytes ||
+  if (!multi.open || multi.broken || multi.bytes > kMaxQueuedBytes ||
       !std::ranges::all_of(multi.queued, fits))
     return;
   if (watches) return peer::append_words(std::array<std::string_view, 1>{"watch"}, transaction_);
@@ -59,7 +57,7 @@ void OwnCommands::keep(Session& session, const Command& command, resp::Arguments
   size_t bytes = output.kept_bytes() + (is_exec ? transaction_.size() : 0);
   for (const std::string_view argument : arguments) bytes += argument.size();
   const bool forwards = session.forwarding.commands != 0 || session.forwarding.watches;
-  if (forwards || bytes > kMaxKeptBytes ||
+  if (forwards || bytes > kMaxQueuedBytes ||
       (is_exec ? transaction_.empty() : !can_be_repeated(command))) {
     return output.forget_commands();
   }

@@ -209,7 +209,7 @@ void SnapshotReceiver::load() {
   run_on_lane(
       [&host = host_, clock = events_.access_clock()](Transfer& transfer) {
         // The allocator may take new pages while it still has those of the old keys.
-        host.release_free_memory();
+        host.release_free_memory(/*may_wait=*/true);
         transfer.make_keyspace(clock);
         return absl::OkStatus();
       },

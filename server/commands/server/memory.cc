@@ -46,7 +46,7 @@ void memory_malloc_stats_command(CommandContext& context) {
 
 // MEMORY PURGE
 void memory_purge_command(CommandContext& context) {
-  context.node.host().release_free_memory();
+  context.node.host().release_free_memory(/*may_wait=*/false);
   context.reply.ok();
 }
 

@@ -128,7 +128,8 @@ class Host : public SessionOwner {
   // Null: it cannot be asked, as under a sanitizer.
   virtual Allocator* allocator() { return nullptr; }
   // Gives the allocator's free pages back to the system now. Background threads may call it, too.
-  virtual void release_free_memory() {}
+  // They can wait for the pages that the allocator's own thread is busy with.
+  virtual void release_free_memory(bool /*may_wait*/) {}
   // The allocator's statistics, in its own words.
   virtual std::string allocator_report() { return {}; }
   // An option was changed by CONFIG SET: the host re-reads those it cares about.

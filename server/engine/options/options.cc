@@ -332,7 +332,8 @@ std::vector<Row> limits_rows() {
         "Maximum size of the changes of one command, transaction or script."},
        &Options::max_record_bytes},
       {{"limits", "max-reply-bytes", "", kBytes, true, false, kMiB, kNoLimit, "",
-        "Maximum size of a reply that can repeat values, such as that of MGET or EXEC."},
+        "Maximum size of a reply that can repeat values, as of MGET; with memory-limit, also of "
+        "any reply that exceeds maxmemory-clients."},
        &Options::max_reply_bytes},
       {{"limits", "tracking-table-max-keys", "", kInteger, true, false, 0, kNoLimit, "",
         "Maximum keys tracked for client-side caching; above it, some are invalidated; 0: no "

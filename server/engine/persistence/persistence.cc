@@ -11,7 +11,6 @@
 #include "server/engine/persistence/dump.h"
 #include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/region_fsync.h"
-#include "server/engine/persistence/save_rules.h"
 #include "server/engine/persistence/sector_choice.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session_token.h"
@@ -23,9 +22,6 @@ namespace kvorum::server {
 
 namespace {
 constexpr int64_t kCheckIntervalUs = 1'000'000;  // for a snapshot that is due
-// How long to wait after a snapshot has failed.
-constexpr int64_t kMinRetryUs = 1'000'000;
-constexpr int64_t kMaxRetryUs = 30'000'000;
 constexpr int64_t kWaitLogIntervalUs = 10'000'000;
 // Retired segments that are only overwritten when the disk is full: one to go on writing until
 // there is a snapshot, one for a restart before that.
@@ -77,14 +73,6 @@ storage::WalOptions wal_options(const Options& options, Host& host,
   return result;
 }
 
-// A start goes through every size that the data has had since the snapshot. After maxmemory was
-// lowered, the next start may have a lower memory-limit.
-bool has_shrunk_to_maxmemory(const TaskContext& task, uint64_t largest_bytes) {
-  const uint64_t most = task.options.maxmemory;
-  return most != 0 && largest_bytes > most + most / 4 &&
-         task.keyspace().kept_bytes() < most + most / 10;
-}
-
 }  // namespace
 
 Persistence::Persistence(const TaskContext& task, Events events)
@@ -96,6 +84,7 @@ Persistence::Persistence(const TaskContext& task, Events events)
       backup_(task.host, task.log),
       retention_(task),
       room_(task, retention_, taker_),
+      schedule_(task, retention_, room_),
       dump_(std::make_unique<Dump>(task, *this)) {}
 
 Persistence::~Persistence() = default;
@@ -235,7 +224,7 @@ absl::Status Persistence::start_log(LoadedLog result) {
                    static_cast<int64_t>(result.time_ms));
   dump_->find_file();
   update_fsync();
-  draw_limit();
+  schedule_.draw_limit();
   last_check_us_ = task_.clock.monotonic_us();
   task_.host.log(LogLevel::kInfo, base::concat("loaded: ", loader_->progress().loaded_keys,
                                                " keys, lsn ", result.log.last.lsn.value(),
@@ -272,8 +261,7 @@ void Persistence::release_keyspace(std::unique_ptr<storage::Keyspace> keyspace) 
 bool Persistence::step(SpareTime& time) {
   if (!task_.cluster.status.started) return false;
   retention_.tick();
-  if (task_.options.memory_limit != 0)
-    largest_data_bytes_ = std::max(largest_data_bytes_, task_.keyspace().kept_bytes());
+  schedule_.tick();
   if (retention_.snapshot_is_futile()) writes_need_snapshot_ = false;
   if (left_region_at_ != storage::Lsn{0}) update_fsync();
   const bool another_plan = room_.tick();
@@ -298,7 +286,7 @@ bool Persistence::step(SpareTime& time) {
 }
 
 bool Persistence::begin_what_is_due() {
-  const bool dump_due = dump_->due() && may_try_snapshot() && !backlog_needs_the_room() &&
+  const bool dump_due = dump_->due() && may_try_snapshot() && !schedule_.backlog_needs_the_room() &&
                         !task_.log.disk().waits_for_room();
   const Due due = std::max(snapshot_due(), dump_due ? Due::kInTurn : Due::kNo);
   awaits_turn_ =
@@ -348,40 +336,13 @@ void Persistence::report_deleted_files() {
 }
 
 bool Persistence::may_try_snapshot() const {
-  const bool failed = !last_ok_ && task_.clock.monotonic_us() - failed_us_ < retry_us_;
-  return !failed && !snapshot_requested_ && !taker_.in_progress();
+  return !schedule_.rests_after_failure() && !snapshot_requested_ && !taker_.in_progress();
 }
 
 Persistence::Due Persistence::snapshot_due() const {
   if (changes_since_snapshot() == 0 || !may_try_snapshot()) return Due::kNo;
   if (writes_need_snapshot_) return Due::kNow;
-  if (backlog_needs_the_room()) return Due::kNo;
-  if (task_.log.disk().waits_for_room()) {
-    const bool retries = task_.clock.monotonic_us() - failed_us_ >= kMaxRetryUs;
-    return snapshot_may_free_room() || retries ? Due::kNow : Due::kNo;
-  }
-  const auto exceeds = [this](uint64_t bytes, uint64_t limit) {
-    return bytes > limit / 100 * limit_percent_;
-  };
-  if (exceeds(retention_.bytes_to_free(), room_.plan().snapshot_at)) return Due::kNow;
-  if (task_.options.snapshot_wal_size != 0) {
-    const uint64_t log_bytes = task_.log.wal().bytes_since(retention_.newest_lsn());
-    const uint64_t limit = std::max(task_.options.snapshot_wal_size, retention_.newest_bytes());
-    // The next start replays the log, so it may only double while the snapshot waits.
-    if (exceeds(log_bytes, limit)) return exceeds(log_bytes / 2, limit) ? Due::kNow : Due::kInTurn;
-  }
-  if (has_shrunk_to_maxmemory(task_, largest_data_bytes_)) return Due::kInTurn;
-  return save_rule_applies(task_.options, retention_.newest_age_ms(), changes_since_snapshot())
-             ? Due::kInTurn
-             : Due::kNo;
-}
-
-// While a region is absent, a snapshot only shortens the next start, and the one before the backlog
-// stays beside it. That is not worth most of the room that is left.
-bool Persistence::backlog_needs_the_room() const {
-  return retention_.backlog_bytes() > retention_.bytes_to_free() &&
-         room_.log_left() / 2 < room_.snapshot_bytes() && !task_.log.disk().waits_for_room() &&
-         retention_.bytes_to_free() < room_.snapshot_bytes();
+  return schedule_.due(changes_since_snapshot(), snapshot_may_free_room());
 }
 
 bool Persistence::snapshot_may_free_room() const {
@@ -390,10 +351,6 @@ bool Persistence::snapshot_may_free_room() const {
   return !room_.plan_has_room(0) && room_.plan().snapshot_fits && changes_since_snapshot() > 0 &&
          may_try_snapshot();
 }
-
-// Drawn at random: the nodes of a cluster have the same log, and not every snapshot can wait for
-// its turn.
-void Persistence::draw_limit() { limit_percent_ = 75 + task_.host.random() % 26; }
 
 absl::Status Persistence::start_snapshot() {
   if (!task_.cluster.status.started) return absl::UnavailableError("the data is being loaded");
@@ -407,7 +364,7 @@ absl::Status Persistence::start_snapshot() {
   started_us_ = task_.clock.monotonic_us();
   writes_need_snapshot_ = false;
   if (room_.plan().spare_to_give > 0) retention_.release_spares(room_.plan().spare_to_give);
-  largest_data_bytes_ = 0;
+  schedule_.snapshot_begins();
   room_.snapshot_begins(info->position.lsn);
   taker_.start(task_.keyspace(), *std::move(info), directory_.path, retention_.take_spare());
   return absl::OkStatus();
@@ -509,26 +466,22 @@ void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
     return retention_.give_back(outcome.spare);
   }
   last_seconds_ = (task_.host.monotonic_us() - started_us_) / 1'000'000;
-  last_ok_ = outcome.status.ok();
+  schedule_.snapshot_ended(outcome.status);
   room_.look_again();
-  if (!last_ok_) {
+  if (!outcome.status.ok()) {
     retention_.give_back(outcome.spare);
-    failed_us_ = task_.host.monotonic_us();
-    const bool undone = absl::IsAborted(outcome.status);  // no fault of the disk
-    retry_us_ = undone ? 0 : std::clamp(2 * retry_us_, kMinRetryUs, kMaxRetryUs);
     task_.host.log(LogLevel::kError,
                    base::concat("snapshot at lsn ", outcome.info.position.lsn.value(),
                                 " failed: ", outcome.status.message()));
     return;
   }
-  retry_us_ = 0;
   if (outcome.info.position.lsn < retention_.newest_lsn()) {
     // Meanwhile a newer one has come from the leader.
     retention_.drop(outcome.path);
     return retention_.retire();
   }
   ++taken_;
-  draw_limit();
+  schedule_.draw_limit();
   retention_.add({outcome.path, outcome.info.position.lsn, outcome.info.wall_ms, outcome.bytes});
   if (outcome.info.position.lsn > task_.log.last().lsn) cluster().log_replaced(outcome.info);
   task_.host.log(LogLevel::kInfo,
@@ -573,9 +526,9 @@ PersistenceFigures Persistence::figures() const {
   figures.fsync_policy = kFsyncNames[static_cast<size_t>(fsync_policy())];
   if (loader_ != nullptr) figures.loading = loader_->progress();
   figures.snapshot_in_progress = taker_.in_progress();
-  figures.snapshot_last_ok = last_ok_;
+  figures.snapshot_last_ok = schedule_.last_ok();
   figures.snapshot_last_save_s = retention_.last_save_unix_ms() / 1000;
-  figures.save = {snapshot_in_progress(), last_ok_, figures.snapshot_last_save_s};
+  figures.save = {snapshot_in_progress(), schedule_.last_ok(), figures.snapshot_last_save_s};
   dump_->show_in(figures.save);
   figures.snapshot_last_seconds = last_seconds_;
   if (taker_.in_progress()) {

@@ -17,6 +17,7 @@
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/room_keeper.h"
 #include "server/engine/persistence/snapshot_budget.h"
+#include "server/engine/persistence/snapshot_schedule.h"
 #include "server/engine/persistence/snapshot_taker.h"
 #include "storage/log/identity.h"
 
@@ -121,7 +122,7 @@ class Persistence {
   // one, it begins another. False: there is none, or it is as good as finished.
   bool cancel_save();
   // False if it has failed or was given up.
-  bool last_snapshot_written() const { return last_ok_ && !cancelled_; }
+  bool last_snapshot_written() const { return schedule_.last_ok() && !cancelled_; }
   // Begins a snapshot and, with write-dump, a dump after it. kUnavailable while one is in progress
   // or loading.
   absl::Status start_save();
@@ -180,12 +181,10 @@ class Persistence {
   absl::Status judge_directory(LoadedLog& result);
   absl::Status prepare_log(LoadedLog& result);
   ClusterStorage& cluster() const;
-  enum class Due : uint8_t { kNo, kInTurn, kNow };
+  using Due = SnapshotSchedule::Due;
   Due snapshot_due() const;
   bool begin_what_is_due();
-  bool backlog_needs_the_room() const;
   void update_fsync();
-  void draw_limit();
   // Describes a snapshot of the keyspace as it is now; nullopt: it has to wait. `another_node`: it
   // is for a backup.
   std::optional<storage::SnapshotInfo> cut(bool another_node) const;
@@ -214,21 +213,18 @@ class Persistence {
   Backup backup_;
   Retention retention_;
   RoomKeeper room_;
+  SnapshotSchedule schedule_;
   const std::unique_ptr<Dump> dump_;
   bool snapshot_requested_ = false;    // a snapshot was asked for, and has not begun yet
   bool writes_need_snapshot_ = false;  // writes wait for the next snapshot
   bool awaits_turn_ = false;           // a snapshot or dump is due, but another member has one
   bool syncs_for_region_ = false;
   storage::Lsn left_region_at_{0};  // syncing goes on until this record is on disk; 0: none
-  bool last_ok_ = true;
-  bool cancelled_ = false;        // the newest snapshot that was asked for
-  uint64_t limit_percent_ = 100;  // of the length at which the log asks for the next snapshot
+  bool cancelled_ = false;          // the newest snapshot that was asked for
   int64_t last_seconds_ = -1;
   uint64_t taken_ = 0;
-  size_t largest_data_bytes_ = 0;                               // since the last snapshot began
-  int64_t started_us_ = 0, failed_us_ = 0, last_check_us_ = 0;  // monotonic
-  int64_t retry_us_ = 0;          // how long to wait after one has failed
-  int64_t next_wait_log_us_ = 0;  // the next log line that says that writes wait
+  int64_t started_us_ = 0, last_check_us_ = 0;  // monotonic
+  int64_t next_wait_log_us_ = 0;                // the next log line that says that writes wait
   int64_t next_deleted_log_us_ = 0;
 };
 

@@ -120,7 +120,8 @@ void SnapshotTaker::write_blocks() {
   bytes_of_blocks_ = pending - writer_->pending_bytes();
   const bool last = writer_->complete() && writer_->pending_bytes() == 0;
   const uint64_t paced_bytes = log_.disk().next_background_piece_bytes();
-  const uint64_t sync_bytes = urgent_ || has_backlog() ? storage::kSnapshotSyncBytes : paced_bytes;
+  const uint64_t sync_bytes =
+      urgent_ || has_backlog() ? BackgroundPace::kLongestPieceBytes : paced_bytes;
   run_blocking([this, sync_bytes] { return file_->write(blocks_, sync_bytes); },
                [this, last] {
                  blocks_.clear();

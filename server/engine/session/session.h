@@ -121,8 +121,9 @@ class Session {
   OutputQueue output;
   storage::Position last_write;  // newest record this session made
   // For WAIT: its last write if that is not in last_write, because it was forwarded or was cut off
-  // this log. Of the two, the later one counts. A write without a reply is noted here too.
+  // this log. Of the two, the later one counts.
   storage::Position write_elsewhere;
+  storage::Position unanswered_write;  // the newest one whose reply CLIENT REPLY has dropped
   resp::ReplyWriter writer() { return {output.buffer(), protocol}; }
   // The running command's reply goes to a socket that takes pieces, and nothing reads it before.
   bool may_share_reply() const {

@@ -7,7 +7,6 @@
 #include <string>
 #include <thread>
 
-#include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/host/allocator.h"
 
@@ -119,7 +118,7 @@ void use_arena_of_loop() {
   if (mallctl != nullptr) mallctl("thread.arena", nullptr, nullptr, &first, sizeof(first));
 }
 
-void purge_allocator() {
+void purge_allocator(bool may_wait) {
   if (mallctl == nullptr) return;
   mallctl("thread.tcache.flush", nullptr, nullptr, nullptr, 0);
   // jemalloc skips an arena without a word while its own thread purges some pages of it.
@@ -129,10 +128,10 @@ void purge_allocator() {
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   while (std::chrono::steady_clock::now() < end) {
     mallctl(purge.c_str(), nullptr, nullptr, nullptr, 0);
+    if (!may_wait) return;
     refresh_allocator_figures();
     if (allocator_figure(dirty.c_str()) * allocator_figure("arenas.page") < kFewBytes) return;
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    base::keep_alive();
   }
 }
 

@@ -11,7 +11,7 @@ namespace kvorum::server {
 
 // See Host for these three. Any thread may purge.
 Allocator* process_allocator();
-void purge_allocator();
+void purge_allocator(bool may_wait);
 std::string read_allocator_report();
 
 void add_allocator_figures(ProcessFigures& figures);

@@ -65,7 +65,7 @@ void SystemHost::log(LogLevel level, std::string_view message) { write_log(level
 
 Allocator* SystemHost::allocator() { return process_allocator(); }
 
-void SystemHost::release_free_memory() { purge_allocator(); }
+void SystemHost::release_free_memory(bool may_wait) { purge_allocator(may_wait); }
 
 std::string SystemHost::allocator_report() { return read_allocator_report(); }
 

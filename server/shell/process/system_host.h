@@ -22,7 +22,7 @@ class SystemHost : public Host {
   uint64_t (*lane_clock_us())() final;
   void log(LogLevel level, std::string_view message) final;
   Allocator* allocator() final;
-  void release_free_memory() final;
+  void release_free_memory(bool may_wait) final;
   std::string allocator_report() final;
 
  private:
