@@ -84,19 +84,18 @@ bool may_go_to_next_leader(Node& node, const Session& session) {
          node.log().leading();
 }
 
-void keep_for_next_leader(const CommandContext& context, OutputKind kind, bool answered) {
+// `unguarded`: it is a write whose reply cannot tell of its loss. Only the errors of later commands
+// can, so none of them is kept until it is committed.
+void keep_for_next_leader(const CommandContext& context, bool repeatable, bool unguarded) {
   Session& session = context.session;
-  const bool may_go = may_go_to_next_leader(context.node, session);
-  // A write without a reply (CLIENT REPLY) is not repeated. Only the errors of later commands can
-  // tell of its loss, so none is kept until it is committed.
-  if (may_go && !answered && kind == OutputKind::kWrite)
-    session.unanswered_write = session.last_write;
-  if (may_go && answered && kind != OutputKind::kPublishingRead &&
-      std::max(session.write_elsewhere, session.unanswered_write) <= context.node.log().commit()) {
+  const RecordLog& log = context.node.log();
+  if (repeatable && may_go_to_next_leader(context.node, session) &&
+      std::max(session.write_elsewhere, session.unguarded_write) <= log.commit()) {
     context.node.cluster_interface().forwarded().keep(session, context.command, context.arguments);
   } else if (session.output.kept_bytes() != 0) {
     session.output.forget_commands();
   }
+  if (unguarded) session.unguarded_write = log.last();
 }
 
 auto prepare_undo_and_repeat(Node& node, Session& session, const Command& command) {
@@ -311,9 +310,8 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   }
   keys.command_ended();
 
-  // The record is whole. It gets its position and its checksum, and is queued: at the end of this
-  // turn of the loop it goes to the followers and to the disk. A read makes one, too, if it has met
-  // an expired key.
+  // The record gets its position and its checksum, and goes to the followers and to the disk at the
+  // end of this turn of the loop. A read makes one, too, if it has met an expired key.
   const bool recorded = log.record_open();
   const Position record = recorded ? seal_command_record(log, node_.publications(),
                                                          node_.cluster_status(), session, writing)
@@ -343,7 +341,8 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   if (waits_.tries_again(session)) {
     if (gate && answered) session.output.make_revocable();
   } else if (session.output.gated() || !answered) {
-    keep_for_next_leader(context, kind, answered);
+    keep_for_next_leader(context, answered && kind != OutputKind::kPublishingRead,
+                         writing && (!answered || (gate && gate->may_open_before_commit())));
   }
   if (undo != nullptr && answered) undo->follow_reply(node_, session, failed);
   gates_.reply_ended(session);

@@ -16,8 +16,9 @@ constexpr int64_t kWatchTurnUs = 10'000;
 // Neither a turn nor the wait for one lasts longer. Some client libraries give up after a second.
 constexpr int64_t kLongestWatchWaitUs = 500'000;
 
-bool has_turn_to_watch(Node& node, Session& watcher) {
+bool has_turn_to_watch(Node& node, Session& watcher, std::string_view key) {
   Watches::Turn& turn = watcher.watches.turn;
+  if (watcher.watches.keys()[turn.key].second != key) return false;
   const int64_t now_us = node.clock().monotonic_us();
   if (turn.change <= node.log().commit().lsn)
     turn.ends_us = std::min(turn.ends_us, now_us + kWatchTurnUs);
@@ -32,7 +33,7 @@ bool is_another_first(Node& node, const Session& session, std::string_view key) 
     if (node.clock().monotonic_us() < each->watches.turn.awaited_until_us) return true;
   }
   return std::ranges::any_of(transactions.watchers_of(session.database, key),
-                             [&](Session* each) { return has_turn_to_watch(node, *each); });
+                             [&](Session* each) { return has_turn_to_watch(node, *each, key); });
 }
 
 }  // namespace
@@ -64,6 +65,8 @@ bool waits_for_turn_to_watch(Node& node, Session& session, const Command& comman
 
 void begin_turn_to_watch(Node& node, Session& session, storage::Lsn change) {
   Watches::Turn& turn = session.watches.turn;
+  if (turn.queued_at.has_value() && turn.awaited_until_us == 0)
+    return node.transactions().leave_queue(session);
   if (change > node.log().commit().lsn) {
     turn.change = change;
     turn.ends_us = node.clock().monotonic_us() + kLongestWatchWaitUs;
@@ -76,6 +79,15 @@ void begin_turn_to_watch(Node& node, Session& session, storage::Lsn change) {
 // The next client is woken now, so that it finds this one's change uncommitted and gets the turn.
 void end_turn_to_watch(Node& node, const Session& session) {
   if (session.watches.turn.ends_us != 0) node.waits().wake_all();
+}
+
+// Clients that only look at the key do not conflict, so all that wait for it go on together.
+void give_up_turn_to_watch(Node& node, const Session& session) {
+  if (session.watches.turn.ends_us == 0) return;
+  const auto& [database, key] = session.watches.keys()[session.watches.turn.key];
+  for (Session* each : node.transactions().queue_at(database, key))
+    each->watches.turn.awaited_until_us = 0;
+  node.waits().wake_all();
 }
 
 }  // namespace kvorum::server

@@ -13,7 +13,8 @@ bool waits_for_turn_to_watch(Node& node, Session& session, const Command& comman
                              resp::Arguments arguments);
 // The session now watches keys whose newest change is in this record.
 void begin_turn_to_watch(Node& node, Session& session, storage::Lsn change);
-// Call it before the session's watches end.
+// Call one of these before the session's watches end: by EXEC, or without it.
 void end_turn_to_watch(Node& node, const Session& session);
+void give_up_turn_to_watch(Node& node, const Session& session);
 
 }  // namespace kvorum::server

@@ -100,6 +100,28 @@ TEST_F(ScenarioGapTest, TheCommitOfALaterWriteConfirmsARead) {
   EXPECT_EQ(end_gap(), "nil;1;2;");
 }
 
+TEST_F(ScenarioGapTest, NoWriteSucceedsBehindALostOneThatChangedNothing) {
+  ScenarioClient other = story.client(old), client = connect();
+  story.cut_off(old);
+  EXPECT_EQ(other.ask({"SADD", "s", "x"}, 10), "silence");
+  send(client, "CLIENT REPLY SKIP;SADD s x;INCR n");
+  replace_leader();
+  EXPECT_EQ(end_gap(), "-TRYAGAIN;");
+}
+
+TEST_F(ScenarioGapTest, NoWriteSucceedsBehindARefusedOneThatChangedNothing) {
+  ScenarioClient other = story.client(old), client = connect();
+  story.cut_off(old);
+  EXPECT_EQ(other.ask({"SADD", "s", "x"}, 10), "silence");
+  send(client, "SADD s x;SELECT 0;INCR n");
+  replace_leader();
+  EXPECT_EQ(end_gap(), "-TRYAGAIN;OK;-TRYAGAIN;");
+}
+
+TEST_F(ScenarioGapTest, NothingIsRepeatedBehindAWriteThatWasAnsweredEarly) {
+  EXPECT_EQ(replies_to("CLIENT QUORUM 1;SET b 1;SETNX b 2"), "OK;OK;-TRYAGAIN;PONG;");
+}
+
 TEST_F(ScenarioGapTest, NoMoreIsKeptThanAFollowerWouldQueue) {
   ScenarioClient client = connect();
   story.cut_off(old);

@@ -179,6 +179,19 @@ TEST_F(ScenarioWaitsTest, ClientsThatWatchOneKeyTakeTurns) {
   story.expect_recovery();
 }
 
+TEST_F(ScenarioWaitsTest, WatchersThatDoNotConflictDoNotTakeTurns) {
+  ScenarioClient writer = story.client(leader), first = story.client(leader);
+  std::vector others = {story.client(leader), story.client(leader), story.client(leader)};
+  for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 200'000);
+  EXPECT_EQ(writer.ask({"SET", "k", "v"}, 10), "silence");
+  EXPECT_EQ(first.ask({"WATCH", "quiet", "k"}, 10), "OK");
+  EXPECT_EQ(story.client(leader).ask({"WATCH", "quiet"}, 10), "OK");
+  for (ScenarioClient& each : others) EXPECT_EQ(each.ask({"WATCH", "k"}, 10), "silence");
+  EXPECT_EQ(first.ask({"UNWATCH"}, 10), "OK");
+  for (ScenarioClient& each : others) EXPECT_EQ(each.answer(10), "OK");
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioWaitsTest, AClientThatDoesNotUseItsTurnToWatchLosesIt) {
   ScenarioClient writer = story.client(leader), idle = story.client(leader),
                  next = story.client(leader);

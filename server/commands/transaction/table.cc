@@ -40,7 +40,7 @@ void discard(CommandContext& context) {
     context.reply.error("ERR DISCARD without MULTI");
     return;
   }
-  end_turn_to_watch(context.node, context.session);
+  give_up_turn_to_watch(context.node, context.session);
   context.node.transactions().discard(context.session);
   context.node.cluster_interface().forwarded().unwatch(context.session);
   context.reply.ok();
@@ -103,7 +103,10 @@ bool run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
 // A key that was there when it was watched and has expired since has changed too, and so has a hash
 // with a field that has.
 bool watched_expired(CommandContext& context) {
-  for (const auto& [database, key] : context.session.watches.keys()) {
+  const Watches& watches = context.session.watches;
+  for (size_t i = 0; i < watches.keys().size(); ++i) {
+    if (std::ranges::binary_search(watches.expired_before, i)) continue;
+    const auto& [database, key] = watches.keys()[i];
     const storage::Entry* entry = context.node.keyspace().find(database, key);
     if (entry != nullptr && context.keys.expiry().anything_due(*entry)) return true;
   }
@@ -170,12 +173,21 @@ void watch(CommandContext& context) {
   }
   storage::Lsn& dependency = context.keys.basis().dependency;
   const storage::Lsn without_keys = dependency;
+  Watches& watches = context.session.watches;
+  const int database = context.session.database;
   base::LongLoop loop;
   for (std::string_view key : context.arguments.subspan(1)) {
     loop.step();
+    const storage::Lsn before = dependency;
     // An expired key is deleted first, so that its deletion does not count as a change later.
-    if (context.node.loaded()) context.keys.lookup_whole(key, Lookup::kPeek);
-    context.node.transactions().watch(context.session, context.session.database, key);
+    const bool stays_expired = context.node.loaded() &&
+                               context.keys.lookup_whole(key, Lookup::kPeek) == nullptr &&
+                               context.node.keyspace().find(database, key) != nullptr;
+    const size_t index = watches.keys().size();
+    context.node.transactions().watch(context.session, database, key);
+    if (watches.keys().size() == index) continue;
+    if (stays_expired) watches.expired_before.push_back(index);
+    if (dependency > std::max(before, watches.turn.change)) watches.turn.key = index;
   }
   begin_turn_to_watch(context.node, context.session, dependency);
   // The reply shows nothing of the keys. But a follower's client goes on to read them at its own
@@ -186,7 +198,7 @@ void watch(CommandContext& context) {
 
 // UNWATCH
 void unwatch(CommandContext& context) {
-  end_turn_to_watch(context.node, context.session);
+  give_up_turn_to_watch(context.node, context.session);
   context.node.transactions().unwatch(context.session);
   context.node.cluster_interface().forwarded().unwatch(context.session);
   context.reply.ok();

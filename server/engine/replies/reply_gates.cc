@@ -129,7 +129,13 @@ std::vector<Session*> ReplyGates::open(const GateView& view) {
   std::erase_if(waiting_, [&](Session* session) {
     // A connection that is closing would not wait for another leader's answer.
     if (session->closing()) session->output.forget_commands();
-    const bool opened = session->output.open(view);
+    bool opened = session->output.open(view);
+    // While a later command is held, the end of the input is not read.
+    if (session->output.must_repeat() && session->has_hung_up()) {
+      session->close_when_sent();
+      session->output.forget_commands();
+      opened |= session->output.open(view);
+    }
     const bool repeats = session->output.must_repeat() && session != replying_;
     if (repeats) to_repeat.push_back(session);
     session->gated_ = session->output.gated() && !repeats;

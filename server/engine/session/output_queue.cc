@@ -198,7 +198,7 @@ void OutputQueue::forget_commands() {
 
 void OutputQueue::drop_passed_commands() {
   if (kept_bytes_ == 0) {
-    kept_in_doubt_ = false;
+    kept_in_doubt_ = must_repeat_ = false;
     base::clear_for_reuse(commands_, kReusedCommandBytes);
   } else if (kept_bytes_ < commands_.size() / 4) {
     commands_.erase(0, commands_.size() - kept_bytes_);
@@ -210,7 +210,8 @@ void OutputQueue::drop_passed_commands() {
 // effect.
 bool OutputQueue::may_pass_undone(const GateView& view) {
   if (marks_.front().command_bytes == 0) {
-    if (marks_.front().kind == OutputKind::kWrite) forget_commands();  // they may build on it
+    // They may build on it: a write that has changed nothing counts as a read here.
+    if (marks_.front().kind != OutputKind::kPush) forget_commands();
     return true;
   }
   for (size_t i = 1; i < marks_.size(); ++i) {

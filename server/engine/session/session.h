@@ -90,6 +90,7 @@ class Session {
     if (std::exchange(ready_, true)) return;
     owner_.session_ready(*this);
   }
+  bool has_hung_up() const { return owner_.has_hung_up(*this); }
   bool ready() const { return ready_; }
   // The owner calls this before it does what there is to do.
   void looked_at() { ready_ = false; }
@@ -123,7 +124,8 @@ class Session {
   // For WAIT: its last write if that is not in last_write, because it was forwarded or was cut off
   // this log. Of the two, the later one counts.
   storage::Position write_elsewhere;
-  storage::Position unanswered_write;  // the newest one whose reply CLIENT REPLY has dropped
+  // The end of the log after its last write that got no reply, or may get one before the commit.
+  storage::Position unguarded_write;
   resp::ReplyWriter writer() { return {output.buffer(), protocol}; }
   // The running command's reply goes to a socket that takes pieces, and nothing reads it before.
   bool may_share_reply() const {

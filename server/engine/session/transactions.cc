@@ -31,6 +31,7 @@ void Transactions::unwatch(Session& session) {
   session.watches.touched_ = false;
   leave_queue(session);
   session.watches.turn = {};
+  session.watches.expired_before.clear();
   if (touched_in_attempt_.has_value()) std::erase(*touched_in_attempt_, &session);
 }
 

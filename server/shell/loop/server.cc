@@ -279,6 +279,12 @@ void Server::end_turn() {
   input_queue_->end_turn();
 }
 
+bool Server::has_hung_up(const Session& session) {
+  const Readiness readiness =
+      reinterpret_cast<Connection*>(session.connection.host_tag)->transport().poll_now();
+  return readiness.input_ended || readiness.broken;
+}
+
 void Server::serve_ready() {
   // Serving a session may make others ready: repeat until none is left.
   while (!ready_.empty()) {

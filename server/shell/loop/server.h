@@ -104,6 +104,7 @@ class Server : public SystemHost {
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override;
   void run_brief_write(std::function<void()> work, std::function<void()> done) override;
   void session_ready(Session& session) override { ready_.push_back(&session); }
+  bool has_hung_up(const Session& session) override;
   DialledSockets& dialler(LinkKind kind) override { return diallers_[static_cast<size_t>(kind)]; }
   void serve_while_busy(const Session& running) override;
   ProcessFigures process_figures() override;
