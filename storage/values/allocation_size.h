@@ -21,4 +21,11 @@ namespace kvorum::storage {
   return std::max(step, (bytes + step - 1) & ~(step - 1));
 }
 
+// What a block of this size class takes. jemalloc begins a large one at a random place, which
+// costs one more page.
+[[nodiscard]] constexpr size_t padded_bytes(size_t size_class) {
+  constexpr size_t kLargeBytes = 16 << 10, kPageBytes = 4 << 10;
+  return size_class + (size_class >= kLargeBytes ? kPageBytes : 0);
+}
+
 }  // namespace kvorum::storage

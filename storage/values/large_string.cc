@@ -86,10 +86,7 @@ uint64_t LargeString::relocate_parts(uint64_t /*cursor*/, Relocation& relocation
 }
 
 size_t LargeString::memory_bytes() const {
-  // jemalloc begins a block of this size at a random place, so it takes one more page.
-  constexpr size_t kPaddedBytes = 16 << 10, kPageBytes = 4 << 10;
-  return allocation_bytes(sizeof(LargeString)) + capacity_ +
-         (capacity_ >= kPaddedBytes ? kPageBytes : 0);
+  return allocation_bytes(sizeof(LargeString)) + padded_bytes(capacity_);
 }
 
 void LargeString::reserve(size_t capacity) {

@@ -40,12 +40,12 @@ TreeNode* Tree::allocate(size_t bytes, uint8_t level) {
   Node* node = new (::operator new(size)) Node;
   node->capacity = static_cast<uint32_t>(size - sizeof(Node));
   node->level = level;
-  memory_bytes_ += size;
+  memory_bytes_ += padded_bytes(size);
   return node;
 }
 
 void Tree::free_node(Node* node) {
-  memory_bytes_ -= sizeof(Node) + node->capacity;
+  memory_bytes_ -= padded_bytes(sizeof(Node) + node->capacity);
   ::operator delete(node, sizeof(Node) + node->capacity);
 }
 
@@ -88,7 +88,7 @@ bool Tree::release(size_t max) {
       parent = node;
       node = node->children()[node->count - 1].node;
     }
-    memory_bytes_ -= std::min<size_t>(memory_bytes_, sizeof(Node) + node->capacity);
+    memory_bytes_ -= std::min<size_t>(memory_bytes_, padded_bytes(sizeof(Node) + node->capacity));
     drop(node);
     if (parent == nullptr) {
       root_ = nullptr;
@@ -306,7 +306,7 @@ void Tree::make_writable(Place& place) {
     Node* node = place.way_[level].node;
     if (!node->shared()) continue;
     Node* copy = allocate(node->bytes, node->level);
-    memory_bytes_ -= sizeof(Node) + node->capacity;
+    memory_bytes_ -= padded_bytes(sizeof(Node) + node->capacity);
     base::copy_long(copy->data(), node->contents());
     copy->bytes = node->bytes;
     copy->count = node->count;
@@ -560,7 +560,7 @@ void Tree::join_neighbour(Place& place, size_t level) {
         child.node->references.fetch_add(1, std::memory_order_relaxed);
       }
     }
-    memory_bytes_ -= sizeof(Node) + other->capacity;
+    memory_bytes_ -= padded_bytes(sizeof(Node) + other->capacity);
     drop(other);
   } else {
     free_node(other);

@@ -108,7 +108,7 @@ foreach(test IN ITEMS ${operating_tests}
                       shards.Control archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       memory_limit.CatchUp memory_limit.Changes memory_limit.SmallNode
-                      memory_limit.Drift memory_limit.WholeKeys
+                      memory_limit.Drift memory_limit.WholeKeys memory_limit.Bursts
                       dump.Standalone dump.Members dump.LargeCollections dump.LongElements
                       dump.LargeGroups
                       archive_start.Standalone archive_start.Members archive_start.Histories

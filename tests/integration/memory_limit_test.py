@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import signal
 import subprocess
 import sys
 import unittest
@@ -44,6 +45,43 @@ class UnderLoad(ContainerTest):
         self.assertGreater(sum(int(node.info("stats")["evicted_keys"]) for node in self.nodes), 0)
         if not SANITIZED:  # a sanitizer takes more than the data
             self.assertLess(max(map(peak_mb, self.nodes)), LIMIT_MB)
+
+
+class Bursts(ContainerTest):
+    def test_small_writes_to_long_strings_wait_for_a_snapshot(self):
+        self.make_nodes(3, "--memory-limit", "256mb", "--maxmemory", "158mb")
+        self.run_first(3)
+        with contextlib.closing(wait_for(self.serving_connection, "a leader")) as connection:
+            def set_bits(offset):
+                for number in range(150):
+                    connection.send(b"SETBIT", b"%d" % number, offset, b"1")
+                for _ in range(150):
+                    connection.read()
+            set_bits(b"8000000")
+            for number, node in enumerate(self.nodes):
+                self.assertEqual(node.ask("DBSIZE"), 151)
+                node.ask("BGSAVE")
+                set_bits(b"%d" % number)
+                self.assertEqual(node.ask("BITCOUNT", 149), 2 + number)
+        if not SANITIZED:
+            self.assertLess(max(map(peak_mb, self.nodes)), 256)
+
+    def test_clients_that_do_not_read_are_freed_as_they_are_evicted(self):
+        self.make_nodes(3, "--memory-limit", "256mb")
+        self.run_first(3)
+        for number in range(85):
+            self.nodes[0].ask("SETRANGE", number, 100_000, "v")
+        for node in self.nodes:
+            clients = [self.enterContext(contextlib.closing(node.endpoint.connect()))
+                       for _ in range(30)]
+            node.process.send_signal(signal.SIGSTOP)  # so that all commands arrive together
+            for index, client in enumerate(clients):
+                for _ in range(3):
+                    client.send(b"MGET", *(b"%d" % key for key in range(85 - index // 3)))
+            node.process.send_signal(signal.SIGCONT)
+            wait_for(lambda: int(node.info("stats")["evicted_clients"]) >= 25, "evictions")
+        if not SANITIZED:
+            self.assertLess(max(map(peak_mb, self.nodes)), 256)
 
 
 class CatchUp(ContainerTest):
@@ -192,6 +230,23 @@ class WholeKeys(ContainerTest):
             if not SANITIZED:
                 self.assertLess(peak_mb(node), LIMIT_MB, add)
 
+    def test_a_command_that_copies_a_key_needs_room_for_that(self):
+        self.make_nodes(1, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "70mb")
+        self.run_first(1)
+        node, = self.nodes
+        node.ask("RPUSH", "long", *["v" * 16_000] * 100)
+        self.assertGreater(node.ask("MEMORY", "USAGE", "long"), 100 * 20 * 1024)
+        self.assertEqual(len(node.ask("SORT", "long", "ALPHA", "LIMIT", 0, 1)), 1)
+        if SANITIZED:  # its allocator cannot be asked
+            return
+        for _ in range(20):
+            node.ask("EVAL", "local t = {} for i = 1, 1000 do t[i] = string.rep('1', 20) end "
+                     "for i = 1, 100 do redis.call('RPUSH', 'k', unpack(t)) end", 0)
+        for command in ("SORT k LIMIT 0 10", f"MIGRATE 127.0.0.1 {node.port} k 1 100"):
+            with self.assertRaisesRegex(Refused, "OOM .* memory-limit"):
+                node.ask(*command.split())
+        self.assertLess(peak_mb(node), LIMIT_MB)
+
     def test_a_transaction_whose_last_reply_is_too_long_selects_no_database(self):
         self.make_nodes(1, "--memory-limit", f"{LIMIT_MB}mb")
         self.run_first(1)
@@ -242,6 +297,8 @@ class SmallNode(ThreeLimits):
         self.expect_maxmemory(89)
         small.ask("SET", "key", "value")
         self.assertEqual(small.ask("DBSIZE"), 57)
+        limits = "CONFIG", "GET", "max-record-bytes"
+        self.assertEqual(small.ask(*limits), self.nodes[0].ask(*limits))
         small.ask("CONFIG", "SET", "maxmemory", "38mb")
         wait_for(lambda: small.ask("DBSIZE") <= 38, "keys are evicted")
         wait_for(lambda: self.readiness(port).returncode == 0, "it is ready")

@@ -271,7 +271,8 @@ void Cluster::tick_as_leader() {
 }
 
 void Cluster::apply_committed() {
-  if (!snapshots_.keyspace_dropped()) log_.apply_some(kAppliedPerTurn);
+  if (snapshots_.keyspace_dropped()) return;
+  log_.apply_some(kAppliedPerTurn, [this] { return node_.persistence().writes_wait_for_memory(); });
 }
 
 void Cluster::end_turn() {

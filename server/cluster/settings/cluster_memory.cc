@@ -113,6 +113,7 @@ bool ClusterMemory::tick() {
   const uint64_t agreed = agree();
   const uint64_t bytes = agreed == kUnlimitedMemory ? 0 : agreed;
   const uint64_t before = std::exchange(default_bytes_, bytes);
+  if (usable_bytes_ != 0) follow_write_limits();
   if (before == bytes) {
     warn_if_exceeded();
     return false;
@@ -124,6 +125,25 @@ bool ClusterMemory::tick() {
   // What CONFIG SET has given a standalone node is not in the log, and has to stay.
   return node_.options().values().maxmemory == before ||
          node_.shared_options().has_clusters_value("maxmemory");
+}
+
+// A node that is too small applies the long writes of the others, so as the leader it takes them
+// too.
+void ClusterMemory::follow_write_limits() {
+  uint64_t usable = usable_bytes_;
+  for (const replication::Member& member : cluster_.membership().members) {
+    const NodeFiles* const told = files_.last_of(member.id);
+    if (told != nullptr && default_bytes_ > fitting_bytes_)
+      usable = std::max(usable, told->usable_memory);
+  }
+  if (std::exchange(writes_sized_for_, usable) == usable) return;
+  for (const std::string_view name :
+       {"max-bulk-bytes", "max-record-bytes", "request-id-memory", "script-memory-limit"}) {
+    const Option& option = *OptionTable::find(name);
+    const std::string value = default_for_memory(option, usable);
+    node_.options().set_own_default(option, value);
+    if (!node_.options().has_origin(option)) node_.shared_options().set_own_value(option, value);
+  }
 }
 
 uint64_t ClusterMemory::agree() {

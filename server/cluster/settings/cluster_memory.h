@@ -44,6 +44,7 @@ class ClusterMemory {
   // How much data this node can bear, if maxmemory allows more than that.
   [[nodiscard]] std::optional<uint64_t> exceeded_capacity() const;
   void warn_if_exceeded();
+  void follow_write_limits();
 
   Node& node_;
   const ClusterView& cluster_;
@@ -51,6 +52,7 @@ class ClusterMemory {
   const uint64_t usable_bytes_;   // of this node
   const uint64_t fitting_bytes_;  // the largest maxmemory that they bear
   uint64_t default_bytes_;        // 0: no limit
+  uint64_t writes_sized_for_ = usable_bytes_;
   bool warned_ = false;
 };
 

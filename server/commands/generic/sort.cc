@@ -14,6 +14,7 @@
 #include "server/commands/long_reply.h"
 #include "server/commands/partial_sort.h"
 #include "server/engine/arguments.h"
+#include "server/engine/host/memory_budget.h"
 #include "server/engine/node.h"
 #include "server/engine/replayed_command.h"
 #include "server/engine/session/session.h"
@@ -230,6 +231,10 @@ bool select_elements(CommandContext& context, SortOptions& options, const Entry*
     if (reversed) std::reverse(selected.begin(), selected.end());
     return true;
   }
+  Node& node = context.node;
+  if (!node.clock().replays() &&
+      !MemoryBudget::has_room(size * sizeof(Sorted), node.host(), node.options().values()))
+    return fail_with(context, kNoRoomToWork);
   selected = load_elements(elements, 0, size);
   if (!weigh(context, options, selected)) {
     return fail_with(context, "ERR One or more scores can't be converted into double");

@@ -16,6 +16,11 @@ MemoryBudget::MemoryBudget(Host& host, const Options& options)
   to_bytes_ = std::max(marks.full_bytes, from_bytes_ + marks.full_bytes / 50);
 }
 
+bool MemoryBudget::has_room(uint64_t bytes, Host& host, const Options& options) {
+  if (!is_notable(bytes, options) || host.allocator() == nullptr) return true;
+  return host.allocator()->use().active_bytes + bytes <= heap_marks(options).full_bytes;
+}
+
 double MemoryBudget::used() const {
   if (allocator_ == nullptr) return 0;
   const uint64_t bytes = std::max(allocator_->use().active_bytes, from_bytes_);

@@ -10,6 +10,9 @@
 
 namespace kvorum::server {
 
+inline constexpr char kNoRoomToWork[] =
+    "OOM the command needs more memory than is left of memory-limit";
+
 class MemoryBudget {
  public:
   // For a job that begins now.
@@ -25,6 +28,8 @@ class MemoryBudget {
   // For how long the job should hold the loop in this turn, to be finished before the budget is
   // spent. This slows the clients down by as much as is needed. `done`: from 0 to 1.
   [[nodiscard]] int64_t catch_up_us(double done) const;
+  // Whether a command may take so much more while it runs.
+  [[nodiscard]] static bool has_room(uint64_t bytes, Host& host, const Options& options);
 
  private:
   Allocator* allocator_;  // null: there is no budget

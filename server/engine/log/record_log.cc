@@ -357,13 +357,14 @@ void RecordLog::forget_committed() {
   removals_.forget_until(commit_.lsn);
 }
 
-bool RecordLog::apply_some(size_t budget) {
+bool RecordLog::apply_some(size_t budget, absl::FunctionRef<bool()> must_wait) {
   constexpr uint64_t kDueFieldsPerTurn = 2048;
   if (leading_) return false;
   const Lsn end = std::min(commit_.lsn, recent_.last().lsn);
   if (end <= applied_.lsn) return false;
   const uint64_t most_fields = budget == SIZE_MAX ? UINT64_MAX : kDueFieldsPerTurn;
   recent_.for_each_group(applied_.lsn, end, [&](std::span<const RecordView> records) {
+    if (must_wait()) return false;
     keyspace_->prefetch(records);
     for (const RecordView& record : records) {
       if (due_fields_in_turn_ >= most_fields) return false;

@@ -12,6 +12,7 @@
 #include <span>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "base/long_work.h"
 #include "base/ring.h"
@@ -135,7 +136,9 @@ class RecordLog {
   // Applies committed records, about `budget` of them. True: there are more. A short record may
   // remove hundreds of due fields, so these have a limit for all calls in a turn of the loop,
   // unless `budget` is SIZE_MAX.
-  bool apply_some(size_t budget);
+  // `must_wait` is asked before every few records.
+  bool apply_some(
+      size_t budget, absl::FunctionRef<bool()> must_wait = [] { return false; });
   void turn_ended() { due_fields_in_turn_ = 0; }
 
   storage::Position last() const { return last_; }

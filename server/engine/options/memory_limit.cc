@@ -71,6 +71,16 @@ void set_memory_default(OptionTable& options, const Option& option, const std::s
 
 }  // namespace
 
+std::string default_for_memory(const Option& option, uint64_t usable_bytes) {
+  const MemoryShare& share = *std::ranges::find(kMemoryShares, option.name, &MemoryShare::option);
+  const int64_t value =
+      std::max(share_of(static_cast<int64_t>(usable_bytes), share.per_mille), kMiB) /
+      share.unit_bytes;
+  // A large container is no reason for larger buffers. 0 means no limit.
+  const int64_t usual = *base::parse_integer<int64_t>(OptionTable::default_value(option));
+  return std::to_string(usual == 0 ? value : std::min(usual, value));
+}
+
 absl::Status apply_memory_limit(OptionTable& options) {
   const Options& values = options.values();
   if (values.memory_limit == 0) return absl::OkStatus();
@@ -89,11 +99,8 @@ absl::Status apply_memory_limit(OptionTable& options) {
                      std::to_string(fitting_maxmemory(usable, storage::newest_version())));
   for (const MemoryShare& share : kMemoryShares) {
     const Option& option = *OptionTable::find(share.option);
-    const int64_t value =
-        std::max(share_of(static_cast<int64_t>(usable), share.per_mille), kMiB) / share.unit_bytes;
-    // A large container is no reason for larger buffers. 0 means no limit.
-    const int64_t usual = *base::parse_integer<int64_t>(OptionTable::default_value(option));
-    if (usual == 0 || usual > value) set_memory_default(options, option, std::to_string(value));
+    const std::string value = default_for_memory(option, usable);
+    if (value != OptionTable::default_value(option)) set_memory_default(options, option, value);
   }
   return absl::OkStatus();
 }

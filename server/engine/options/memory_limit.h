@@ -35,4 +35,7 @@ struct HeapMarks {
 // How long the allocator may keep freed memory, which counts against the limit. Nullopt: as usual.
 [[nodiscard]] std::optional<int64_t> allocator_delay_ms(const Options& options);
 
+// The default of a buffer's or a write's limit at a node with so much usable memory.
+[[nodiscard]] std::string default_for_memory(const Option& option, uint64_t usable_bytes);
+
 }  // namespace kvorum::server

@@ -268,7 +268,7 @@ bool Persistence::step(SpareTime& time) {
   if (room_.files_are_deleted()) report_deleted_files();
   dump_->step();
   if (writes_snapshot()) {
-    SnapshotTaker& taker = backup_.writing() ? backup_.taker() : taker_;
+    SnapshotTaker& taker = busy_taker();
     budget_.watch(taker, [this] { return restart_snapshot_later(); });
     taker.set_urgent(writes_wait() || writes_wait_for_memory() ||
                      retention_.bytes_to_free() > room_.plan().snapshot_at / 2);

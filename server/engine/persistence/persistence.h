@@ -146,7 +146,9 @@ class Persistence {
            (freeing_room() && !room_.plan_has_room(0) && !retention_.snapshot_is_futile());
   }
   // True while writes wait because a snapshot keeps too much in memory.
-  bool writes_wait_for_memory() const { return budget_.writes_wait(); }
+  bool writes_wait_for_memory() {
+    return writes_snapshot() && (budget_.writes_wait() || budget_.is_spent(busy_taker()));
+  }
   // On a full disk: true if a snapshot may free some room. Then it gets what little room there is,
   // before the log.
   bool snapshot_may_free_room() const;
@@ -175,6 +177,7 @@ class Persistence {
   const std::string& replication_id() const { return replication_id_; }
 
  private:
+  SnapshotTaker& busy_taker() { return backup_.writing() ? backup_.taker() : taker_; }
   void load();
   void loaded(const absl::Status& status, LoadedLog result);
   absl::Status start_log(LoadedLog result);

@@ -32,6 +32,11 @@ void SnapshotBudget::watch(const SnapshotTaker& taker, absl::FunctionRef<bool()>
   }
 }
 
+bool SnapshotBudget::is_spent(const SnapshotTaker& taker) {
+  if (!budget_.has_value()) budget_.emplace(task_.host, task_.options);
+  return taker.has_backlog() && budget_->used() >= 1;
+}
+
 void SnapshotBudget::end_watch(bool begins_again) {
   budget_.reset();
   spent_since_us_.reset();

@@ -24,6 +24,9 @@ class SnapshotBudget {
   void end_watch(bool begins_again);
 
   [[nodiscard]] bool writes_wait() const { return spent_since_us_.has_value(); }
+  // Between ticks, as many small writes may each copy a long value. REQUIRES: `taker` is in
+  // progress.
+  [[nodiscard]] bool is_spent(const SnapshotTaker& taker);
 
  private:
   const TaskContext& task_;

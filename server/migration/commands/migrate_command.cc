@@ -8,6 +8,7 @@
 #include "resp/request.h"
 #include "server/engine/arguments.h"
 #include "server/engine/gate_choice.h"
+#include "server/engine/host/memory_budget.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/migration/commands/handlers.h"
@@ -57,6 +58,18 @@ std::string dump_for_target(const storage::Entry& entry, uint64_t hash_seed) {
   return storage::dump_collection(entry.type(), entry.elements(hash_seed));
 }
 
+// The keys are held as payloads, and once more as requests.
+bool has_room_to_migrate(CommandContext& context, const MigrateOptions& options) {
+  uint64_t bytes = 0;
+  base::LongLoop loop;
+  for (const std::string_view key : options.keys) {
+    loop.step();
+    if (const storage::Entry* entry = context.keys.keyspace().find(context.session.database, key))
+      bytes += entry->memory_bytes();
+  }
+  return MemoryBudget::has_room(2 * bytes, context.node.host(), context.node.options().values());
+}
+
 void add_restores(CommandContext& context, const MigrateOptions& options,
                   KeyTransfer::Order& order) {
   base::LongLoop loop;
@@ -93,6 +106,7 @@ void migrate_command(CommandContext& context) {
   if (context.session.inside.any()) {
     return context.reply.error("ERR MIGRATE cannot wait for its target in a transaction or script");
   }
+  if (!has_room_to_migrate(context, options)) return context.reply.error(kNoRoomToWork);
   add_restores(context, options, order);
   if (order.keys.empty()) return context.reply.simple_string("NOKEY");
   const std::optional<std::string> address = join_address(arguments[1], arguments[2]);

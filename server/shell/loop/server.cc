@@ -285,14 +285,26 @@ bool Server::has_hung_up(const Session& session) {
   return readiness.input_ended || readiness.broken;
 }
 
+// Their buffers count as free already, so the next client must not fill that room first.
+void Server::close_evicted() {
+  std::vector<Connection*> evicted;
+  for (const auto& [id, session] : node_->sessions()) {
+    if (session->state() == SessionState::kClosed)
+      evicted.push_back(reinterpret_cast<Connection*>(session->connection.host_tag));
+  }
+  for (Connection* each : evicted) each->close();
+}
+
 void Server::serve_ready() {
   // Serving a session may make others ready: repeat until none is left.
   while (!ready_.empty()) {
     std::swap(serving_, ready_);
     node_->refresh_clock();
     for (Session* const& session : serving_) {
-      if (session != nullptr)
-        reinterpret_cast<Connection*>(session->connection.host_tag)->handle_ready();
+      if (session == nullptr) continue;
+      const uint64_t evicted = node_->statistics().evicted_clients;
+      reinterpret_cast<Connection*>(session->connection.host_tag)->handle_ready();
+      if (node_->statistics().evicted_clients != evicted) close_evicted();
     }
     serving_.clear();
   }

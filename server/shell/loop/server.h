@@ -135,6 +135,7 @@ class Server : public SystemHost {
   void flush_replies_and_records();
   void end_turn();
   void serve_ready();
+  void close_evicted();
   void tick();
   void drain_output();
   void handle_signal(int number);
