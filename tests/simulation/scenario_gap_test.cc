@@ -122,6 +122,12 @@ TEST_F(ScenarioGapTest, NothingIsRepeatedBehindAWriteThatWasAnsweredEarly) {
   EXPECT_EQ(replies_to("CLIENT QUORUM 1;SET b 1;SETNX b 2"), "OK;OK;-TRYAGAIN;PONG;");
 }
 
+TEST_F(ScenarioGapTest, NothingRunsForAClientWhoseHangUpIsNotReadYet) {
+  static_cast<SimulatedHost&>(story.node(old).node()->host()).clients_have_hung_up = true;
+  EXPECT_TRUE(replies_to("INCR n", "INCR n").starts_with("-TRYAGAIN;"));
+  EXPECT_EQ(story.client(old).ask({"GET", "n"}), "10");
+}
+
 TEST_F(ScenarioGapTest, NoMoreIsKeptThanAFollowerWouldQueue) {
   ScenarioClient client = connect();
   story.cut_off(old);

@@ -61,6 +61,7 @@ class TestHost : public Host, public Dialler {
   }
   std::shared_ptr<storage::ArchiveStore> make_archive_store() override { return archive_store(); }
   void session_ready(Session& session) override { ready.push_back(&session); }
+  bool has_hung_up(const Session&) override { return clients_have_hung_up; }
   Dialler& dialler(LinkKind kind) override {
     return kind == LinkKind::kPeer ? *this : Host::dialler(kind);
   }
@@ -121,6 +122,7 @@ class TestHost : public Host, public Dialler {
   uint64_t random_state = 42;
   std::vector<std::string> log_lines, warnings;
   std::vector<Session*> ready;
+  bool clients_have_hung_up = false;
   std::map<storage::NodeId, Connection> connections;
   bool socket_takes_all = true;
   std::function<void()> while_busy = [] {};
