@@ -110,6 +110,13 @@ groups:
         annotations:
           summary: "The files of {{ $labels.instance }} differ from the users or options in force"
 
+      - alert: KvorumShardsDiffer
+        expr: kvorum_alarm{alarm="shards_differ"} == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Another shard has other users, functions or options than {{ $labels.instance }}"
+
       # Not by the counter of lines: a line at the start comes before the first scrape.
       - alert: KvorumAlarmLogged
         expr: kvorum_alarm{alarm="alarm_logged"} == 1

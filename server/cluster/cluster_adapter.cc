@@ -75,6 +75,8 @@ class ClusterAdapter final : public ClusterOwner {
                                              cluster_.forming_waits_for())
                               : "LOADING kvorum is loading the dataset in memory";
   }
+  std::string send_away(const Session& session, const Command& command,
+                        resp::Arguments arguments) const override;
   size_t queued_link_bytes() const override {
     size_t bytes = 0;
     for (const auto& [peer, link] : cluster_.links()) bytes += link->queued_bytes();
@@ -176,8 +178,8 @@ class ClusterAdapter final : public ClusterOwner {
   }
 
  private:
-  std::string redirection(const Session& session, const Command& command,
-                          resp::Arguments arguments) const;
+  std::string redirection(const std::string& address, const Session& session,
+                          const Command& command, resp::Arguments arguments) const;
   Placement run_ahead(Session& session, const Command& command, resp::Arguments arguments);
   Placement forward(Session& session, const Command& command, resp::Arguments arguments);
   void note_script_flushes(const Session& session, const Invocation& invocation);
@@ -282,7 +284,13 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
       return *busy;
     }
   }
-  switch (route_of(node_, forwarder, session, command, arguments)) {
+  const Route route = route_of(node_, forwarder, session, command, arguments);
+  if (cluster_.outage() && session.forwarding.commands == 0 &&
+      (route != Route::kHere || (command.flags & command_flag::kWrite))) {
+    if (const std::string moved = send_away(session, command, arguments); !moved.empty())
+      return {Kind::kRefused, other_refusal(moved)};
+  }
+  switch (route) {
     case Route::kHere:
       return session.forwarding.commands == 0 ? Placement{Kind::kHere}
                                               : run_ahead(session, command, arguments);
@@ -298,7 +306,8 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kNoScript:
       return {Kind::kRefused, other_refusal(kNoSuchScript)};
     case Route::kRedirect:
-      return {Kind::kRefused, other_refusal(redirection(session, command, arguments))};
+      return {Kind::kRefused,
+              other_refusal(redirection(cluster_.leader_address(), session, command, arguments))};
     case Route::kUnreadable:
       if (!cluster_.why_cannot_elect().empty()) break;
       return {
@@ -316,15 +325,23 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
   return {Kind::kRefused, other_refusal(why_not_sent(cluster_))};
 }
 
-std::string ClusterAdapter::redirection(const Session& session, const Command& command,
-                                        resp::Arguments arguments) const {
+std::string ClusterAdapter::redirection(const std::string& address, const Session& session,
+                                        const Command& command, resp::Arguments arguments) const {
   if (!node_.appears_as_redis_cluster()) {
-    return base::concat("REDIRECT ", cluster_.leader_address());
+    return base::concat("REDIRECT ", address);
   }
-  const HostAndPort leader = address_of(cluster_.leader_address());  // IPv6 without brackets
+  const HostAndPort to = address_of(address);  // IPv6 without brackets
   const Invocation inner = without_request_id(node_.commands(), session, {command, arguments});
-  return base::concat("MOVED ", slot_of_first_key(inner.command, inner.arguments), " ", leader.host,
-                      ":", leader.port);
+  return base::concat("MOVED ", slot_of_first_key(inner.command, inner.arguments), " ", to.host,
+                      ":", to.port);
+}
+
+std::string ClusterAdapter::send_away(const Session& session, const Command& command,
+                                      resp::Arguments arguments) const {
+  if (!node_.appears_as_redis_cluster() || !names_a_key(node_, session, {command, arguments}))
+    return {};
+  const replication::Member* const to = cluster_.leader_watch().stand_in();
+  return to == nullptr ? "" : redirection(to->address, session, command, arguments);
 }
 
 // The script cache must count the same flushes as the leader will.

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "base/text.h"
 #include "server/engine/arguments.h"
 
 namespace kvorum::server {
@@ -33,6 +34,9 @@ bool read_scan_options(CommandContext& context, size_t first, ScanOptions& optio
     } else if (of_keys && has_value && is_word(arguments[i], "TYPE")) {
       options.type = arguments[i + 1];
       options.any_type = false;
+      continue;
+    } else if (has_value && context.command.group == "cluster" && is_word(arguments[i], "SLOT")) {
+      options.slot = base::parse_integer<uint16_t>(arguments[i + 1]).value_or(UINT16_MAX);
       continue;
     } else if (is_word(arguments[i], "NOVALUES") || is_word(arguments[i], "NOSCORES")) {
       const bool values = is_word(arguments[i], "NOVALUES");

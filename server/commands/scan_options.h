@@ -16,6 +16,7 @@ struct ScanOptions {
   bool any_type = true;
   bool names_only = false;  // NOVALUES, NOSCORES
   int64_t count = 10;
+  int64_t slot = -1;  // CLUSTERSCAN only; -1: not given
 
   [[nodiscard]] bool matches(std::string_view name) const {
     return pattern == "*" || glob_matches(pattern, name);

@@ -222,6 +222,8 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
     // Several client libraries do not retry after -TRYAGAIN.
     if (refusal.kind == RefusalKind::kTryAgain && node_.shard_status().awaits_slots)
       return come_again(session);
+    if (refusal.kind == RefusalKind::kMoved && node_.shard_status().spreads_move)
+      return come_again(session);
     return refuse_after_forwarded(session, command, refusal);
   }
   if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, command)) {

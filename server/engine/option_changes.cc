@@ -24,11 +24,12 @@ constexpr std::string_view kOutputLimits = "client-output-buffer-limit";
 
 // Besides [encoding] and most of [region]. Never a secret: their values go into the log.
 constexpr std::string_view kSharedOptions[] = {
-    "acl-pubsub-default",    "maxmemory",       "maxmemory-policy",      "maxmemory-samples",
-    "lfu-log-factor",        "lfu-decay-time",  "min-replicas-to-write", "write-timeout-ms",
-    "max-uncommitted-bytes", "max-bulk-bytes",  "request-id-ttl",        "request-id-memory",
-    "max-record-bytes",      "max-reply-bytes", "busy-reply-threshold",  "script-time-limit-ms",
-    "script-memory-limit",
+    "acl-pubsub-default",    "maxmemory",           "maxmemory-policy",
+    "maxmemory-samples",     "lfu-log-factor",      "lfu-decay-time",
+    "min-replicas-to-write", "write-timeout-ms",    "max-uncommitted-bytes",
+    "max-bulk-bytes",        "request-id-ttl",      "request-id-memory",
+    "max-record-bytes",      "max-reply-bytes",     "busy-reply-threshold",
+    "script-time-limit-ms",  "script-memory-limit", "shard-allow-differences",
 };
 
 // Redis' options that clients ask for and that have a fixed value here. `appendonly` hides the

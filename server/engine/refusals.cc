@@ -61,6 +61,10 @@ bool lacks_voters(Node& node, const Session& session) {
   return writing ? a.leads() : a.does(kReadOnly);
 }
 
+[[gnu::noinline]] std::string redirection_of(Attempt a) {
+  return a.node.cluster_interface().send_away(a.session, a.command, a.arguments);
+}
+
 struct RefusalRule {
   bool (*applies)(const Attempt&);
   FixedRefusal refusal;
@@ -107,6 +111,11 @@ constexpr RefusalRule kRefusals[] = {
      },
      {},
      [](const Attempt& a) { return a.node.cluster_interface().why_not_started(); }},
+
+    // Most clients of Redis Cluster look for another node only after -MOVED.
+    {[](const Attempt& a) { return a.cluster().removed && !redirection_of(a).empty(); },
+     {},
+     [](const Attempt& a) { return redirection_of(a); }},
 
     {[](const Attempt& a) { return a.cluster().removed && needs_membership(a.command); },
      kNoMember},

@@ -115,6 +115,8 @@ inline constexpr uint32_t kTermEndsVersion = 13;
 inline constexpr uint32_t kShardsVersion = 14;
 // Since when no node holds the data twice, so that memory-limit can give it more than half.
 inline constexpr uint32_t kMemoryShareVersion = 15;
+// Since when moves compare users and functions, and a shard stores that it was drained.
+inline constexpr uint32_t kAlikeShardsVersion = 15;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -231,6 +231,7 @@ std::string encode(const ShardMap& map) {
     append_varint(owner.epoch, out);
   }
   append_moves(map, out);
+  if (map.drained) append_varint(1, out);
   return out;
 }
 
@@ -253,6 +254,7 @@ std::optional<ShardMap> decode_shard_map(std::string_view bytes) {
     fields.require(map.ranges.back().owner.shard < map.shards.size());
   }
   read_moves(fields, map);
+  map.drained = !fields.rest().empty() && fields.number() != 0;
   // A later version may append fields.
   return fields.ok() && moves_are_sound(map) ? std::optional(std::move(map)) : std::nullopt;
 }

@@ -133,6 +133,7 @@ struct ShardMap {
   uint64_t attempt = 0;                 // rises each time that a move begins to copy
   std::optional<Arrival> arrival = {};  // has no slot of this shard
   bool hides_keys = false;              // it may have keys outside its slots
+  bool drained = false;                 // plans give it no slots
 };
 
 // Zeros without a map.

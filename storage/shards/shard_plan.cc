@@ -237,17 +237,21 @@ std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id, const
   if (own != nullptr && !own->stopped() && (former_slots(*own) & others).any()) {
     return base::concat("it still serves ", name_slots(former_slots(*own) & others));
   }
-  // It may drop hidden keys (see check_last_copies), and those of slots that have moved on since.
-  SlotSet endangered = occupied & others;
   if (own != nullptr && own->shards.size() > 1) {
-    endangered &= former_slots(*own) & ~moved_since(*own, offered);
     // Clients would see only some of these keys, or half of a long value.
     if (const SlotSet partial = occupied & ~others & ~kept_slots(*own); partial.any())
       return base::concat("it has an incomplete copy of ", name_slots(partial),
                           ": give those to another cluster, or restore another moment");
   }
-  if (endangered.none()) return {};
-  return base::concat("it has keys in ", name_slots(endangered), ", which it would not own");
+  return {};
+}
+
+SlotSet slots_to_drop(const ShardMap& offered, const ShardId& id, const ShardMap* own,
+                      const SlotSet& occupied) {
+  const SlotSet others = occupied & ~offered.slots_of(offered.index_of(id).value_or(0));
+  if (own == nullptr || own->shards.size() == 1) return others;
+  // Not hidden keys (see check_last_copies), nor those of slots that have moved on since.
+  return others & former_slots(*own) & ~moved_since(*own, offered);
 }
 
 }  // namespace kvorum::storage

@@ -17,6 +17,7 @@ struct ListedCluster {
   // What its leader has said.
   Shard shard = {};
   std::optional<ShardMap> map = {};
+  bool drops_keys = false;  // DROPKEYS: it may delete those of slots_to_drop()
 };
 
 // The map for SHARD CREATE. If a listed cluster is linked already, an earlier command is being
@@ -29,5 +30,10 @@ struct ListedCluster {
 // `occupied`: the slots in which it has keys.
 [[nodiscard]] std::string obstacle_to_taking(const ShardMap& offered, const ShardId& id,
                                              const ShardMap* own, const SlotSet& occupied);
+
+// The slots whose keys it would delete by taking the map, although no move has taken them
+// elsewhere. REQUIRES: there is no obstacle.
+[[nodiscard]] SlotSet slots_to_drop(const ShardMap& offered, const ShardId& id, const ShardMap* own,
+                                    const SlotSet& occupied);
 
 }  // namespace kvorum::storage

@@ -86,12 +86,19 @@ absl::StatusOr<std::vector<PlannedMove>> plan_balance(std::span<const ShardMap> 
   for (size_t i = 0; i < maps.size(); ++i) holders[maps[i].shards[maps[i].self].id].index = i;
   if (!find_future_slots(maps, holders))
     return absl::UnavailableError("a shard was added or removed meanwhile: repeat the command");
+  const auto leaves = [&](const ShardMap& map) {
+    return std::ranges::count(drained, map.shards[map.self].id) > 0 ||
+           map.shards[map.self].removed();
+  };
+  // A shard that was drained earlier takes slots only if no other is left.
+  const bool refills =
+      std::ranges::all_of(maps, [&](const ShardMap& map) { return map.drained || leaves(map); });
   std::vector<Holder*> takers;
   size_t free_slots = kHashSlots;
   for (auto& [id, holder] : holders) {
     holder.count = holder.future.count();
     const ShardMap& map = maps[holder.index];
-    if (std::ranges::count(drained, id) > 0 || map.shards[map.self].removed()) continue;
+    if (leaves(map) || (map.drained && !refills)) continue;
     takers.push_back(&holder);
     if (!drained.empty()) holder.goal = holder.count;
     free_slots -= holder.goal;

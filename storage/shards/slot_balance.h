@@ -15,8 +15,8 @@ struct PlannedMove {
   SlotSet slots = {};
 };
 
-// `maps` has each shard's own. Without `drained` shards, all get equally many slots. Otherwise only
-// drained and removed shards give slots away.
+// `maps` has each shard's own. Without `drained` shards, all that were not drained earlier get
+// equally many slots. Otherwise only drained and removed shards give slots away.
 //
 // Unfinished moves count as done. So a second call plans only what is missing of the first plan.
 [[nodiscard]] absl::StatusOr<std::vector<PlannedMove>> plan_balance(

@@ -50,8 +50,10 @@ void follow_sender(const ShardMap& sender, ShardMap& map) {
   const Move* const move = sender.attempt == arrival.attempt ? sender.current_move() : nullptr;
   if (is_in_state(move, MoveState::kCopying)) return;
   // A released move stays current until this shard has claimed its slots. So all else is a failure.
-  if (is_in_state(move, MoveState::kReleased))
+  if (is_in_state(move, MoveState::kReleased)) {
     assign_slots(arrival.slots, {map.self, move->epoch}, map);
+    map.drained = false;
+  }
   map.arrival.reset();
 }
 
@@ -105,6 +107,17 @@ void begin_attempt(uint64_t now_s, ShardMap& map) {
 void fail_attempt(const MoveFailure& failure, uint64_t now_s, ShardMap& map) {
   Move& move = change_current_move(now_s, map);
   CHECK(move.state != MoveState::kReleased);
+  // A move that was asked for by its slots is also looked for by them.
+  if (failure.half_may_fit && move.insists && move.slots.count() > 1 &&
+      map.moves.size() < kMaxQueuedMoves) {
+    move.state = MoveState::kQueued;
+    Move rest = move;
+    rest.number = map.moves.back().number + 1;
+    for (size_t slot = 0, left = move.slots.count() / 2; left > 0; rest.slots.reset(slot++))
+      left -= rest.slots[slot] ? 1 : 0;
+    move.slots &= ~rest.slots;
+    return map.moves.push_back(std::move(rest));
+  }
   const bool gives_up = (++move.failures >= kMaxMoveFailures && !move.insists) || failure.is_final;
   move.state = gives_up ? MoveState::kFailed : MoveState::kQueued;
   move.message = failure.reason;
@@ -116,6 +129,7 @@ size_t cancel_moves(uint64_t now_s, ShardMap& map) {
     if (move.state >= MoveState::kReleased) continue;
     move.state = MoveState::kCancelled;
     move.updated_s = now_s;
+    map.drained = false;
     ++cancelled;
   }
   return cancelled;
@@ -150,16 +164,26 @@ bool may_receive(const SlotSet& slots, const ShardMap& map) {
   return !map.arrival.has_value() && (slots & kept_slots(map)).none();
 }
 
-void follow_moves(const ShardMap& theirs, uint64_t now_s, ShardMap& map) {
+void follow_moves(const ShardMap& theirs, uint64_t now_s, ShardMap& map, bool may_finish) {
   CHECK(theirs.deployment == map.deployment);
   follow_sender(theirs, map);
-  follow_receiver(theirs, now_s, map);
+  if (may_finish) follow_receiver(theirs, now_s, map);
   for (Move& move : map.moves) {
     if (move.state >= MoveState::kReleased || !map.shards[move.receiver].removed()) continue;
     move.state = MoveState::kFailed;
     move.message = "the receiver was removed";
     move.updated_s = now_s;
   }
+}
+
+const Move* released_move(const ShardMap& map) {
+  return is_in_state(map.current_move(), MoveState::kReleased) ? map.current_move() : nullptr;
+}
+
+bool knows_release(const Move& released, const ShardMap& map) {
+  const size_t slot = released.slots._Find_first();
+  const auto is_before = [slot](const OwnedRange& range) { return range.slots.last < slot; };
+  return std::ranges::partition_point(map.ranges, is_before)->owner.epoch >= released.epoch;
 }
 
 bool takes_part_in_move(uint16_t shard, const ShardMap& map) {

@@ -15,7 +15,8 @@ inline constexpr uint32_t kMaxMoveFailures = 5;
 
 struct MoveFailure {
   std::string reason;
-  bool is_final = false;  // another attempt would fail too
+  bool is_final = false;      // another attempt would fail too
+  bool half_may_fit = false;  // but not one with fewer slots
 };
 
 // --- The sender. `now_s`: the Unix time, for operators.
@@ -25,7 +26,8 @@ struct MoveFailure {
                                      ShardMap& map);
 // REQUIRES: the current move is queued.
 void begin_attempt(uint64_t now_s, ShardMap& map);
-// Queues the current move again, or gives it up. REQUIRES: it is not released.
+// Queues the current move again, whole or as two halves, or gives it up. REQUIRES: it is not
+// released.
 void fail_attempt(const MoveFailure& failure, uint64_t now_s, ShardMap& map);
 // Returns how many moves were not released yet.
 size_t cancel_moves(uint64_t now_s, ShardMap& map);
@@ -45,7 +47,11 @@ void release_slots(const ShardMap& receiver, uint64_t now_s, ShardMap& map);
 // Takes or drops an arrival, and finishes a released move, if `theirs` shows how it has ended. That
 // map may be old, or come twice. Also gives up moves to a removed shard. REQUIRES: both are of one
 // deployment.
-void follow_moves(const ShardMap& theirs, uint64_t now_s, ShardMap& map);
+void follow_moves(const ShardMap& theirs, uint64_t now_s, ShardMap& map, bool may_finish = true);
+// The current move if it is released, or null.
+[[nodiscard]] const Move* released_move(const ShardMap& map);
+// True if `map` has the owner that this move has given its slots, or a later one.
+[[nodiscard]] bool knows_release(const Move& released, const ShardMap& map);
 // True if `map` has an unfinished move from or to this other shard.
 [[nodiscard]] bool takes_part_in_move(uint16_t shard, const ShardMap& map);
 // The slots whose keys must stay: its own, and those between two owners.

@@ -65,6 +65,8 @@ void tell_script_ended(Node& node);
 
 // replication_commands.cc
 void failover_command(CommandContext& context);
+// Sends FAILOVER TO with this node's address to the leader, and answers when this node leads.
+void take_over(CommandContext& context);
 void replconf_command(CommandContext& context);
 // REPLICAOF NO ONE, when the cluster does not replicate from an external server.
 void become_leader(CommandContext& context);

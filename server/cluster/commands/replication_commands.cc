@@ -95,7 +95,8 @@ bool reply_taken_over(const Cluster& cluster, const NodeRequests::Call& call, Se
   return true;
 }
 
-// Sends FAILOVER TO with this node's address to the leader, and answers when this node leads.
+}  // namespace
+
 void take_over(CommandContext& context) {
   Cluster& cluster = cluster_of(context.node);
   if (const std::string_view why = why_not_take_over(cluster, context.session); !why.empty()) {
@@ -122,8 +123,6 @@ void take_over(CommandContext& context) {
   };
   context.node.waits().block(context.session, std::move(blocked));
 }
-
-}  // namespace
 
 // FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds]
 void failover_command(CommandContext& context) {

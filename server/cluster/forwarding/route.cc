@@ -221,10 +221,7 @@ Route route_of_exec(Node& node, Session& session, const Command& command,
 bool can_redirect(Node& node, const Session& session, const Invocation& call) {
   if (!node.shard_status().checks_slots)
     return session.settings.capability_redirect || node.appears_as_redis_cluster();
-  const Invocation inner = without_request_id(node.commands(), session, call);
-  bool names_key = false;
-  for_each_key(inner.command, inner.arguments, [&](std::string_view) { names_key = true; });
-  return names_key;
+  return names_a_key(node, session, call);
 }
 
 // For a write that follower-writes does not let this node forward. A script may turn out to only
@@ -292,6 +289,13 @@ bool leader_is_older(Node& node) {
 }
 
 }  // namespace
+
+bool names_a_key(Node& node, const Session& session, const Invocation& call) {
+  const Invocation inner = without_request_id(node.commands(), session, call);
+  bool names_key = false;
+  for_each_key(inner.command, inner.arguments, [&](std::string_view) { names_key = true; });
+  return names_key;
+}
 
 Route route_to_catch_up(Node& node, Session& session) {
   Cluster& cluster = cluster_of(node);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "server/engine/request_ids.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
 
@@ -28,6 +29,9 @@ enum class Route : uint8_t {
 // Of a command that this node would not refuse by itself. REQUIRES: cluster_of(node).started().
 Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command& command,
                resp::Arguments arguments);
+
+// Also inside ONCE.
+bool names_a_key(Node& node, const Session& session, const Invocation& call);
 
 // See ClusterInterface::catch_up: kHere, kLater, kIndexed, kBehind or kLeaderless.
 Route route_to_catch_up(Node& node, Session& session);

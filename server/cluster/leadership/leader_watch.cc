@@ -144,6 +144,25 @@ bool LeaderWatch::update_outage() {
   return true;
 }
 
+// Any node forwards to its leader, so one of the majority will do. The choice changes every second,
+// as a silent node may be dead.
+const replication::Member* LeaderWatch::stand_in() const {
+  if (!cluster_.started() || !(cluster_.removed() || cluster_.outage())) return nullptr;
+  const int64_t now_us = clock_.monotonic_us();
+  std::vector<const replication::Member*> candidates;
+  for (const replication::Member& member : cluster_.membership().members) {
+    if (!member.voter || member.id == cluster_.identity().node) continue;
+    const auto link = cluster_.links().find(member.id);
+    if (link != cluster_.links().end() && link->second->nobody_listens()) continue;
+    const auto report = reports_.find(member.id);  // that it has no leader either
+    if (report != reports_.end() && now_us - report->second.arrived_us < kReportLifeUs) continue;
+    if (member.id == cluster_.leader()) return &member;
+    candidates.push_back(&member);
+  }
+  if (candidates.size() <= (cluster_.removed() ? 0 : cluster_.voters() / 2)) return nullptr;
+  return candidates[static_cast<size_t>(now_us / 1'000'000) % candidates.size()];
+}
+
 // Includes this node.
 size_t LeaderWatch::voters_heard_since(int64_t since_us) const {
   const std::vector<NodeId> voters = cluster_.membership().voters();

@@ -46,6 +46,9 @@ class LeaderWatch {
   int64_t leader_heard_us() const { return sessions_.heard_us(cluster_.leader()); }
   // Since when there is no leader; 0: there is one.
   int64_t leader_lost_us() const { return leader_lost_us_; }
+  // Where clients may be served while this node is removed or cut off. Null: it is neither, or no
+  // other node would do better.
+  const replication::Member* stand_in() const;
 
  private:
   struct Report {

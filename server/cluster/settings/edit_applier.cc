@@ -71,7 +71,8 @@ bool change_users(Node& node, Names names, const SettingValues& values) {
   return true;
 }
 
-// Unavailable: not now. After any other error the options of the membership stay as they are.
+}  // namespace
+
 absl::Status change_options(Node& node, const ClusterView& cluster,
                             const ProposeMembership& propose, const Names& names,
                             const SettingValues& values) {
@@ -104,8 +105,6 @@ absl::Status change_options(Node& node, const ClusterView& cluster,
   if (!shared.empty()) node.shared_options().change(shared);
   return refusal;
 }
-
-}  // namespace
 
 bool may_write_settings(Node& node) {
   return node.tasks().may_write({}) && !node.log().record_open() &&

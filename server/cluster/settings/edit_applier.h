@@ -22,6 +22,14 @@ using ProposeMembership = std::function<void(const replication::Membership&)>;
                                                       const ProposeMembership& propose,
                                                       storage::NodeId from,
                                                       const peer::Edits& edits);
+// Gives the named cluster-wide options these values, or their defaults, in the open record.
+// kUnavailable: not now. After any other error the options of the membership stay as they are.
+// REQUIRES: may_write_settings().
+[[nodiscard]] absl::Status change_options(Node& node, const ClusterView& cluster,
+                                          const ProposeMembership& propose,
+                                          const std::vector<std::string>& names,
+                                          const SettingValues& values);
+
 // See EditHistory::note_files. False: nothing can be written now.
 [[nodiscard]] bool note_files_in_history(Node& node, const FilesOfNodes& files);
 

@@ -141,8 +141,7 @@ void FileEdits::review(SettingKind kind) {
   if (kind == kOptionSettings) {
     // Options are reviewed twice a second, and telling copies the digests of all users.
     const NodeFiles& told = *peer_files_.linked().at(cluster_.identity().node);
-    if (told.own_options != digests_without(settings_[kind], held) ||
-        told.has_requirepass == node_.options().values().requirepass.empty()) {
+    if (told.own_options != digests_without(settings_[kind], held)) {
       tell_own_files();
     }
   }
@@ -168,6 +167,12 @@ void FileEdits::tick() {
   if (history != nullptr && std::exchange(history_stamp_, history->stamp()) != history->stamp()) {
     history_outdated_ = true;
     read_files_again();
+  }
+  const Options& options = node_.options().values();
+  if (const NodeFiles* const told = peer_files_.last_of(cluster_.identity().node);
+      told != nullptr && (told->has_requirepass == options.requirepass.empty() ||
+                          told->lacks_shard_secret != options.shard_secret.empty())) {
+    tell_own_files();
   }
   peer_files_.tell_peers();
   if (peer_files_.take_changed()) {
@@ -263,7 +268,8 @@ void FileEdits::tell_own_files() {
                  fields_of(on_disk_[kOptionSettings], &FileSetting::digest)},
                 digests_without(settings_[kOptionSettings], held_[kOptionSettings]),
                 !node_.options().values().requirepass.empty(),
-                usable_memory(node_.options().values())};
+                usable_memory(node_.options().values()),
+                node_.options().values().shard_secret.empty()};
   peer_files_.set_own(std::move(own));
 }
 
@@ -283,6 +289,12 @@ void FileEdits::serve_as_leader() {
   if (cluster_.leads() && history_outdated_ && history_stamp_.has_value()) {
     history_outdated_ = !note_files_in_history(node_, peer_files_.linked());
   }
+}
+
+absl::Status FileEdits::change_options(const SettingValues& values) {
+  Names names;
+  for (const auto& [name, value] : values) names.push_back(name);
+  return server::change_options(node_, cluster_, propose_, names, values);
 }
 
 // --- Commands that read or write the files.

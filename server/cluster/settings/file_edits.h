@@ -44,6 +44,8 @@ class FileEdits {
   [[nodiscard]] bool has_pending(SettingKind kind) const { return !due_[kind].empty(); }
   // Notes what ACL LOAD has read or ACL SAVE has written, if anything.
   void look_at_user_file();
+  // As if the files had brought them; see edit_applier.h.
+  [[nodiscard]] absl::Status change_options(const SettingValues& values);
   // CONFIG REWRITE. What it changes in the file is no edit.
   [[nodiscard]] absl::Status rewrite_configuration();
   [[nodiscard]] std::vector<SettingDifference> differences() const;

@@ -38,7 +38,8 @@ struct NodeFiles {
   ByKind<SettingValues> on_disk;  // when it last read its files
   SettingValues own_options;      // that it runs with
   bool has_requirepass = false;
-  uint64_t usable_memory = 0;  // see usable_memory()
+  uint64_t usable_memory = 0;       // see usable_memory()
+  bool lacks_shard_secret = false;  // false also if its build does not tell
   bool operator==(const NodeFiles&) const = default;
 };
 using FilesOfNodes = std::map<storage::NodeId, const NodeFiles*>;

@@ -20,11 +20,11 @@ void PeerFiles::tell_peers() {
     if (link->full()) return false;
     const NodeFiles& own = files_[cluster_.identity().node];
     const bool knows_usable = cluster_.link_since(peer, storage::kMemoryShareVersion) != nullptr;
-    link->send_bulk(peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
-                                pack_settings(own.on_disk[kOptionSettings]),
-                                pack_settings(own.own_options), own.has_requirepass,
-                                fitting_maxmemory(own.usable_memory, peer::Files::kSince),
-                                knows_usable ? own.usable_memory : 0});
+    link->send_bulk(
+        peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
+                    pack_settings(own.on_disk[kOptionSettings]), pack_settings(own.own_options),
+                    own.has_requirepass, fitting_maxmemory(own.usable_memory, peer::Files::kSince),
+                    knows_usable ? own.usable_memory : 0, knows_usable && own.lacks_shard_secret});
     return true;
   });
 }
@@ -38,7 +38,8 @@ void PeerFiles::receive(storage::NodeId from, const peer::Files& files) {
                   files.has_requirepass,
                   files.usable_memory != 0
                       ? files.usable_memory
-                      : usable_memory_from_old_default(files.fitting_maxmemory)};
+                      : usable_memory_from_old_default(files.fitting_maxmemory),
+                  files.lacks_shard_secret};
   if (std::exchange(starts_[from], files.start) != files.start) started_[from] = &files_[from];
   changed_ = true;
 }

@@ -150,6 +150,7 @@ Message decode_files(FieldReader& fields, const storage::Incarnation&) {
   files.has_requirepass = fields.flag("has requirepass");
   files.fitting_maxmemory = fields.number<uint64_t>("fitting maxmemory");
   if (fields.left() > 0) files.usable_memory = fields.number<uint64_t>("usable memory");
+  if (fields.left() > 0) files.lacks_shard_secret = fields.flag("lacks shard secret");
   return files;
 }
 

@@ -119,7 +119,8 @@ struct Files {
   std::string users, options, own_options;  // see pack_settings
   bool has_requirepass = false;
   uint64_t fitting_maxmemory = 0;
-  uint64_t usable_memory = 0;  // since kMemoryShareVersion; not sent if 0
+  uint64_t usable_memory = 0;       // since kMemoryShareVersion; not sent if 0
+  bool lacks_shard_secret = false;  // likewise
 };
 
 // A node's files have changed since it last read them (file_edits.h).

@@ -19,6 +19,7 @@ void move_command(CommandContext& context);
 // scan.cc
 void keys_command(CommandContext& context);
 void scan_command(CommandContext& context);
+void clusterscan_command(CommandContext& context);
 void randomkey_command(CommandContext& context);
 
 // expiry.cc

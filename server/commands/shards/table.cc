@@ -1,5 +1,6 @@
 // The rows of SHARD and CLUSTER; command.h says what each column is.
 #include "server/commands/command_help.h"
+#include "server/commands/generic/handlers.h"
 #include "server/engine/session/command.h"
 #include "server/shards/commands/handlers.h"
 
@@ -9,29 +10,33 @@ namespace {
 using namespace command_flag;
 
 // As MEMBER: any node passes them to its leader, and they work while keys are refused.
-constexpr uint64_t kOfOperators = kAdmin | kNoScript | kNoMulti | kOfMembers;
+constexpr uint64_t kAtAnyNode = kAdmin | kNoScript | kNoMulti | kOfMembers;
 constexpr uint64_t kAlwaysRefused = kAdmin | kStale | kNoAsyncLoading;
 
 constexpr Command kShardSubcommands[] = {
-    {"shard|add", 3, kWrite | kOfOperators, kNoKeys, shard_add_command, "cluster", "7.0.0",
-     "address", "Add an empty cluster as a shard without slots"},
-    {"shard|backup", 3, kWrite | kOfOperators, kNoKeys, shard_backup_command, "cluster", "7.0.0",
+    {"shard|add", 3, kWrite | kAtAnyNode, kNoKeys, shard_add_command, "cluster", "7.0.0", "address",
+     "Add an empty cluster as a shard without slots"},
+    {"shard|align", 2, kWrite | kAtAnyNode, kNoKeys, shard_align_command, "cluster", "7.0.0", "",
+     "Give all shards the users, functions and options of this one"},
+    {"shard|attach", 2, kWrite | kAtAnyNode, kNoKeys, shard_attach_command, "cluster", "7.0.0", "",
+     "Undo SHARD DETACH"},
+    {"shard|backup", 3, kWrite | kAtAnyNode, kNoKeys, shard_backup_command, "cluster", "7.0.0",
      "path", "Have the leader of each shard write a backup"},
-    {"shard|create", -2, kWrite | kOfOperators, kNoKeys, shard_create_command, "cluster", "7.0.0",
-     "cluster{address slots{range{first<integer> last<integer>}*}=SLOTS?}?*",
+    {"shard|create", -2, kWrite | kAtAnyNode, kNoKeys, shard_create_command, "cluster", "7.0.0",
+     "cluster{address slots{range{first<integer> last<integer>}* DROPKEYS?}=SLOTS?}?*",
      "Divide the slots among the listed clusters"},
-    {"shard|detach", 2, kWrite | kOfOperators, kNoKeys, shard_detach_command, "cluster", "7.0.0",
-     "", "Leave the deployment, and go on serving the same slots"},
-    {"shard|drain", -3, kWrite | kOfOperators, kNoKeys, shard_drain_command, "cluster", "7.0.0",
+    {"shard|detach", 2, kWrite | kAtAnyNode, kNoKeys, shard_detach_command, "cluster", "7.0.0", "",
+     "Leave the deployment, and go on serving the same slots"},
+    {"shard|drain", -3, kWrite | kAtAnyNode, kNoKeys, shard_drain_command, "cluster", "7.0.0",
      "shard* DRYRUN?", "Move all slots of these shards to the others"},
     help_row("shard|help", "cluster", "7.0.0"),
-    {"shard|list", 2, kOfOperators | kStale, kNoKeys, shard_list_command, "cluster", "7.0.0", "",
+    {"shard|list", 2, kAtAnyNode | kStale, kNoKeys, shard_list_command, "cluster", "7.0.0", "",
      "Leaders, slots, sizes, links and moves of the shards"},
-    {"shard|rebalance", -2, kWrite | kOfOperators, kNoKeys, shard_rebalance_command, "cluster",
+    {"shard|rebalance", -2, kWrite | kAtAnyNode, kNoKeys, shard_rebalance_command, "cluster",
      "7.0.0", "DRYRUN?", "Move slots until all shards have equally many"},
-    {"shard|remove", -3, kWrite | kOfOperators, kNoKeys, shard_remove_command, "cluster", "7.0.0",
+    {"shard|remove", -3, kWrite | kAtAnyNode, kNoKeys, shard_remove_command, "cluster", "7.0.0",
      "shard*", "Remove shards that have no slots"},
-    {"shard|stop", 2, kWrite | kOfOperators, kNoKeys, shard_stop_command, "cluster", "7.0.0", "",
+    {"shard|stop", 2, kWrite | kAtAnyNode, kNoKeys, shard_stop_command, "cluster", "7.0.0", "",
      "Cancel all shards' moves that are not released"},
 };
 
@@ -41,18 +46,20 @@ constexpr Command kClusterSubcommands[] = {
     {"cluster|addslotsrange", -4, kAlwaysRefused, kNoKeys, cluster_assign_command, "cluster",
      "7.0.0", "start-slot_end-slot{start-slot<integer> end-slot<integer>}*",
      "Always refused: use SHARD CREATE"},
-    {"cluster|cancelslotmigrations", 2, kWrite | kOfOperators, kNoKeys,
+    {"cluster|cancelslotmigrations", 2, kWrite | kAtAnyNode, kNoKeys,
      cluster_cancelslotmigrations_command, "cluster", "7.0.0", "",
      "Cancel this shard's moves that are not released"},
     {"cluster|countkeysinslot", 3, kStale | kReadOnly | kKeyspaceWide, kNoKeys,
      cluster_countkeysinslot_command, "cluster", "3.0.0", "slot<integer>",
      "How many keys a slot has"},
+    {"cluster|failover", -2, kAdmin | kStale | kNoAsyncLoading, kNoKeys, cluster_failover_command,
+     "cluster", "3.0.0", "options(FORCE|TAKEOVER)?", "Make this follower the leader"},
     {"cluster|forget", 3, kAlwaysRefused, kNoKeys, cluster_leave_command, "cluster", "3.0.0",
      "node-id", "Always refused: use MEMBER REMOVE"},
     {"cluster|getkeysinslot", 4, kStale | kReadOnly | kKeyspaceWide, kNoKeys,
      cluster_getkeysinslot_command, "cluster", "3.0.0", "slot<integer> count<integer>",
      "Keys of a slot; as slow as KEYS", "nondeterministic_output"},
-    {"cluster|getslotmigrations", 2, kOfOperators | kStale, kNoKeys,
+    {"cluster|getslotmigrations", 2, kAtAnyNode | kStale, kNoKeys,
      cluster_getslotmigrations_command, "cluster", "7.0.0", "",
      "This shard's present and recent moves", "nondeterministic_output"},
     help_row("cluster|help", "cluster", "5.0.0"),
@@ -60,9 +67,11 @@ constexpr Command kClusterSubcommands[] = {
      "Whether the shard is served, and by how many nodes", "nondeterministic_output"},
     {"cluster|keyslot", 3, kStale, kNoKeys, cluster_keyslot_command, "cluster", "3.0.0",
      "key<string>", "A key's hash slot"},
+    {"cluster|links", 2, kStale, kNoKeys, cluster_links_command, "cluster", "7.0.0", "",
+     "This node's links to the other members", "nondeterministic_output"},
     {"cluster|meet", -4, kAlwaysRefused, kNoKeys, cluster_join_command, "cluster", "3.0.0",
      "ip port<integer> cluster_bus_port<integer>?", "Always refused: use SHARD ADD"},
-    {"cluster|migrateslots", -4, kWrite | kOfOperators, kNoKeys, cluster_migrateslots_command,
+    {"cluster|migrateslots", -4, kWrite | kAtAnyNode, kNoKeys, cluster_migrateslots_command,
      "cluster", "7.0.0",
      "move{slots{range{first<integer> last<integer>}*}=SLOTSRANGE node-id<string>=NODE}*",
      "Move slots to another shard"},
@@ -86,17 +95,28 @@ constexpr Command kClusterSubcommands[] = {
      "The shards, with role and health of their nodes", "nondeterministic_output"},
     {"cluster|slaves", 3, kAdmin | kStale, kNoKeys, cluster_replicas_command, "cluster", "3.0.0",
      "node-id", "The older name of CLUSTER REPLICAS", "nondeterministic_output"},
+    {"cluster|slot-stats", -4, kStale | kReadOnly | kKeyspaceWide, kNoKeys,
+     cluster_slot_stats_command, "cluster", "8.2.0",
+     "filter(range{first<integer> last<integer>}=SLOTSRANGE|"
+     "top{metric<string> limit<integer>=LIMIT? order(ASC|DESC)?}=ORDERBY)",
+     "How many keys this shard's slots have", "nondeterministic_output request_policy:all_shards"},
     {"cluster|slots", 2, kStale, kNoKeys, cluster_slots_command, "cluster", "3.0.0", "",
      "The ranges of slots, with the nodes that serve them", "nondeterministic_output"},
 };
 
-constexpr Command kCommands[] = {
+constexpr Command kShardsTable[] = {
     container("cluster", "cluster", "3.0.0", "The nodes as a Redis Cluster", kClusterSubcommands),
+    {"clusterscan", -2, kReadOnly | kKeyspaceWide | kMeetsAnyKey, one_key("not_key"),
+     clusterscan_command, "cluster", "9.1.0",
+     "cursor<string> pattern<pattern>=MATCH? count<integer>=COUNT? type<string>=TYPE? "
+     "slot<integer>=SLOT?",
+     "Walk through the keys of all shards, some at a time",
+     "nondeterministic_output request_policy:special response_policy:special", "keyspace"},
     container("shard", "cluster", "7.0.0", "Clusters that divide the keys", kShardSubcommands),
 };
 
 }  // namespace
 
-std::span<const Command> shard_commands() { return kCommands; }
+std::span<const Command> shard_commands() { return kShardsTable; }
 
 }  // namespace kvorum::server

@@ -29,10 +29,10 @@ bool is_below(std::string_view name, std::string_view command) {
 bool is_name_of_other_servers(std::string_view name) {
   constexpr std::string_view kAbsentNames =
       "@array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen "
-      "armget armset arnext arop arring arscan arseek arset clusterscan cluster|bumpepoch "
-      "cluster|count-failure-reports cluster|delslots cluster|delslotsrange cluster|failover "
-      "cluster|flushslot cluster|flushslots cluster|links cluster|migration cluster|saveconfig "
-      "cluster|set-config-epoch cluster|slot-stats cluster|syncslots module|load module|loadex "
+      "armget armset arnext arop arring arscan arseek arset cluster|bumpepoch "
+      "cluster|count-failure-reports cluster|delslots cluster|delslotsrange "
+      "cluster|flushslot cluster|flushslots cluster|migration cluster|saveconfig "
+      "cluster|set-config-epoch cluster|syncslots module|load module|loadex "
       "module|unload trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember "
       "vrange vrem vsetattr vsim";
   return std::ranges::count(base::split(kAbsentNames, " "), name) != 0;
@@ -180,6 +180,25 @@ bool Selector::allows_channel(std::string_view channel, bool is_pattern) const {
 bool Selector::allows_everything() const {
   return all_keys_ && all_channels_ && all_commands_ &&
          std::ranges::all_of(commands_, &CommandRule::allows);
+}
+
+bool Selector::covers_patterns_of(const Selector& other) const {
+  const auto includes = [](std::string_view wide, std::string_view narrow) {
+    const std::string_view prefix = wide.substr(0, wide.find_first_of("*?[\\"));
+    return wide == narrow || (wide.substr(prefix.size()) == "*" && narrow.starts_with(prefix));
+  };
+  const auto covers_key = [&](const KeyPattern& wanted) {
+    return std::ranges::any_of(keys_, [&](const KeyPattern& each) {
+      return (each.uses & wanted.uses) == wanted.uses && includes(each.pattern, wanted.pattern);
+    });
+  };
+  const auto covers_channel = [&](const std::string& wanted) {
+    return std::ranges::any_of(channels_,
+                               [&](const std::string& each) { return includes(each, wanted); });
+  };
+  return (all_keys_ || (!other.all_keys_ && std::ranges::all_of(other.keys_, covers_key))) &&
+         (all_channels_ ||
+          (!other.all_channels_ && std::ranges::all_of(other.channels_, covers_channel)));
 }
 
 // --- As text.

@@ -55,6 +55,8 @@ class Selector {
   // `is_pattern`: `channel` is a PSUBSCRIBE pattern, and must equal an allowed pattern exactly.
   [[nodiscard]] bool allows_channel(std::string_view channel, bool is_pattern) const;
   [[nodiscard]] bool allows_everything() const;
+  // True if it surely allows all keys and channels that `other` does.
+  [[nodiscard]] bool covers_patterns_of(const Selector& other) const;
   [[nodiscard]] const std::vector<KeyPattern>& key_patterns() const { return keys_; }
 
   // The rules as ACL GETUSER shows them.

@@ -138,8 +138,7 @@ bool Eviction::out_of_memory() const {
   if (fitted_at_ == task_.log.last() && !task_.log.record_open()) return false;
   // The cheap upper bound first: every write asks.
   if (keys_.keyspace().kept_bytes() <= task_.options.maxmemory) return false;
-  return used_bytes() > task_.options.maxmemory &&
-         (!has_candidates() || has_only_hidden_candidates());
+  return used_bytes() > task_.options.maxmemory && !can_evict();
 }
 
 bool Eviction::make_room() {

@@ -49,6 +49,7 @@ class Eviction {
   // True if commands that need memory have to be refused: the limit is exceeded, and there is no
   // key that the policy would evict.
   bool out_of_memory() const;
+  bool can_evict() const { return has_candidates() && !has_only_hidden_candidates(); }
   // For how long the limit has been exceeded at this leader; 0: it is not.
   int64_t exceeded_us() const;
 

@@ -141,6 +141,7 @@ struct Options {
   bool shard_tls = false;
   int64_t shard_timeout_ms = 5000;
   int64_t shard_pause_ms = 300;
+  bool shard_allow_differences = false;
   // [migration]
   std::vector<std::string> replicaof;  // a host and a port
   std::string master_user, master_auth;

@@ -163,6 +163,10 @@ class ClusterInterface : protected ClusterQuorum,
 
   // The error that commands get until the cluster has started.
   virtual std::string why_not_started() const = 0;
+  // The -MOVED for a client of Redis Cluster, if this node is removed or cut off; otherwise empty.
+  virtual std::string send_away(const Session&, const Command&, resp::Arguments) const {
+    return {};
+  }
   // The error for clients if the cluster can never elect a leader; otherwise empty.
   virtual std::string why_cannot_elect() const { return {}; }
   // What an operator has to do for the newest version, and which members hold it back.

@@ -24,6 +24,7 @@ struct ShardStatus {
   bool alone_or_stopped = false;  // also if it has only shard-secret so far
   bool paused = false;            // the leader is about to release slots, so no key may change
   bool awaits_slots = false;      // commands for arriving slots wait for the sender's decision
+  bool spreads_move = false;      // redirections wait until the other shards know of a release
   const std::bitset<storage::kHashSlots>* visible = nullptr;  // null: no key is hidden
   uint64_t changes = 0;                                       // rises with each change of the map
 };

@@ -1,4 +1,4 @@
-// SHARD CREATE, ADD and DETACH: they change the map, at the leader.
+// SHARD CREATE, ADD, DETACH and ATTACH: they change the map, at the leader.
 #include <utility>
 
 #include "server/engine/arguments.h"
@@ -42,7 +42,8 @@ bool read_slot_ranges(CommandContext& context, resp::Arguments& words, storage::
     add_slots(range, slots);
     words = words.subspan(2);
     loop.step();
-  } while (!words.empty() && words.front().find(':') == std::string_view::npos);
+  } while (!words.empty() && words.front().find(':') == std::string_view::npos &&
+           !is_word(words.front(), "DROPKEYS"));
   return true;
 }
 
@@ -62,7 +63,7 @@ void enrol(CommandContext& context, EnrolmentRequest request) {
 
 }  // namespace
 
-// SHARD CREATE [address [SLOTS first last [first last ...]] ...]
+// SHARD CREATE [address [SLOTS first last [first last ...] [DROPKEYS]] ...]
 void shard_create_command(CommandContext& context) {
   EnrolmentRequest request;
   for (resp::Arguments words = context.arguments.subspan(2); !words.empty();) {
@@ -70,6 +71,9 @@ void shard_create_command(CommandContext& context) {
     const bool has_slots = words.size() > 1 && is_word(words[1], "SLOTS");
     words = words.subspan(has_slots ? 2 : 1);
     if (has_slots && !read_slot_ranges(context, words, request.listed.back().slots)) return;
+    if (!has_slots || words.empty() || !is_word(words.front(), "DROPKEYS")) continue;
+    request.listed.back().drops_keys = true;
+    words = words.subspan(1);
   }
   if (request.listed.empty()) request.listed.push_back({std::string(kThisCluster)});
   enrol(context, std::move(request));
@@ -92,6 +96,17 @@ void shard_detach_command(CommandContext& context) {
     cancel_moves(shards_of(context.node).now_s(), map);
     state.store(map.shards.size() > 1 ? std::optional(map) : std::nullopt);
   }
+  context.reply.ok();
+}
+
+// SHARD ATTACH
+void shard_attach_command(CommandContext& context) {
+  ShardState& state = shards_of(context.node).state();
+  if (state.map() == nullptr || state.map()->stopped())
+    return context.reply.error("ERR this cluster is stopped or not a shard: see SHARD CREATE");
+  storage::ShardMap map = *state.map();
+  map.stage = storage::ShardStage::kServing;
+  state.store(map);
   context.reply.ok();
 }
 

@@ -1,4 +1,4 @@
-// SHARD REBALANCE, DRAIN, STOP, REMOVE and BACKUP: any shard takes them for the whole deployment.
+// SHARD REBALANCE, DRAIN, STOP, REMOVE, BACKUP and ALIGN: any shard takes them for all.
 #include <algorithm>
 #include <utility>
 
@@ -73,6 +73,11 @@ void shard_drain_command(CommandContext& context) {
   const resp::Arguments names =
       context.arguments.subspan(2, context.arguments.size() - (request.dry_run ? 3 : 2));
   if (read_named_shards(context, names, request)) run_at_all_shards(context, std::move(request));
+}
+
+// SHARD ALIGN
+void shard_align_command(CommandContext& context) {
+  run_at_all_shards(context, {.kind = RequestKind::kAlign});
 }
 
 // SHARD STOP

@@ -8,6 +8,7 @@
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/transactions.h"
 #include "server/shards/commands/handlers.h"
+#include "server/shards/commands/node_settings.h"
 #include "server/shards/core/shards.h"
 #include "storage/log/wal.h"
 
@@ -50,10 +51,9 @@ void end_shard_subscriptions(Node& node, Session& session, const storage::SlotSe
 }
 
 // The keys may now change elsewhere, which no watcher or cache here would learn.
-void tell_clients_of_loss(Node& node, const storage::SlotSet& slots) {
+void tell_clients_of_loss(Node& node) {
   node.transactions().touch_all();
   node.tracking().invalidate_all();
-  for (const auto& [id, session] : node.sessions()) end_shard_subscriptions(node, *session, slots);
   if (node.log().leading()) node.dispatch().blocked().refuse_if_keys_moved();
 }
 
@@ -74,9 +74,15 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
       .commands = node.commands(),
       .status = node.shard_status(),
       .users = node.access().users(),
-      .used_bytes = [&] { return node.used_bytes(); },
+      .eviction = node.eviction(),
+      .settings = settings_of_node(node),
       .make_durable = [&](storage::Lsn lsn) { return sync_on_majority(cluster, node.log(), lsn); },
-      .on_slots_lost = [&](const storage::SlotSet& slots) { tell_clients_of_loss(node, slots); },
+      .on_slots_lost = [&] { tell_clients_of_loss(node); },
+      .end_subscriptions =
+          [&](const storage::SlotSet& slots) {
+            for (const auto& [id, session] : node.sessions())
+              end_shard_subscriptions(node, *session, slots);
+          },
       .start_backup =
           [&](const std::string& directory, Backup::Done done) {
             return node.persistence().start_backup(directory, std::move(done));

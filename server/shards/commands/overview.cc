@@ -29,6 +29,7 @@ bool is_recent_failure(const storage::Move& move, const storage::ShardMap& map, 
 // `map` and `figures` are that shard's own.
 void add_figures_and_moves(Shards& shards, const storage::ShardMap& map,
                            const shard_link::Figures& figures, ShardOverview& out) {
+  out.drained = map.drained;
   out.keys = static_cast<int64_t>(figures.keys);
   out.memory_bytes = static_cast<int64_t>(figures.memory_bytes);
   for (const storage::Move& move : map.moves) {
@@ -77,6 +78,7 @@ ShardOverview other_overview(Shards& shards, const storage::Shard& shard) {
   } else if (const ShardLink* const to =
                  shards.leader()->links().to_shard(shard.id, map.deployment)) {
     out.link = "up";
+    out.differs = shards.leader()->differences_of(*to);
     if (shard.removed())
       out.error =
           "it received slots while being removed: SHARD DRAIN empties it, SHARD ADD keeps it";
@@ -117,6 +119,13 @@ DeploymentOverview deployment_overview(Node& node) {
     out.shards.back().slots = map.slots_of(static_cast<uint16_t>(i));
   }
   return out;
+}
+
+size_t count_differing_shards(Node& node) {
+  if (!node.shard_status().has_map) return 0;
+  const std::vector<ShardOverview> shards = deployment_overview(node).shards;
+  return shards.size() -
+         static_cast<size_t>(std::ranges::count(shards, "", &ShardOverview::differs));
 }
 
 }  // namespace kvorum::server

@@ -39,6 +39,8 @@ struct ShardOverview {
   // Without a link: -1, and none.
   int64_t voters_up = -1, keys = -1, memory_bytes = -1;
   std::vector<MoveOverview> moves = {};
+  bool drained = false;
+  std::string differs = {};  // see ShardLeader::differences_of
 };
 
 struct DeploymentOverview {
@@ -54,5 +56,8 @@ struct DeploymentOverview {
 [[nodiscard]] std::string_view move_state_word(storage::MoveState state);
 // REQUIRES: this cluster has a map.
 [[nodiscard]] DeploymentOverview deployment_overview(Node& node);
+
+// How many other shards have other settings; 0 unless this node leads one.
+[[nodiscard]] size_t count_differing_shards(Node& node);
 
 }  // namespace kvorum::server

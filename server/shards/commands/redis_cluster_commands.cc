@@ -7,9 +7,11 @@
 
 #include "absl/strings/str_format.h"
 #include "base/text.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/cluster/commands/shown_members.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
+#include "server/engine/replies/map_fields.h"
 #include "server/engine/stats/info_lines.h"
 #include "server/shards/commands/handlers.h"
 #include "server/shards/commands/shown_shards.h"
@@ -50,10 +52,10 @@ std::string node_line(const ShownShard& shard, const ShownNode& node) {
   const std::string flags =
       base::concat(node.myself ? "myself," : "", node.master ? "master" : "slave",
                    node.reachable ? "" : ",fail");
-  std::string line = absl::StrFormat(
-      "%s %s:%d@%d %s %s 0 0 %d %s", node.name, node.address.host, node.address.port,
-      node.address.port, flags, node.master ? "-" : shard.nodes.front().name, shard.term.value(),
-      node.reachable ? "connected" : "disconnected");
+  std::string line = absl::StrFormat("%s %s:%d@%d %s %s 0 0 %d %s", node.name, node.address.host,
+                                     node.address.port, node.address.port, flags,
+                                     node.master ? "-" : shard.nodes.front().name, shard.epoch,
+                                     node.reachable ? "connected" : "disconnected");
   if (node.master && shard.slots.any()) line += base::concat(" ", storage::slots_text(shard.slots));
   return line;
 }
@@ -159,12 +161,46 @@ void cluster_info_command(CommandContext& context) {
   lines.add("cluster_slots_fail", served ? 0 : own_slots);
   lines.add("cluster_known_nodes", nodes);
   lines.add("cluster_size", with_slots);
-  lines.add("cluster_current_epoch", highest_term.value());
-  lines.add("cluster_my_epoch", cluster.term().value());
+  lines.add("cluster_current_epoch", epoch_for_clients(context.node, highest_term));
+  lines.add("cluster_my_epoch", epoch_for_clients(context.node, cluster.term()));
   lines.add("cluster_stats_messages_sent", 0);
   lines.add("cluster_stats_messages_received", 0);
   lines.add("total_cluster_links_buffer_limit_exceeded", 0);
   context.reply.verbatim("txt", text);
+}
+
+// CLUSTER FAILOVER [FORCE|TAKEOVER]. Neither word changes anything: a leader always needs a
+// majority.
+void cluster_failover_command(CommandContext& context) {
+  if (!emulates_redis_cluster(context)) return;
+  const std::string_view last = context.arguments.back();
+  if (context.arguments.size() != (is_word(last, "FORCE") || is_word(last, "TAKEOVER") ? 3u : 2u))
+    return context.reply.error(kSyntaxError);
+  if (cluster_of(context.node).leads())
+    return context.reply.error("ERR You should send CLUSTER FAILOVER to a replica");
+  take_over(context);
+}
+
+// CLUSTER LINKS: those that this node has dialled to the other members.
+void cluster_links_command(CommandContext& context) {
+  if (!emulates_redis_cluster(context)) return;
+  Node& node = context.node;
+  size_t count = 0;
+  const size_t mark = context.reply.begin_array();
+  for (const auto& [id, link] : cluster_of(node).links()) {
+    if (!link->ready()) continue;
+    ++count;
+    const int64_t age_ms = (node.clock().monotonic_us() - link->ready_at_us()) / 1000;
+    const auto queued = static_cast<int64_t>(link->queued_bytes());
+    context.reply.map(6);
+    reply_field(context.reply, "direction", "to");
+    reply_field(context.reply, "node", member_name(node, id));
+    reply_field(context.reply, "create-time", node.clock().now_ms() - age_ms);
+    reply_field(context.reply, "events", queued == 0 ? "r" : "rw");
+    reply_field(context.reply, "send-buffer-allocated", queued);
+    reply_field(context.reply, "send-buffer-used", queued);
+  }
+  context.reply.end_array(mark, count);
 }
 
 // CLUSTER KEYSLOT key

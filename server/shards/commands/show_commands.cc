@@ -24,7 +24,7 @@ void write_listed_move(resp::ReplyWriter& reply, const MoveOverview& move) {
 }
 
 void write_listed_shard(resp::ReplyWriter& reply, const ShardOverview& shard) {
-  reply.map(10);
+  reply.map(12);
   reply_field(reply, "id", shard.id);
   reply_field(reply, "leader", shard.leader);
   reply_field(reply, "voters", shard.voters);
@@ -37,6 +37,8 @@ void write_listed_shard(resp::ReplyWriter& reply, const ShardOverview& shard) {
   reply.bulk("moves");
   reply.array(shard.moves.size());
   for (const MoveOverview& move : shard.moves) write_listed_move(reply, move);
+  reply_field(reply, "drained", int64_t{shard.drained ? 1 : 0});
+  reply_field(reply, "differs", shard.differs);
 }
 
 }  // namespace
@@ -66,6 +68,7 @@ void write_shards_section(Node& node, InfoLines& lines) {
   lines.add("shard_received_messages", shards.counters().received_messages);
   lines.add("shard_received_bytes", shards.counters().received_bytes);
   lines.add("shard_dropped_messages", shards.counters().dropped_messages);
+  lines.add("shard_differing", count_differing_shards(node));
 }
 
 }  // namespace kvorum::server

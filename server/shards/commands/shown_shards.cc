@@ -24,11 +24,14 @@ ShownNode show_own_member(CommandContext& context, const replication::Member& me
                      static_cast<uint16_t>(main_port(node.options().values()))};
   }
   shown.myself = member.id == cluster.identity().node;
-  // Without a leader this node calls itself the master: clients give up on slots that have none,
+  // During an election this node calls itself the master: clients give up on slots that have none,
   // and this node can hold their commands until there is a new leader.
-  const bool has_leader = cluster.membership().find(cluster.leader()) != nullptr;
-  shown.master = has_leader ? member.id == cluster.leader() : shown.myself;
-  shown.reachable = shown.myself || shown.master || cluster.ready_link(member.id) != nullptr;
+  const replication::Member* const stand_in = cluster.leader_watch().stand_in();
+  const replication::Member* const master =
+      stand_in != nullptr ? stand_in : cluster.membership().find(cluster.leader());
+  shown.master = master != nullptr ? member.id == master->id : shown.myself;
+  shown.reachable = (shown.myself && stand_in == nullptr) || shown.master ||
+                    cluster.ready_link(member.id) != nullptr;
   if (shown.myself) shown.offset = node.log().applied().lsn;
   for (const FollowerView& follower : followers_of(node)) {
     if (follower.id != member.id) continue;
@@ -39,8 +42,8 @@ ShownNode show_own_member(CommandContext& context, const replication::Member& me
 }
 
 // One that cannot be reached stays listed with its last leader: clients refuse slots without one.
-ShownShard show_other_shard(const storage::Shard& shard) {
-  ShownShard shown{replication_id_of(shard.id), shard.term, {}};
+ShownShard show_other_shard(Node& node, const storage::Shard& shard) {
+  ShownShard shown{replication_id_of(shard.id), epoch_for_clients(node, shard.term), {}};
   for (const storage::ShardMember& member : shard.members) {
     const bool master = shown.nodes.empty();
     shown.nodes.push_back({.name = member_name(shown.name, member.id),
@@ -58,9 +61,19 @@ bool emulates_redis_cluster(CommandContext& context) {
          fail_with(context, "ERR This instance has cluster support disabled");
 }
 
+uint64_t epoch_for_clients(Node& node, storage::Term term) {
+  uint64_t epoch = term.value();
+  if (const storage::ShardMap* const map = shards_of(node).state().map()) {
+    for (const auto& [slots, owner] : map->ranges)
+      epoch += (owner.epoch - 1) * (slots.last - slots.first + 1);
+  }
+  return epoch;
+}
+
 std::vector<ShownShard> shown_shards(CommandContext& context) {
   const Cluster& cluster = cluster_of(context.node);
-  ShownShard own{context.node.replication_id(), cluster.term(), ~storage::SlotSet()};
+  ShownShard own{context.node.replication_id(), epoch_for_clients(context.node, cluster.term()),
+                 ~storage::SlotSet()};
   for (const replication::Member& member : cluster.membership().members) {
     const ShownNode shown = show_own_member(context, member);
     own.nodes.insert(shown.master ? own.nodes.begin() : own.nodes.end(), shown);
@@ -74,8 +87,9 @@ std::vector<ShownShard> shown_shards(CommandContext& context) {
   std::vector<ShownShard> all;
   for (const storage::Shard& shard : map->shards) {
     const auto index = static_cast<uint16_t>(all.size());
-    all.push_back(index == map->self ? own
-                                     : show_other_shard(shards_of(context.node).newest(shard)));
+    all.push_back(index == map->self
+                      ? own
+                      : show_other_shard(context.node, shards_of(context.node).newest(shard)));
     all.back().gone = map->is_gone(shard);
     all.back().slots = map->slots_of(index);
   }

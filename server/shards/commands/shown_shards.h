@@ -21,7 +21,7 @@ struct ShownNode {
 
 struct ShownShard {
   std::string name;
-  storage::Term term{0};
+  uint64_t epoch = 0;
   storage::SlotSet slots;
   std::vector<ShownNode> nodes = {};  // the master comes first
   bool gone = false;                  // see ShardMap::is_gone
@@ -29,6 +29,9 @@ struct ShownShard {
 
 // False if it has replied with an error.
 bool emulates_redis_cluster(CommandContext& context);
+// Rises with each election at the shard that has this term, and with each move. A cluster scan of
+// GLIDE begins a node again when that changes.
+[[nodiscard]] uint64_t epoch_for_clients(Node& node, storage::Term term);
 // In the order of the map. Empty if it has replied with an error.
 [[nodiscard]] std::vector<ShownShard> shown_shards(CommandContext& context);
 

@@ -67,7 +67,7 @@ LeaderConnections::Events Shards::connection_events() {
 ShardLeader* Shards::leader() {
   if (leader_ != nullptr && !leader_->is_current()) {
     if (leader_->incoming() != nullptr) leader_->incoming()->leadership_ends();
-    leader_ = nullptr;
+    former_ = std::move(leader_);
   }
   if (leader_ == nullptr && context_.cluster.leads())
     leader_ = std::make_unique<ShardLeader>(context_, state_, *connections_, counters_);
@@ -129,7 +129,17 @@ void Shards::pass_on(std::string_view channel, std::string_view message, const M
 
 // --- Time.
 
+// The messages of its last turn still leave over its links.
+void Shards::dismiss_former_leader() {
+  if (leader_ != nullptr) leader();
+  if (former_ == nullptr) return;
+  former_->relay().leadership_ends();
+  connections_->end_turn();
+  former_ = nullptr;
+}
+
 bool Shards::tick() {
+  dismiss_former_leader();
   const bool in_use = context_.status.has_map || context_.status.alone_or_stopped ||
                       (leader_ != nullptr && leader_->enrols());
   if (!in_use || !context_.cluster.started()) {
@@ -156,9 +166,15 @@ bool Shards::tick_wanted() const { return leader_ != nullptr && leader_->has_wor
 
 // At the leader, no command runs between a change of its slots and this.
 void Shards::tell_clients() {
-  if (std::exchange(told_changes_, state_.changes()) == state_.changes()) return;
-  if (const storage::SlotSet departed = state_.take_departed(); departed.any())
-    context_.on_slots_lost(departed);
+  const std::pair now(state_.changes(), context_.status.spreads_move);
+  if (std::exchange(told_, now) == now) return;
+  if (const storage::SlotSet departed = state_.take_departed(); departed.any()) {
+    context_.on_slots_lost();
+    untold_slots_ |= departed;
+  }
+  // A subscriber asks any node for the new owner, and only once.
+  if (!context_.status.spreads_move && untold_slots_.any())
+    context_.end_subscriptions(std::exchange(untold_slots_, {}));
   context_.wake_commands();
 }
 
@@ -180,7 +196,8 @@ void Shards::report_alarms() {
 
 // Most turns send nothing, and must not cost more with more shards.
 void Shards::end_turn() {
-  const bool leads = leader_ != nullptr && leader() != nullptr;
+  dismiss_former_leader();
+  const bool leads = leader_ != nullptr;
   if (leads && leader_->is_urgent()) {
     leader_->advance();
     has_unsent_messages_ = true;

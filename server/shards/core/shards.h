@@ -41,16 +41,20 @@ class Shards final : public ShardInterface {
                       Refusal& refusal) const;
   void report_alarms();
   void tell_clients();
+  void dismiss_former_leader();
 
   const ShardContext context_;
   ShardState state_{context_};
   ShardCounters counters_;
   const std::unique_ptr<LeaderConnections> connections_;
   std::unique_ptr<ShardLeader> leader_;
-  std::string name_;  // on links; empty until the cluster has started
+  std::unique_ptr<ShardLeader> former_;  // until the end of this turn
+  std::string name_;                     // on links; empty until the cluster has started
   bool has_unsent_messages_ = false;
   bool reported_stop_ = false, reported_no_secret_ = false;
-  uint64_t told_changes_ = 0;  // ShardState::changes() at the last tell_clients()
+  // ShardState::changes() and ShardStatus::spreads_move at the last tell_clients().
+  std::pair<uint64_t, bool> told_;
+  storage::SlotSet untold_slots_;  // have left, and may still have subscribers
 };
 
 }  // namespace kvorum::server

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
 #include "storage/shards/shard_plan.h"
+#include "storage/shards/slot_keys.h"
 
 namespace kvorum::server {
 
@@ -35,7 +37,17 @@ bool has_news(const std::optional<ShardMap>& before, const std::optional<ShardMa
   return before->deployment != now->deployment || before->stage != now->stage ||
          !std::ranges::equal(before->shards, now->shards, {}, &Shard::removals, &Shard::removals) ||
          before->moves != now->moves || before->arrival != now->arrival ||
-         own_ranges(*before) != own_ranges(*now);
+         before->drained != now->drained || own_ranges(*before) != own_ranges(*now);
+}
+
+// A shard's own slots change only by the two steps of a move, and no epoch ever falls.
+void check_changed_slots(const ShardMap& before, const ShardMap& now) {
+  CHECK(moved_since(now, before).none());
+  const storage::SlotSet had = before.slots_of(before.self), has = now.slots_of(now.self);
+  if (const storage::SlotSet gained = has & ~had; gained.any())
+    CHECK(before.arrival.has_value() && gained == before.arrival->slots);
+  if (const storage::SlotSet lost = had & ~has; lost.any())
+    CHECK(released_move(now) != nullptr && lost == released_move(now)->slots && now.hides_keys);
 }
 
 }  // namespace
@@ -83,6 +95,7 @@ bool MapKeeper::may_change() const {
 }
 
 void MapKeeper::log_map(ShardMap map) {
+  CHECK(context_.cluster.leads() && !context_.task.log.record_open());
   map.only_instance = state_.only_instance();
   state_.store(std::move(map));
   context_.task.changes.seal();
@@ -91,15 +104,22 @@ void MapKeeper::log_map(ShardMap map) {
 void MapKeeper::change(absl::FunctionRef<void(ShardMap&)> edit) {
   ShardMap map = *state_.map();
   edit(map);
+  const ShardMap& before = *state_.map();
+  CHECK(map.deployment == before.deployment && map.self == before.self);
+  CHECK(map.attempt >= before.attempt) << "the number of an attempt is given out only once";
+  if (map.ranges != before.ranges) check_changed_slots(before, map);
   if (map != *state_.map()) log_map(std::move(map));
 }
 
-void MapKeeper::merge_status(const shard_link::Status& theirs) {
+void MapKeeper::merge_status(const shard_link::Status& theirs, bool may_finish_move) {
   if (!theirs.map.has_value() || theirs.map->stopped()) return;
+  // A map does not follow its own shard's members.
+  ShardMap heard = *theirs.map;
+  describe_self(theirs.sender, heard);
   const ShardMap* const own = state_.map();
   if (own == nullptr) {
     // Others redirect clients here. With keys of an early backup or an import, it would serve them.
-    if (theirs.map->serves_with_others() && has_address_of_shard(*theirs.map) &&
+    if (theirs.map->serves_with_others() && has_address_of_shard(heard) &&
         context_.cluster.version() >= storage::kShardsVersion && !context_.task.regions().active) {
       log_map({.deployment = random_id(context_.task.host),
                .stage = ShardStage::kLost,
@@ -109,11 +129,9 @@ void MapKeeper::merge_status(const shard_link::Status& theirs) {
   }
   if (own->stage != ShardStage::kServing || own->deployment != theirs.map->deployment) return;
   // A detached shard counts too: a ready receiver has to learn how its move has ended.
-  ShardMap heard = *theirs.map;
-  describe_self(theirs.sender, heard);
   change([&](ShardMap& map) {
     merge_shard_map(heard, map);
-    follow_moves(heard, context_.now_s(), map);
+    follow_moves(heard, context_.now_s(), map, may_finish_move);
   });
 }
 
@@ -138,9 +156,19 @@ std::optional<shard_link::Answer> MapKeeper::answer_offer(const shard_link::Offe
   const bool of_several = offer.map.shards.size() > 1;
   answer.obstacle = state_.obstacle(of_several);
   if (!answer.obstacle.empty()) return answer;
+  if (of_several && offer.only_check) answer.obstacle = context_.settings->member_without_secret();
+  answer.may_pass = !answer.obstacle.empty();
+  if (answer.may_pass) return answer;
   // The only shard owns all slots, and need not wait for its keys to be counted.
   const storage::SlotSet occupied = of_several ? state_.occupied_slots() : storage::SlotSet();
   answer.obstacle = obstacle_to_taking(offer.map, id, own, occupied);
+  if (answer.obstacle.empty() && !offer.drops_keys) {
+    if (const storage::SlotSet dropped = slots_to_drop(offer.map, id, own, occupied); dropped.any())
+      answer.obstacle =
+          base::concat("it has keys in ", storage::name_slots(dropped),
+                       ", which it would not own. DROPKEYS in SHARD CREATE deletes these ",
+                       keys_in_slots(context_.task.keyspace(), dropped), " keys");
+  }
   if (!answer.obstacle.empty() || offer.only_check) return answer;
   ShardMap map{.deployment = offer.map.deployment,
                .self = offer.map.index_of(id).value_or(0),

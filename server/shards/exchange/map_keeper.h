@@ -28,7 +28,7 @@ class MapKeeper {
 
   [[nodiscard]] bool may_change() const;
   // --- Each makes at most one record. REQUIRES: may_change().
-  void merge_status(const shard_link::Status& theirs);
+  void merge_status(const shard_link::Status& theirs, bool may_finish_move);
   // nullopt: the offer was made for an earlier state of this cluster.
   [[nodiscard]] std::optional<shard_link::Answer> answer_offer(const shard_link::Offer& offer);
   // Lists a shard without slots, or takes its removal back. REQUIRES: this cluster has a map.

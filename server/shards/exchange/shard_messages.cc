@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/long_work.h"
+#include "server/engine/access/user_files.h"
 
 namespace kvorum::server::shard_link {
 
@@ -16,6 +17,19 @@ storage::ShardMap read_map(FieldReader& fields) {
   std::optional<storage::ShardMap> map = storage::decode_shard_map(fields.text());
   fields.require(map.has_value());
   return std::move(map).value_or(storage::ShardMap());
+}
+
+// Version 14 ends its messages before these.
+bool read_later_flag(FieldReader& fields) { return !fields.rest().empty() && fields.flag(); }
+std::string_view read_later_text(FieldReader& fields) {
+  return fields.rest().empty() ? std::string_view() : fields.text();
+}
+
+SettingValues read_later_settings(FieldReader& fields, bool of_users = false) {
+  const std::string_view bytes = read_later_text(fields);
+  auto values = of_users && !bytes.empty() ? unpack_users(bytes) : unpack_settings(bytes);
+  fields.require(values.has_value());
+  return std::move(values).value_or(SettingValues());
 }
 
 void append(const Unknown&, std::string&) {}
@@ -39,6 +53,14 @@ void append(const Figures& figures, std::string& out) {
   append_varint(figures.memory_bytes, out);
   append_varint(figures.copied_percent, out);
   append_varint(figures.seconds_left, out);
+  for (const std::string& digest : figures.settings) append_sized(digest, out);
+}
+
+Figures read_figures(FieldReader& fields) {
+  Figures figures{fields.number(), fields.number(), fields.number<uint8_t>(100),
+                  fields.number<uint32_t>()};
+  for (std::string& digest : figures.settings) digest = read_later_text(fields);
+  return figures;
 }
 
 void append(const Offer& offer, std::string& out) {
@@ -46,11 +68,13 @@ void append(const Offer& offer, std::string& out) {
   append_varint(offer.only_check ? 1 : 0, out);
   storage::append_id(offer.replaces, out);
   append_sized(storage::encode(offer.map), out);
+  append_varint(offer.drops_keys ? 1 : 0, out);
 }
 
 void append(const Answer& answer, std::string& out) {
   append_varint(answer.number, out);
   append_sized(answer.obstacle, out);
+  append_varint(answer.may_pass ? 1 : 0, out);
 }
 
 void append(const Published& published, std::string& out) {
@@ -71,6 +95,8 @@ void append_needs(const Needs& needs, std::string& out) {
     append_varint(names->size(), out);
     for (const std::string& name : *names) append_sized(name, out);
   }
+  append_sized(pack_settings(needs.rules), out);
+  append_sized(pack_settings(needs.digests), out);
 }
 
 Needs read_needs(FieldReader& fields) {
@@ -80,6 +106,8 @@ Needs read_needs(FieldReader& fields) {
     for (uint64_t left = fields.number(); left > 0 && fields.ok(); --left)
       names->emplace_back(fields.text());
   }
+  needs.rules = read_later_settings(fields, /*of_users=*/true);
+  needs.digests = read_later_settings(fields);
   return needs;
 }
 
@@ -109,6 +137,7 @@ void append(const MoveRefusal& refusal, std::string& out) {
   append_varint(refusal.attempt, out);
   append_sized(refusal.failure.reason, out);
   append_varint(refusal.failure.is_final ? 1 : 0, out);
+  append_varint(refusal.failure.half_may_fit ? 1 : 0, out);
 }
 
 void append(const Order& order, std::string& out) {
@@ -121,6 +150,10 @@ void append(const Order& order, std::string& out) {
     storage::append_id(move.receiver, out);
     storage::append_slots(move.slots, out);
   }
+  append_varint(order.drains ? 1 : 0, out);
+  const auto& [users, functions, options, replication] = order.settings;
+  for (const SettingValues* part : {&users, &functions, &options, &replication})
+    append_sized(pack_settings(*part), out);
 }
 
 Order read_order(FieldReader& fields) {
@@ -128,6 +161,11 @@ Order read_order(FieldReader& fields) {
               std::string(fields.text())};
   for (size_t left = fields.number(storage::kMaxQueuedMoves); left > 0 && fields.ok(); --left)
     order.moves.push_back({fields.id(), read_slots(fields)});
+  order.drains = read_later_flag(fields);
+  order.settings = {read_later_settings(fields, /*of_users=*/true), read_later_settings(fields),
+                    read_later_settings(fields), read_later_settings(fields)};
+  const bool aligns = order.kind == Order::Kind::kAlign || order.kind == Order::Kind::kWelcome;
+  fields.require(!aligns || !order.settings.users.empty());
   return order;
 }
 
@@ -136,12 +174,12 @@ Message read_message(FieldReader& fields) {
     case 1:
       return read_status(fields);
     case 2:
-      return Figures{fields.number(), fields.number(), fields.number<uint8_t>(100),
-                     fields.number<uint32_t>()};
+      return read_figures(fields);
     case 3:
-      return Offer{fields.number(), fields.flag(), fields.id(), read_map(fields)};
+      return Offer{fields.number(), fields.flag(), fields.id(), read_map(fields),
+                   read_later_flag(fields)};
     case 4:
-      return Answer{fields.number(), std::string(fields.text())};
+      return Answer{fields.number(), std::string(fields.text()), read_later_flag(fields)};
     case 5:
       return Published{std::string(fields.text()),
                        std::string(fields.text()),
@@ -157,7 +195,8 @@ Message read_message(FieldReader& fields) {
     case 10:
       return MoveProgress{fields.number(), fields.number()};
     case 11:
-      return MoveRefusal{fields.number(), {std::string(fields.text()), fields.flag()}};
+      return MoveRefusal{fields.number(),
+                         {std::string(fields.text()), fields.flag(), read_later_flag(fields)}};
     case 12:
       return read_order(fields);
     default:

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "server/engine/session/message_id.h"
+#include "server/shards/state/shard_settings.h"
 #include "storage/shards/slot_moves.h"
 
 namespace kvorum::server::shard_link {
@@ -33,6 +34,7 @@ struct Figures {
   // Of the copy that it sends.
   uint8_t copied_percent = 0;
   uint32_t seconds_left = 0;  // 0: not known
+  SettingDigests settings = {};
   bool operator==(const Figures&) const = default;
 };
 
@@ -43,6 +45,7 @@ struct Offer {
   // The receiver's deployment. If it has another one, it does not answer.
   storage::RandomId replaces{};
   storage::ShardMap map;
+  bool drops_keys = false;  // see storage::ListedCluster
 };
 
 // Gets its Answer once the receiver's last Status has all changes that it has made so far.
@@ -52,7 +55,8 @@ struct Question {
 
 struct Answer {
   uint64_t number = 0;
-  std::string obstacle;  // empty: none
+  std::string obstacle;   // empty: none
+  bool may_pass = false;  // the obstacle may be gone in a moment
 };
 
 struct Published {
@@ -68,6 +72,8 @@ struct Needs {
   int64_t time_ms = 0;
   int64_t delay_ms = 0;  // that the message may take
   std::vector<std::string> users = {}, libraries = {};
+  // The users' rules and the libraries' digests. No rules: only names are compared.
+  SettingValues rules = {}, digests = {};
 };
 
 // Follows a Status that shows the attempt. The receiver answers when it is free.
@@ -104,7 +110,15 @@ struct MoveRefusal {
 // One shard's part of a command for the whole deployment. It gets its Answer once the receiver's
 // last Status shows the result. It may be repeated.
 struct Order {
-  enum class Kind : uint8_t { kReport = 0, kMove = 1, kStop = 2, kBackUp = 3 };
+  // kWelcome ends a drain, and is kAlign for a shard without slots.
+  enum class Kind : uint8_t {
+    kReport = 0,
+    kMove = 1,
+    kStop = 2,
+    kBackUp = 3,
+    kAlign = 4,
+    kWelcome = 5
+  };
   struct Move {
     storage::ShardId receiver{};
     storage::SlotSet slots;
@@ -115,7 +129,10 @@ struct Order {
   Kind kind = Kind::kReport;
   std::string path = {};  // for kBackUp
   std::vector<Move> moves = {};
+  bool drains = false;          // for kMove
+  ShardSettings settings = {};  // for kAlign and kWelcome
 };
+inline constexpr char kUnknownOrder[] = "its build does not know the command";
 
 // The index is the first byte of the encoding.
 using Message = std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question,

@@ -14,16 +14,25 @@ DeploymentCommand::DeploymentCommand(LeaderParts parts, OrderHere order_here,
     : parts_(parts), order_here_(std::move(order_here)), request_(std::move(request)) {
   const storage::ShardMap& map = *parts_.state.map();
   for (const storage::Shard& shard : map.shards) {
-    const bool may_be_dead = request_.kind == DeploymentRequest::Kind::kRemove &&
-                             std::ranges::count(request_.named, shard.id) > 0;
-    if (!map.is_gone(shard) && !may_be_dead) participants_.push_back({shard});
+    if (!map.is_gone(shard) && takes_part(shard)) participants_.push_back({shard});
   }
   maps_.resize(participants_.size());
   using enum DeploymentRequest::Kind;
-  steps_ = request_.kind == kMove     ? move_slots()
-           : request_.kind == kRemove ? remove_shards()
-           : request_.kind == kBackUp ? back_up()
-                                      : round(Order::Kind::kStop);
+  has_begun_ = request_.kind == kWelcome;
+  steps_ = request_.kind == kMove      ? move_slots()
+           : request_.kind == kRemove  ? remove_shards()
+           : request_.kind == kBackUp  ? back_up()
+           : request_.kind == kAlign   ? send_settings(Order::Kind::kAlign)
+           : request_.kind == kWelcome ? send_settings(Order::Kind::kWelcome)
+                                       : round(Order::Kind::kStop);
+}
+
+bool DeploymentCommand::takes_part(const storage::Shard& shard) const {
+  const bool named = std::ranges::count(request_.named, shard.id) > 0;
+  using enum DeploymentRequest::Kind;
+  if (request_.kind == kRemove) return !named;  // it may be dead
+  if (request_.kind == kAlign) return shard.id != self_;
+  return named || request_.kind != kWelcome;
 }
 
 DeploymentCommand::~DeploymentCommand() {
@@ -56,7 +65,8 @@ base::Steps DeploymentCommand::move_slots() {
                                       {"to", receiver.shard.leader_address()},
                                       {"slots", storage::slots_text(move.slots)}});
   }
-  if (!request_.dry_run && !plan->empty()) co_await round(Order::Kind::kMove);
+  if (!request_.dry_run && !(plan->empty() && request_.named.empty()))
+    co_await round(Order::Kind::kMove);
 }
 
 // After OK the operator deletes these shards. So each other one has to confirm that it has stored
@@ -133,6 +143,14 @@ base::Steps DeploymentCommand::back_up() {
   if (!saved.all()) fail("ERR", "slots have begun to move meanwhile");
 }
 
+base::Steps DeploymentCommand::send_settings(Order::Kind kind) {
+  settings_ = parts_.context.settings->read();
+  // No other shard may get a right that is then undone here.
+  for (const storage::Lsn read_at = task_.log.last().lsn; task_.log.commit().lsn < read_at;)
+    co_await std::suspend_always();
+  co_await round(kind);
+}
+
 base::Steps DeploymentCommand::round(Order::Kind kind) {
   kind_ = kind;
   ++number_;
@@ -150,7 +168,9 @@ base::Steps DeploymentCommand::round(Order::Kind kind) {
 }
 
 Order DeploymentCommand::order_for(const Participant& each) const {
-  return {number_, deployment_, kind_, request_.path, each.moves};
+  const bool drains =
+      kind_ == Order::Kind::kMove && std::ranges::count(request_.named, each.shard.id) > 0;
+  return {number_, deployment_, kind_, request_.path, each.moves, drains, settings_};
 }
 
 void DeploymentCommand::keep_asking(Participant& each) {
@@ -178,7 +198,10 @@ void DeploymentCommand::receive(const shard_link::Status& from, const shard_link
   for (size_t i = 0; i < participants_.size() && answer.number == number_; ++i) {
     Participant& each = participants_[i];
     if (each.shard.id != from.sender.id || each.answered) continue;
-    if (!answer.obstacle.empty())
+    // A shard with an older build is added as that build would add it.
+    const bool is_older =
+        kind_ == Order::Kind::kWelcome && answer.obstacle == shard_link::kUnknownOrder;
+    if (!answer.obstacle.empty() && !is_older)
       return fail("ERR", base::concat("at the shard of ", from.sender.leader_address(), ": ",
                                       answer.obstacle));
     if (!from.map.has_value() || !from.serves_in(deployment_))

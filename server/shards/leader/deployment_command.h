@@ -1,6 +1,6 @@
-// One SHARD REBALANCE, DRAIN, STOP, REMOVE or BACKUP at the asked leader. It works in rounds, each
-// of which sends an order to every shard and waits for all answers. It stores nothing, and an
-// interrupted command can be repeated. Belongs to the loop.
+// One SHARD REBALANCE, DRAIN, STOP, REMOVE, BACKUP or ALIGN at the asked leader. It works in
+// rounds, each of which sends an order to every shard and waits for all answers. It stores nothing,
+// and an interrupted command can be repeated. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@
 namespace kvorum::server {
 
 struct DeploymentRequest {
-  enum class Kind : uint8_t { kMove, kStop, kRemove, kBackUp };
+  // kWelcome is the last step of SHARD ADD, and goes only to the named shard.
+  enum class Kind : uint8_t { kMove, kStop, kRemove, kBackUp, kAlign, kWelcome };
 
   Kind kind = Kind::kMove;
   std::vector<storage::ShardId> named = {};  // to drain or to remove
@@ -59,6 +60,8 @@ class DeploymentCommand {
   // By the last answers. Empty: there is none.
   [[nodiscard]] std::string obstacle_to_removing() const;
   base::Steps back_up();
+  base::Steps send_settings(shard_link::Order::Kind kind);
+  [[nodiscard]] bool takes_part(const storage::Shard& shard) const;
   base::Steps round(shard_link::Order::Kind kind);
   [[nodiscard]] shard_link::Order order_for(const Participant& each) const;
   void keep_asking(Participant& each);
@@ -76,6 +79,7 @@ class DeploymentCommand {
   shard_link::Order::Kind kind_ = shard_link::Order::Kind::kReport;  // of this round
   uint64_t number_ = task_.host.random();
   bool has_begun_ = false;  // some shard may have done its part
+  ShardSettings settings_;
   base::Steps steps_;
 };
 

@@ -20,7 +20,7 @@ constexpr std::string_view kRepeatToFinish =
 }  // namespace
 
 Enrolment::Enrolment(Parts parts, EnrolmentRequest request)
-    : parts_(parts), request_(std::move(request)) {
+    : parts_(std::move(parts)), request_(std::move(request)) {
   note_progress();
 }
 
@@ -34,6 +34,9 @@ void Enrolment::tick() {
   if (!ended() && parts_.keeper.may_change() && find_clusters() && request_statuses() &&
       (request_.adds ? plan_addition() : plan_creation()) && validate_plan() &&
       list_added_shard() && install_plan()) {
+    if (request_.adds)
+      parts_.welcome(request_.listed.front().shard.id,
+                     std::exchange(request_.outcome, std::make_shared<ShardOutcome>()));
     request_.outcome->end();
   }
   if (ended() || parts_.task.clock.patience_us() < deadline_us_) return;
@@ -51,6 +54,10 @@ bool Enrolment::fail(std::string_view reason) {
 }
 
 std::string Enrolment::why_it_waits() const {
+  for (const auto& [address, obstacle] : passing_obstacles_) {
+    if (!obstacle.empty())
+      return base::concat(address, " cannot be one of several shards: ", obstacle);
+  }
   const auto seen = sightings_.find(awaited_);
   for (const auto& [address, reason] : parts_.connections.troubles()) {
     if (address == awaited_ || (seen != sightings_.end() && address == seen->second.leader)) {
@@ -161,7 +168,12 @@ bool Enrolment::plan_addition() {
   if (const std::string why = parts_.state.obstacle(/*of_several=*/true); !why.empty()) {
     return fail(base::concat("this cluster cannot be one of several shards: ", why));
   }
+  // The news that a member has got the secret may be on its way.
+  if (!(passing_obstacles_[std::string(kThisCluster)] = parts_.settings.member_without_secret())
+           .empty())
+    return false;
   plan_ = *own;
+  plan_.shards[plan_.self].members = parts_.keeper.status()->sender.members;
   if (plan_.index_of(added.shard.id).has_value()) return true;
   for (const storage::Shard& each : plan_.shards) {
     if (own->is_gone(each) || !each.has_member_at(added.shard.leader_address())) continue;
@@ -231,7 +243,8 @@ bool Enrolment::try_begin_send(const ListedCluster& cluster) {
 
 void Enrolment::offer_to(const ListedCluster& cluster, bool only_check) {
   if (!try_begin_send(cluster)) return;
-  const shard_link::Offer offer{number_, only_check, deployment_of(cluster.map), plan_};
+  const shard_link::Offer offer{number_, only_check, deployment_of(cluster.map), plan_,
+                                cluster.drops_keys};
   if (!is_own_address(cluster.address)) {
     parts_.links.to_cluster(cluster.shard.id)->channel->send(shard_link::encode(offer));
   } else if (const auto answer = parts_.keeper.answer_offer(offer)) {
@@ -243,6 +256,8 @@ void Enrolment::receive(const storage::ShardId& from, const shard_link::Answer& 
   if (answer.number == question_ && reported_.insert(from).second) send_again_us_.erase(from);
   for (const ListedCluster& each : request_.listed) {
     if (each.shard.id != from || answer.number != number_) continue;
+    passing_obstacles_[each.address] = answer.obstacle;
+    if (answer.may_pass) continue;
     if (!answer.obstacle.empty()) {
       fail(base::concat(each.address, " cannot become a shard: ", answer.obstacle));
     } else if (checked_.insert(from).second) {

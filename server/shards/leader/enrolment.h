@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -35,6 +36,9 @@ class Enrolment {
     MapKeeper& keeper;
     const ShardLinks& links;
     const LeaderConnections& connections;
+    OwnSettings& settings;
+    // Takes over the outcome of SHARD ADD, when that shard has joined.
+    std::function<void(const storage::ShardId&, std::shared_ptr<ShardOutcome>)> welcome;
   };
 
   Enrolment(Parts parts, EnrolmentRequest request);
@@ -83,8 +87,9 @@ class Enrolment {
   uint64_t number_ = question_ + 1;                // of all offers of plan_
   std::set<storage::ShardId> reported_, checked_;  // have answered the question, and an offer
   std::map<storage::ShardId, int64_t> send_again_us_;
-  bool has_begun_ = false;  // some cluster may have changed its map
-  std::string awaited_;     // an address
+  bool has_begun_ = false;                                // some cluster may have changed its map
+  std::string awaited_;                                   // an address
+  std::map<std::string, std::string> passing_obstacles_;  // by address
   int64_t deadline_us_ = 0;
 };
 

@@ -5,6 +5,7 @@
 #include <bit>
 #include <utility>
 
+#include "base/check.h"
 #include "base/long_work.h"
 #include "server/engine/host/link_protocol.h"
 #include "server/engine/replies/pubsub.h"
@@ -25,17 +26,22 @@ void MessageRelay::pass_on(std::string_view channel, std::string_view text, Mess
                            storage::Lsn gate) {
   const storage::ShardMap* const map = state_.map();
   if (map == nullptr || !map->serves_with_others() || PubSub::is_shard_channel(channel)) return;
-  if (outgoing_bytes_ + channel.size() + text.size() > kQueueBytes) {
+  const auto lacks_room = [&] {
+    return outgoing_bytes_ + channel.size() + text.size() > kQueueBytes;
+  };
+  while (lacks_room() && first_ < served_) forget_first();
+  if (lacks_room()) {
     const auto is_present = [map](const storage::Shard& each) { return !map->is_gone(each); };
     dropped_ += static_cast<uint64_t>(std::ranges::count_if(map->shards, is_present)) - 1;
     return;
   }
+  if (id.publisher == 0) id = {publisher_, ++serial_, 0};
   // A publisher's number is unique only within its cluster.
-  if (id.publisher != 0)
-    id.publisher ^= std::bit_cast<std::array<uint64_t, 2>>(map->shards[map->self].id)[0];
-  outgoing_.push_back(
-      {gate, encode(shard_link::Published{std::string(channel), std::string(text), id})});
+  id.publisher ^= std::bit_cast<std::array<uint64_t, 2>>(map->shards[map->self].id)[0];
+  outgoing_.push_back({gate, context_.task.clock.patience_us(),
+                       encode(shard_link::Published{std::string(channel), std::string(text), id})});
   outgoing_bytes_ += sizeof(Outgoing) + outgoing_.back().bytes.size();
+  note_commit();
 }
 
 void MessageRelay::receive(const ShardLink& from, shard_link::Published message) {
@@ -50,39 +56,98 @@ void MessageRelay::receive(const ShardLink& from, shard_link::Published message)
   incoming_.push_back(std::move(message));
 }
 
-bool MessageRelay::end_turn() {
+void MessageRelay::deliver(bool despite_backlog) {
   base::LongLoop loop;
-  while (!incoming_.empty() && !context_.task.cluster->messages().messages_backed_up()) {
+  while (!incoming_.empty() &&
+         (despite_backlog || !context_.task.cluster->messages().messages_backed_up())) {
     const shard_link::Published& message = incoming_.front();
     context_.deliver(message.channel, message.text, message.id);
     loop.step_over(message.text.size());
     incoming_bytes_ -= queued_size(message);
     incoming_.pop_front();
   }
-  size_t due = 0;
-  while (due < outgoing_.size() && outgoing_[due].gate <= context_.task.log.commit().lsn) ++due;
-  if (due == 0) return false;
-  if (state_.map() != nullptr) send_first(due, *state_.map());
-  for (; due > 0; --due, outgoing_.pop_front())
-    outgoing_bytes_ -= sizeof(Outgoing) + outgoing_.front().bytes.size();
+}
+
+bool MessageRelay::end_turn() {
+  deliver(/*despite_backlog=*/false);
+  note_commit();
+  if (served_ == committed_) return false;
+  send_committed();
   return true;
 }
 
-void MessageRelay::send_first(size_t count, const storage::ShardMap& map) {
-  base::LongLoop loop;
-  for (const storage::Shard& shard : map.shards) {
-    if (&shard == &map.shards[map.self]) continue;
-    const ShardLink* const to = links_.to_shard(shard.id, map.deployment);
-    if (to == nullptr && shard.removed()) continue;
-    for (size_t i = 0; i < count; ++i) {
-      if (to == nullptr || to->channel->queued_bytes() > kQueueBytes) {
-        dropped_ += count - i;
-        break;
-      }
-      to->channel->send(outgoing_[i].bytes);
-      loop.step_over(outgoing_[i].bytes.size());
+// The log is not asked again: another leader's records may have taken the place of the gates'.
+void MessageRelay::leadership_ends() {
+  deliver(/*despite_backlog=*/true);
+  send_committed();
+}
+
+void MessageRelay::tick() {
+  if (outgoing_.empty()) return;
+  const int64_t too_old_us =
+      context_.task.clock.patience_us() - 1000 * context_.task.options.shard_timeout_ms;
+  while (first_ < served_ && outgoing_.front().published_us < too_old_us) forget_first();
+  send_committed();
+}
+
+void MessageRelay::note_commit() {
+  while (committed_ - first_ < outgoing_.size() &&
+         outgoing_[committed_ - first_].gate <= context_.task.log.commit().lsn)
+    ++committed_;
+}
+
+void MessageRelay::forget_first() {
+  CHECK(first_ < served_);
+  outgoing_bytes_ -= sizeof(Outgoing) + outgoing_.front().bytes.size();
+  outgoing_.pop_front();
+  ++first_;
+}
+
+void MessageRelay::send_committed() {
+  const storage::ShardMap* const map = state_.map();
+  uint64_t needed = committed_;
+  for (size_t i = 0; map != nullptr && i < map->shards.size(); ++i) {
+    const storage::Shard& shard = map->shards[i];
+    const ShardLink* const link = links_.to_shard(shard.id, map->deployment);
+    if (i == map->self || (link == nullptr && shard.removed())) {
+      receivers_.erase(shard.id);
+      continue;
     }
+    Receiver& to = receivers_.try_emplace(shard.id, Receiver{served_, served_}).first->second;
+    if (to.sent < first_) dropped_ += first_ - std::exchange(to.sent, first_);
+    to.confirmed = std::max(to.confirmed, first_);
+    if (link != nullptr) send_to(*link, to);
+    needed = std::min(needed, to.confirmed);
   }
+  served_ = committed_;
+  while (first_ < needed) forget_first();
+}
+
+void MessageRelay::send_to(const ShardLink& link, Receiver& to) {
+  constexpr int64_t kAskIntervalUs = 100'000;
+  if (to.channel != link.channel) {
+    const storage::Shard& now = link.status.sender;
+    // A node that has restarted no longer knows which messages it has delivered.
+    const bool may_have_restarted = now.members.front().id == to.leader && now.term != to.term;
+    const uint64_t next = may_have_restarted ? to.sent : to.confirmed;
+    to = {next, next, link.channel, now.members.front().id, now.term};
+  }
+  base::LongLoop loop;
+  for (; to.sent < committed_ && to.channel->queued_bytes() <= kQueueBytes; ++to.sent) {
+    const std::string& bytes = outgoing_[to.sent - first_].bytes;
+    to.channel->send(bytes);
+    loop.step_over(bytes.size());
+  }
+  const int64_t now_us = context_.task.clock.patience_us();
+  if (to.confirmed == to.sent || now_us < to.ask_us) return;
+  to.ask_us = now_us + kAskIntervalUs;
+  to.channel->send(encode(shard_link::Question{to.sent}));
+}
+
+void MessageRelay::receive(const storage::ShardId& from, const shard_link::Answer& answer) {
+  const auto row = receivers_.find(from);
+  if (row != receivers_.end() && answer.number <= row->second.sent)
+    row->second.confirmed = std::max(row->second.confirmed, answer.number);
 }
 
 }  // namespace kvorum::server

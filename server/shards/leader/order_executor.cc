@@ -20,24 +20,27 @@ std::string shard_backup_directory(std::string_view path, const storage::ShardId
 }
 
 void OrderExecutor::take(Order order, Reply reply) {
-  pending_.push_back({std::move(order), std::move(reply)});
+  pending_.push_back({std::move(order), std::move(reply), parts_.context.task.clock.patience_us()});
 }
 
 void OrderExecutor::tick() {
   pending_.remove_if([this](const Pending& each) {
     if (each.result == nullptr || !each.result->has_value() || !parts_.keeper.settled())
       return false;
+    if (each.logged != storage::Lsn{0} && !parts_.context.make_durable(each.logged)) return false;
     each.reply({each.order.number, each.result->value_or("")});
     return true;
   });
   for (Pending& each : pending_) {
     if (each.result != nullptr) continue;
     each.result = std::make_shared<std::optional<std::string>>();
-    carry_out(each.order, each.result);
+    carry_out(each);
   }
 }
 
-void OrderExecutor::carry_out(const Order& order, const Result& result) {
+void OrderExecutor::carry_out(Pending& pending) {
+  const Order& order = pending.order;
+  const Result& result = pending.result;
   const storage::ShardMap* const map = parts_.state.map();
   if (map == nullptr || map->deployment != order.deployment ||
       map->stage != storage::ShardStage::kServing) {
@@ -46,6 +49,8 @@ void OrderExecutor::carry_out(const Order& order, const Result& result) {
     *result = "";
   } else if (order.kind == Order::Kind::kBackUp) {
     back_up(order.path, result);
+  } else if (order.kind == Order::Kind::kAlign || order.kind == Order::Kind::kWelcome) {
+    align(pending);
   } else if (!parts_.keeper.may_change()) {
     // It does not wait: the order could then take effect long after its command has failed.
     *result = "its leader cannot write its log";
@@ -54,8 +59,27 @@ void OrderExecutor::carry_out(const Order& order, const Result& result) {
         [this](storage::ShardMap& next) { cancel_moves(parts_.context.now_s(), next); });
     *result = "";
   } else {
-    *result = order.kind == Order::Kind::kMove ? queue_moves(order)
-                                               : "its build does not know the command";
+    *result = order.kind == Order::Kind::kMove ? queue_moves(order) : shard_link::kUnknownOrder;
+  }
+}
+
+void OrderExecutor::align(Pending& pending) const {
+  const TaskContext& task = parts_.context.task;
+  const bool welcomes = pending.order.kind == Order::Kind::kWelcome;
+  absl::Status status = absl::UnavailableError("");
+  if (parts_.keeper.may_change()) {
+    if (welcomes) parts_.keeper.change([](storage::ShardMap& next) { next.drained = false; });
+    const bool keeps_own = welcomes && kept_slots(*parts_.state.map()).any();
+    status = keeps_own ? absl::OkStatus() : parts_.context.settings->take(pending.order.settings);
+  }
+  if (!absl::IsUnavailable(status)) {
+    // A smaller cluster can still be added. The alarm tells of the options that it lacks.
+    *pending.result = welcomes ? "" : std::string(status.message());
+    pending.logged = task.log.last().lsn;
+  } else if (task.clock.patience_us() - pending.came_us < 1000 * task.options.shard_timeout_ms) {
+    pending.result = nullptr;  // a change of the membership's options takes several steps
+  } else {
+    *pending.result = "its leader cannot write its log";
   }
 }
 
@@ -70,6 +94,7 @@ std::string OrderExecutor::queue_moves(const Order& order) {
       return why;
     for (storage::Move& move : map.moves) move.insists |= move.slots == each.slots;
   }
+  map.drained |= order.drains && parts_.context.cluster.version() >= storage::kAlikeShardsVersion;
   parts_.keeper.change([&](storage::ShardMap& next) { next = map; });
   return {};
 }

@@ -33,10 +33,13 @@ class OrderExecutor {
   struct Pending {
     shard_link::Order order;
     Reply reply;
+    int64_t came_us = 0;
     Result result = nullptr;  // null: not begun
+    storage::Lsn logged{0};   // its change of the settings
   };
 
-  void carry_out(const shard_link::Order& order, const Result& result);
+  void carry_out(Pending& pending);
+  void align(Pending& pending) const;
   [[nodiscard]] std::string queue_moves(const shard_link::Order& order);
   void back_up(const std::string& path, const Result& result) const;
 

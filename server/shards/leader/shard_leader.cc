@@ -51,8 +51,14 @@ ShardLeader::ShardLeader(const ShardContext& context, ShardState& state,
       relay_(context, state, links_, counters.dropped_messages) {}
 
 void ShardLeader::enrol(EnrolmentRequest request) {
-  enrolment_ = std::make_unique<Enrolment>(
-      Enrolment::Parts{context_.task, state_, keeper_, links_, connections_}, std::move(request));
+  const auto welcome = [this](const storage::ShardId& id, std::shared_ptr<ShardOutcome> outcome) {
+    start_command(
+        {.kind = DeploymentRequest::Kind::kWelcome, .named = {id}, .outcome = std::move(outcome)});
+  };
+  enrolment_ =
+      std::make_unique<Enrolment>(Enrolment::Parts{context_.task, state_, keeper_, links_,
+                                                   connections_, *context_.settings, welcome},
+                                  std::move(request));
 }
 
 void ShardLeader::start_command(DeploymentRequest request) {
@@ -65,6 +71,7 @@ void ShardLeader::start_command(DeploymentRequest request) {
 }
 
 void ShardLeader::pass_answer(const shard_link::Status& from, const shard_link::Answer& answer) {
+  relay_.receive(from.sender.id, answer);
   if (enrols()) enrolment_->receive(from.sender.id, answer);
   for (DeploymentCommand& each : deployment_commands_) each.receive(from, answer);
 }
@@ -78,11 +85,46 @@ bool ShardLeader::has_work() const {
          (incoming() != nullptr && incoming()->has_work());
 }
 
+// The end of a move tells this shard's nodes that their clients may hear of it. Those may then ask
+// any shard.
+bool ShardLeader::has_move_spread() {
+  const storage::ShardMap* const map = parts_.serving_map();
+  const storage::Move* const move = map != nullptr ? released_move(*map) : nullptr;
+  if (move == nullptr) return false;
+  return !context_.status.spreads_move ||
+         std::ranges::all_of(links_.all(), [&](const ShardLink& each) {
+           const std::optional<storage::ShardMap>& theirs = each.status.map;
+           return !theirs.has_value() || !each.status.serves_in(map->deployment) ||
+                  knows_release(*move, *theirs);
+         });
+}
+
+void ShardLeader::confirm_release(ShardLink& to) const {
+  const std::optional<storage::ShardMap>&theirs = to.status.map, &own = keeper_.status()->map;
+  if (!theirs.has_value() || !own.has_value() || to.confirmed_attempt == theirs->attempt) return;
+  const storage::Move* const move = released_move(*theirs);
+  if (move == nullptr || !knows_release(*move, *own)) return;
+  to.confirmed_attempt = theirs->attempt;
+  to.told = false;
+}
+
+std::string ShardLeader::differences_of(const ShardLink& other) const {
+  const SettingDigests own = context_.settings->digests(), &theirs = other.figures.settings;
+  std::string words;
+  for (size_t i = 0; i < own.size(); ++i) {
+    if (!own[i].empty() && !theirs[i].empty() && own[i] != theirs[i])
+      words += base::concat(words.empty() ? "" : " ", kSettingParts[i]);
+  }
+  return words;
+}
+
 void ShardLeader::advance() {
   has_heard_ = false;
   announce();
   const uint64_t changes = state_.changes();
+  const bool had_spread = std::exchange(move_has_spread_, has_move_spread());
   for (ShardLink& each : links_.all()) {
+    if (move_has_spread_ && !had_spread) each.merged = false;
     if (each.known() && (!each.merged || each.offer.has_value()) && keeper_.may_change())
       handle_status_and_offer(each);
   }
@@ -104,6 +146,7 @@ bool ShardLeader::tick() {
   const bool sweeps = sweeper_.tick(incoming() != nullptr ? &incoming()->arrival() : nullptr);
   advance();
   orders_.tick();
+  relay_.tick();
   deployment_commands_.remove_if([](DeploymentCommand& each) { return !each.tick(); });
   const bool enrolled = enrols();
   if (enrolled) enrolment_->tick();
@@ -114,7 +157,7 @@ bool ShardLeader::tick() {
 }
 
 void ShardLeader::handle_status_and_offer(ShardLink& from) {
-  if (!std::exchange(from.merged, true)) keeper_.merge_status(from.status);
+  if (!std::exchange(from.merged, true)) keeper_.merge_status(from.status, move_has_spread_);
   const std::optional<shard_link::Offer> offer = std::exchange(from.offer, std::nullopt);
   if (!offer.has_value()) return;
   if (const auto answer = keeper_.answer_offer(*offer)) from.channel->send(encode(*answer));
@@ -126,8 +169,10 @@ void ShardLeader::tell_status() {
   if (const int64_t now_us = context_.task.clock.monotonic_us(); now_us >= figures_due_us_) {
     figures_due_us_ = now_us + kFiguresIntervalUs;
     figures_ = shard_figures_of(context_.task.changes, outgoing());
+    figures_.settings = context_.settings->digests();
   }
   for (ShardLink& each : links_.all()) {
+    confirm_release(each);
     if (!each.told) each.channel->send(encode(*keeper_.status()));
     if (!each.told || figures_ != before) each.channel->send(encode(figures_));
     each.told = true;
@@ -171,6 +216,9 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
     orders_.take(std::move(*order), [this, to = from->channel](const shard_link::Answer& result) {
       // The asker needs the whole current map, and not every change causes a status.
       to->send(encode(*keeper_.status()));
+      shard_link::Figures figures = figures_;
+      figures.settings = context_.settings->digests();
+      to->send(encode(figures));
       to->send(encode(result));
     });
   } else if (auto* const published = std::get_if<shard_link::Published>(&*message)) {

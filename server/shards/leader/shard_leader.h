@@ -55,6 +55,8 @@ class ShardLeader {
   // For an operator. REQUIRES: there is no link to this shard of the map.
   [[nodiscard]] std::string why_no_link(const storage::Shard& shard) const;
 
+  // Those of kSettingParts that the other shard does not have as this one does.
+  [[nodiscard]] std::string differences_of(const ShardLink& other) const;
   ShardLinks& links() { return links_; }
   MessageRelay& relay() { return relay_; }
 
@@ -66,6 +68,8 @@ class ShardLeader {
  private:
   void handle_status_and_offer(ShardLink& from);
   void pass_answer(const shard_link::Status& from, const shard_link::Answer& answer);
+  [[nodiscard]] bool has_move_spread();
+  void confirm_release(ShardLink& to) const;
   void announce();
   void tell_status();
   void choose_addresses();
@@ -83,6 +87,7 @@ class ShardLeader {
   KeySweeper sweeper_{parts_};
   OrderExecutor orders_{parts_};
   std::list<DeploymentCommand> deployment_commands_;
+  bool move_has_spread_ = false;
   bool has_heard_ = false;  // a status or a request, since the last advance()
   std::unique_ptr<Enrolment> enrolment_;
   std::vector<std::string> addresses_;

@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
+#include "server/engine/keys/eviction.h"
 #include "server/engine/keys/request_id_usage.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/shards/moves/move_needs.h"
@@ -16,7 +18,7 @@ using storage::MoveFailure;
 
 namespace {
 
-// It stops short of the limit, so that a move neither evicts keys nor makes clients' writes fail.
+// It stops short of the limit, so that a move does not make clients' writes fail.
 bool leaves_room(uint64_t bytes, uint64_t limit) {
   constexpr uint64_t kSparePart = 32;
   return bytes <= limit - limit / kSparePart;
@@ -27,6 +29,7 @@ bool leaves_room(uint64_t bytes, uint64_t limit) {
 IncomingCopy::IncomingCopy(LeaderParts parts, std::shared_ptr<LinkChannel> channel,
                            const storage::Arrival& arrival)
     : parts_(parts), channel_(std::move(channel)), arrival_(arrival) {
+  CHECK(parts_.state.map()->hides_keys && keys_in_slots(task_.keyspace(), arrival_.slots) == 0);
   channel_->send(encode(shard_link::MoveProgress{arrival_.attempt, 0}));
 }
 
@@ -87,17 +90,31 @@ bool IncomingCopy::has_work() const {
          task_.may_write({.bytes = waiting_.front().size(), .of_arriving_slots = true});
 }
 
+// Arriving keys cannot be evicted yet. So a cache gives up at most half of its room for one move,
+// and its most used keys stay.
+std::optional<MoveFailure> IncomingCopy::lack_of_room(size_t bytes) const {
+  const Eviction& eviction = parts_.context.eviction;
+  const uint64_t limit = task_.options.maxmemory;
+  if (limit == 0 || leaves_room(eviction.used_bytes() + bytes, limit)) return std::nullopt;
+  const bool is_large = std::cmp_greater(arrived_bytes_, limit / 2);
+  if (eviction.can_evict() && !is_large) return std::nullopt;
+  return MoveFailure{"the receiver has no room within maxmemory", /*is_final=*/true,
+                     /*half_may_fit=*/is_large && eviction.limit_bytes() != 0};
+}
+
 void IncomingCopy::log_parts() {
+  Eviction& eviction = parts_.context.eviction;
   TimeSlice time(task_.budget, kMoveSliceUs);
   do {
+    if (!eviction.make_room()) break;
     std::string_view effects = waiting_.front();
-    if (task_.options.maxmemory != 0 &&
-        !leaves_room(parts_.context.used_bytes() + effects.size(), task_.options.maxmemory))
-      failure_ = {"the receiver has no room within maxmemory", /*is_final=*/true};
+    failure_ = lack_of_room(effects.size());
+    arrived_bytes_ -= static_cast<int64_t>(eviction.used_bytes());
     for (Effect effect; !effects.empty() && !failure_.has_value();) {
       if (!decode_effect(effects, effect) || !apply(effect)) failure_ = {"the copy is malformed"};
     }
     task_.changes.seal();
+    arrived_bytes_ += static_cast<int64_t>(eviction.used_bytes());
     logged_bytes_ += waiting_.front().size();
     waiting_.pop_front();
   } while (has_work() && !time.over_now());

@@ -40,6 +40,7 @@ class IncomingCopy {
   };
 
   [[nodiscard]] bool is_still_offered() const;
+  [[nodiscard]] std::optional<storage::MoveFailure> lack_of_room(size_t bytes) const;
   void log_parts();
   // False: the effect does not belong to the slots.
   [[nodiscard]] bool apply(const storage::Effect& effect);
@@ -53,6 +54,7 @@ class IncomingCopy {
   const storage::FlushWatch flush_{task_.keyspace()};
   std::deque<std::string> waiting_;
   uint64_t received_bytes_ = 0, logged_bytes_ = 0;
+  int64_t arrived_bytes_ = 0;  // of memory
   std::deque<Logged> unconfirmed_;
   std::optional<uint64_t> senders_keys_;  // set by the last message
   std::optional<storage::MoveFailure> failure_;

@@ -6,29 +6,34 @@
 #include "base/text.h"
 #include "server/engine/access/users.h"
 #include "server/engine/stored_request.h"
-#include "storage/keyspace/script_keys.h"
 
 namespace kvorum::server {
 
 namespace {
 
-// Sorted.
-std::vector<std::string> library_names(const storage::Keyspace& keyspace) {
-  std::vector<std::string> names;
-  const storage::Entry* const entry =
-      keyspace.find(storage::kSystemDatabase, storage::kFunctionsKey);
-  if (entry == nullptr) return names;
-  const storage::Elements libraries = entry->elements(keyspace.hash_seed());
-  for (auto place = libraries.begin(); !place.at_end(); place.next())
-    names.emplace_back(place.row().name);
-  std::ranges::sort(names);
-  return names;
+storage::MoveFailure unmet_need(std::string_view what, std::string_view name,
+                                std::string_view advice = ": see SHARD ALIGN") {
+  constexpr size_t kShownBytes = 128;
+  return {base::concat("the receiver ", what, " '", name.substr(0, kShownBytes), "'", advice),
+          /*is_final=*/true};
 }
 
-storage::MoveFailure receiver_lacks(std::string_view what, std::string_view name) {
-  constexpr size_t kShownBytes = 128;
-  return {base::concat("the receiver lacks the ", what, " '", name.substr(0, kShownBytes), "'"),
-          /*is_final=*/true};
+std::optional<storage::MoveFailure> find_unmet_setting(const ShardContext& context,
+                                                       const shard_link::Needs& needs) {
+  const ShardSettings own = context.settings->read();
+  for (const std::string& name : needs.users) {
+    if (!own.users.contains(name)) return unmet_need("lacks the user", name);
+  }
+  for (const std::string& name : needs.libraries) {
+    const auto code = own.functions.find(name), digest = needs.digests.find(name);
+    if (code == own.functions.end()) return unmet_need("lacks the function library", name);
+    if (digest != needs.digests.end() && digest->second != digest_of_setting(code->second))
+      return unmet_need("has other code in the function library", name);
+  }
+  if (needs.rules.empty()) return std::nullopt;
+  const std::optional<std::string> weaker = context.settings->find_weaker_user(needs.rules);
+  if (!weaker.has_value()) return std::nullopt;
+  return unmet_need("allows other passwords or more rights to the user", *weaker);
 }
 
 }  // namespace
@@ -37,23 +42,21 @@ shard_link::Needs needs_of_sender(const ShardContext& context) {
   const TaskContext& task = context.task;
   shard_link::Needs needs{context.cluster.version(), task.clock.now_ms(),
                           task.options.shard_pause_ms};
-  for (const auto& [name, rules] : context.users.all()) needs.users.push_back(name);
-  needs.libraries = library_names(task.keyspace());
+  ShardSettings own = context.settings->read();
+  for (const auto& [name, rules] : own.users) needs.users.push_back(name);
+  for (const auto& [name, code] : own.functions) needs.libraries.push_back(name);
+  if (task.options.shard_allow_differences || needs.version < storage::kAlikeShardsVersion)
+    return needs;
+  needs.rules = std::move(own.users);
+  for (const auto& [name, code] : own.functions) needs.digests[name] = digest_of_setting(code);
   return needs;
 }
 
 std::optional<storage::MoveFailure> find_unmet_need(const ShardContext& context,
                                                     const shard_link::Needs& needs) {
   if (needs.version > context.cluster.version())
-    return receiver_lacks("format version", std::to_string(needs.version));
-  for (const std::string& name : needs.users) {
-    if (context.users.find(name) == nullptr) return receiver_lacks("user", name);
-  }
-  const std::vector<std::string> libraries = library_names(context.task.keyspace());
-  for (const std::string& name : needs.libraries) {
-    if (!std::ranges::binary_search(libraries, name))
-      return receiver_lacks("function library", name);
-  }
+    return unmet_need("lacks the format version", std::to_string(needs.version), "");
+  if (auto failure = find_unmet_setting(context, needs)) return failure;
   // Expiry times travel unchanged.
   const int64_t ahead_ms = context.task.clock.now_ms() - needs.time_ms;
   const int64_t limit_ms = context.task.options.max_clock_drift_ms;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/text.h"
 
 namespace kvorum::server {
@@ -56,6 +57,7 @@ void MoveSender::begin(const ShardMap& map, const storage::Move& move) {
 }
 
 void MoveSender::release(const ShardMap& receiver) {
+  CHECK(parts_.context.status.paused) << "no key may change between the last part and the release";
   task_.host.log(LogLevel::kInfo,
                  base::concat("releasing ", name_current_move(*parts_.state.map())));
   parts_.keeper.change(

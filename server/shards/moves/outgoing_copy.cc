@@ -53,6 +53,8 @@ std::optional<MoveFailure> OutgoingCopy::step() {
   if (has_work() && task_.budget.claim_turn(worked_in_turn_)) make_parts();
   if (!send_committed_parts())
     return MoveFailure{"one element or change is too long for the link", /*is_final=*/true};
+  if (!copy_.walked() || durable_bytes_ < walked_bytes_)
+    walked_until_us_ = task_.clock.patience_us();
   if (stage_ == Stage::kCopying && should_pause()) {
     stage_ = Stage::kPaused;
     paused_at_us_ = task_.clock.monotonic_us();
@@ -104,9 +106,10 @@ bool OutgoingCopy::has_work() const {
 void OutgoingCopy::make_parts() {
   TimeSlice time(task_.budget, kMoveSliceUs);
   do {
-    if (!copy_.walked()) walked_until_us_ = task_.clock.patience_us();
+    const bool walks = !copy_.walked() || copy_.waiting_bytes() > copy_.backlog_bytes();
     std::string effects = copy_.next_part();
     made_bytes_ += effects.size();
+    if (walks) walked_bytes_ = made_bytes_;
     if (!effects.empty()) held_.push_back({task_.log.last().lsn, std::move(effects)});
   } while (has_work() && !time.over_now());
 }
@@ -121,7 +124,7 @@ bool OutgoingCopy::send_committed_parts() {
 }
 
 // The less is left, the shorter the pause. But writers may keep that from ever becoming little, so
-// the limit rises with time.
+// the limit rises with time, once the receiver has confirmed all but their changes.
 bool OutgoingCopy::should_pause() const {
   constexpr uint64_t kBytesPerUs = 4;
   const auto waited_us = static_cast<uint64_t>(task_.clock.patience_us() - walked_until_us_);

@@ -74,6 +74,7 @@ class OutgoingCopy {
   Stage stage_ = Stage::kAwaitingSync;
   std::deque<HeldPart> held_;
   uint64_t made_bytes_ = 0, durable_bytes_ = 0;
+  uint64_t walked_bytes_ = 0;  // up to the last part with keys of the walk
   uint64_t worked_in_turn_ = 0;
   int64_t walked_until_us_ = task_.clock.patience_us();
   int64_t begun_at_us_ = 0, paused_at_us_ = 0;

@@ -2,16 +2,19 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string_view>
 
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/session/command_lookup.h"
 #include "server/engine/session/shard_interface.h"
+#include "server/shards/state/shard_settings.h"
 #include "storage/shards/slot_set.h"
 
 namespace kvorum::server {
 
+class Eviction;
 class Users;
 
 struct ShardContext {
@@ -22,12 +25,14 @@ struct ShardContext {
   const CommandLookup& commands;
   ShardStatus& status;
   Users& users;
-  std::function<size_t()> used_bytes;  // what counts for maxmemory
+  Eviction& eviction;
+  std::shared_ptr<OwnSettings> settings;
   // True if the log up to there is committed, and synced by a majority. If not, asks for the syncs.
   // REQUIRES: this node leads.
   std::function<bool(storage::Lsn)> make_durable;
-  // Ends what this node's clients have open in slots that have left the shard.
-  std::function<void(const storage::SlotSet&)> on_slots_lost;
+  // These two end what this node's clients have open in slots that have left the shard.
+  std::function<void()> on_slots_lost;
+  std::function<void(const storage::SlotSet&)> end_subscriptions;
   // See Persistence::start_backup.
   std::function<absl::Status(const std::string&, std::function<void(const absl::Status&)>)>
       start_backup;

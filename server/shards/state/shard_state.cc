@@ -9,6 +9,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "storage/keyspace/table.h"
+#include "storage/shards/slot_moves.h"
 
 namespace kvorum::server {
 
@@ -32,6 +33,9 @@ void ShardState::refresh() {
   status.awaits_slots =
       map_.has_value() && map_->arrival.has_value() &&
       task.clock.patience_us() - ready_since_us_ < 1000 * task.options.write_timeout_ms;
+  status.spreads_move =
+      map_.has_value() && released_move(*map_) != nullptr &&
+      task.clock.patience_us() - released_since_us_ < 1000 * task.options.shard_pause_ms;
   if (!map_.has_value()) {
     status.alone_or_stopped = !task.options.shard_secret.empty();
     status.checks_slots = !key_refusal().empty();
@@ -51,6 +55,8 @@ void ShardState::replace_map(std::optional<ShardMap> map) {
   own_slots_ = map_->slots_of(map_->self);
   stored_stage_ = map_->stage;
   if (map_->arrival != before.arrival) ready_since_us_ = context_.task.clock.patience_us();
+  if (released_move(before) == nullptr || before.attempt != map_->attempt)
+    released_since_us_ = context_.task.clock.patience_us();
   departed_ |= before.slots_of(before.self) & (~own_slots_ | moved_since(before, *map_));
 }
 

@@ -51,7 +51,8 @@ class ShardState {
   storage::ShardStage stored_stage_ = storage::ShardStage::kServing;
   storage::SlotSet own_slots_;
   storage::SlotSet departed_;
-  int64_t ready_since_us_ = 0;  // when this node applied ShardMap::arrival
+  int64_t ready_since_us_ = 0;     // when this node applied ShardMap::arrival
+  int64_t released_since_us_ = 0;  // and when the release of the current move
 };
 
 }  // namespace kvorum::server

@@ -14,7 +14,7 @@ namespace {
 // the command that was meant open.
 constexpr std::string_view kCommandsOfRedisOnly =
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget "
-    "armset arnext arop arring arscan arseek arset clusterscan trimslots vadd vcard "
+    "armset arnext arop arring arscan arseek arset trimslots vadd vcard "
     "vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim ";
 
 // The name must hide a command of the table, or is not listed at all.

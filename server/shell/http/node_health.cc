@@ -14,6 +14,7 @@
 #include "server/migration/core/migration.h"
 #include "server/regions/commands/figures.h"
 #include "server/shards/commands/handlers.h"
+#include "server/shards/commands/overview.h"
 #include "server/shards/core/shards.h"
 #include "server/shell/http/node_watch.h"
 
@@ -154,6 +155,8 @@ std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const Node
       {"settings_differ", "This node's files differ from the users or options in force.",
        member && std::ranges::any_of(cluster_of(node).file_edits().differences(),
                                      &SettingDifference::alarm)},
+      {"shards_differ", "Another shard has other users, functions or options: see SHARD LIST.",
+       member && count_differing_shards(node) > 0},
       {"bad_certificate",
        "The TLS files cannot be loaded, or this node's authorities refuse its certificate.",
        tls.reload_failed || tls.untrusted},

@@ -139,6 +139,7 @@ TEST(ShardCommandTest, AShardThatIsDownStaysListedAndStopsNoOther) {
   EXPECT_THAT(story.ask(kA, "SHARD LIST"),
               HasSubstr("link down error node-21:7000: it cannot be reached"));
   EXPECT_EQ(story.ask(kA, "PUBLISH news x"), "0");
+  story.run_ms(6000);  // it waits for a link
   EXPECT_THAT(story.at_leader(kA).ask("INFO shards"), HasSubstr("shard_dropped_messages:1\r"));
   EXPECT_EQ(story.ask(kA, "MSET bar 1 {bar}2 2"), "OK");
   EXPECT_EQ(story.ask(kA, "CLUSTER COUNTKEYSINSLOT 5061"), "2");

@@ -93,8 +93,9 @@ TEST(ShardMoveFaultTest, AReceiverThatDoesNotFitSaysWhy) {
         Words{"FUNCTION", "LOAD",
               "#!lua name=app\nredis.register_function('f', function() end)"}}) {
     story.client(kA).ask(words);
-    EXPECT_THAT(story.move(),
-                testing::MatchesRegex("failed message the receiver lacks the .* 'app'"));
+    EXPECT_THAT(
+        story.move(),
+        testing::MatchesRegex("failed message the receiver lacks the .* 'app': see SHARD ALIGN"));
     story.client(kB).ask(words);
   }
   EXPECT_EQ(story.ask(kB, "SET foo kept"), "OK");

@@ -128,6 +128,37 @@ TEST(ShardReshapingTest, ABackupIsNotOrderedAgainOverANewLink) {
   EXPECT_THAT(client.answer(30'000), testing::ContainsRegex("^-TIMEOUT the link to .* was lost"));
 }
 
+TEST(ShardReshapingTest, ADrainedShardStaysEmptyUntilItIsAddedOrTheLastOne) {
+  MoveScenario story({3, 1, 1});
+  EXPECT_EQ(story.ask(kA, "SHARD ADD node-31:7000"), "OK");
+  story.ask(kA, "SHARD DRAIN node-11:7000");
+  EXPECT_EQ(slot_counts(story), "0 8192 8192");
+  story.fail_over(kA);
+  EXPECT_EQ(story.await(kB, "SHARD REBALANCE", "["), "[]");
+  story.ask(kB, "SHARD DRAIN node-21:7000");
+  EXPECT_EQ(slot_counts(story), "0 0 16384");
+  story.ask(kB, "SHARD DRAIN node-31:7000");
+  EXPECT_EQ(slot_counts(story), "0 8192 8192");
+  EXPECT_THAT(story.ask(kA, "SHARD LIST"), HasSubstr("drained 1"));
+  EXPECT_EQ(story.ask(kA, "SHARD ADD node-31:7000"), "OK");
+  story.ask(kA, "SHARD REBALANCE");
+  EXPECT_EQ(slot_counts(story), "5461 5461 5462");
+}
+
+TEST(ShardReshapingTest, AFullCacheEvictsToReceiveAllOfAnother) {
+  MoveScenario story({1, 1});
+  for (const size_t site : {kA, kB}) {
+    RegionClient client = story.client(site);
+    EXPECT_EQ(client.ask("CONFIG SET maxmemory 1mb maxmemory-policy allkeys-lru"), "OK");
+    for (int key = 0; key < 800; ++key)
+      client.ask({"SET", std::to_string(key), std::string(4000, 'v')});
+  }
+  story.ask(kA, "SHARD DRAIN node-11:7000");
+  EXPECT_EQ(slot_counts(story), "0 16384");
+  EXPECT_THAT(story.node(kB).node()->used_bytes(),
+              testing::AllOf(testing::Gt(900'000u), testing::Le(1u << 20)));
+}
+
 TEST(ShardReshapingTest, CommandsThatCannotWorkSayWhy) {
   MoveScenario story({1, 1});
   EXPECT_THAT(story.ask(kA, "SHARD DRAIN node-99:7000"), HasSubstr("no shard has the id or"));

@@ -1,0 +1,19 @@
+// Whether one set of users protects keys as well as another. Pure.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+
+#include "server/engine/access/user_files.h"
+#include "server/engine/session/command.h"
+
+namespace kvorum::server {
+
+// The first of `users` who may log in or do something where `model` would refuse. Of two different
+// patterns, only `prefix*` is known to include the other. REQUIRES: no user follows requirepass.
+[[nodiscard]] std::optional<std::string> find_weaker_user(const UserRules& users,
+                                                          const UserRules& model,
+                                                          std::span<const Command* const> commands);
+
+}  // namespace kvorum::server

@@ -1,0 +1,235 @@
+#include "server/shards/commands/node_settings.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "base/text.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/cluster/settings/edit_applier.h"
+#include "server/engine/access/access.h"
+#include "server/engine/access/user_comparison.h"
+#include "server/engine/node.h"
+#include "server/engine/option_changes.h"
+#include "server/engine/options/membership_options.h"
+#include "server/engine/shared_options.h"
+#include "storage/keyspace/script_keys.h"
+#include "storage/values/collection.h"
+
+namespace kvorum::server {
+
+namespace {
+
+constexpr std::string_view kLeastReplicas = "min-replicas-to-write";
+
+bool is_of_replication(const Option& option) {
+  return is_membership_option(option.name) || option.name == kLeastReplicas;
+}
+
+bool is_alike_at_shards(const Option& option) {
+  return is_shared(option) && option.section != "region" && option.section != "shard" &&
+         option.name != kLeastReplicas;
+}
+
+std::string digest_of_all(const SettingValues& values) {
+  constexpr size_t kDigits = 16;
+  return digest_of_setting(pack_settings(values)).substr(0, kDigits);
+}
+
+class NodeSettings final : public OwnSettings {
+ public:
+  explicit NodeSettings(Node& node) : node_(node) {}
+
+  ShardSettings read() override {
+    return {users(password()), functions(), options(), replication()};
+  }
+  SettingDigests digests() override;
+  absl::Status take(const ShardSettings& wanted) override;
+  std::optional<std::string> find_weaker_user(const SettingValues& model) override;
+  std::string member_without_secret() override;
+
+ private:
+  const std::string& password() const { return node_.options().values().requirepass; }
+  FilesOfNodes members() const { return cluster_of(node_).file_edits().peer_files().linked(); }
+  const storage::Entry* libraries() const {
+    return node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey);
+  }
+  SettingValues users(std::string_view requirepass) const;
+  SettingValues functions() const;
+  SettingValues options() const;
+  SettingValues replication() const;
+  void take_users(SettingValues wanted);
+  void take_functions(const SettingValues& wanted);
+  absl::Status take_options(const SettingValues& wanted);
+  absl::Status take_replication(const SettingValues& wanted);
+
+  Node& node_;
+  // Users and libraries may be long, so they are hashed only when they have changed.
+  std::tuple<uint64_t, std::string, storage::Stamp> hashed_;
+  std::string users_digest_, functions_digest_;
+};
+
+// --- Reading.
+
+SettingValues NodeSettings::users(std::string_view requirepass) const {
+  UserRules all = node_.access().users().all();
+  std::string& rules = all[std::string(kDefaultUser)];
+  rules = User::from_stored(rules).with_own_password(requirepass).stored_text();
+  return all;
+}
+
+SettingValues NodeSettings::functions() const {
+  SettingValues all;
+  if (libraries() == nullptr) return all;
+  const storage::Elements rows = libraries()->elements(node_.keyspace().hash_seed());
+  for (auto place = rows.begin(); !place.at_end(); place.next())
+    all.emplace(place.row().name, place.row().value);
+  return all;
+}
+
+// What follows from memory-limit is not among them, so shards may have machines of different sizes.
+SettingValues NodeSettings::options() const {
+  SettingValues all;
+  for (const Option& option : OptionTable::options()) {
+    if (!is_alike_at_shards(option)) continue;
+    const std::string value = node_.options().get(option);
+    const bool pinned = node_.shared_options().has_clusters_value(option.name) &&
+                        value != OptionTable::default_value(option);
+    if (pinned || !node_.options().is_default(option)) all.emplace(option.name, value);
+  }
+  return all;
+}
+
+SettingValues NodeSettings::replication() const {
+  SettingValues all;
+  if (node_.cluster_status().members == 1) return all;
+  for (const Option& option : OptionTable::options()) {
+    if (is_of_replication(option)) all.emplace(option.name, node_.options().get(option));
+  }
+  return all;
+}
+
+SettingDigests NodeSettings::digests() {
+  const std::tuple now(node_.access().users().revision(), password(),
+                       libraries() == nullptr ? storage::Stamp() : libraries()->stamp());
+  if (std::exchange(hashed_, now) != now) {
+    users_digest_ = digest_of_all(users(password()));
+    functions_digest_ = digest_of_all(functions());
+  }
+  const SettingValues of_members = replication();
+  return {users_digest_, functions_digest_, digest_of_all(options()),
+          of_members.empty() ? "" : digest_of_all(of_members)};
+}
+
+std::optional<std::string> NodeSettings::find_weaker_user(const SettingValues& model) {
+  // Each node has its own requirepass.
+  const storage::NodeId self = cluster_of(node_).identity().node;
+  const bool one_is_open = std::ranges::any_of(members(), [&](const auto& each) {
+    return each.first != self && !each.second->has_requirepass;
+  });
+  return server::find_weaker_user(users(one_is_open ? "" : password()), model, all_commands());
+}
+
+std::string NodeSettings::member_without_secret() {
+  for (const auto& [id, files] : members()) {
+    if (files->lacks_shard_secret)
+      return base::concat("its node ", id.value(), " has no shard-secret");
+  }
+  return {};
+}
+
+// --- Changing.
+
+absl::Status NodeSettings::take(const ShardSettings& wanted) {
+  if (!may_write_settings(node_)) return absl::UnavailableError("its leader cannot write its log");
+  absl::Status status = take_replication(wanted.replication);
+  if (absl::IsUnavailable(status)) return status;
+  take_users(wanted.users);
+  take_functions(wanted.functions);
+  status.Update(take_options(wanted.options));
+  node_.access().refresh();
+  node_.keys().changes().seal();
+  return status.ok() ? status : absl::OutOfRangeError(status.message());
+}
+
+void NodeSettings::take_users(SettingValues wanted) {
+  if (wanted == users(password())) return;
+  // So that a later change of requirepass still has its effect.
+  std::string& rules = wanted[std::string(kDefaultUser)];
+  User following = User::from_stored(rules);
+  following.follow_if_same(password());
+  if (following.with_own_password(password()).stored_text() == rules)
+    rules = following.stored_text();
+  node_.access().users().replace_all(wanted);
+}
+
+void NodeSettings::take_functions(const SettingValues& wanted) {
+  if (wanted == functions()) return;
+  KeyChanges& changes = node_.keys().changes();
+  changes.set_system_key(storage::kFunctionsKey, {});
+  for (const auto& [name, code] : wanted) {
+    std::string rows;
+    storage::begin_put(rows);
+    storage::append_row({.name = name, .value = code}, storage::RowTail::kValue, rows);
+    changes.apply_here({.kind = storage::EffectKind::kChange,
+                        .database = storage::kSystemDatabase,
+                        .type = storage::ValueType::kHash,
+                        .raw = true,
+                        .key = storage::kFunctionsKey,
+                        .value = rows});
+  }
+}
+
+absl::Status NodeSettings::take_options(const SettingValues& wanted) {
+  SharedOptions& shared = node_.shared_options();
+  const SettingValues present = options();
+  absl::Status status;
+  for (const Option& option : OptionTable::options()) {
+    const std::string name(option.name);
+    const auto theirs = wanted.find(name), ours = present.find(name);
+    if (theirs == wanted.end()) {
+      if (ours == present.end()) continue;
+      shared.change({{name, std::string(kOwnValue)}});
+      // The node's files have a value too.
+      if (!node_.options().is_default(option))
+        shared.change({{name, node_.options().own_default(option)}});
+    } else if (is_alike_at_shards(option) && (ours == present.end() || *ours != *theirs)) {
+      const std::string_view words[] = {"CONFIG", "SET", name, theirs->second};
+      const OptionChanges changes =
+          read_option_changes(node_.options(), words, OptionScope::kOnlyShared);
+      if (changes.error.empty()) {
+        shared.change(changes.shared);
+      } else {
+        status.Update(
+            absl::InvalidArgumentError(changes.error.substr(changes.error.find(' ') + 1)));
+      }
+    }
+  }
+  return status;
+}
+
+absl::Status NodeSettings::take_replication(const SettingValues& wanted) {
+  Cluster& cluster = cluster_of(node_);
+  SettingValues changes;
+  absl::Status status;
+  for (const auto& [name, value] : replication()) {
+    const auto theirs = wanted.find(name);
+    if (theirs == wanted.end() || theirs->second == value) continue;
+    if (name == kLeastReplicas && base::parse_integer<size_t>(theirs->second) >= cluster.voters()) {
+      status = absl::InvalidArgumentError("it has too few voters for min-replicas-to-write");
+    } else {
+      changes.insert(*theirs);
+    }
+  }
+  const absl::Status changed = cluster.file_edits().change_options(changes);
+  return changed.ok() ? status : changed;
+}
+
+}  // namespace
+
+std::shared_ptr<OwnSettings> settings_of_node(Node& node) {
+  return std::make_shared<NodeSettings>(node);
+}
+
+}  // namespace kvorum::server

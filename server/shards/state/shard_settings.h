@@ -1,0 +1,45 @@
+// What should be alike at all shards of a deployment. Belongs to the loop.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "server/engine/options/settings.h"
+
+namespace kvorum::server {
+
+struct ShardSettings {
+  SettingValues users = {};      // their stored rules, with a hash in place of requirepass
+  SettingValues functions = {};  // the code of each library
+  SettingValues options = {};    // the cluster-wide ones that somebody has set
+  // The options of quorums and elections. None at a shard with one member, which has no use for
+  // them.
+  SettingValues replication = {};
+};
+
+// One for each part of ShardSettings, in that order. Empty: it is not known, or not to be compared.
+using SettingDigests = std::array<std::string, 4>;
+inline constexpr std::array<std::string_view, 4> kSettingParts = {"users", "functions", "options",
+                                                                  "replication"};
+
+// This shard's own. REQUIRES: this node leads.
+class OwnSettings {
+ public:
+  virtual ~OwnSettings() = default;
+
+  [[nodiscard]] virtual ShardSettings read() = 0;
+  [[nodiscard]] virtual SettingDigests digests() = 0;
+  // Logs what differs. kUnavailable: call it again. kOutOfRange: it has taken all but the options
+  // that do not fit its members.
+  [[nodiscard]] virtual absl::Status take(const ShardSettings& wanted) = 0;
+  // A user whom some member would allow more than these users do.
+  [[nodiscard]] virtual std::optional<std::string> find_weaker_user(const SettingValues& model) = 0;
+  // Why a member could not link with other shards as the leader; empty: none is known.
+  [[nodiscard]] virtual std::string member_without_secret() = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,108 @@
+// Users, functions and options across shards.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/simulation/shards/move_scenario.h"
+
+namespace kvorum::simulation {
+namespace {
+
+Words load_library(int result) {
+  return {"FUNCTION", "LOAD", "REPLACE",
+          base::concat("#!lua name=app\nredis.register_function('f', function() return ", result,
+                       " end)")};
+}
+
+TEST(ShardSettingsTest, AnAddedShardGetsTodaysSettings) {
+  for (const int nodes : {1, 3}) {
+    ShardScenario story({3, nodes});
+    EXPECT_EQ(story.ask(kB, "ACL SETUSER gone on >old ~* +@all"), "OK");
+    EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory-samples 9"), "OK");
+    RegionClient a = story.client(kA);
+    for (const char* command : {"SHARD CREATE", "ACL SETUSER default >new",
+                                "CONFIG SET maxmemory 50mb", "CONFIG SET max-clock-drift-ms 777"})
+      EXPECT_EQ(a.ask(command), "OK") << command;
+    EXPECT_EQ(a.ask(load_library(1)), "app");
+    EXPECT_EQ(a.ask("SHARD ADD node-21:7000"), "OK");
+    story.fail_over(kB);
+    story.run_ms(4000);
+    RegionClient b = story.client(kB);
+    EXPECT_THAT(b.ask("DBSIZE"), StartsWith("-NOAUTH"));
+    EXPECT_THAT(b.ask("AUTH gone old"), StartsWith("-WRONGPASS"));
+    EXPECT_EQ(b.ask("AUTH new"), "OK");
+    EXPECT_EQ(b.ask("FCALL f 0"), "1");
+    EXPECT_EQ(b.ask("CONFIG GET maxmemory*"), a.ask("CONFIG GET maxmemory*"));
+    EXPECT_EQ(b.ask("CONFIG GET max-clock-drift-ms") == "[max-clock-drift-ms 777]", nodes > 1);
+    EXPECT_THAT(a.ask("SHARD LIST"), testing::ContainsRegex("link up.* differs \\]\\]$"));
+  }
+}
+
+TEST(ShardSettingsTest, NoKeyMovesToWeakerProtection) {
+  MoveScenario story({1, 3});
+  const std::string user = "ACL SETUSER app reset on >one >two ~app:* %R~log &news:* +@read +set ";
+  EXPECT_EQ(story.ask(kA, user), "OK");
+  for (const char* weaker : {">three", "nopass", "~other", "~log", "~*", "&*", "&new*", "+del",
+                             "+@all -del", "+config|get", "(~* +get)"}) {
+    EXPECT_EQ(story.ask(kB, user + weaker), "OK");
+    EXPECT_THAT(story.move(), HasSubstr("more rights to the user 'app'")) << weaker;
+  }
+  for (const char* stricter : {"off ~*", "<one", "-get", "resetkeys ~app:x*", "-@all +set +get"}) {
+    EXPECT_EQ(story.ask(kB, user + stricter), "OK");
+    EXPECT_EQ(story.move(), story.kSuccess) << stricter;
+    EXPECT_EQ(story.ask(kB, user), "OK");
+    EXPECT_EQ(story.move(kB, kA), story.kSuccess);
+  }
+  EXPECT_EQ(story.ask(kB, "ACL SETUSER extra on nopass"), "OK");
+  EXPECT_THAT(story.move(), HasSubstr("the user 'extra'"));
+  EXPECT_EQ(story.ask(kA, "CONFIG SET shard-allow-differences yes"), "OK");
+  EXPECT_EQ(story.move(), story.kSuccess);
+}
+
+TEST(ShardSettingsTest, OneNodeWithoutThePasswordStopsAMove) {
+  MoveScenario story({1, 3});
+  RegionClient a = story.client(kA);
+  const std::string move = story.command();
+  for (const size_t site : {kA, kB}) story.site(site).leader()->set_option("requirepass", "word");
+  EXPECT_EQ(a.ask("AUTH word"), "OK");
+  EXPECT_EQ(a.ask(move), "OK");
+  story.run_ms(1000);
+  EXPECT_THAT(a.ask("SHARD LIST"), HasSubstr("the user 'default'"));
+}
+
+TEST(ShardSettingsTest, DifferencesAreShownUntilOneCommandEndsThem) {
+  MoveScenario story({3, 3});
+  story.client(kA).ask(load_library(1));
+  story.client(kB).ask(load_library(2));
+  EXPECT_THAT(story.move(), HasSubstr("other code in the function library 'app'"));
+  for (const char* command :
+       {"ACL SETUSER app", "CONFIG SET maxmemory 50mb", "CONFIG SET write-quorum all"})
+    EXPECT_EQ(story.ask(kB, command), "OK");
+  story.run_ms(1500);
+  EXPECT_THAT(story.ask(kA, "SHARD LIST"),
+              HasSubstr("differs users functions options replication"));
+  EXPECT_THAT(story.at_leader(kA).ask("INFO shards"), HasSubstr("shard_differing:1"));
+  EXPECT_EQ(story.ask(kA, "SHARD ADD node-21:7000"), "OK");
+  EXPECT_EQ(story.ask(kB, "FCALL f 0"), "2") << "it has slots";
+  EXPECT_EQ(story.ask(kA, "SHARD ALIGN"), "OK");
+  EXPECT_THAT(story.at_leader(kA).ask("INFO shards"), HasSubstr("shard_differing:0"));
+  EXPECT_EQ(story.ask(kB, "FCALL f 0"), "1");
+  EXPECT_EQ(story.move(), story.kSuccess);
+}
+
+TEST(ShardSettingsTest, EveryMemberNeedsTheSecret) {
+  ShardScenario story({3, 3}, without_secret);
+  EXPECT_EQ(story.ask(kA, "SHARD CREATE"), "OK");
+  for (const size_t site : {kA, kB})
+    story.site(site).leader()->set_option("shard-secret", "secret");
+  const std::string add = "SHARD ADD " + address_of(story.site(kB).leader()->id());
+  for (const size_t site : {kA, kB}) {
+    EXPECT_THAT(story.ask(kA, add), testing::ContainsRegex("node . has no shard-secret"));
+    story.set_secret(site, "secret");
+  }
+  EXPECT_EQ(story.ask(kA, "SHARD ADD node-21:7000"), "OK");
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
