@@ -11,6 +11,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 set(KVORUM_SANITIZE "" CACHE STRING "Value for -fsanitize= in every target, empty for none")
 option(KVORUM_FUZZ "Build only the libFuzzer targets (clang)" OFF)
+option(KVORUM_QUICK_BUILD "Leave out line numbers, and optimise the tools and the archive less" OFF)
 option(KVORUM_LTO "Optimise across files at link time (every executable links slowly)" OFF)
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -21,11 +22,14 @@ endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-Og -g")
 # Line numbers only: types would take a third of the time to compile.
 set(CMAKE_CXX_FLAGS_RELEASE "-O3 -g1 -DNDEBUG")
+if(KVORUM_QUICK_BUILD)
+  set(CMAKE_CXX_FLAGS_RELEASE "-O3 -DNDEBUG")
+endif()
 
 set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ${KVORUM_LTO})
 
 # Larger batches make a first build cheaper, smaller ones the build after a change.
-set(KVORUM_BATCH_FILES 40)
+set(KVORUM_BATCH_FILES 160)
 if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT KVORUM_SANITIZE)
   set(KVORUM_BATCH_FILES 10)
 endif()

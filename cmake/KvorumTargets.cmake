@@ -14,11 +14,11 @@ endfunction()
 # kvorum_build_together(<target> <source>...)
 #
 # Compiles up to KVORUM_BATCH_FILES files as one, as a file's headers take several times as long as
-# the file itself. So a name in an anonymous namespace has to be unique in the target. Alone stay the
-# tables of commands, which all define the same names, and what the tests replace when they link.
+# the file itself. So a name in an anonymous namespace has to be unique in the target. Alone stays what
+# the tests replace when they link.
 function(kvorum_build_together target)
   set(alone ${ARGN})
-  list(FILTER alone INCLUDE REGEX "/commands/.*/table\\.cc$|/cluster_version\\.cc$")
+  list(FILTER alone INCLUDE REGEX "/cluster_version\\.cc$")
   set_source_files_properties(${alone} ${KVORUM_BUILD_ALONE} PROPERTIES SKIP_UNITY_BUILD_INCLUSION
                                                                         ON)
   set(together ${ARGN})
@@ -78,13 +78,12 @@ function(kvorum_program target source)
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endfunction()
 
-# kvorum_precompile(<target> <header>...)
+# kvorum_compile_quickly(<level>)
 #
-# Parses these headers once for the whole target: half of the time of a first build goes into them.
-# Not with ccache: a precompiled header holds the paths of its checkout, so no other one would hit.
-function(kvorum_precompile target)
-  if(NOT KVORUM_CCACHE)
-    target_precompile_headers(${target} PRIVATE ${ARGN})
+# For a folder whose code hardly limits any speed: with KVORUM_QUICK_BUILD it is optimised less.
+function(kvorum_compile_quickly level)
+  if(KVORUM_QUICK_BUILD)
+    add_compile_options(${level} -DXXH_NO_INLINE_HINTS=1)
   endif()
 endfunction()
 
@@ -115,7 +114,6 @@ function(kvorum_test target label)
   kvorum_build_together(${target} ${sources})
   target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR})
   target_link_libraries(${target} PRIVATE ${ARGN} GTest::gmock GTest::gtest_main)
-  kvorum_precompile(${target} <gmock/gmock.h> <gtest/gtest.h>)
   if(KVORUM_SANITIZE)
     list(LENGTH tests parts)
     foreach(part RANGE 1 ${parts})

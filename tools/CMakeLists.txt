@@ -1,3 +1,4 @@
+kvorum_compile_quickly(-Og)
 file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
 list(FILTER parts EXCLUDE REGEX "/kvorum_wal\\.cc$")
 add_library(kvorum_wal_parts STATIC ${parts})

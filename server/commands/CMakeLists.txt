@@ -1,4 +1,3 @@
 # The table has the commands that live in the cluster, too, so it links that.
 kvorum_library(kvorum_commands kvorum_migration kvorum_shards kvorum_archiver kvorum_lua
                PkgConfig::nettle)
-kvorum_precompile(kvorum_commands ${CMAKE_SOURCE_DIR}/server/engine/node.h)

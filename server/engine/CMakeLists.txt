@@ -16,4 +16,3 @@ kvorum_library(
   absl::statusor
   absl::strings
   PkgConfig::nettle)
-kvorum_precompile(kvorum_engine ${CMAKE_SOURCE_DIR}/server/engine/node.h)

@@ -17,7 +17,6 @@ kvorum_build_together(kvorum_simulation ${simulation_sources})
 target_include_directories(kvorum_simulation PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(kvorum_simulation PUBLIC kvorum_commands kvorum_test_support)
 
-kvorum_precompile(kvorum_simulation ${CMAKE_SOURCE_DIR}/server/engine/node.h)
 
 if(KVORUM_FUZZ)
   return()
@@ -29,7 +28,6 @@ add_executable(simulation_test ${simulation_tests})
 target_compile_options(simulation_test PRIVATE -O0) # they spend their time in the library
 kvorum_build_together(simulation_test ${simulation_tests})
 target_link_libraries(simulation_test PRIVATE kvorum_simulation GTest::gmock GTest::gtest_main)
-kvorum_precompile(simulation_test <gtest/gtest.h> ${CMAKE_SOURCE_DIR}/server/engine/node.h)
 set(timeout_s 300)
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
   set(timeout_s 3600) # everything takes many times as long, above all with sanitizers

@@ -40,12 +40,12 @@ constexpr Command kAclSubcommands[] = {
      "The user of this connection"},
 };
 
-constexpr Command kCommands[] = {
+constexpr Command kAccessTable[] = {
     container("acl", "server", "6.0.0", "Users and command categories", kAclSubcommands),
 };
 
 }  // namespace
 
-std::span<const Command> access_commands() { return kCommands; }
+std::span<const Command> access_commands() { return kAccessTable; }
 
 }  // namespace kvorum::server

@@ -7,7 +7,7 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kCommands[] = {
+constexpr Command kBitmapTable[] = {
     {"bitcount", -2, kReadOnly, one_key("RO access"), bitcount_command, "bitmap", "2.6.0",
      "key range{start<integer> end-unit-block{end<integer> unit(BYTE|BIT)?}?}?",
      "How many bits are set"},
@@ -36,6 +36,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> bitmap_commands() { return kCommands; }
+std::span<const Command> bitmap_commands() { return kBitmapTable; }
 
 }  // namespace kvorum::server

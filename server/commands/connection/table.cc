@@ -96,7 +96,7 @@ constexpr Command kClientSubcommands[] = {
 
 #undef KVORUM_CLIENT_FILTERS
 
-constexpr Command kCommands[] = {
+constexpr Command kConnectionTable[] = {
     {"asking", 1, kFast, kNoKeys, cluster_hint_command, "cluster", "3.0.0", "",
      "For clients of Redis Cluster; never needed, as slots move at once", "", "connection"},
     {"auth", -2, kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy, kNoKeys,
@@ -128,6 +128,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> connection_commands() { return kCommands; }
+std::span<const Command> connection_commands() { return kConnectionTable; }
 
 }  // namespace kvorum::server

@@ -23,7 +23,7 @@ constexpr Command kObjectCommands[] = {
      "7.0.0", "key", "The stamp of the last change: hybrid logical clock and node"},
 };
 
-constexpr Command kCommands[] = {
+constexpr Command kGenericTable[] = {
     {"copy", -3, kWrite | kOtherDatabase | kDenyOom | kSharable,
      keys_at(1, 2, 1, "RO access;OW update"), copy_command, "generic", "6.2.0",
      "source<key> destination<key> destination-db<integer>=DB? REPLACE?",
@@ -131,6 +131,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> generic_commands() { return kCommands; }
+std::span<const Command> generic_commands() { return kGenericTable; }
 
 }  // namespace kvorum::server

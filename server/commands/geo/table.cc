@@ -7,7 +7,7 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kCommands[] = {
+constexpr Command kGeoTable[] = {
     {"geoadd", -5, kWrite | kDenyOom | kCollections | kSharable, one_key("RW update"),
      geoadd_command, "geo", "3.2.0",
      "key condition(NX|XX)? change=CH? longitude_latitude_member{longitude<double> "
@@ -63,6 +63,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> geo_commands() { return kCommands; }
+std::span<const Command> geo_commands() { return kGeoTable; }
 
 }  // namespace kvorum::server

@@ -7,7 +7,7 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kCommands[] = {
+constexpr Command kHashTable[] = {
     {"hdel", -3, kWrite | kFast | kCollections | kSharable, one_key("RW delete"), hdel_command,
      "hash", "2.0.0", "key field*", "Remove fields; the hash goes with the last one"},
     {"hexists", 3, kReadOnly | kFast, one_key("RO"), hexists_command, "hash", "2.0.0", "key field",
@@ -101,6 +101,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> hash_commands() { return kCommands; }
+std::span<const Command> hash_commands() { return kHashTable; }
 
 }  // namespace kvorum::server

@@ -7,7 +7,7 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kCommands[] = {
+constexpr Command kHyperloglogTable[] = {
     {"pfadd", -2, kWrite | kDenyOom | kFast | kSharable, one_key("RW insert"), pfadd_command,
      "hyperloglog", "2.8.9", "key element?*",
      "Add elements to a HyperLogLog, which estimates how many differ"},
@@ -25,6 +25,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> hyperloglog_commands() { return kCommands; }
+std::span<const Command> hyperloglog_commands() { return kHyperloglogTable; }
 
 }  // namespace kvorum::server

@@ -7,7 +7,7 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kCommands[] = {
+constexpr Command kListTable[] = {
     {"blmove", 6, kWrite | kDenyOom | kBlocking | kCollections | kSharable,
      keys_at(1, 2, 1, "RW access delete;RW insert"), blmove_command, "list", "6.2.0",
      "source<key> destination<key> wherefrom(LEFT|RIGHT) whereto(LEFT|RIGHT) timeout<double>",
@@ -73,6 +73,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> list_commands() { return kCommands; }
+std::span<const Command> list_commands() { return kListTable; }
 
 }  // namespace kvorum::server

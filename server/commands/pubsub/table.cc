@@ -22,7 +22,7 @@ constexpr Command kPubsubSubcommands[] = {
      "pubsub", "7.0.0", "shardchannel?*", "How many subscribers each shard channel has"},
 };
 
-constexpr Command kCommands[] = {
+constexpr Command kPubsubTable[] = {
     {"psubscribe", -2, kPubSub | kNoScript | kLoading | kStale | kWhileSubscribed, kNoKeys,
      psubscribe_command, "pubsub", "2.0.0", "pattern{pattern<pattern>}*",
      "Receive what is published to channels that match"},
@@ -50,6 +50,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> pubsub_commands() { return kCommands; }
+std::span<const Command> pubsub_commands() { return kPubsubTable; }
 
 }  // namespace kvorum::server

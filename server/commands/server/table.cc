@@ -157,7 +157,7 @@ constexpr Command kSlowlogSubcommands[] = {
      "request_policy:all_nodes response_policy:all_succeeded"},
 };
 
-constexpr Command kCommands[] = {
+constexpr Command kServerTable[] = {
     {"backup", 2, kCopiesAllData | kAdmin | kNoScript | kNoAsyncLoading | kNoMulti, kNoKeys,
      backup_command, "server", "7.0.0", "path<string>",
      "Write a data directory that a server can start on"},
@@ -206,6 +206,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> server_commands() { return kCommands; }
+std::span<const Command> server_commands() { return kServerTable; }
 
 }  // namespace kvorum::server

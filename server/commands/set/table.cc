@@ -9,7 +9,7 @@ using namespace command_flag;
 
 constexpr std::string_view kAnyOrder = "nondeterministic_output_order";
 
-constexpr Command kCommands[] = {
+constexpr Command kSetTable[] = {
     {"sadd", -3, kWrite | kDenyOom | kFast | kCollections | kSharable, one_key("RW insert"),
      sadd_command, "set", "1.0.0", "key member*", "Add members; the new ones are counted"},
     {"scard", 2, kReadOnly | kFast, one_key("RO"), scard_command, "set", "1.0.0", "key",
@@ -55,6 +55,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> set_commands() { return kCommands; }
+std::span<const Command> set_commands() { return kSetTable; }
 
 }  // namespace kvorum::server

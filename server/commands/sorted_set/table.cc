@@ -7,7 +7,7 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kCommands[] = {
+constexpr Command kSortedSetTable[] = {
     {"bzmpop", -5, kWrite | kBlocking | kMovableKeys | kCollections | kSharable,
      counted_keys(2, "RW access delete"), bzmpop_command, "sorted-set", "7.0.0",
      "timeout<double> numkeys<integer> key* where(MIN|MAX) count<integer>=COUNT?",
@@ -127,6 +127,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> sorted_set_commands() { return kCommands; }
+std::span<const Command> sorted_set_commands() { return kSortedSetTable; }
 
 }  // namespace kvorum::server

@@ -7,7 +7,7 @@ namespace {
 
 using namespace command_flag;
 
-constexpr Command kCommands[] = {
+constexpr Command kStringTable[] = {
     {"append", 3, kWrite | kDenyOom | kFast | kSharable, one_key("RW insert"), append_command,
      "string", "2.0.0", "key value", "Add bytes to the end of a value"},
     {"decr", 2, kWrite | kDenyOom | kFast | kSharable, one_key("RW access update"), decr_command,
@@ -91,6 +91,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> string_commands() { return kCommands; }
+std::span<const Command> string_commands() { return kStringTable; }
 
 }  // namespace kvorum::server

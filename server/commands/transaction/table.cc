@@ -206,7 +206,7 @@ void unwatch(CommandContext& context) {
 
 using namespace command_flag;
 
-constexpr Command kCommands[] = {
+constexpr Command kTransactionTable[] = {
     {"multi", 1, kNoScript | kLoading | kStale | kFast | kAllowBusy | kRunsInMulti | kRunsAhead,
      kNoKeys, multi, "transactions", "1.2.0", "", "Begin a transaction: commands are queued"},
     {"exec", 1, kNoScript | kLoading | kStale | kSkipSlowlog | kRunsInMulti | kExec, kNoKeys, exec,
@@ -227,6 +227,6 @@ constexpr Command kCommands[] = {
 
 }  // namespace
 
-std::span<const Command> transaction_commands() { return kCommands; }
+std::span<const Command> transaction_commands() { return kTransactionTable; }
 
 }  // namespace kvorum::server

@@ -12,7 +12,7 @@ using testing::HasSubstr;
 using testing::Not;
 using testing::StartsWith;
 
-constexpr char kNoMember[] =
+constexpr char kNoMemberReply[] =
     "-CLUSTERDOWN This node is no member of the cluster any more: ask another one\r\n";
 
 class MembersTest : public MembersFixture {
@@ -25,7 +25,7 @@ class MembersTest : public MembersFixture {
       TestClient& client = connect(removed);
       EXPECT_EQ(ask(client, {"PING"}), "+PONG\r\n");
       EXPECT_FALSE(client.closed());
-      EXPECT_EQ(ask(client, words), kNoMember) << words[0];
+      EXPECT_EQ(ask(client, words), kNoMemberReply) << words[0];
       EXPECT_TRUE(client.closed()) << words[0];
     }
     EXPECT_THAT(say(removed, {"INFO", "quorum"}),
