@@ -55,7 +55,6 @@ target_compile_definitions(integration_test
 add_dependencies(integration_test kvorum_host_names kvorum_odd_file_system kvorum_quota)
 target_link_libraries(integration_test PRIVATE kvorum_integration GTest::gmock GTest::gtest_main
                                                PkgConfig::nettle)
-kvorum_precompile(integration_test <gmock/gmock.h> <gtest/gtest.h>)
 gtest_discover_tests(
   integration_test
   TEST_PREFIX "integration_test."
@@ -105,7 +104,8 @@ foreach(test IN ITEMS ${operating_tests}
                       lost_records.Members lost_records.WholeCluster
                       live_reading.Healthy live_reading.Damaged
                       shards.FullSender shards.MovingIn shards.MovingSlots shards.Reshaping shards.Operating
-                      shards.Control archive.Directory archive.Remote archive_s3.S3
+                      shards.Control shards.Replacing
+                      archive.Directory archive.Remote archive_s3.S3
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       memory_limit.CatchUp memory_limit.Changes memory_limit.SmallNode
                       memory_limit.Drift memory_limit.WholeKeys memory_limit.Bursts

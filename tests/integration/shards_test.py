@@ -64,6 +64,18 @@ class ShardsTest(MigrationTest):
         addresses = [address(shard.nodes[0]) for shard in shards]
         self.assertEqual(shards[0].leader().ask("SHARD", "CREATE", *addresses), b"OK")
 
+    def peer_list(self, shard):
+        return ",".join(f"{i}={address(node)}" for i, node in enumerate(shard.nodes, 1))
+
+    def words(self, command, shards, *flags):
+        return [os.environ["KVORUM_CTL"], command, *flags, *map(self.peer_list, shards)]
+
+    def ctl(self, command, shards, *flags, code=0):
+        words = self.words(command, shards, *flags)
+        done = subprocess.run(words, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, code, done.stdout)
+        return done.stdout
+
 
 class FullSender(ShardsTest):
     def test_a_large_key_is_overwritten_while_it_moves(self):
@@ -149,6 +161,95 @@ class MovingIn(ShardsTest):
             self.check_same(keys_at(node), keys_at(master))
         self.assertEqual(sum(shard.ask("DBSIZE") for shard in shards), 101)
         self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
+
+    def test_one_command_copies_and_one_switches(self):
+        masters = self.live_cluster()
+        self.fill(masters, "before")
+        writer = Writer("foo", masters[2:])
+        writer.start()
+        self.addCleanup(writer.ended.set)
+        shards = [self.candidate(size) for size in (1, 1, 3)]
+        source = ("--source", address(masters[1]))
+        self.assertIn("has 3 masters", self.ctl("move-in", shards[:2], *source, code=1))
+        self.assertIn("--switch ends the move", self.ctl("move-in", shards, *source))
+        self.fill(masters, "during")
+        writer.wait_for_more()
+        for _ in range(2):
+            self.assertIn("0 5999 16000 16383", self.ctl("move-in", shards, *source, "--switch"))
+        for shard, master in zip(shards, masters, strict=True):
+            self.check_same(keys_at(shard.leader()), keys_at(master))
+        self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
+
+    def test_an_interrupted_switch_is_finished_only_while_the_source_is_paused(self):
+        masters = self.live_cluster()
+        self.fill(masters, "key")
+        shards = [self.candidate() for _ in masters]
+        source = ("--source", address(masters[0]))
+        self.ctl("move-in", shards, *source)
+        shards[0].ask("REPLICAOF", "NO", "ONE")
+        self.ctl("move-in", shards, *source, "--switch", code=1)
+        masters[0].ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        self.ctl("move-in", shards, *source, "--switch")
+        self.assertEqual(sum(shard.ask("DBSIZE") for shard in shards), 50)
+
+
+class Replacing(ShardsTest):
+    def back_up(self, shard):
+        shard.leader().ask("BACKUP", str(self.directory / f"backup-{shard.name}"))
+
+    def restored(self, original):
+        shard = self.candidate()
+        (node,) = shard.nodes
+        node.kill()
+        shutil.rmtree(self.directory / node.name)
+        subprocess.run([os.environ["KVORUM_WAL"], "restore", "--to", self.directory / node.name,
+                        "--from", self.directory / f"backup-{original.name}"],
+                       check=True, capture_output=True)
+        shard.start()
+        return shard
+
+    def grown(self, count):
+        """The first shard has a backup from before there were any."""
+        shards = [self.candidate() for _ in range(count)]
+        shards[0].ask("CONFIG", "SET", "shard-secret", "")
+        shards[0].ask("EVAL", "for i = 1, 100 do redis.call('SET', i, i) end", 0)
+        self.back_up(shards[0])
+        shards[0].ask("CONFIG", "SET", "shard-secret", "secret")
+        for command in ("join", "rebalance"):
+            self.ctl(command, shards)
+        return shards
+
+    def check_replaced_from_first_backup(self, index):
+        shards = self.grown(2)
+        lost, survivor = shards[index], shards[1 - index]
+        keys, listed = keys_at(lost.leader()), [self.restored(shards[0]), survivor]
+        self.assertIn("still serves", self.ctl("replace", listed, "--drop-keys", code=1))
+        lost.nodes[0].kill()
+        self.assertIn(f"these {100 - len(keys)} keys", self.ctl("replace", listed, code=1))
+        self.assertEqual(survivor.leader().info("shards")["shard_state"], "serving")
+        self.assertIn("SHARD CREATE", self.ctl("replace", listed, "--drop-keys"))
+        self.assertNotIn("SHARD CREATE", self.ctl("replace", listed))
+        self.check_same(keys_at(listed[0].leader()), keys)
+
+    def test_the_first_shard_is_replaced_from_a_backup_of_the_whole(self):
+        self.check_replaced_from_first_backup(0)
+
+    def test_the_new_shard_is_replaced_from_a_backup_of_the_whole(self):
+        self.check_replaced_from_first_backup(1)
+
+    def test_slots_that_moved_since_come_from_the_backup_of_their_former_owner(self):
+        survivor, lost, removed = self.grown(3)
+        for shard in (lost, removed):
+            self.back_up(shard)
+        for _ in range(2):
+            self.assertIn("can be stopped", self.ctl("remove", [removed]))
+        for shard in (lost, removed):
+            shard.nodes[0].kill()
+        listed = [survivor, self.restored(lost)]
+        self.assertIn("former owner", self.ctl("replace", listed, "--drop-keys", code=1))
+        listed.append(self.restored(removed))
+        self.ctl("replace", listed, "--drop-keys")
+        self.assertEqual(sum(shard.ask("DBSIZE") for shard in listed), 100)
 
 
 class MovingSlots(ShardsTest):
@@ -293,18 +394,6 @@ class Control(ShardsTest):
     """kvorum-ctl, as the Helm chart runs it."""
 
     LIBRARY = "#!lua name={0}\nredis.register_function('{0}', function() return 1 end)"
-
-    def peer_list(self, shard):
-        return ",".join(f"{i}={address(node)}" for i, node in enumerate(shard.nodes, 1))
-
-    def words(self, command, shards, *flags):
-        return [os.environ["KVORUM_CTL"], command, *flags, *map(self.peer_list, shards)]
-
-    def ctl(self, command, shards, *flags, code=0):
-        words = self.words(command, shards, *flags)
-        done = subprocess.run(words, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertEqual(done.returncode, code, done.stdout)
-        return done.stdout
 
     def shrink_once(self, staying, leaving, code=0):
         file = self.directory / "leaving"
@@ -479,6 +568,19 @@ class Operating(ShardsTest):
         first.ask("SHARD", "DETACH")
         self.create(first, second)
         self.assertEqual(second.leader().ask("GET", "foo"), b"kept")
+
+    def test_a_new_shard_may_have_the_address_of_a_removed_node(self):
+        first, second = self.candidate(3), self.candidate()
+        self.create(first, second)
+        leader = first.leader()
+        number, node = next(each for each in enumerate(first.nodes, 1) if each[1] is not leader)
+        leader.ask("MEMBER", "REMOVE", number)
+        node.kill()
+        shutil.rmtree(self.directory / node.name)
+        node.command += ["--cluster-id", "new", "--peers", f"{number}={address(node)}"]
+        node.start()
+        self.assertEqual(leader.ask("SHARD", "ADD", address(node)), b"OK")
+        self.assertEqual(node.info("shards")["shard_state"], "serving")
 
     def test_a_shard_of_one_node_moves_to_another_node(self):
         first, second = self.candidate(), self.candidate()

@@ -120,7 +120,7 @@ ARROWS = {
     "tools/": ["base/", "storage/", "server/import/", "tools/"],
     "tools/client/": ["base/", "resp/", "tools/client/"],
     "tools/compare/": ["base/", "resp/", "tools/client/", "tools/compare/"],
-    "tools/ctl/": ["base/", "resp/", "tools/client/", "tools/ctl/"],
+    "tools/ctl/": ["base/", "resp/", "storage/shards/slot_set.h", "tools/client/", "tools/ctl/"],
     "tests/support/": ["base/", "storage/", "server/engine/host/allocator.h",
                        "server/engine/host/host.h", "tests/support/"],
     "tests/unit/base/": ["base/", "tests/unit/base/"],

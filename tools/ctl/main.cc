@@ -34,6 +34,12 @@ absl::Status run(const Options& options) {
       return rebalance_shards(options);
     case Options::Action::kShrink:
       return shrink_shards(options);
+    case Options::Action::kRemove:
+      return remove_shard(options);
+    case Options::Action::kReplace:
+      return replace_shards(options);
+    case Options::Action::kMoveIn:
+      return move_in(options);
   }
   return absl::OkStatus();
 }

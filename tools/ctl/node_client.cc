@@ -33,7 +33,8 @@ ListedShard shard_of(const resp::Reply& map) {
                     .leader = field(map, "leader").text,
                     .slots = field(map, "slots").text,
                     .link = field(map, "link").text,
-                    .error = field(map, "error").text};
+                    .error = field(map, "error").text,
+                    .drained = field(map, "drained").integer != 0};
   for (const resp::Reply& move : field(map, "moves").elements) {
     shard.moves.push_back({.to = field(move, "to").text,
                            .state = field(move, "state").text,
@@ -114,13 +115,16 @@ absl::StatusOr<ClusterState> NodeClient::read_cluster() {
 }
 
 absl::StatusOr<std::string> NodeClient::read_shard_state() {
-  constexpr std::string_view kField = "shard_state:";
   const absl::StatusOr<resp::Reply> info = ask({"INFO", "shards"});
   if (!info.ok()) return info.status();
-  for (const std::string_view line : base::split(info->text, "\r\n")) {
-    if (line.starts_with(kField)) return std::string(line.substr(kField.size()));
+  return info_field(*info, "shard_state");
+}
+
+std::string info_field(const resp::Reply& info, std::string_view name) {
+  for (const std::string_view line : base::split(info.text, "\r\n")) {
+    if (line.substr(0, line.find(':')) == name) return std::string(line.substr(line.find(':') + 1));
   }
-  return std::string();
+  return {};
 }
 
 absl::StatusOr<ShardList> NodeClient::read_shards() {

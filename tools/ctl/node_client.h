@@ -38,6 +38,9 @@ class NodeClient {
   std::unique_ptr<client::Connection> connection_;
 };
 
+// Empty if that reply of INFO lacks it.
+[[nodiscard]] std::string info_field(const resp::Reply& info, std::string_view name);
+
 // True also if TLS or the login would fail.
 [[nodiscard]] bool accepts_connections(const std::string& address);
 

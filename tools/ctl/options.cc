@@ -39,9 +39,19 @@ absl::Status read_command(const std::vector<std::string>& words, Options& option
   if (words[0] == "join") return read_shard_lists(words, Action::kJoin, options);
   if (words[0] == "rebalance") return read_shard_lists(words, Action::kRebalance, options);
   if (words[0] == "shrink") return read_shard_lists(words, Action::kShrink, options);
+  if (words[0] == "replace") return read_shard_lists(words, Action::kReplace, options);
+  if (words[0] == "remove") {
+    return words.size() == 2 ? read_shard_lists(words, Action::kRemove, options)
+                             : absl::InvalidArgumentError("remove needs the LIST of one shard");
+  }
+  if (words[0] == "move-in") {
+    return options.source.address.empty() ? absl::InvalidArgumentError("move-in needs --source")
+                                          : read_shard_lists(words, Action::kMoveIn, options);
+  }
   if (words[0] != "ready" && words[0] != "members" && words[0] != "check") {
     return absl::InvalidArgumentError(
-        "the commands are ready, members, check, join, rebalance and shrink");
+        "the commands are ready, members, check, join, rebalance, shrink, remove, replace and "
+        "move-in");
   }
   if (words.size() > 2) return absl::InvalidArgumentError(words[0] + " takes at most one argument");
   if (words[0] == "ready") {
@@ -67,7 +77,9 @@ const std::string_view kHelp =
     R"(usage: kvorum-ctl ready [PORT]
        kvorum-ctl members [OPTION]... LIST
        kvorum-ctl check [OPTION]... [LIST]
-       kvorum-ctl join | rebalance | shrink [OPTION]... LIST...
+       kvorum-ctl join | rebalance | shrink | replace [OPTION]... LIST...
+       kvorum-ctl remove [OPTION]... LIST
+       kvorum-ctl move-in --source HOST:PORT [OPTION]... LIST...
        kvorum-ctl --help | --version
 
 Checks a node or a cluster, and changes the members or the shards. LIST has the form of the server's
@@ -93,7 +105,16 @@ rebalance  waits until the listed clusters have joined, replaces the functions o
 
 shrink  moves all slots to the listed shards, and removes the others. Stop those only after it has
          succeeded. It replaces functions as rebalance does.
+remove  moves the slots of this shard to the others, and removes it.
+replace  gives the slots of lost shards to restored or empty clusters. List these and all shards
+         that have survived. Each slot goes to the first whose backup has it.
+move-in  makes one empty cluster follow each master of a Redis Cluster, and waits for the copies.
 
+--drop-keys  lets replace delete the keys that a backup has in other shards' slots.
+--accept-empty-slots  lets replace go on although no backup has some of the lost slots.
+--source  HOST:PORT of any node of the Redis Cluster. Its login has the options below with
+         --source- before their names, and KVORUM_SOURCE_PASSWORD.
+--switch  lets move-in pause the writers of the source for a day, and make the clusters shards.
 --leaving  FILE with the LIST of a cluster that will be stopped. shrink also fails if that cluster
          still serves keys, has keys but no leader, or runs but cannot be asked. If FILE is missing,
          shrink does nothing.
@@ -135,6 +156,12 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   app.add_option("--option-dir", options.option_dir)->check(CLI::ExistingDirectory);
   app.add_option("--leaving", options.leaving_file);
   app.add_option("--timeout", timeout_s)->check(CLI::Range(0, kYearS));
+  app.add_flag("--drop-keys", options.drops_keys);
+  app.add_flag("--accept-empty-slots", options.accepts_empty_slots);
+  app.add_flag("--switch", options.switches);
+  app.add_option("--source", options.source.address);
+  options.source.role = "source";
+  client::add_server_flags(app, options.source);
   client::add_server_flags(app, options.login);
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // it takes the last first

@@ -21,7 +21,10 @@ struct Options {
     kCheck,
     kJoin,
     kRebalance,
-    kShrink
+    kShrink,
+    kRemove,
+    kReplace,
+    kMoveIn
   };
   Action action = Action::kHelp;
   PeerList nodes;                // the argument LIST; empty: not given
@@ -30,6 +33,8 @@ struct Options {
   std::string option_dir;        // empty: not given
   std::string leaving_file;      // empty: not given
   client::ServerOptions login;   // without an address
+  client::ServerOptions source;  // any node of a Redis Cluster
+  bool switches = false, drops_keys = false, accepts_empty_slots = false;
   std::chrono::seconds timeout{180};
 };
 

@@ -6,67 +6,14 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "absl/strings/str_join.h"
 #include "base/text.h"
 #include "tools/ctl/attempts.h"
 #include "tools/ctl/cluster_commands.h"
 #include "tools/ctl/node_client.h"
+#include "tools/ctl/wanted_shards.h"
 
 namespace kvorum::ctl {
 namespace {
-
-// The cluster of one LIST.
-struct WantedShard {
-  NodeClient node;
-  std::string state = {}, id = {};  // empty: it is not a shard
-  ShardList known = {};             // its SHARD LIST
-
-  [[nodiscard]] bool is_shard() const { return !state.empty(); }
-  [[nodiscard]] bool has_joined(const WantedShard& first) const {
-    return state == "serving" && std::ranges::count(first.known, id, &ListedShard::id) > 0;
-  }
-};
-using WantedShards = std::vector<WantedShard>;  // the first takes the commands for all
-
-absl::StatusOr<WantedShard> reach_shard(const Options& options, const PeerList& nodes) {
-  absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses_of(nodes));
-  if (!cluster.ok()) return cluster.status();
-  WantedShard shard{std::move(cluster->node)};
-  // The leader answers this, whereas a follower's INFO may lag.
-  absl::StatusOr<ShardList> known = shard.node.read_shards();
-  if (base::view(known.status().message()).ends_with("is not a shard")) return shard;
-  const absl::StatusOr<std::string> state =
-      known.ok() ? shard.node.read_shard_state() : known.status();
-  if (!state.ok()) return state.status();
-  const auto self = std::ranges::find(*known, "self", &ListedShard::link);
-  if (state->empty() || self == known->end())
-    return absl::UnavailableError(shard.node.address() + ": it is catching up");
-  shard.state = *state;
-  shard.id = self->id;
-  shard.known = *std::move(known);
-  return shard;
-}
-
-// Refusals are tried again too: SHARD also answers -ERR while another shard elects or restarts.
-absl::Status keep_trying_shards(const Options& options,
-                                absl::FunctionRef<absl::Status(WantedShards&)> attempt) {
-  return keep_trying(options.timeout, [&] {
-    WantedShards shards;
-    for (const PeerList& nodes : options.shards) {
-      absl::StatusOr<WantedShard> shard = reach_shard(options, nodes);
-      if (!shard.ok()) return shard.status();
-      shards.push_back(*std::move(shard));
-    }
-    const absl::Status status = attempt(shards);
-    return absl::IsFailedPrecondition(status) ? absl::UnavailableError(status.message()) : status;
-  });
-}
-
-absl::Status send_and_say(WantedShards& shards, const Command& command) {
-  absl::Status status = shards.front().node.ask(command).status();
-  if (status.ok()) say(absl::StrJoin(command, " "));
-  return status;
-}
 
 absl::Status check_joined(const WantedShards& shards) {
   for (const WantedShard& each : shards) {
@@ -116,12 +63,23 @@ absl::Status copy_functions_to_new_shards(WantedShards& shards) {
   return status;
 }
 
+// After a `shrink` that has failed, a listed shard may count as drained.
+absl::Status end_drains(WantedShards& shards) {
+  absl::Status status;
+  for (size_t i = 0; i < shards.size() && shards.size() > 1 && status.ok(); ++i) {
+    if (shards[i].self().drained)
+      status = shards[i == 0 ? 1 : 0].node.ask({"SHARD", "ADD", shards[i].node.address()}).status();
+  }
+  return status;
+}
+
 // Sends `command`, which is SHARD REBALANCE or DRAIN, unless it was `sent`. OK if it has nothing
 // left to do. A move that the server has given up is kAborted, as it would fail again.
 absl::Status make_move_step(WantedShards& shards, Command command, bool& sent) {
   NodeClient& node = shards.front().node;
   if (!sent) {
-    absl::Status status = copy_functions_to_new_shards(shards);
+    absl::Status status = end_drains(shards);
+    if (status.ok()) status = copy_functions_to_new_shards(shards);
     if (status.ok()) status = send_and_say(shards, command);
     if (!status.ok()) return status;
     sent = true;
@@ -178,6 +136,22 @@ absl::Status make_shrink_steps(WantedShards& shards, bool& drain_sent) {
   return status.ok() ? send_and_say(shards, command_for("REMOVE", unwanted)) : status;
 }
 
+// `shards` has only the one that leaves.
+absl::Status make_remove_steps(const Options& options, WantedShards& shards, bool& drain_sent) {
+  const WantedShard& leaving = shards.front();
+  if (leaving.state != "serving" && leaving.state != "removed")
+    return absl::AbortedError(leaving.node.address() + " does not serve as a shard");
+  const auto staying = std::ranges::find_if(
+      leaving.known, [&](const ListedShard& each) { return each.id != leaving.id; });
+  if (staying == leaving.known.end()) return absl::AbortedError("it is the only shard");
+  absl::Status status;
+  if (leaving.state == "serving")
+    status = make_move_step(shards, {"SHARD", "DRAIN", leaving.id}, drain_sent);
+  if (!status.ok()) return status;
+  absl::StatusOr<NodeClient> other = NodeClient::open(options.login, staying->leader);
+  return other.ok() ? other->ask({"SHARD", "REMOVE", leaving.id}).status() : other.status();
+}
+
 // For a cluster that cannot answer as a whole. A node that is down may never have started.
 absl::Status check_no_node_has_keys(const Options& options, const PeerList& nodes) {
   for (const std::string& address : addresses_of(nodes)) {
@@ -226,6 +200,17 @@ absl::Status rebalance_shards(const Options& options) {
     return joined.ok() ? make_move_step(shards, {"SHARD", "REBALANCE"}, sent) : joined;
   });
   if (status.ok()) say("the slots are divided evenly");
+  return status;
+}
+
+absl::Status remove_shard(const Options& options) {
+  bool drain_sent = false;
+  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
+    return make_remove_steps(options, shards, drain_sent);
+  });
+  if (!status.ok())
+    return {status.code(), base::concat("do not stop the shard yet: ", status.message())};
+  say("the shard is removed: its nodes can be stopped");
   return status;
 }
 

@@ -16,6 +16,7 @@ struct ListedShard {
   };
   std::string id, leader, slots, link, error;
   std::vector<Move> moves = {};
+  bool drained = false;
 };
 using ShardList = std::vector<ListedShard>;
 

@@ -1,0 +1,108 @@
+// The command `replace`: restored or empty clusters take the slots of lost shards.
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "base/text.h"
+#include "tools/ctl/attempts.h"
+#include "tools/ctl/shard_commands.h"
+#include "tools/ctl/wanted_shards.h"
+
+namespace kvorum::ctl {
+
+namespace {
+
+using storage::SlotSet;
+
+bool survives(const WantedShard& shard) {
+  return shard.known.size() > 1 && (shard.state == "serving" || shard.state == "detached");
+}
+
+// Otherwise it is empty, or its backup is from before there were several shards.
+bool knows_its_slots(const WantedShard& shard) { return shard.known.size() > 1; }
+
+// A shard that was merely forgotten in the list would go on serving the slots that others now get.
+absl::Status check_others_are_lost(const Options& options, const WantedShards& shards) {
+  auto replacements = std::ssize(shards) - std::ranges::count_if(shards, survives);
+  for (const ListedShard& other : shards.front().known) {
+    const auto is_it = [&](const WantedShard& each) {
+      return survives(each) && each.id == other.id;
+    };
+    if (std::ranges::any_of(shards, is_it)) continue;
+    const absl::StatusOr<WantedShard> there = reach_shard(options, {{1, other.leader}});
+    if (there.ok() && is_it(*there))
+      return absl::AbortedError(other.leader + " still serves: list it, or stop its nodes");
+    if (other.link == "up") return absl::UnavailableError(other.leader + " is still linked");
+    if (!other.slots.empty() && replacements-- == 0)
+      return absl::AbortedError("more shards are missing than replaced, such as " + other.leader);
+  }
+  return absl::OkStatus();
+}
+
+// Each lost slot goes to the first replacement whose backup has it. `shards` begins with the
+// survivors.
+absl::StatusOr<Command> plan_replacing(const Options& options, const WantedShards& shards) {
+  SlotSet left = ~SlotSet(), in_no_backup = left;
+  const auto slots_of = [](const WantedShard& each) {
+    return knows_its_slots(each) ? parse_slots(each.self().slots) : ~SlotSet();
+  };
+  for (const WantedShard& each : shards) in_no_backup &= ~slots_of(each);
+  if (in_no_backup.any() && !options.accepts_empty_slots) {
+    return absl::AbortedError(
+        base::concat("no listed cluster has ", storage::name_slots(in_no_backup),
+                     ". If they moved after the backups, restore their former owner's backup too, "
+                     "and list that cluster. --accept-empty-slots gives their keys up"));
+  }
+  Command create = {"SHARD", "CREATE"};
+  for (const WantedShard& each : shards) {
+    create.push_back(each.node.address());
+    const SlotSet slots = left & (slots_of(each) | (survives(each) ? SlotSet() : in_no_backup));
+    left &= ~slots;
+    if (survives(each) || slots.none()) continue;
+    add_slots_clause(slots, create);
+    if (options.drops_keys) create.emplace_back("DROPKEYS");
+  }
+  return create;
+}
+
+absl::Status tell_survivors(WantedShards& shards, const std::string& subcommand) {
+  absl::Status status;
+  for (WantedShard& each : shards) {
+    if (survives(each)) status.Update(each.node.ask({"SHARD", subcommand}).status());
+  }
+  return status;
+}
+
+absl::Status make_replace_steps(const Options& options, WantedShards& shards) {
+  std::ranges::stable_partition(shards, survives);
+  if (!survives(shards.front()))
+    return absl::AbortedError(
+        "no listed shard has survived: use join for a whole restored deployment");
+  if (absl::Status status = check_others_are_lost(options, shards); !status.ok()) return status;
+  const auto has_joined = [&](const WantedShard& each) { return each.has_joined(shards.front()); };
+  if (std::ranges::all_of(shards, has_joined)) return absl::OkStatus();
+  const absl::StatusOr<Command> create = plan_replacing(options, shards);
+  absl::Status status = create.ok() ? tell_survivors(shards, "DETACH") : create.status();
+  if (status.ok()) status = send_and_say(shards, *create);
+  if (!absl::IsFailedPrecondition(status) ||
+      absl::StrContains(status.message(), "repeat the command"))
+    return status;
+  if (absl::Status attached = tell_survivors(shards, "ATTACH"); !attached.ok()) return attached;
+  const bool has_keys = absl::StrContains(status.message(), "DROPKEYS");
+  return absl::AbortedError(base::concat(status.message(), ". Nothing has changed",
+                                         has_keys ? ". --drop-keys deletes them" : ""));
+}
+
+}  // namespace
+
+absl::Status replace_shards(const Options& options) {
+  absl::Status status = keep_trying_shards(
+      options, [&](WantedShards& shards) { return make_replace_steps(options, shards); });
+  if (status.ok())
+    say("all listed clusters are shards; SHARD ALIGN at a survivor gives them today's users");
+  return status;
+}
+
+}  // namespace kvorum::ctl

@@ -1,0 +1,44 @@
+// The clusters that a command for shards lists, as they report themselves. Every call blocks.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "storage/shards/slot_set.h"
+#include "tools/ctl/node_client.h"
+#include "tools/ctl/options.h"
+
+namespace kvorum::ctl {
+
+// The cluster of one LIST.
+struct WantedShard {
+  NodeClient node;
+  std::string state = {}, id = {};  // empty: it is not a shard
+  ShardList known = {};             // its SHARD LIST
+
+  [[nodiscard]] bool is_shard() const { return !state.empty(); }
+  // REQUIRES: is_shard().
+  [[nodiscard]] const ListedShard& self() const {
+    return *std::ranges::find(known, id, &ListedShard::id);
+  }
+  [[nodiscard]] bool has_joined(const WantedShard& first) const {
+    return state == "serving" && std::ranges::count(first.known, id, &ListedShard::id) > 0;
+  }
+};
+using WantedShards = std::vector<WantedShard>;  // the first takes the commands for all
+
+[[nodiscard]] absl::StatusOr<WantedShard> reach_shard(const Options& options,
+                                                      const PeerList& nodes);
+// Reaches the clusters anew for each attempt. kAborted ends the attempts.
+[[nodiscard]] absl::Status keep_trying_shards(
+    const Options& options, absl::FunctionRef<absl::Status(WantedShards&)> attempt);
+[[nodiscard]] absl::Status send_and_say(WantedShards& shards, const Command& command);
+
+// Reads the ranges among the words of `text`, as SHARD LIST and CLUSTER NODES write them.
+[[nodiscard]] storage::SlotSet parse_slots(std::string_view text);
+// Appends SLOTS and the ranges, for SHARD CREATE.
+void add_slots_clause(const storage::SlotSet& slots, Command& command);
+
+}  // namespace kvorum::ctl
