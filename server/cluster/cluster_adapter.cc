@@ -286,7 +286,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
   }
   const Route route = route_of(node_, forwarder, session, command, arguments);
   if (cluster_.outage() && session.forwarding.commands == 0 &&
-      (route != Route::kHere || (command.flags & command_flag::kWrite))) {
+      (route != Route::kHere || (command.flags & (command_flag::kWrite | command_flag::kPubSub)))) {
     if (const std::string moved = send_away(session, command, arguments); !moved.empty())
       return {Kind::kRefused, other_refusal(moved)};
   }

@@ -97,6 +97,17 @@ bool is_sentinel_query(const Command& command, resp::Arguments arguments) {
   });
 }
 
+// A rule such as `+@all -acl` must keep its user from replacing other shards' users, too.
+Denial check_changes_of_settings(Node& node, Account& account) {
+  constexpr std::string_view kCalls[][4] = {
+      {"acl", "setuser"}, {"config", "set"}, {"function", "load"}};
+  for (const auto& words : kCalls) {
+    const Command& command = *find_subcommand(*node.commands().find(words[0]), words[1]);
+    if (const Denial denial = account.check(command, words)) return denial;
+  }
+  return {};
+}
+
 }  // namespace
 
 Denial find_denial(Node& node, const Session& session, const Command& command,
@@ -118,6 +129,7 @@ Denial find_denial(Node& node, Account& account, const Session& session, const C
                    resp::Arguments arguments) {
   if (command.flags & kNoAuth) return {};
   const Denial denial = check_named(node, account, session, command, arguments);
+  if (!denial && command.name == "shard|align") return check_changes_of_settings(node, account);
   if (denial || !(command.flags & kGivesRequestId)) return denial;
   const Invocation inner = without_request_id(node.commands(), session, {command, arguments});
   return check_named(node, account, session, inner.command, inner.arguments);

@@ -77,16 +77,18 @@ void begin_turn_to_watch(Node& node, Session& session, storage::Lsn change) {
 }
 
 // The next client is woken now, so that it finds this one's change uncommitted and gets the turn.
-void end_turn_to_watch(Node& node, const Session& session) {
-  if (session.watches.turn.ends_us != 0) node.waits().wake_all();
-}
-
-// Clients that only look at the key do not conflict, so all that wait for it go on together.
-void give_up_turn_to_watch(Node& node, const Session& session) {
+void end_turn_to_watch(Node& node, const Session& session, std::span<const QueuedCommand> queued) {
   if (session.watches.turn.ends_us == 0) return;
-  const auto& [database, key] = session.watches.keys()[session.watches.turn.key];
-  for (Session* each : node.transactions().queue_at(database, key))
-    each->watches.turn.awaited_until_us = 0;
+  const Watches::Key& key = session.watches.keys()[session.watches.turn.key];
+  const auto may_change_key = [&](const QueuedCommand& each) {
+    return !(each.command->flags & command_flag::kReadOnly) &&
+           std::ranges::count(each.arguments, key.second) > 0;
+  };
+  // Clients that only look at the key do not conflict, so all that wait for it go on together.
+  if (std::ranges::none_of(queued, may_change_key)) {
+    for (Session* each : node.transactions().queue_at(key.first, key.second))
+      each->watches.turn.awaited_until_us = 0;
+  }
   node.waits().wake_all();
 }
 

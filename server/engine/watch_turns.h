@@ -4,6 +4,7 @@
 #pragma once
 
 #include "server/engine/session/command.h"
+#include "server/engine/session/session.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -13,8 +14,7 @@ bool waits_for_turn_to_watch(Node& node, Session& session, const Command& comman
                              resp::Arguments arguments);
 // The session now watches keys whose newest change is in this record.
 void begin_turn_to_watch(Node& node, Session& session, storage::Lsn change);
-// Call one of these before the session's watches end: by EXEC, or without it.
-void end_turn_to_watch(Node& node, const Session& session);
-void give_up_turn_to_watch(Node& node, const Session& session);
+// Call it before the session's watches end, with the commands of its EXEC, if any.
+void end_turn_to_watch(Node& node, const Session& session, std::span<const QueuedCommand> queued);
 
 }  // namespace kvorum::server

@@ -121,6 +121,7 @@ void fail_attempt(const MoveFailure& failure, uint64_t now_s, ShardMap& map) {
   const bool gives_up = (++move.failures >= kMaxMoveFailures && !move.insists) || failure.is_final;
   move.state = gives_up ? MoveState::kFailed : MoveState::kQueued;
   move.message = failure.reason;
+  if (gives_up) map.drained = false;
 }
 
 size_t cancel_moves(uint64_t now_s, ShardMap& map) {
@@ -166,6 +167,7 @@ bool may_receive(const SlotSet& slots, const ShardMap& map) {
 
 void follow_moves(const ShardMap& theirs, uint64_t now_s, ShardMap& map, bool may_finish) {
   CHECK(theirs.deployment == map.deployment);
+  if (map.shards[map.self].removed()) map.drained = false;  // if it returns, then as a new one
   follow_sender(theirs, map);
   if (may_finish) follow_receiver(theirs, now_s, map);
   for (Move& move : map.moves) {

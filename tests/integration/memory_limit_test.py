@@ -51,7 +51,7 @@ class Bursts(ContainerTest):
     def test_small_writes_to_long_strings_wait_for_a_snapshot(self):
         self.make_nodes(3, "--memory-limit", "256mb", "--maxmemory", "158mb")
         self.run_first(3)
-        with contextlib.closing(wait_for(self.serving_connection, "a leader")) as connection:
+        with contextlib.closing(self.nodes[0].endpoint.connect()) as connection:
             def set_bits(offset):
                 for number in range(150):
                     connection.send(b"SETBIT", b"%d" % number, offset, b"1")
@@ -59,7 +59,7 @@ class Bursts(ContainerTest):
                     connection.read()
             set_bits(b"8000000")
             for number, node in enumerate(self.nodes):
-                self.assertEqual(node.ask("DBSIZE"), 151)
+                self.assertEqual(node.ask("EXISTS", *range(150)), 150)
                 node.ask("BGSAVE")
                 set_bits(b"%d" % number)
                 self.assertEqual(node.ask("BITCOUNT", 149), 2 + number)

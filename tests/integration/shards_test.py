@@ -180,17 +180,23 @@ class MovingIn(ShardsTest):
             self.check_same(keys_at(shard.leader()), keys_at(master))
         self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
 
-    def test_an_interrupted_switch_is_finished_only_while_the_source_is_paused(self):
+    def test_an_interrupted_switch_is_finished_only_if_no_write_is_missing(self):
         masters = self.live_cluster()
         self.fill(masters, "key")
+        masters[1].ask("CONFIG", "SET", "repl-ping-replica-period", 3600)
         shards = [self.candidate() for _ in masters]
         source = ("--source", address(masters[0]))
         self.ctl("move-in", shards, *source)
-        shards[0].ask("REPLICAOF", "NO", "ONE")
-        self.ctl("move-in", shards, *source, "--switch", code=1)
-        masters[0].ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        for shard in shards[:2]:
+            shard.ask("REPLICAOF", "NO", "ONE")
+        masters[0].ask("SET", "bar", 1)
+        self.assertIn("may lack writes", self.ctl("move-in", shards, *source, "--switch", code=1))
+        shards[0] = self.candidate()
+        self.create(shards[0])
+        self.assertIn("shard", self.ctl("move-in", shards, *source, "--switch", code=1))
+        shards[0] = self.candidate()
         self.ctl("move-in", shards, *source, "--switch")
-        self.assertEqual(sum(shard.ask("DBSIZE") for shard in shards), 50)
+        self.assertEqual(sum(shard.ask("DBSIZE") for shard in shards), 51)
 
 
 class Replacing(ShardsTest):
@@ -225,7 +231,7 @@ class Replacing(ShardsTest):
         keys, listed = keys_at(lost.leader()), [self.restored(shards[0]), survivor]
         self.assertIn("still serves", self.ctl("replace", listed, "--drop-keys", code=1))
         lost.nodes[0].kill()
-        self.assertIn(f"these {100 - len(keys)} keys", self.ctl("replace", listed, code=1))
+        self.assertIn(f"delete: {100 - len(keys)}.", self.ctl("replace", listed, code=1))
         self.assertEqual(survivor.leader().info("shards")["shard_state"], "serving")
         self.assertIn("SHARD CREATE", self.ctl("replace", listed, "--drop-keys"))
         self.assertNotIn("SHARD CREATE", self.ctl("replace", listed))
@@ -577,7 +583,8 @@ class Operating(ShardsTest):
         leader.ask("MEMBER", "REMOVE", number)
         node.kill()
         shutil.rmtree(self.directory / node.name)
-        node.command += ["--cluster-id", "new", "--peers", f"{number}={address(node)}"]
+        for flag, value in (("--cluster-id", "new"), ("--peers", f"{number}={address(node)}")):
+            node.command[node.command.index(flag) + 1] = value
         node.start()
         self.assertEqual(leader.ask("SHARD", "ADD", address(node)), b"OK")
         self.assertEqual(node.info("shards")["shard_state"], "serving")

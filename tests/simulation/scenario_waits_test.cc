@@ -187,7 +187,9 @@ TEST_F(ScenarioWaitsTest, WatchersThatDoNotConflictDoNotTakeTurns) {
   EXPECT_EQ(first.ask({"WATCH", "quiet", "k"}, 10), "OK");
   EXPECT_EQ(story.client(leader).ask({"WATCH", "quiet"}, 10), "OK");
   for (ScenarioClient& each : others) EXPECT_EQ(each.ask({"WATCH", "k"}, 10), "silence");
-  EXPECT_EQ(first.ask({"UNWATCH"}, 10), "OK");
+  first.ask({"MULTI"});
+  first.ask({"INCR", "quiet"});
+  first.send({"EXEC"});
   for (ScenarioClient& each : others) EXPECT_EQ(each.answer(10), "OK");
   story.expect_recovery();
 }

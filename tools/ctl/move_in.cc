@@ -59,11 +59,8 @@ absl::StatusOr<Masters> read_masters(const Options& options) {
   return masters;
 }
 
-// A paused master answers PING, but not PUBLISH.
-bool is_paused(const Master& master) {
-  absl::StatusOr<NodeClient> node = NodeClient::open(master.server, master.server.address);
-  return node.ok() && absl::StrContains(node->ask({"PUBLISH", "kvorum-ctl", ""}).status().message(),
-                                        "no answer");
+bool has_followed(const resp::Reply& own_info, const resp::Reply& masters_info) {
+  return info_field(own_info, "source_ended_replid") == info_field(masters_info, "master_replid");
 }
 
 // OK once `node` has all that the master had written when this was called.
@@ -76,6 +73,13 @@ absl::Status catch_up(NodeClient& node, const Master& master) {
   return keep_trying(kShortTimeout, [&] {
     const absl::StatusOr<resp::Reply> own = node.ask({"INFO", "replication"});
     if (!own.ok()) return own.status();
+    if (has_followed(*own, *theirs)) {
+      if (number(*own, "source_ended_offset") == number(*theirs, "master_repl_offset"))
+        return absl::OkStatus();
+      return absl::AbortedError(
+          base::concat(node.address(), " has stopped following, and may lack writes of ",
+                       master.server.address, ": begin again with an empty cluster in its place"));
+    }
     const bool has_copy = info_field(*own, "source_phase") == "following" &&
                           info_field(*own, "source_replid") == info_field(*theirs, "master_replid");
     const int64_t behind = number(*theirs, "master_repl_offset") - number(*own, "source_offset");
@@ -87,27 +91,29 @@ absl::Status catch_up(NodeClient& node, const Master& master) {
   });
 }
 
-// False: an interrupted switch has made it stop following already.
-absl::StatusOr<bool> follow(const Options& options, WantedShard& shard, const Master& master) {
-  if (shard.is_shard() && options.switches) return false;
+// After an interrupted switch it has followed already.
+absl::Status follow(NodeClient& node, const Master& master) {
+  const absl::StatusOr<resp::Reply> theirs = ask_source(master.server, {"INFO", "replication"});
+  const absl::StatusOr<resp::Reply> own = theirs.ok() ? node.ask({"INFO", "replication"}) : theirs;
+  if (!own.ok() || has_followed(*own, *theirs)) return own.status();
+  // It is shown only while it is empty.
+  if (const auto secret = node.ask({"CONFIG", "GET", "shard-secret"});
+      secret.ok() && !secret->elements.empty())
+    return absl::AbortedError(node.address() + " has no shard-secret");
   const absl::Status status =
-      shard.node.ask({"REPLICAOF", master.server.host, master.server.port}).status();
-  if (status.ok()) return true;
-  if (!absl::IsFailedPrecondition(status)) return status;
-  if (options.switches && is_paused(master)) return false;
-  return absl::AbortedError(status.message());
+      node.ask({"REPLICAOF", master.server.host, master.server.port}).status();
+  return absl::IsFailedPrecondition(status) ? absl::AbortedError(status.message()) : status;
 }
 
-absl::Status make_move_in_steps(const Options& options, WantedShards& shards) {
+absl::Status make_move_in_steps(const Options& options, WantedShards& shards, bool& has_paused) {
   constexpr char kDayMs[] = "86400000";
   const absl::StatusOr<Masters> masters = read_masters(options);
   if (!masters.ok()) return masters.status();
   std::vector<size_t> following;
   Command create = {"SHARD", "CREATE"};
   for (size_t i = 0; i < shards.size(); ++i) {
-    const absl::StatusOr<bool> follows = follow(options, shards[i], (*masters)[i]);
-    if (!follows.ok()) return follows.status();
-    if (*follows) following.push_back(i);
+    if (absl::Status status = follow(shards[i].node, (*masters)[i]); !status.ok()) return status;
+    if (!shards[i].is_shard()) following.push_back(i);
     create.push_back(shards[i].node.address());
     add_slots_clause((*masters)[i].slots, create);
   }
@@ -120,6 +126,7 @@ absl::Status make_move_in_steps(const Options& options, WantedShards& shards) {
   for_each_follower(catch_up);
   if (!options.switches) return status;
   for_each_follower([&](NodeClient&, const Master& master) {
+    has_paused = true;
     say("pausing the writers of " + master.server.address);
     return ask_source(master.server, {"CLIENT", "PAUSE", kDayMs, "WRITE"}).status();
   });
@@ -133,8 +140,12 @@ absl::Status make_move_in_steps(const Options& options, WantedShards& shards) {
 }  // namespace
 
 absl::Status move_in(const Options& options) {
-  absl::Status status = keep_trying_shards(
-      options, [&](WantedShards& shards) { return make_move_in_steps(options, shards); });
+  bool has_paused = false;
+  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
+    return make_move_in_steps(options, shards, has_paused);
+  });
+  if (!status.ok() && has_paused)
+    say("the source's writers stay paused: repeat this, or send CLIENT UNPAUSE to each master");
   if (!status.ok()) return status;
   say(options.switches
           ? "the listed clusters are shards: move the clients, and stop the source within a day"

@@ -76,6 +76,7 @@ absl::Status tell_survivors(WantedShards& shards, const std::string& subcommand)
 }
 
 absl::Status make_replace_steps(const Options& options, WantedShards& shards) {
+  std::ranges::stable_partition(shards, knows_its_slots);
   std::ranges::stable_partition(shards, survives);
   if (!survives(shards.front()))
     return absl::AbortedError(

@@ -31,6 +31,18 @@ constexpr uint64_t kFailedWatch = UINT64_MAX;  // no stream has this id
 constexpr std::string_view kLeaderCannotRollBack =
     "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
 
+// See ClusterInterface::send_away. A transaction goes by its first command.
+std::string redirection_of_unsent(Node& node, const Session& session,
+                                  const ForwardedCommand& unsent) {
+  std::string_view words = unsent.words;
+  std::vector<std::string_view> arguments;
+  if (!node.appears_as_redis_cluster() || !peer::take_words(words, arguments) || arguments.empty())
+    return {};
+  std::string error;
+  const Command* const command = node.commands().resolve(session, arguments, error);
+  return error.empty() ? node.cluster_interface().send_away(session, *command, arguments) : "";
+}
+
 }  // namespace
 
 std::string why_not_sent(const ClusterView& cluster) {
@@ -477,7 +489,7 @@ void ForwardedClient::move_deadline(ForwardedCommand& command) const {
 // Refuses commands that have waited too long to be sent. During an outage it refuses all that wait.
 void ForwardedClient::refuse_waiting() {
   if (queue.waiting() == 0 || cluster_.leads()) return;
-  const bool outage = cluster_.outage();
+  const bool outage = cluster_.outage() || cluster_.removed();
   // True if the commands wait for earlier ones of their own client, not for a leader.
   const bool behind_own =
       queue.sent() > 0 && same_leader() && !unanswered_.waits_for_log() && !outage;
@@ -492,8 +504,11 @@ void ForwardedClient::refuse_waiting() {
     if (command.is_publish() && !cluster_.removed() &&
         node_.access().trusts_users_at(node_.clock().monotonic_us())) {
       queue.answer(command, {});  // this node sends the message itself
+    } else if (command.may_have_published()) {
+      answer_error(command, kLeaderLost);
     } else {
-      answer_error(command, command.may_have_published() ? kLeaderLost : why_not_sent(cluster_));
+      const std::string moved = redirection_of_unsent(node_, session, command);
+      answer_error(command, moved.empty() ? why_not_sent(cluster_) : moved);
     }
   }
 }

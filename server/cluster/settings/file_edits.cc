@@ -9,6 +9,7 @@
 #include "server/cluster/settings/edit_history.h"
 #include "server/cluster/settings/risky_edits.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/password.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/options/memory_limit.h"
@@ -169,11 +170,9 @@ void FileEdits::tick() {
     read_files_again();
   }
   const Options& options = node_.options().values();
-  if (const NodeFiles* const told = peer_files_.last_of(cluster_.identity().node);
-      told != nullptr && (told->has_requirepass == options.requirepass.empty() ||
-                          told->lacks_shard_secret != options.shard_secret.empty())) {
+  if (told_password_ != options.requirepass ||
+      told_no_shard_secret_ != options.shard_secret.empty())
     tell_own_files();
-  }
   peer_files_.tell_peers();
   if (peer_files_.take_changed()) {
     history_outdated_ = true;
@@ -270,6 +269,15 @@ void FileEdits::tell_own_files() {
                 !node_.options().values().requirepass.empty(),
                 usable_memory(node_.options().values()),
                 node_.options().values().shard_secret.empty()};
+  told_password_ = node_.options().values().requirepass;
+  told_no_shard_secret_ = own.lacks_shard_secret;
+  if (!own.lacks_shard_secret) {
+    const PasswordHash hash =
+        hash_password(storage::hex(cluster_.identity().incarnation) + told_password_);
+    for (size_t i = 0; i < 3; ++i)
+      own.password_mark = own.password_mark << 8 | static_cast<uint8_t>(hash[i]);
+    ++own.password_mark;
+  }
   peer_files_.set_own(std::move(own));
 }
 

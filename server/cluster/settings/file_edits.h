@@ -96,6 +96,8 @@ class FileEdits {
   bool history_outdated_ = true;  // it may lack what peer_files_ says
 
   std::optional<int64_t> logins_wait_until_us_, warn_us_;
+  std::string told_password_;
+  bool told_no_shard_secret_ = true;
   bool unsaved_ = false;
   int64_t retry_save_us_ = 0;  // 0: no attempt has failed
 };

@@ -40,6 +40,8 @@ struct NodeFiles {
   bool has_requirepass = false;
   uint64_t usable_memory = 0;       // see usable_memory()
   bool lacks_shard_secret = false;  // false also if its build does not tell
+  // With shard-secret: a few bits that differ if requirepass does. 0: not told.
+  uint32_t password_mark = 0;
   bool operator==(const NodeFiles&) const = default;
 };
 using FilesOfNodes = std::map<storage::NodeId, const NodeFiles*>;

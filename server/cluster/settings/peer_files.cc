@@ -24,7 +24,8 @@ void PeerFiles::tell_peers() {
         peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
                     pack_settings(own.on_disk[kOptionSettings]), pack_settings(own.own_options),
                     own.has_requirepass, fitting_maxmemory(own.usable_memory, peer::Files::kSince),
-                    knows_usable ? own.usable_memory : 0, knows_usable && own.lacks_shard_secret});
+                    knows_usable ? own.usable_memory : 0, knows_usable && own.lacks_shard_secret,
+                    knows_usable ? own.password_mark : 0});
     return true;
   });
 }
@@ -39,7 +40,8 @@ void PeerFiles::receive(storage::NodeId from, const peer::Files& files) {
                   files.usable_memory != 0
                       ? files.usable_memory
                       : usable_memory_from_old_default(files.fitting_maxmemory),
-                  files.lacks_shard_secret};
+                  files.lacks_shard_secret,
+                  files.password_mark};
   if (std::exchange(starts_[from], files.start) != files.start) started_[from] = &files_[from];
   changed_ = true;
 }

@@ -151,6 +151,7 @@ Message decode_files(FieldReader& fields, const storage::Incarnation&) {
   files.fitting_maxmemory = fields.number<uint64_t>("fitting maxmemory");
   if (fields.left() > 0) files.usable_memory = fields.number<uint64_t>("usable memory");
   if (fields.left() > 0) files.lacks_shard_secret = fields.flag("lacks shard secret");
+  if (fields.left() > 0) files.password_mark = fields.number<uint32_t>("password mark");
   return files;
 }
 

@@ -121,6 +121,7 @@ struct Files {
   uint64_t fitting_maxmemory = 0;
   uint64_t usable_memory = 0;       // since kMemoryShareVersion; not sent if 0
   bool lacks_shard_secret = false;  // likewise
+  uint32_t password_mark = 0;       // likewise
 };
 
 // A node's files have changed since it last read them (file_edits.h).

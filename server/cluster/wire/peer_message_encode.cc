@@ -188,6 +188,8 @@ struct Encode {
       return encode_fields(kFiles, files.start, files.users, files.options, files.own_options,
                            files.has_requirepass, files.fitting_maxmemory, more...);
     };
+    if (files.password_mark != 0)
+      return with(files.usable_memory, files.lacks_shard_secret, files.password_mark);
     if (files.lacks_shard_secret) return with(files.usable_memory, true);
     return files.usable_memory == 0 ? with() : with(files.usable_memory);
   }

@@ -40,7 +40,7 @@ void discard(CommandContext& context) {
     context.reply.error("ERR DISCARD without MULTI");
     return;
   }
-  give_up_turn_to_watch(context.node, context.session);
+  end_turn_to_watch(context.node, context.session, {});
   context.node.transactions().discard(context.session);
   context.node.cluster_interface().forwarded().unwatch(context.session);
   context.reply.ok();
@@ -125,7 +125,7 @@ void exec(CommandContext& context) {
   // That no watched key has changed is a read: a newer leader may know better.
   context.keys.basis().reads |= !broken && !touched && !session.watches.keys().empty();
   const std::vector<QueuedCommand> queued = std::move(session.multi.queued);
-  end_turn_to_watch(context.node, session);
+  end_turn_to_watch(context.node, session, queued);
   context.node.transactions().discard(session);
   context.node.cluster_interface().forwarded().unwatch(session);
   if (broken) {
@@ -198,7 +198,7 @@ void watch(CommandContext& context) {
 
 // UNWATCH
 void unwatch(CommandContext& context) {
-  give_up_turn_to_watch(context.node, context.session);
+  end_turn_to_watch(context.node, context.session, {});
   context.node.transactions().unwatch(context.session);
   context.node.cluster_interface().forwarded().unwatch(context.session);
   context.reply.ok();

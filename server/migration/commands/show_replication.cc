@@ -50,6 +50,9 @@ void write_source(Node& node, Source& source, InfoLines& lines) {
     lines.add("source_address", std::string_view(source.state()->address));
     lines.add("source_replid", std::string_view(source.state()->id));
     lines.add("source_offset", source.state()->offset);
+  } else if (source.state().has_value()) {
+    lines.add("source_ended_replid", std::string_view(source.state()->id));
+    lines.add("source_ended_offset", source.state()->offset);
   }
   if (leads_behind_source(node)) {
     const SwitchCheck& check = source.switch_check();

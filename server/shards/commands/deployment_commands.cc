@@ -77,6 +77,10 @@ void shard_drain_command(CommandContext& context) {
 
 // SHARD ALIGN
 void shard_align_command(CommandContext& context) {
+  const storage::ShardMap* const map = map_of_deployment(context);
+  if (map == nullptr) return;
+  if (map->shards[map->self].removed())
+    return context.reply.error("ERR send SHARD ALIGN to a shard that stays");
   run_at_all_shards(context, {.kind = RequestKind::kAlign});
 }
 

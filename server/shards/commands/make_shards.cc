@@ -83,6 +83,7 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
             for (const auto& [id, session] : node.sessions())
               end_shard_subscriptions(node, *session, slots);
           },
+      .sends_clients_away = [&] { return cluster.leader_watch().stand_in() != nullptr; },
       .start_backup =
           [&](const std::string& directory, Backup::Done done) {
             return node.persistence().start_backup(directory, std::move(done));

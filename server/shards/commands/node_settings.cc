@@ -55,6 +55,7 @@ class NodeSettings final : public OwnSettings {
   const storage::Entry* libraries() const {
     return node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey);
   }
+  bool members_share_password() const;
   SettingValues users(std::string_view requirepass) const;
   SettingValues functions() const;
   SettingValues options() const;
@@ -111,10 +112,11 @@ SettingValues NodeSettings::replication() const {
 }
 
 SettingDigests NodeSettings::digests() {
-  const std::tuple now(node_.access().users().revision(), password(),
+  const std::string weakest = members_share_password() ? password() : "";
+  const std::tuple now(node_.access().users().revision(), weakest,
                        libraries() == nullptr ? storage::Stamp() : libraries()->stamp());
   if (std::exchange(hashed_, now) != now) {
-    users_digest_ = digest_of_all(users(password()));
+    users_digest_ = digest_of_all(users(weakest));
     functions_digest_ = digest_of_all(functions());
   }
   const SettingValues of_members = replication();
@@ -123,12 +125,19 @@ SettingDigests NodeSettings::digests() {
 }
 
 std::optional<std::string> NodeSettings::find_weaker_user(const SettingValues& model) {
-  // Each node has its own requirepass.
-  const storage::NodeId self = cluster_of(node_).identity().node;
-  const bool one_is_open = std::ranges::any_of(members(), [&](const auto& each) {
-    return each.first != self && !each.second->has_requirepass;
+  return server::find_weaker_user(users(members_share_password() ? password() : ""), model,
+                                  all_commands());
+}
+
+// Each node has its own requirepass.
+bool NodeSettings::members_share_password() const {
+  const FilesOfNodes all = members();
+  const NodeFiles& own = *all.at(cluster_of(node_).identity().node);
+  return std::ranges::all_of(all, [&](const auto& each) {
+    const NodeFiles& theirs = *each.second;
+    return theirs.has_requirepass == own.has_requirepass &&
+           (theirs.password_mark == 0 || theirs.password_mark == own.password_mark);
   });
-  return server::find_weaker_user(users(one_is_open ? "" : password()), model, all_commands());
 }
 
 std::string NodeSettings::member_without_secret() {
@@ -154,6 +163,7 @@ absl::Status NodeSettings::take(const ShardSettings& wanted) {
 }
 
 void NodeSettings::take_users(SettingValues wanted) {
+  if (!members_share_password()) return node_.access().users().replace_all(wanted);
   if (wanted == users(password())) return;
   // So that a later change of requirepass still has its effect.
   std::string& rules = wanted[std::string(kDefaultUser)];

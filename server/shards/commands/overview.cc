@@ -122,7 +122,7 @@ DeploymentOverview deployment_overview(Node& node) {
 }
 
 size_t count_differing_shards(Node& node) {
-  if (!node.shard_status().has_map) return 0;
+  if (!node.shard_status().has_map || has_left(*shards_of(node).state().map())) return 0;
   const std::vector<ShardOverview> shards = deployment_overview(node).shards;
   return shards.size() -
          static_cast<size_t>(std::ranges::count(shards, "", &ShardOverview::differs));

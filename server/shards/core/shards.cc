@@ -150,6 +150,8 @@ bool Shards::tick() {
   if (name_.empty()) name_ = storage::hex(context_.cluster.identity().incarnation);
   state_.refresh();
   report_alarms();
+  if (!std::exchange(sends_away_, context_.sends_clients_away()) && sends_away_)
+    context_.end_subscriptions(~storage::SlotSet());
   context_.task.keyspace().table(0)->count_by_slot(kKeysCountedPerTick);
   if (leader() == nullptr) {
     connections_->tick(name_, /*leads=*/false, {});

@@ -50,7 +50,7 @@ class Shards final : public ShardInterface {
   std::unique_ptr<ShardLeader> leader_;
   std::unique_ptr<ShardLeader> former_;  // until the end of this turn
   std::string name_;                     // on links; empty until the cluster has started
-  bool has_unsent_messages_ = false;
+  bool has_unsent_messages_ = false, sends_away_ = false;
   bool reported_stop_ = false, reported_no_secret_ = false;
   // ShardState::changes() and ShardStatus::spreads_move at the last tell_clients().
   std::pair<uint64_t, bool> told_;

@@ -164,10 +164,9 @@ std::optional<shard_link::Answer> MapKeeper::answer_offer(const shard_link::Offe
   answer.obstacle = obstacle_to_taking(offer.map, id, own, occupied);
   if (answer.obstacle.empty() && !offer.drops_keys) {
     if (const storage::SlotSet dropped = slots_to_drop(offer.map, id, own, occupied); dropped.any())
-      answer.obstacle =
-          base::concat("it has keys in ", storage::name_slots(dropped),
-                       ", which it would not own. DROPKEYS in SHARD CREATE deletes these ",
-                       keys_in_slots(context_.task.keyspace(), dropped), " keys");
+      answer.obstacle = base::concat("it has keys in ", storage::name_slots(dropped),
+                                     ", which it would not own. Keys that DROPKEYS would delete: ",
+                                     keys_in_slots(context_.task.keyspace(), dropped));
   }
   if (!answer.obstacle.empty() || offer.only_check) return answer;
   ShardMap map{.deployment = offer.map.deployment,

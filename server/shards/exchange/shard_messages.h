@@ -110,7 +110,7 @@ struct MoveRefusal {
 // One shard's part of a command for the whole deployment. It gets its Answer once the receiver's
 // last Status shows the result. It may be repeated.
 struct Order {
-  // kWelcome ends a drain, and is kAlign for a shard without slots.
+  // kWelcome ends a drain, or else is kAlign for a shard without slots.
   enum class Kind : uint8_t {
     kReport = 0,
     kMove = 1,

@@ -68,9 +68,13 @@ void OrderExecutor::align(Pending& pending) const {
   const bool welcomes = pending.order.kind == Order::Kind::kWelcome;
   absl::Status status = absl::UnavailableError("");
   if (parts_.keeper.may_change()) {
+    const bool keeps_own =
+        welcomes && (parts_.state.map()->drained || kept_slots(*parts_.state.map()).any());
     if (welcomes) parts_.keeper.change([](storage::ShardMap& next) { next.drained = false; });
-    const bool keeps_own = welcomes && kept_slots(*parts_.state.map()).any();
-    status = keeps_own ? absl::OkStatus() : parts_.context.settings->take(pending.order.settings);
+    const ShardSettings& settings = pending.order.settings;
+    status = keeps_own                ? absl::OkStatus()
+             : settings.users.empty() ? absl::FailedPreconditionError("the asked shard was removed")
+                                      : parts_.context.settings->take(settings);
   }
   if (!absl::IsUnavailable(status)) {
     // A smaller cluster can still be added. The alarm tells of the options that it lacks.

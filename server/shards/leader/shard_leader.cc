@@ -31,6 +31,11 @@ std::string_view describe_outsider(const shard_link::Status& status) {
   return "is another shard, or one of another deployment";
 }
 
+bool is_removed(const storage::ShardId& id, const storage::ShardMap* map) {
+  const std::optional<uint16_t> index = map != nullptr ? map->index_of(id) : std::nullopt;
+  return index.has_value() && map->shards[*index].removed();
+}
+
 }  // namespace
 
 shard_link::Figures shard_figures_of(const KeyChanges& changes, const OutgoingCopy* outgoing) {
@@ -213,6 +218,7 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
   } else if (const auto* const answer = std::get_if<shard_link::Answer>(&*message)) {
     if (from->known()) pass_answer(from->status, *answer);
   } else if (auto* const order = std::get_if<shard_link::Order>(&*message)) {
+    if (is_removed(from->status.sender.id, state_.map())) order->settings = {};  // they may be old
     orders_.take(std::move(*order), [this, to = from->channel](const shard_link::Answer& result) {
       // The asker needs the whole current map, and not every change causes a status.
       to->send(encode(*keeper_.status()));

@@ -97,9 +97,13 @@ std::optional<MoveFailure> IncomingCopy::lack_of_room(size_t bytes) const {
   const uint64_t limit = task_.options.maxmemory;
   if (limit == 0 || leaves_room(eviction.used_bytes() + bytes, limit)) return std::nullopt;
   const bool is_large = std::cmp_greater(arrived_bytes_, limit / 2);
-  if (eviction.can_evict() && !is_large) return std::nullopt;
+  // If many keys have to stay, the others might all be evicted in vain.
+  const bool only_expiring = task_.options.maxmemory_policy.starts_with("volatile-");
+  const bool most_can_go = 4 * storage::KeySampler::population(task_.keyspace(), only_expiring) >=
+                           3 * task_.keyspace().size(0);
+  if (eviction.can_evict() && most_can_go && !is_large) return std::nullopt;
   return MoveFailure{"the receiver has no room within maxmemory", /*is_final=*/true,
-                     /*half_may_fit=*/is_large && eviction.limit_bytes() != 0};
+                     /*half_may_fit=*/is_large && most_can_go && eviction.limit_bytes() != 0};
 }
 
 void IncomingCopy::log_parts() {

@@ -33,6 +33,7 @@ struct ShardContext {
   // These two end what this node's clients have open in slots that have left the shard.
   std::function<void()> on_slots_lost;
   std::function<void(const storage::SlotSet&)> end_subscriptions;
+  std::function<bool()> sends_clients_away;  // see LeaderWatch::stand_in
   // See Persistence::start_backup.
   std::function<absl::Status(const std::string&, std::function<void(const absl::Status&)>)>
       start_backup;

@@ -37,9 +37,9 @@ TEST(ShardCreationTest, NoKeyIsLeftOutOfReach) {
   for (const size_t site : {kA, kB}) story.set_secret(site, "secret");
   EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("its database 5 has keys"));
   EXPECT_EQ(story.ask(kB, "DEL k", 5), "1");
-  EXPECT_EQ(
-      story.ask(kA, ShardScenario::kCreate),
-      "-ERR node-21:7000 cannot become a shard: it has keys in slot 5061, which it would not own");
+  EXPECT_EQ(story.ask(kA, ShardScenario::kCreate),
+            "-ERR node-21:7000 cannot become a shard: it has keys in slot 5061, which it would not "
+            "own. Keys that DROPKEYS would delete: 1");
   EXPECT_EQ(story.ask(kB, "DEL bar"), "1");
   story.create();
   EXPECT_EQ(story.ask(kB, "GET foo"), "1");

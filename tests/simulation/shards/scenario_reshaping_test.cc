@@ -159,6 +159,18 @@ TEST(ShardReshapingTest, AFullCacheEvictsToReceiveAllOfAnother) {
               testing::AllOf(testing::Gt(900'000u), testing::Le(1u << 20)));
 }
 
+TEST(ShardReshapingTest, ADrainThatCannotFitEvictsNothingAndIsForgotten) {
+  MoveScenario story({1, 1});
+  story.repeat(400, "'SET', '{bar}' .. i, string.rep('x', 1000)");
+  story.repeat(800, "'SET', '{foo}' .. i, string.rep('x', 1000)", kB);
+  story.repeat(100, "'EXPIRE', '{foo}' .. i, 900", kB);
+  EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 1200kb maxmemory-policy volatile-lru"), "OK");
+  story.ask(kA, "SHARD DRAIN node-11:7000");
+  EXPECT_THAT(story.outcome(), HasSubstr("no room"));
+  EXPECT_EQ(story.ask(kB, "DBSIZE"), "800");
+  EXPECT_EQ(story.ask(kA, "SHARD REBALANCE"), "[]");
+}
+
 TEST(ShardReshapingTest, CommandsThatCannotWorkSayWhy) {
   MoveScenario story({1, 1});
   EXPECT_THAT(story.ask(kA, "SHARD DRAIN node-99:7000"), HasSubstr("no shard has the id or"));

@@ -60,15 +60,33 @@ TEST(ShardSettingsTest, NoKeyMovesToWeakerProtection) {
   EXPECT_EQ(story.move(), story.kSuccess);
 }
 
-TEST(ShardSettingsTest, OneNodeWithoutThePasswordStopsAMove) {
+TEST(ShardSettingsTest, AFollowerWithAnotherPasswordStopsAMoveUntilItIsAligned) {
   MoveScenario story({1, 3});
   RegionClient a = story.client(kA);
   const std::string move = story.command();
+  for (const auto& node : story.site(kB).nodes()) node->set_option("requirepass", "old");
   for (const size_t site : {kA, kB}) story.site(site).leader()->set_option("requirepass", "word");
+  story.run_ms(200);
   EXPECT_EQ(a.ask("AUTH word"), "OK");
   EXPECT_EQ(a.ask(move), "OK");
   story.run_ms(1000);
   EXPECT_THAT(a.ask("SHARD LIST"), HasSubstr("the user 'default'"));
+  EXPECT_EQ(a.ask("SHARD ALIGN"), "OK");
+  EXPECT_THAT(story.ask(kB, "AUTH old"), StartsWith("-WRONGPASS"));
+  EXPECT_EQ(a.ask(move), "OK");
+  story.run_ms(1000);
+  EXPECT_THAT(a.ask("GET bar"), StartsWith("-MOVED"));
+}
+
+TEST(ShardSettingsTest, NeitherARemovedShardNorAUserWithoutAclAligns) {
+  MoveScenario story({3, 1, 1});
+  RegionClient client = story.client(kA);
+  for (const char* command : {"SHARD ADD node-31:7000", "SHARD REMOVE node-31:7000",
+                              "ACL SETUSER operator on nopass +@all -acl", "AUTH operator any"})
+    EXPECT_EQ(client.ask(command), "OK");
+  for (int i = 0; i < 2; ++i) EXPECT_THAT(client.ask("SHARD ALIGN"), StartsWith("-NOPERM"));
+  EXPECT_THAT(story.ask(kC, "SHARD ALIGN"), StartsWith("-ERR"));
+  EXPECT_EQ(story.ask(kA, "AUTH operator any"), "OK");
 }
 
 TEST(ShardSettingsTest, DifferencesAreShownUntilOneCommandEndsThem) {

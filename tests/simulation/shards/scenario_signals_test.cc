@@ -27,12 +27,14 @@ TEST(ShardSignalTest, ARemovedNodeSendsClientsToAMember) {
 TEST(ShardSignalTest, ANodeThatIsCutOffOffersAnotherUnlessAllAreDown) {
   MoveScenario story({3, 1});
   const Endpoint old = story.site(kA).leader()->id();
-  RegionClient client = story.at_leader(kA);
+  RegionClient client = story.at_leader(kA), subscriber = story.at_leader(kA);
+  for (const char* command : {"HELLO 3", "SSUBSCRIBE bar"}) subscriber.ask(command);
   for (const auto& node : story.site(kA).nodes()) {
     story.federation().cut(old, node->id(), Federation::kForEver);
     story.federation().cut(node->id(), old, Federation::kForEver);
   }
   story.run_ms(4000);
+  EXPECT_EQ(subscriber.ask("PING"), "[sunsubscribe bar 0]");
   for (const char* command : {"SET bar 1", "GET bar", "SPUBLISH bar x"})
     EXPECT_THAT(client.ask(command), StartsWith("-MOVED 5061 node-1")) << command;
   EXPECT_THAT(client.ask("CLUSTER SLOTS"), Not(HasSubstr(base::concat("node-", old))));
@@ -51,11 +53,12 @@ TEST(ShardSignalTest, AClientHearsOfAMoveOnlyWhenEveryNodeKnowsIt) {
     EXPECT_EQ(story.ask(kA, "SHARD ADD node-31:7000"), "OK");
     story.run_ms(1000);
     RegionClient client = story.at_leader(kA);
+    client.ask("HELLO 3");
     if (subscribes) client.ask("SSUBSCRIBE bar");
     story.begin_and_reach(MoveScenario::Step::kReleased);
     story.site(kC).leader()->work(100'000);
     std::string reply;
-    for (int i = 0; i < 10'000 && (i == 0 || reply == "[pong ]"); ++i)
+    for (int i = 0; i < 10'000 && (i == 0 || reply == "PONG"); ++i)
       reply = client.ask(subscribes ? "PING" : "GET bar");
     EXPECT_THAT(reply, StartsWith(subscribes ? "[sunsubscribe" : "-MOVED"));
     for (const Site& site : story.federation().sites()) {
@@ -89,14 +92,14 @@ TEST(ShardSignalTest, AHandOverAtEitherEndLosesNoMessage) {
   end.received = [&](const std::string& bytes) { received += bytes; };
   auto& network = story.federation().world().network;
   network.send(network.dial(kFirstClient, story.node(kB).id(), std::move(end)), Side::kDialler,
-               "SUBSCRIBE n\r\n");
+               "*2\r\n$5\r\nHELLO\r\n$1\r\n3\r\n*2\r\n$9\r\nSUBSCRIBE\r\n$1\r\nn\r\n");
   story.run_ms(200);
   received.clear();
   RegionClient publisher = story.client(kA);
   for (int i = 1000; i < 5000; ++i) {
     if (i % 500 == 100) story.at_leader(i % 1000 == 100 ? kA : kB).send({"FAILOVER"});
     publisher.send({"PUBLISH", "n", std::to_string(i)});
-    expected += base::concat("*3\r\n$7\r\nmessage\r\n$1\r\nn\r\n$4\r\n", i, "\r\n");
+    expected += base::concat(">3\r\n$7\r\nmessage\r\n$1\r\nn\r\n$4\r\n", i, "\r\n");
     story.run_ms(2);
   }
   story.run_ms(2000);
