@@ -122,6 +122,7 @@ def count_once(server_command: str, commands: Dict[str, str]) -> None:
 def every_block_has_a_program() -> Optional[str]:
     commands = [each for group in (LIBRARIES, GO, JOBS, SUBSCRIBERS) for each in group.values()]
     files = [PROGRAMS / each.split()[-1] for each in commands]
+    files.append(PROGRAMS.parents[1] / "shards/programs/once.py")
     sources = "".join(map(pages.filled_in, files))
     for page in ("develop/applications.md", "develop/retries.md"):
         for block in pages.blocks(page, r"(?!toml|conf|console|text|sh)\w+"):

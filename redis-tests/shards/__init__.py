@@ -1,0 +1,1 @@
+"""Cluster clients while a deployment of shards changes."""

@@ -1,0 +1,32 @@
+"""The tests of this folder, and the versions of the libraries that each runs with."""
+
+import contextlib
+from functools import partial
+from typing import Callable, Optional
+
+from clients.client_programs import install_node_packages
+from clients.versions import OLDER, Versions
+from harness.report import Report
+from shards.deployments import Deployment, Kvorum
+from shards.readers_test import cluster_scan, publish, shard_channel
+from shards.request_id_test import request_ids
+
+
+def on_new_deployment(server_command: str, test: Callable[[Deployment], None]) -> Optional[str]:
+    if problem := install_node_packages():
+        return problem
+    with contextlib.ExitStack() as cleanup:
+        test(Kvorum(server_command, cleanup, first_size=3))
+    return None
+
+
+def run(report: Report, server_command: str, versions: Versions) -> None:
+    def add(name: str, test: Callable[[Deployment], None]) -> None:
+        report.run(f"shard-clients/{name}", partial(on_new_deployment, server_command, test))
+
+    add("request-ids", partial(request_ids, versions=versions))
+    if versions == OLDER:
+        add("cluster-scan", cluster_scan)
+        add("publish", publish)
+    elif versions.covers("node"):  # ioredis 5 ignores the server's SUNSUBSCRIBE
+        add("shard-channel", partial(shard_channel, versions=versions))
