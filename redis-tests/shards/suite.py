@@ -7,6 +7,7 @@ from typing import Callable, Optional
 from clients.client_programs import install_node_packages
 from clients.versions import OLDER, Versions
 from harness.report import Report
+from shards.changes_test import through_changes
 from shards.deployments import Deployment, Kvorum
 from shards.readers_test import cluster_scan, publish, shard_channel
 from shards.request_id_test import request_ids
@@ -30,3 +31,4 @@ def run(report: Report, server_command: str, versions: Versions) -> None:
         add("publish", publish)
     elif versions.covers("node"):  # ioredis 5 ignores the server's SUNSUBSCRIBE
         add("shard-channel", partial(shard_channel, versions=versions))
+    report.run("shard-clients/changes", partial(through_changes, server_command, versions))
