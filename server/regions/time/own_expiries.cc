@@ -10,16 +10,6 @@ namespace kvorum::server {
 void OwnExpiries::note(const storage::Keyspace& keyspace, const storage::Effect& effect,
                        int64_t now_ms) {
   constexpr size_t kMostExpiries = 250'000;
-  if (effect.kind == storage::EffectKind::kRename || effect.kind == storage::EffectKind::kCopy) {
-    const storage::Entry* const source = keyspace.find(effect.database, effect.key);
-    if (source == nullptr || !contains(keyspace, *source)) return;
-    return note(keyspace,
-                {.kind = storage::EffectKind::kSetExpiry,
-                 .database = effect.other_database,
-                 .key = effect.other_key,
-                 .expiry_ms = source->expiry_ms()},
-                now_ms);
-  }
   const bool sets =
       effect.kind == storage::EffectKind::kSet || effect.kind == storage::EffectKind::kSetExpiry;
   if (!sets || effect.expiry_ms == 0 || effect.database >= storage::kDatabaseCount) return;

@@ -439,16 +439,13 @@ TEST(RegionTimeTest, ALockEndsOnTimeThoughAnotherClockDisagrees) {
   }
 }
 
-TEST(RegionTimeTest, AnOwnExpiryAlsoHoldsForWatchAndAfterRename) {
+TEST(RegionTimeTest, AnOwnExpiryAlsoHoldsForWatch) {
   RegionScenario story({1, 1});
   story.form();
   restart_with_b_behind(story, 8000);
   RegionClient client = story.client(kA);
   EXPECT_EQ(client.ask("SET lock 1 PX 500"), "OK");
-  for (const char* command : {"SET old 1 PX 500", "RENAME old new"})
-    EXPECT_EQ(story.ask(kA, command, 3), "OK");
   story.run_ms(600);
-  EXPECT_EQ(story.ask(kA, "INCR new", 3), "1");
   for (const char* command : {"WATCH lock", "MULTI", "SET lock 2"}) client.ask(command);
   EXPECT_EQ(client.ask("EXEC"), "[OK]");
 }

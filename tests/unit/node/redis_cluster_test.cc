@@ -62,11 +62,14 @@ TEST_F(RedisClusterOfThree, TheLeaderIsTheMasterAndADeadNodeHasFailed) {
   EXPECT_THAT(ask(client, {"CLUSTER", "INFO"}), HasSubstr("cluster_state:ok"));
 }
 
-TEST_F(RedisClusterOfThree, ANodeWithoutALeaderNamesItself) {
+TEST_F(RedisClusterOfThree, ANodeThatIsCutOffNamesAnother) {
   Member& alone = follower();
   isolate(alone);
   run_ms(3000);
-  EXPECT_THAT(ask(connect(alone), {"CLUSTER", "SLOTS"}), has_master(alone, 1));
+  EXPECT_THAT(
+      ask(connect(alone), {"CLUSTER", "SLOTS"}),
+      testing::AllOf(HasSubstr(":16383"), Not(HasSubstr(base::concat(port_of(alone), "\r")))));
+  EXPECT_THAT(ask(connect(alone), {"GET", "bar"}), HasSubstr("-MOVED 5061 "));
   EXPECT_THAT(ask(connect(alone), {"CLUSTER", "INFO"}), HasSubstr("cluster_state:fail"));
 }
 

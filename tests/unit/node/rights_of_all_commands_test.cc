@@ -131,7 +131,7 @@ std::vector<CallWords> calls_with_keys() {
   }
   for (const Command* row : rows_with_handlers()) {
     if (!has_keys(*row) || row->group == "pubsub" || row->name == "once") continue;
-    if (written.contains(row)) continue;
+    if (written.contains(row) || row->name == "clusterscan") continue;  // a cursor is no key
     EXPECT_TRUE(row->keys.first == 1 && row->keys.last == 1 &&
                 !(row->flags & command_flag::kMovableKeys))
         << row->name << " needs a line in kCallsWithKeys";
