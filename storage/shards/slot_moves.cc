@@ -107,7 +107,7 @@ void begin_attempt(uint64_t now_s, ShardMap& map) {
 void fail_attempt(const MoveFailure& failure, uint64_t now_s, ShardMap& map) {
   Move& move = change_current_move(now_s, map);
   CHECK(move.state != MoveState::kReleased);
-  // A move that was asked for by its slots is also looked for by them.
+  // Not a move of CLUSTER MIGRATESLOTS: valkey-cli finds that by its slots.
   if (failure.half_may_fit && move.insists && move.slots.count() > 1 &&
       map.moves.size() < kMaxQueuedMoves) {
     move.state = MoveState::kQueued;

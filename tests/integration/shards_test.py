@@ -191,6 +191,8 @@ class MovingIn(ShardsTest):
             shard.ask("REPLICAOF", "NO", "ONE")
         masters[0].ask("SET", "bar", 1)
         self.assertIn("may lack writes", self.ctl("move-in", shards, *source, "--switch", code=1))
+        self.create(shards[0])
+        self.assertIn("may lack writes", self.ctl("move-in", shards, *source, "--switch", code=1))
         shards[0] = self.candidate()
         self.create(shards[0])
         self.assertIn("shard", self.ctl("move-in", shards, *source, "--switch", code=1))

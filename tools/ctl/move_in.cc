@@ -109,19 +109,20 @@ absl::Status make_move_in_steps(const Options& options, WantedShards& shards, bo
   constexpr char kDayMs[] = "86400000";
   const absl::StatusOr<Masters> masters = read_masters(options);
   if (!masters.ok()) return masters.status();
-  std::vector<size_t> following;
   Command create = {"SHARD", "CREATE"};
   for (size_t i = 0; i < shards.size(); ++i) {
     if (absl::Status status = follow(shards[i].node, (*masters)[i]); !status.ok()) return status;
-    if (!shards[i].is_shard()) following.push_back(i);
     create.push_back(shards[i].node.address());
     add_slots_clause((*masters)[i].slots, create);
   }
+  // Only a finished switch is not checked again: the source may have taken writes since one failed.
+  if (std::ranges::all_of(shards, &WantedShard::is_shard))
+    return options.switches ? send_and_say(shards, create)
+                            : absl::AbortedError("the listed clusters are shards already");
   absl::Status status;
   const auto for_each_follower = [&](const auto& step) {
-    for (const size_t i : following) {
-      if (status.ok()) status = step(shards[i].node, (*masters)[i]);
-    }
+    for (size_t i = 0; i < shards.size() && status.ok(); ++i)
+      status = step(shards[i].node, (*masters)[i]);
   };
   for_each_follower(catch_up);
   if (!options.switches) return status;

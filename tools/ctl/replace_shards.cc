@@ -76,8 +76,8 @@ absl::Status tell_survivors(WantedShards& shards, const std::string& subcommand)
 }
 
 absl::Status make_replace_steps(const Options& options, WantedShards& shards) {
-  std::ranges::stable_partition(shards, knows_its_slots);
-  std::ranges::stable_partition(shards, survives);
+  std::stable_partition(shards.begin(), shards.end(), knows_its_slots);
+  std::stable_partition(shards.begin(), shards.end(), survives);
   if (!survives(shards.front()))
     return absl::AbortedError(
         "no listed shard has survived: use join for a whole restored deployment");

@@ -131,7 +131,7 @@ void Shards::pass_on(std::string_view channel, std::string_view message, const M
 
 // The messages of its last turn still leave over its links.
 void Shards::dismiss_former_leader() {
-  if (leader_ != nullptr) leader();
+  if (leader_ != nullptr) leader();  // moves it to former_ if its leadership has ended
   if (former_ == nullptr) return;
   former_->relay().leadership_ends();
   connections_->end_turn();
@@ -150,8 +150,8 @@ bool Shards::tick() {
   if (name_.empty()) name_ = storage::hex(context_.cluster.identity().incarnation);
   state_.refresh();
   report_alarms();
-  if (!std::exchange(sends_away_, context_.sends_clients_away()) && sends_away_)
-    context_.end_subscriptions(~storage::SlotSet());
+  const bool sent_away = std::exchange(sends_away_, context_.sends_clients_away());
+  if (sends_away_ && !sent_away) context_.end_subscriptions(~storage::SlotSet());
   context_.task.keyspace().table(0)->count_by_slot(kKeysCountedPerTick);
   if (leader() == nullptr) {
     connections_->tick(name_, /*leads=*/false, {});

@@ -113,7 +113,7 @@ void MapKeeper::change(absl::FunctionRef<void(ShardMap&)> edit) {
 
 void MapKeeper::merge_status(const shard_link::Status& theirs, bool may_finish_move) {
   if (!theirs.map.has_value() || theirs.map->stopped()) return;
-  // A map does not follow its own shard's members.
+  // A map has its own shard's members as they were when it joined.
   ShardMap heard = *theirs.map;
   describe_self(theirs.sender, heard);
   const ShardMap* const own = state_.map();

@@ -65,7 +65,8 @@ base::Steps DeploymentCommand::move_slots() {
                                       {"to", receiver.shard.leader_address()},
                                       {"slots", storage::slots_text(move.slots)}});
   }
-  if (!request_.dry_run && !(plan->empty() && request_.named.empty()))
+  // A drained shard has to store that even if it has no slots.
+  if (!request_.dry_run && (!plan->empty() || !request_.named.empty()))
     co_await round(Order::Kind::kMove);
 }
 

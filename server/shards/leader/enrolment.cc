@@ -169,9 +169,9 @@ bool Enrolment::plan_addition() {
     return fail(base::concat("this cluster cannot be one of several shards: ", why));
   }
   // The news that a member has got the secret may be on its way.
-  if (!(passing_obstacles_[std::string(kThisCluster)] = parts_.settings.member_without_secret())
-           .empty())
-    return false;
+  std::string& obstacle = passing_obstacles_[std::string(kThisCluster)];
+  obstacle = parts_.settings.member_without_secret();
+  if (!obstacle.empty()) return false;
   plan_ = *own;
   plan_.shards[plan_.self].members = parts_.keeper.status()->sender.members;
   if (plan_.index_of(added.shard.id).has_value()) return true;
