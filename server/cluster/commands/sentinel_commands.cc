@@ -79,7 +79,7 @@ void answer_after_election(CommandContext& context, void (*answer)(Node&, Sessio
 
 void answer_no_leader(Node& node, Session& session) {
   const Cluster& cluster = cluster_of(node);
-  session.writer().error(cluster.removed() ? kNoMember.text() : why_not_sent(cluster));
+  session.writer().error(why_not_sent(cluster));
 }
 
 void answer_no_master(Node& node, Session& session) {

@@ -13,6 +13,7 @@
 #include "server/engine/node.h"
 #include "server/engine/options/write_timeout.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/engine/refusals.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/replies/waiting_sessions.h"
@@ -46,6 +47,7 @@ std::string redirection_of_unsent(Node& node, const Session& session,
 }  // namespace
 
 std::string why_not_sent(const ClusterView& cluster) {
+  if (cluster.removed()) return kNoMember.text();
   const NodeId leader = cluster.leader();
   if (leader == NodeId{0}) {
     return base::concat("CLUSTERDOWN The cluster has no leader",

@@ -108,8 +108,7 @@ bool answer_from_log(Node& node, Session& session, const ChangesArguments& given
   // A node that is cut off would tell its client for ever that nothing changes.
   if (reply.empty() && progress != ReadProgress::kMore && !cursor.reads_disk()) {
     if (node.cluster_status().removed || cluster_of(node).outage()) {
-      session.writer().error(node.cluster_status().removed ? kNoMember.text()
-                                                           : why_not_sent(cluster_of(node)));
+      session.writer().error(why_not_sent(cluster_of(node)));
       return true;
     }
   }

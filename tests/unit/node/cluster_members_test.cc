@@ -242,6 +242,20 @@ TEST_F(MembersTest, ARemovedNodeClosesItsClientsConnectionsWhenTheyAreAnswered) 
   EXPECT_EQ(busy.take(), "+OK\r\n");
 }
 
+TEST_F(MembersTest, AWriteThatWaitsForTheLeaderIsToldThatItsNodeWasRemoved) {
+  start_three();
+  Member& removed = follower();
+  TestClient& waiting = connect(removed);
+  separated.push_back({removed.id, leader()->id});
+  cut(removed.id, leader()->id);
+  waiting.send({"SET", "k", "v"});
+  run_ms(5);
+  ASSERT_EQ(waiting.session().forwarding.commands, 1u);
+  EXPECT_EQ(say(*leader(), {"MEMBER", "REMOVE", std::to_string(removed.id.value())}), "+OK\r\n");
+  ASSERT_TRUE(wait_for([&] { return waiting.closed(); }));
+  EXPECT_EQ(waiting.take(), kNoMemberReply);
+}
+
 TEST_F(MembersTest, MembersAreChangedThroughAFollowerThatRefusesWrites) {
   start_three({{"follower-writes", "readonly"}});
   Member& asked = follower();
