@@ -48,6 +48,7 @@ class NodeSettings final : public OwnSettings {
   absl::Status take(const ShardSettings& wanted) override;
   std::optional<std::string> find_weaker_user(const SettingValues& model) override;
   std::string member_without_secret() override;
+  bool members_agree() override { return members_share_password() || users("") == users("any"); }
 
  private:
   const std::string& password() const { return node_.options().values().requirepass; }

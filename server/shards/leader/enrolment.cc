@@ -171,6 +171,7 @@ bool Enrolment::plan_addition() {
   // The news that a member has got the secret may be on its way.
   std::string& obstacle = passing_obstacles_[std::string(kThisCluster)];
   obstacle = parts_.settings.member_without_secret();
+  if (!parts_.settings.members_agree()) obstacle = "its nodes differ in requirepass";
   if (!obstacle.empty()) return false;
   plan_ = *own;
   plan_.shards[plan_.self].members = parts_.keeper.status()->sender.members;

@@ -40,6 +40,8 @@ class OwnSettings {
   [[nodiscard]] virtual std::optional<std::string> find_weaker_user(const SettingValues& model) = 0;
   // Why a member could not link with other shards as the leader; empty: none is known.
   [[nodiscard]] virtual std::string member_without_secret() = 0;
+  // False: they differ in requirepass, so read() does not speak for all of them.
+  [[nodiscard]] virtual bool members_agree() = 0;
 };
 
 }  // namespace kvorum::server

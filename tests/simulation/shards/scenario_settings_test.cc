@@ -78,6 +78,15 @@ TEST(ShardSettingsTest, AFollowerWithAnotherPasswordStopsAMoveUntilItIsAligned) 
   EXPECT_THAT(a.ask("GET bar"), StartsWith("-MOVED"));
 }
 
+TEST(ShardSettingsTest, ALeaderWhoseFollowersHaveAPasswordDoesNotSpreadItsLackOfOne) {
+  MoveScenario story({3, 1});
+  RegionClient a = story.client(kA);
+  for (const auto& node : story.site(kA).nodes()) node->set_option("requirepass", "word");
+  story.site(kA).leader()->set_option("requirepass", "");
+  story.run_ms(200);
+  EXPECT_THAT(a.ask("SHARD ALIGN"), HasSubstr("differ in requirepass"));
+}
+
 TEST(ShardSettingsTest, NeitherARemovedShardNorAUserWithoutAclAligns) {
   MoveScenario story({3, 1, 1});
   RegionClient client = story.client(kA);
