@@ -70,7 +70,8 @@ class HistoryCheck {
   absl::Status report_faults() {
     const std::vector<std::string> gaps = find_gaps(history_);
     if (unreadable_.empty() && gaps.empty()) return absl::OkStatus();
-    const auto folder = storage::read_archive_folder(access_, history_.folder->incarnation());
+    const auto folder = storage::read_archive_folder(access_, history_.folder->incarnation(),
+                                                     storage::ListedHours::kAll);
     if (!folder.ok()) return folder.status();
     size_t pruned = 0;
     for (const auto& [object, text] : unreadable_) {
@@ -100,7 +101,9 @@ class HistoryCheck {
     if (!path.ok()) return path.status();
     absl::Status status = storage::open_snapshot_object(access_.files, *path, object).status();
     if (status.ok()) {
-      const auto reach = [&](uint64_t bytes, uint64_t /*total*/) { fetcher.reach(bytes); };
+      const auto reach = [&](uint64_t bytes, uint64_t total) {
+        fetcher.reach(1000 * bytes / total * object.bytes / 1000);  // it may be compressed
+      };
       status = storage::verify_snapshot(access_.files, *path, reach).status();
     }
     if (status.ok() && object.from.lsn > whole_.lsn) {
@@ -162,7 +165,7 @@ class HistoryCheck {
 absl::Status verify_archive(const storage::ArchiveAccess& access, std::string_view history,
                             const std::function<void(std::string_view)>& line,
                             base::Progress& progress) {
-  const auto catalog = storage::read_archive_catalog(access);
+  const auto catalog = storage::read_archive_catalog(access, storage::ListedHours::kAll);
   if (!catalog.ok()) return catalog.status();
   const auto histories = storage::histories_named(access, *catalog, history);
   if (!histories.ok()) return histories.status();

@@ -18,7 +18,7 @@ ObjectCount count_objects(const storage::ArchiveHistory& history, bool snapshots
   for (const storage::ArchiveChain* chain : history.chains) {
     for (const storage::ArchiveObject* object : chain->objects) {
       if (object->is_snapshot() != snapshots) continue;
-      ++count.objects;
+      count.objects += object->is_run() ? object->run_length : 1;
       count.bytes += object->bytes;
     }
   }

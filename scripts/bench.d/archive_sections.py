@@ -186,10 +186,10 @@ def write_both(bench: Bench, server: Server, folder: Path, keys: int) -> None:
     wait_until_archived(server)
     server.stop()
     server.more_flags = []
-    own, archived = ([path.stat().st_size for path in sorted(place.rglob("snap*.kvs"))]
+    own, archived = (sorted(int(path.stem.split("-")[1], 16) for path in place.rglob("snap*.kvs"))
                      for place in (server.data_dir, folder))
     if not own or own[-1:] != archived[-1:]:
-        raise BenchError(f"the node has snapshots of {own} bytes, and its archive of {archived}")
+        raise BenchError(f"the node has snapshots at lsns {own}, and its archive at {archived}")
 
 
 def start_seconds(server: Server, keys: int) -> float:

@@ -9,6 +9,7 @@
 #include "server/engine/persistence/cluster_storage.h"
 #include "storage/archive/archive.h"
 #include "storage/archive/origin.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/system_string.h"
 #include "storage/log/wal.h"
@@ -35,33 +36,34 @@ std::unique_ptr<ArchiveJobs> make_jobs(TaskContext& task, const storage::Archive
 }  // namespace
 
 Archiver::Archiver(TaskContext& task, Persistence& persistence)
-    : task_(task),
-      persistence_(persistence),
-      hold_(task.log),
-      started_us_(task.host.monotonic_us()) {
+    : task_(task), persistence_(persistence), hold_(task), started_us_(task.host.monotonic_us()) {
   if (task.options.archive.empty()) return;
   const auto location = storage::parse_archive_location(task.options.archive);
   CHECK(location.ok()) << "the option table has checked it";
-  shown_ = location->shown;
   log_.jobs = make_jobs(task, *location);
   bulk_.jobs = make_jobs(task, *location);
+  uploader_.emplace(*log_.jobs);
 }
 
 bool Archiver::tick() {
   constexpr int64_t kTickUs = 50'000;
-  if (shown_.empty() || !task_.cluster.status.started || now_us() < tick_us_) return false;
+  if (!runs() || now_us() < tick_us_) return false;
   tick_us_ = now_us() + kTickUs;
+  if (!std::exchange(removed_downloads_, true)) {  // which a crash has left
+    const auto all = [](std::string_view) { return true; };
+    task_.host.run(
+        log_.lane, [&jobs = *log_.jobs, all] { jobs.access().remove_downloads(all); }, [] {});
+  }
   follow_leadership();
-  std::optional<Lsn> needed;
+  Lsn archived{0};
   if (lead_.has_value()) {
     const Lsn commit = task_.log.commit().lsn;
-    lead_->lag.note(now_us(), commit, is_empty() ? commit : lead_->covered());
+    lead_->lag.note(now_us(), commit, is_empty() ? commit : archive().covered());
     start_log_job();
     start_bulk_job();
-    if (lead_->snapshot_to_upload != nullptr) needed = lead_->snapshot_to_upload->lsn;
-    if (!lead_->needs_new_chain) needed = lead_->tip.lsn;
+    archived = is_empty() ? commit : archive().tip().lsn;
   }
-  hold_.tick(now_us(), needed, log_limit());
+  hold_.tick(archived);
   return false;
 }
 
@@ -69,42 +71,54 @@ void Archiver::follow_leadership() {
   const RecordLog& log = task_.log;
   if (lead_.has_value() && (!log.leading() || log.term() != lead_->term)) lead_.reset();
   if (lead_.has_value() || !log.leading()) return;
-  lead_ = Leadership{.term = log.term(), .uptime_offset_ms = -now_us() / 1000};
+  ++leaderships_;
+  lead_ = Leadership{log.term(), ArchiveState(now_us())};
   for (Worker* worker : {&log_, &bulk_}) note_outcome(*worker, absl::OkStatus());
   log_.next_us = bulk_.next_us = 0;
 }
 
 void Archiver::start_log_job() {
-  if (stopping() && log_.trouble.empty()) log_.next_us = 0;
-  if (is_free(log_)) lead_->surveyed ? upload_log() : survey();
+  if (stopping() && log_.outcome.ok()) log_.next_us = 0;
+  if (!is_free(log_)) return;
+  if (archive().is(Phase::kSurveying)) survey();
+  if (archive().takes_log()) upload_log();
 }
 
 void Archiver::start_bulk_job() {
+  if (!is_free(bulk_) || archive().is(Phase::kSurveying) || stopping()) return;
   // A store that was mounted during the pause after a failure may have a chain to go on with.
-  const bool survey_is_stale = lead_->surveyed && lead_->surveyed_us < bulk_.next_us;
-  if (is_free(bulk_) && lead_->needs_new_chain && survey_is_stale) survey_again();
-  if (is_free(bulk_) && lead_->surveyed && !stopping()) seek_snapshot();
-  if (!is_free(bulk_) || lead_->needs_new_chain) return;
+  if (archive().is(Phase::kNeedsChain) && archive().since_us() < bulk_.next_us)
+    return survey_again();
+  seek_snapshot();
+  if (!is_free(bulk_) || !archive().takes_log()) return;
   if (std::exchange(lead_->needs_check, false)) lead_->check_us = 0;
   if (now_us() >= lead_->check_us) check_and_prune();
 }
 
 // Starts the last upload at once, as a leader hands over meanwhile so that writes do not wait.
-bool Archiver::may_stop() {
+bool Archiver::may_stop(bool patient) {
   constexpr int64_t kAskedAgainUs = 500'000;  // otherwise the stop was aborted
-  if (shown_.empty() || !task_.cluster.status.started) return true;
-  if (!stopping()) log_.next_us = 0;  // also after a failure, once
+  constexpr int64_t kWorkingStoreUs = 20 * kSecondUs;
+  if (!runs()) return true;
+  if (!stopping()) {
+    log_.next_us = 0;  // also after a failure, once
+    stopping_since_us_ = now_us();
+  }
   stopping_until_us_ = now_us() + kAskedAgainUs;
   follow_leadership();
+  const bool surveys = lead_.has_value() && archive().is(Phase::kSurveying);
+  const bool store_works = log_.outcome.ok() && !surveys;
+  if (!patient && (!store_works || now_us() - stopping_since_us_ >= kWorkingStoreUs)) return true;
   if (lead_.has_value()) start_log_job();
   if (log_.busy) return false;
-  if (!lead_.has_value() || !log_.trouble.empty()) return true;
-  return lead_->surveyed && (lead_->needs_new_chain || lead_->covered() >= task_.log.commit().lsn);
+  if (!lead_.has_value() || !log_.outcome.ok()) return true;
+  if (archive().is(Phase::kNeedsChain)) return !bulk_.busy;
+  return !surveys && archive().covered() >= task_.log.commit().lsn;
 }
 
 void Archiver::close() {
-  if (shown_.empty()) return;
-  if (lead_.has_value() && lead_->covered() < task_.log.commit().lsn && !is_empty()) {
+  if (!uploader_.has_value()) return;
+  if (lead_.has_value() && archive().covered() < task_.log.commit().lsn && !is_empty()) {
     task_.host.log(
         LogLevel::kWarning,
         base::concat("stopping before the archive is complete: it may lack records up to lsn ",
@@ -124,9 +138,9 @@ void Archiver::run(Worker& worker, Work work, Done done) {
   auto result = std::make_shared<decltype(work(*worker.jobs))>();
   task_.host.run(
       worker.lane, [&jobs = *worker.jobs, work = std::move(work), result] { *result = work(jobs); },
-      [this, &worker, term = lead_->term, done = std::move(done), result] {
+      [this, &worker, number = leaderships_, done = std::move(done), result] {
         worker.busy = false;
-        if (!lead_.has_value() || lead_->term != term) return;
+        if (!lead_.has_value() || leaderships_ != number) return;
         note_outcome(worker, result->status());
         done(*result);
       });
@@ -134,17 +148,15 @@ void Archiver::run(Worker& worker, Work work, Done done) {
 
 void Archiver::note_outcome(Worker& worker, const absl::Status& status) {
   if (status.ok() || absl::IsOutOfRange(status)) {  // a gap is no fault of the store
-    worker.trouble.clear();
+    worker.outcome = absl::OkStatus();
     worker.pause_us = 0;
     return;
   }
   ++counts_.failures;
-  if (worker.trouble.empty()) worker.failing_since_us = now_us();
-  const std::string_view reason = base::view(status.message());
-  if (worker.trouble.empty()) {
-    task_.host.log(LogLevel::kWarning, base::concat("cannot use the archive: ", reason));
+  if (std::exchange(worker.outcome, status).ok()) {
+    worker.failing_since_us = now_us();
+    task_.host.log(LogLevel::kWarning, base::concat("cannot use the archive: ", status.message()));
   }
-  worker.trouble = reason;
   worker.pause_us = std::clamp(2 * worker.pause_us, kSecondUs, worker.longest_pause_us);
   worker.next_us = now_us() + worker.pause_us;
 }
@@ -174,15 +186,16 @@ void Archiver::survey() {
 }
 
 void Archiver::survey_again() {
-  lead_->surveyed = false;
+  archive().survey_again(now_us());
   log_.next_us = 0;
 }
 
 void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
-  lead_->surveyed = true;
-  lead_->surveyed_us = now_us();
   lead_->has_history = found.has_history;
-  if (found.own.has_value()) return continue_at(*found.own);
+  if (found.own.has_value()) {
+    lead_->due_snapshot.reset();
+    return archive().continue_at(*found.own, now_us());
+  }
   // In a cluster a term and an lsn name one record. Copies of a standalone node may share both.
   const auto own = std::ranges::find_if(found.earlier, [this](const auto& each) {
     return task_.cluster->storage().has_peers() &&
@@ -192,27 +205,12 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   if (own == found.earlier.end()) {
     if (!found.earlier.empty() && !lead_->gap_logged)
       log_gap(found.earlier.front().tip.lsn, kReason);
-    return;
+    return archive().need_chain(now_us());
   }
-  if (own->tip == lead_->tip) return;
-  continue_at(*own);
+  if (own->tip == archive().tip()) return archive().need_chain(now_us());
+  lead_->due_snapshot.reset();
+  archive().continue_at(*own, now_us());
   if (own->tip.lsn.next() != oldest) note_gap(kReason);
-}
-
-void Archiver::continue_at(const storage::Continuation& found) {
-  lead_->tip = found.tip;
-  lead_->needs_new_chain = false;
-  lead_->uptime_offset_ms =
-      std::max(lead_->uptime_offset_ms, static_cast<int64_t>(found.uptime_ms) - now_us() / 1000);
-  lead_->snapshot = found.newest_snapshot;
-  lead_->log_bytes = found.log_bytes_since;
-  lead_->write_ms = found.write_ms;
-  if (!found.needs_snapshot) {
-    lead_->lacks_snapshot_since_us.reset();
-  } else if (!lead_->lacks_snapshot()) {
-    lead_->lacks_snapshot_since_us = now_us();
-  }
-  lead_->wanted_cut = Lsn{0};
 }
 
 void Archiver::log_gap(Lsn after, std::string_view reason) {
@@ -223,29 +221,28 @@ void Archiver::log_gap(Lsn after, std::string_view reason) {
 }
 
 void Archiver::note_gap(std::string_view reason) {
-  log_gap(lead_->tip.lsn, reason);
-  lead_->needs_new_chain = true;
-  lead_->idle_until = Lsn{0};
-  lead_->wanted_cut = Lsn{0};
-  lead_->snapshot_to_upload = nullptr;
+  log_gap(archive().tip().lsn, reason);
+  archive().need_chain(now_us());
+  lead_->due_snapshot.reset();
 }
 
 void Archiver::upload_log() {
+  constexpr int64_t kLongestIdleUs = 300 * kSecondUs;
   Leadership& lead = *lead_;
-  const Lsn commit = task_.log.commit().lsn;
-  // Idle records wait for a write, unless a snapshot waits for them, or a node may soon drop them.
-  const bool flush =
-      (lead.snapshot_to_upload != nullptr && lead.snapshot_to_upload->lsn > lead.tip.lsn) ||
-      hold_.may_lose_soon(lead.tip.lsn);
-  const bool due = (flush ? lead.tip.lsn : lead.covered()) < commit;
-  if (lead.needs_new_chain || !due) return;
-  if (lead.sync_goal == Lsn{0}) lead.sync_goal = commit;
+  const Lsn commit = task_.log.commit().lsn, tip = archive().tip().lsn;
+  // Idle records wait for a write, unless a snapshot waits for them. They hold the log, too.
+  const PublishedSnapshot* snapshot = lead.due_snapshot ? lead.due_snapshot->file.get() : nullptr;
+  const bool flush = (snapshot != nullptr && snapshot->lsn > tip) ||
+                     now_us() - lead.idle_since_us.value_or(now_us()) >= kLongestIdleUs;
+  const bool due = (flush ? tip : archive().covered()) < commit;
+  if (!due) return;
+  if (!lead.sync_goal.has_value()) lead.sync_goal = commit;
   const storage::Position last = uploadable();
   // A leader that stops cannot wait for the sync: it is handing over.
-  if (last.lsn <= lead.tip.lsn || (last.lsn < lead.sync_goal && !stopping())) return;
-  lead.sync_goal = Lsn{0};
-  LogUpload upload{.after = lead.tip,
-                   .plan = task_.log.wal().plan(lead.tip.lsn.next()),
+  if (last.lsn <= tip || (last.lsn < lead.sync_goal && !stopping())) return;
+  lead.sync_goal.reset();
+  LogUpload upload{.after = archive().tip(),
+                   .plan = task_.log.wal().plan(tip.next()),
                    .truncations = task_.log.truncations(),
                    .writer = writer(),
                    .room = persistence_.room_for_others(),
@@ -254,7 +251,10 @@ void Archiver::upload_log() {
   upload.plan.last = last;
   log_.next_us = now_us() + task_.options.archive_interval_s * kSecondUs;
   run(
-      log_, [upload = std::move(upload)](ArchiveJobs& jobs) { return jobs.upload_log(upload); },
+      log_,
+      [&uploader = *uploader_, upload = std::move(upload)](ArchiveJobs&) {
+        return uploader.upload_next(upload);
+      },
       [this, last](const absl::StatusOr<LogProgress>& progress) {
         if (absl::IsOutOfRange(progress.status()))
           note_gap(base::view(progress.status().message()));
@@ -263,14 +263,14 @@ void Archiver::upload_log() {
 }
 
 void Archiver::take_progress(const LogProgress& progress, Lsn wanted) {
-  lead_->idle_until = progress.last;
+  archive().log_read(progress.last);
   lead_->needs_check |= progress.needs_check;
   // Only an upload of all waiting writes begins an interval.
   if (!progress.had_writes || progress.last < wanted) log_.next_us = 0;
+  if (!lead_->idle_since_us.has_value()) lead_->idle_since_us = now_us();
   if (!progress.object.has_value()) return;
-  lead_->tip = progress.object->to;
-  if (progress.object->write_ms != 0) lead_->write_ms = progress.object->write_ms;
-  lead_->log_bytes += progress.object->bytes;
+  lead_->idle_since_us.reset();
+  archive().log_uploaded(*progress.object, progress.plain_bytes);
   ++counts_.objects;
   counts_.bytes += progress.object->bytes;
 }
@@ -285,7 +285,8 @@ uint64_t Archiver::log_limit() const {
 // A cluster that was started empty by mistake must not add a history, which a restore would have to
 // choose from. A restored one must, even without keys, or a restore would take its parent.
 bool Archiver::is_empty() const {
-  if (!lead_->surveyed || lead_->has_history || lead_->tip.lsn != Lsn{0}) return false;
+  if (!archive().is(Phase::kNeedsChain) || lead_->has_history || archive().tip().lsn != Lsn{0})
+    return false;
   // The restore of a deployment needs every shard's slots, even those without keys.
   if (const ShardStatus& shard = task_.changes.shards(); shard.has_map && !shard.alone_or_stopped)
     return false;
@@ -297,24 +298,28 @@ void Archiver::seek_snapshot() {
   Leadership& lead = *lead_;
   const auto period_ms =
       static_cast<uint64_t>(1000 * std::min(kDayS, task_.options.archive_keep_for_s));
-  const bool old =
-      lead.log_bytes != 0 && writer().uptime_ms >= lead.snapshot.writer.uptime_ms + period_ms;
+  const uint64_t log_bytes = archive().chain().log_bytes_since;
+  const storage::ArchiveWriter self = writer(), &last = archive().chain().newest_snapshot.writer;
+  const bool old = log_bytes != 0 && self.uptime_ms >= last.uptime_ms + period_ms;
+  // An older kvorum-wal does not see the hours' folders. A newer snapshot makes it refuse the
+  // archive, where it would restore too little.
+  const bool hides_log =
+      last.version < storage::kArchiveHoursVersion && self.version >= storage::kArchiveHoursVersion;
   // A long log soon makes the node take a snapshot anyway.
   const bool urgent =
-      lead.needs_new_chain || lead.lacks_snapshot() || old || lead.log_bytes / 2 >= log_limit();
-  if (!urgent && lead.log_bytes < log_limit()) {
+      !archive().is(Phase::kCurrent) || old || hides_log || log_bytes / 2 >= log_limit();
+  if (!urgent && log_bytes < log_limit()) {
     // No upload is due that would clear the error, so list the archive now.
-    if (!bulk_.trouble.empty()) lead.check_us = 0;
+    if (!bulk_.outcome.ok()) lead.check_us = 0;
     return;
   }
   if (is_empty() || task_.cluster->storage().keyspace_differs()) return;
-  if (lead.wanted_cut == Lsn{0}) lead.wanted_cut = task_.log.commit().lsn;
-  if (lead.snapshot_to_upload == nullptr)
-    lead.snapshot_to_upload = persistence_.lend_snapshot(lead.wanted_cut);
-  if (lead.snapshot_to_upload == nullptr) {
+  if (!lead.due_snapshot.has_value()) lead.due_snapshot = DueSnapshot{task_.log.commit().lsn};
+  DueSnapshot& due = *lead.due_snapshot;
+  if (due.file == nullptr) due.file = persistence_.lend_snapshot(due.cut);
+  if (due.file == nullptr) {
     if (urgent) persistence_.want_snapshot();
-  } else if (lead.snapshot_to_upload->lsn <=
-             (lead.needs_new_chain ? uploadable().lsn : lead.tip.lsn)) {
+  } else if (due.file->lsn <= (archive().takes_log() ? archive().tip().lsn : uploadable().lsn)) {
     upload_snapshot();
   }
 }
@@ -322,20 +327,17 @@ void Archiver::seek_snapshot() {
 // The log waits for a chain's first snapshot, so that the archive never ends in records that cannot
 // be restored. A later one waits for the log, and names its end.
 void Archiver::upload_snapshot() {
-  const SnapshotUpload upload{lead_->snapshot_to_upload->path,
-                              lead_->snapshot_to_upload->bytes,
-                              lead_->tip,
+  const std::shared_ptr<const PublishedSnapshot> file = std::move(lead_->due_snapshot->file);
+  const SnapshotUpload upload{file->path,
+                              file->bytes,
+                              archive().tip(),
                               writer(),
                               persistence_.room_for_others(),
-                              lead_->write_ms};
+                              archive().chain().write_ms};
   run(
-      bulk_,
-      [upload, pin = lead_->snapshot_to_upload](ArchiveJobs& jobs) {
-        return jobs.upload_snapshot(upload);
-      },
-      [this, first = lead_->needs_new_chain,
-       log_bytes = lead_->log_bytes](const absl::StatusOr<ArchiveObject>& object) {
-        lead_->snapshot_to_upload = nullptr;
+      bulk_, [upload, pin = file](ArchiveJobs& jobs) { return jobs.upload_snapshot(upload); },
+      [this, first = archive().is(Phase::kNeedsChain),
+       log_bytes = archive().chain().log_bytes_since](const absl::StatusOr<ArchiveObject>& object) {
         if (!object.ok() && first) survey_again();  // it may have arrived
         if (absl::IsDataLoss(object.status())) persistence_.want_snapshot();
         if (!object.ok()) return;
@@ -344,21 +346,16 @@ void Archiver::upload_snapshot() {
                                     object->bytes, " bytes"));
         ++counts_.objects;
         counts_.bytes += object->bytes;
-        if (first) {
-          lead_->tip = object->from;
-          lead_->needs_new_chain = false;
-        }
-        lead_->snapshot = *object;
-        lead_->log_bytes -= log_bytes;
-        lead_->lacks_snapshot_since_us.reset();
-        lead_->wanted_cut = Lsn{0};
+        lead_->due_snapshot.reset();
+        if (first) return archive().chain_begun(*object, now_us());
+        archive().snapshot_uploaded(*object, log_bytes, now_us());
       });
 }
 
 void Archiver::check_and_prune() {
   const int64_t keep_s = task_.options.archive_keep_for_s;
   const storage::ArchiveWriter self = writer();
-  const storage::PruneRequest request{lead_->tip, static_cast<uint64_t>(keep_s) * 1000,
+  const storage::PruneRequest request{archive().tip(), static_cast<uint64_t>(keep_s) * 1000,
                                       static_cast<uint64_t>(task_.clock.now_ms()), self.uptime_ms};
   run(
       bulk_,
@@ -369,8 +366,9 @@ void Archiver::check_and_prune() {
        pause_s = std::clamp<int64_t>(keep_s / 8, 1, 3600)](const absl::StatusOr<bool>& whole) {
         if (!whole.ok()) return;
         lead_->check_us = now_us() + pause_s * kSecondUs;
-        if (*whole || lead_->lacks_snapshot()) return;
-        lead_->lacks_snapshot_since_us = now_us();
+        if (*whole || !archive().is(Phase::kCurrent)) return;
+        archive().objects_lost(now_us());
+        lead_->due_snapshot.reset();
         task_.host.log(LogLevel::kError,
                        "ALARM: objects are missing from the archive; it gets a new snapshot");
       });
@@ -379,8 +377,7 @@ void Archiver::check_and_prune() {
 storage::ArchiveWriter Archiver::writer() const {
   const storage::Identity& identity = task_.log.disk().identity();
   return {identity.incarnation, std::max(identity.version, task_.cluster->storage().version()),
-          !task_.cluster->storage().has_peers(),
-          static_cast<uint64_t>(now_us() / 1000 + lead_->uptime_offset_ms)};
+          !task_.cluster->storage().has_peers(), archive().uptime_ms(now_us())};
 }
 
 OwnOrigin Archiver::own_origin() const {
@@ -396,30 +393,29 @@ OwnOrigin Archiver::own_origin() const {
 // --- Figures.
 
 std::optional<ArchiveFigures> Archiver::figures() const {
-  if (shown_.empty()) return std::nullopt;
-  ArchiveFigures figures{.location = shown_, .state = "standby", .counts = counts_};
+  if (!uploader_.has_value()) return std::nullopt;
+  ArchiveFigures figures{
+      .location = log_.jobs->access().store.shown(), .state = "standby", .counts = counts_};
   if (!lead_.has_value()) return figures;
   figures.leads = true;
-  const bool restorable = !lead_->needs_new_chain && !lead_->lacks_snapshot();
-  figures.state = is_empty() ? "empty" : restorable ? "current" : "starting";
-  figures.lsn = lead_->covered().value();
-  figures.lag_ms = lead_->lag.lag_ms(now_us(), lead_->covered());
-  if (lead_->lacks_snapshot()) {  // the log that is uploaded meanwhile cannot be restored
-    figures.lag_ms =
-        std::max<int64_t>(figures.lag_ms, (now_us() - *lead_->lacks_snapshot_since_us) / 1000);
+  figures.state = is_empty() ? "empty" : archive().is(Phase::kCurrent) ? "current" : "starting";
+  figures.lsn = archive().covered().value();
+  figures.lag_ms = lead_->lag.lag_ms(now_us(), archive().covered());
+  if (archive().is(Phase::kRepairing)) {  // the log that is uploaded meanwhile cannot be restored
+    figures.lag_ms = std::max<int64_t>(figures.lag_ms, (now_us() - archive().since_us()) / 1000);
   }
   if (figures.lsn != 0) {
-    const uint64_t written_ms = lead_->write_ms != 0
-                                    ? lead_->write_ms
-                                    : storage::HybridLogicalClock::wall_ms(lead_->tip.hlc);
+    const uint64_t written_ms = archive().chain().write_ms != 0
+                                    ? archive().chain().write_ms
+                                    : storage::HybridLogicalClock::wall_ms(archive().tip().hlc);
     figures.age_ms = std::max<int64_t>(0, task_.clock.now_ms() - static_cast<int64_t>(written_ms));
   }
   const int64_t patience_ms = 1000 * (task_.options.archive_interval_s + 25);
   figures.alarm = figures.lag_ms >= patience_ms;
   for (const Worker* worker : {&bulk_, &log_}) {
-    if (worker->trouble.empty()) continue;
+    if (worker->outcome.ok()) continue;
     figures.state = "failing";
-    figures.trouble = worker->trouble;
+    figures.trouble = base::view(worker->outcome.message());
     figures.alarm |= (now_us() - worker->failing_since_us) / 1000 >= patience_ms;
   }
   return figures;

@@ -15,7 +15,9 @@
 #include "server/archive/archive_hold.h"
 #include "server/archive/archive_jobs.h"
 #include "server/archive/archive_lag.h"
+#include "server/archive/archive_state.h"
 #include "server/archive/handlers.h"
+#include "server/archive/log_uploader.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/persistence.h"
 
@@ -26,7 +28,7 @@ class Archiver final : public LoopParticipant {
   Archiver(TaskContext& task, Persistence& persistence);
 
   bool tick() override;
-  bool may_stop() override;
+  bool may_stop(bool patient) override;
   void close() override;
   [[nodiscard]] std::optional<ArchiveFigures> figures() const;
 
@@ -37,39 +39,31 @@ class Archiver final : public LoopParticipant {
     std::unique_ptr<ArchiveJobs> jobs = {};
     bool busy = false;
     int64_t next_us = 0, pause_us = 0;  // monotonic, like the times below
-    std::string trouble = {};           // of its last job
+    absl::Status outcome = {};          // of its last job
     int64_t failing_since_us = 0;
   };
-  // What this node knows of the archive while it leads in one term.
+  using Phase = ArchiveState::Phase;
+  struct DueSnapshot {
+    storage::Lsn cut;  // it must have this record
+    // Is being uploaded, or waits for the log. Null: the node has none yet.
+    std::shared_ptr<const PublishedSnapshot> file = {};
+  };
   struct Leadership {
-    storage::Term term{0};
+    storage::Term term;
+    ArchiveState archive;
     ArchiveLag lag = {};
-    bool surveyed = false, has_history = false, gap_logged = false;
-    int64_t surveyed_us = 0;
-    // The newest archived record. With `needs_new_chain` the log cannot go on from it, and it is
-    // zeros if there is none.
-    storage::RecordMark tip = {};
-    bool needs_new_chain = true;
-    storage::Lsn idle_until{0};  // the records after the tip, up to here, are idle (idle_record.h)
-    storage::Lsn sync_goal{0};   // a due upload waits until this record is synced; 0: none does
-    // Added to the monotonic clock, it gives ArchiveWriter::uptime_ms.
-    int64_t uptime_offset_ms = 0;
-    storage::ArchiveObject snapshot = {};  // the newest
-    uint64_t log_bytes = 0;                // since then
-    uint64_t write_ms = 0;                 // of the newest write in the archived log
-    // Set while the tip cannot be restored, because objects are missing.
-    std::optional<int64_t> lacks_snapshot_since_us = {};
-    storage::Lsn wanted_cut{0};  // the next snapshot must have this record; 0: none is due
-    // Is being uploaded, or waits for the log.
-    std::shared_ptr<const PublishedSnapshot> snapshot_to_upload = {};
+    bool has_history = false, gap_logged = false;
+    std::optional<storage::Lsn> sync_goal = {};  // a due upload waits until this record is synced
+    std::optional<int64_t> idle_since_us = {};   // while idle records wait for a write
+    std::optional<DueSnapshot> due_snapshot = {};
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`
-
-    [[nodiscard]] bool lacks_snapshot() const { return lacks_snapshot_since_us.has_value(); }
-    // The archive has every write up to this record.
-    [[nodiscard]] storage::Lsn covered() const { return std::max(tip.lsn, idle_until); }
   };
 
+  [[nodiscard]] bool runs() const { return uploader_.has_value() && task_.cluster.status.started; }
+  // REQUIRES: this node leads.
+  [[nodiscard]] ArchiveState& archive() { return lead_->archive; }
+  [[nodiscard]] const ArchiveState& archive() const { return lead_->archive; }
   void follow_leadership();
   void start_log_job();
   void start_bulk_job();
@@ -79,7 +73,6 @@ class Archiver final : public LoopParticipant {
   void survey();
   void survey_again();
   void take_survey(const ArchiveSurvey& found, storage::Lsn oldest);
-  void continue_at(const storage::Continuation& found);
   void log_gap(storage::Lsn after, std::string_view reason);
   void note_gap(std::string_view reason);
   void upload_log();
@@ -100,12 +93,14 @@ class Archiver final : public LoopParticipant {
 
   TaskContext& task_;
   Persistence& persistence_;
-  std::string shown_;  // the location without credentials; empty: there is no archive
   ArchiveHold hold_;
   Worker log_{Lane::kArchiveLog, 4'000'000}, bulk_{Lane::kArchiveBulk, 60'000'000};
+  std::optional<LogUploader> uploader_;  // for the thread of `log_`; nullopt: there is no archive
+  bool removed_downloads_ = false;
   std::optional<Leadership> lead_;
+  uint64_t leaderships_ = 0;  // so far; tells the results of earlier ones apart
   const int64_t started_us_;
-  int64_t tick_us_ = 0, stopping_until_us_ = 0;
+  int64_t tick_us_ = 0, stopping_since_us_ = 0, stopping_until_us_ = 0;
   ArchiveFigures::Counts counts_;
 };
 

@@ -35,6 +35,9 @@ class Admission final : public ClusterStorage {
   bool has_snapshot_turn(uint64_t data_bytes) override {
     return cluster_.snapshot_turns().ask(data_bytes);
   }
+  std::optional<storage::Lsn> exchange_archive_hold(storage::Lsn own) override {
+    return cluster_.standings().exchange_archive_hold(own);
+  }
   std::vector<storage::Lsn> follower_positions() const override;
   Supplement backup_supplement() const override;
 

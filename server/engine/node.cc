@@ -97,14 +97,16 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       persistence_(std::make_unique<Persistence>(
           *tasks_, Persistence::Events{[this] { refresh_clock(); },
                                        [this] { return shut_down_->in_progress(); }})),
-      shut_down_(std::make_unique<ShutDown>(
-          host, clock_, log_, *persistence_,
-          [this](bool patient) {
-            // They are asked first, as the cluster hands leadership over.
-            const bool ready =
-                !patient || std::ranges::all_of(participants_, &LoopParticipant::may_stop);
-            return cluster_interface_->may_stop(patient) && ready;
-          })),
+      shut_down_(std::make_unique<ShutDown>(host, clock_, log_, *persistence_,
+                                            [this](bool patient) {
+                                              // They are asked first, as the cluster hands
+                                              // leadership over.
+                                              const bool ready = std::ranges::all_of(
+                                                  participants_, [patient](const auto& each) {
+                                                    return each->may_stop(patient);
+                                                  });
+                                              return cluster_interface_->may_stop(patient) && ready;
+                                            })),
       cluster_interface_(parts.make_cluster(*this)),
       scripts_(parts.make_scripts == nullptr ? nullptr : parts.make_scripts(*this)),
       shared_options_(std::make_unique<SharedOptions>(*this)),

@@ -1,5 +1,6 @@
 #include "server/import/first_restore.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -8,6 +9,8 @@
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
 #include "server/import/directory_claim.h"
+#include "server/import/first_start.h"
+#include "server/import/import.h"
 #include "storage/archive/archive.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/import_directory.h"
@@ -56,10 +59,35 @@ absl::StatusOr<storage::RestoreReport> fill_restored_directory(Host& host, const
   return restored->report;
 }
 
+// A place that does not exist is no answer: its name may be mistyped, or its disk not mounted.
+absl::StatusOr<bool> has_history(storage::ArchiveStore& store) {
+  const auto names = store.list_folders();
+  if (absl::IsNotFound(names.status())) {
+    return absl::NotFoundError(
+        base::concat(names.status().message(), "; to start empty, create it first"));
+  }
+  if (!names.ok()) return names.status();
+  return std::ranges::any_of(*names, [](const std::string& name) {
+    return storage::parse_archive_folder_name(name).has_value();
+  });
+}
+
+// As an import of nothing. Other nodes with restore-from join only a founder that brings data.
+absl::Status start_empty(Host& host, const OptionTable& table, base::Progress& progress) {
+  ImportReport report;
+  return import_source(host.file_system(), {ImportSource::Kind::kManifest, {}},
+                       first_import_options(host, table), progress, report);
+}
+
 // The library's advice names the flags of kvorum-wal.
 std::string with_server_flags(std::string_view text) {
   return absl::StrReplaceAll(
       std::string(text), {{"--until ", "--restore-until "}, {"--history ", "--restore-history "}});
+}
+
+absl::Status cannot_restore(const absl::Status& status) {
+  return {status.code(), base::concat("the archive cannot be restored: ",
+                                      with_server_flags(base::view(status.message())))};
 }
 
 void log_restore_report(Host& host, const Options& options, const storage::RestoreReport& report) {
@@ -111,8 +139,24 @@ absl::StatusOr<std::unique_ptr<storage::ArchiveStore>> prepare_first_restore(Hos
   return storage::open_archive_store(files, *location);
 }
 
-absl::Status restore_at_first_start(Host& host, const Options& options,
+absl::Status restore_at_first_start(Host& host, const OptionTable& table,
                                     storage::ArchiveStore& store, base::Progress& progress) {
+  const Options& options = table.values();
+  store.be_patient([&](std::string_view line) {
+    progress.clear();
+    host.log(LogLevel::kWarning, base::concat("the restore waits: ", line));
+  });
+  // Who names a moment or a history expects data.
+  if (options.restore_optional && options.restore_until.empty() &&
+      options.restore_history.empty()) {
+    const absl::StatusOr<bool> found = has_history(store);
+    if (!found.ok()) return cannot_restore(found.status());
+    if (!*found) {
+      host.log(LogLevel::kWarning,
+               base::concat("starting empty, as the archive has no history: ", store.shown()));
+      return start_empty(host, table, progress);
+    }
+  }
   host.log(LogLevel::kInfo, base::concat("first start: restoring from ", store.shown()));
   storage::ImportDirectory directory(host.file_system(), options.data_dir, /*first_start=*/true);
   absl::Status status = directory.begin(options.data_dir_is_shared);
@@ -124,8 +168,7 @@ absl::Status restore_at_first_start(Host& host, const Options& options,
   }
   if (status.ok()) return status;
   directory.discard().IgnoreError();  // the next start removes what stays
-  return {status.code(), base::concat("the archive cannot be restored: ",
-                                      with_server_flags(base::view(status.message())))};
+  return cannot_restore(status);
 }
 
 }  // namespace kvorum::server

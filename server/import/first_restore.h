@@ -20,7 +20,7 @@ namespace kvorum::server {
     Host& host, const Options& options, bool founder);
 
 // After an error the server must not start, as it would lack data. The next start tries again.
-[[nodiscard]] absl::Status restore_at_first_start(Host& host, const Options& options,
+[[nodiscard]] absl::Status restore_at_first_start(Host& host, const OptionTable& table,
                                                   storage::ArchiveStore& store,
                                                   base::Progress& progress);
 

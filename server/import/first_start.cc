@@ -178,14 +178,8 @@ absl::Status FirstStart::refuse(const std::string& path, std::string_view why) {
 }
 
 absl::Status FirstStart::import(const std::string& path, base::Progress& progress) {
-  ImportOptions import;
-  import.to = data_dir_;
-  import.to_is_shared = options_.data_dir_is_shared || directory_ == data_dir_;
-  import.first_start = true;
-  import.settings = table_;
-  import.now_ms = static_cast<uint64_t>(host_.wall_us()) / 1000;
-  import.incarnation = random_id(host_);
-  import.hash_seed = host_.random();
+  ImportOptions import = first_import_options(host_, table_);
+  import.to_is_shared |= directory_ == data_dir_;
   host_.log(LogLevel::kInfo, base::concat("first start: importing ", path));
   const absl::StatusOr<ImportSource> source =
       path == found_.dump ? ImportSource{ImportSource::Kind::kUnknown, {path}}
@@ -243,6 +237,18 @@ void FirstStart::warn_of_other_names() {
 }
 
 }  // namespace
+
+ImportOptions first_import_options(Host& host, const OptionTable& table) {
+  ImportOptions import;
+  import.to = storage::without_slashes(table.values().data_dir);
+  import.to_is_shared = table.values().data_dir_is_shared;
+  import.first_start = true;
+  import.settings = table;
+  import.now_ms = static_cast<uint64_t>(host.wall_us()) / 1000;
+  import.incarnation = random_id(host);
+  import.hash_seed = host.random();
+  return import;
+}
 
 absl::Status import_at_first_start(Host& host, const OptionTable& options, base::Progress& progress,
                                    absl::FunctionRef<absl::Status()> may_begin) {

@@ -7,8 +7,12 @@
 #include "base/progress.h"
 #include "server/engine/host/host.h"
 #include "server/engine/options/options.h"
+#include "server/import/import.h"
 
 namespace kvorum::server {
+
+// For an import into the data directory, as a new cluster.
+[[nodiscard]] ImportOptions first_import_options(Host& host, const OptionTable& table);
 
 // Call before the node starts. If the data directory is unused, imports the files that Redis would
 // load, and warns of the others. After an error the server must not start, as it would lack data.

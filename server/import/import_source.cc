@@ -118,6 +118,7 @@ absl::StatusOr<ImportSource> source_at(storage::FileSystem& files, const std::st
 }
 
 bool lies_in(storage::FileSystem& files, const ImportSource& source, const std::string& directory) {
+  if (source.paths.empty()) return false;
   const std::vector<std::string_view> parts = base::split(source.paths.front(), "/");
   const size_t depth = source.kind == ImportSource::Kind::kManifest ? 2 : 1;
   if (parts.size() < depth) return false;

@@ -91,19 +91,41 @@ uint64_t ArchiveChain::last_write_ms() const {
   return write_ms;
 }
 
-void ArchiveFolder::add(std::string_view name, uint64_t bytes) {
-  if (const auto origin = parse_origin_name(name)) {
+void ArchiveFolder::add(std::string_view path, uint64_t bytes) {
+  if (const auto origin = path.starts_with("origin") ? parse_origin_name(path) : std::nullopt) {
     if (!origin_.has_value() || origin->unix_ms < origin_->unix_ms) origin_ = origin;
     return;
   }
-  const std::string_view final_name = without_upload_suffix(name);
-  const auto object = parse_object_name(incarnation_, final_name);
+  const size_t slash = path.rfind('/');
+  const std::string_view parent = path.substr(0, slash == path.npos ? 0 : slash);
+  const std::string_view name = path.substr(slash + 1), final_name = without_upload_suffix(name);
+  const std::optional<uint64_t> hour = parse_hour_folder_name(parent);
+  if (hour.has_value()) hours_[*hour].has_folder = true;
+  auto object = parse_object_name(incarnation_, final_name);
   if (!object.has_value()) return;
-  if (final_name == name && bytes == object->bytes) {
-    objects_.push_back(*object);
-  } else {
+  object->is_flat = parent.empty() && object->hour().has_value();
+  const bool in_place = object->is_run()             ? parent == kLogFolder
+                        : object->hour().has_value() ? hour == object->hour()
+                                                     : parent.empty();
+  if (!in_place) return;
+  if (hour.has_value()) hours_[*hour].has_objects = true;
+  if (final_name != name || (!object->is_run() && bytes != object->bytes)) {
     unfinished_.push_back({std::string(name), *object});
+  } else if (!object->is_run()) {
+    objects_.push_back(*object);
+  } else if (auto& runs = hours_[*object->hour()].runs; std::ranges::count(runs, *object) == 0) {
+    runs.push_back(*object);
   }
+}
+
+void ArchiveFolder::use_runs(uint64_t hour) {
+  ArchiveHour& found = hours_.at(hour);
+  found.by_runs = found.has_objects = true;
+  objects_.insert(objects_.end(), found.runs.begin(), found.runs.end());
+}
+
+void ArchiveFolder::forget_objects_after(Lsn last) {
+  std::erase_if(objects_, [last](const ArchiveObject& each) { return each.end().lsn > last; });
 }
 
 absl::Status ArchiveFolder::link(ReadMark read_mark) {

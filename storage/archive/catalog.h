@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -57,6 +58,13 @@ struct UnfinishedObject {
   ArchiveObject object;  // that it should have become
 };
 
+// What a listing has shown of one hour of the log.
+struct ArchiveHour {
+  std::vector<ArchiveObject> runs;  // as stored: they may be incomplete or out of date
+  bool has_folder = false, has_objects = false;
+  bool by_runs = false;  // its folder was not listed: the runs stand in for its objects
+};
+
 class ArchiveFolder {
  public:
   // Reads the record with this lsn from a log object. Zeros: the object is damaged there.
@@ -66,8 +74,12 @@ class ArchiveFolder {
   ArchiveFolder(ArchiveFolder&&) = default;  // a copy would point into the original
   ArchiveFolder& operator=(ArchiveFolder&&) = default;
 
-  // One line of the listing. Foreign names are ignored. REQUIRES: before link().
-  void add(std::string_view name, uint64_t bytes);
+  // REQUIRES for these three: before link().
+  // One line of a listing, with its path below the history's folder. Foreign names are ignored.
+  void add(std::string_view path, uint64_t bytes);
+  // Takes the hour's runs for its objects.
+  void use_runs(uint64_t hour);
+  void forget_objects_after(Lsn last);
   // Finds the chains. `read_mark` is called only where one chain ends inside an object of another,
   // as that of a deposed leader may. Returns its first error.
   [[nodiscard]] absl::Status link(ReadMark read_mark);
@@ -77,6 +89,7 @@ class ArchiveFolder {
   // By `from`; a snapshot comes before the log that follows it.
   [[nodiscard]] const std::vector<ArchiveObject>& objects() const { return objects_; }
   [[nodiscard]] const std::vector<UnfinishedObject>& unfinished() const { return unfinished_; }
+  [[nodiscard]] const std::map<uint64_t, ArchiveHour>& hours() const { return hours_; }
   // The one with the newest stamp first.
   [[nodiscard]] const std::vector<ArchiveChain>& chains() const { return chains_; }
 
@@ -85,6 +98,7 @@ class ArchiveFolder {
   std::optional<ArchiveOrigin> origin_;
   std::vector<ArchiveObject> objects_;
   std::vector<UnfinishedObject> unfinished_;
+  std::map<uint64_t, ArchiveHour> hours_;
   std::vector<ArchiveChain> chains_;
 };
 

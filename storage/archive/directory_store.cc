@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/archive/object_name.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
@@ -43,13 +44,22 @@ class DirectoryStore final : public ArchiveStore {
     return files_.list(path_);
   }
 
-  absl::Status list(const std::string& folder, Visit visit) override {
+  absl::Status list(const std::string& folder, Depth depth, Visit visit) override {
     if (absl::Status status = check_cancelled(); !status.ok()) return status;
     const std::string directory = join_path(path_, folder);
     const auto names = files_.list(directory);
     if (!names.ok()) return absl::IsNotFound(names.status()) ? absl::OkStatus() : names.status();
     for (const std::string& name : *names) {
       if (absl::Status status = check_cancelled(); !status.ok()) return status;
+      if (name == kLogFolder || parse_hour_folder_name(base::concat(kLogFolder, "/", name))) {
+        visit(name + "/", 0);
+        if (depth != Depth::kTree) continue;
+        absl::Status status =
+            list(join_path(folder, name), depth, [&](std::string_view below, uint64_t bytes) {
+              visit(base::concat(name, "/", below), bytes);
+            });
+        if (!status.ok()) return status;
+      }
       // Foreign files are not opened: they may be unreadable, or pipes.
       if (name.find(".kv") == std::string::npos) continue;
       const auto size = size_of_file(files_, join_path(directory, name));
@@ -75,6 +85,10 @@ class DirectoryStore final : public ArchiveStore {
     }
     const absl::Status status = files_.sync_directory(directory);
     return absl::IsNotFound(status) ? absl::OkStatus() : status;
+  }
+
+  void remove_folder(const std::string& folder) override {
+    files_.remove(join_path(path_, folder) + "/").IgnoreError();
   }
 
  private:

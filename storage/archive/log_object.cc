@@ -6,13 +6,13 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/disk/compressed_file.h"
 #include "storage/disk/crc32c.h"
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::storage {
 namespace {
-
-constexpr uint64_t kLogObjectReadBytes = 1 << 20;
 
 std::string log_object_header(const ArchiveObject& object) {
   std::string header = "kvarch\r\n";
@@ -29,7 +29,8 @@ void extend_by_record(const RecordView& record, ArchiveObject& object) {
   const bool first = object.to == object.from;
   object.min_ms = first ? header.unix_ms() : std::min(object.min_ms, header.unix_ms());
   object.max_ms = std::max(object.max_ms, header.unix_ms());
-  if (is_client_write(record)) object.write_ms = header.unix_ms();
+  if (object.write_ms != header.unix_ms() && is_client_write(record))
+    object.write_ms = header.unix_ms();
   object.to = RecordMark::of(header);
 }
 
@@ -49,30 +50,53 @@ bool is_client_write(const RecordView& record) {
   return false;
 }
 
-LogObjectBuilder::LogObjectBuilder(const RecordMark& after) {
+LogObjectBuilder::LogObjectBuilder(const RecordMark& after, const ArchiveWriter& writer) {
+  object_.writer = writer;
   object_.from = object_.to = after;
-  bytes_ = log_object_header(object_);
+  append(log_object_header(object_));
+}
+
+void LogObjectBuilder::append(std::string_view plain) {
+  plain_bytes_ += plain.size();
+  while (frame_.size() + plain.size() >= kCompressedFrameBytes) {
+    const size_t room = kCompressedFrameBytes - frame_.size();
+    frame_ += plain.substr(0, room);
+    plain.remove_prefix(room);
+    end_frame();
+  }
+  frame_ += plain;
+}
+
+void LogObjectBuilder::end_frame() {
+  object_.crc = crc32c(frame_, object_.crc);
+  if (object_.writer.version < kArchiveHoursVersion) {
+    bytes_ += frame_;
+  } else {
+    append_compressed(frame_, bytes_);
+  }
+  frame_.clear();
 }
 
 void LogObjectBuilder::add(const RecordView& record) {
   CHECK_EQ(record.header.lsn, object_.to.lsn.next());
   extend_by_record(record, object_);
-  bytes_ += record.bytes;
+  append(record.bytes);
 }
 
-LogObject LogObjectBuilder::finish(const ArchiveWriter& writer) && {
+LogObject LogObjectBuilder::finish(uint64_t uptime_ms) && {
   CHECK(!empty());
-  object_.writer = writer;
-  std::ranges::copy(log_object_header(object_), bytes_.begin());
+  end_frame();
+  object_.writer.uptime_ms = uptime_ms;
   object_.bytes = bytes_.size();
-  object_.crc = crc32c(bytes_);
-  return {object_, std::move(bytes_)};
+  return {object_, std::move(bytes_), plain_bytes_};
 }
 
 LogObjectReader::LogObjectReader(std::unique_ptr<File> file, const ArchiveObject& object,
                                  std::string shown)
     : file_(std::move(file)), named_(object), shown_(std::move(shown)) {
   seen_.writer = object.writer;
+  seen_.bytes = object.bytes;
+  seen_.is_flat = object.is_flat;
   seen_.from = seen_.to = object.from;
 }
 
@@ -80,10 +104,13 @@ absl::StatusOr<std::unique_ptr<LogObjectReader>> LogObjectReader::open(FileSyste
                                                                        const std::string& path,
                                                                        const ArchiveObject& object,
                                                                        std::string shown) {
-  auto file = files.open(path, OpenMode::kRead);
+  auto file = open_unpacked(files, path, shown);
   if (!file.ok()) return file.status();
+  const auto size = (*file)->size();
+  if (!size.ok()) return size.status();
   std::unique_ptr<LogObjectReader> reader(
       new LogObjectReader(*std::move(file), object, std::move(shown)));
+  reader->plain_bytes_ = *size;
   if (absl::Status status = reader->read_more(); !status.ok()) return status;
   const std::string header = log_object_header(object);
   if (!reader->unread_.starts_with(header)) {
@@ -96,20 +123,20 @@ absl::StatusOr<std::unique_ptr<LogObjectReader>> LogObjectReader::open(FileSyste
 absl::Status LogObjectReader::read_more() {
   buffer_.erase(0, buffer_.size() - unread_.size());
   const size_t kept = buffer_.size();
-  const size_t wanted = std::min(named_.bytes - seen_.bytes, kLogObjectReadBytes);
+  const size_t wanted = std::min<uint64_t>(plain_bytes_ - offset_, kCompressedFrameBytes);
   buffer_.resize(kept + wanted);
-  const auto read = file_->read_at(seen_.bytes, buffer_.data() + kept, wanted);
+  const auto read = file_->read_at(offset_, buffer_.data() + kept, wanted);
   buffer_.resize(kept + read.value_or(0));
   unread_ = buffer_;
   if (!read.ok()) return read.status();
-  seen_.bytes += *read;
+  offset_ += *read;
   seen_.crc = crc32c(unread_.substr(kept), seen_.crc);
   return *read == wanted ? absl::OkStatus() : damaged("the file is cut short");
 }
 
 absl::StatusOr<const RecordView*> LogObjectReader::next() {
   while (true) {
-    const bool all_read = seen_.bytes == named_.bytes;
+    const bool all_read = offset_ == plain_bytes_;
     if (all_read && unread_.empty()) {
       if (seen_ != named_) return damaged("the contents are not those that the name describes");
       return nullptr;
@@ -131,7 +158,7 @@ absl::StatusOr<const RecordView*> LogObjectReader::next() {
 
 absl::Status LogObjectReader::damaged(std::string_view reason) const {
   return absl::DataLossError(
-      base::concat(shown_, ": at offset ", seen_.bytes - unread_.size(), ": ", reason));
+      base::concat(shown_, ": at offset ", offset_ - unread_.size(), ": ", reason));
 }
 
 }  // namespace kvorum::storage

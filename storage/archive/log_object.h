@@ -21,13 +21,15 @@ namespace kvorum::storage {
 struct LogObject {
   ArchiveObject object;
   std::string bytes;
+  uint64_t plain_bytes = 0;  // before compression
 };
 
 // Pure.
 class LogObjectBuilder {
  public:
-  // `after`: the record before the first one that will be added.
-  explicit LogObjectBuilder(const RecordMark& after);
+  // `after`: the record before the first one that will be added. It compresses if the version of
+  // `writer` allows that.
+  LogObjectBuilder(const RecordMark& after, const ArchiveWriter& writer);
 
   void reserve(size_t bytes) { bytes_.reserve(bytes); }
   // REQUIRES: it is the record after last().
@@ -35,14 +37,20 @@ class LogObjectBuilder {
 
   [[nodiscard]] bool empty() const { return object_.to == object_.from; }
   [[nodiscard]] const RecordMark& last() const { return object_.to; }
-  [[nodiscard]] size_t bytes() const { return bytes_.size(); }
+  [[nodiscard]] size_t bytes() const { return bytes_.size() + frame_.size(); }
+  [[nodiscard]] uint64_t plain_bytes() const { return plain_bytes_; }
 
   // REQUIRES: !empty().
-  [[nodiscard]] LogObject finish(const ArchiveWriter& writer) &&;
+  [[nodiscard]] LogObject finish(uint64_t uptime_ms) &&;
 
  private:
+  void append(std::string_view plain);
+  void end_frame();
+
   ArchiveObject object_;
   std::string bytes_;
+  std::string frame_;  // waits to be compressed
+  uint64_t plain_bytes_ = 0;
 };
 
 // Gives out only records that it has verified, and holds about 1 MiB or one record. Blocks on the
@@ -65,6 +73,7 @@ class LogObjectReader {
   const ArchiveObject named_;
   const std::string shown_;
   ArchiveObject seen_;  // what was read so far; at the end it must equal `named_`
+  uint64_t plain_bytes_ = 0, offset_ = 0;  // of the unpacked file
   std::string buffer_;
   std::string_view unread_;  // the end of `buffer_`
   RecordView record_;

@@ -38,6 +38,7 @@ void ArchiveAccess::remove_downloads(absl::FunctionRef<bool(std::string_view)> c
 
 absl::StatusOr<std::string> ObjectFetcher::next() {
   CHECK_LT(next_, objects_.size());
+  CHECK(!objects_[next_]->is_run());
   if (absl::Status status = access_.store.check_cancelled(); !status.ok()) return status;
   progress_.reach(passed_bytes_);
   const absl::Status fetched = next_ < batch_end_ ? absl::OkStatus() : fetch_sound_batch();
@@ -74,14 +75,15 @@ absl::Status ObjectFetcher::fetch_sound_batch() {
 
 absl::Status ObjectFetcher::fetch_batch(size_t most_objects) {
   drop_batch();
+  const std::string folder = objects_[next_]->folder();
   uint64_t bytes = 0;
   for (size_t i = next_; i < objects_.size() && batch_.size() < most_objects; ++i) {
     bytes += objects_[i]->bytes;
-    if (!batch_.empty() && bytes > kFetchBatchBytes) break;
+    if (!batch_.empty() && (bytes > kFetchBatchBytes || objects_[i]->folder() != folder)) break;
     batch_.push_back(objects_[i]->name());
   }
   const auto directory =
-      access_.store.fetch(objects_[next_]->folder(), batch_, access_.scratch,
+      access_.store.fetch(folder, batch_, access_.scratch,
                           [this](uint64_t arrived) { progress_.reach(passed_bytes_ + arrived); });
   if (!directory.ok()) return directory.status();
   directory_ = *directory;

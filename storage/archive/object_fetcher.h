@@ -40,7 +40,6 @@ inline constexpr size_t kFetchBatchObjects = 2000;
 class ObjectFetcher {
  public:
   // `progress` is told the bytes of the objects passed, and of those that are arriving.
-  // REQUIRES: the objects are of one folder.
   ObjectFetcher(const ArchiveAccess& access, ObjectList objects, base::Progress& progress)
       : access_(access), objects_(std::move(objects)), progress_(progress) {}
   ~ObjectFetcher() { drop_batch(); }
@@ -49,8 +48,13 @@ class ObjectFetcher {
 
   // The path of the list's next object, valid until the next call. kDataLoss: it has vanished or
   // cannot be decrypted; the call after that gives the object after it. kFailedPrecondition: this
-  // build is too old for it. REQUIRES: there is one.
+  // build is too old for it. REQUIRES: there is one, and it is no run.
   [[nodiscard]] absl::StatusOr<std::string> next();
+  // In place of next(), for a run, whose objects the caller fetches.
+  void skip_run() {
+    drop_batch();
+    passed_bytes_ += objects_[next_++]->bytes;
+  }
   // For the bar: so much of that object is read.
   void reach(uint64_t bytes) {
     progress_.reach(passed_bytes_ - objects_[next_ - 1]->bytes + bytes);

@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "base/text.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/disk/hlc.h"
 #include "storage/disk/plausible.h"
 #include "storage/log/identity.h"
 
@@ -52,21 +54,49 @@ bool is_possible(const ArchiveObject& object) {
   const RecordMark& end = object.end();
   if (!is_plausible(Position{end.term, end.lsn}) || object.min_ms > object.max_ms) return false;
   if (object.write_ms > object.max_ms) return false;
+  if (object.is_run() && !object.hour().has_value()) return false;
   if (!object.is_snapshot()) return object.from.lsn < object.to.lsn;
   return object.from.lsn > Lsn{0};
 }
 
 }  // namespace
 
-std::string ArchiveObject::folder() const { return archive_folder_name(writer.incarnation); }
+uint64_t hour_of(const RecordMark& mark) {
+  return HybridLogicalClock::wall_ms(mark.hlc) / 3'600'000;
+}
+
+std::string hour_folder_name(uint64_t hour) {
+  return base::concat(kLogFolder, "/hour", hex_field(hour));
+}
+
+std::optional<uint64_t> parse_hour_folder_name(std::string_view path) {
+  const uint64_t hour = hex_value(path.substr(path.find('-') + 1));
+  return hour_folder_name(hour) == path ? std::optional(hour) : std::nullopt;
+}
+
+std::optional<uint64_t> ArchiveObject::hour() const {
+  if (is_snapshot() || is_flat || writer.version < kArchiveHoursVersion) return std::nullopt;
+  return hour_of(to);
+}
+
+std::string ArchiveObject::folder() const {
+  std::string history = archive_folder_name(writer.incarnation);
+  if (is_run()) return base::concat(history, "/", kLogFolder);
+  return hour().has_value() ? base::concat(history, "/", hour_folder_name(*hour())) : history;
+}
 
 std::string ArchiveObject::name() const {
-  return base::concat(is_snapshot() ? "snap" : "log", mark_fields(from, kSortedLsnDigits),
-                      mark_fields(to), hex_field(min_ms), hex_field(max_ms - min_ms),
+  return base::concat(is_snapshot() ? "snap"
+                      : is_run()    ? "run"
+                                    : "log",
+                      mark_fields(from, kSortedLsnDigits), mark_fields(to), hex_field(min_ms),
+                      hex_field(max_ms - min_ms),
                       hex_field(write_ms == 0 ? 0 : max_ms - write_ms + 1),
                       hex_field(writer.uptime_ms), hex_field(bytes), hex_field(crc),
                       writer.standalone ? "-s" : "-m", writer.version,
-                      is_snapshot() ? ".kvs" : ".kva");
+                      is_snapshot() ? ".kvs"
+                      : is_run()    ? hex_field(run_length) + ".kvr"
+                                    : ".kva");
 }
 
 std::string ArchiveOrigin::name() const {
@@ -88,8 +118,9 @@ std::optional<Incarnation> parse_archive_folder_name(std::string_view name) {
 std::optional<ArchiveObject> parse_object_name(const Incarnation& incarnation,
                                                std::string_view name) {
   const std::vector<std::string_view> fields = base::split(name, "-.");
-  if (fields.size() != 15) return std::nullopt;
+  if (fields.size() != (name.starts_with("run") ? 16 : 15)) return std::nullopt;
   ArchiveObject object;
+  if (fields[0] == "run") object.run_length = static_cast<uint32_t>(hex_value(fields[14]));
   object.kind = fields[0] == "snap" ? ArchiveObject::Kind::kSnapshot : ArchiveObject::Kind::kLog;
   object.from = mark_at(fields, 1);
   object.to = mark_at(fields, 4);

@@ -55,12 +55,19 @@ struct ArchiveObject {
   // The lowest and highest time of day in it, in Unix ms.
   uint64_t min_ms = 0;
   uint64_t max_ms = 0;
-  uint64_t bytes = 0;
-  uint32_t crc = 0;  // of all bytes of a log object, or of a snapshot's info payload
+  uint64_t bytes = 0;  // as stored
+  // Of a log object's unpacked bytes, of a snapshot's info payload, or of all runs of an hour.
+  uint32_t crc = 0;
   // The time of its last record that is a write (is_client_write). 0: it has none. A snapshot
   // repeats that of the log before it, so that pruning does not lose it.
   uint64_t write_ms = 0;
+  // Not 0: this is a run, which stands for so many log objects in a row (runs.h).
+  uint32_t run_length = 0;
+  bool is_flat = false;  // it lies in the history's folder, though its version has hours
 
+  [[nodiscard]] bool is_run() const { return run_length != 0; }
+  // The hour that a log object or run is filed under. Nothing: it lies in the history's folder.
+  [[nodiscard]] std::optional<uint64_t> hour() const;
   [[nodiscard]] bool is_snapshot() const { return kind == Kind::kSnapshot; }
   // The later of `from` and `to`.
   [[nodiscard]] const RecordMark& end() const { return to.lsn > from.lsn ? to : from; }
@@ -81,11 +88,18 @@ struct ArchiveOrigin {
 };
 
 [[nodiscard]] std::string archive_folder_name(const Incarnation& incarnation);
+// Below a history's folder: that of the runs and of the hours' folders.
+inline constexpr std::string_view kLogFolder = "log";
+// By the stamp, which never goes back along a log.
+[[nodiscard]] uint64_t hour_of(const RecordMark& mark);
+// The path below a history's folder.
+[[nodiscard]] std::string hour_folder_name(uint64_t hour);
 
 // These return nothing for any name that the functions above would not have written.
 [[nodiscard]] std::optional<Incarnation> parse_archive_folder_name(std::string_view name);
 [[nodiscard]] std::optional<ArchiveObject> parse_object_name(const Incarnation& incarnation,
                                                              std::string_view name);
+[[nodiscard]] std::optional<uint64_t> parse_hour_folder_name(std::string_view path);
 [[nodiscard]] std::optional<ArchiveOrigin> parse_origin_name(std::string_view name);
 
 // The name that a temporary file of an upload will get, or any other name unchanged.

@@ -72,6 +72,13 @@ class ChildProgram {
   ChildProgram(const ChildProgram&) = delete;
   ChildProgram& operator=(const ChildProgram&) = delete;
   ~ChildProgram() {
+    // rclone then removes the parts of an upload, which the store would keep and bill.
+    constexpr uint64_t kGraceMs = 3000;
+    if (pid_ > 0) ::kill(pid_, SIGTERM);
+    for (const uint64_t end_ms = monotonic_ms() + kGraceMs; pid_ > 0 && monotonic_ms() < end_ms;) {
+      ::poll(nullptr, 0, 1);
+      reap().IgnoreError();
+    }
     if (pid_ > 0) {
       ::kill(pid_, SIGKILL);
       while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) continue;
@@ -108,7 +115,8 @@ class ChildProgram {
     return false;
   }
 
-  const ProgramEnd& end() const { return end_; }
+  ProgramEnd end() const { return {end_.exit_code, end_.errors + line_}; }
+  uint64_t silent_ms() const { return monotonic_ms() - progress_ms_; }
 
  private:
   // These two return an error number, or 0.
@@ -165,13 +173,26 @@ class ChildProgram {
       if (size <= 0) continue;
       const std::string_view bytes(buffer_.data(), static_cast<size_t>(size));
       if (&pipe == &pipes_[1]) {
-        end_.errors += bytes;
-        end_.errors.erase(0, end_.errors.size() - std::min(end_.errors.size(), kKeptErrorBytes));
+        take_errors(bytes);
       } else if (call_.output) {
         if (absl::Status status = call_.output(bytes); !status.ok()) return status;
+        progress_ms_ = monotonic_ms();
       }
     }
     return absl::OkStatus();
+  }
+
+  void take_errors(std::string_view bytes) {
+    using Line = ProgramCall::Line;
+    for (const char each : bytes) {
+      line_ += each;
+      if (each != '\n' && line_.size() < kPipeReadBytes) continue;
+      const Line kind = call_.judge ? call_.judge(line_) : Line::kMessage;
+      if (kind == Line::kProgress) progress_ms_ = monotonic_ms();
+      if (kind == Line::kMessage) end_.errors += line_;
+      line_.clear();
+    }
+    end_.errors.erase(0, end_.errors.size() - std::min(end_.errors.size(), kKeptErrorBytes));
   }
 
   absl::Status reap() {
@@ -196,13 +217,16 @@ class ChildProgram {
   std::array<pollfd, 2> pipes_ = {{{-1, POLLIN, 0}, {-1, POLLIN, 0}}};  // its output and errors
   std::string buffer_ = std::string(kPipeReadBytes, '\0');
   ProgramEnd end_;
+  std::string line_;  // of standard error, not yet ended
+  uint64_t progress_ms_ = monotonic_ms();
 };
 
 }  // namespace
 
 absl::StatusOr<ProgramEnd> run_program(const ProgramCall& call,
                                        const std::atomic<bool>& cancelled) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(call.limit_ms);
+  constexpr uint64_t kTellMs = 10'000;
+  uint64_t told_ms = 0;
   if (cancelled) return absl::CancelledError("cancelled");
   ChildProgram child(call);
   if (absl::Status status = child.start(); !status.ok()) return status;
@@ -210,12 +234,26 @@ absl::StatusOr<ProgramEnd> run_program(const ProgramCall& call,
     const auto ended = child.advance();
     if (!ended.ok()) return ended.status();
     if (*ended) return child.end();
-    if (std::chrono::steady_clock::now() > deadline) {
-      return absl::DeadlineExceededError(
-          base::concat(call.arguments[0], " has not finished in ", call.limit_ms / 1000, " s"));
+    if (child.silent_ms() > call.limit_ms) {
+      return absl::DeadlineExceededError(base::concat(
+          call.arguments[0], " has made no progress for ", call.limit_ms / 1000, " s"));
+    }
+    if (call.waits && std::min(child.silent_ms(), monotonic_ms() - told_ms) >= kTellMs) {
+      told_ms = monotonic_ms();
+      call.waits(child.silent_ms());
     }
   }
   return absl::CancelledError("cancelled");
+}
+
+uint64_t monotonic_ms() {
+  return static_cast<uint64_t>(std::chrono::steady_clock::now().time_since_epoch() /
+                               std::chrono::milliseconds(1));
+}
+
+void sleep_unless_cancelled(uint64_t ms, const std::atomic<bool>& cancelled) {
+  for (const uint64_t end_ms = monotonic_ms() + ms; !cancelled && monotonic_ms() < end_ms;)
+    ::poll(nullptr, 0, kCancelCheckMs);
 }
 
 }  // namespace kvorum::storage

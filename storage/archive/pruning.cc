@@ -110,15 +110,15 @@ bool is_never_pruned(const ArchiveHistory& history, const ArchiveSpan& span) {
   return true;
 }
 
-std::vector<std::string> obsolete_uploads(const ArchiveFolder& folder,
-                                          const PruneRequest& request) {
+std::vector<UnfinishedObject> obsolete_uploads(const ArchiveFolder& folder,
+                                               const PruneRequest& request) {
   const ArchiveObject* base = oldest_needed(own_chains(folder, request.tip), request);
   if (base == nullptr || has_diverged(folder)) return {};
-  std::vector<std::string> names;
+  std::vector<UnfinishedObject> obsolete;
   for (const UnfinishedObject& each : folder.unfinished()) {
-    if (is_obsolete(each.object, base->from)) names.push_back(each.name);
+    if (is_obsolete(each.object, base->from)) obsolete.push_back(each);
   }
-  return names;
+  return obsolete;
 }
 
 }  // namespace kvorum::storage

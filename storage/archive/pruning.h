@@ -27,7 +27,7 @@ struct PruneRequest {
 [[nodiscard]] bool is_never_pruned(const ArchiveHistory& history, const ArchiveSpan& span);
 
 // The leftovers of interrupted uploads that are older than what plan_pruning() keeps.
-[[nodiscard]] std::vector<std::string> obsolete_uploads(const ArchiveFolder& folder,
-                                                        const PruneRequest& request);
+[[nodiscard]] std::vector<UnfinishedObject> obsolete_uploads(const ArchiveFolder& folder,
+                                                             const PruneRequest& request);
 
 }  // namespace kvorum::storage

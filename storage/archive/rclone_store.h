@@ -1,4 +1,4 @@
-// An archive at a remote of rclone. Each call runs that program once.
+// An archive at a remote of rclone.
 // docs/internals/archive-format.md says what is assumed of it.
 #pragma once
 
@@ -12,16 +12,18 @@
 
 namespace kvorum::storage {
 
-// A call may take `call_ms`, plus the time for its objects and bytes at these rates.
+// A call may be without progress for `call_ms`, plus the time at these rates for the objects that
+// rclone looks up first, and for the bytes that it buffers.
 struct RcloneOptions {
   std::string program = "rclone";
   uint64_t call_ms = 60'000;
   uint64_t object_ms = 1000;
   uint64_t bytes_per_ms = 100;
-  // For listings and downloads, whose size is not known here. rclone itself gives up on a
-  // connection that is silent for 30 s.
+  // A folder's listing comes all at once. rclone itself gives up on a connection that is silent for
+  // 30 s.
   uint64_t listing_ms = 600'000;
-  uint64_t download_ms = 86'400'000;
+  // After be_patient(): how long calls are repeated without progress, and the first pause.
+  uint64_t patience_ms = 900'000, pause_ms = 1000;
 };
 
 // `files` are the real ones, and outlive the result. REQUIRES: location.remote.

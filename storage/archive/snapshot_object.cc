@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "storage/disk/compressed_file.h"
 #include "storage/disk/crc32c.h"
+#include "storage/disk/whole_file.h"
 
 namespace kvorum::storage {
 namespace {
 
-ArchiveObject describe_snapshot(const SnapshotReader& reader, ArchiveWriter writer,
+ArchiveObject describe_snapshot(const SnapshotReader& reader, uint64_t bytes, ArchiveWriter writer,
                                 const RecordMark& chain_end, uint64_t write_ms) {
   const SnapshotInfo& info = reader.info();
   writer.incarnation = info.incarnation;
@@ -18,7 +20,7 @@ ArchiveObject describe_snapshot(const SnapshotReader& reader, ArchiveWriter writ
           .to = chain_end,
           .min_ms = info.wall_ms,
           .max_ms = info.wall_ms,
-          .bytes = reader.file_bytes(),
+          .bytes = bytes,
           .crc = crc32c(encode_snapshot_info(info)),
           .write_ms = std::min(write_ms, info.wall_ms)};
 }
@@ -30,7 +32,9 @@ absl::StatusOr<ArchiveObject> put_snapshot(ArchiveStore& store, FileSystem& file
                                            const RecordMark& chain_end, uint64_t write_ms) {
   const auto reader = SnapshotReader::open(files, path);
   if (!reader.ok()) return reader.status();
-  ArchiveObject object = describe_snapshot(**reader, writer, chain_end, write_ms);
+  const auto bytes = size_of_file(files, path);
+  if (!bytes.ok()) return bytes.status();
+  ArchiveObject object = describe_snapshot(**reader, *bytes, writer, chain_end, write_ms);
   if (object.writer != writer || object.from.lsn == Lsn{0}) {
     return absl::FailedPreconditionError(
         base::concat(path, ": a snapshot of another cluster, or of no record"));
@@ -47,6 +51,26 @@ absl::StatusOr<ArchiveObject> put_snapshot(ArchiveStore& store, FileSystem& file
   return object;
 }
 
+absl::Status compress_snapshot(const ArchiveStore& store, FileSystem& files,
+                               const std::string& path, const std::string& copy,
+                               uint64_t most_bytes) {
+  const auto source = open_unpacked(files, path, path);
+  if (!source.ok()) return source.status();
+  const auto target = create_anew(files, copy);
+  if (!target.ok()) return target.status();
+  std::string plain(4 * kCompressedFrameBytes, '\0'), packed;
+  for (uint64_t from = 0, to = 0;; from += plain.size(), to += packed.size()) {
+    const auto read = (*source)->read_at(from, plain.data(), plain.size());
+    if (read.value_or(0) == 0) return read.status();
+    packed.clear();
+    append_compressed({plain.data(), *read}, packed);
+    if (to + packed.size() > most_bytes) return absl::ResourceExhaustedError(copy + ": no room");
+    absl::Status status = store.check_cancelled();
+    if (status.ok()) status = write_snapshot_bytes(**target, to, packed);
+    if (!status.ok()) return status;
+  }
+}
+
 absl::StatusOr<std::unique_ptr<SnapshotReader>> open_snapshot_object(FileSystem& files,
                                                                      const std::string& path,
                                                                      const ArchiveObject& object) {
@@ -55,8 +79,8 @@ absl::StatusOr<std::unique_ptr<SnapshotReader>> open_snapshot_object(FileSystem&
   if (absl::IsFailedPrecondition(reader.status())) {
     return absl::DataLossError(reader.status().message());
   }
-  if (!reader.ok() ||
-      describe_snapshot(**reader, object.writer, object.to, object.write_ms) == object) {
+  if (!reader.ok() || describe_snapshot(**reader, object.bytes, object.writer, object.to,
+                                        object.write_ms) == object) {
     return reader;
   }
   return absl::DataLossError(

@@ -1,5 +1,5 @@
-// A snapshot in an archive: the node's file, unchanged, under a longer name. Blocks on the disk;
-// any thread.
+// A snapshot in an archive: the node's file, compressed or not, under a longer name. Blocks on the
+// disk; any thread.
 #pragma once
 
 #include <memory>
@@ -22,6 +22,12 @@ namespace kvorum::storage {
                                                          const ArchiveWriter& writer,
                                                          const RecordMark& chain_end,
                                                          uint64_t write_ms = 0);
+
+// Writes a compressed copy of the file, which put_snapshot() takes too. The caller removes it, also
+// after an error. kResourceExhausted: it would be larger than `most_bytes`.
+[[nodiscard]] absl::Status compress_snapshot(const ArchiveStore& store, FileSystem& files,
+                                             const std::string& path, const std::string& copy,
+                                             uint64_t most_bytes);
 
 // Opens a fetched snapshot. kDataLoss: it is damaged, or is not what `object` says.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<SnapshotReader>> open_snapshot_object(

@@ -1,12 +1,14 @@
-// Where an archive lies: named objects in folders, one level deep. Two implementations:
+// Where an archive lies: named objects in nested folders. Two implementations:
 // directory_store.h and rclone_store.h. All calls block. One thread at a time, except cancel().
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -37,8 +39,11 @@ class ArchiveStore {
 
   // The names at the top, which may include files. kNotFound: there is no such place.
   [[nodiscard]] virtual absl::StatusOr<std::vector<std::string>> list_folders() = 0;
-  // In any order. A folder that does not exist is empty.
-  [[nodiscard]] virtual absl::Status list(const std::string& folder, Visit visit) = 0;
+  // In any order, and not as of one moment. A folder that does not exist is empty. The name of a
+  // folder ends with a slash. With kTree, names are paths below `folder`, and a folder that has
+  // objects may be left out.
+  enum class Depth : uint8_t { kFolder, kTree };
+  [[nodiscard]] virtual absl::Status list(const std::string& folder, Depth depth, Visit visit) = 0;
 
   // True: fetch() copies into `scratch`, an existing directory, and the caller has to remove the
   // copies, also after an error. False: it returns the store's own directory.
@@ -55,6 +60,14 @@ class ArchiveStore {
   [[nodiscard]] virtual absl::Status remove(const std::string& folder,
                                             std::span<const std::string> names) = 0;
 
+  // Does nothing unless the folder is empty. A failure only costs later listings some time.
+  virtual void remove_folder(const std::string& folder) = 0;
+
+  // From now on, listings and fetches outlast an outage of some minutes. `tell` gets a line about
+  // each wait.
+  using Tell = std::function<void(std::string_view)>;
+  void be_patient(Tell tell) { tell_ = std::move(tell); }
+
   // Ends the call in progress, and fails all later ones. Any thread.
   void cancel() { cancelled_ = true; }
   [[nodiscard]] absl::Status check_cancelled() const {
@@ -63,9 +76,11 @@ class ArchiveStore {
 
  protected:
   const std::atomic<bool>& cancelled() const { return cancelled_; }
+  const Tell& tell() const { return tell_; }  // null: the caller repeats what fails
 
  private:
   std::atomic<bool> cancelled_ = false;
+  Tell tell_;
 };
 
 }  // namespace kvorum::storage

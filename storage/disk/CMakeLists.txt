@@ -6,5 +6,6 @@ kvorum_library(
   absl::statusor
   absl::strings
   PkgConfig::libisal
+  PkgConfig::libzstd
   Threads::Threads
   ZLIB::ZLIB)

@@ -36,6 +36,7 @@
 // |    | a region's leader logs which keys it doubts |
 // |    | shards: their map and links |
 // | 15 | nodes tell each other of memory and snapshots; the log has the default of maxmemory |
+// |    | the archive is compressed, and has a folder for each hour |
 #pragma once
 
 #include <cstdint>
@@ -117,6 +118,8 @@ inline constexpr uint32_t kShardsVersion = 14;
 inline constexpr uint32_t kMemoryShareVersion = 15;
 // Since when moves compare users and functions, and a shard stores that it was drained.
 inline constexpr uint32_t kAlikeShardsVersion = 15;
+// Since when an archive is compressed, and its log lies in a folder for each hour.
+inline constexpr uint32_t kArchiveHoursVersion = 15;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -299,7 +299,7 @@ class PosixFileSystem final : public FileSystem {
   }
 
   absl::Status remove(const std::string& path) override {
-    if (::unlink(path.c_str()) == 0) return absl::OkStatus();
+    if ((path.ends_with('/') ? ::rmdir : ::unlink)(path.c_str()) == 0) return absl::OkStatus();
     return error_status(errno, "remove", path);
   }
 

@@ -28,6 +28,8 @@ bool is_birth_file(std::string_view name) { return name == "birth" || name == "b
 }  // namespace
 
 bool is_download(std::string_view name) {
+  // rclone may shorten the name of an unfinished file.
+  if (name.starts_with("log-") && name.ends_with(".partial")) return true;
   return (name.starts_with("snap-") && name.find(".kvs") != std::string_view::npos) ||
          (name.starts_with("log-") && name.find(".kva") != std::string_view::npos);
 }

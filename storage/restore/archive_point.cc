@@ -1,6 +1,7 @@
 #include "storage/restore/archive_point.h"
 
 #include <algorithm>
+#include <deque>
 #include <iterator>
 
 #include "base/text.h"
@@ -101,13 +102,23 @@ absl::Status pass_span(const ArchiveAccess& access, const ArchiveSpan& span, uin
   const auto has_both_sides = [unix_ms](const ArchiveObject* object) {
     return object->min_ms <= unix_ms && unix_ms < object->max_ms;
   };
-  ObjectList wanted;
-  std::ranges::copy_if(span.logs, std::back_inserter(wanted), has_both_sides);
+  std::deque<ArchiveObject> of_runs;
+  ObjectList logs, wanted;
+  for (const ArchiveObject* object : span.logs) {
+    logs.push_back(object);
+    if (!object->is_run() || !has_both_sides(object)) continue;
+    const auto listed = list_run(access.store, *object);
+    if (!listed.ok()) return listed.status();
+    if (listed->empty() || listed->back().to != object->to) continue;  // reading it names the gap
+    logs.pop_back();
+    for (const ArchiveObject& each : *listed) logs.push_back(&of_runs.emplace_back(each));
+  }
+  std::ranges::copy_if(logs, std::back_inserter(wanted), has_both_sides);
   progress.begin("restore: looking for the moment", total_bytes(wanted));
   ObjectFetcher fetcher(access, wanted, progress);
   search.pass(span.first().lsn, span.first_ms());
   uint64_t last_ms = span.first_ms();
-  for (const ArchiveObject* object : span.logs) {
+  for (const ArchiveObject* object : logs) {
     if (!has_both_sides(object)) {
       if (object->min_ms > unix_ms) search.pass(search.last().next(), object->min_ms);
       search.pass(object->to.lsn, last_ms = object->max_ms);

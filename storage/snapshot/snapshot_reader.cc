@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/disk/compressed_file.h"
 #include "storage/disk/crc32c.h"
 
 namespace kvorum::storage {
@@ -16,7 +17,7 @@ SnapshotReader::SnapshotReader(std::string path, std::unique_ptr<File> file, uin
 
 absl::StatusOr<std::unique_ptr<SnapshotReader>> SnapshotReader::open(FileSystem& files,
                                                                      const std::string& path) {
-  absl::StatusOr<std::unique_ptr<File>> file = files.open(path, OpenMode::kRead);
+  absl::StatusOr<std::unique_ptr<File>> file = open_unpacked(files, path, path);
   if (!file.ok()) return file.status();
   const absl::StatusOr<uint64_t> size = (*file)->size();
   if (!size.ok()) return size.status();

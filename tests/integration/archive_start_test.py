@@ -181,6 +181,48 @@ class Standalone(Archives):
         self.assertNotIn("hunter2", node.log())
 
 
+class Optional(Archives):
+    def configure(self, count):
+        self.archive = self.root / "archive"
+        self.cluster = Region("archived", [self.node(name) for name in "abc"[:count]])
+        self.cluster.add_flags("--archive", str(self.archive), "--archive-interval", "1",
+                               "--restore-from", str(self.archive), "--restore-optional", "yes")
+        return self.cluster.nodes
+
+    def start_empty_and_then_restore(self):
+        self.cluster.start()
+        self.expect_keys(0)
+        self.write(self.cluster.leader())
+        self.wait_until_archived()
+        self.destroy()
+        self.cluster.start()
+        self.expect_keys(50)
+
+    def test_one_configuration_serves_every_start_of_a_cluster(self):
+        self.configure(3)
+        self.archive.mkdir()
+        self.start_empty_and_then_restore()
+
+    def test_it_starts_empty_only_if_the_store_says_that_it_has_nothing(self):
+        node, = self.configure(1)
+        self.expect_refusal(node, "to start empty, create it first")
+        self.expect_refusal(node, "not in rclone's configuration", "--restore-from", "mistyped:a")
+        unreadable = self.archive / ("history-" + "1" * 32)
+        unreadable.mkdir(parents=True)
+        self.expect_refusal(node, "the archive cannot be restored")
+        unreadable.rmdir()
+        self.expect_refusal(node, "the archive cannot be restored", "--restore-until", "5")
+        self.start_empty_and_then_restore()
+
+    def test_a_download_with_a_shortened_name_does_not_block_the_next_start(self):
+        node, = self.begin(1)
+        self.destroy()
+        self.start_and_die(node, "snapshot.create=kill")
+        (self.root / node.name / "log-0000000064-3-18bd.9e3f11aa.partial").touch()
+        node.start()
+        self.expect_keys(50)
+
+
 class Members(Archives):
     def expect_restores(self, *counts):
         wait_for(lambda: tuple(n.log().count(RESTORING) for n in self.cluster.nodes) == counts,

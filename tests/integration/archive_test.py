@@ -178,7 +178,7 @@ class Directory(Archives):
         self.write(first.nodes[0])
         self.wait_until_current(first)
         first.nodes[0].stop()
-        objects = {path: path.read_bytes() for path in archive.glob("*/*")}
+        objects = {path: path.read_bytes() for path in archive.rglob("*.kv?")}
         other = self.begin(archive, 1, *flags, prefix="other-")
         wait_for(lambda: other.leader().info("archive")["archive_state"] == "empty", "it looks")
         self.assertEqual(self.restored(archive, "beside-an-empty-one"), 50)
@@ -189,7 +189,7 @@ class Directory(Archives):
         self.assertEqual({path: path.read_bytes() for path in objects}, objects)
         refused = wal_tool("restore", "--from", archive, "--to", self.root / "unclear")
         self.assertIn("--history", refused.stdout)
-        history = next(iter(objects)).parent.name.removeprefix("history-")
+        history = next(iter(objects)).relative_to(archive).parts[0].removeprefix("history-")
         self.assertEqual(self.restored(archive, "chosen", "--history", history), 50)
 
     def test_the_next_upload_notices_that_the_directory_was_emptied(self):
@@ -333,7 +333,7 @@ class Remote(Archives):
             self.write(cluster.nodes[0], prefix)
             self.wait_until_current(cluster)
         cluster.nodes[0].stop()
-        damaged = sorted(self.root.glob("bucket/*/log-*"))[-2]
+        damaged = sorted(self.root.glob("bucket/**/log-*"))[-2]
         contents = bytearray(damaged.read_bytes())
         contents[-3] ^= 1
         damaged.write_bytes(contents)

@@ -11,6 +11,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/log/record_log.h"
 #include "storage/archive/archive.h"
+#include "storage/disk/compressed_file.h"
 #include "storage/restore/archive_restore.h"
 
 namespace kvorum::simulation {
@@ -59,7 +60,8 @@ void ArchiveChecker::turn_ended(SimulatedNode& machine) {
 
 void ArchiveChecker::expect_second_history() {
   ++most_histories_;
-  const auto folder = storage::read_archive_folder(access(), incarnation_);
+  const auto folder =
+      storage::read_archive_folder(access(), incarnation_, storage::ListedHours::kAll);
   CHECK(folder.ok());
   for (const storage::ArchiveObject& object : folder->objects()) {
     const std::string path = access().shown(object);
@@ -74,7 +76,8 @@ void ArchiveChecker::judge_put(const std::string& folder, const std::string& nam
   world_.print("archive: put ", name);
   world_.trace.add(std::string_view(name));
   const auto object = storage::parse_object_name(incarnation_, name);
-  if (!object.has_value() || folder != object->folder() || bytes.size() != object->bytes) {
+  if (!object.has_value() || folder != object->folder() ||
+      (!object->is_run() && bytes.size() != object->bytes)) {
     return world_.fail("the archive gets ", folder, "/", name, ", no object of this cluster");
   }
   const uint64_t hash = hash_bytes(bytes);
@@ -101,7 +104,13 @@ bool ArchiveChecker::is_committed(const storage::ArchiveObject& object,
                                   std::string_view bytes) const {
   constexpr size_t kHeaderBytes = 52;  // docs/internals/archive-format.md, Log object
   if (!is_committed(object.from) || !is_committed(object.end())) return false;
-  if (object.is_snapshot()) return true;  // restores judge its contents
+  if (object.is_snapshot() || object.is_run()) return true;  // restores judge their contents
+  storage::SimulatedDisk disk;
+  CHECK(disk.create_directory("d").ok());
+  disk.set_contents("d/object", std::string(bytes));
+  const auto file = storage::open_unpacked(disk, "d/object", "").value();
+  std::string plain(file->size().value(), '\0');
+  bytes = {plain.data(), file->read_at(0, plain.data(), plain.size()).value()};
   bytes.remove_prefix(std::min(kHeaderBytes, bytes.size()));
   storage::Lsn last = object.from.lsn;
   for (storage::RecordView record; !bytes.empty(); last = last.next()) {

@@ -48,9 +48,9 @@ RecordMark ArchivedLog::mark(uint64_t lsn) const {
 }
 
 LogObject ArchivedLog::log_object(uint64_t after, uint64_t last) const {
-  LogObjectBuilder builder(mark(after));
+  LogObjectBuilder builder(mark(after), writer);
   for (uint64_t lsn = after + 1; lsn <= last; ++lsn) builder.add(record(lsn));
-  return std::move(builder).finish(writer);
+  return std::move(builder).finish(writer.uptime_ms);
 }
 
 ArchiveObject ArchivedLog::put_log(ArchiveStore& store, uint64_t after, uint64_t last) const {

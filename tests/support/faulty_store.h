@@ -44,6 +44,7 @@ class FaultyBucket {
   // Is told of each put when it is sent, whatever becomes of it.
   std::function<void(const std::string& folder, const std::string& name, std::string_view bytes)>
       on_put;
+  std::function<void(const std::string& folder, ArchiveStore::Depth)> on_list;
   std::function<void()> on_change;  // after a put or removal has taken effect
 
  private:
@@ -78,8 +79,9 @@ class FaultyBucket {
     absl::StatusOr<std::vector<std::string>> list_folders() override {
       return bucket_.sound->list_folders();
     }
-    absl::Status list(const std::string& folder, Visit visit) override {
-      return with(bucket_.draw_fault(), [&] { return bucket_.sound->list(folder, visit); });
+    absl::Status list(const std::string& folder, Depth depth, Visit visit) override {
+      if (bucket_.on_list) bucket_.on_list(folder, depth);
+      return with(bucket_.draw_fault(), [&] { return bucket_.sound->list(folder, depth, visit); });
     }
     absl::StatusOr<std::string> fetch(const std::string& folder, std::span<const std::string> names,
                                       const std::string& scratch, Reach /*reach*/) override {
@@ -97,6 +99,7 @@ class FaultyBucket {
         return bucket->changed(bucket->sound->remove(folder, copy));
       });
     }
+    void remove_folder(const std::string& folder) override { bucket_.sound->remove_folder(folder); }
 
    private:
     // `call` may outlive this connection.

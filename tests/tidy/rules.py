@@ -166,6 +166,7 @@ PACKAGES = [
                "tools/compare/options.", "tools/ctl/options."]),
     (r"nlohmann/", ["tools/json.", "server/shell/http/"]),
     (r"isa-l", ["storage/"]),
+    (r"zstd\.h$", ["storage/disk/compressed_file.cc"]),
     (r"zlib\.h$", ["storage/disk/sequential_file.cc", "tests/"]),
     (r"xxhash", ["storage/"]),
     (r"lua\.hpp$", ["lua/", "server/commands/scripting/"]),

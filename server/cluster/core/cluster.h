@@ -75,6 +75,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   // nodes, unless it has one. Blocks. kUnavailable: in a moment. REQUIRES: it leads.
   [[nodiscard]] absl::Status found_alone(const replication::Membership& first);
   void options_changed();
+  Standings& standings() { return standings_; }
   const Standings& standings() const { return standings_; }
   FileEdits& file_edits() { return file_edits_; }
 

@@ -21,7 +21,10 @@ void Standings::receive(NodeId from, const peer::Standing& standing) {
 
 void Standings::link_ready(NodeId peer) const {
   peer::Standing told = own_;
-  if (cluster_.link_since(peer, peer::Standing::kSnapshotSince) == nullptr) told.snapshot = {};
+  if (cluster_.link_since(peer, peer::Standing::kSnapshotSince) == nullptr) {
+    told.snapshot = {};
+    told.archive_hold = storage::Lsn{0};
+  }
   cluster_.send_to(peer, told, peer::Standing::kSince);
 }
 
@@ -29,6 +32,7 @@ void Standings::tick() {
   peer::Standing now{static_cast<uint32_t>(options_.replica_priority), own_.chosen_term};
   now.announced = options_.replica_announced;
   now.snapshot = own_.snapshot;
+  now.archive_hold = own_.archive_hold;
   if (now.priority != own_.priority) chosen_term_ = storage::Term{0};
   replication::Replica& replica = driver_.replica();
   replica.set_priority(replica.id(), now.priority);
@@ -54,6 +58,16 @@ void Standings::announce_chosen_term(storage::Term term) {
 
 void Standings::set_snapshot(peer::Standing::Snapshot state) {
   if (std::exchange(own_.snapshot, state) != state) announce();
+}
+
+std::optional<storage::Lsn> Standings::exchange_archive_hold(storage::Lsn own) {
+  if (cluster_.leader() == storage::kNobody) return std::nullopt;
+  if (cluster_.leader() == cluster_.identity().node) {
+    if (std::exchange(own_.archive_hold, own) != own) announce();
+    return own;
+  }
+  const auto leader = others_.find(cluster_.leader());
+  return leader == others_.end() ? storage::Lsn{0} : leader->second.archive_hold;
 }
 
 void Standings::announce() const {

@@ -1,8 +1,10 @@
-// Exchanges hints between members: their priorities for leadership, which members are silent, and
-// who writes a snapshot. No vote or commit depends on these hints. Belongs to the loop.
+// Exchanges hints between members: their priorities for leadership, which members are silent,
+// who writes a snapshot, and where the archive ends. No vote or commit depends on these hints.
+// Belongs to the loop.
 #pragma once
 
 #include <map>
+#include <optional>
 
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/view/cluster_view.h"
@@ -38,6 +40,8 @@ class Standings {
   // The last known value of the member's option replica-announced.
   bool is_announced(storage::NodeId member) const;
   void set_snapshot(peer::Standing::Snapshot state);
+  // See ClusterStorage::exchange_archive_hold().
+  std::optional<storage::Lsn> exchange_archive_hold(storage::Lsn own);
   // As last heard, also from nodes that are gone.
   const std::map<storage::NodeId, peer::Standing>& others() const { return others_; }
 

@@ -124,8 +124,9 @@ Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
   for (storage::NodeId& id : standing.silent) id = storage::NodeId{fields.number<uint16_t>("node")};
   standing.announced = fields.flag("announced");
   if (fields.left() > 0) {
-    standing.snapshot = fields.flag("writes snapshot") ? Standing::Snapshot::kWriting
-                                                       : Standing::Snapshot::kWaiting;
+    if (fields.flag("waits for a snapshot")) standing.snapshot = Standing::Snapshot::kWaiting;
+    if (fields.flag("writes a snapshot")) standing.snapshot = Standing::Snapshot::kWriting;
+    standing.archive_hold = fields.named<Lsn>("archive hold");
   }
   return standing;
 }

@@ -103,6 +103,7 @@ struct Standing {
   static constexpr uint32_t kSnapshotSince = 15;
   enum class Snapshot : uint8_t { kNone, kWaiting, kWriting };  // see snapshot_turns.h
   Snapshot snapshot = Snapshot::kNone;                          // not sent if kNone
+  storage::Lsn archive_hold{0};  // since kSnapshotSince; see archive_hold.h
   bool operator==(const Standing&) const = default;
 };
 

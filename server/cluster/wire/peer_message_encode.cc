@@ -168,14 +168,19 @@ struct Encode {
   }
   std::string operator()(const Sync& sync) const { return encode_fields(kSync, sync.through); }
   std::string operator()(const Standing& standing) const {
-    const bool has_snapshot = standing.snapshot != Standing::Snapshot::kNone;
-    FieldWriter out(kStanding, (has_snapshot ? 5 : 4) + standing.silent.size());
+    const bool has_more =
+        standing.snapshot != Standing::Snapshot::kNone || standing.archive_hold != storage::Lsn{0};
+    FieldWriter out(kStanding, (has_more ? 7 : 4) + standing.silent.size());
     out.number(standing.priority)
         .number(standing.chosen_term.value())
         .number(standing.silent.size());
     for (const storage::NodeId id : standing.silent) out.number(id.value());
     out.flag(standing.announced);
-    if (has_snapshot) out.flag(standing.snapshot == Standing::Snapshot::kWriting);
+    if (has_more) {
+      out.flag(standing.snapshot == Standing::Snapshot::kWaiting);
+      out.flag(standing.snapshot == Standing::Snapshot::kWriting);
+      out.number(standing.archive_hold.value());
+    }
     return out.take();
   }
   std::string operator()(const Leaderless& report) const {

@@ -39,6 +39,9 @@ std::vector<OptionRow> archive_rows() {
       {{"archive", "restore-history", "", kString, false, false, 0, 0, "",
         "Id of the history that restore-from restores, if the archive has several."},
        &Options::restore_history},
+      {{"archive", "restore-optional", "", kBoolean, false, false, 0, 0, "",
+        "Start empty if the store of restore-from answers that it has no history."},
+       &Options::restore_optional},
   };
 }
 

@@ -168,6 +168,7 @@ struct Options {
   int64_t archive_keep_for_s = int64_t{7} * 86'400;
   int64_t archive_interval_s = 5;
   std::string restore_from, restore_until, restore_history;
+  bool restore_optional = false;
   // [limits]
   uint64_t max_bulk_bytes = 512 << 20;  // proto-max-bulk-len
   uint64_t max_query_bytes = 1 << 30;   // client-query-buffer-limit

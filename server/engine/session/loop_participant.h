@@ -19,8 +19,9 @@ class LoopParticipant {
   // Called before the cluster ends its turn, so that records made here leave with it.
   virtual void end_turn() {}
   virtual void session_closed(Session& /*session*/) {}
-  // Asked at each tick of a clean stop, for two seconds at most.
-  [[nodiscard]] virtual bool may_stop() { return true; }
+  // Asked at each tick of a clean stop. `patient` is true for the first two seconds; whoever
+  // waits longer needs a limit of its own.
+  [[nodiscard]] virtual bool may_stop(bool /*patient*/) { return true; }
   // The process is about to wait for its background threads.
   virtual void close() {}
 };

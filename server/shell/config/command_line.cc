@@ -83,9 +83,10 @@ bool written_for_redis(const SplitArguments& split, const CommandLine& chosen,
 
 // Checks that involve more than one option.
 absl::Status check_together(const OptionTable& options) {
-  for (const std::string_view name : {"restore-until", "restore-history"}) {
+  for (const std::string_view name : {"restore-until", "restore-history", "restore-optional"}) {
     const Option& detail = *OptionTable::find(name);
-    if (options.values().restore_from.empty() && !options.get(detail).empty()) {
+    if (options.values().restore_from.empty() &&
+        options.get(detail) != OptionTable::default_value(detail)) {
       return absl::InvalidArgumentError(
           base::concat(options.origin(detail), ": ", name, " needs restore-from"));
     }

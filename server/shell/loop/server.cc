@@ -97,7 +97,7 @@ int Server::run(absl::Status& status) {
   status = thread_choice_.find_default();
   if (status.ok()) status = check_archive_is_outside(options());
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
-  if (status.ok()) status = restore_before_start(*this, options(), settings_.founder);
+  if (status.ok()) status = restore_before_start(*this, options_, settings_.founder);
   const size_t lanes = options().archive.empty() ? static_cast<size_t>(Lane::kArchiveLog) : kLanes;
   for (const char* name : std::span(kLaneNames).first(lanes))
     lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));

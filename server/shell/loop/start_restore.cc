@@ -10,7 +10,8 @@
 
 namespace kvorum::server {
 
-absl::Status restore_before_start(Host& host, const Options& options, bool founder) {
+absl::Status restore_before_start(Host& host, const OptionTable& table, bool founder) {
+  const Options& options = table.values();
   const auto store = prepare_first_restore(host, options, founder);
   if (!store.ok() || *store == nullptr) return store.status();
   const CancelAtStopSignal cancel(**store);
@@ -22,7 +23,7 @@ absl::Status restore_before_start(Host& host, const Options& options, bool found
   }
   base::Progress progress(base::has_place_for_bar(/*many_lines=*/false));
   progress.log_with([&host](std::string_view line) { host.log(LogLevel::kInfo, line); });
-  const absl::Status status = restore_at_first_start(host, options, **store, progress);
+  const absl::Status status = restore_at_first_start(host, table, **store, progress);
   // The signal may have come after the last object was read.
   return status.ok() ? (*store)->check_cancelled() : status;
 }

@@ -9,6 +9,6 @@ namespace kvorum::server {
 
 // Blocks. SIGTERM and SIGINT end it with kCancelled. REQUIRES: the loop handles no signals yet, and
 // the metrics port is closed.
-[[nodiscard]] absl::Status restore_before_start(Host& host, const Options& options, bool founder);
+[[nodiscard]] absl::Status restore_before_start(Host& host, const OptionTable& table, bool founder);
 
 }  // namespace kvorum::server

@@ -114,7 +114,19 @@ TEST_F(ArchiveRestoreTest, TheResultFoundsANewClusterWithTheOldOptions) {
   EXPECT_EQ(*load_restored_membership(disk_, to_), "");
 }
 
+TEST_F(ArchiveRestoreTest, DamageInACompressedObjectSpoilsOneFrame) {
+  log_.write(10, std::string(100'000, 'v'));
+  const ArchiveObject large = log_.put_log(*store_, 30, 40);
+  disk_.flip_bit(path_of(large), large.bytes - 1, 0);
+  EXPECT_THAT(restore(), HasSubstr("DATA_LOSS: " + path_of(large)));
+  EXPECT_THAT(restore(), HasSubstr("--until 37,"));
+  EXPECT_EQ(restore(at_lsn(37)), "37 keys from 5");
+}
+
 TEST_F(ArchiveRestoreTest, DamageIsNamedWithTheLastWholeMoment) {
+  ASSERT_TRUE(disk_.remove(path_of(middle_)).ok());
+  log_.writer.version = 14;  // is not compressed
+  middle_ = log_.put_log(*store_, 10, 20);
   disk_.flip_bit(path_of(middle_), middle_.bytes - 1, 0);
   for (const Point& point : {Point{}, at_second(25)}) {
     const std::string error = restore(point);

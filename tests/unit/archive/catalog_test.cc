@@ -167,7 +167,9 @@ TEST_F(CatalogTest, AShortObjectIsNotUsedAndIsPrunedWhenOld) {
   const ArchiveFolder folder = store_.folder();
   EXPECT_EQ(spans_of(folder), "5-10 20-20");
   EXPECT_TRUE(obsolete_uploads(folder, leader_.request(1)).empty());
-  EXPECT_EQ(obsolete_uploads(folder, leader_.request(0)), std::vector{name});
+  const auto obsolete = obsolete_uploads(folder, leader_.request(0));
+  ASSERT_EQ(obsolete.size(), 1u);
+  EXPECT_EQ(obsolete[0].name, name);
 }
 
 TEST_F(CatalogTest, AnIdleClusterKeepsItsLastSnapshotAndLog) {

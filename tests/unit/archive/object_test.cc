@@ -7,6 +7,7 @@
 #include "storage/archive/log_object.h"
 #include "storage/archive/object_name.h"
 #include "storage/archive/snapshot_object.h"
+#include "storage/disk/compressed_file.h"
 #include "storage/keyspace/effect.h"
 #include "tests/support/archived_log.h"
 #include "tests/support/simulated_disk.h"
@@ -46,6 +47,18 @@ TEST(ObjectName, HasTheDocumentedText) {
   EXPECT_EQ(parse_origin_name(origin.name()), origin);
   EXPECT_EQ(archive_folder_name(origin.parent), "history-01020000000000000000000000000000");
   EXPECT_EQ(parse_archive_folder_name(archive_folder_name(origin.parent)), origin.parent);
+}
+
+TEST(ObjectName, Version15HasHoursAndRuns) {
+  ArchiveObject object = golden_log_object();
+  const std::string history = object.folder();
+  object.writer.version = 15;
+  EXPECT_EQ(object.folder(), history + "/log/hour-734ab");
+  object.run_length = 720;
+  EXPECT_EQ(object.folder(), history + "/log");
+  EXPECT_TRUE(object.name().starts_with("run-0000000064-") &&
+              object.name().ends_with("-m15-2d0.kvr"));
+  EXPECT_EQ(parse_object_name({}, object.name()), object);
 }
 
 TEST(ObjectName, OtherNamesAreForeign) {
@@ -156,6 +169,23 @@ TEST_F(LogObjectTest, TheObjectOfADivergedCopyDoesNotPassUnderThisName) {
   copy.write(2, "b");
   EXPECT_TRUE(
       absl::IsDataLoss(read(log_.log_object(1, 3).object, copy.log_object(1, 3).bytes).status()));
+}
+
+TEST_F(LogObjectTest, AFrameThatClaimsTooMuchIsRefusedBeforeItIsRead) {
+  std::string bytes;
+  append_compressed("text", bytes);
+  disk_.set_contents("d/file", bytes.replace(12, 4, "\xff\xff\xff\x7f"));
+  EXPECT_TRUE(absl::IsDataLoss(open_unpacked(disk_, "d/file", "shown").status()));
+}
+
+TEST_F(LogObjectTest, ACompressedSnapshotReadsLikeTheOriginal) {
+  log_.write(2, std::string(5'000'000, 'v'));
+  log_.write(1000);
+  const std::string path = log_.save(1002);
+  const auto store = make_directory_store(disk_, "archive", 1);
+  EXPECT_TRUE(absl::IsResourceExhausted(compress_snapshot(*store, disk_, path, "d/copy", 100)));
+  ASSERT_TRUE(compress_snapshot(*store, disk_, path, "d/copy", 100'000).ok());
+  EXPECT_EQ(verify_snapshot(disk_, "d/copy").value().bytes, disk_.contents(path).size());
 }
 
 TEST_F(LogObjectTest, ADamagedSnapshotIsNotUploaded) {

@@ -17,6 +17,7 @@
 #include "storage/archive/directory_store.h"
 #include "storage/archive/location.h"
 #include "storage/archive/posix_program.h"
+#include "storage/archive/rclone_messages.h"
 #include "storage/archive/rclone_store.h"
 #include "storage/disk/posix_file_system.h"
 #include "storage/disk/whole_file.h"
@@ -31,10 +32,11 @@ using Listing = std::map<std::string, uint64_t>;
 using testing::HasSubstr;
 using testing::Not;
 
-Listing listing_of(ArchiveStore& store, const std::string& folder) {
+Listing listing_of(ArchiveStore& store, const std::string& folder,
+                   ArchiveStore::Depth depth = ArchiveStore::Depth::kFolder) {
   Listing listing;
   const absl::Status status = store.list(
-      folder, [&](std::string_view name, uint64_t bytes) { listing.emplace(name, bytes); });
+      folder, depth, [&](std::string_view name, uint64_t bytes) { listing.emplace(name, bytes); });
   EXPECT_TRUE(status.ok()) << status;
   return listing;
 }
@@ -112,6 +114,16 @@ TEST_P(StoreTest, NothingIsDoneAfterCancel) {
   EXPECT_FALSE(std::filesystem::exists(path_));
 }
 
+TEST_P(StoreTest, ListsAFolderOrATreeAndRemovesOnlyAnEmptyFolder) {
+  ASSERT_TRUE(store_->put("f/log/hour-1", "a.kva", "one").ok());
+  store_->remove_folder("f/log/hour-1");
+  EXPECT_EQ(listing_of(*store_, "f/log"), (Listing{{"hour-1/", 0}}));
+  EXPECT_EQ(listing_of(*store_, "f", ArchiveStore::Depth::kTree)["log/hour-1/a.kva"], 3u);
+  ASSERT_TRUE(store_->remove("f/log/hour-1", std::vector<std::string>{"a.kva"}).ok());
+  store_->remove_folder("f/log/hour-1");
+  EXPECT_EQ(listing_of(*store_, "f/log"), Listing());
+}
+
 using RcloneTest = RealFilesTest;
 
 TEST_F(RcloneTest, ARestoreFetchesManyObjectsWithOneProcess) {
@@ -126,7 +138,7 @@ TEST_F(RcloneTest, ARestoreFetchesManyObjectsWithOneProcess) {
   const auto report = restore_archive(*store, *files_, {}, root_ + "/new", {9}, hidden);
   ASSERT_TRUE(report.ok()) << report.status();
   EXPECT_EQ(report->keys, 40u);
-  EXPECT_EQ(*read_whole_file(*files_, root_ + "/script.calls"), "lsf\nlsf\ncat\ncopy\n");
+  EXPECT_EQ(*read_whole_file(*files_, root_ + "/script.calls"), "lsf\nlsf\nlsf\ncat\ncopy\n");
   EXPECT_THAT(*files_->list(root_ + "/new"),
               testing::ElementsAre("identity", "snapshot-0000000000000028.kvs"));
 }
@@ -151,8 +163,9 @@ TEST_F(RcloneTest, ADownloadThatEndsEarlyIsDamageOnlyIfItAlwaysEndsThere) {
         .status();
   };
   EXPECT_TRUE(fetch("mkdir \"$0.once\" || exit 0; " + cut).ok());
-  EXPECT_TRUE(absl::IsUnavailable(fetch("echo >> \"$0.more\"; cat \"$0.more\"; " + cut)));
-  EXPECT_TRUE(absl::IsDataLoss(fetch("echo same; " + cut)));
+  EXPECT_TRUE(fetch("[ $2 = --offset=5 ] && exit; printf ${2#*=}; " + cut).ok());
+  EXPECT_EQ(*read_whole_file(*files_, root_ + "/scratch/a.kva"), "01234");
+  EXPECT_TRUE(absl::IsDataLoss(fetch("[ $2 = --offset=0 ] && echo same; " + cut)));
   EXPECT_THAT(fetch(cut).ToString(), HasSubstr("damaged, or the connection"));
 }
 
@@ -163,19 +176,55 @@ TEST_F(RcloneTest, AStoreThatHangsIsGivenUp) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(store->put("f", "a.kva", "x")));
 }
 
+TEST_F(RcloneTest, StatisticsThatStandStillAreNoProgress) {
+  RcloneOptions options = script(R"(while :; do echo '{"stats":{"bytes":7}}' >&2; done)");
+  options.call_ms = 50;
+  EXPECT_THAT(remote(":local:" + root_, options)->put("f", "a.kva", "x").ToString(),
+              HasSubstr("has made no progress"));
+}
+
+TEST_F(RcloneTest, APatientStoreWaitsForAnOutageButNotForAMistakeAndNotForEver) {
+  for (const std::string code : {"403", "503"}) {
+    RcloneOptions options = script("echo status code: " + code + " >&2; exit 1\n");
+    options.patience_ms = 1000;
+    const auto store = remote(":local:" + root_, options);
+    std::string told;
+    store->be_patient([&](std::string_view line) { told += line; });
+    EXPECT_THAT(store->list_folders().status().ToString(), HasSubstr("the store answers " + code));
+    EXPECT_EQ(told.empty(), code == "403") << told;
+  }
+}
+
+TEST(RcloneMessages, GiveTheStoresCodeAndNothingElse) {
+  const auto reason = [](const char* text) {
+    return read_rclone_failure(text, "key=MySecretWord").reason;
+  };
+  EXPECT_EQ(
+      reason("copy: KMS.DisabledException: arn:key is off\n\tstatus code: 400, request id: 7"),
+      "the store answers 400 KMS.DisabledException");
+  EXPECT_EQ(reason("StatusCode: 400, RequestID: , HostID: , api error ExpiredToken: token FwoGZ"),
+            "the credentials have expired: the store answers 400 ExpiredToken");
+  EXPECT_EQ(reason("bad MySecretWord: JalrXUtnFEMI7MDENG: status code: 401"),
+            "the store answers 401");
+  EXPECT_EQ(reason("bad OtherSecretWord: no status"), "");
+}
+
 TEST_F(RcloneTest, CancelEndsTheCallInProgress) {
-  const auto store = remote(":local:" + root_, script("echo > \"$0.runs\"; exec sleep 1000\n"));
+  const auto store = remote(
+      ":local:" + root_,
+      script(R"(trap 'echo > "$0.cleaned"; exit' TERM; echo > "$0.runs"; while :; do :; done)"));
   std::thread stopper([&] {
     while (!std::filesystem::exists(root_ + "/script.runs")) std::this_thread::yield();
     store->cancel();
   });
   EXPECT_TRUE(absl::IsCancelled(store->list_folders().status()));
   stopper.join();
+  EXPECT_TRUE(std::filesystem::exists(root_ + "/script.cleaned"));
 }
 
 TEST_F(RcloneTest, AMissingProgramIsNamed) {
   const auto store = remote("name:path", {.program = "no-such-rclone"});
-  EXPECT_EQ(store->list("f", [](std::string_view, uint64_t) {}).message(),
+  EXPECT_EQ(store->list("f", {}, [](std::string_view, uint64_t) {}).message(),
             "name:path: cannot start no-such-rclone: No such file or directory");
 }
 

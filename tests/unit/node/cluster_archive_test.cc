@@ -86,7 +86,7 @@ TEST_F(ClusterArchive, AnEmptyOrIdleClusterUploadsNothing) {
   expect_whole();
 }
 
-TEST_F(ClusterArchive, ANoOpIsNoLagAndIsUploadedBeforeAFollowerMayDropIt) {
+TEST_F(ClusterArchive, ANoOpIsNoLagAndIsUploadedAfterFiveMinutes) {
   begin();
   write();
   run_ms(70'000);
@@ -141,7 +141,47 @@ TEST_F(ClusterArchive, ANewLeaderLeavesNoGapThoughItHasTakenSnapshots) {
   expect_whole();
 }
 
-TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndHoldsNoLogForEver) {
+TEST_F(ClusterArchive, ALongOutageWithARestartAndAFailoverLeavesNoGap) {
+  begin({{"segment-size", "64kb"}, {"snapshot-wal-size", "100kb"}, {"write-dump", "no"}});
+  write();
+  wait_until_current();
+  const uint64_t archived = figures().lsn;
+  bucket.draw_fault = [] { return Fault::kRefused; };
+  for (int i = 0; i < 50; ++i) say(*leads, {"SET", "1", std::string(30'000, 'w')});
+  kill(*asked);
+  open(*asked);
+  run_ms(1'300'000);
+  trim_logs();
+  for (Member* member : alive())
+    EXPECT_LE(member->node->log().wal().oldest_lsn().value(), archived);
+  kill(*leads);
+  bucket.draw_fault = [] { return Fault::kNone; };
+  write();
+  wait_until_current();
+  expect_whole();
+  run_ms(1000);
+  trim_logs();
+  for (Member* member : alive())
+    EXPECT_GT(member->node->log().wal().oldest_lsn().value(), archived);
+}
+
+TEST_F(ClusterArchive, PastHoursGetRunsAndPruningLeavesNothingOfThem) {
+  begin({{"archive-keep-for", "20"}, {"archive-interval", "1"}});
+  for (int second = 0; second < 100; ++second, run_ms(1000)) {
+    write();
+    if (second % 5 != 0) continue;
+    for (Member* member : alive()) member->host.wall_now_us += 3'600'000'000;
+  }
+  run_ms(6000);
+  expect_whole();
+  const storage::ArchiveCatalog found = catalog();
+  const auto& hours = found.folders[0].hours();
+  EXPECT_GE(hours.size(), 3u);
+  EXPECT_LE(hours.size(), 9u);
+  for (const auto& [hour, each] : hours) EXPECT_EQ(each.by_runs, hour != hours.rbegin()->first);
+}
+
+TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndGivesUpItsLogBeforeAWriteIsRefused) {
   begin({{"segment-size", "64kb"},
          {"snapshot-wal-size", "100kb"},
          {"write-dump", "no"},
@@ -154,9 +194,10 @@ TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndHoldsNoLogForEver) {
   run_ms(80'000);
   EXPECT_TRUE(figures().alarm);
   EXPECT_THAT(say(*leads, {"INFO", "archive"}), HasSubstr("archive_trouble:bucket: no answer"));
-  // The log is held while it is no larger than a snapshot.
-  for (int i = 0; i < 10; ++i) say(*leads, {"SET", "1", std::string(30'000, 'w')});
-  run_ms(1000);
+  for (Member* member : alive())
+    member->host.disk.set_capacity(member->host.disk.used_bytes() + (8 << 20));
+  for (int i = 0; i < 600; ++i, run_ms(100))
+    ASSERT_EQ(say(*leads, {"SET", "1", std::string(30'000, 'w')}), "+OK\r\n") << i;
   trim_logs();
   for (Member* member : alive())
     EXPECT_GT(member->node->log().wal().oldest_lsn().value(), archived + 1);
