@@ -1,9 +1,11 @@
 kvorum_compile_quickly(-Og)
-file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc
+     ${CMAKE_CURRENT_SOURCE_DIR}/recover/*.cc)
 list(FILTER parts EXCLUDE REGEX "/kvorum_wal\\.cc$")
 add_library(kvorum_wal_parts STATIC ${parts})
 kvorum_build_together(kvorum_wal_parts ${parts})
-target_link_libraries(kvorum_wal_parts PUBLIC kvorum_import kvorum_restore nlohmann_json::nlohmann_json
+target_link_libraries(kvorum_wal_parts PUBLIC kvorum_import kvorum_restore kvorum_shard_data
+                                              kvorum_tool_client nlohmann_json::nlohmann_json
                       PRIVATE CLI11::CLI11)
 kvorum_program(kvorum-wal kvorum_wal.cc kvorum_wal_parts)
 

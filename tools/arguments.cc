@@ -3,15 +3,64 @@
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
+#include <algorithm>
+#include <array>
 #include <functional>
 
 #include "base/text.h"
+#include "tools/connection_string.h"
 #include "tools/help.h"
 
 namespace kvorum::tools {
 namespace {
 
 absl::Status wrong(std::string message) { return absl::InvalidArgumentError(std::move(message)); }
+
+struct OptionUse {
+  std::string_view options, commands;
+};
+
+constexpr std::array<OptionUse, 11> kOptionUses = {{
+    {"--history", "dump, verify, stats, diff, restore, export, recover"},
+    {"--since", "dump, stats, diff"},
+    {"--until --before", "dump, stats, diff, restore, export, recover"},
+    {"--match --db", "dump, stats, export, recover"},
+    {"--kind", "dump, stats"},
+    {"--from --to --rejoin", "restore"},
+    {"--snapshot", "restore, export, recover"},
+    {"--valkey", "export"},
+    {"--skip-unsupported", "import"},
+    {"--dry-run --keep-expired", "import, recover"},
+    {"--replace --timeout --user --password-file --tls --cacert --cert --key --tls-name",
+     "recover"},
+}};
+
+// CLI11 expects its callbacks to throw.
+void require_valid(const absl::Status& status) {
+  if (!status.ok()) throw CLI::ValidationError(std::string(status.message()));
+}
+
+storage::Point point_value(const std::string& value) {
+  const auto point = storage::parse_point(without_secret(value));
+  require_valid(point.status());
+  return *point;
+}
+
+storage::Point point_before(storage::Point point) {
+  if (point.lsn == storage::Lsn{0} || point.unix_ms == 0U) {
+    require_valid(wrong("nothing is before " + point.text()));
+  }
+  if (point.lsn.has_value()) point.lsn = storage::Lsn{point.lsn->value() - 1};
+  if (point.unix_ms.has_value()) --*point.unix_ms;
+  return point;
+}
+
+uint32_t number_value(std::string_view option, const std::string& value, uint32_t min,
+                      uint32_t max) {
+  const auto number = base::parse_integer<uint32_t>(value);
+  if (number.has_value() && min <= *number && *number <= max) return *number;
+  throw CLI::ValidationError(base::concat(option, " takes a number from ", min, " to ", max));
+}
 
 // Options take effect in the order in which they are given, so --help and the first error both end
 // the parsing.
@@ -26,13 +75,31 @@ void add_options(CLI::App& app, Arguments& arguments) {
   app.add_flag("--json", arguments.json);
   add_value("--from", [&](const std::string& value) { arguments.from = value; });
   add_value("--to", [&](const std::string& value) { arguments.to = value; });
-  add_value("--history", [&](const std::string& value) { arguments.history = value; });
+  add_value("--history",
+            [&](const std::string& value) { arguments.history = without_secret(value); });
   add_value("--snapshot", [&](const std::string& value) { arguments.snapshots.push_back(value); });
-  add_value("--until", [&](const std::string& value) {
-    const auto point = storage::parse_point(value);
-    if (!point.ok()) throw CLI::ValidationError(std::string(point.status().message()));
-    arguments.until = *point;
+  add_value("--since", [&](const std::string& value) { arguments.since = point_value(value); });
+  add_value("--until", [&](const std::string& value) { arguments.until = point_value(value); });
+  add_value("--before",
+            [&](const std::string& value) { arguments.until = point_before(point_value(value)); });
+  add_value("--match", [&](const std::string& value) { arguments.keys.patterns.push_back(value); });
+  add_value("--kind", [&](const std::string& value) {
+    require_valid(parse_change_kinds(value, arguments.kinds));
   });
+  add_value("--db", [&](const std::string& value) {
+    if (arguments.keys.database.has_value()) require_valid(wrong("--db may be given only once"));
+    arguments.keys.database =
+        static_cast<uint8_t>(number_value("--db", value, 0, storage::kDatabaseCount - 1));
+  });
+  add_value("--timeout", [&](const std::string& value) {
+    arguments.timeout_s = number_value("--timeout", value, 1, 86400);
+  });
+  client::add_server_flags(app, arguments.server);
+  for (const char* name :
+       {"--user", "--password-file", "--cacert", "--cert", "--key", "--tls-name"}) {
+    app.get_option(name)->take_last();
+  }
+  app.add_flag("--replace", arguments.replace);
   app.add_flag("--rejoin", arguments.rejoin);
   app.add_flag("--valkey", arguments.valkey);
   app.add_flag("--dry-run", arguments.dry_run);
@@ -54,7 +121,10 @@ absl::Status parse_options(CLI::App& app, const std::vector<std::string>& words,
   } catch (const CLI::CallForHelp&) {
     arguments.help = true;
   } catch (const CLI::ArgumentMismatch&) {
-    return wrong(base::concat(words.back(), " needs a value"));
+    return wrong(base::concat(without_secret(words.back()), " needs a value"));
+  } catch (const CLI::ConversionError& error) {
+    const std::string_view text = error.what();  // ends with the value, which may have a secret
+    return wrong(std::string(text.substr(0, text.find(" = "))));
   } catch (const CLI::ParseError& error) {
     return wrong(error.what());
   }
@@ -67,32 +137,49 @@ absl::Status check_import(const Arguments& arguments) {
     return wrong("import needs a directory to make, or --dry-run");
   }
   if (arguments.paths.size() > 2) {
-    return wrong(base::concat("import takes no '", arguments.paths[2], "'"));
+    return wrong(base::concat("import takes no '", without_secret(arguments.paths[2]), "'"));
   }
   return absl::OkStatus();
 }
 
-absl::Status check(const Arguments& arguments) {
+absl::Status check_recover(const Arguments& arguments) {
+  if (arguments.paths.size() != 2) {
+    return wrong("recover needs an archive or a directory, and HOST:PORT of a node");
+  }
+  // No defaults: with --replace, a forgotten option would undo writes that nobody meant.
+  if (arguments.filter().window.is_everything()) return wrong("recover needs --before or --until");
+  if (arguments.keys.patterns.empty()) return wrong("recover needs --match; '*' means all keys");
+  return absl::OkStatus();
+}
+
+absl::Status check_options(const CLI::App& app, const Arguments& arguments) {
+  for (const OptionUse& use : kOptionUses) {
+    if (std::ranges::count(base::split(use.commands, ", "), arguments.command) > 0) continue;
+    for (const std::string_view option : base::split(use.options, " ")) {
+      if (app.count(std::string(option)) == 0) continue;
+      return wrong(
+          base::concat(arguments.command, " has no option ", option, ": it is for ", use.commands));
+    }
+  }
+  if (app.count("--until") > 0 && app.count("--before") > 0) {
+    return wrong("give either --until or --before");
+  }
+  if (arguments.since.lsn > arguments.until.lsn.value_or(storage::Lsn::max()) ||
+      arguments.since.unix_ms > arguments.until.unix_ms.value_or(UINT64_MAX)) {
+    return wrong("--since is after the end that --until or --before gives");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status check(const CLI::App& app, const Arguments& arguments) {
   const std::string& command = arguments.command;
   if (command.empty()) return wrong("no command is given");
   if (!is_command(command)) {
-    return wrong(base::concat("unknown command '", command, "'"));
+    return wrong(base::concat("unknown command '", without_secret(command), "'"));
   }
-  const bool imports = arguments.dry_run || arguments.skip_unsupported || arguments.keep_expired;
-  if (imports && command != "import") {
-    return wrong(base::concat(command, " has no such options: they are import's"));
-  }
-  if (arguments.valkey && command != "export") {
-    return wrong(base::concat(command, " has no option --valkey: that is export's"));
-  }
-  const bool reads_archives = command != "dump" && command != "diff" && command != "import";
-  if (!arguments.history.empty() && !reads_archives) {
-    return wrong(base::concat(command, " has no option --history: it reads no archive"));
-  }
+  if (absl::Status status = check_options(app, arguments); !status.ok()) return status;
+  if (command == "recover") return check_recover(arguments);
   if (command == "export") {
-    if (!arguments.from.empty() || !arguments.to.empty() || arguments.rejoin) {
-      return wrong("export has no such options: they are restore's");
-    }
     return arguments.paths.size() == 2 ? absl::OkStatus()
                                        : wrong("export needs a directory, and a file to make");
   }
@@ -100,14 +187,11 @@ absl::Status check(const Arguments& arguments) {
     if (arguments.from.empty() || arguments.to.empty())
       return wrong("restore needs --from and --to");
     if (!arguments.paths.empty()) {
-      return wrong(base::concat("restore takes no '", arguments.paths.front(), "'"));
+      return wrong(
+          base::concat("restore takes no '", without_secret(arguments.paths.front()), "'"));
     }
     return absl::OkStatus();
   }
-  const bool restores = !arguments.from.empty() || !arguments.to.empty() || arguments.rejoin ||
-                        !arguments.snapshots.empty() || arguments.until.lsn.has_value() ||
-                        arguments.until.unix_ms.has_value();
-  if (restores) return wrong(base::concat(command, " has no such options: they are restore's"));
   if (command == "import") return check_import(arguments);
   if (command == "diff" && arguments.paths.size() != 2) return wrong("diff needs two directories");
   if (arguments.paths.empty()) return wrong(base::concat(command, " needs a directory or a file"));
@@ -126,7 +210,8 @@ absl::StatusOr<Arguments> parse_arguments(const std::vector<std::string>& words)
   const absl::Status parsed = parse_options(app, words, arguments);
   for (const std::string& word : app.remaining()) {
     if (word.starts_with('-') && word != "-")
-      return wrong(base::concat("unknown option '", word, "'"));
+      return wrong(
+          base::concat("unknown option '", without_secret(word.substr(0, word.find('='))), "'"));
     if (arguments.command.empty()) {
       arguments.command = word;
     } else {
@@ -137,7 +222,7 @@ absl::StatusOr<Arguments> parse_arguments(const std::vector<std::string>& words)
   // `verify --version DIR` must not end with success when nothing was verified.
   if (arguments.version && !arguments.command.empty()) return wrong("--version takes no command");
   if (arguments.help || arguments.version) return arguments;
-  if (absl::Status status = check(arguments); !status.ok()) return status;
+  if (absl::Status status = check(app, arguments); !status.ok()) return status;
   return arguments;
 }
 

@@ -3,10 +3,12 @@
 #include <array>
 #include <filesystem>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "storage/keyspace/inverse.h"
 #include "storage/keyspace/source_key.h"
 
 namespace kvorum::tools {
@@ -66,6 +68,22 @@ class ExportedEntries {
   std::string bytes_;
 };
 
+// Deletes the others, as the file states the size of each database before its keys.
+void keep_only(const KeyFilter& keys, storage::Keyspace& keyspace) {
+  for (uint8_t database = 0; database < storage::kDatabaseCount; ++database) {
+    std::vector<std::string> others;
+    keyspace.for_each(database, [&](const storage::Entry& entry) {
+      if (!keys.matches(database, entry.key())) others.emplace_back(entry.key());
+    });
+    for (const std::string& key : others) {
+      storage::Inverse inverse;
+      keyspace.apply({.kind = storage::EffectKind::kDelete, .database = database, .key = key}, {},
+                     inverse);
+      keyspace.commit(inverse);
+    }
+  }
+}
+
 absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderKind reader,
                           storage::File& file, storage::File& scratch, RestoreReport& report,
                           base::Progress& progress) {
@@ -111,7 +129,8 @@ absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderK
 }  // namespace
 
 absl::StatusOr<RestoreReport> export_rdb(storage::FileSystem& files, const RestoreOptions& options,
-                                         storage::RdbReaderKind reader, base::Progress& progress) {
+                                         storage::RdbReaderKind reader, base::Progress& progress,
+                                         const KeyFilter& keys) {
   const absl::Status existing = files.open(options.to, storage::OpenMode::kRead).status();
   if (existing.ok()) return absl::AlreadyExistsError(base::concat(options.to, ": exists already"));
   if (!absl::IsNotFound(existing)) return existing;
@@ -124,6 +143,7 @@ absl::StatusOr<RestoreReport> export_rdb(storage::FileSystem& files, const Resto
       scratch.ok() ? restore_data(files, options, progress) : scratch.status();
   absl::Status status = data.status();
   if (status.ok()) {
+    if (!keys.is_everything()) keep_only(keys, *data->keyspace);
     status = write_export(*data->keyspace, reader, **file, **scratch, data->report, progress);
   }
   files.remove(scratch_path).IgnoreError();

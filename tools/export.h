@@ -3,15 +3,17 @@
 #pragma once
 
 #include "storage/changes/rdb_writer.h"
+#include "tools/change_filter.h"
 #include "tools/restore.h"
 
 namespace kvorum::tools {
 
 // Writes the file `options.to`, which must not exist. It appears only once complete and synced.
-// Errors: as restore().
+// The functions are written whatever `keys` says. Errors: as restore().
 [[nodiscard]] absl::StatusOr<RestoreReport> export_rdb(storage::FileSystem& files,
                                                        const RestoreOptions& options,
                                                        storage::RdbReaderKind reader,
-                                                       base::Progress& progress);
+                                                       base::Progress& progress,
+                                                       const KeyFilter& keys = {});
 
 }  // namespace kvorum::tools

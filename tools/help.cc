@@ -12,23 +12,25 @@ struct CommandHelp {
   std::string_view name, usage, example, text;
 };
 
-constexpr std::array<CommandHelp, 7> kCommands = {{
-    {"dump", "DIR|FILE...", "data",
+constexpr std::array<CommandHelp, 8> kCommands = {{
+    {"dump", "DIR|FILE... [FILTER]...", "data",
      "Prints every frame, record and effect in a data directory's log, or in\n"
      "single files of it. Keys and values are escaped, and long ones are cut\n"
      "unless --json is given. It also prints orphaned-TERM-LSN.wal: the\n"
      "uncommitted records that a former leader had to drop. A frame is one\n"
      "checksummed piece of the file, a record is one write or transaction,\n"
-     "and an effect is one change of a key."},
+     "and an effect is one change of a key. With a filter it prints one line\n"
+     "for each matching change, with its LSN and time."},
     {"verify", "DIR|FILE...", "data",
      "Checks every byte of a data directory as a start would, or of single\n"
      "files. Damage is reported with file, offset and reason. A torn end of\n"
      "the log is not damage: a power cut leaves one, and it was never synced.\n"
      "Beside a running server the newest write may look torn."},
-    {"stats", "DIR|FILE...", "data",
+    {"stats", "DIR|FILE... [FILTER]...", "data",
      "Counts files, frames, records and effects by kind, with their bytes,\n"
-     "and shows the range of log positions (LSNs), terms and times."},
-    {"diff", "DIR DIR", "node1/data node2/data",
+     "and shows the range of log positions (LSNs), terms and times. With a\n"
+     "filter it counts the matching changes, and shows the first and last."},
+    {"diff", "DIR DIR [--since POINT] [--until POINT]", "node1/data node2/data",
      "Shows where the logs of two nodes of one cluster agree and differ. If\n"
      "a committed record differs, which must never happen, it exits with 1."},
     {"restore",
@@ -54,30 +56,55 @@ constexpr std::array<CommandHelp, 7> kCommands = {{
      "FILE has something that kvorum cannot take (modules' data, arrays, a\n"
      "library that does not load), nothing is imported; --skip-unsupported\n"
      "imports the rest. --dry-run only reads FILE and counts its keys."},
-    {"export", "DIR FILE [--until POINT] [--snapshot DIR|FILE]...\n                  [--valkey]",
+    {"export",
+     "DIR FILE [--until POINT] [--snapshot DIR|FILE]...\n                  [--match PATTERN]... "
+     "[--db N] [--valkey]",
      "data dump.rdb",
      "Writes the keys and functions of a data directory or a BACKUP to the\n"
      "new file FILE, a dump that Redis and Valkey load. --until and\n"
      "--snapshot work as with restore. Valkey needs --valkey if hash fields\n"
      "expire, or streams have idempotent IDs or entries released by XNACK."},
+    {"recover",
+     "DIR HOST:PORT --before POINT --match PATTERN\n"
+     "                  [--db N] [--dry-run] [--replace] [--keep-expired]",
+     "s3:bucket/shop 10.0.0.1:6379 --before 812 --match 'user:*'",
+     "Writes the matching keys, as they were --before or --until POINT, into\n"
+     "the running cluster that has a node at HOST:PORT. It may be repeated.\n"
+     "Keys that exist stay, unless --replace is given. Keys and hash fields\n"
+     "that have expired since are left out; --keep-expired recovers them\n"
+     "without an expiry. --dry-run only lists what would happen. It waits\n"
+     "for a cluster that does not answer for --timeout SECONDS (30).\n"
+     "To log in: --user NAME, and --password-file FILE or KVORUM_PASSWORD.\n"
+     "TLS: --tls, --cacert FILE, --cert FILE, --key FILE, --tls-name NAME."},
 }};
 
 constexpr std::string_view kOfAllCommands = R"(
-verify, stats, restore and export also take an archive as DIR: a directory, or
-a remote of rclone such as NAME:PATH. stats then lists the moments that can be
-restored. Of several histories the one in use is taken, or --history ID.
+All commands but import also take an archive as DIR: a directory, or a remote of
+rclone such as NAME:PATH. stats then lists the moments that can be restored.
+--history ID chooses one of several histories.
+
+A FILTER is one of the following options. A POINT is an LSN, a time with its
+zone, or Unix milliseconds.
+
+--since  POINT: leaves out what is before it.
+--until  POINT: leaves out what is after it. --before POINT leaves out the point
+         itself too.
+--match  PATTERN of keys, as for SCAN. A flush matches every pattern.
+--db     N: only this database.
+--kind   KIND,...: delete, flush, expire, evict, set, splice, change,
+         set-expiry, rename, move, copy or swap-databases.
 
 --json   Prints JSON, one object per line. verify prints one for each path,
-         dump prints many, and the other commands print one. An error is the
+         dump and recover print many, and the others one. An error is the
          member "error", and also goes to standard error. A byte outside ASCII
          is written as the character with that number.
 
-kvorum-wal takes no lock and changes no existing data. On a terminal it shows a
-progress bar; dump does so only if its output goes to a file.
+kvorum-wal takes no lock and does not change its input. On a terminal it shows a
+progress bar; dump and recover do so only if their output goes to a file.
 
 exit status: 0 success, 1 damaged data, 2 wrong usage, nothing to read, a point
-that is not in the log, unsupported data, or files that a server replaces faster
-than they can be read
+that is not in the log, unsupported data, files that a server replaces faster
+than they can be read, or keys that could not be recovered
 )";
 
 const CommandHelp* find_command(std::string_view name) {

@@ -1,7 +1,8 @@
-// kvorum-wal: shows, verifies and compares what data directories hold, and restores them, without a
-// server and without changing them.
+// kvorum-wal: shows, verifies, compares and restores what data directories and archives hold,
+// without changing them.
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <filesystem>
 #include <functional>
@@ -24,6 +25,8 @@
 #include "tools/archive_input.h"
 #include "tools/archive_stats.h"
 #include "tools/arguments.h"
+#include "tools/change_search.h"
+#include "tools/connection_string.h"
 #include "tools/directory_check.h"
 #include "tools/export.h"
 #include "tools/help.h"
@@ -31,7 +34,10 @@
 #include "tools/json.h"
 #include "tools/live_directory.h"
 #include "tools/log_diff.h"
+#include "tools/log_walk.h"
 #include "tools/print.h"
+#include "tools/recover/recover.h"
+#include "tools/recover/report.h"
 #include "tools/restore.h"
 #include "tools/segment_dump.h"
 #include "tools/stats.h"
@@ -74,7 +80,8 @@ class Tool {
  public:
   explicit Tool(Arguments arguments)
       : arguments_(std::move(arguments)),
-        progress_(base::has_place_for_bar(arguments_.command == "dump")) {}
+        progress_(base::has_place_for_bar(arguments_.command == "dump" ||
+                                          arguments_.command == "recover")) {}
 
   int run();
 
@@ -84,6 +91,12 @@ class Tool {
   // The same, and with --json also prints an object with the error: for commands that have no other
   // object to put it into.
   int finish(const absl::Status& status);
+  void warn(std::string_view text);
+  [[nodiscard]] absl::Status refuse_misplaced_remotes() const;
+  // dump and stats with a filter.
+  int search();
+  absl::Status search_path(const std::string& path, LogVisitor& visitor);
+  LogWalk log_walk(LogVisitor& visitor);
   int dump(const std::string& path);
   int dump_directory(const std::string& directory);
   absl::Status dump_log_file(const std::string& path);
@@ -98,7 +111,10 @@ class Tool {
   int stats();
   absl::Status print_archive_stats(ArchiveInput& archive);
   int diff();
+  [[nodiscard]] RestoreOptions restore_options(const std::string& from) const;
+  void warn_about_input(const RestoreReport& input);
   int restore_or_export();
+  int recover();
   int import();
 
   const Arguments arguments_;
@@ -121,8 +137,36 @@ int Tool::finish(const absl::Status& status) {
   return result;
 }
 
+void Tool::warn(std::string_view text) {
+  progress_.clear();
+  print_warning(base::concat("warning: ", text));
+}
+
+// Taken for a file name, a connection string would appear in messages with its secret.
+absl::Status Tool::refuse_misplaced_remotes() const {
+  const std::string& command = arguments_.command;
+  const client::ServerOptions& server = arguments_.server;
+  std::vector<std::string> words = arguments_.snapshots;
+  words.insert(words.end(), {arguments_.to, server.password_file, server.ca_file,
+                             server.certificate_file, server.key_file});
+  if (command == "import") words = arguments_.paths;
+  if (command == "export" || command == "recover") words.push_back(arguments_.paths[1]);
+  for (const std::string& word : words) {
+    if (!may_have_secret(word) || is_directory(word) || files_->id_of(word).ok()) continue;
+    return absl::InvalidArgumentError(
+        base::concat(without_secret(word), ": ", command,
+                     " takes no remote or URL in this place; begin a path with ./"));
+  }
+  return absl::OkStatus();
+}
+
 int Tool::run() {
   const std::string& command = arguments_.command;
+  if (const absl::Status status = refuse_misplaced_remotes(); !status.ok()) return finish(status);
+  if ((command == "dump" || command == "stats") && !arguments_.filter().is_everything()) {
+    return search();
+  }
+  if (command == "recover") return recover();
   if (command == "stats") return stats();
   if (command == "diff") return diff();
   if (command == "restore" || command == "export") return restore_or_export();
@@ -134,7 +178,48 @@ int Tool::run() {
   return result;
 }
 
+int Tool::search() {
+  using Listing = ChangeSearch::Listing;
+  const bool lists = arguments_.command == "dump";
+  const Listing listing = arguments_.json ? Listing::kJson : Listing::kText;
+  int result = kGood;
+  for (const std::string& path : arguments_.paths) {
+    // An lsn means something only with its log, and each shard has its own.
+    const std::string shown = without_secret(path);
+    if (arguments_.paths.size() > 1) {
+      print_line(arguments_.json ? JsonObject().text("path", shown).str() : "path " + shown);
+    }
+    ChangeSearch search(arguments_.filter(), lists ? listing : Listing::kNone);
+    const int outcome = finish(search_path(path, search));
+    result = std::max(result, outcome);
+    if (outcome == kUnusable) continue;
+    if (!lists) print_line(arguments_.json ? search.json().str() : search.text());
+    if (lists && search.found_nothing()) print_warning(base::concat(shown, ": ", search.text()));
+  }
+  return result;
+}
+
+absl::Status Tool::search_path(const std::string& path, LogVisitor& visitor) {
+  const auto archive = open_archive(path);
+  if (!archive.ok()) return archive.status();
+  if (*archive != nullptr) return walk_archive(**archive, arguments_.history, log_walk(visitor));
+  if (is_directory(path)) return walk_directory(*files_, path, log_walk(visitor));
+  if (is_snapshot(path)) return absl::InvalidArgumentError(path + ": a snapshot has no changes");
+  return walk(path, visitor).status();
+}
+
+LogWalk Tool::log_walk(LogVisitor& visitor) {
+  return {arguments_.filter().window, visitor, progress_,
+          [this](std::string_view text) { warn(text); }};
+}
+
 int Tool::dump(const std::string& path) {
+  const auto archive = open_archive(path);
+  if (!archive.ok()) return finish(archive.status());
+  if (*archive != nullptr) {
+    const auto printer = make_printer(arguments_.json);
+    return finish(walk_archive(**archive, arguments_.history, log_walk(*printer)));
+  }
   if (is_directory(path)) return dump_directory(path);
   if (!is_snapshot(path)) return finish(dump_log_file(path));
   return finish(absl::InvalidArgumentError(
@@ -285,42 +370,79 @@ int Tool::stats() {
 }
 
 int Tool::diff() {
-  const auto found = diff_logs(*files_, {arguments_.paths[0], arguments_.paths[1]}, progress_);
+  const auto found = diff_logs(*files_, {arguments_.paths[0], arguments_.paths[1]}, progress_,
+                               {arguments_.history, arguments_.filter().window});
   if (!found.ok()) return finish(found.status());
+  for (const std::string& gap : found->gaps) warn(gap);
   print_line(arguments_.json ? found->json() : found->text());
   return found->impossible() ? kDamaged : kGood;
 }
 
-int Tool::restore_or_export() {
+RestoreOptions Tool::restore_options(const std::string& from) const {
   RestoreOptions options;
-  const bool exports = arguments_.command == "export";
-  options.from = exports ? arguments_.paths[0] : arguments_.from;
-  options.to = exports ? arguments_.paths[1] : arguments_.to;
+  options.from = from;
   options.snapshots = arguments_.snapshots;
   options.history = arguments_.history;
   options.until = arguments_.until;
   options.rejoin = arguments_.rejoin;
   options.incarnation = random_incarnation();
   options.now_ms = static_cast<uint64_t>(unix_now_ms());
+  return options;
+}
+
+void Tool::warn_about_input(const RestoreReport& input) {
+  progress_.clear();
+  for (const std::string& warning : {input.history_warning, input.lost_end}) {
+    if (!warning.empty()) warn(warning);
+  }
+  if (input.input_ends_early) {
+    warn(base::concat("the input reaches only ", storage::time_text(input.unix_ms), ", not ",
+                      arguments_.until.text(), ": any writes between these times are missing"));
+  }
+  for (const std::string& damage : input.passed_over) print_warning("passed over: " + damage);
+}
+
+int Tool::recover() {
+  std::signal(SIGPIPE, SIG_IGN);  // a closed connection is opened again
+  client::ServerOptions server = arguments_.server;
+  server.address = arguments_.paths[1];
+  ClusterClient cluster(server, std::chrono::seconds(arguments_.timeout_s),
+                        [this](std::string_view text) {
+                          progress_.clear();
+                          print_warning(text);
+                        });
+  // First, so that a wrong password does not cost a long download.
+  if (const absl::Status status = cluster.open(); !status.ok()) return finish(status);
+  const auto data = restore_data(*files_, restore_options(arguments_.paths[0]), progress_);
+  if (!data.ok()) return finish(data.status());
+  warn_about_input(data->report);
+  const RecoverOptions options{.keys = arguments_.keys,
+                               .replace = arguments_.replace,
+                               .keep_expired = arguments_.keep_expired,
+                               .dry_run = arguments_.dry_run};
+  const auto show = [&](const RecoveredKey& key) {
+    print_recovered_key(key, options.dry_run, arguments_.json);
+  };
+  RecoverCounts counts;
+  const absl::Status status = recover_keys(*data, options, cluster, show, progress_, counts);
+  progress_.clear();
+  print_recovery_sums(data->report, options, counts, status, arguments_.json);
+  std::fflush(stdout);  // the error comes last
+  return report(status);
+}
+
+int Tool::restore_or_export() {
+  const bool exports = arguments_.command == "export";
+  RestoreOptions options = restore_options(exports ? arguments_.paths[0] : arguments_.from);
+  options.to = exports ? arguments_.paths[1] : arguments_.to;
   const auto reader =
       arguments_.valkey ? storage::RdbReaderKind::kValkey : storage::RdbReaderKind::kRedis;
-  const auto done = exports ? export_rdb(*files_, options, reader, progress_)
+  const auto done = exports ? export_rdb(*files_, options, reader, progress_, arguments_.keys)
                             : restore(*files_, options, progress_);
   if (!done.ok()) return finish(done.status());
-  for (const std::string& warning : {done->history_warning, done->lost_end}) {
-    if (!warning.empty()) print_warning("warning: " + warning);
-  }
-  if (done->input_ends_early) {
-    std::fprintf(stderr,
-                 "kvorum-wal: warning: the input reaches only %s, not %s: any writes between "
-                 "these times are missing\n",
-                 storage::time_text(done->unix_ms).c_str(), options.until.text().c_str());
-  }
+  warn_about_input(*done);
   JsonList passed_over;
-  for (const std::string& damage : done->passed_over) {
-    std::fprintf(stderr, "kvorum-wal: passed over: %s\n", damage.c_str());
-    passed_over.text(damage);
-  }
+  for (const std::string& damage : done->passed_over) passed_over.text(damage);
   const uint64_t lsn = done->position.lsn.value();
   if (arguments_.json) {
     JsonObject object;

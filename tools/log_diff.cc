@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "storage/keyspace/effect.h"
 #include "storage/snapshot/snapshot_file.h"
+#include "tools/archive_log.h"
 #include "tools/directory_check.h"
 #include "tools/json.h"
 #include "tools/live_directory.h"
@@ -32,20 +33,28 @@ std::string describe_whole(const storage::RecordView& record) {
 
 class Comparison {
  public:
-  Comparison(storage::FileSystem& files, base::Progress& progress)
-      : files_(files), progress_(progress) {}
+  Comparison(storage::FileSystem& files, const DiffOptions& options, base::Progress& progress)
+      : files_(files), options_(options), progress_(progress) {}
 
   absl::StatusOr<LogDiff> run(const std::array<std::string, 2>& directories);
 
  private:
   absl::Status open(const std::array<std::string, 2>& directories);
+  absl::Status open_side(size_t side, const std::string& path);
+  [[nodiscard]] bool has_incarnation(size_t side, const storage::Incarnation& incarnation) const;
+  [[nodiscard]] bool has_archive() const { return archives_[0] || archives_[1]; }
+  absl::Status seek_archive(size_t side);
   absl::Status advance(size_t side);
   absl::Status compare_logs();
   void compare_records();
   absl::Status compare_snapshots();
 
   storage::FileSystem& files_;
+  const DiffOptions& options_;
   base::Progress& progress_;
+  std::array<std::unique_ptr<ArchiveInput>, 2> inputs_;
+  // Each side has one of these two.
+  std::array<std::unique_ptr<ArchiveLog>, 2> archives_;
   std::array<std::unique_ptr<LogCursor>, 2> cursors_;
   std::array<const storage::RecordView*, 2> records_{};  // null: that log has ended
   LogDiff diff_;
@@ -59,15 +68,65 @@ absl::StatusOr<LogDiff> Comparison::run(const std::array<std::string, 2>& direct
   return std::move(diff_);
 }
 
+absl::Status Comparison::open_side(size_t side, const std::string& path) {
+  auto input = ArchiveInput::open(files_, path);
+  if (!input.ok()) return input.status();
+  inputs_[side] = *std::move(input);
+  if (inputs_[side] != nullptr) {
+    diff_.sides[side].directory = inputs_[side]->store().shown();
+    auto archive = ArchiveLog::open(*inputs_[side], options_.history);
+    if (!archive.ok()) return archive.status();
+    archives_[side] = *std::move(archive);
+    return absl::OkStatus();
+  }
+  auto cursor = LogCursor::open(files_, path, {});
+  if (!cursor.ok()) return cursor.status();
+  cursors_[side] = *std::move(cursor);
+  diff_.sides[side].directory = path;
+  diff_.sides[side].node = cursors_[side]->identity().node;
+  return absl::OkStatus();
+}
+
+bool Comparison::has_incarnation(size_t side, const storage::Incarnation& incarnation) const {
+  if (cursors_[side] != nullptr) return cursors_[side]->identity().incarnation == incarnation;
+  return std::ranges::any_of(archives_[side]->histories(), [&](const auto* history) {
+    return history->folder->incarnation() == incarnation;
+  });
+}
+
+absl::Status Comparison::seek_archive(size_t side) {
+  LogDiff::Side& log = diff_.sides[side];
+  const LogDiff::Side& other = diff_.sides[1 - side];
+  auto histories = archives_[side]->histories();
+  std::erase_if(histories, [&](const auto* history) {
+    return !has_incarnation(1 - side, history->folder->incarnation());
+  });
+  if (histories.size() != 1) {
+    std::string text =
+        base::concat(log.directory, " has ", histories.empty() ? "no history" : "several histories",
+                     " in common with ", other.directory);
+    for (const auto* history : histories) text += "\n  --history " + history->id;
+    return absl::FailedPreconditionError(text);
+  }
+  log.history = histories.front()->id;
+  log.commit = histories.front()->tip().lsn;  // only committed records are archived
+  LogWindow window = options_.window;
+  // A node has minutes of log, and an archive days: fetch only what can be compared.
+  if (cursors_[1 - side] != nullptr) {
+    window.since.lsn = other.first == storage::Lsn{0} ? storage::Lsn::max() : other.first;
+  }
+  archives_[side]->seek(*histories.front(), window, progress_);
+  for (const std::string& gap : archives_[side]->gaps()) diff_.gaps.push_back(gap);
+  return absl::OkStatus();
+}
+
 absl::Status Comparison::open(const std::array<std::string, 2>& directories) {
-  uint64_t total = 0;
-  for (size_t i = 0; i < 2; ++i) {
-    auto cursor = LogCursor::open(files_, directories[i], {});
-    if (!cursor.ok()) return cursor.status();
-    cursors_[i] = *std::move(cursor);
-    diff_.sides[i].directory = directories[i];
-    diff_.sides[i].node = cursors_[i]->identity().node;
-    total += cursors_[i]->progress().bytes_total;
+  for (size_t side = 0; side < 2; ++side) {
+    if (absl::Status status = open_side(side, directories[side]); !status.ok()) return status;
+  }
+  if (has_archive()) return absl::OkStatus();
+  if (!options_.history.empty()) {
+    return absl::FailedPreconditionError("neither is an archive, so --history does not apply");
   }
   const auto& one = cursors_[0]->identity().incarnation;
   const auto& other = cursors_[1]->identity().incarnation;
@@ -76,28 +135,40 @@ absl::Status Comparison::open(const std::array<std::string, 2>& directories) {
         directories[0], " is of cluster incarnation ", storage::hex(one), ", ", directories[1],
         " of ", storage::hex(other), ": their logs have nothing in common"));
   }
-  progress_.begin("diff", total);
+  progress_.begin("diff",
+                  cursors_[0]->progress().bytes_total + cursors_[1]->progress().bytes_total);
   return absl::OkStatus();
 }
 
 absl::Status Comparison::advance(size_t side) {
-  const auto record = cursors_[side]->next();
+  absl::StatusOr<const storage::RecordView*> record;
+  do {
+    record = cursors_[side] != nullptr ? cursors_[side]->next() : archives_[side]->next();
+  } while (record.ok() && *record != nullptr && !options_.window.contains((*record)->header));
   if (!record.ok()) return record.status();
   records_[side] = *record;
   LogDiff::Side& log = diff_.sides[side];
   if (*record == nullptr) {
-    log.commit = cursors_[side]->log().commit;
+    if (cursors_[side] != nullptr) log.commit = cursors_[side]->log().commit;
     return absl::OkStatus();
   }
   const storage::RecordHeader& header = (*record)->header;
   if (log.first == storage::Lsn{0}) log.first = header.lsn;
   log.last = {header.term, header.lsn};
+  if (has_archive()) return absl::OkStatus();  // its downloads move the bar
   progress_.reach(cursors_[0]->progress().bytes_read + cursors_[1]->progress().bytes_read);
   return absl::OkStatus();
 }
 
 absl::Status Comparison::compare_logs() {
-  std::array<bool, 2> forward = {true, true};
+  // A directory comes first: its oldest record says where to begin in an archive.
+  const size_t first = cursors_[0] != nullptr ? 0 : 1;
+  for (const size_t side : {first, 1 - first}) {
+    absl::Status status = archives_[side] != nullptr ? seek_archive(side) : absl::OkStatus();
+    if (status.ok()) status = advance(side);
+    if (!status.ok()) return status;
+  }
+  std::array<bool, 2> forward = {false, false};
   while (true) {
     for (size_t side = 0; side < 2; ++side) {
       if (!forward[side]) continue;
@@ -132,6 +203,7 @@ void Comparison::compare_records() {
 }
 
 absl::Status Comparison::compare_snapshots() {
+  if (has_archive()) return absl::OkStatus();
   std::array<std::vector<storage::SnapshotName>, 2> names;
   for (size_t i = 0; i < 2; ++i) {
     auto list = list_snapshots(files_, diff_.sides[i].directory);
@@ -154,8 +226,10 @@ absl::Status Comparison::compare_snapshots() {
 
 std::string sentence(const LogDiff::Side& side) {
   if (side.first == storage::Lsn{0}) return base::concat(side.directory, ": no records");
-  return base::concat(side.directory, ": node ", side.node.value(), ", lsn ", side.first.value(),
-                      " to ", side.last.lsn.value(), " of term ", side.last.term.value(),
+  const std::string owner =
+      side.history.empty() ? base::concat("node ", side.node.value()) : "history " + side.history;
+  return base::concat(side.directory, ": ", owner, ", lsn ", side.first.value(), " to ",
+                      side.last.lsn.value(), " of term ", side.last.term.value(),
                       ", committed as far as it knows up to ", side.commit.value());
 }
 
@@ -209,6 +283,7 @@ std::string LogDiff::json() const {
     object.text("directory", side.directory).number("node", side.node.value());
     object.number("first_lsn", side.first.value()).number("last_lsn", side.last.lsn.value());
     object.number("last_term", side.last.term.value()).number("commit", side.commit.value());
+    if (!side.history.empty()) object.text("history", side.history);
     logs.json(object);
   }
   for (const auto& [first, last] : differing) {
@@ -236,11 +311,11 @@ std::string LogDiff::json() const {
 
 absl::StatusOr<LogDiff> diff_logs(storage::FileSystem& files,
                                   const std::array<std::string, 2>& directories,
-                                  base::Progress& progress) {
+                                  base::Progress& progress, const DiffOptions& options) {
   absl::StatusOr<LogDiff> diff;
   const absl::Status status =
       read_until_stable(files, {directories[0], directories[1]}, [&](std::string& /*warnings*/) {
-        diff = Comparison(files, progress).run(directories);
+        diff = Comparison(files, options, progress).run(directories);
         return diff.status();
       });
   if (!status.ok()) return status;

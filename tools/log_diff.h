@@ -1,5 +1,5 @@
-// Compares the logs of two data directories of one cluster: where they agree, and where they
-// differ. Blocks on the disk; one thread.
+// Compares the logs of two data directories or archives of one cluster: where they agree, and where
+// they differ. Blocks on the disk; one thread.
 #pragma once
 
 #include <array>
@@ -12,12 +12,14 @@
 #include "base/progress.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
+#include "tools/change_filter.h"
 
 namespace kvorum::tools {
 
 struct LogDiff {
   struct Side {
-    std::string directory;
+    std::string directory;  // without credentials
+    std::string history;    // empty: it is no archive
     storage::NodeId node{0};
     storage::Lsn first{0};   // oldest record that is there; 0: there is none
     storage::Position last;  // newest
@@ -44,6 +46,7 @@ struct LogDiff {
   std::vector<std::pair<storage::Lsn, storage::Lsn>> differing;
   uint64_t same_position_differs = 0;
   std::vector<SnapshotDifference> snapshots;
+  std::vector<std::string> gaps;  // what an archive lacks, and so was not compared
 
   // Records that both logs call committed.
   [[nodiscard]] uint64_t committed_differences() const;
@@ -54,9 +57,15 @@ struct LogDiff {
   [[nodiscard]] std::string json() const;
 };
 
-// kFailedPrecondition: not two directories of one cluster. kDataLoss: damage, with file and offset.
+struct DiffOptions {
+  std::string history;  // of an archive; empty: the one of the other side's cluster
+  LogWindow window;
+};
+
+// kFailedPrecondition: not two logs of one cluster. kDataLoss: damage, with file and offset.
 [[nodiscard]] absl::StatusOr<LogDiff> diff_logs(storage::FileSystem& files,
                                                 const std::array<std::string, 2>& directories,
-                                                base::Progress& progress);
+                                                base::Progress& progress,
+                                                const DiffOptions& options = {});
 
 }  // namespace kvorum::tools

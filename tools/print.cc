@@ -109,6 +109,11 @@ std::string_view name_of(EffectKind kind) {
   return "unknown";
 }
 
+std::string_view effect_name(const Effect& effect) {
+  if (effect.expired) return "expire";
+  return effect.evicted ? "evict" : name_of(effect.kind);
+}
+
 std::string quoted(std::string_view bytes) {
   const std::string_view shown = bytes.substr(0, kMaxShownBytes);
   std::string text = base::concat("\"", absl::CHexEscape({shown.data(), shown.size()}), "\"");
@@ -281,11 +286,6 @@ std::string describe_item(const storage::Item& item) {
                       seen_ms == 0 ? std::string() : base::concat(" seen expiry ", seen_ms, " ms"));
 }
 
-std::string_view effect_name(const Effect& effect) {
-  if (effect.expired) return "expire";
-  return effect.evicted ? "evict" : name_of(effect.kind);
-}
-
 void add_effect_fields(const Effect& effect, JsonObject& object) {
   const EffectKind kind = effect.kind;
   if (kind == EffectKind::kMerge || kind == EffectKind::kForgetTombstones) {
@@ -317,6 +317,7 @@ void add_effect_fields(const Effect& effect, JsonObject& object) {
 
 class TextPrinter final : public LogVisitor {
  public:
+  void history(std::string_view id) override { print_line(base::concat("history ", id)); }
   void frame(const storage::FrameHeader& header) override { print_line(describe(header)); }
   void start(const storage::SegmentStart& start) override { print_line("  " + describe(start)); }
   void hard_state(const storage::HardState& state, storage::Lsn membership) override {
@@ -345,6 +346,7 @@ class TextPrinter final : public LogVisitor {
 // One object a line. What is in a frame has lines of its own, as has every effect of a record.
 class JsonPrinter final : public LogVisitor {
  public:
+  void history(std::string_view id) override { print_line(JsonObject().text("history", id).str()); }
   void frame(const storage::FrameHeader& header) override {
     JsonObject object;
     object.text("frame", name_of(header.kind)).number("segment", header.segment);
@@ -407,10 +409,7 @@ class JsonPrinter final : public LogVisitor {
 
 void JsonPrinter::effect(const Effect& effect) {
   if (effect.kind == EffectKind::kRegionNote) return print_note(effect);
-  JsonObject object;
-  object.text("effect", effect_name(effect)).number("lsn", record_.header.lsn.value());
-  add_effect_fields(effect, object);
-  print_line(object.str());
+  print_line(effect_json(effect, record_.header.lsn).str());
 }
 
 // A line for the note, one for each of its region records, and one for each of their items. An item
@@ -439,6 +438,12 @@ void JsonPrinter::print_note(const Effect& note) const {
 }
 
 }  // namespace
+
+JsonObject effect_json(const Effect& effect, storage::Lsn lsn) {
+  JsonObject object;
+  add_effect_fields(effect, object.text("effect", effect_name(effect)).number("lsn", lsn.value()));
+  return object;
+}
 
 std::unique_ptr<LogVisitor> make_printer(bool json) {
   if (json) return std::make_unique<JsonPrinter>();

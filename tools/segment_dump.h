@@ -30,6 +30,8 @@ struct SegmentSummary {
 class LogVisitor {
  public:
   virtual ~LogVisitor() = default;
+  // In an archive with several histories: the one whose records follow.
+  virtual void history(std::string_view /*id*/) {}
   virtual void frame(const storage::FrameHeader& /*header*/) {}
   // What is in the frame.
   virtual void start(const storage::SegmentStart& /*start*/) {}

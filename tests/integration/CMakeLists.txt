@@ -107,6 +107,7 @@ foreach(test IN ITEMS ${operating_tests}
                       shards.Control shards.Replacing
                       archive.Directory archive.Remote archive_s3.S3 archive_start.Optional
                       archive_store.Outages archive_store.Uploads archive_store.Week
+                      recover.Finding recover.Recovering recover.Clusters
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       memory_limit.CatchUp memory_limit.Changes memory_limit.SmallNode
                       memory_limit.Drift memory_limit.WholeKeys memory_limit.Bursts

@@ -46,6 +46,11 @@ WAL_ARGUMENTS = [
     "export node-1 new.rdb",
     "export backup new.rdb --valkey",
     "export node-1 new.rdb --until 50 --snapshot backup",
+    "export node-1 new.rdb --before 50 --match * --db 0",
+    *(f"{command} node-1 --since 1 --until 500 --match * --db 0 --kind set,delete"
+      for command in ("dump", "stats")),
+    f"dump {ARCHIVE}",
+    f"diff {ARCHIVE} {ARCHIVE}",
     *(f"{words}{history}" for history in ("", " --history {history}")
       for words in (f"verify {ARCHIVE}", f"stats {ARCHIVE}", f"restore --from {ARCHIVE} --to new",
                     f"export {ARCHIVE} new.rdb")),
@@ -62,6 +67,8 @@ CLIENT_FLAGS = {
 ACCEPTED = [
     *(f"{program} {flag}" for program in CLIENT_FLAGS for flag in ("--help", "-h", "--version")),
     *(f"{program} {flag} --help" for program, flags in CLIENT_FLAGS.items() for flag in flags),
+    *(f"kvorum-wal recover {flag.format('')} --help"
+      for flag in ("--replace", "--timeout 1", *LOGIN)),
     "kvorum-ctl ready {port}",
     *(f"kvorum-ctl {command} --timeout 0 1=127.0.0.1:{{port}}"
       for command in ("members", "check", "join", "rebalance", "shrink")),

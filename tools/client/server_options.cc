@@ -20,6 +20,12 @@ std::string ServerOptions::password_variable() const {
   return base::concat("KVORUM_", base::upper(role), role.empty() ? "" : "_", "PASSWORD");
 }
 
+std::vector<std::string> ServerOptions::login_command() const {
+  if (!user.empty()) return {"AUTH", user, password};
+  if (!password.empty()) return {"AUTH", password};
+  return {"PING"};
+}
+
 void add_server_flags(CLI::App& app, ServerOptions& server) {
   app.add_option(server.flag("user"), server.user);
   app.add_option(server.flag("password-file"), server.password_file);

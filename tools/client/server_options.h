@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 
@@ -24,6 +25,8 @@ struct ServerOptions {
   [[nodiscard]] std::string flag(std::string_view name) const;
   // The name of the environment variable, such as "KVORUM_SOURCE_PASSWORD".
   [[nodiscard]] std::string password_variable() const;
+  // AUTH, or without credentials PING, whose reply tells whether some are needed.
+  [[nodiscard]] std::vector<std::string> login_command() const;
 };
 
 // `server` outlives `app`.

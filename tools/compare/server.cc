@@ -50,9 +50,7 @@ void Server::fail(std::string_view text) {
 }
 
 void Server::log_in() {
-  Command command = {"PING"};
-  if (!options_.password.empty()) command = {"AUTH", options_.password};
-  if (!options_.user.empty()) command = {"AUTH", options_.user, options_.password};
+  const Command command = options_.login_command();
   const resp::Reply reply = exchange({&command, 1}).front();
   if (!status_.ok() && !options_.tls) {
     status_ = absl::UnavailableError(base::concat(

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "resp/request.h"
+#include "tools/client/replies.h"
 
 namespace kvorum::ctl {
 namespace {
@@ -15,14 +16,7 @@ namespace {
 // Longer than a command waits for a leader, by default.
 constexpr std::chrono::seconds kReplyTimeout{7};
 
-// Null if the map lacks it.
-const resp::Reply& field(const resp::Reply& map, std::string_view name) {
-  static const resp::Reply kNull;
-  for (size_t i = 0; i + 1 < map.elements.size(); i += 2) {
-    if (map.elements[i].text == name) return map.elements[i + 1];
-  }
-  return kNull;
-}
+using client::field;
 
 ClusterState::Member member_of(const resp::Reply& map) {
   return {field(map, "id").integer, field(map, "role").text, field(map, "state").text};
@@ -65,10 +59,7 @@ absl::StatusOr<NodeClient> NodeClient::open(client::ServerOptions login,
   if (const absl::Status status = node.connection_->open(login); !status.ok()) {
     return absl::UnavailableError(base::concat(address, ": ", status.message()));
   }
-  Command command = {"PING"};
-  if (!login.password.empty()) command = {"AUTH", login.password};
-  if (!login.user.empty()) command = {"AUTH", login.user, login.password};
-  const absl::Status status = node.ask(command).status();
+  const absl::Status status = node.ask(login.login_command()).status();
   if (!status.ok()) return status;
   return node;
 }

@@ -46,12 +46,28 @@ TEST(ArgumentsTest, TheErrorNamesTheWrongArgument) {
   EXPECT_THAT(error({"restore", "--from", "a", "--to"}), HasSubstr("--to needs a value"));
   EXPECT_THAT(error({"restore", "--from", "a", "--to", "b", "--until", "noon"}),
               HasSubstr("'noon' is no point of a log"));
-  EXPECT_THAT(error({"verify", "a", "--until", "3"}), HasSubstr("they are restore's"));
-  EXPECT_THAT(error({"verify", "a", "--dry-run"}), HasSubstr("they are import's"));
+  EXPECT_THAT(error({"verify", "a", "--until", "3"}), HasSubstr("verify has no option --until"));
+  EXPECT_THAT(error({"verify", "a", "--dry-run"}), HasSubstr("it is for import, recover"));
   EXPECT_EQ(parse_arguments({"import", "-", "b"})->paths, (std::vector<std::string>{"-", "b"}));
   EXPECT_THAT(error({"import"}), HasSubstr("import needs a file"));
   EXPECT_THAT(error({"import", "a"}), HasSubstr("a directory to make, or --dry-run"));
   EXPECT_THAT(error({"import", "a", "b", "c"}), HasSubstr("takes no 'c'"));
+}
+
+TEST(ArgumentsTest, RecoverHasNoDefaultMomentOrPattern) {
+  EXPECT_THAT(error({"recover", "a"}), HasSubstr("HOST:PORT"));
+  EXPECT_THAT(error({"recover", "a", "b:1", "--match", "*"}), HasSubstr("needs --before"));
+  EXPECT_THAT(error({"recover", "a", "b:1", "--until", "3"}), HasSubstr("needs --match"));
+}
+
+TEST(ArgumentsTest, FiltersAreChecked) {
+  EXPECT_EQ(parse_arguments({"dump", "a", "--before", "3"})->until.lsn, storage::Lsn{2});
+  EXPECT_FALSE(parse_arguments({"dump", "a", "--before", "0"}).ok());
+  EXPECT_THAT(error({"dump", "a", "--before", "3", "--until", "3"}), HasSubstr("either"));
+  EXPECT_THAT(error({"dump", "a", "--since", "4", "--until", "3"}), HasSubstr("after the end"));
+  EXPECT_THAT(error({"dump", "a", "--kind", "set,del"}), HasSubstr("delete, flush"));
+  EXPECT_THAT(error({"dump", "a", "--db", "16"}), HasSubstr("from 0 to 15"));
+  EXPECT_THAT(error({"restore", "--match", "a"}), HasSubstr("no option --match"));
 }
 
 TEST(ArgumentsTest, PathsAndValuesAreTakenLiterally) {

@@ -13,8 +13,8 @@ namespace kvorum::tools {
 namespace {
 
 TEST(HelpTest, EachCommandHasItsOwnWithAValidExample) {
-  const std::vector<std::string> commands = {"dump",    "verify", "stats", "diff",
-                                             "restore", "import", "export"};
+  const std::vector<std::string> commands = {"dump",    "verify", "stats",  "diff",
+                                             "restore", "import", "export", "recover"};
   for (const std::string& command : commands) {
     const std::string text = help_text(parse_arguments({command, "--help"})->command);
     for (const std::string& other : commands) {

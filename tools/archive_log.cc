@@ -1,0 +1,96 @@
+#include "tools/archive_log.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "storage/restore/archive_point.h"
+
+namespace kvorum::tools {
+
+ArchiveLog::ArchiveLog(storage::ArchiveAccess access, storage::ArchiveCatalog catalog)
+    : access_(std::move(access)), catalog_(std::move(catalog)) {}
+
+absl::StatusOr<std::unique_ptr<ArchiveLog>> ArchiveLog::open(ArchiveInput& input,
+                                                             std::string_view history) {
+  const auto access = input.access();
+  if (!access.ok()) return access.status();
+  auto catalog = storage::read_archive_catalog(*access);
+  if (!catalog.ok()) return catalog.status();
+  std::unique_ptr<ArchiveLog> log(new ArchiveLog(*access, *std::move(catalog)));
+  const auto named = storage::histories_named(*access, log->catalog_, history);
+  if (!named.ok()) return named.status();
+  // The id of one history may be the beginning of another's.
+  const auto exact = std::ranges::find(*named, history, &storage::ArchiveHistory::id);
+  log->histories_ = exact == named->end() ? *named : std::vector{*exact};
+  return log;
+}
+
+void ArchiveLog::seek(const storage::ArchiveHistory& history, const LogWindow& window,
+                      base::Progress& progress) {
+  window_ = window;
+  gaps_.clear();
+  objects_.clear();
+  objects_read_ = 0;
+  last_read_ = storage::Lsn{0};
+  unread_ = {};
+  error_ = absl::OkStatus();
+  choose_objects(history);
+  progress.begin("reading the archive's log", storage::total_bytes(objects_));
+  fetcher_ = std::make_unique<storage::ObjectFetcher>(access_, objects_, progress);
+}
+
+void ArchiveLog::choose_objects(const storage::ArchiveHistory& history) {
+  storage::Lsn reached{0};
+  uint64_t reached_ms = 0;
+  // Every archive begins somewhere. That is a gap only for one who asks for something earlier.
+  bool gap_counts = window_.since.lsn.has_value() || window_.since.unix_ms.has_value();
+  for (const storage::ArchiveChain* chain : history.chains) {
+    for (const storage::ArchiveObject* object : chain->objects) {
+      const storage::Lsn from = object->from.lsn;
+      if (std::exchange(gap_counts, true) && from > reached &&
+          window_.overlaps(reached.next(), from, reached_ms, object->min_ms)) {
+        gaps_.push_back(base::concat(
+            access_.store.shown(), ": history ", history.id, " lacks the log of lsn ",
+            reached.next().value(), " to ", from.value(), ", ",
+            reached_ms == 0 ? std::string() : "from " + storage::time_text(reached_ms) + " ",
+            "until ", storage::time_text(object->min_ms)));
+      }
+      const storage::Lsn end = object->is_snapshot() ? from : object->to.lsn;
+      if (end <= reached) continue;
+      if (!object->is_snapshot() &&
+          window_.overlaps(from.next(), end, object->min_ms, object->max_ms)) {
+        objects_.push_back(object);
+      }
+      reached = end;
+      reached_ms = object->max_ms;
+    }
+  }
+}
+
+void ArchiveLog::read_object() {
+  records_.clear();
+  const auto keep = [this](const storage::RecordView& record) {
+    if (record.header.lsn > last_read_ && window_.contains(record.header)) {
+      records_ += record.bytes;
+      last_read_ = record.header.lsn;
+    }
+    return true;
+  };
+  error_ = storage::read_next_log(access_, *fetcher_, *objects_[objects_read_++], keep);
+  unread_ = records_;
+}
+
+absl::StatusOr<const storage::RecordView*> ArchiveLog::next() {
+  while (unread_.empty()) {
+    if (!error_.ok()) return std::exchange(error_, absl::OkStatus());
+    if (objects_read_ == objects_.size()) return nullptr;
+    read_object();
+  }
+  const auto error = decode_record(objects_.front()->writer.incarnation, unread_, record_);
+  CHECK(error == storage::RecordError::kNone);
+  return &record_;
+}
+
+}  // namespace kvorum::tools
