@@ -11,9 +11,12 @@ from pathlib import Path
 
 import yaml
 
+from parent_chart import parent_chart
+
 ROOT = Path(__file__).resolve().parents[2]
 CHART = ROOT / "packaging/helm/kvorum"
 SKIPPED = 77
+POD_NAME = "statefulset.kubernetes.io/pod-name"
 EVERYTHING = {
     "replicas": 5,
     "imagePullSecrets": [{"name": "registry"}],
@@ -39,14 +42,14 @@ EVERYTHING = {
 SHARDED = {**EVERYTHING, "shards": 3, "replicas": 2}
 
 
-def helm(values, *arguments):
-    command = ["helm", *arguments, CHART, "--kube-version=1.30.0", "--namespace=ns", "--values=-"]
+def helm(values, *arguments, chart=CHART):
+    command = ["helm", *arguments, chart, "--kube-version=1.30.0", "--namespace=ns", "--values=-"]
     return subprocess.run(command, input=json.dumps(values), capture_output=True, text=True)
 
 
 class Rendered:
-    def __init__(self, values, release="kvorum"):
-        result = helm(values, "template", release)
+    def __init__(self, values, release="kvorum", chart=CHART):
+        result = helm(values, "template", release, chart=chart)
         assert result.returncode == 0, result.stderr
         self.objects = [each for each in yaml.safe_load_all(result.stdout) if each]
         self.template = self.all("StatefulSet")[0]["spec"]["template"]
@@ -57,6 +60,9 @@ class Rendered:
     def jobs(self, subcommand):
         pods = [each["spec"]["template"] for each in self.all("Job")]
         return [pod for pod in pods if arguments_of(pod)[0] == subcommand]
+
+    def job(self, name):
+        return self.one("Job", f"kvorum-{name}")["spec"]["template"]
 
     def flags_of(self, name):
         return arguments_of(self.one("StatefulSet", name)["spec"]["template"])
@@ -96,11 +102,11 @@ class Chart(unittest.TestCase):
     def test_every_peer_has_a_service_for_its_pod(self):
         chart = Rendered({"replicas": 2})
         peers = "1=kvorum-1.ns.svc:6379,2=kvorum-2.ns.svc:6379"
-        self.assertEqual(chart.one("ConfigMap")["data"], {"peers": peers})
+        self.assertEqual(chart.one("ConfigMap", "kvorum-peers")["data"], {"peers": peers})
         self.assertEqual(chart.hooks[0]["spec"]["containers"][0]["args"][-1], peers)
         for number in "12":
             service = chart.one("Service", f"kvorum-{number}")["spec"]
-            self.assertEqual(service["selector"]["apps.kubernetes.io/pod-index"], number)
+            self.assertEqual(service["selector"][POD_NAME], f"kvorum-{number}")
             self.assertTrue(service["publishNotReadyAddresses"])
 
     def test_replicas_and_secrets_restart_no_pod(self):
@@ -152,10 +158,10 @@ class Chart(unittest.TestCase):
         claim = {"archive": {"existingClaim": "backups", "location": "shop"},
                  "existingUsersSecret": "users"}
         for chart in map(Rendered, ({}, EVERYTHING, claim)):
-            for pod in (chart.template, *chart.hooks):
+            for pod in (chart.template, *chart.hooks, chart.job("settings")):
                 mounts = {each["name"] for each in pod["spec"]["containers"][0]["volumeMounts"]}
                 volumes = {each["name"] for each in pod["spec"]["volumes"]}
-                self.assertEqual(mounts - {"data"}, volumes)
+                self.assertEqual(mounts - {"data"}, volumes - {"data"})
 
     def test_only_a_trial_shares_machines(self):
         for trial in (False, True):
@@ -223,6 +229,8 @@ class Chart(unittest.TestCase):
 
     def test_settings_cannot_repeat_a_flag_of_the_chart(self):
         for flag in Rendered({**EVERYTHING, "settings": {}}).flags:
+            if flag == "--appear-as-master=yes":
+                continue
             name = flag[2:].partition("=")[0]
             result = helm({"settings": {name: "1"}}, "template", "kvorum")
             self.assertIn(f"settings.{name} is set by the chart", result.stderr)
@@ -230,6 +238,10 @@ class Chart(unittest.TestCase):
     def test_wrong_values_are_refused_with_a_reason(self):
         for values, reason in (
             ({"replica": 3}, "replica"),
+            ({"replicas": 1, "settings": {"write-quorum": 2}}, "can never be reached"),
+            ({"resources": {"limits": {"memory": "1gb"}}}, "no amount of memory"),
+            ({"readinessProbe": {"enabled": False}}, "cannot be turned off"),
+            ({"auth": {"enabled": False, "password": "p"}}, "has no effect"),
             ({"replicas": 0}, "replicas"),
             ({"shards": 2, "persistence": {"deleteWithRelease": True}}, "could delete keys"),
             ({"shards": 129}, "shards"),
@@ -277,6 +289,123 @@ class Chart(unittest.TestCase):
                          yaml.safe_load((ROOT / "monitoring/alerts.yml").read_text()))
         self.assertEqual(chart.one("ConfigMap", "kvorum-dashboard")["data"]["kvorum.json"],
                          (ROOT / "monitoring/grafana-dashboard.json").read_text())
+
+
+class Copies(unittest.TestCase):
+    def test_each_copy_selects_only_its_own_pods(self):
+        for values in (EVERYTHING, SHARDED):
+            copies = {name: {**values, "fullnameOverride": name} for name in ("cache", "queue")}
+            chart = Rendered({}, chart=parent_chart(self, CHART, **copies))
+            targets = [each["metadata"] for each in chart.all("Service")]
+            selectors = [(each, each["spec"]["selector"]) for each in chart.all("Service")]
+            for each in chart.all("StatefulSet"):
+                pod = each["spec"]["template"]
+                for number in range(1, values["replicas"] + 1):
+                    name = f"{each['metadata']['name']}-{number}"
+                    targets.append({"name": name,
+                                    "labels": {**pod["metadata"]["labels"], POD_NAME: name}})
+                apart = pod["spec"]["affinity"]["podAntiAffinity"]
+                (term,) = apart["requiredDuringSchedulingIgnoredDuringExecution"]
+                selectors.append((each, term["labelSelector"]["matchLabels"]))
+            for kind, field in (("PodDisruptionBudget", "selector"), ("ServiceMonitor", "selector"),
+                                ("NetworkPolicy", "podSelector")):
+                selectors += [(one, one["spec"][field]["matchLabels"]) for one in chart.all(kind)]
+            for owner, selector in selectors:
+                found = {each["name"].split("-")[0] for each in targets
+                         if selects(selector, {"metadata": each})}
+                self.assertEqual(found, {owner["metadata"]["name"].split("-")[0]}, owner)
+
+    def test_copies_with_one_name_are_refused(self):
+        result = helm({}, "template", "shop", chart=parent_chart(self, CHART, cache={}, queue={}))
+        self.assertIn("Two copies of the chart are named shop-kvorum", result.stderr)
+
+    def test_names_and_selectors_are_those_of_chart_0_5_0(self):
+        released = {"app.kubernetes.io/name": "kvorum", "app.kubernetes.io/instance": "kvorum",
+                    "app.kubernetes.io/component": "node"}
+        for folder in (CHART, parent_chart(self, CHART, cache={"commonLabels": {"a": "b"}})):
+            spec = Rendered({}, chart=folder).one("StatefulSet", "kvorum")["spec"]
+            self.assertEqual(spec["selector"], {"matchLabels": released})
+        self.assertEqual(Rendered({}).one("Service", "kvorum")["spec"]["selector"], released)
+
+    def test_a_parent_sets_the_registry_and_drops_the_security_context(self):
+        parent = parent_chart(self, CHART, cache={"podSecurityContext": {"enabled": False}})
+        shared = {"imageRegistry": "mirror.example", "imagePullSecrets": ["a", {"name": "b"}]}
+        chart = Rendered({"global": shared}, chart=parent)
+        for pod in (chart.template, *chart.hooks, chart.job("settings")):
+            self.assertRegex(pod["spec"]["containers"][0]["image"], "^mirror.example/kvorum:")
+            self.assertEqual(pod["spec"]["imagePullSecrets"], [{"name": "a"}, {"name": "b"}])
+            self.assertEqual(pod["spec"]["securityContext"], {})
+
+
+class UsualValues(unittest.TestCase):
+    def test_image(self):
+        digest = "sha256:" + "a" * 64
+        for image, expected in (
+            ({"registry": "a.example", "digest": digest}, f"a.example/kvorum:1@{digest}"),
+            ({"registry": "a.example", "repository": "b.example/k"}, "b.example/k:1"),
+        ):
+            self.assertEqual(Rendered({"image": {**image, "tag": 1}}).server["image"], expected)
+
+    def test_name_and_labels_reach_every_object(self):
+        chart = Rendered({**SHARDED, "nameOverride": "db", "commonLabels": {"a": "b"}}, "shop")
+        for each in chart.objects:
+            self.assertRegex(each["metadata"]["name"], "^shop-db")
+        for each in (*chart.objects, chart.template, *chart.hooks):
+            self.assertTrue(selects({"a": "b"}, each))
+
+    def test_placement_keeps_the_nodes_apart(self):
+        affinity = {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": []}}
+        chart = Rendered({"affinity": affinity, "topologySpreadConstraints": [{"maxSkew": 1}]})
+        self.assertEqual(chart.template["spec"]["affinity"],
+                         {**Rendered({}).template["spec"]["affinity"], **affinity})
+        self.assertEqual(chart.hooks[0]["spec"]["affinity"], affinity)
+        self.assertEqual(chart.template["spec"]["topologySpreadConstraints"], [
+            {"maxSkew": 1, "labelSelector": chart.one("StatefulSet")["spec"]["selector"]}])
+
+    def test_containers_and_probes(self):
+        chart = Rendered({
+            "sidecars": [{"name": "a"}], "initContainers": [{"name": "b"}],
+            "livenessProbe": {"enabled": False}, "readinessProbe": {"periodSeconds": 7},
+            "startupProbe": {"failureThreshold": 9}, "terminationGracePeriodSeconds": 30,
+            "containerSecurityContext": {"readOnlyRootFilesystem": False}})
+        pod, usual = chart.template["spec"], Rendered({}).server
+        self.assertEqual(pod["containers"][1:], [{"name": "a"}])
+        self.assertEqual(pod["initContainers"], [{"name": "b"}])
+        self.assertEqual(pod["terminationGracePeriodSeconds"], 30)
+        self.assertEqual(usual.keys() - chart.server.keys(), {"livenessProbe"})
+        self.assertEqual(chart.server.keys() - usual.keys(), {"startupProbe"})
+        for field, change in (("readinessProbe", {"periodSeconds": 7}),
+                              ("securityContext", {"readOnlyRootFilesystem": False})):
+            self.assertEqual(chart.server[field], {**usual[field], **change})
+
+    def test_load_balancer(self):
+        fields = {"type": "LoadBalancer", "loadBalancerSourceRanges": ["192.0.2.0/24"],
+                  "loadBalancerClass": "own", "externalTrafficPolicy": "Local"}
+        service = Rendered({"service": {**fields, "labels": {"a": "b"}}}).one("Service", "kvorum")
+        self.assertLess(fields.items(), service["spec"].items())
+        self.assertTrue(selects({"a": "b"}, service))
+
+    def test_no_password(self):
+        chart = Rendered({"auth": {"enabled": False}})
+        self.assertIn("--protected-mode=no", chart.flags)
+        self.assertNotIn("requirepass", json.dumps(chart.template))
+
+    def test_nodes_appear_as_masters_except_to_cluster_clients(self):
+        for values, expected in (
+            ({}, ["yes"]), ({"settings": {"appear-as-master": False}}, ["no"]),
+            ({"shards": 1}, []), ({"settings": {"emulate-redis-cluster": True}}, []),
+        ):
+            flags = [each for each in Rendered(values).flags if "appear-as-master" in each]
+            self.assertEqual([each.partition("=")[2] for each in flags], expected)
+
+    def test_the_settings_check_mounts_no_claim_and_waits_for_no_secret(self):
+        volumes = [{"name": "a", "persistentVolumeClaim": {"claimName": "a"}},
+                   {"name": "b", "secret": {"secretName": "b"}}]
+        chart = Rendered({"extraVolumes": volumes})
+        self.assertEqual(chart.template["spec"]["volumes"][-2:], volumes)
+        self.assertEqual(chart.job("settings")["spec"]["volumes"][-2:], [
+            {"name": "a", "emptyDir": {}},
+            {"name": "b", "secret": {"secretName": "b", "optional": True}}])
 
 
 class Shards(unittest.TestCase):

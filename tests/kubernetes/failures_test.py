@@ -24,6 +24,30 @@ class Failures(KubernetesTest):
                 self.wait_for_voters(3)
         self.release.helm("test")
 
+    def test_the_last_volume_restores_the_cluster(self):
+        self.install_under_load()
+        self.writers.stop()
+        self.assertEqual(len(self.leaders()), 1)
+        self.node("kvorum-2").get("key")  # A linearizable read waits until it has every write.
+        self.namespace.kubectl("delete", "--wait=false", "pvc/data-kvorum-1", "pvc/data-kvorum-3")
+        self.namespace.kubectl("delete", "pods", "kvorum-1", "kvorum-3")
+        self.shell.type(CONTAINERS["kvorum-wal restore"].replace(
+            "REGISTRY/kvorum:TAG", f"{image.REPOSITORY}:{image.TAGS[0]}"
+        ).replace("IfNotPresent", "Never"))
+        self.shell.type(CONTAINERS["--replicas=3"])
+        self.wait_for_voters(3)
+        self.assertEqual(self.writers.missing(), {})
+        self.namespace.kubectl("exec", "kvorum-2", "--", "kvorum-wal", "verify", "/data/old")
+
+    def test_rollback_after_all_pods_have_a_bad_setting(self):
+        self.install_under_load()
+        with self.step("rollback without a leader"):
+            self.release.start_upgrade(settings={"maxmemory": "1Gi"}, checks={"settings": False})
+            self.delete_all_pods()
+            self.release.helm("rollback", "1")
+            self.delete_all_pods()
+            self.wait_for_voters(3)
+
     def kill_leader(self):
         leader = self.leader()
         self.namespace.signal(leader, "KILL")
@@ -49,7 +73,7 @@ class Failures(KubernetesTest):
         leader = self.leader()
         claim = f"persistentvolumeclaim/data-{leader}"
         volume = self.namespace.get(claim)["spec"]["volumeName"]
-        self.shell.type(CONTAINERS["kubectl delete"].replace("kvorum-2", leader))
+        self.shell.type(CONTAINERS["kubectl delete --wait=false"].replace("kvorum-2", leader))
         self.namespace.wait_for_nodes(3)
         self.assertNotEqual(self.namespace.get(claim)["spec"]["volumeName"], volume)
 

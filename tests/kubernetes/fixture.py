@@ -83,7 +83,9 @@ class KubernetesTest(unittest.TestCase):
         return connect(address, password=self.release.password())
 
     def leaders(self):
-        return [pod for pod in self.namespace.nodes() if self.node(pod).role()[0] == "master"]
+        """With appear-as-master, ROLE is the same at all nodes."""
+        infos = {pod: self.node(pod).info("quorum") for pod in self.namespace.nodes()}
+        return [pod for pod, info in infos.items() if info["leader_id"] == info["node_id"]]
 
     def leader(self):
         (pod,) = self.leaders()

@@ -9,6 +9,8 @@ from namespace import DEADLINE_SECONDS, run
 
 ROOT = Path(__file__).resolve().parents[2]
 CHART = ROOT / "packaging/helm/kvorum"
+# Chart 0.5.0, which `run` takes from the history.
+RELEASED_CHART = ROOT / "released/packaging/helm/kvorum"
 
 
 def image_values(tag):

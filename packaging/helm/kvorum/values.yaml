@@ -1,9 +1,13 @@
 image:
+  # Put before a repository that names no registry itself. global.imageRegistry overrides it.
+  registry: ""
   repository: kvorum
   # Empty: the chart's appVersion.
   tag: ""
+  # sha256:…, which takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
-# As in a pod: [{name: my-registry}]
+# As in a pod: [{name: my-registry}]. Those of global.imagePullSecrets are added.
 imagePullSecrets: []
 
 # The number of nodes. Three tolerate the loss of one, and five the loss of two. Change it with
@@ -24,7 +28,12 @@ trial: false
 # The name of the client Service, and the prefix of all other names. Empty: the release's name,
 # followed by "-kvorum" unless it contains that word.
 fullnameOverride: ""
-# The option cluster-id, which is also the master name for Sentinel clients. Empty: the name above.
+# Replaces the word "kvorum" in that name. Two copies of the chart in one release need different
+# names. Keep the name of an installed cluster: another name is a new cluster with empty volumes.
+nameOverride: ""
+# For all objects and pods. A change restarts the pods in turn.
+commonLabels: {}
+# The option cluster-id, which is also the master name for Sentinel clients. Empty: the Service's name.
 # It is stored in the volumes, so it cannot change later.
 clusterId: ""
 
@@ -32,6 +41,8 @@ clusterId: ""
 # Both are generated at the installation and kept over upgrades. Running nodes take new ones within
 # about a minute, without a restart. `helm rollback` brings back those of that revision.
 auth:
+  # With false, clients need no password. A change restarts the pods in turn.
+  enabled: true
   # Used instead of a generated password.
   password: ""
   # Raise this number to generate new secrets. A lower number changes nothing.
@@ -87,6 +98,7 @@ archive:
 #   maxmemory-policy: allkeys-lru
 #   region-sources: [a.example:6379, b.example:6379]
 #   rename-command: [[KEYS, ""], [FLUSHALL, ""]]
+# Without shards, appear-as-master is on, unless you set it or emulate-redis-cluster here.
 settings: {}
 # The same for single shards, by their numbers.
 #   "3": {restore-history: ID}
@@ -113,6 +125,10 @@ persistence:
 service:
   type: ClusterIP
   annotations: {}
+  labels: {}
+  loadBalancerSourceRanges: []
+  loadBalancerClass: ""
+  externalTrafficPolicy: ""
 
 # Each needs its operator or Grafana's sidecar, which select by these labels.
 serviceMonitor:
@@ -142,6 +158,13 @@ networkPolicy:
 # How long `helm test` and the hooks wait for the nodes, and for moving slots. Keep it a minute below
 # helm's --timeout.
 hookTimeoutSeconds: 240
+# What must hold before an upgrade restarts pods.
+checks:
+  # An empty node of the new image starts with the new settings, users and certificate. Turn it off
+  # for an upgrade in which a parent chart creates or repairs the Secrets that hold them.
+  settings: true
+  # The leader reports enough nodes to go on writing while each one restarts.
+  restarts: true
 
 # These apply to the nodes and to the hooks.
 nodeSelector: {}
@@ -151,7 +174,8 @@ priorityClassName: ""
 serviceAccountName: ""
 podLabels: {}
 podAnnotations: {}
-# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null, or leave out the whole context with
+# `enabled: false`. Use the latter in a parent chart's values.yaml, where Helm 4 can ignore null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 999
@@ -159,6 +183,11 @@ podSecurityContext:
   fsGroup: 999
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
+# By default the root is read-only, and there are no capabilities and no privilege escalation.
+containerSecurityContext: {}
+# As in a pod. A podAntiAffinity replaces the chart's, which keeps the nodes on different machines
+# and prefers different zones. The hooks take only nodeAffinity.
+affinity: {}
 # These override podAnnotations for the hooks, for example to keep out a sidecar that never ends.
 hookAnnotations: {}
 
@@ -166,3 +195,13 @@ hookAnnotations: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
+initContainers: []
+sidecars: []
+# A constraint without a labelSelector counts the nodes of the pod's own shard.
+topologySpreadConstraints: []
+terminationGracePeriodSeconds: 120
+# The times and thresholds of the probes, such as {periodSeconds: 5}. The first two also take
+# `enabled`. There is no startup probe unless you set one of its fields.
+startupProbe: {}
+livenessProbe: {}
+readinessProbe: {}

@@ -7,14 +7,24 @@ and plain text otherwise.
 {{- define "kvorum.hookPodSpec" -}}
 {{- $root := first . -}}
 {{- $tls := ge (include "kvorum.tlsStage" $root | int) 2 -}}
-restartPolicy: Never
-{{ include "kvorum.podSpec" $root }}
+{{ include "kvorum.hookPodFields" $root }}
 containers:
   - name: {{ index . 1 }}
     {{- include "kvorum.container" $root | nindent 4 }}
+    {{- if eq (index . 1) "members" }}
+    {{- include "kvorum.script" (list $root "members.sh") | nindent 4 }}
+    env:
+      {{- include "kvorum.rolloutEnv" $root | nindent 6 }}
+      - {name: CHECK_RESTARTS, value: {{ include "kvorum.text" (dig "checks" "restarts" true (omit $root.Values)) | quote }}}
+      - {name: NEEDS_LEADER, value: {{ include "kvorum.text" $root.needsLeader | quote }}}
+    {{- else }}
     command: [kvorum-ctl]
+    {{- end }}
     args:
       - {{ index . 1 }}
+      # With the user's name, the login also works at nodes without a password.
+      - --user
+      - default
       - --option-dir
       - /run/kvorum/options
       {{- if $tls }}
@@ -47,6 +57,15 @@ volumes:
 
 {{/* A Job that runs kvorum-ctl. Takes (list HOOKS ROOT SUBCOMMAND ARGUMENT...). */}}
 {{- define "kvorum.hookJob" -}}
+{{- /* Slots move only when the other hooks have found no reason to refuse the upgrade. */ -}}
+{{- $weight := has (index . 2) (list "shrink" "rebalance") | ternary 1 0 -}}
+{{ include "kvorum.hookJobHead" (append (slice . 0 3) $weight) }}
+  template:
+    {{- include "kvorum.jobTemplate" (rest .) | nindent 4 }}
+{{- end -}}
+
+{{/* A Job without its pod template. Takes (list HOOKS ROOT NAME WEIGHT). */}}
+{{- define "kvorum.hookJobHead" -}}
 {{- $root := index . 1 -}}
 apiVersion: batch/v1
 kind: Job
@@ -54,8 +73,7 @@ metadata:
   {{- include "kvorum.metadata" (list $root (printf "-%s" (index . 2))) | nindent 2 }}
   annotations:
     helm.sh/hook: {{ first . }}
-    # Slots move only when the other hooks have found no reason to refuse the upgrade.
-    helm.sh/hook-weight: {{ has (index . 2) (list "shrink" "rebalance") | ternary 1 0 | quote }}
+    helm.sh/hook-weight: {{ last . | quote }}
     # A failed Job stays for its log, until the next attempt.
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
@@ -63,20 +81,57 @@ spec:
   backoffLimit: 0
   # A pod that could not start in time must not act after helm has given up.
   activeDeadlineSeconds: {{ add $root.Values.hookTimeoutSeconds 45 }}
-  template:
-    {{- include "kvorum.jobTemplate" (rest .) | nindent 4 }}
 {{- end -}}
 
 {{/* Takes (list ROOT SUBCOMMAND ARGUMENT...). */}}
 {{- define "kvorum.jobTemplate" -}}
-{{- $root := first . -}}
+{{ include "kvorum.jobPodMetadata" (first .) }}
+spec:
+  {{- include "kvorum.hookPodSpec" . | nindent 2 }}
+{{- end -}}
+
+{{- define "kvorum.jobPodMetadata" -}}
 metadata:
   labels:
-    {{- include "kvorum.podLabels" (list $root "hook") | nindent 4 }}
-  {{- with merge (dict) $root.Values.hookAnnotations $root.Values.podAnnotations }}
+    {{- include "kvorum.podLabels" (list . "hook") | nindent 4 }}
+  {{- with merge (dict) .Values.hookAnnotations .Values.podAnnotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-spec:
-  {{- include "kvorum.hookPodSpec" . | nindent 2 }}
+{{- end -}}
+
+{{- define "kvorum.hookPodFields" -}}
+restartPolicy: Never
+{{ include "kvorum.podSpec" . }}
+{{- with (.Values.affinity).nodeAffinity }}
+affinity:
+  nodeAffinity:
+    {{- toYaml . | nindent 4 }}
+{{- end }}
+{{- end -}}
+
+{{/* Runs a script of files/. Takes (list ROOT NAME). The kubelet takes $$ for $. */}}
+{{- define "kvorum.script" -}}
+command:
+  - bash
+  - -c
+  - |
+    {{- (first .).Files.Get (print "files/" (last .)) | trim | replace "$" "$$" | nindent 4 }}
+  - {{ last . }}
+{{- end -}}
+
+{{/*
+Tells a hook whether pods will restart. It needs no `lookup`, so it also holds for a rollback.
+  WANTED_PODS      the checksum of this revision's pod template
+  INSTALLED_PODS   the checksum of the installed one; unset if that is unknown
+  INSTALLED_PEERS  unset if the shard is not installed yet
+*/}}
+{{- define "kvorum.rolloutEnv" -}}
+- {name: WANTED_PODS, value: {{ include "kvorum.nodePodChecksum" . | quote }}}
+- name: INSTALLED_PODS
+  valueFrom:
+    configMapKeyRef: {name: {{ include "kvorum.shardName" . }}-pods, key: checksum, optional: true}
+- name: INSTALLED_PEERS
+  valueFrom:
+    configMapKeyRef: {name: {{ include "kvorum.shardName" . }}-peers, key: peers, optional: true}
 {{- end -}}

@@ -9,8 +9,9 @@
 
 {{- define "kvorum.name" -}}
 {{- $name := .Release.Name | replace "." "-" -}}
-{{- if not (contains "kvorum" $name) -}}
-  {{- $name = printf "%s-kvorum" $name -}}
+{{- $suffix := .Values.nameOverride | default "kvorum" -}}
+{{- if not (contains $suffix $name) -}}
+  {{- $name = printf "%s-%s" $name $suffix -}}
 {{- end -}}
 {{- .Values.fullnameOverride | default (include "kvorum.shortened" $name) -}}
 {{- end -}}
@@ -50,7 +51,12 @@ A cluster without shards is number 1, so that it can become the first shard wher
 {{- end -}}
 
 {{- define "kvorum.image" -}}
-{{ .Values.image.repository }}:{{ include "kvorum.text" (.Values.image.tag | default .Chart.AppVersion) }}
+{{- $image := .Values.image -}}
+{{- $registry := (.Values.global).imageRegistry | default $image.registry -}}
+{{- $namesRegistry := regexMatch "^(localhost|[^/]*[.:][^/]*)/" $image.repository -}}
+{{- if and $registry (not $namesRegistry) }}{{ trimSuffix "/" $registry }}/{{ end -}}
+{{ $image.repository }}:{{ include "kvorum.text" ($image.tag | default .Chart.AppVersion) }}
+{{- with $image.digest }}@{{ . }}{{ end -}}
 {{- end -}}
 
 {{/* Selects the nodes and the hooks. */}}
@@ -59,7 +65,7 @@ app.kubernetes.io/name: kvorum
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
-{{/* Selects the nodes of a shard, or outside one all nodes. */}}
+{{/* Selects the nodes of a shard, or outside one all nodes, in every copy of the chart. */}}
 {{- define "kvorum.nodeLabels" -}}
 {{ include "kvorum.releaseSelector" . }}
 {{- if or .shard (le (int .Values.shards) 1) }}
@@ -80,7 +86,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- define "kvorum.metadata" -}}
 {{- $root := first . -}}
 {{- $labels := include "kvorum.labels" $root | fromYaml -}}
-{{- range slice . 2 -}}
+{{- range append (slice . 2) ($root.Values.commonLabels | default dict) -}}
   {{- $labels = merge $labels . -}}
 {{- end -}}
 name: {{ include "kvorum.shardName" $root }}{{ index . 1 }}

@@ -9,6 +9,19 @@
 {{- end -}}
 {{- end -}}
 
+{{/* A quantity of Kubernetes, such as 1.5Gi, in bytes. */}}
+{{- define "kvorum.bytes" -}}
+{{- $text := include "kvorum.text" . -}}
+{{- $unit := regexFind "[a-zA-Z]*$" $text -}}
+{{- $factors := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15
+  "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50
+-}}
+{{- if not (hasKey $factors $unit) -}}
+  {{- fail (printf "%s is no amount of memory for Kubernetes: write it like 512Mi or 2Gi" $text) -}}
+{{- end -}}
+{{- mulf (trimSuffix $unit $text) (get $factors $unit) | ceil | int64 -}}
+{{- end -}}
+
 {{/* 0 without TLS, and 1 to 3 for the values of tls.mode. */}}
 {{- define "kvorum.tlsStage" -}}
 {{- if .Values.tls.secretName -}}
@@ -37,22 +50,29 @@ user {{ regexReplaceAll "^user\\s+" (trim .) "" }}
 {{/*
 The server's flags. A changed flag restarts every pod, so nothing here may depend on the numbers of
 nodes and shards, or on the secrets, which reach running nodes through the option directory.
+`.bind` is an address to listen on in place of all.
 */}}
 {{- define "kvorum.serverArguments" -}}
 - --id=$(POD_INDEX)
 - {{ printf "--cluster-id=%s%s" (.Values.clusterId | default (include "kvorum.name" .)) (include "kvorum.shardSuffix" .) | quote }}
 - --option-dir=/run/kvorum/options
 - --data-dir=/data/data
-- --bind=* -::*
+- --bind={{ .bind | default "* -::*" }}
 - --unix-socket=/tmp/kvorum.sock
 - --metrics-port=9121
-- --metrics-bind=* -::*
+- --metrics-bind={{ .bind | default "* -::*" }}
 {{- if (include "kvorum.resources" . | fromYaml).limits.memory }}
 - --memory-limit=$(MEMORY_LIMIT)
 {{- end }}
 - --aclfile=/run/kvorum/users/aclfile
 {{- if .Values.shards }}
 - --emulate-redis-cluster=yes
+{{- else if not (pick .Values.settings "appear-as-master" "emulate-redis-cluster") }}
+{{- /* The Service leads to any node, and some clients write only to a master. */}}
+- --appear-as-master=yes
+{{- end }}
+{{- if not (dig "enabled" true .Values.auth) }}
+- --protected-mode=no
 {{- end }}
 {{- include "kvorum.tlsArguments" . }}
 {{- /* The kubelet expands $(NAME), and takes $$ for $. */}}

@@ -4,7 +4,8 @@
 {{- $labels := include "kvorum.releaseSelector" $root | fromYaml -}}
 {{- $_ := set $labels "app.kubernetes.io/component" (print (last .) (include "kvorum.shardSuffix" $root)) -}}
 {{- $_ := set $labels "kvorum/role" (last .) -}}
-{{- merge $labels $root.Values.podLabels | toYaml -}}
+{{- $_ := set $labels "kvorum/cluster" (include "kvorum.name" $root) -}}
+{{- merge $labels $root.Values.podLabels ($root.Values.commonLabels | default dict) | toYaml -}}
 {{- end -}}
 
 {{/* The fields that the pods of nodes and hooks share. */}}
@@ -13,8 +14,14 @@ automountServiceAccountToken: false
 # Service links would add variables that begin with KVORUM_.
 enableServiceLinks: false
 securityContext:
-  {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
+  {{- include "kvorum.podSecurityContext" . | nindent 2 }}
+{{- with concat (.Values.imagePullSecrets | default list) ((.Values.global).imagePullSecrets | default list) }}
+imagePullSecrets:
+  {{- range . }}
+  - {{ ternary (dict "name" .) . (kindIs "string" .) | toJson }}
+  {{- end }}
+{{- end }}
+{{- range $field := list "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
 {{- with get $.Values $field }}
 {{ dict $field . | toYaml }}
 {{- end }}
@@ -27,9 +34,29 @@ image: {{ include "kvorum.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
+  {{- $defaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+  {{- include "kvorum.overridden" (list $defaults .Values.containerSecurityContext) | nindent 2 }}
+{{- end -}}
+
+{{/* Takes (list DEFAULTS FIELDS). Each field replaces its default, and null removes it. */}}
+{{- define "kvorum.overridden" -}}
+{{- $result := first . -}}
+{{- range $name, $value := last . -}}
+  {{- $_ := set $result $name $value -}}
+  {{- if kindIs "invalid" $value -}}
+    {{- $_ := unset $result $name -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml $result -}}
+{{- end -}}
+
+{{- define "kvorum.podSecurityContext" -}}
+{{- $fields := .Values.podSecurityContext -}}
+{{- if and $fields (dig "enabled" true $fields) -}}
+  {{- include "kvorum.overridden" (list dict (omit $fields "enabled")) -}}
+{{- else -}}
+  {}
+{{- end -}}
 {{- end -}}
 
 {{/* A node's `resources`, with the defaults that values.yaml describes. */}}
@@ -69,7 +96,10 @@ runs the pre-upgrade hook before the first sync too. `.peersOf` names another sh
           name: {{ $auth.existingSecret | default $name | quote }}
           optional: {{ last . }}
           items:
+            {{- /* A hook still needs the password in the upgrade that turns it off. */}}
+            {{- if or (last .) (dig "enabled" true $auth) }}
             - {key: {{ include "kvorum.passwordKey" $root | quote }}, path: requirepass}
+            {{- end }}
             - {key: {{ include "kvorum.clusterSecretKey" $root | quote }}, path: cluster-secret}
             {{- if $root.Values.shards }}
             - {key: {{ include "kvorum.clusterSecretKey" $root | quote }}, path: shard-secret}

@@ -6,6 +6,9 @@
 {{- if and .Values.auth.password .Values.auth.existingSecret -}}
   {{- fail "Set either auth.password or auth.existingSecret" -}}
 {{- end -}}
+{{- if and .Values.auth.password (not (dig "enabled" true .Values.auth)) -}}
+  {{- fail "auth.password has no effect with auth.enabled=false: remove one of them" -}}
+{{- end -}}
 {{- if eq .Values.auth.existingSecret (include "kvorum.name" .) -}}
   {{- $stored := lookup "v1" "Secret" .Release.Namespace .Values.auth.existingSecret -}}
   {{- if dig "metadata" "annotations" "kvorum/generation" "" $stored -}}
@@ -17,6 +20,9 @@
 {{- end -}}
 {{- if regexMatch "(?m)^user [\"']?default[\"']?(\\s|$)" (include "kvorum.aclfile" .) -}}
   {{- fail "users cannot change the user default, with which the hooks log in: set auth.password" -}}
+{{- end -}}
+{{- if not (dig "readinessProbe" "enabled" true (omit .Values)) -}}
+  {{- fail "readinessProbe cannot be turned off: an upgrade would not wait for restarted nodes" -}}
 {{- end -}}
 {{- include "kvorum.validateArchive" . -}}
 {{- include "kvorum.validateSettings" . -}}
@@ -109,6 +115,10 @@
 -}}
 {{- if .Values.shards -}}
   {{- $fixed = concat $fixed (list "shard-secret" "shard-previous-secret" "shard-tls") -}}
+{{- end -}}
+{{- /* The node of settings-job.yaml always has a peer, so it would accept 2. */ -}}
+{{- if and (eq (int .Values.replicas) 1) (gt (get .Values.settings "write-quorum" | int) 1) -}}
+  {{- fail "settings.write-quorum can never be reached by 1 node" -}}
 {{- end -}}
 {{- $given := keys .Values.settings -}}
 {{- range .Values.shardSettings -}}

@@ -8,6 +8,6 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      {{- include "kvorum.nodeLabels" . | nindent 6 }}
+      {{- include "kvorum.nodeSelector" . | nindent 6 }}
 {{- end }}
 {{ include "kvorum.forEachShard" (list . "kvorum.budget") }}

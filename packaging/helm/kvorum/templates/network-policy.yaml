@@ -6,7 +6,7 @@ metadata:
 spec:
   podSelector:
     matchLabels:
-      {{- include "kvorum.nodeLabels" . | nindent 6 }}
+      {{- include "kvorum.nodeSelector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: 6379}]

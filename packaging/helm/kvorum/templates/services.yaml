@@ -2,15 +2,20 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "kvorum.metadata" (list . "") | nindent 2 }}
+  {{- include "kvorum.metadata" (list . "" (.Values.service.labels | default dict)) | nindent 2 }}
   {{- with .Values.service.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
+  {{- range $field := list "loadBalancerSourceRanges" "loadBalancerClass" "externalTrafficPolicy" }}
+  {{- with get $.Values.service $field }}
+  {{- dict $field . | toYaml | nindent 2 }}
+  {{- end }}
+  {{- end }}
   selector:
-    {{- include "kvorum.nodeLabels" . | nindent 4 }}
+    {{- include "kvorum.nodeSelector" . | nindent 4 }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}
 {{- define "kvorum.nodeServices" -}}
@@ -19,12 +24,12 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "kvorum.metadata" (list . "-nodes" (include "kvorum.nodeLabels" . | fromYaml)) | nindent 2 }}
+  {{- include "kvorum.metadata" (list . "-nodes" (include "kvorum.nodeSelector" . | fromYaml)) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    {{- include "kvorum.nodeLabels" . | nindent 4 }}
+    {{- include "kvorum.nodeSelector" . | nindent 4 }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}
     - {name: metrics, port: 9121, targetPort: metrics}
@@ -40,7 +45,7 @@ spec:
   publishNotReadyAddresses: true
   selector:
     {{- include "kvorum.nodeLabels" $ | nindent 4 }}
-    apps.kubernetes.io/pod-index: {{ quote $id }}
+    statefulset.kubernetes.io/pod-name: {{ include "kvorum.shardName" $ }}-{{ $id }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}
 {{- end }}

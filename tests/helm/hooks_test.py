@@ -1,0 +1,149 @@
+"""Runs the chart's Jobs without Kubernetes, with the programs in KVORUM_PROGRAMS."""
+
+import base64
+import contextlib
+import os
+import re
+import select
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from chart_test import ROOT, SKIPPED, Rendered
+
+PROGRAMS = Path(os.environ.get("KVORUM_PROGRAMS", ROOT / "build/release")).resolve()
+RESTART = {"podAnnotations": {"restart": "now"}}
+TLS = {"secretName": "certificate"}
+
+
+def write_certificate(folder):
+    subprocess.run([ROOT / "scripts/certificates", "--dir", folder, "kvorum.ns.svc"],
+                   capture_output=True, check=True)
+    for suffix in ("crt", "key"):
+        (folder / f"node.{suffix}").rename(folder / f"tls.{suffix}")
+
+
+def environment(container, installed):
+    """`installed` has the values of the running release, or is None if there is none."""
+    maps = [] if installed is None else Rendered(installed).all("ConfigMap")
+    data = {each["metadata"]["name"]: each["data"] for each in maps}
+    variables = {}
+    for each in container["env"]:
+        if "value" in each:
+            variables[each["name"]] = each["value"]
+        elif (source := each["valueFrom"]["configMapKeyRef"])["name"] in data:
+            variables[each["name"]] = data[source["name"]][source["key"]]
+    return variables
+
+
+class Hooks(unittest.TestCase):
+    def reserve_port(self):
+        """The port refuses connections until a server takes it."""
+        holder = self.enterContext(socket.socket())
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(("127.0.0.1", 0))
+        return holder.getsockname()[1]
+
+    @contextlib.contextmanager
+    def job(self, name, values, installed):
+        """Yields the result. Paths lead into self.folder, and nodes' addresses to unused ports."""
+        self.folder = folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        chart = Rendered({**values, "hookTimeoutSeconds": 1})
+        for each in ("run/kvorum/options", "run/kvorum/users", "tmp", "data"):
+            (folder / each).mkdir(parents=True)
+        users = chart.one("Secret", "kvorum-new-users")["data"]["aclfile"]
+        (folder / "run/kvorum/users/aclfile").write_bytes(base64.b64decode(users))
+        (folder / "rclone").write_text(f"#!/bin/sh\ntouch {folder}/rclone-ran\n")
+        (folder / "rclone").chmod(0o755)
+        if values.get("tls") == TLS:
+            write_certificate(folder / "run/kvorum/tls")
+        (container,) = chart.job(name)["spec"]["containers"]
+        variables = environment(container, installed)
+        ports = {number: self.reserve_port() for number in "123"}
+
+        def local(word):
+            word = re.sub(r"\$\$|\$\((\w+)\)", lambda m: variables[m[1]] if m[1] else "$", word)
+            word = re.sub(r"(^|=)(/(run|tmp|data)/)", rf"\1{folder}\2", word)
+            return re.sub(r"\b(\d)=[^,]+:\d+", lambda m: f"{m[1]}=127.0.0.1:{ports[m[1]]}", word)
+
+        command = list(map(local, container["command"] + container["args"]))
+        if name == "settings":
+            port = "--tls-port" if "--port=0" in command else "--port"
+            command += [f"{port}={ports['1']}", "--metrics-port=0", f"--pidfile={folder}/pid"]
+        path = f"{folder}:{PROGRAMS}:{os.environ['PATH']}"
+        try:
+            yield subprocess.run(command, env={**variables, "PATH": path}, cwd=folder, timeout=60,
+                                 stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        finally:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                os.kill(int((folder / "pid").read_text()), signal.SIGKILL)
+
+    def test_bad_settings_and_users_are_refused(self):
+        for values, reason in (
+            ({"settings": {"maxmemory": "1Gi"}}, "must be a memory value"),
+            ({"settings": {"max-memory": "1gb"}}, "max-memory"),
+            ({"settings": {"maxmemory": "2gb"}}, "too small"),
+            ({"settings": {"write-quorum": 4}}, "3 nodes"),
+            ({"resources": {"limits": {"memory": "512m"}}}, "too small"),
+            ({"users": ["shop on +@al"]}, "cannot read the users"),
+            ({"tls": {"secretName": "missing", "mode": "accept"}}, "/tls/"),
+        ):
+            with self.subTest(values), self.job("settings", values, {}) as result:
+                self.assertEqual(result.returncode, 1)
+                self.assertIn(reason, result.stderr)
+
+    def test_good_settings_pass_and_contact_nobody(self):
+        other = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        host, port = other.getsockname()
+        region = {"region-name": "a", "region-secret": "s", "region-sources": f"{host}:{port}"}
+        for values in (
+            {"shards": 2, "users": ["shop on >password"], "settings": {"write-quorum": 3}},
+            {"settings": {"maxmemory": "1gb"}, "resources": {"limits": {"memory": "1.5Gi"}}},
+            {"tls": TLS, "shards": 1},
+            {"replicas": 1, "archive": {"location": "s3:new", "restoreFrom": "s3:old"}},
+            {"replicas": 1, "settings": {"replicaof": [host, port]}},
+            {"replicas": 1, "settings": region},
+        ):
+            with self.subTest(values), self.job("settings", values, {}) as result:
+                self.assertEqual(result.returncode, 0, result.stderr)
+                self.assertTrue((self.folder / "pid").exists())
+                time.sleep(1)  # Longer than an election.
+                self.assertEqual(select.select([other], [], [], 0)[0], [])
+                self.assertFalse((self.folder / "rclone-ran").exists())
+
+    def test_settings_are_checked_only_before_restarts(self):
+        values = {"settings": {"maxmemory": "1Gi"}}
+        for installed in (None, values):
+            with self.job("settings", values, installed) as result:
+                self.assertEqual((result.returncode, result.stdout), (0, "no pod will restart\n"))
+
+    def test_no_answer_refuses_only_an_upgrade_that_restarts_pods(self):
+        for name, values, installed, status in (
+            ("members", RESTART, {}, 1),
+            ("members", RESTART, None, 0),
+            ("members", {**RESTART, "checks": {"restarts": False}}, {}, 0),
+            ("members", {"service": {"annotations": {"a": "b"}}}, {}, 0),
+            ("rollback", RESTART, {}, 0),
+        ):
+            with self.subTest((name, values)), self.job(name, values, installed) as result:
+                self.assertIn("no leader answers", result.stdout)
+                self.assertEqual(result.returncode, status)
+
+    def test_a_failure_of_kvorum_ctl_fails_the_job(self):
+        script = ROOT / "packaging/helm/kvorum/files/members.sh"
+        result = subprocess.run(["/bin/bash", script, "members"], env={"PATH": str(PROGRAMS)},
+                                capture_output=True)
+        self.assertEqual(result.returncode, 2)
+
+
+if __name__ == "__main__":
+    if not shutil.which("helm"):
+        print("there is no helm in PATH")
+        sys.exit(SKIPPED)
+    unittest.main()

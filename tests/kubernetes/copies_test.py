@@ -1,0 +1,55 @@
+"""Releases of chart 0.5.0 upgrade in place, and two copies in one release stay apart."""
+
+import json
+import sys
+
+from fixture import KubernetesTest
+from namespace import wait_until
+from release import CHART, RELEASED_CHART, ROOT
+from writers import connect
+
+sys.path.append(str(ROOT / "tests/helm"))
+from parent_chart import parent_chart  # noqa: E402
+
+
+class Copies(KubernetesTest):
+    def test_released_chart_upgrades_with_its_values(self):
+        values = {**self.release.values, "users": ["shop on >password ~* +@all"],
+                  "settings": {"maxmemory-policy": "volatile-lru"},
+                  "podSecurityContext": {"runAsGroup": None}}
+        self.release.helm("install", RELEASED_CHART, "--values=-", "--wait",
+                          text_in=json.dumps(values))
+        self.start_writers(password=self.release.password())
+        context = self.namespace.nodes()["kvorum-1"]["spec"]["securityContext"]
+        with self.step("upgrade from chart 0.5.0"):
+            self.release.helm("upgrade", CHART, "--reuse-values", "--wait")
+            self.wait_for_voters(3)
+        for name, pod in self.namespace.nodes().items():
+            self.assertEqual(self.node(name).role()[0], "master")
+            self.assertEqual(pod["spec"]["securityContext"], context)
+
+    def test_released_subchart_upgrades_and_gets_a_second_copy(self):
+        cache = {**self.release.values, "auth": {"password": "same"}}
+        queue = {**cache, "nameOverride": "queue"}
+        self.release.helm("install", parent_chart(self, RELEASED_CHART, cache=cache), "--wait")
+        self.start_writers(password="same")
+        both = parent_chart(self, CHART, cache=cache, queue=queue)
+        self.assertIn("finish its upgrade", self.release.helm("upgrade", both, check=False).stderr)
+        with self.step("upgrade from subchart 0.5.0"):
+            self.release.helm("upgrade", parent_chart(self, CHART, cache=cache), "--wait")
+            self.wait_for_voters(3)
+        containers = self.namespace.containers()
+        with self.step("second copy"):
+            self.release.helm("upgrade", both, "--wait")
+            self.namespace.wait_for_nodes(6)
+        self.assertLess(containers.items(), self.namespace.containers().items())
+        for name in ("kvorum", "kvorum-queue"):
+            pods = {f"{name}-{number}" for number in (1, 2, 3)}
+            wait_until(f"{name} has only its own pods", lambda: self.pods_of(name) == pods)
+            self.assertEqual(self.pods_of(f"{name}-1"), {f"{name}-1"})
+        address = self.namespace.service_address("kvorum-queue")
+        self.assertEqual({connect(address, password="same").dbsize() for _ in range(50)}, {0})
+
+    def pods_of(self, service):
+        found = self.namespace.get("endpointslices", "-l", f"kubernetes.io/service-name={service}")
+        return {each["targetRef"]["name"] for item in found["items"] for each in item["endpoints"]}
