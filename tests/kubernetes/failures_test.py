@@ -31,9 +31,10 @@ class Failures(KubernetesTest):
         self.node("kvorum-2").get("key")  # A linearizable read waits until it has every write.
         self.namespace.kubectl("delete", "--wait=false", "pvc/data-kvorum-1", "pvc/data-kvorum-3")
         self.namespace.kubectl("delete", "pods", "kvorum-1", "kvorum-3")
-        self.shell.type(CONTAINERS["kvorum-wal restore"].replace(
+        output = self.shell.type(CONTAINERS["kvorum-wal restore"].replace(
             "REGISTRY/kvorum:TAG", f"{image.REPOSITORY}:{image.TAGS[0]}"
         ).replace("IfNotPresent", "Never"))
+        self.assertIn("Succeeded", output)
         self.shell.type(CONTAINERS["--replicas=3"])
         self.wait_for_voters(3)
         self.assertEqual(self.writers.missing(), {})

@@ -22,7 +22,7 @@ class Manifest(KubernetesTest):
                 fit_to_one_node(each["spec"]["template"]["spec"])
         path.write_text(yaml.safe_dump_all(objects))
         secrets = CONTAINERS["mkdir -m 700"].partition("export")[0]
-        self.shell.type(secrets, CONTAINERS["kubectl create"])
+        self.shell.type(secrets, CONTAINERS["create secret"])
         self.namespace.wait_for_nodes(3)
         self.start_writers(password=self.shell.password())
         with self.step("deleted pod"):
