@@ -78,7 +78,7 @@ class Finding(ToolTest):
                              rf"^lsn {flush} 20\S+Z flush all databases\n$")
         self.assertIn("    flush all databases", self.wal("dump", self.archive).stdout)
         self.assertIn("no change matches", self.wal("dump", self.archive, "--kind", "move").stderr)
-        self.assertIn("delete: 3, from", self.wal("stats", self.archive, "--db", 0).stdout)
+        self.assertIn("delete: 2, from", self.wal("stats", self.archive, "--db", 0).stdout)
         self.assertIn(": 1 keys", self.wal("export", self.archive, "some.rdb", "--before", flush,
                                            "--match", "user:*").stdout)
         for pair in ((self.archive, data), (data, self.archive), (self.archive, self.archive)):

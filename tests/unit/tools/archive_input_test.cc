@@ -150,7 +150,8 @@ TEST_F(ArchiveInputTest, AMissingOrEmptyDirectoryIsCalledSo) {
 
 TEST(ArchiveArguments, OnlyCommandsThatReadArchivesTakeAHistory) {
   EXPECT_EQ(parse_arguments({"verify", "a", "--history", "01"})->history, "01");
-  EXPECT_FALSE(parse_arguments({"dump", "a", "--history", "01"}).ok());
+  EXPECT_TRUE(parse_arguments({"dump", "a", "--history", "01"}).ok());
+  EXPECT_FALSE(parse_arguments({"import", "a", "b", "--history", "01"}).ok());
 }
 
 }  // namespace
