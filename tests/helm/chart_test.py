@@ -229,8 +229,6 @@ class Chart(unittest.TestCase):
 
     def test_settings_cannot_repeat_a_flag_of_the_chart(self):
         for flag in Rendered({**EVERYTHING, "settings": {}}).flags:
-            if flag == "--appear-as-master=yes":
-                continue
             name = flag[2:].partition("=")[0]
             result = helm({"settings": {name: "1"}}, "template", "kvorum")
             self.assertIn(f"settings.{name} is set by the chart", result.stderr)
@@ -390,9 +388,9 @@ class UsualValues(unittest.TestCase):
         self.assertIn("--protected-mode=no", chart.flags)
         self.assertNotIn("requirepass", json.dumps(chart.template))
 
-    def test_nodes_appear_as_masters_except_to_cluster_clients(self):
+    def test_nodes_appear_as_masters_only_on_request(self):
         for values, expected in (
-            ({}, ["yes"]), ({"settings": {"appear-as-master": False}}, ["no"]),
+            ({}, []), ({"settings": {"appear-as-master": True}}, ["yes"]),
             ({"shards": 1}, []), ({"settings": {"emulate-redis-cluster": True}}, []),
         ):
             flags = [each for each in Rendered(values).flags if "appear-as-master" in each]

@@ -24,8 +24,9 @@ class Copies(KubernetesTest):
         with self.step("upgrade from chart 0.5.0"):
             self.release.helm("upgrade", CHART, "--reuse-values", "--wait")
             self.wait_for_voters(3)
-        for name, pod in self.namespace.nodes().items():
-            self.assertEqual(self.node(name).role()[0], "master")
+        roles = sorted(self.node(name).role()[0] for name in self.namespace.nodes())
+        self.assertEqual(roles, ["master", "slave", "slave"])
+        for pod in self.namespace.nodes().values():
             self.assertEqual(pod["spec"]["securityContext"], context)
 
     def test_released_subchart_upgrades_and_gets_a_second_copy(self):

@@ -98,7 +98,7 @@ archive:
 #   maxmemory-policy: allkeys-lru
 #   region-sources: [a.example:6379, b.example:6379]
 #   rename-command: [[KEYS, ""], [FLUSHALL, ""]]
-# Without shards, appear-as-master is on, unless you set it or emulate-redis-cluster here.
+# Clients that write only to a master, such as GLIDE, need appear-as-master: true.
 settings: {}
 # The same for single shards, by their numbers.
 #   "3": {restore-history: ID}

@@ -67,9 +67,6 @@ nodes and shards, or on the secrets, which reach running nodes through the optio
 - --aclfile=/run/kvorum/users/aclfile
 {{- if .Values.shards }}
 - --emulate-redis-cluster=yes
-{{- else if not (pick .Values.settings "appear-as-master" "emulate-redis-cluster") }}
-{{- /* The Service leads to any node, and some clients write only to a master. */}}
-- --appear-as-master=yes
 {{- end }}
 {{- if not (dig "enabled" true .Values.auth) }}
 - --protected-mode=no
