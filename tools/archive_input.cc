@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
@@ -29,8 +30,12 @@ absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::open(storage::FileSy
     if (!location.ok()) return location.status();
     if (!location->remote) return nullptr;
   }
-  return std::unique_ptr<ArchiveInput>(
-      new ArchiveInput(files, storage::open_archive_store(files, *location)));
+  auto store = storage::open_archive_store(files, *location);
+  store->be_patient([](std::string_view line) {
+    const char* erase_bar = base::has_place_for_bar(/*many_lines=*/false) ? "\r\033[K" : "";
+    std::fputs(base::concat(erase_bar, "kvorum-wal: ", line, "\n").c_str(), stderr);
+  });
+  return std::unique_ptr<ArchiveInput>(new ArchiveInput(files, std::move(store)));
 }
 
 ArchiveInput::~ArchiveInput() {

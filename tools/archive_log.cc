@@ -32,6 +32,7 @@ void ArchiveLog::seek(const storage::ArchiveHistory& history, const LogWindow& w
   window_ = window;
   gaps_.clear();
   objects_.clear();
+  of_runs_.clear();
   objects_read_ = 0;
   last_read_ = storage::Lsn{0};
   unread_ = {};
@@ -59,14 +60,28 @@ void ArchiveLog::choose_objects(const storage::ArchiveHistory& history) {
       }
       const storage::Lsn end = object->is_snapshot() ? from : object->to.lsn;
       if (end <= reached) continue;
-      if (!object->is_snapshot() &&
-          window_.overlaps(from.next(), end, object->min_ms, object->max_ms)) {
-        objects_.push_back(object);
-      }
+      if (!object->is_snapshot()) choose_if_in_window(*object);
       reached = end;
       reached_ms = object->max_ms;
     }
   }
+}
+
+void ArchiveLog::choose_if_in_window(const storage::ArchiveObject& object) {
+  if (!window_.overlaps(object.from.lsn.next(), object.to.lsn, object.min_ms, object.max_ms))
+    return;
+  if (!object.is_run()) return objects_.push_back(&object);
+  if (!error_.ok()) return;
+  const auto listed = storage::list_run(access_.store, object);
+  error_ = listed.status();
+  if (!listed.ok()) return;
+  storage::ArchiveObject rest = object;
+  for (const storage::ArchiveObject& each : *listed) {
+    choose_if_in_window(of_runs_.emplace_back(each));
+    rest.from = each.to;
+  }
+  // An object is lost. Reading the rest of the run reports that.
+  if (rest.from != rest.to) objects_.push_back(&of_runs_.emplace_back(rest));
 }
 
 void ArchiveLog::read_object() {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -38,6 +39,7 @@ class ArchiveLog {
  private:
   ArchiveLog(storage::ArchiveAccess access, storage::ArchiveCatalog catalog);
   void choose_objects(const storage::ArchiveHistory& history);
+  void choose_if_in_window(const storage::ArchiveObject& object);
   void read_object();
 
   const storage::ArchiveAccess access_;
@@ -45,6 +47,7 @@ class ArchiveLog {
   std::vector<const storage::ArchiveHistory*> histories_;
   LogWindow window_;
   std::vector<std::string> gaps_;
+  std::deque<storage::ArchiveObject> of_runs_;
   storage::ObjectList objects_;
   size_t objects_read_ = 0;
   std::unique_ptr<storage::ObjectFetcher> fetcher_;

@@ -46,7 +46,7 @@ std::string archive_stats_text(std::span<const storage::ArchiveHistory* const> h
     }
     if (history->lacks_end()) {
       text += base::concat("\n  objects are missing: the log went on to lsn ",
-                           history->tip().lsn.value());
+                           history->last_named_lsn().value());
     }
   }
   return text;

@@ -7,20 +7,25 @@
 
 namespace kvorum::server {
 
+// A region may retire log before the first tick.
+ArchiveHold::ArchiveHold(TaskContext& task) : task_(task) {
+  if (!task.options.archive.empty()) pin_ = task.log.pins().add(storage::Lsn{0});
+}
+
 void ArchiveHold::tick(storage::Lsn archived) {
   // For a leader of an older build, or one without an archive.
-  constexpr int64_t kUntoldUs = 600'000'000;
+  constexpr int64_t kFallbackHoldUs = 600'000'000;
   const Sample now{task_.clock.monotonic_us(), task_.log.commit().lsn};
   if (archived != storage::Lsn{0}) first_ = archived;
   const std::optional<storage::Lsn> told = task_.cluster->storage().exchange_archive_hold(first_);
   if (told != storage::Lsn{0}) {
     first_ = told.value_or(first_);
     untold_since_.reset();
-  } else if (!untold_since_.has_value() || now.time_us - untold_since_->time_us >= kUntoldUs) {
+  } else if (!untold_since_.has_value() ||
+             now.time_us - untold_since_->time_us >= kFallbackHoldUs) {
     first_ = std::max(first_, untold_since_.value_or(Sample()).commit);
     untold_since_ = now;
   }
-  if (pin_ == nullptr) pin_ = task_.log.pins().add(storage::Lsn{0});
   *pin_ = first_.previous();
 }
 

@@ -12,7 +12,7 @@ namespace kvorum::server {
 
 class ArchiveHold {
  public:
-  explicit ArchiveHold(TaskContext& task) : task_(task) {}
+  explicit ArchiveHold(TaskContext& task);
 
   // `archived`: the record at which the archive goes on, if this node leads and knows it. Else 0.
   void tick(storage::Lsn archived);
@@ -24,7 +24,7 @@ class ArchiveHold {
   };
 
   TaskContext& task_;
-  // Is kept too, as it proves that the archive ends in this log.
+  // The newest archived record. It stays, as it proves that the archive ends in this log.
   storage::Lsn first_{1};
   LogPin pin_;
   std::optional<Sample> untold_since_;  // while the leader does not say what it keeps

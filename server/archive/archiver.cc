@@ -69,7 +69,15 @@ bool Archiver::tick() {
 
 void Archiver::follow_leadership() {
   const RecordLog& log = task_.log;
-  if (lead_.has_value() && (!log.leading() || log.term() != lead_->term)) lead_.reset();
+  if (lead_.has_value() && (!log.leading() || log.term() != lead_->term)) {
+    // The successor may be stopping too.
+    if (stopping() && !log.leading() && archive().takes_log()) {
+      lead_->last_commit = goal();
+      return;
+    }
+    lead_.reset();
+  }
+  if (lead_.has_value() && lead_->last_commit.has_value()) lead_.reset();  // it leads again
   if (lead_.has_value() || !log.leading()) return;
   ++leaderships_;
   lead_ = Leadership{log.term(), ArchiveState(now_us())};
@@ -113,12 +121,12 @@ bool Archiver::may_stop(bool patient) {
   if (log_.busy) return false;
   if (!lead_.has_value() || !log_.outcome.ok()) return true;
   if (archive().is(Phase::kNeedsChain)) return !bulk_.busy;
-  return !surveys && archive().covered() >= task_.log.commit().lsn;
+  return !surveys && archive().covered() >= goal();
 }
 
 void Archiver::close() {
   if (!uploader_.has_value()) return;
-  if (lead_.has_value() && archive().covered() < task_.log.commit().lsn && !is_empty()) {
+  if (lead_.has_value() && archive().covered() < goal() && !is_empty()) {
     task_.host.log(
         LogLevel::kWarning,
         base::concat("stopping before the archive is complete: it may lack records up to lsn ",
@@ -229,7 +237,7 @@ void Archiver::note_gap(std::string_view reason) {
 void Archiver::upload_log() {
   constexpr int64_t kLongestIdleUs = 300 * kSecondUs;
   Leadership& lead = *lead_;
-  const Lsn commit = task_.log.commit().lsn, tip = archive().tip().lsn;
+  const Lsn commit = goal(), tip = archive().tip().lsn;
   // Idle records wait for a write, unless a snapshot waits for them. They hold the log, too.
   const PublishedSnapshot* snapshot = lead.due_snapshot ? lead.due_snapshot->file.get() : nullptr;
   const bool flush = (snapshot != nullptr && snapshot->lsn > tip) ||
@@ -247,7 +255,8 @@ void Archiver::upload_log() {
                    .writer = writer(),
                    .room = persistence_.room_for_others(),
                    .flush = flush,
-                   .now_us = now_us()};
+                   .now_us = now_us(),
+                   .flat = lacks_snapshot_for_hours()};
   upload.plan.last = last;
   log_.next_us = now_us() + task_.options.archive_interval_s * kSecondUs;
   run(
@@ -293,6 +302,13 @@ bool Archiver::is_empty() const {
   return task_.keyspace().keys_of_clients() == 0 && !task_.keyspace().has_functions();
 }
 
+// An older kvorum-wal does not see the hours' folders, and would restore too little. So they are
+// used only after a snapshot that it refuses.
+bool Archiver::lacks_snapshot_for_hours() const {
+  return archive().chain().newest_snapshot.writer.version < storage::kArchiveHoursVersion &&
+         writer().version >= storage::kArchiveHoursVersion;
+}
+
 void Archiver::seek_snapshot() {
   constexpr int64_t kDayS = 86'400;
   Leadership& lead = *lead_;
@@ -301,13 +317,9 @@ void Archiver::seek_snapshot() {
   const uint64_t log_bytes = archive().chain().log_bytes_since;
   const storage::ArchiveWriter self = writer(), &last = archive().chain().newest_snapshot.writer;
   const bool old = log_bytes != 0 && self.uptime_ms >= last.uptime_ms + period_ms;
-  // An older kvorum-wal does not see the hours' folders. A newer snapshot makes it refuse the
-  // archive, where it would restore too little.
-  const bool hides_log =
-      last.version < storage::kArchiveHoursVersion && self.version >= storage::kArchiveHoursVersion;
   // A long log soon makes the node take a snapshot anyway.
-  const bool urgent =
-      !archive().is(Phase::kCurrent) || old || hides_log || log_bytes / 2 >= log_limit();
+  const bool urgent = !archive().is(Phase::kCurrent) || old || lacks_snapshot_for_hours() ||
+                      log_bytes / 2 >= log_limit();
   if (!urgent && log_bytes < log_limit()) {
     // No upload is due that would clear the error, so list the archive now.
     if (!bulk_.outcome.ok()) lead.check_us = 0;

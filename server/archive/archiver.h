@@ -56,6 +56,8 @@ class Archiver final : public LoopParticipant {
     std::optional<storage::Lsn> sync_goal = {};  // a due upload waits until this record is synced
     std::optional<int64_t> idle_since_us = {};   // while idle records wait for a write
     std::optional<DueSnapshot> due_snapshot = {};
+    // Set when a stopping node has handed over: it still uploads up to here.
+    std::optional<storage::Lsn> last_commit = {};
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`
   };
@@ -81,6 +83,10 @@ class Archiver final : public LoopParticipant {
   void upload_snapshot();
   void check_and_prune();
   [[nodiscard]] storage::Position uploadable() const;
+  [[nodiscard]] storage::Lsn goal() const {
+    return lead_->last_commit.value_or(task_.log.commit().lsn);
+  }
+  [[nodiscard]] bool lacks_snapshot_for_hours() const;
   [[nodiscard]] bool is_empty() const;
   [[nodiscard]] uint64_t log_limit() const;
   [[nodiscard]] storage::ArchiveWriter writer() const;

@@ -36,6 +36,7 @@ absl::StatusOr<LogProgress> LogUploader::upload_next(const LogUpload& upload) {
       return LogProgress{.last = builder_->last().lsn};
     }
     unconfirmed_ = std::move(*builder_).finish(upload.writer.uptime_ms);
+    unconfirmed_->object.is_flat = upload.flat;
     builder_.reset();
   }
   const ArchiveObject object = unconfirmed_->object;

@@ -19,6 +19,7 @@ struct LogUpload {
   uint64_t room = 0;   // on the log's disk
   bool flush = false;  // upload also if all records are idle (idle_record.h)
   int64_t now_us = 0;  // monotonic
+  bool flat = false;   // see ArchiveObject::is_flat
 };
 
 struct LogProgress {

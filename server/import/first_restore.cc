@@ -67,9 +67,16 @@ absl::StatusOr<bool> has_history(storage::ArchiveStore& store) {
         base::concat(names.status().message(), "; to start empty, create it first"));
   }
   if (!names.ok()) return names.status();
-  return std::ranges::any_of(*names, [](const std::string& name) {
+  bool found = std::ranges::any_of(*names, [](const std::string& name) {
     return storage::parse_archive_folder_name(name).has_value();
   });
+  if (found) return true;
+  // A backup or a history's own folder was named by mistake. The restore says that.
+  const absl::Status status =
+      store.list("", storage::ArchiveStore::Depth::kFolder,
+                 [&](std::string_view name, uint64_t) { found |= name.ends_with(".kvs"); });
+  if (!status.ok()) return status;
+  return found;
 }
 
 // As an import of nothing. Other nodes with restore-from join only a founder that brings data.
@@ -146,7 +153,7 @@ absl::Status restore_at_first_start(Host& host, const OptionTable& table,
     progress.clear();
     host.log(LogLevel::kWarning, base::concat("the restore waits: ", line));
   });
-  // Who names a moment or a history expects data.
+  // With a moment or a history given, the operator expects data.
   if (options.restore_optional && options.restore_until.empty() &&
       options.restore_history.empty()) {
     const absl::StatusOr<bool> found = has_history(store);

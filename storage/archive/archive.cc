@@ -123,8 +123,9 @@ absl::Status read_run(const ArchiveAccess& access, ObjectFetcher& outer, const A
     outer.reach(bytes += each.bytes);
   }
   const RecordMark& last = objects->empty() ? run.from : objects->back().to;
-  return absl::DataLossError(base::concat(access.store.shown(), ": the log after lsn ",
-                                          last.lsn.value(), " is missing in ", run.folder()));
+  return absl::DataLossError(base::concat(
+      access.store.shown(), ": the log after lsn ", last.lsn.value(), " is missing in ",
+      archive_folder_name(run.writer.incarnation), "/", hour_folder_name(hour_of(run.to))));
 }
 
 }  // namespace

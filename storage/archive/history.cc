@@ -96,6 +96,16 @@ uint64_t parted_ms(const ArchiveHistory& one, const ArchiveHistory& other) {
 
 }  // namespace
 
+Lsn ArchiveHistory::last_named_lsn() const {
+  Lsn last = tip().lsn;
+  for (const auto& [hour, found] : folder->hours()) {
+    for (const ArchiveObject& run : found.runs) {
+      if (!found.has_objects && tip().may_precede(run.to)) last = std::max(last, run.to.lsn);
+    }
+  }
+  return last;
+}
+
 std::vector<ArchiveHistory> find_histories(const ArchiveFolder& folder) {
   std::vector<const ArchiveChain*> heads;
   for (const ArchiveChain& chain : folder.chains()) heads.push_back(&chain);

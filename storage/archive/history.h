@@ -23,7 +23,11 @@ struct ArchiveHistory {
     return folder->origin().has_value() ? folder->origin()->unix_ms : 0;
   }
   // True if the archive names records after the last span, so that objects are missing.
-  [[nodiscard]] bool lacks_end() const { return !chains.back()->can_restore_tip(); }
+  [[nodiscard]] bool lacks_end() const {
+    return !chains.back()->can_restore_tip() || last_named_lsn() > tip().lsn;
+  }
+  // Beyond the tip if the newest hours are lost, and their runs are not.
+  [[nodiscard]] Lsn last_named_lsn() const;
 };
 
 [[nodiscard]] std::vector<ArchiveHistory> find_histories(const ArchiveFolder& folder);

@@ -77,22 +77,30 @@ class RcloneStore final : public ArchiveStore {
 
   absl::StatusOr<std::vector<std::string>> list_folders() override {
     std::set<std::string> names;
-    const absl::Status status =
-        read_lines({"lsf", "--dirs-only", "--dir-slash=false", kAlias},
-                   [&names](std::string_view line) { names.emplace(line); });
+    const absl::Status status = patiently([&] {
+      return read_lines({"lsf", "--dirs-only", "--dir-slash=false", kAlias},
+                        [&names](std::string_view line) { names.emplace(line); });
+    });
     if (!status.ok()) return status;
+    seen_folders_.insert(names.begin(), names.end());
     return std::vector(names.begin(), names.end());
   }
 
+  // After a failure, names come again.
   absl::Status list(const std::string& folder, Depth depth, Visit visit) override {
-    return unless_not_found(
-        read_lines({"lsf", depth == Depth::kTree ? "--recursive" : "--recursive=false",
-                    "--format=sp", "--separator=;", base::concat(kAlias, folder)},
-                   [visit](std::string_view line) {
-                     const size_t end = line.find(';');
-                     const auto bytes = base::parse_integer<uint64_t>(line.substr(0, end));
-                     if (end != line.npos) visit(line.substr(end + 1), bytes.value_or(0));
-                   }));
+    return patiently([&] {
+      absl::Status status = list_once(folder, depth, visit);
+      if (!absl::IsNotFound(status) || !seen_folders_.contains(folder))
+        return unless_not_found(status);
+      // Only its parent can confirm that it is gone. To call it empty would shorten a restore.
+      const size_t slash = folder.rfind('/');
+      bool listed = false;
+      status = list_once(folder.substr(0, slash == folder.npos ? 0 : slash), Depth::kFolder,
+                         [&](std::string_view name, uint64_t) {
+                           listed |= name == folder.substr(slash + 1) + "/";
+                         });
+      return listed || absl::IsNotFound(status) ? listed_but_not_found(folder) : status;
+    });
   }
 
   absl::StatusOr<std::string> fetch(const std::string& folder, std::span<const std::string> names,
@@ -135,15 +143,34 @@ class RcloneStore final : public ArchiveStore {
     uint64_t bytes = 0;               // that have arrived, and are kept
   };
 
+  absl::Status list_once(const std::string& folder, Depth depth, Visit visit) {
+    return read_lines(
+        {"lsf", depth == Depth::kTree ? "--recursive" : "--recursive=false", "--format=sp",
+         "--separator=;", base::concat(kAlias, folder)},
+        [&](std::string_view line) {
+          const size_t end = line.find(';');
+          if (end == line.npos) return;
+          const std::string_view name = line.substr(end + 1);
+          if (tell() && name.ends_with('/'))
+            seen_folders_.insert(base::concat(folder, "/", name.substr(0, name.size() - 1)));
+          visit(name, base::parse_integer<uint64_t>(line.substr(0, end)).value_or(0));
+        });
+  }
+
+  absl::Status listed_but_not_found(std::string_view name) const {
+    return absl::UnavailableError(
+        base::concat(shown(), ": the store has listed ", name, ", but cannot find it"));
+  }
+
   // Until the store has answered once, most errors are mistakes of the user, who should not wait.
   absl::Status patiently(absl::FunctionRef<absl::Status()> attempt) {
     constexpr uint64_t kLongestPauseMs = 15'000;
     for (uint64_t since_ms = monotonic_ms(), pause_ms = 0;;) {
       const uint64_t kept_before = kept_bytes_;
       absl::Status status = attempt();
-      const bool may_pass =
+      const bool is_temporary =
           absl::IsDeadlineExceeded(status) || (absl::IsUnavailable(status) && is_reachable_);
-      if (!tell() || !may_pass) return status;
+      if (!tell() || !is_temporary) return status;
       if (kept_bytes_ != kept_before) {
         since_ms = monotonic_ms();
         pause_ms = 0;
@@ -192,10 +219,19 @@ class RcloneStore final : public ArchiveStore {
       if (status.ok()) absent += count - std::min(count, arrived);
       if (!status.ok() && !absl::IsOutOfRange(status)) return status;
       fruitless = status.ok() || download.bytes != before ? 0 : fruitless + 1;
-      if (fruitless == kAttempts)
-        return damaged(", or the connection always breaks at the same byte");
+      if (fruitless == kAttempts) return explain_early_end();
     }
     return wanted.empty() || !tell() ? absl::OkStatus() : confirm_absence(download);
+  }
+
+  absl::Status explain_early_end() {
+    bool encrypted = false;
+    absl::Status status = read_lines({"backend", "features", kAlias}, [&](std::string_view line) {
+      encrypted |= line.find("Encrypted drive") != line.npos;
+    });
+    if (!status.ok()) return status;
+    if (encrypted) return damaged(", or the connection always breaks at the same byte");
+    return absl::UnavailableError(base::concat(shown(), ": the connection breaks again and again"));
   }
 
   size_t take_arrived(Download& download) {
@@ -216,8 +252,7 @@ class RcloneStore final : public ArchiveStore {
           if (wanted.contains(name) && is_whole_object(name, bytes)) listed = name;
         });
     if (!status.ok() || listed.empty()) return status;
-    return absl::UnavailableError(
-        base::concat(shown(), ": the store lists ", listed, ", but does not give it"));
+    return listed_but_not_found(listed);
   }
 
   // Through a pipe, so that a large snapshot can go on where it was interrupted.
@@ -240,7 +275,7 @@ class RcloneStore final : public ArchiveStore {
     const std::string lines = one_per_line(names), &scratch = download.scratch;
     ProgramCall call;
     call.input = lines;
-    // Nothing arrives until all names are looked up. After a timeout, fewer get more time.
+    // Nothing arrives until all names are looked up. A timeout makes the next batch small.
     call.limit_ms = names.size() > kCheckers ? options_.call_ms / 4 : options_.call_ms;
     // With "./", a path can be taken neither for a flag nor for a remote. Several streams would
     // give an unfinished file its whole size.
@@ -251,22 +286,19 @@ class RcloneStore final : public ArchiveStore {
                std::move(call), [&](uint64_t bytes) { download.reach(download.bytes + bytes); });
   }
 
-  // After a failure, lines come again.
   absl::Status read_lines(std::initializer_list<std::string_view> words,
                           absl::FunctionRef<void(std::string_view)> visit) {
-    return patiently([&] {
-      std::string pending;
-      ProgramCall call;
-      call.limit_ms = options_.listing_ms;
-      call.output = [&](std::string_view bytes) {
-        pending += bytes;
-        const size_t whole = pending.rfind('\n') + 1;
-        for (const auto line : base::split({pending.data(), whole}, "\n")) visit(line);
-        pending.erase(0, whole);
-        return absl::OkStatus();
-      };
-      return run(words, std::move(call));
-    });
+    std::string pending;
+    ProgramCall call;
+    call.limit_ms = options_.listing_ms;
+    call.output = [&](std::string_view bytes) {
+      pending += bytes;
+      const size_t whole = pending.rfind('\n') + 1;
+      for (const auto line : base::split({pending.data(), whole}, "\n")) visit(line);
+      pending.erase(0, whole);
+      return absl::OkStatus();
+    };
+    return run(words, std::move(call));
   }
 
   absl::Status run(
@@ -336,6 +368,7 @@ class RcloneStore final : public ArchiveStore {
   FileSystem& files_;
   const ArchiveLocation location_;
   const RcloneOptions options_;
+  std::set<std::string> seen_folders_;
   bool is_reachable_ = false;  // a call has succeeded, or has failed by an outage
   uint64_t kept_bytes_ = 0;    // of all downloads
 };

@@ -210,7 +210,9 @@ class Optional(Archives):
         unreadable = self.archive / ("history-" + "1" * 32)
         unreadable.mkdir(parents=True)
         self.expect_refusal(node, "the archive cannot be restored")
-        unreadable.rmdir()
+        (unreadable / "snap-1.kvs").touch()
+        self.expect_refusal(node, "not an archive", "--restore-from", str(unreadable))
+        shutil.rmtree(unreadable)
         self.expect_refusal(node, "the archive cannot be restored", "--restore-until", "5")
         self.start_empty_and_then_restore()
 

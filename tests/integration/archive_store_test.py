@@ -14,12 +14,14 @@ LOCATION = "s3:bucket/shop"
 
 
 class AtStore(Archives):
+    NODES = 1
+
     def setUp(self):
         super().setUp()
         self.store = self.enterContext(ImitatedS3())
         self.enterContext(mock.patch.dict(os.environ, self.store.environment(), clear=True))
-        self.cluster = self.begin(LOCATION, 1, "--archive-interval", "1")
-        self.server, = self.cluster.nodes
+        self.cluster = self.begin(LOCATION, self.NODES, "--archive-interval", "1")
+        self.server = self.cluster.leader()
 
     def archive(self, *prefixes):
         for prefix in prefixes:
@@ -39,7 +41,7 @@ class Outages(AtStore):
         node.command += ["--restore-from", LOCATION]
         node.start()
         wait_for(lambda: "trying again" in node.log(), "a call of rclone has failed", 120)
-        self.store.fault = lambda *_: None
+        self.store.fault, self.store.most_bytes = lambda *_: None, None
         self.assertEqual(self.keys(node), 200)
         node.stop()
         return node.log()
@@ -49,12 +51,15 @@ class Outages(AtStore):
         self.server.stop()
         first, *_, last = sorted(key for key in self.store.objects if key.endswith(".kva"))
         for name, fails, fault, reason in (
-                ("listing", lambda method, _: method == "LIST", (503, "SlowDown"), "503 SlowDown"),
+                ("listing", lambda method, _: method == "LIST", (502, "BadGateway"), "answers 502"),
                 ("denied", lambda *request: request == ("GET", last), (403, "AccessDenied"), "403"),
-                ("hidden", lambda _, key: key == last, (404, "NoSuchKey"), "does not give it")):
+                ("hidden", lambda _, key: key == last, (404, "NoSuchKey"), "cannot find it"),
+                ("folder", lambda _, key: "history" in key, (404, "NoSuchBucket"), "has listed")):
             with self.subTest(name):
                 self.assertIn(reason, self.restore_despite(name, fails, fault))
                 self.assertEqual((self.count("GET", "snap-"), self.count("GET", first)), (1, 1))
+        self.store.most_bytes = 0
+        self.assertIn("the connection breaks", self.restore_despite("cut", lambda *_: False, None))
 
     def test_a_snapshot_goes_on_where_its_download_broke(self):
         self.server.ask("SET", "large", os.urandom(1_000_000))
@@ -66,6 +71,8 @@ class Outages(AtStore):
 
 
 class Uploads(AtStore):
+    NODES = 3
+
     def test_snapshots_and_the_log_are_compressed(self):
         for key in ("in the snapshot", "in the log"):
             self.server.ask("SET", key, "some text " * 100_000)
@@ -77,7 +84,8 @@ class Uploads(AtStore):
         self.archive("a")
         self.store.fault = lambda method, _: method == "PUT" and (400, "ExpiredToken")
         self.write(self.server, "b")
-        trouble = wait_for(lambda: self.server.info("archive")["archive_trouble"], "it notices")
+        trouble = wait_for(lambda: self.cluster.leader().info("archive").get("archive_trouble"),
+                           "it notices")
         self.assertIn("the credentials have expired: the store answers 400", trouble)
 
     def test_a_clean_stop_waits_for_slow_uploads(self):
@@ -87,7 +95,10 @@ class Uploads(AtStore):
         self.write(self.server, "b")
         wait_for(lambda: self.count("PUT") > puts, "an upload has begun")
         self.write(self.server, "c")
-        self.server.stop()
+        for node in self.cluster.nodes:
+            node.process.terminate()
+        for node in self.cluster.nodes:
+            self.assertEqual(node.process.wait(60), 0)
         self.assertEqual(self.restored(LOCATION, "restored"), 150)
 
 

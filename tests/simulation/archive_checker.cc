@@ -75,7 +75,8 @@ void ArchiveChecker::judge_put(const std::string& folder, const std::string& nam
                                std::string_view bytes) {
   world_.print("archive: put ", name);
   world_.trace.add(std::string_view(name));
-  const auto object = storage::parse_object_name(incarnation_, name);
+  auto object = storage::parse_object_name(incarnation_, name);
+  if (object.has_value()) object->is_flat = folder == storage::archive_folder_name(incarnation_);
   if (!object.has_value() || folder != object->folder() ||
       (!object->is_run() && bytes.size() != object->bytes)) {
     return world_.fail("the archive gets ", folder, "/", name, ", no object of this cluster");

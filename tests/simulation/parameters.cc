@@ -123,7 +123,7 @@ void draw_everyday_events(Parameters& p) {
 
 void draw_archive(Parameters& p) {
   Random random(p.seed ^ 0x61726368697665u);
-  // Not more: nodes with an archive keep a minute of log, so they seldom send a snapshot.
+  // Not more: nodes with an archive keep more log, so they send fewer snapshots.
   if (!random.one_in(5)) return;
   p.archive_interval_s = random.one_in(4) ? random.between(2, 5) : 1;
   if (!random.one_in(4)) p.archive_keep_for_s = random.between(1, 8);

@@ -91,6 +91,16 @@ TEST_F(RunsTest, ALossBehindARunIsNamedByARestoreAndFoundByTheCheck) {
   EXPECT_FALSE(folder().chains()[0].can_restore_tip());
 }
 
+TEST_F(RunsTest, ARunShowsThatTheNewestHoursAreLost) {
+  const std::vector<ArchiveObject> objects = put_each_record();
+  sum_up(200);
+  for (const ArchiveObject& each : std::span(objects).subspan(178)) {
+    lose(each);
+    store_->remove_folder(each.folder());
+  }
+  EXPECT_THAT(keys_at_time_of(200), testing::HasSubstr("the log after lsn 179 is missing"));
+}
+
 TEST_F(RunsTest, EachListingMayMissAnObjectThatIsUploadedMeanwhile) {
   uint64_t missed = 1;
   bucket_.on_list = [&](const std::string&, ArchiveStore::Depth depth) {

@@ -158,7 +158,8 @@ TEST_F(RcloneTest, CredentialsAreInNoArgumentAndNoError) {
 TEST_F(RcloneTest, ADownloadThatEndsEarlyIsDamageOnlyIfItAlwaysEndsThere) {
   const std::string cut = "echo unexpected EOF >&2; exit 1\n";
   const auto fetch = [&](const std::string& text) {
-    return remote(":local:" + root_, script(text))
+    return remote(":local:" + root_,
+                  script("[ $1 = backend ] && exec echo Encrypted drive; " + text))
         ->fetch("f", std::vector<std::string>{"a.kva"}, root_ + "/scratch", [](uint64_t) {})
         .status();
   };

@@ -457,7 +457,8 @@ bool may_lack(const Message& message, size_t fields) {
   if (const auto* files = std::get_if<Files>(&message))
     return files->usable_memory != 0 && fields == 1;
   if (const auto* standing = std::get_if<Standing>(&message))
-    return standing->snapshot != Standing::Snapshot::kNone && fields == 1;
+    return (standing->snapshot != Standing::Snapshot::kNone || standing->archive_hold != Lsn{0}) &&
+           fields == 3;
   const auto* published = std::get_if<Published>(&message);
   return published != nullptr && published->number != 0 && fields == 3;
 }
