@@ -103,12 +103,12 @@ class Behind(unittest.TestCase):
         leader = leader_among(nodes)
         slow = next(node for node in nodes if node is not leader)
         self.assertEqual(slow.stop(), 0)
-        # Soon it confirms nothing any more, so the leader sends it only heartbeats.
+        # Soon the bytes in flight to it are at their limit, so it gets only heartbeats.
         slow.start(fail_points="wal.sync:after:20=delay-200000").wait_ready()
         client = leader.connect()
 
         def behind():
-            self.assertEqual(client.command("INCR", "counter").kind, b":")
+            self.assertEqual(client.command("SET", "key", "v" * 1_000_000).kind, b"+")
             return slow.get("/ready") == (503, "not ready: catching up with the leader\n")
 
         eventually(behind, "it is not ready")
