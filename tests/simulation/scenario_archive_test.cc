@@ -89,16 +89,16 @@ TEST(ScenarioArchiveTest, ADeposedLeadersLateUploadJoinsTheChain) {
   EXPECT_EQ(story.simulation().archive().spans(), 1u);
 }
 
-// Makes the store refuse all calls until the log that it lacks is gone.
+// Makes the store refuse all calls until a shortage of disk has taken the log that it lacks.
 void outlast_archive_hold(Scenario& story) {
   set_at_leader(story, "before the outage");
   expect_current_archive(story);
   story.simulation().bucket().fail_every_call(StoreFault::kRefused);
-  for (int round = 0; round < 2; ++round) {
+  for (Endpoint id = 1; id <= 3; ++id) story.node(id).disk().set_capacity(2 << 20);
+  for (int round = 0; round < 40; ++round) {
     write_past_snapshots(story);
-    story.run_ms(80'000);
+    story.run_ms(1000);
   }
-  write_past_snapshots(story);
 }
 
 TEST(ScenarioArchiveTest, ADeadStoreStopsNoWriteAndTheArchiveBeginsAnew) {

@@ -82,6 +82,7 @@ TEST(ShardSettingsTest, ALeaderWhoseFollowersHaveAPasswordDoesNotSpreadItsLackOf
   MoveScenario story({3, 1});
   RegionClient a = story.client(kA);
   for (const auto& node : story.site(kA).nodes()) node->set_option("requirepass", "word");
+  EXPECT_EQ(a.ask("AUTH word"), "OK");
   story.site(kA).leader()->set_option("requirepass", "");
   story.run_ms(200);
   EXPECT_THAT(a.ask("SHARD ALIGN"), HasSubstr("differ in requirepass"));

@@ -77,11 +77,12 @@ TEST_F(ArchiveInputTest, VerifyNamesDamage) {
   disk_.flip_bit(middle_, disk_.contents(middle_).size() - 1, 0);
   EXPECT_TRUE(absl::IsDataLoss(verify()));
   EXPECT_THAT(lines_, HasSubstr(middle_));
-  EXPECT_THAT(lines_, HasSubstr("--until 19,"));
+  EXPECT_THAT(lines_, HasSubstr("--until 10,")) << "the object is one compressed frame";
 }
 
 TEST_F(ArchiveInputTest, VerifyFollowsTheLogFromACutInsideAnObject) {
   storage::ArchivedLog pruned(disk_, "pruned", 2);
+  pruned.writer.version = 14;  // not compressed, so only the last record is damaged
   pruned.write(40);
   pruned.put_log(*store_, 10, 20);
   pruned.put_snapshot(*store_, 15, 20);
@@ -105,13 +106,16 @@ TEST_F(ArchiveInputTest, VerifyIgnoresOnlyWhatWasPrunedMeanwhile) {
   const storage::ArchiveObject snapshot = second.put_snapshot(*store_, 5, 0);
   const storage::ArchiveObject log = second.put_log(*store_, 5, 20);
   second.put_snapshot(*store_, 20, 20);
-  const auto verify_while_removing = [&](const std::vector<std::string>& names) {
-    const auto line = [&](std::string_view) { store_->remove(log.folder(), names).IgnoreError(); };
+  const auto verify_while_removing = [&](const std::vector<storage::ArchiveObject>& objects) {
+    const auto line = [&](std::string_view) {
+      for (const auto& each : objects)
+        store_->remove(each.folder(), std::vector{each.name()}).IgnoreError();
+    };
     return verify_archive(access_, "", line, hidden_);
   };
-  EXPECT_TRUE(absl::IsDataLoss(verify_while_removing({log.name()})));
+  EXPECT_TRUE(absl::IsDataLoss(verify_while_removing({log})));
   second.put_log(*store_, 5, 20);
-  EXPECT_TRUE(verify_while_removing({snapshot.name(), log.name()}).ok());
+  EXPECT_TRUE(verify_while_removing({snapshot, log}).ok());
 }
 
 TEST_F(ArchiveInputTest, StatsListTheMoments) {
