@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "base/text.h"
 #include "storage/restore/archive_point.h"
 
@@ -103,8 +102,7 @@ absl::StatusOr<const storage::RecordView*> ArchiveLog::next() {
     if (objects_read_ == objects_.size()) return nullptr;
     read_object();
   }
-  const auto error = decode_record(objects_.front()->writer.incarnation, unread_, record_);
-  CHECK(error == storage::RecordError::kNone);
+  record_ = storage::take_record(unread_);
   return &record_;
 }
 

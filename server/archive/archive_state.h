@@ -39,7 +39,8 @@ class ArchiveState {
   void log_read(storage::Lsn last);
   void log_uploaded(const storage::ArchiveObject& object, uint64_t plain_bytes);
   void chain_begun(const storage::ArchiveObject& snapshot, int64_t now_us);
-  // Of a later one. `log_bytes`: Continuation::log_bytes_since when its upload began.
+  // A snapshot that does not begin a chain. `log_bytes`: Continuation::log_bytes_since when its
+  // upload began.
   void snapshot_uploaded(const storage::ArchiveObject& snapshot, uint64_t log_bytes,
                          int64_t now_us);
 

@@ -47,7 +47,7 @@ Archiver::Archiver(TaskContext& task, Persistence& persistence)
 
 bool Archiver::tick() {
   constexpr int64_t kTickUs = 50'000;
-  if (!runs() || now_us() < tick_us_) return false;
+  if (!is_active() || now_us() < tick_us_) return false;
   tick_us_ = now_us() + kTickUs;
   if (!std::exchange(removed_downloads_, true)) {  // which a crash has left
     const auto all = [](std::string_view) { return true; };
@@ -107,7 +107,7 @@ void Archiver::start_bulk_job() {
 bool Archiver::may_stop(bool patient) {
   constexpr int64_t kAskedAgainUs = 500'000;  // otherwise the stop was aborted
   constexpr int64_t kWorkingStoreUs = 20 * kSecondUs;
-  if (!runs()) return true;
+  if (!is_active()) return true;
   if (!stopping()) {
     log_.next_us = 0;  // also after a failure, once
     stopping_since_us_ = now_us();

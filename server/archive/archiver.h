@@ -45,7 +45,7 @@ class Archiver final : public LoopParticipant {
   using Phase = ArchiveState::Phase;
   struct DueSnapshot {
     storage::Lsn cut;  // it must have this record
-    // Is being uploaded, or waits for the log. Null: the node has none yet.
+    // Waits for the log to be uploaded. Null: the node has none yet, or an upload has taken it.
     std::shared_ptr<const PublishedSnapshot> file = {};
   };
   struct Leadership {
@@ -62,7 +62,9 @@ class Archiver final : public LoopParticipant {
     bool needs_check = false;  // also before `check_us`
   };
 
-  [[nodiscard]] bool runs() const { return uploader_.has_value() && task_.cluster.status.started; }
+  [[nodiscard]] bool is_active() const {
+    return uploader_.has_value() && task_.cluster.status.started;
+  }
   // REQUIRES: this node leads.
   [[nodiscard]] ArchiveState& archive() { return lead_->archive; }
   [[nodiscard]] const ArchiveState& archive() const { return lead_->archive; }

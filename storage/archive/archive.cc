@@ -142,7 +142,7 @@ absl::StatusOr<ArchiveFolder> read_archive_folder(const ArchiveAccess& access,
   ArchiveFolder folder(incarnation);
   absl::Status status = read_folder_once(access, listed, Lsn::max(), folder);
   if (!status.ok()) return status;
-  const bool diverged = find_histories(folder).size() > 1;
+  const bool diverged = has_diverged(folder);
   if (!diverged && std::ranges::all_of(folder.chains(), &ArchiveChain::can_restore_tip))
     return folder;
   // A listing can miss an object that is uploaded meanwhile, and yet show a later one. All objects

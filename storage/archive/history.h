@@ -31,6 +31,9 @@ struct ArchiveHistory {
 };
 
 [[nodiscard]] std::vector<ArchiveHistory> find_histories(const ArchiveFolder& folder);
+[[nodiscard]] inline bool has_diverged(const ArchiveFolder& folder) {
+  return find_histories(folder).size() > 1;
+}
 
 // The history in use at that time: among those that had been restored by then, the one that has
 // replaced or outlived all others. Null: only the user knows which one is meant.

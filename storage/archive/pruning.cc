@@ -60,8 +60,6 @@ bool is_obsolete(const ArchiveObject& object, const RecordMark& cut) {
   return object.to == cut || object.to.may_precede(cut);
 }
 
-bool has_diverged(const ArchiveFolder& folder) { return find_histories(folder).size() > 1; }
-
 }  // namespace
 
 std::vector<ObjectList> plan_pruning(const ArchiveFolder& folder, const PruneRequest& request) {

@@ -55,6 +55,11 @@ ObjectList logs_of_spans(const ArchiveFolder& folder) {
   return logs;
 }
 
+bool can_extend(const ArchiveObject& run, const ArchiveObject& next) {
+  return run.to == next.from && run.writer.version == next.writer.version &&
+         run.writer.standalone == next.writer.standalone;
+}
+
 void extend_run(const ArchiveObject& next, ArchiveObject& run) {
   run.to = next.to;
   run.min_ms = std::min(run.min_ms, next.min_ms);
@@ -69,7 +74,7 @@ void extend_run(const ArchiveObject& next, ArchiveObject& run) {
 
 std::map<uint64_t, std::vector<ArchiveObject>> plan_runs(const ArchiveFolder& folder) {
   // A copy of the node may still upload into an hour that is over for this one.
-  if (find_histories(folder).size() > 1 || has_long_flat_log(folder)) return {};
+  if (has_diverged(folder) || has_long_flat_log(folder)) return {};
   const MarkUses uses(folder);
   const ObjectList needed = logs_of_spans(folder);
   const std::vector<ArchiveObject>& objects = folder.objects();
@@ -82,10 +87,9 @@ std::map<uint64_t, std::vector<ArchiveObject>> plan_runs(const ArchiveFolder& fo
     std::vector<ArchiveObject>& runs = plan[*object.hour()];
     // A restore from a snapshot reads the object with its cut, and must need none before that.
     const bool is_overlapped = i + 1 < objects.size() && objects[i + 1].from.lsn < object.to.lsn;
-    if (!runs.empty() && runs.back().to == object.from && objects[i - 1].to == object.from &&
-        uses.of(object.from) == 2 && !is_overlapped &&
-        runs.back().writer.version == object.writer.version &&
-        runs.back().writer.standalone == object.writer.standalone) {
+    const bool is_only_successor =
+        i > 0 && objects[i - 1].to == object.from && uses.of(object.from) == 2;
+    if (is_only_successor && !is_overlapped && !runs.empty() && can_extend(runs.back(), object)) {
       extend_run(object, runs.back());
     } else {
       runs.emplace_back(object).run_length = 1;
