@@ -18,8 +18,6 @@ namespace kvorum::server {
 
 namespace {
 
-bool names_peers(const Options& options) { return options.peers.size() > 1; }
-
 // The membership of a node that runs alone: in force if the log has none.
 replication::Membership lone_membership(const Options& options, const storage::Identity& identity) {
   replication::Membership membership = configured_membership(options);
@@ -42,7 +40,7 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
     if (birth.ok()) birth_ = *std::move(birth);
     if (absl::Status status = check_grown(); !status.ok()) return status;
     const bool founds =
-        directory_->identity.restored && !birth_.has_value() && names_peers(options_);
+        directory_->identity.restored && !birth_.has_value() && lists_others(options_);
     if (!founds) {
       load_();
       return absl::OkStatus();
@@ -50,7 +48,7 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
     host_.log(LogLevel::kInfo,
               "a restored data directory: its cluster is founded anew when all other nodes "
               "are up with empty ones");
-  } else if (!names_peers(options_)) {
+  } else if (!lists_others(options_)) {
     return absl::FailedPreconditionError(
         base::concat(directory_->path,
                      ": this directory was made for a cluster that it has not joined yet; list "
@@ -176,7 +174,7 @@ void Admission::start(LoadedLog result, bool newborn) {
 }
 
 void Admission::warn_of_standalone_data(const replication::Membership& membership) const {
-  if (!names_peers(options_) || birth_.has_value() || membership.members.size() != 1) return;
+  if (!lists_others(options_) || birth_.has_value() || membership.members.size() != 1) return;
   host_.log(LogLevel::kWarning,
             "this directory has the data of a standalone node, which joins no cluster: MEMBER "
             "ADD here grows it into one; a new member needs an empty directory");

@@ -17,6 +17,7 @@
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/log/record_log.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/options/options.h"
 #include "server/engine/replies/publications.h"
 #include "server/engine/session/client_pause.h"
@@ -189,7 +190,7 @@ class Node {
   }
   // True if this node is one of several and not their leader, also while it loads or the cluster
   // forms.
-  bool follows() const { return loaded() ? !log_.leading() : options_.values().peers.size() > 1; }
+  bool follows() const { return loaded() ? !log_.leading() : lists_others(options_.values()); }
   // What INFO replication, ROLE and HELLO tell clients.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }
   bool appears_as_redis_cluster() const {

@@ -285,7 +285,7 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
   const std::string& secret = options.values().cluster_secret;
   const auto new_secret = changes.own.find("cluster-secret");
   if (new_secret != changes.own.end() && new_secret->second != secret &&
-      options.values().peers.size() > 1) {
+      lists_others(options.values())) {
     const std::string& previous = options.values().cluster_previous_secret;
     if (changes.own.emplace("cluster-previous-secret", secret).second && !previous.empty() &&
         previous != new_secret->second) {

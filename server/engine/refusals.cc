@@ -5,6 +5,7 @@
 #include "server/engine/gate_choice.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/rule_table.h"
 #include "server/engine/shared_options.h"
@@ -107,7 +108,7 @@ constexpr RefusalRule kRefusals[] = {
 
     {[](const Attempt& a) {
        return !a.cluster().started && (!a.is(kLoading) || a.is(kSetsUsers) ||
-                                       (a.is(kWatches) && a.options().peers.size() > 1));
+                                       (a.is(kWatches) && lists_others(a.options())));
      },
      {},
      [](const Attempt& a) { return a.node.cluster_interface().why_not_started(); }},

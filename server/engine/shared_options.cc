@@ -94,8 +94,9 @@ std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
     if (same || is_standalone(node)) continue;
     if (name == "peers" && node.cluster_status().started) {
       // With only itself in the list, a node that has lost its disk would start as a standalone
-      // one.
-      if (base::split(arguments[i + 1], " ,").size() > 1) continue;
+      // one. A declared list has to be able to undo a growth.
+      const size_t fewest = node.options().values().members_follow_peers ? 1 : 2;
+      if (base::split(arguments[i + 1], " ,").size() >= fewest) continue;
       return config_set_failure(name, "a member has to list itself and at least one other node");
     }
     if (name != "cluster-secret") return why_member_cannot_set(node, name);

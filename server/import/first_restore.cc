@@ -8,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/import/directory_claim.h"
 #include "server/import/first_start.h"
 #include "server/import/import.h"
@@ -129,7 +130,7 @@ absl::StatusOr<std::unique_ptr<storage::ArchiveStore>> prepare_first_restore(Hos
              base::concat("restore-from is ignored: ", options.data_dir, " already has data"));
     return nullptr;
   }
-  if (options.peers.size() > 1 && !founder) {
+  if (lists_others(options) && !founder) {
     if (identity.ok()) return nullptr;
     if (absl::Status status = discard_interrupted_restore(files, options); !status.ok()) {
       return status;

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/dump_file.h"
 #include "server/import/directory_claim.h"
 #include "server/import/import.h"
@@ -100,7 +101,7 @@ absl::Status FirstStart::run(base::Progress& progress) {
     return refuse(path.empty() ? other : path, "with replicaof the data comes from the source");
   }
   // Each node might bring other data, and a node that was wiped would bring back old data.
-  if (options_.peers.size() > 1) {
+  if (lists_others(options_)) {
     return refuse(path.empty() ? other : path,
                   "a node with peers imports nothing: run kvorum-wal import for one node, and keep "
                   "Redis's files away from the others");

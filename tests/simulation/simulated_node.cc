@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/commands/whole_node.h"
@@ -79,7 +80,14 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
     options.archive_keep_for_s = parameters.archive_keep_for_s;
   }
   if (configure) configure(options);
-  if (parameters.nodes == 1) return;
+  if (parameters.nodes > 1) set_cluster_options(options);
+  if (declared_.empty()) return;
+  options.members_follow_peers = true;
+  options.peers = declared_;
+}
+
+void SimulatedNode::set_cluster_options(server::Options& options) const {
+  const Parameters& parameters = world_.parameters;
   options.cluster_id = "simulation";
   options.cluster_secret = kClusterSecret;
   // A node that is added later knows two of the founders.
@@ -259,6 +267,11 @@ void SimulatedNode::set_option(std::string_view name, std::string_view value) {
 void SimulatedNode::set_priority(int64_t priority) {
   priority_ = priority;
   if (process_ != nullptr) set_option("replica-priority", std::to_string(priority));
+}
+
+void SimulatedNode::declare(std::vector<std::string> peers) {
+  declared_ = std::move(peers);
+  if (process_ != nullptr) set_option("peers", absl::StrJoin(declared_, ","));
 }
 
 // --- The disk.

@@ -66,6 +66,8 @@ class SimulatedNode {
 
   // Sets replica-priority, also for later processes.
   void set_priority(int64_t priority);
+  // Sets `peers`, also for later processes, which get members-follow-peers.
+  void declare(std::vector<std::string> peers);
 
   // --- Faults of the disk.
   void lose_power_after(uint64_t calls) { calls_to_power_loss_ = static_cast<int64_t>(calls); }
@@ -114,6 +116,7 @@ class SimulatedNode {
   };
 
   void set_options(server::OptionTable& options) const;
+  void set_cluster_options(server::Options& options) const;
   void new_disk();
   absl::Status disk_fault(storage::DiskOperation operation, const std::string& path);
   bool has_file(const std::function<bool(const std::string& name)>& matches);
@@ -142,6 +145,7 @@ class SimulatedNode {
   uint64_t generation_ = 0;
   uint32_t build_;
   std::optional<int64_t> priority_;
+  std::vector<std::string> declared_;
   std::unique_ptr<Process> process_;
   std::vector<std::function<void()>> inbox_;
   std::vector<server::Session*> serving_;

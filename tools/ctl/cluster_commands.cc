@@ -26,6 +26,35 @@ absl::Status check_node(const Options& options, const std::string& address, cons
   return cluster.ok() ? check_members(*cluster, all) : cluster.status();
 }
 
+struct Declaration {
+  bool all_follow = true;  // all connected members have members-follow-peers
+  std::string wait_reason = "the leader is changing the members";
+};
+
+// Gives the list to each connected member that follows its `peers`, ahead of its files. Without
+// `changes`, only to those that have another list than the members: a rollback's files never
+// change.
+absl::StatusOr<Declaration> declare_list(const client::ServerOptions& login,
+                                         const ClusterState& cluster, const PeerList& wanted,
+                                         bool changes) {
+  Declaration result;
+  for (const ClusterState::Member& member : cluster.members) {
+    // In a copy of a cluster, the address of a lost member may be that of the original.
+    if (member.state == "lost" || member.state == "never-seen") continue;
+    const auto listed = wanted.find(member.id);
+    auto node = NodeClient::open(login, listed == wanted.end() ? member.address : listed->second);
+    const auto declared = node.ok() ? node->read_declared() : node.status();
+    if (!declared.ok()) continue;  // the leader says if too few have the list
+    // A learner may not have started yet, and so cannot say.
+    if (!declared->follows_peers && member.role != "learner") result.all_follow = false;
+    if (!declared->wait_reason.empty()) result.wait_reason = declared->wait_reason;
+    if (!declared->follows_peers || (declared->equal && !changes)) continue;
+    const auto reply = node->ask({"CONFIG", "SET", "peers", peer_list_text(wanted)});
+    if (!reply.ok() && !absl::IsUnavailable(reply.status())) return reply.status();
+  }
+  return result;
+}
+
 }  // namespace
 
 // Each step is chosen by what the leader reports then, so an interrupted run can be repeated.
@@ -35,7 +64,12 @@ absl::Status make_member_steps(const client::ServerOptions& login, const PeerLis
     absl::StatusOr<ReachedCluster> cluster = reach_cluster(login, addresses);
     if (!cluster.ok()) return cluster.status();
     const absl::StatusOr<Command> command = next_member_command(cluster->state, wanted);
-    if (!command.ok() || command->empty()) return command.status();
+    if (!command.ok()) return command.status();
+    // During a rolling restart that turns the option on, only the leader may have it.
+    const auto declared = declare_list(login, cluster->state, wanted, !command->empty());
+    if (!declared.ok() || command->empty()) return declared.status();
+    if (cluster->state.follows_peers && declared->all_follow)
+      return absl::UnavailableError(declared->wait_reason);
     absl::Status status;
     // A standalone node learns its own address from that list.
     if (cluster->state.members.size() == 1) {

@@ -32,9 +32,16 @@ absl::Status check_removal(const ClusterState& cluster, const PeerList& wanted) 
   const auto refused = [](const auto&... parts) {
     return absl::FailedPreconditionError(base::concat("no node is removed: ", parts...));
   };
-  if (wanted.size() == 1) {
-    return refused("a cluster cannot shrink to one node; restore a backup into a standalone one");
+  // Without that option the last node would not start with only itself in `peers`.
+  if (wanted.size() == 1 && !cluster.follows_peers) {
+    return refused(
+        "a cluster cannot shrink to one node without members-follow-peers; restore a backup into a "
+        "standalone one");
   }
+  const bool voter_leaves = std::ranges::any_of(cluster.members, [&](const Member& member) {
+    return member.role != "learner" && !wanted.contains(member.id);
+  });
+  if (!voter_leaves) return absl::OkStatus();
   if (std::ssize(wanted) < cluster.min_voters) {
     return refused("write-quorum and min-replicas-to-write need ", cluster.min_voters,
                    " voters, and ", wanted.size(), " would remain");

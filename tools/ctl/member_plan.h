@@ -17,16 +17,19 @@ struct ClusterState {
   struct Member {
     int64_t id = 0;
     std::string role, state;  // as in MEMBER LIST
+    std::string address = {};
 
     [[nodiscard]] bool is_online_voter() const { return role != "learner" && state == "online"; }
   };
   std::vector<Member> members;
   // Voters without which writes are refused, by write-quorum and min-replicas-to-write.
   int64_t min_voters = 1;
+  bool follows_peers = false;  // the node that was asked has members-follow-peers
 };
 
 // The next command; empty if the members are those of `wanted`. kFailedPrecondition if a removal is
-// needed and not safe. Safety is checked for the final list, before the first removal.
+// needed and not safe. Safety is checked for the final list, before the first removal, unless only
+// learners leave.
 [[nodiscard]] absl::StatusOr<Command> next_member_command(const ClusterState& cluster,
                                                           const PeerList& wanted);
 

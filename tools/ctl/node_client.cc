@@ -19,7 +19,8 @@ constexpr std::chrono::seconds kReplyTimeout{7};
 using client::field;
 
 ClusterState::Member member_of(const resp::Reply& map) {
-  return {field(map, "id").integer, field(map, "role").text, field(map, "state").text};
+  return {field(map, "id").integer, field(map, "role").text, field(map, "state").text,
+          field(map, "address").text};
 }
 
 ListedShard shard_of(const resp::Reply& map) {
@@ -102,7 +103,18 @@ absl::StatusOr<ClusterState> NodeClient::read_cluster() {
   const absl::StatusOr<int64_t> replicas = read_number_option("min-replicas-to-write");
   if (!replicas.ok()) return replicas.status();
   cluster.min_voters = std::max(*quorum, *replicas + 1);
+  const absl::StatusOr<Declared> declared = read_declared();
+  if (!declared.ok()) return declared.status();
+  cluster.follows_peers = declared->follows_peers;
   return cluster;
+}
+
+absl::StatusOr<NodeClient::Declared> NodeClient::read_declared() {
+  const absl::StatusOr<resp::Reply> info = ask({"INFO", "quorum"});
+  if (absl::IsFailedPrecondition(info.status())) return Declared();  // INFO may be renamed
+  if (!info.ok()) return info.status();
+  const std::string equal = info_field(*info, "members_equal_peers");
+  return Declared{!equal.empty(), equal == "yes", info_field(*info, "members_wait_reason")};
 }
 
 absl::StatusOr<std::string> NodeClient::read_shard_state() {

@@ -23,6 +23,12 @@ class NodeClient {
   [[nodiscard]] absl::StatusOr<resp::Reply> ask(const Command& command);
   // An error unless the answer is the leader's.
   [[nodiscard]] absl::StatusOr<ClusterState> read_cluster();
+  // What INFO says about members-follow-peers.
+  struct Declared {
+    bool follows_peers = false, equal = false;
+    std::string wait_reason = {};  // only from the leader
+  };
+  [[nodiscard]] absl::StatusOr<Declared> read_declared();
   // `shard_state` of INFO. Empty: the cluster is not a shard.
   [[nodiscard]] absl::StatusOr<std::string> read_shard_state();
   [[nodiscard]] absl::StatusOr<ShardList> read_shards();

@@ -107,6 +107,14 @@ void write_version(Node& node, InfoLines& lines) {
   lines.add("version_held_back_by", held_back_by.empty() ? "none" : std::string_view(held_back_by));
 }
 
+void write_declared_members(Node& node, InfoLines& lines) {
+  if (!node.options().values().members_follow_peers) return;
+  const DeclaredMembers& declared = cluster_of(node).declared_members();
+  lines.add("members_equal_peers", declared.are_equal() ? "yes" : "no");
+  if (!declared.waits_for().empty())
+    lines.add("members_wait_reason", std::string_view(declared.waits_for()));
+}
+
 void write_membership(Node& node, InfoLines& lines) {
   const Cluster& cluster = cluster_of(node);
   const replication::WriteQuorum quorum = cluster.membership().write_quorum;
@@ -118,6 +126,7 @@ void write_membership(Node& node, InfoLines& lines) {
   write_version(node, lines);
   lines.add("voters", cluster.voters());
   if (cluster.leads()) lines.add("reachable_voters", cluster.replica().reachable_voters());
+  write_declared_members(node, lines);
   lines.add("write_quorum", std::string_view(quorum.text()));
   lines.add("write_quorum_voters", needed);
   lines.add("acknowledged_writes_survive_failover", survives_failover(node, needed) ? "yes" : "no");

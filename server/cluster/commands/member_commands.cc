@@ -1,6 +1,7 @@
 // MEMBER: who belongs to the cluster. Executed by the leader.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,7 +11,6 @@
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
-#include "server/cluster/members/growth.h"
 #include "server/cluster/members/membership_change.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
@@ -56,23 +56,12 @@ void propose(CommandContext& context, const absl::StatusOr<Membership>& changed)
   context.reply.ok();
 }
 
-absl::StatusOr<Membership> with_member(Node& node, NodeId id, const std::string& address,
-                                       bool stays_learner) {
-  Cluster& cluster = cluster_of(node);
-  const Membership& present = cluster.membership();
-  // After a crash the founding record may be there, and the address not in the log yet.
-  const bool grows = cluster.standalone() ||
-                     (present.members.size() == 1 && present.members.front().address.empty());
-  if (!grows) return add_member(cluster.replica(), present, id, address, stays_learner);
-  const absl::StatusOr<Membership> first = first_membership(node.options().values(), present);
-  if (!first.ok()) return first.status();
-  if (node.shard_status().has_map && first->divergence == replication::Divergence::kMerge)
-    return absl::FailedPreconditionError(std::string(kShardCannotMerge));
-  absl::StatusOr<Membership> changed =
-      add_member(cluster.replica(), *first, id, address, stays_learner);
-  if (!changed.ok()) return changed;
-  if (absl::Status status = cluster.found_alone(*first); !status.ok()) return status;
-  return changed;
+// `address`: nullopt for a removal.
+bool check_declared(CommandContext& context, NodeId id, std::optional<std::string_view> address) {
+  const absl::Status status =
+      cluster_of(context.node).declared_members().check_command(id, address);
+  if (!status.ok()) context.reply.error(base::concat("ERR ", status.message()));
+  return status.ok();
 }
 
 // What the leader knows of a member's progress.
@@ -137,8 +126,9 @@ void member_add_command(CommandContext& context) {
     context.reply.error(kSyntaxError);
     return;
   }
-  if (!check_address(context)) return;
-  propose(context, with_member(context.node, id, std::string(arguments[3]), stays_learner));
+  if (!check_address(context) || !check_declared(context, id, arguments[3])) return;
+  propose(context,
+          cluster_of(context.node).with_member({id, std::string(arguments[3])}, stays_learner));
 }
 
 // MEMBER LIST
@@ -174,6 +164,7 @@ void member_list_command(CommandContext& context) {
 void member_move_command(CommandContext& context) {
   NodeId id{0};
   if (!read_id(context, id) || !check_address(context)) return;
+  if (!check_declared(context, id, context.arguments[3])) return;
   propose(context,
           move_member(cluster_of(context.node).replica(), id, std::string(context.arguments[3])));
 }
@@ -188,7 +179,7 @@ void member_promote_command(CommandContext& context) {
 // MEMBER REMOVE id
 void member_remove_command(CommandContext& context) {
   NodeId id{0};
-  if (!read_id(context, id)) return;
+  if (!read_id(context, id) || !check_declared(context, id, std::nullopt)) return;
   propose(context, remove_member(cluster_of(context.node).replica(), id));
 }
 

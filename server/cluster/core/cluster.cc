@@ -5,12 +5,15 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/cluster/members/growth.h"
+#include "server/cluster/members/membership_change.h"
 #include "server/cluster/pubsub/subscriber_reports.h"
 #include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/engine/replies/waiting_sessions.h"
@@ -82,7 +85,10 @@ Cluster::Cluster(Node& node)
       snapshot_turns_(*this, standings_, clock_),
       succession_(*this, driver_, standings_, snapshots_, node.host(), clock_, log_),
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
-                    clock_, log_),
+                    node.options().values(), clock_, log_),
+      declared_members_(
+          *this, driver_, standings_, node.host(), node.options().values(), clock_, log_,
+          [this](const PeerAddress& added) { return with_member(added, /*stays_learner=*/false); }),
       keyspace_check_(*this, driver_, snapshots_, node.host(), clock_, log_, node.keys()),
       file_edits_(
           node, *this, handshake_.start_number(),
@@ -152,6 +158,23 @@ void Cluster::start(ClusterStart start) {
   tick();
 }
 
+absl::StatusOr<replication::Membership> Cluster::with_member(const PeerAddress& added,
+                                                             bool stays_learner) {
+  const replication::Membership& present = membership();
+  // After a crash the founding record may be there, and the address not in the log yet.
+  const bool grows =
+      standalone() || (present.members.size() == 1 && present.members.front().address.empty());
+  if (!grows) return add_member(replica(), present, added.id, added.address, stays_learner);
+  const auto first = first_membership(node_.options().values(), present);
+  if (!first.ok()) return first.status();
+  if (node_.shard_status().has_map && first->divergence == replication::Divergence::kMerge)
+    return absl::FailedPreconditionError(std::string(kShardCannotMerge));
+  auto changed = add_member(replica(), *first, added.id, added.address, stays_learner);
+  if (!changed.ok()) return changed;
+  if (absl::Status status = found_alone(*first); !status.ok()) return status;
+  return changed;
+}
+
 absl::Status Cluster::found_alone(const replication::Membership& first) {
   // A leader that steps down applies its uncommitted records again later, from memory.
   if (log_.commit().lsn < log_.recent().base().lsn) {
@@ -167,7 +190,7 @@ absl::Status Cluster::found_alone(const replication::Membership& first) {
 // Other nodes may join a node that has an address. It keeps new records in memory for them, as a
 // region does for the other regions.
 void Cluster::update_keep_recent() {
-  const bool keep = region_ || node_.options().values().peers.size() > 1 ||
+  const bool keep = region_ || lists_others(node_.options().values()) ||
                     std::ranges::any_of(membership().members, [](const replication::Member& each) {
                       return !each.address.empty();
                     });
@@ -243,6 +266,7 @@ void Cluster::tick() {
   update_outage();
   leader_watch_.update_cannot_elect();
   if (leads()) tick_as_leader();
+  declared_members_.tick();
   snapshots_.tick();
   read_index_.tick();
   subscriber_reports_->tick();

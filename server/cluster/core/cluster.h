@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "server/cluster/core/cluster_listener.h"
+#include "server/cluster/core/declared_members.h"
 #include "server/cluster/core/keyspace_check.h"
 #include "server/cluster/core/member_watch.h"
 #include "server/cluster/core/peer_dispatcher.h"
@@ -71,9 +72,10 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   bool standalone() const {
     return birth_ == nullptr && started() && membership().members.size() == 1;
   }
-  // A standalone node is about to add a member: saves the founding record that it offers to new
-  // nodes, unless it has one. Blocks. kUnavailable: in a moment. REQUIRES: it leads.
-  [[nodiscard]] absl::Status found_alone(const replication::Membership& first);
+  // The membership with a new learner: see add_member(). A standalone node first saves the founding
+  // record that it offers to new nodes, and blocks for that. REQUIRES: it leads.
+  [[nodiscard]] absl::StatusOr<replication::Membership> with_member(const PeerAddress& added,
+                                                                    bool stays_learner);
   void options_changed();
   Standings& standings() { return standings_; }
   const Standings& standings() const { return standings_; }
@@ -125,6 +127,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   ClusterPause& pause() { return pause_; }
   ReplicaDriver& driver() { return driver_; }
   const ReplicaDriver& driver() const { return driver_; }
+  DeclaredMembers& declared_members() { return declared_members_; }
   Succession& succession() { return succession_; }
   KeyspaceCheck& keyspace_check() { return keyspace_check_; }
   const KeyspaceCheck& keyspace_check() const { return keyspace_check_; }
@@ -132,6 +135,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
  private:
   void make_birth(replication::Membership seed, std::optional<peer::Birth> birth,
                   std::function<void(const peer::Birth&, bool learner)> born);
+  absl::Status found_alone(const replication::Membership& first);
   void update_keep_recent();
   void region_changed();
   void tick_as_leader();
@@ -181,6 +185,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   SnapshotTurns snapshot_turns_;
   Succession succession_;
   MemberWatch member_watch_;
+  DeclaredMembers declared_members_;
   KeyspaceCheck keyspace_check_;
   FileEdits file_edits_;
   PeerDispatcher dispatcher_;

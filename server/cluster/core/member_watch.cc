@@ -53,7 +53,7 @@ std::optional<replication::Membership> MemberWatch::next_membership() const {
       return changed;
     }
     const std::string& address = links_.find(member.id)->best_address();
-    if (member.address != address) {
+    if (member.address != address && !options_.members_follow_peers) {
       member.address = address;
       return changed;
     }

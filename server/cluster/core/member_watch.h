@@ -14,6 +14,7 @@
 #include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 
@@ -22,8 +23,8 @@ class MemberWatch {
  public:
   MemberWatch(const ClusterView& cluster, ReplicaDriver& driver, const PeerLinks& links,
               PeerSessions& sessions, const MemberLinks& member_links,
-              const VersionKeeper& versions, Host& host, const TurnClock& clock,
-              const RecordLog& log)
+              const VersionKeeper& versions, Host& host, const Options& options,
+              const TurnClock& clock, const RecordLog& log)
       : cluster_(cluster),
         driver_(driver),
         links_(links),
@@ -31,6 +32,7 @@ class MemberWatch {
         member_links_(member_links),
         versions_(versions),
         host_(host),
+        options_(options),
         clock_(clock),
         log_(log) {}
 
@@ -40,8 +42,9 @@ class MemberWatch {
   // not the one that the membership knows (it is new, wiped or restored) becomes a learner, bound
   // to the new directory. A learner becomes a voter when it has caught up, unless it is to stay a
   // learner. Each is a record that changes one voter (Raft dissertation, section 4.2.2). A member
-  // that answers only at another address than the membership has gets that address there. The
-  // cluster's version rises to what all members have noted (version_keeper.h).
+  // that answers only at another address than the membership has gets that address there, unless
+  // addresses are declared. The cluster's version rises to what all members have noted
+  // (version_keeper.h).
   //
   // REQUIRES: the replica is settled, and does not transfer its leadership.
   void propose_membership();
@@ -56,6 +59,7 @@ class MemberWatch {
   const MemberLinks& member_links_;
   const VersionKeeper& versions_;
   Host& host_;
+  const Options& options_;
   const TurnClock& clock_;
   const RecordLog& log_;
   int64_t next_clock_log_us_ = 0;

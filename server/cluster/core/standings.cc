@@ -24,6 +24,7 @@ void Standings::link_ready(NodeId peer) const {
   if (cluster_.link_since(peer, peer::Standing::kSnapshotSince) == nullptr) {
     told.snapshot = {};
     told.archive_hold = storage::Lsn{0};
+    told.declared = 0;
   }
   cluster_.send_to(peer, told, peer::Standing::kSince);
 }
@@ -31,6 +32,7 @@ void Standings::link_ready(NodeId peer) const {
 void Standings::tick() {
   peer::Standing now{static_cast<uint32_t>(options_.replica_priority), own_.chosen_term};
   now.announced = options_.replica_announced;
+  now.declared = own_.declared;
   now.snapshot = own_.snapshot;
   now.archive_hold = own_.archive_hold;
   if (now.priority != own_.priority) chosen_term_ = storage::Term{0};
@@ -54,6 +56,10 @@ void Standings::hand_over_ended() {
 void Standings::announce_chosen_term(storage::Term term) {
   own_.chosen_term = term;
   announce();
+}
+
+void Standings::set_declared(uint64_t digest) {
+  if (std::exchange(own_.declared, digest) != digest) announce();
 }
 
 void Standings::set_snapshot(peer::Standing::Snapshot state) {

@@ -1,6 +1,6 @@
 // Exchanges hints between members: their priorities for leadership, which members are silent,
-// who writes a snapshot, and where the archive ends. No vote or commit depends on these hints.
-// Belongs to the loop.
+// who writes a snapshot, where the archive ends, and which members they declare. No vote or commit
+// depends on these hints. Belongs to the loop.
 #pragma once
 
 #include <map>
@@ -39,6 +39,7 @@ class Standings {
   bool is_silent(storage::NodeId member) const;
   // The last known value of the member's option replica-announced.
   bool is_announced(storage::NodeId member) const;
+  void set_declared(uint64_t digest);  // see declared_members.h
   void set_snapshot(peer::Standing::Snapshot state);
   // See ClusterStorage::exchange_archive_hold().
   std::optional<storage::Lsn> exchange_archive_hold(storage::Lsn own);

@@ -84,11 +84,10 @@ bool has_grown(const peer::Birth& birth) {
 
 Birth::Birth(Host& host, Settings settings, Events events)
     : host_(host), settings_(std::move(settings)), events_(std::move(events)) {
-  CHECK(settings_.seed.find(settings_.node) != nullptr);
-  CHECK(settings_.seed.members.size() > 1);
   for (const replication::Member& member : settings_.seed.members) {
     if (member.id != settings_.node) peers_[member.id];
   }
+  CHECK(!peers_.empty());
 }
 
 Birth::Birth(Host& host, Settings settings, Events events, peer::Birth birth)
@@ -124,7 +123,7 @@ void Birth::note(Peer& peer, const peer::Hello& theirs) {
 // whatever its id is, when all others have answered that. Nobody else can found one meanwhile, as
 // the restored node itself names an incarnation.
 bool Birth::may_found() const {
-  if (state_ != State::kUnborn) return false;
+  if (state_ != State::kUnborn || !is_in_seed()) return false;
   const bool member_heard = std::ranges::any_of(
       peers_, [](const auto& entry) { return entry.second.hello && !unborn(*entry.second.hello); });
   if (!restored() && (member_heard || host_.monotonic_us() < settings_.listens_until_us))
@@ -261,6 +260,7 @@ std::string Birth::waiting_for() const {
   if (state_ == State::kMember) return {};
   if (state_ == State::kSaving) return "the disk";
   if (outdated_) return "an empty data directory here: this backup is older than its cluster";
+  if (!is_in_seed()) return "the members to list this node in peers";
   std::string down;
   NodeId lowest = settings_.node;
   for (const replication::Member& member : settings_.seed.members) {

@@ -92,7 +92,8 @@ class Birth {
     std::function<void(storage::NodeId peer, const peer::Birth& birth)> send;
   };
 
-  // A node that belongs to no cluster. REQUIRES: the seed has this node and another.
+  // A node that belongs to no cluster. REQUIRES: the seed has another node. If it lacks this
+  // one, this node founds nothing.
   Birth(Host& host, Settings settings, Events events);
   // A node that is a member already: it only offers `birth` to others.
   Birth(Host& host, Settings settings, Events events, peer::Birth birth);
@@ -134,6 +135,7 @@ class Birth {
   void note(Peer& peer, const peer::Hello& theirs);
   bool restored() const { return settings_.incarnation != storage::Incarnation{}; }
   bool awaits_restore() const { return settings_.from_archive && !restored(); }
+  bool is_in_seed() const { return settings_.seed.find(settings_.node) != nullptr; }
   bool may_found() const;
   void found();
   void become(const peer::Birth& birth, bool as_learner);

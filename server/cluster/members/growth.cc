@@ -16,7 +16,9 @@ std::string missing_for_growth(const Options& options) {
   // Without a secret anybody could pose as a node, and would need no password.
   if (options.cluster_secret.empty()) add("cluster-secret");
   // With only itself in the list, a node that has lost its disk would start as a standalone one.
-  if (options.peers.size() < 2) add("peers (this node and the others, each as id=host:port)");
+  // A declared list has to be able to undo a growth.
+  if (options.peers.size() < (options.members_follow_peers ? 1U : 2U))
+    add("peers (this node and the others, each as id=host:port)");
   return missing;
 }
 
@@ -27,6 +29,7 @@ absl::StatusOr<replication::Membership> first_membership(const Options& options,
     return absl::FailedPreconditionError(base::concat(
         "this is a standalone node; before it can grow, CONFIG SET has to give it ", missing));
   }
+  if (!lists_itself(options)) return absl::FailedPreconditionError("peers lacks this node");
   const replication::Membership configured = configured_membership(options);
   if (configured.write_quorum.needed(1) > 1) {
     return absl::FailedPreconditionError(

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "server/cluster/members/declared_change.h"
 #include "server/engine/options/cluster_options.h"
 
 namespace kvorum::server {
@@ -53,8 +54,19 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
       addresses.push_back(address);
     }
   };
+  const auto configured = parse_peers(options_.peers);
+  CHECK(configured.ok());  // checked at start and by CONFIG SET
+  // Declared addresses replace those of the log, so that a copy never dials its original.
+  const DeclaredList declared = options_.members_follow_peers ? *configured : DeclaredList();
   const auto add_members = [&](const replication::Membership& members) {
-    for (const replication::Member& each : members.members) add(each.id, each.address);
+    const bool moved = has_moved(members, declared);
+    for (const replication::Member& each : members.members) {
+      if (const PeerAddress* listed = find_declared(declared, each.id)) {
+        add(each.id, listed->address);
+      } else if (!moved) {
+        add(each.id, each.address);
+      }
+    }
   };
   // The log may be behind what other nodes have told: this node was away, or has just joined.
   if (newest_members_ &&
@@ -71,8 +83,6 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
   // Members may have come back with other addresses than those in the log.
   const bool member =
       cluster_.started() && cluster_.membership().find(cluster_.identity().node) != nullptr;
-  const auto configured = parse_peers(options_.peers);
-  CHECK(configured.ok());  // checked at start and by CONFIG SET
   for (const PeerAddress& peer : *configured) {
     if (!member || known.contains(peer.id)) add(peer.id, peer.address);
   }

@@ -10,6 +10,7 @@ namespace kvorum::server {
 
 void PeersCheck::tick(int64_t now_us, storage::Lsn reported) {
   constexpr int64_t kIntervalUs = 1'000'000;
+  if (options_.members_follow_peers) return;  // then the list is right, and the members follow
   if (!joins_.has_value()) joins_ = !is_member_with_others();
   if (now_us < next_check_us_) return;
   next_check_us_ = now_us + kIntervalUs;

@@ -128,6 +128,7 @@ Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
     if (fields.flag("writes a snapshot")) standing.snapshot = Standing::Snapshot::kWriting;
     standing.archive_hold = fields.named<Lsn>("archive hold");
   }
+  if (fields.left() > 0) standing.declared = fields.number<uint64_t>("declared members");
   return standing;
 }
 

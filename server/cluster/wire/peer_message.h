@@ -104,6 +104,7 @@ struct Standing {
   enum class Snapshot : uint8_t { kNone, kWaiting, kWriting };  // see snapshot_turns.h
   Snapshot snapshot = Snapshot::kNone;                          // not sent if kNone
   storage::Lsn archive_hold{0};  // since kSnapshotSince; see archive_hold.h
+  uint64_t declared = 0;         // likewise, and not sent if 0; see declared_members.h
   bool operator==(const Standing&) const = default;
 };
 

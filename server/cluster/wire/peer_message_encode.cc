@@ -168,9 +168,10 @@ struct Encode {
   }
   std::string operator()(const Sync& sync) const { return encode_fields(kSync, sync.through); }
   std::string operator()(const Standing& standing) const {
-    const bool has_more =
-        standing.snapshot != Standing::Snapshot::kNone || standing.archive_hold != storage::Lsn{0};
-    FieldWriter out(kStanding, (has_more ? 7 : 4) + standing.silent.size());
+    const bool declares = standing.declared != 0;
+    const bool has_more = declares || standing.snapshot != Standing::Snapshot::kNone ||
+                          standing.archive_hold != storage::Lsn{0};
+    FieldWriter out(kStanding, (declares ? 8 : has_more ? 7 : 4) + standing.silent.size());
     out.number(standing.priority)
         .number(standing.chosen_term.value())
         .number(standing.silent.size());
@@ -181,6 +182,7 @@ struct Encode {
       out.flag(standing.snapshot == Standing::Snapshot::kWriting);
       out.number(standing.archive_hold.value());
     }
+    if (declares) out.number(standing.declared);
     return out.take();
   }
   std::string operator()(const Leaderless& report) const {

@@ -51,10 +51,7 @@ std::optional<ClusterProblem> check_peers(const Options& options) {
     std::string what = add_parsed_peer(options.peers[i], seen);
     if (!what.empty()) return ClusterProblem{"peers", i, std::move(what)};
   }
-  const bool own = std::any_of(seen.begin(), seen.end(), [&](const PeerAddress& peer) {
-    return static_cast<int64_t>(peer.id.value()) == options.id;
-  });
-  if (!seen.empty() && !own) {
+  if (!seen.empty() && !lists_itself(options) && !options.members_follow_peers) {
     return ClusterProblem{"peers", 0,
                           base::concat("this node's id, ", options.id, ", is not among the peers: ",
                                        "every node is in its own list")};
@@ -73,7 +70,7 @@ std::optional<ClusterProblem> check_names(const Options& options) {
         "cluster-secret", 0,
         base::concat("the cluster's secret is longer than ", kMaxSecretBytes, " bytes")};
   }
-  if (options.peers.size() > 1 && options.cluster_id.empty()) {
+  if (lists_others(options) && options.cluster_id.empty()) {
     return ClusterProblem{"peers", 0,
                           base::concat(options.peers.size(),
                                        " peers need a cluster id: [cluster] id, or --cluster-id")};
@@ -133,6 +130,17 @@ absl::StatusOr<std::vector<PeerAddress>> parse_peers(std::span<const std::string
   std::sort(peers.begin(), peers.end(),
             [](const PeerAddress& a, const PeerAddress& b) { return a.id < b.id; });
   return peers;
+}
+
+bool lists_itself(const Options& options) {
+  return std::ranges::any_of(options.peers, [&](const std::string& text) {
+    const absl::StatusOr<PeerAddress> peer = parse_peer(text);
+    return peer.ok() && static_cast<int64_t>(peer->id.value()) == options.id;
+  });
+}
+
+bool lists_others(const Options& options) {
+  return options.peers.size() > 1 || (options.peers.size() == 1 && !lists_itself(options));
 }
 
 std::optional<ClusterProblem> check_timing(const Options& options) {

@@ -29,6 +29,11 @@ struct PeerAddress {
 [[nodiscard]] absl::StatusOr<std::vector<PeerAddress>> parse_peers(
     std::span<const std::string> texts);
 
+// Whether `peers` has this node. Only with members-follow-peers may a list lack it.
+[[nodiscard]] bool lists_itself(const Options& options);
+// Whether `peers` has another node. If so, an empty node never starts as a standalone one.
+[[nodiscard]] bool lists_others(const Options& options);
+
 struct HostAndPort {
   std::string host;  // a name or a numeric address, without brackets
   uint16_t port = 0;

@@ -186,8 +186,12 @@ std::vector<Row> peer_rows() {
        &Options::cluster_previous_secret},
       {{"cluster", "peers", "", kStringList, true, false, 0, 0, "",
         "All nodes, including this one, as id=host:port; empty: standalone. A change affects only "
-        "this node; MEMBER changes the members."},
+        "this node; MEMBER or members-follow-peers changes the members."},
        &Options::peers},
+      {{"cluster", "members-follow-peers", "", kBoolean, false, false, 0, 1, "",
+        "Whether the leader adds, removes and moves members until they equal the peers that a "
+        "majority has."},
+       &Options::members_follow_peers},
       {{"cluster", "replica-announced", "", kBoolean, true, false, 0, 1, "",
         "Whether SENTINEL REPLICAS lists this node."},
        &Options::replica_announced},

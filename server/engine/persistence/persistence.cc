@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/dump.h"
 #include "server/engine/persistence/loader.h"
@@ -27,14 +28,12 @@ constexpr int64_t kWaitLogIntervalUs = 10'000'000;
 // there is a snapshot, one for a restart before that.
 constexpr size_t kHeldSpares = 2;
 
-bool has_peers(const Options& options) { return options.peers.size() > 1; }
-
 // A fresh identity, for a directory that has none yet. A cluster of several is born when all of
 // them are there (birth.h); a lone node is born at once.
 storage::Identity newborn(const Options& options, Host& host) {
   storage::Identity identity;
   identity.node = storage::NodeId{static_cast<uint16_t>(options.id)};
-  if (!has_peers(options)) {
+  if (!lists_others(options)) {
     identity.incarnation = random_id(host);
     identity.version = host.newest_version();
   }

@@ -9,6 +9,7 @@
 #include "server/engine/keys/eviction.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/migration/core/migration.h"
@@ -63,6 +64,9 @@ std::string_view why_region_is_not_ready(Node& node) {
 std::string_view why_state_is_not_ready(Node& node) {
   const Cluster& cluster = cluster_of(node);
   if (node.shut_down().in_progress()) return "stopping";
+  const Options& options = node.options().values();
+  if (!options.peers.empty() && !lists_itself(options) && !cluster.removed())
+    return "it is not among its peers";
   if (!node.loaded()) return cluster.forming() ? "the cluster is forming" : "loading";
   if (cluster.removed()) return "no longer a member";
   if (!node.access().users().known()) return "loading";

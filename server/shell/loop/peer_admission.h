@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "resp/parser.h"
 #include "server/engine/host/link_protocol.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/options/options.h"
 #include "server/shell/net/tls/tls_stream.h"
 
@@ -33,8 +34,7 @@ resp::Limits client_limits(const Options& options);
 
 // True if other nodes or other clusters may connect to this node.
 inline bool expects_other_servers(const Options& options) {
-  return options.peers.size() > 1 || !options.region_secret.empty() ||
-         !options.shard_secret.empty();
+  return lists_others(options) || !options.region_secret.empty() || !options.shard_secret.empty();
 }
 
 // Why the connection is not accepted as a peer's, as a static text; empty: it is accepted. `tls` is

@@ -349,7 +349,7 @@ void Server::tick() {
   metrics_port_->tick();
   input_queue_->tick();
   // A member does not wait: the other nodes may be started only when this one is ready.
-  if (node_->loaded() || options().peers.size() > 1) settings_.service->begin(ServicePhase::kReady);
+  if (node_->loaded() || lists_others(options())) settings_.service->begin(ServicePhase::kReady);
   if (node_->tick()) {
     uv_idle_start(&busy_, [](uv_idle_t*) {});
   } else {

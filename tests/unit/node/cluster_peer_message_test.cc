@@ -174,6 +174,7 @@ std::vector<Golden> other_messages() {
       {Standing{10, Term{7}, {}, true, Standing::Snapshot::kWriting},
        "REPLCONF STANDING 10 7 0 1 0 1 0"},
       {Standing{10, Term{7}, {}, true, {}, Lsn{9}}, "REPLCONF STANDING 10 7 0 1 0 0 9"},
+      {Standing{10, Term{7}, {}, true, {}, Lsn{0}, 77}, "REPLCONF STANDING 10 7 0 1 0 0 0 77"},
       {Leaderless{{{0xab}, true, {Term{7}, Lsn{41}}, {Term{7}, Lsn{43}}, false, true}},
        "REPLCONF LEADERLESS ab000000000000000000000000000000 1 7 41 7 43 0 1"},
       {Files{5, "users", "options", "own", true, 64}, "REPLCONF FILES 5 users options own 1 64"},
@@ -456,9 +457,11 @@ bool may_lack(const Message& message, size_t fields) {
   }
   if (const auto* files = std::get_if<Files>(&message))
     return files->usable_memory != 0 && fields == 1;
-  if (const auto* standing = std::get_if<Standing>(&message))
+  if (const auto* standing = std::get_if<Standing>(&message)) {
+    if (standing->declared != 0) return fields == 1 || fields == 4;
     return (standing->snapshot != Standing::Snapshot::kNone || standing->archive_hold != Lsn{0}) &&
            fields == 3;
+  }
   const auto* published = std::get_if<Published>(&message);
   return published != nullptr && published->number != 0 && fields == 3;
 }

@@ -66,6 +66,13 @@ TEST(MemberPlanTest, ARefusalNamesItsCause) {
   EXPECT_THAT(next_step("Lvv", 1), HasSubstr("cannot shrink to one node"));
 }
 
+TEST(MemberPlanTest, LearnersAreDroppedWhateverTheVotersLack) {
+  EXPECT_EQ(next_step("Lvdnn", 3, 3), "REMOVE 4");
+  ClusterState grown = cluster_of("Lnn");
+  grown.follows_peers = true;
+  EXPECT_EQ(*next_member_command(grown, first_nodes(1)), (Command{"MEMBER", "REMOVE", "2"}));
+}
+
 TEST(MemberPlanTest, RestartsWaitOnlyForNodesThatWouldCostTheMajority) {
   for (const char* letters : {"L", "Lv", "Lvv", "Lvd", "Lcc", "dvLvv", "dvLvd", "Lvvdd"}) {
     EXPECT_TRUE(check_restarts(cluster_of(letters)).ok()) << letters;

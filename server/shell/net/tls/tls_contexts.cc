@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/options/tls_options.h"
 #include "server/shell/net/tls/certificate_facts.h"
 #include "server/shell/net/tls/certificate_files.h"
@@ -272,7 +273,7 @@ absl::StatusOr<std::shared_ptr<const TlsContexts>> load_tls_contexts(const Optio
   }
   auto contexts = std::make_shared<TlsContexts>();
   const absl::Status status = fill_tls_contexts(*contexts, options, unix_s);
-  if (status.ok() && dials_with_tls(options) && options.peers.size() > 1) {
+  if (status.ok() && dials_with_tls(options) && lists_others(options)) {
     contexts->distrust = why_untrusted(contexts->accepting);
     if (contexts->distrust.empty()) contexts->distrust = why_untrusted(contexts->dialling);
   }

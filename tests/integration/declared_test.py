@@ -1,0 +1,83 @@
+"""members-follow-peers with real servers; see container_fixture.py."""
+
+import shutil
+import unittest
+
+from container_fixture import ContainerTest
+from migration_fixture import free_port, wait_for
+
+FOLLOW = ("--members-follow-peers", "yes")
+
+
+class DeclaredTest(ContainerTest):
+    def addresses(self, node):
+        return [each[each.index(b"address") + 1].decode() for each in node.ask("MEMBER", "LIST")]
+
+
+class Lists(DeclaredTest):
+    def test_files_alone_grow_a_standalone_node_and_shrink_the_cluster(self):
+        self.make_nodes(4, *FOLLOW)
+        self.run_first(1)
+        self.start_writer()
+        self.run_first(3)
+
+        # As after `kubectl scale`: the fourth has the list of three.
+        port = str(free_port())
+        self.nodes[3].command += ["--metrics-port", port]
+        self.nodes[3].start()
+        unlisted = "kvorum-ctl: not ready: it is not among its peers\n"
+        wait_for(lambda: self.ctl("ready", port, code=1) == unlisted, "it says why it waits")
+        self.run_first(4)
+        wait_for(lambda: self.run_ctl("ready", port).returncode == 0, "it is ready")
+
+        self.put(self.nodes, "peers", self.peer_list(3))
+        wait_for(lambda: self.run_ctl("ready", port).stdout == unlisted, "it is about to leave")
+        self.run_first(3)
+        self.check_no_write_is_lost()
+
+
+class Tool(DeclaredTest):
+    def test_it_undoes_a_growth_that_only_one_new_node_has_followed(self):
+        self.make_nodes(3, *FOLLOW)
+        self.run_first(1)
+        self.start_writer()
+        self.ctl("members", self.peer_list(3))
+        self.put(self.nodes[1:], "peers", self.peer_list(3))
+        self.nodes[1].start()
+        wait_for(lambda: self.nodes[0].info("quorum")["voters"] == "2", "the second votes")
+
+        self.assertIn("a few seconds to leave", self.ctl("members", self.peer_list(1)))
+        self.run_first(1)
+        self.nodes[0].stop()
+        self.run_first(1)
+        self.check_no_write_is_lost()
+
+
+class Copy(DeclaredTest):
+    def test_a_smaller_copy_with_the_same_secret_leaves_the_original_alone(self):
+        self.make_nodes(5, *FOLLOW)
+        original, copies = self.nodes[:3], self.nodes[3:]
+        self.run_first(3)
+        original[0].ask("SET", "k", "original")
+        for node in original:
+            node.stop()
+        for number, (node, copy) in enumerate(zip(original, copies), 1):
+            shutil.copytree(self.directory / node.name, self.directory / copy.name)
+            copy.command += ["--id", str(number)]
+        self.run_first(3)
+
+        wanted = [f"127.0.0.1:{copy.port}" for copy in copies]
+        self.put(copies, "peers", f"1={wanted[0]},2={wanted[1]}")
+        self.nodes = original
+        self.start_writer()
+        for copy in copies:
+            copy.start()
+        wait_for(lambda: self.addresses(copies[0]) == wanted, "the copy has its own members")
+        self.assertEqual(copies[1].ask("SET", "k", "copy", "GET"), b"original")
+        self.assertEqual(original[2].ask("GET", "k"), b"original")
+        self.check_no_write_is_lost()
+        self.assertFalse(self.writer.unknown)
+
+
+if __name__ == "__main__":
+    unittest.main()
