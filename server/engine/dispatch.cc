@@ -33,6 +33,7 @@
 #include "server/engine/transaction_undo.h"
 #include "server/engine/uncommitted_settings.h"
 #include "server/engine/watch_turns.h"
+#include "server/engine/working_memory.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
 
@@ -142,6 +143,14 @@ void take_back(CommandContext& context, size_t reply_begin) {
   // The line of a command that runs ahead is held with its reply.
   if (!context.session.inside.any() && context.session.forwarding.commands == 0)
     node.monitors().send();
+}
+
+// Each replaced entry stays until the whole transaction or script is committed. Asking the
+// allocator takes time, so it is done only after each few percent of memory-limit.
+bool has_room_for_undo(Node& node, size_t replaced_bytes_before) {
+  const uint64_t step = node.options().values().memory_limit / 40;
+  return step == 0 || node.log().open_replaced_bytes() / step <= replaced_bytes_before / step ||
+         WorkingMemory(node).take(step);
 }
 
 }  // namespace
@@ -415,9 +424,13 @@ Refusal Dispatch::refusal_of_place(const Session& session, const Command& comman
 
 void Dispatch::call_inside(CommandContext& context) {
   const Refusal refusal = refusal_of_place(context.session, context.command, context.arguments);
-  if (!refusal) return call(context);
-  context.reply.error(refusal.text());
-  context.keys.refuse(refusal.text());
+  if (refusal) {
+    context.reply.error(refusal.text());
+    return context.keys.refuse(refusal.text());
+  }
+  const size_t before = node_.log().open_replaced_bytes();
+  call(context);
+  if (!has_room_for_undo(node_, before)) context.keys.refuse(kNoRoomToWork);
 }
 
 void Dispatch::call_if_allowed(CommandContext& context) {

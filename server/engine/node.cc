@@ -410,7 +410,9 @@ bool Node::may_write(WriteNeed need) {
                       (awaits_commit && !need.despite_uncommitted) ||
                       client_pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone;
   if (paused && !need.despite_pause) return false;
-  return need.bytes == 0 || !persistence_->must_wait_for_room(need.bytes);
+  if (need.bytes != 0) return !persistence_->must_wait_for_room(need.bytes);
+  // Expiring or evicting a key frees nothing while a snapshot still has to write it.
+  return need.despite_pause || !persistence_->writes_wait_for_memory();
 }
 
 // True: more of it is due.

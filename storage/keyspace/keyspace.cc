@@ -371,6 +371,24 @@ void Keyspace::apply_record(std::string_view payload, Stamp stamp, Inverse& inve
   }
 }
 
+void Keyspace::apply_committed(std::string_view payload, Stamp stamp) {
+  Inverse inverse;
+  Effect effect;
+  for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
+    CHECK(decode_effect(payload, effect)) << "a record that does not decode reached the keyspace";
+    apply(effect, stamp, inverse);
+    commit_if_large(inverse);
+  }
+  commit(inverse);
+}
+
+void Keyspace::commit_if_large(Inverse& inverse) {
+  constexpr size_t kLargeBytes = 1 << 20;
+  if (inverse.memory_bytes() < kLargeBytes) return;
+  commit(inverse);
+  inverse = Inverse();
+}
+
 void Keyspace::commit(Inverse& inverse) {
   for (Inverse::Step& step : inverse.steps_) {
     if (step.old_class != 0) pool_.free(step.old_entry.release(), std::exchange(step.old_class, 0));
@@ -392,7 +410,7 @@ void Keyspace::take_back(Inverse&& inverse) {
     }
   }
   if (tombstones_ != nullptr) tombstones_->undo(inverse.marks_);
-  inverse.memory_bytes_ = 0;
+  inverse.memory_bytes_ = inverse.replaced_bytes_ = 0;
   inverse.marks_ = 0;
 }
 

@@ -72,8 +72,12 @@ class Keyspace {
   const AccessClock& access_clock() const { return access_clock_; }
   // Applies all effects of a record's payload. REQUIRES: the payload decodes (CHECKed).
   void apply_record(std::string_view payload, Stamp stamp, Inverse& inverse);
+  // The same for a record that will never be undone. It frees what it replaces as it goes.
+  void apply_committed(std::string_view payload, Stamp stamp);
   // The changes stay. Call it before dropping the inverse: later entries then reuse its memory.
   void commit(Inverse& inverse);
+  // Between the effects of a committed record: commits and empties the inverse if it holds much.
+  void commit_if_large(Inverse& inverse);
   // Gives the memory that commit() has kept back to the allocator.
   void release_pool() { pool_.clear(); }
   // Restores exactly what was there, digest included.

@@ -71,9 +71,7 @@ void Replay::apply_group() {
   constexpr size_t kReclaimEntries = 4096;
   keyspace_->prefetch(group_);
   for (const RecordView& record : group_) {
-    Inverse inverse;
-    keyspace_->apply_record(record.payload, record.header.stamp, inverse);
-    keyspace_->commit(inverse);
+    keyspace_->apply_committed(record.payload, record.header.stamp);
     keyspace_->reclaim(kReclaimEntries);
   }
   group_.clear();

@@ -112,6 +112,7 @@ foreach(test IN ITEMS ${operating_tests}
                       declared.Lists declared.Tool declared.Copy
                       memory_limit.CatchUp memory_limit.Changes memory_limit.SmallNode
                       memory_limit.Drift memory_limit.WholeKeys memory_limit.Bursts
+                      memory_limit.Copies
                       dump.Standalone dump.Members dump.LargeCollections dump.LongElements
                       dump.LargeGroups
                       archive_start.Standalone archive_start.Members archive_start.Histories

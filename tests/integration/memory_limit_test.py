@@ -177,6 +177,18 @@ class Changes(ThreeLimits):
         self.restart(self.nodes[2], "512mb")
         self.expect_maxmemory(190)
 
+    def test_a_larger_node_takes_no_longer_writes_than_the_others(self):
+        self.make_nodes(3, "--memory-limit", "128mb")
+        self.run_first(3)
+        limit = "CONFIG", "GET", "max-bulk-bytes"
+        small = self.nodes[2].ask(*limit)
+        for node, larger in zip(self.nodes, ("2gb", "0")):
+            self.restart(node, larger)
+            wait_for(lambda: node.ask(*limit) == small, "it has the limit of the third")
+        self.restart(self.nodes[2], "2gb")
+        wait_for(lambda: {each.ask(*limit)[1] for each in self.nodes} == {b"%d" % (161 << 20)},
+                 "the limit rises with the last node")
+
     def test_a_node_without_a_limit_has_the_maxmemory_of_the_others(self):
         self.make_nodes(3, "--memory-limit", "128mb")
         self.run_first(3)
@@ -280,6 +292,54 @@ class WholeKeys(ContainerTest):
         self.assertEqual((node.ask("XLEN", "s"), node.ask("LLEN", "l")), (11, 7))
 
 
+class Copies(ContainerTest):
+    def start(self, count):
+        self.make_nodes(count, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "70mb")
+        self.run_first(count)
+        return self.nodes[0]
+
+    def expect_no_room(self, *command):
+        with self.assertRaisesRegex(Refused, "OOM .* memory-limit"):
+            self.nodes[0].ask(*command)
+
+    def test_a_copy_needs_the_room_that_it_takes_after_a_restart(self):
+        node = self.start(1)
+        for _ in range(10):
+            node.ask("RPUSH", "k", *["v" * 950] * 3000)
+        self.assertEqual(node.ask("COPY", "k", "second"), 1)
+        self.expect_no_room("COPY", "k", "third")
+        self.assertEqual(node.ask("COPY", "k", "second", "REPLACE"), 1)
+
+    def test_a_script_keeps_old_entries_only_at_the_leader_and_within_the_limit(self):
+        node = self.start(3)
+        node.ask("SETRANGE", "k", 3900, "v")
+        script = "for i = 1, ARGV[1] do redis.call('SETRANGE', 'k', 0, i) end"
+        node.ask("EVAL", script, 0, 10_000)
+        for each in self.nodes:
+            self.assertEqual(each.ask("GETRANGE", "k", 0, 4), b"10000")
+        if SANITIZED:  # its allocator cannot be asked
+            return
+        self.assertLess(sorted(map(peak_mb, self.nodes))[1], PROCESS_MB + 10)
+        self.expect_no_room("EVAL", script, 0, 50_000)
+        self.assertEqual(node.ask("GETRANGE", "k", 0, 4), b"10000")
+        self.assertLess(max(map(peak_mb, self.nodes)), LIMIT_MB)
+
+    def test_unions_need_room_for_their_members(self):
+        node = self.start(1)
+        add = ("for j = ARGV[1], ARGV[1] + 99999, 1000 do local t = {} for i = 1, 1000 do "
+               "t[i] = j + i end redis.call('SADD', j / 1000 % 3, unpack(t)) end")
+        node.ask("EVAL", add, 0, 0)
+        self.assertEqual(node.ask("ZUNIONSTORE", "d", 3, 0, 1, 2), 100_000)
+        if SANITIZED:  # its allocator cannot be asked
+            return
+        for first in range(100_000, 3_000_000, 100_000):
+            node.ask("EVAL", add, 0, first)
+        for command in ("ZUNION 3 0 1 2", "ZUNIONSTORE d 3 0 1 2", "SUNION 0 1 2"):
+            self.expect_no_room(*command.split())
+        self.assertEqual(node.ask("ZCARD", "d"), 100_000)
+        self.assertLess(peak_mb(node), LIMIT_MB)
+
+
 class SmallNode(ThreeLimits):
     def readiness(self, port):
         return self.run_ctl("ready", str(port))
@@ -302,6 +362,18 @@ class SmallNode(ThreeLimits):
         small.ask("CONFIG", "SET", "maxmemory", "38mb")
         wait_for(lambda: small.ask("DBSIZE") <= 38, "keys are evicted")
         wait_for(lambda: self.readiness(port).returncode == 0, "it is ready")
+
+    def test_its_own_maxmemory_waits_for_a_majority(self):
+        self.make_nodes(3, "--memory-limit", "256mb", "--maxmemory-policy", "allkeys-lru")
+        self.run_first(3)
+        for number in range(56):
+            self.nodes[0].ask("SETRANGE", number, 1_000_000, "v")
+        for node in self.nodes[1:]:
+            self.assertEqual(self.nodes[0].ask("DBSIZE"), 56)
+            node.command += ["--maxmemory", "38mb"]
+            self.restart(node, "128mb")
+            self.nodes[1].wait_for_line("wait, and are not in force: maxmemory")
+        wait_for(lambda: self.nodes[0].ask("DBSIZE") <= 38, "keys are evicted")
 
     def test_what_a_command_accepts_every_start_accepts(self):
         self.make_nodes(3, "--memory-limit", "1gb")

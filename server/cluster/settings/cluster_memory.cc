@@ -113,7 +113,7 @@ bool ClusterMemory::tick() {
   const uint64_t agreed = agree();
   const uint64_t bytes = agreed == kUnlimitedMemory ? 0 : agreed;
   const uint64_t before = std::exchange(default_bytes_, bytes);
-  if (usable_bytes_ != 0) follow_write_limits();
+  follow_write_limits();
   if (before == bytes) {
     warn_if_exceeded();
     return false;
@@ -127,20 +127,28 @@ bool ClusterMemory::tick() {
          node_.shared_options().has_clusters_value("maxmemory");
 }
 
-// A node that is too small applies the long writes of the others, so as the leader it takes them
-// too.
-void ClusterMemory::follow_write_limits() {
-  uint64_t usable = usable_bytes_;
+// The usable memory of the smallest member that has room for the default of maxmemory. 0: no limit.
+uint64_t ClusterMemory::memory_for_writes() const {
+  uint64_t smallest = 0;
   for (const replication::Member& member : cluster_.membership().members) {
     const NodeFiles* const told = files_.last_of(member.id);
-    if (told != nullptr && default_bytes_ > fitting_bytes_)
-      usable = std::max(usable, told->usable_memory);
+    if (default_bytes_ == 0 || told == nullptr || told->usable_memory == 0) continue;
+    if (fitting_maxmemory(told->usable_memory, storage::newest_version()) < default_bytes_)
+      continue;
+    if (smallest == 0 || told->usable_memory < smallest) smallest = told->usable_memory;
   }
+  return smallest == 0 ? usable_bytes_ : smallest;
+}
+
+// Every node applies the leader's long writes, so their limits are the same whoever leads.
+void ClusterMemory::follow_write_limits() {
+  const uint64_t usable = memory_for_writes();
   if (std::exchange(writes_sized_for_, usable) == usable) return;
   for (const std::string_view name :
        {"max-bulk-bytes", "max-record-bytes", "request-id-memory", "script-memory-limit"}) {
     const Option& option = *OptionTable::find(name);
-    const std::string value = default_for_memory(option, usable);
+    const std::string value =
+        usable == 0 ? OptionTable::default_value(option) : default_for_memory(option, usable);
     node_.options().set_own_default(option, value);
     if (!node_.options().has_origin(option)) node_.shared_options().set_own_value(option, value);
   }

@@ -44,6 +44,7 @@ class ClusterMemory {
   // How much data this node can bear, if maxmemory allows more than that.
   [[nodiscard]] std::optional<uint64_t> exceeded_capacity() const;
   void warn_if_exceeded();
+  [[nodiscard]] uint64_t memory_for_writes() const;
   void follow_write_limits();
 
   Node& node_;

@@ -116,6 +116,17 @@ bool outgrows_a_node(const Options& options, const ClusterView& cluster, const F
   });
 }
 
+// A node that is smaller than another one brings a maxmemory that the data does not fit.
+bool shrinks_data_for_own_limit(Node& node, const FilesOfNodes& files,
+                                const std::string& maxmemory) {
+  const uint64_t wanted = base::parse_integer<uint64_t>(maxmemory).value_or(0);
+  const uint64_t own = usable_memory(node.options().values());
+  return wanted != 0 && own != 0 && wanted < node.used_bytes() &&
+         std::ranges::any_of(files, [own](const auto& each) {
+           return each.second->usable_memory == 0 || each.second->usable_memory > own;
+         });
+}
+
 Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
                     const FileSettings& options, const std::string& name) {
   if (is_membership_option(name)) {
@@ -134,6 +145,8 @@ Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& 
   const std::string& value = line->second.value;
   if (name == "maxmemory" && outgrows_a_node(node.options().values(), cluster, files, value))
     return Risk::kMustWait;
+  if (name == "maxmemory" && shrinks_data_for_own_limit(node, files, value))
+    return Risk::kNeedsMajority;
   return stops_service(node, cluster, option, value) ? Risk::kNeedsMajority : Risk::kNone;
 }
 

@@ -14,10 +14,10 @@
 #include "server/commands/long_reply.h"
 #include "server/commands/partial_sort.h"
 #include "server/engine/arguments.h"
-#include "server/engine/host/memory_budget.h"
 #include "server/engine/node.h"
 #include "server/engine/replayed_command.h"
 #include "server/engine/session/session.h"
+#include "server/engine/working_memory.h"
 
 namespace kvorum::server {
 
@@ -231,9 +231,7 @@ bool select_elements(CommandContext& context, SortOptions& options, const Entry*
     if (reversed) std::reverse(selected.begin(), selected.end());
     return true;
   }
-  Node& node = context.node;
-  if (!node.clock().replays() &&
-      !MemoryBudget::has_room(size * sizeof(Sorted), node.host(), node.options().values()))
+  if (!WorkingMemory(context.node).take(size * sizeof(Sorted)))
     return fail_with(context, kNoRoomToWork);
   selected = load_elements(elements, 0, size);
   if (!weigh(context, options, selected)) {

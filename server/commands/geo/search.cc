@@ -11,6 +11,7 @@
 #include "server/commands/partial_sort.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/working_memory.h"
 
 namespace kvorum::server {
 
@@ -27,7 +28,8 @@ struct GeoMatch {
 };
 using GeoMatches = std::vector<GeoMatch>;
 
-GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query, bool replays) {
+GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query, bool replays,
+                         WorkingMemory& memory) {
   GeoMatches matches;
   const ShapeFilter filter(query.shape);
   base::LongLoop loop;
@@ -39,7 +41,7 @@ GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query
       loop.step(1 + query.shape.corners.size() / 64);
       const std::optional<double> distance = filter.distance_inside_m(point_of_score(row.score));
       if (!distance.has_value()) continue;
-      matches.push_back({row.name, row.score, *distance, matches.size()});
+      if (!memory.append(matches, {row.name, row.score, *distance, matches.size()})) return {};
       if (query.any && matches.size() == query.count) return matches;
     }
   }
@@ -95,8 +97,10 @@ void search_shape(CommandContext& context, GeoSyntax syntax) {
   GeoQuery query;
   if (!read_geo_query(context, syntax, entry, query)) return;
   const bool replays = context.node.clock().replays();
+  WorkingMemory memory(context.node);
   GeoMatches matches =
-      find_in_shape(elements_of(context, entry, ValueType::kSortedSet), query, replays);
+      find_in_shape(elements_of(context, entry, ValueType::kSortedSet), query, replays, memory);
+  if (memory.exhausted()) return context.reply.error(kNoRoomToWork);
   if (query.order != GeoQuery::Order::kAsFound) {
     replays ? sort_replayed_by_distance(matches, query) : sort_by_distance(matches, query);
   }

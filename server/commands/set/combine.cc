@@ -11,6 +11,7 @@
 #include "server/commands/set/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
+#include "server/engine/working_memory.h"
 #include "storage/values/member_sieve.h"
 #include "storage/values/tree.h"
 
@@ -29,7 +30,7 @@ class NamedSets {
  public:
   using Visit = absl::FunctionRef<void(std::string_view)>;
 
-  explicit NamedSets(CommandContext& context) : context_(context) {}
+  explicit NamedSets(CommandContext& context) : context_(context), memory_(context.node) {}
 
   // A key that is not there is an empty set. False, with the error answered, if one has another
   // type.
@@ -41,6 +42,8 @@ class NamedSets {
   void subtract(Visit visit);  // from the first set all others
   // Stops after `limit` members, and returns how many it has found.
   uint64_t intersect_up_to(uint64_t limit, Visit visit);
+  // If it is exhausted, the members that were visited are not the result.
+  WorkingMemory& memory() { return memory_; }
 
  private:
   struct Set {
@@ -48,13 +51,14 @@ class NamedSets {
     uint64_t size = 0;
   };
 
-  // False if it was there.
+  // False if it was there, or there is no room.
   bool add(std::string_view name, storage::Tree& members) {
     loop_.step_over(name.size());
     const Elements::Place place = members.find(name);
     if (!place.at_end()) return false;
     row_.clear();
     storage::append_row({.name = name}, storage::RowTail::kNothing, row_);
+    if (!memory_.take(2 * row_.size())) return false;  // leaves are at least half full
     members.insert(place, row_);
     return true;
   }
@@ -64,6 +68,7 @@ class NamedSets {
   }
 
   CommandContext& context_;
+  WorkingMemory memory_;
   std::vector<Set> sets_;
   std::string row_;
   base::LongLoop loop_;
@@ -146,7 +151,8 @@ void reply_set(CommandContext& context, SetOperation operation) {
   NamedSets sets(context);
   if (!sets.read(context.arguments.subspan(1))) return;
   std::vector<std::string_view> members;
-  (sets.*operation)([&members](std::string_view name) { members.push_back(name); });
+  (sets.*operation)([&](std::string_view name) { sets.memory().append(members, name); });
+  if (sets.memory().exhausted()) return context.reply.error(kNoRoomToWork);
   context.reply.set(members.size());
   base::LongLoop loop;
   for (const std::string_view name : members) {
@@ -160,6 +166,7 @@ void store_set(CommandContext& context, SetOperation operation, CollectionEvent 
   if (!sets.read(context.arguments.subspan(2))) return;
   NewCollection result(context, ValueType::kSet);
   (sets.*operation)([&result](std::string_view name) { result.add({.name = name}); });
+  if (sets.memory().exhausted()) return context.reply.error(kNoRoomToWork);
   result.store(context.arguments[1], event);
   context.reply.integer(static_cast<int64_t>(result.size()));
 }

@@ -14,6 +14,7 @@
 #include "server/commands/sorted_set/handlers.h"
 #include "server/commands/sorted_set/member_reply.h"
 #include "server/engine/arguments.h"
+#include "server/engine/working_memory.h"
 
 namespace kvorum::server {
 
@@ -39,6 +40,7 @@ struct Source {
 };
 
 struct Combination {
+  mutable WorkingMemory memory;  // if it is exhausted, there is no result
   Operation operation = Operation::kUnion;
   bool store = false;
   bool count_only = false;  // ZINTERCARD
@@ -194,6 +196,12 @@ uint64_t total_size(std::span<const Source> sources) {
   return size;
 }
 
+bool reserve_members(const Combination& combination, uint64_t count, Members& members) {
+  if (!combination.memory.take(count * sizeof(ScoredName))) return false;
+  members.reserve(count);
+  return true;
+}
+
 // The members of several sources with their aggregated scores. They are spread over many tables:
 // one with millions of them would grow for so long that the node misses its heartbeats.
 class UnitedSources {
@@ -202,16 +210,18 @@ class UnitedSources {
       : tables_(std::clamp<uint64_t>(total_size(sources) / kMembersPerTable, 1, kMaxTables)) {
     uint64_t largest = 0;
     for (const Source& source : sources) largest = std::max(largest, source.size);
+    if (!combination.memory.take(largest * kBytesPerMember)) return;
     for (auto& table : tables_) {
       table.reserve(largest / tables_.size());
       combination.loop.step(table.capacity());
     }
     for (const Source& source : sources) {
+      if (combination.memory.exhausted()) return;
       visit_members(combination, source, [&](const Row& member) {
         const double score = number_or_zero(source.weight * source.score_of(member));
         const auto [known, is_new] = tables_[table_of(member.name)].try_emplace(member.name, score);
         if (!is_new) known->second = aggregate_scores(combination.aggregate, known->second, score);
-        return true;
+        return !is_new || ++size_ <= largest || combination.memory.take(kBytesPerMember);
       });
     }
   }
@@ -219,11 +229,9 @@ class UnitedSources {
   [[nodiscard]] bool has(std::string_view name) const {
     return tables_[table_of(name)].contains(name);
   }
-  [[nodiscard]] Members members() const {
-    size_t size = 0;
-    for (const auto& table : tables_) size += table.size();
+  [[nodiscard]] Members members(const Combination& combination) const {
     Members all;
-    all.reserve(size);
+    if (!reserve_members(combination, size_, all)) return all;
     base::LongLoop loop;
     for (const auto& table : tables_) {
       for (const auto& [name, score] : table) all.push_back({.name = name, .score = score});
@@ -235,16 +243,18 @@ class UnitedSources {
  private:
   static constexpr uint64_t kMembersPerTable = 4096;
   static constexpr uint64_t kMaxTables = 65536;
+  static constexpr uint64_t kBytesPerMember = 2 * sizeof(ScoredName);  // a table may be half empty
 
   [[nodiscard]] size_t table_of(std::string_view name) const {
     return tables_.size() == 1 ? 0 : std::hash<std::string_view>()(name) % tables_.size();
   }
 
   std::vector<absl::flat_hash_map<std::string_view, double>> tables_;
+  uint64_t size_ = 0;
 };
 
 Members unite(const Combination& combination) {
-  return UnitedSources(combination, combination.sources).members();
+  return UnitedSources(combination, combination.sources).members(combination);
 }
 
 // The member's score in all sources together. False if one of them lacks it.
@@ -263,7 +273,7 @@ bool intersect(const Combination& combination, const Row& member, double& score)
 
 Members intersection(const Combination& combination) {
   Members members;
-  members.reserve(combination.sources[0].size);
+  if (!reserve_members(combination, combination.sources[0].size, members)) return members;
   visit_members(combination, combination.sources[0], [&](const Row& member) {
     double score = 0;
     if (intersect(combination, member, score)) {
@@ -281,7 +291,7 @@ Members difference(const Combination& combination) {
   const size_t joined = total_size(others) < first.size * others.size() / 2 ? others.size() : 0;
   const UnitedSources united(combination, others.first(joined));
   Members members;
-  members.reserve(first.size);
+  if (!reserve_members(combination, first.size, members)) return members;
   visit_members(combination, first, [&](const Row& member) {
     if (united.has(member.name)) return true;
     for (const Source& other : others.subspan(joined)) {
@@ -309,10 +319,11 @@ Members combine(const Combination& combination) {
 // --- Commands.
 
 void reply_combination(CommandContext& context, Operation operation) {
-  Combination combination{.operation = operation};
+  Combination combination{.memory = WorkingMemory(context.node), .operation = operation};
   if (!read_combination(context, combination)) return;
   const MemberForm form = combination.with_scores ? form_with_scores(context) : MemberForm::kAlone;
   const Members members = combine(combination);
+  if (combination.memory.exhausted()) return context.reply.error(kNoRoomToWork);
   begin_members(context, members.size(), form);
   for (const ScoredName& member : members) {
     reply_member(context, member.row(), form);
@@ -321,13 +332,15 @@ void reply_combination(CommandContext& context, Operation operation) {
 }
 
 void store_combination(CommandContext& context, Operation operation, CollectionEvent event) {
-  Combination combination{.operation = operation, .store = true};
+  Combination combination{
+      .memory = WorkingMemory(context.node), .operation = operation, .store = true};
   if (!read_combination(context, combination)) return;
   NewCollection result(context, ValueType::kSortedSet);
   for (const ScoredName& member : combine(combination)) {
     result.add(member.row());
     combination.loop.step();
   }
+  if (combination.memory.exhausted()) return context.reply.error(kNoRoomToWork);
   result.store(context.arguments[1], event);
   context.reply.integer(static_cast<int64_t>(result.size()));
 }
@@ -365,7 +378,9 @@ void zdiffstore_command(CommandContext& context) {
 
 // ZINTERCARD numkeys key [key ...] [LIMIT limit]
 void zintercard_command(CommandContext& context) {
-  Combination combination{.operation = Operation::kIntersection, .count_only = true};
+  Combination combination{.memory = WorkingMemory(context.node),
+                          .operation = Operation::kIntersection,
+                          .count_only = true};
   if (!read_combination(context, combination)) return;
   uint64_t count = 0;
   visit_members(combination, combination.sources[0], [&](const Row& member) {

@@ -10,9 +10,6 @@
 
 namespace kvorum::server {
 
-inline constexpr char kNoRoomToWork[] =
-    "OOM the command needs more memory than is left of memory-limit";
-
 class MemoryBudget {
  public:
   // For a job that begins now.

@@ -17,12 +17,13 @@ void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit
     events_.command_applied(record);
   }
   if (tell_records_) events_.applying_record(record);
+  const bool committed = header.lsn <= commit;
   if (!tell_effects_ || header.lsn <= told_effects_) {
-    keyspace.apply_record(record.payload, header.stamp, inverse);
-    return;
+    return committed ? keyspace.apply_committed(record.payload, header.stamp)
+                     : keyspace.apply_record(record.payload, header.stamp, inverse);
   }
   told_effects_ = header.lsn;
-  const Position gate = header.lsn <= commit ? Position{} : Position{header.term, header.lsn};
+  const Position gate = committed ? Position{} : Position{header.term, header.lsn};
   std::string_view payload = record.payload;
   Effect effect;
   bool changes_visibility = false;
@@ -30,6 +31,7 @@ void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit
     CHECK(storage::decode_effect(payload, effect));
     events_.applying(effect, header.unix_ms(), gate);
     if (keyspace.apply(effect, header.stamp, inverse)) events_.emptied(effect, gate);
+    if (committed) keyspace.commit_if_large(inverse);
     changes_visibility |= effect.database == storage::kSystemDatabase &&
                           (effect.key == storage::kUsersKey || effect.key == storage::kShardMapKey);
   }

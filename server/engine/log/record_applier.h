@@ -50,7 +50,7 @@ class RecordApplier {
   void log_cut(storage::Lsn kept) { told_effects_ = std::min(told_effects_, kept); }
 
   // `commit` is the lsn of the last committed record. `inverse` receives what is needed to undo the
-  // record. REQUIRES: the record's kind is RecordKind::kEffects.
+  // record, unless that is committed. REQUIRES: the record's kind is RecordKind::kEffects.
   void apply(const storage::RecordView& record, storage::Lsn commit, storage::Keyspace& keyspace,
              storage::Inverse& inverse);
 

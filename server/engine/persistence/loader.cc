@@ -293,9 +293,7 @@ void Loader::apply_committed(storage::Lsn commit) {
 
 void Loader::apply(const storage::RecordView& record) {
   if (record.header.kind == storage::RecordKind::kEffects) {
-    storage::Inverse inverse;
-    keyspace_->apply_record(record.payload, record.header.stamp, inverse);
-    keyspace_->commit(inverse);
+    keyspace_->apply_committed(record.payload, record.header.stamp);
   }
   result_.applied = storage::Position{record.header.term, record.header.lsn};
   result_.applied_hlc = record.header.stamp.hlc;

@@ -8,9 +8,9 @@
 #include "resp/request.h"
 #include "server/engine/arguments.h"
 #include "server/engine/gate_choice.h"
-#include "server/engine/host/memory_budget.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/working_memory.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
 #include "storage/rdb/dump_payload.h"
@@ -67,7 +67,7 @@ bool has_room_to_migrate(CommandContext& context, const MigrateOptions& options)
     if (const storage::Entry* entry = context.keys.keyspace().find(context.session.database, key))
       bytes += entry->memory_bytes();
   }
-  return MemoryBudget::has_room(2 * bytes, context.node.host(), context.node.options().values());
+  return WorkingMemory(context.node).take(2 * bytes);
 }
 
 void add_restores(CommandContext& context, const MigrateOptions& options,
