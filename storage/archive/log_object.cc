@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
 #include "storage/disk/cluster_version.h"
-#include "storage/disk/compressed_file.h"
 #include "storage/disk/crc32c.h"
 #include "storage/keyspace/effect.h"
 
@@ -72,7 +71,7 @@ void LogObjectBuilder::end_frame() {
   if (object_.writer.version < kArchiveHoursVersion) {
     bytes_ += frame_;
   } else {
-    append_compressed(frame_, bytes_);
+    compressor_.append(frame_, bytes_);
   }
   frame_.clear();
 }

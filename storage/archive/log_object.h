@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "storage/archive/object_name.h"
+#include "storage/disk/compressed_file.h"
 #include "storage/disk/file_system.h"
 #include "storage/log/record.h"
 
@@ -50,6 +51,8 @@ class LogObjectBuilder {
   ArchiveObject object_;
   std::string bytes_;
   std::string frame_;  // waits to be compressed
+  // Every write passes through it, so it competes with the clients for the processor.
+  FrameCompressor compressor_{FrameCompressor::Effort::kFast};
   uint64_t plain_bytes_ = 0;
 };
 

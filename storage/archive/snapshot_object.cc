@@ -58,12 +58,13 @@ absl::Status compress_snapshot(const ArchiveStore& store, FileSystem& files,
   if (!source.ok()) return source.status();
   const auto target = create_anew(files, copy);
   if (!target.ok()) return target.status();
+  FrameCompressor compressor(FrameCompressor::Effort::kUsual);
   std::string plain(4 * kCompressedFrameBytes, '\0'), packed;
   for (uint64_t from = 0, to = 0;; from += plain.size(), to += packed.size()) {
     const auto read = (*source)->read_at(from, plain.data(), plain.size());
     if (read.value_or(0) == 0) return read.status();
     packed.clear();
-    append_compressed({plain.data(), *read}, packed);
+    compressor.append({plain.data(), *read}, packed);
     if (to + packed.size() > most_bytes) return absl::ResourceExhaustedError(copy + ": no room");
     absl::Status status = store.check_cancelled();
     if (status.ok()) status = write_snapshot_bytes(**target, to, packed);

@@ -19,7 +19,6 @@ namespace {
 // Each frame has a skippable frame of 12 bytes before it: its two sizes and its checksum.
 constexpr std::string_view kFramePrefix("\x5b\x2a\x4d\x18\x0c\0\0\0", 8);
 constexpr size_t kFrameHeadBytes = 20;
-constexpr int kFastestUsualLevel = 1;
 
 class UnpackedFile final : public File {
  public:
@@ -104,15 +103,20 @@ class UnpackedFile final : public File {
 
 }  // namespace
 
-void append_compressed(std::string_view plain, std::string& out) {
-  std::string packed;
+void FrameCompressor::FreeContext::operator()(ZSTD_CCtx* context) const { ZSTD_freeCCtx(context); }
+
+void FrameCompressor::append(std::string_view plain, std::string& out) {
+  constexpr int kFastLevel = -3, kUsualLevel = 1;
+  if (context_ == nullptr) context_.reset(ZSTD_createCCtx());
+  CHECK(context_ != nullptr) << "out of memory";
   for (size_t done = 0; done < plain.size(); done += kCompressedFrameBytes) {
     const std::string_view piece = plain.substr(done, kCompressedFrameBytes);
-    packed.resize(ZSTD_compressBound(piece.size()));
+    buffer_.resize(std::max(buffer_.size(), ZSTD_compressBound(piece.size())));
     const size_t size =
-        ZSTD_compress(packed.data(), packed.size(), piece.data(), piece.size(), kFastestUsualLevel);
+        ZSTD_compressCCtx(context_.get(), buffer_.data(), buffer_.size(), piece.data(),
+                          piece.size(), effort_ == Effort::kFast ? kFastLevel : kUsualLevel);
     CHECK(ZSTD_isError(size) == 0) << ZSTD_getErrorName(size);
-    packed.resize(size);
+    const std::string_view packed(buffer_.data(), size);
     out += kFramePrefix;
     append_little_endian(static_cast<uint32_t>(size), out);
     append_little_endian(static_cast<uint32_t>(piece.size()), out);

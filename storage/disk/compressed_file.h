@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -10,13 +11,33 @@
 #include "absl/status/statusor.h"
 #include "storage/disk/file_system.h"
 
+struct ZSTD_CCtx_s;  // NOLINT(readability-identifier-naming)
+
 namespace kvorum::storage {
 
 // The most that one frame unpacks to.
 inline constexpr size_t kCompressedFrameBytes = 256 << 10;
 
-// Appends `plain` to `out` as whole frames. Pure, any thread.
-void append_compressed(std::string_view plain, std::string& out);
+// Keeps about 1 MiB of working memory from its first frame on. One thread at a time.
+class FrameCompressor {
+ public:
+  // kFast takes half to two thirds of the time, and its output is up to half as large again.
+  enum class Effort : uint8_t { kFast, kUsual };
+
+  explicit FrameCompressor(Effort effort) : effort_(effort) {}
+
+  // Appends `plain` to `out` as whole frames.
+  void append(std::string_view plain, std::string& out);
+
+ private:
+  struct FreeContext {
+    void operator()(ZSTD_CCtx_s* context) const;
+  };
+
+  Effort effort_;
+  std::unique_ptr<ZSTD_CCtx_s, FreeContext> context_;
+  std::string buffer_;  // for one frame; it only grows
+};
 
 // Opens a file for reading. If it is compressed, its size and its reads are those of the contents,
 // and any thread may read. Damage is kDataLoss, here or at a read, and names the file as `shown`.

@@ -173,9 +173,29 @@ TEST_F(LogObjectTest, TheObjectOfADivergedCopyDoesNotPassUnderThisName) {
 
 TEST_F(LogObjectTest, AFrameThatClaimsTooMuchIsRefusedBeforeItIsRead) {
   std::string bytes;
-  append_compressed("text", bytes);
+  FrameCompressor(FrameCompressor::Effort::kFast).append("text", bytes);
   disk_.set_contents("d/file", bytes.replace(12, 4, "\xff\xff\xff\x7f"));
   EXPECT_TRUE(absl::IsDataLoss(open_unpacked(disk_, "d/file", "shown").status()));
+}
+
+TEST_F(LogObjectTest, OneCompressorServesFramesOfAnySize) {
+  for (const auto effort : {FrameCompressor::Effort::kFast, FrameCompressor::Effort::kUsual}) {
+    FrameCompressor compressor(effort);
+    std::string plain, packed;
+    for (const size_t size : {size_t{1}, kCompressedFrameBytes + 1, size_t{0}, size_t{5000}}) {
+      std::string piece;
+      while (piece.size() < size) piece += "key:" + std::to_string(piece.size() % 1000);
+      piece.resize(size);
+      compressor.append(piece, packed);
+      plain += piece;
+    }
+    EXPECT_LT(packed.size(), plain.size() / 2);
+    disk_.set_contents("d/file", packed);
+    const auto file = open_unpacked(disk_, "d/file", "shown").value();
+    std::string unpacked(file->size().value(), '\0');
+    ASSERT_TRUE(file->read_at(0, unpacked.data(), unpacked.size()).ok());
+    EXPECT_TRUE(unpacked == plain);
+  }
 }
 
 TEST_F(LogObjectTest, ACompressedSnapshotReadsLikeTheOriginal) {
