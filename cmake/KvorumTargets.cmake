@@ -78,12 +78,16 @@ function(kvorum_program target source)
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endfunction()
 
-# kvorum_compile_quickly(<level>)
+# kvorum_compile_quickly(<level> [<source>...])
 #
 # For a folder whose code hardly limits any speed: with KVORUM_QUICK_BUILD it is optimised less.
+# The sources named are the exceptions. Their own flag keeps them out of the batches.
 function(kvorum_compile_quickly level)
   if(KVORUM_QUICK_BUILD)
     add_compile_options(${level} -DXXH_NO_INLINE_HINTS=1)
+    if(ARGN)
+      set_source_files_properties(${ARGN} PROPERTIES COMPILE_OPTIONS -O2 SKIP_UNITY_BUILD_INCLUSION ON)
+    endif()
   endif()
 endfunction()
 
