@@ -17,7 +17,8 @@ void ArchiveHold::tick(storage::Lsn archived) {
   constexpr int64_t kFallbackHoldUs = 600'000'000;
   const Sample now{task_.clock.monotonic_us(), task_.log.commit().lsn};
   if (archived != storage::Lsn{0}) first_ = archived;
-  const std::optional<storage::Lsn> told = task_.cluster->storage().exchange_archive_hold(first_);
+  task_.cluster->storage().announce_archive_hold(first_);
+  const std::optional<storage::Lsn> told = task_.cluster->storage().leaders_archive_hold();
   if (told != storage::Lsn{0}) {
     first_ = told.value_or(first_);
     untold_since_.reset();

@@ -35,8 +35,11 @@ class Admission final : public ClusterStorage {
   bool has_snapshot_turn(uint64_t data_bytes) override {
     return cluster_.snapshot_turns().ask(data_bytes);
   }
-  std::optional<storage::Lsn> exchange_archive_hold(storage::Lsn own) override {
-    return cluster_.standings().exchange_archive_hold(own);
+  void announce_archive_hold(storage::Lsn first) override {
+    cluster_.standings().announce_archive_hold(first);
+  }
+  std::optional<storage::Lsn> leaders_archive_hold() const override {
+    return cluster_.standings().leaders_archive_hold();
   }
   std::vector<storage::Lsn> follower_positions() const override;
   Supplement backup_supplement() const override;

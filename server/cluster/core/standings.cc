@@ -66,12 +66,14 @@ void Standings::set_snapshot(peer::Standing::Snapshot state) {
   if (std::exchange(own_.snapshot, state) != state) announce();
 }
 
-std::optional<storage::Lsn> Standings::exchange_archive_hold(storage::Lsn own) {
+void Standings::announce_archive_hold(storage::Lsn first) {
+  if (cluster_.leader() != cluster_.identity().node) return;
+  if (std::exchange(own_.archive_hold, first) != first) announce();
+}
+
+std::optional<storage::Lsn> Standings::leaders_archive_hold() const {
   if (cluster_.leader() == storage::kNobody) return std::nullopt;
-  if (cluster_.leader() == cluster_.identity().node) {
-    if (std::exchange(own_.archive_hold, own) != own) announce();
-    return own;
-  }
+  if (cluster_.leader() == cluster_.identity().node) return own_.archive_hold;
   const auto leader = others_.find(cluster_.leader());
   return leader == others_.end() ? storage::Lsn{0} : leader->second.archive_hold;
 }

@@ -41,8 +41,9 @@ class Standings {
   bool is_announced(storage::NodeId member) const;
   void set_declared(uint64_t digest);  // see declared_members.h
   void set_snapshot(peer::Standing::Snapshot state);
-  // See ClusterStorage::exchange_archive_hold().
-  std::optional<storage::Lsn> exchange_archive_hold(storage::Lsn own);
+  // See ClusterStorage for these two.
+  void announce_archive_hold(storage::Lsn first);
+  std::optional<storage::Lsn> leaders_archive_hold() const;
   // As last heard, also from nodes that are gone.
   const std::map<storage::NodeId, peer::Standing>& others() const { return others_; }
 

@@ -59,9 +59,12 @@ class ClusterStorage {
   // For a snapshot that can wait: true if it may begin now, as no other member writes one. Ask at
   // each tick until then. `data_bytes` tells how long that may take.
   virtual bool has_snapshot_turn(uint64_t data_bytes) = 0;
-  // The first record that the leader keeps for its archive; 0: it has none, or its build does not
-  // tell. nullopt: there is no leader. `own` is told to the others while this node leads.
-  virtual std::optional<storage::Lsn> exchange_archive_hold(storage::Lsn own) = 0;
+  // Tells the others the first record that this node keeps for its archive. Does nothing unless it
+  // leads.
+  virtual void announce_archive_hold(storage::Lsn first) = 0;
+  // What the leader has announced; 0: it has no archive, or its build does not tell. nullopt: there
+  // is no leader.
+  virtual std::optional<storage::Lsn> leaders_archive_hold() const = 0;
   // At the leader: up to which record each follower has the log on disk.
   virtual std::vector<storage::Lsn> follower_positions() const = 0;
   // Writes what a backup needs besides the snapshot and the identity; runs on the background
