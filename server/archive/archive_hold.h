@@ -14,7 +14,8 @@ class ArchiveHold {
  public:
   explicit ArchiveHold(TaskContext& task);
 
-  // `archived`: the record at which the archive goes on, if this node leads and knows it. Else 0.
+  // `archived`: the record at which the archive goes on, if this node leads and knows it. With 0,
+  // a leader's hold stays where it is.
   void tick(storage::Lsn archived);
 
  private:

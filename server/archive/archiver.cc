@@ -61,10 +61,29 @@ bool Archiver::tick() {
     lead_->lag.note(now_us(), commit, is_empty() ? commit : archive().covered());
     start_log_job();
     start_bulk_job();
-    archived = is_empty() ? commit : archive().tip().lsn;
+    archived = advance_hold();
   }
   hold_.tick(archived);
   return false;
+}
+
+// Returns the argument of ArchiveHold::tick().
+Lsn Archiver::advance_hold() {
+  // Each change is announced to all members.
+  constexpr int64_t kEmptyStepUs = 10 * kSecondUs;
+  // A chain may still appear: by a former leader's late upload, or when the store is mounted.
+  constexpr int64_t kLateChainUs = 60 * kSecondUs;
+  Leadership& lead = *lead_;
+  if (is_empty()) {
+    if (now_us() < lead.next_empty_hold_us) return Lsn{0};
+    lead.next_empty_hold_us = now_us() + kEmptyStepUs;
+    return task_.log.commit().lsn;
+  }
+  if (archive().takes_log()) lead.new_chain.reset();
+  // No log before the snapshot that begins a chain is ever uploaded.
+  const bool begins_anew =
+      lead.new_chain.has_value() && now_us() - lead.new_chain->since_us >= kLateChainUs;
+  return begins_anew ? lead.new_chain->cut : archive().tip().lsn;
 }
 
 void Archiver::follow_leadership() {
@@ -340,6 +359,10 @@ void Archiver::seek_snapshot() {
 // be restored. A later one waits for the log, and names its end.
 void Archiver::upload_snapshot() {
   const std::shared_ptr<const PublishedSnapshot> file = std::move(lead_->due_snapshot->file);
+  if (archive().is(Phase::kNeedsChain)) {
+    if (!lead_->new_chain.has_value()) lead_->new_chain = NewChain{.since_us = now_us()};
+    lead_->new_chain->cut = file->lsn;
+  }
   const SnapshotUpload upload{file->path,
                               file->bytes,
                               archive().tip(),

@@ -48,6 +48,11 @@ class Archiver final : public LoopParticipant {
     // Waits for the log to be uploaded. Null: the node has none yet, or an upload has taken it.
     std::shared_ptr<const PublishedSnapshot> file = {};
   };
+  // The attempts to begin a chain.
+  struct NewChain {
+    int64_t since_us = 0;
+    storage::Lsn cut{0};  // of the last snapshot that was sent, which may have arrived
+  };
   struct Leadership {
     storage::Term term;
     ArchiveState archive;
@@ -56,6 +61,8 @@ class Archiver final : public LoopParticipant {
     std::optional<storage::Lsn> sync_goal = {};  // a due upload waits until this record is synced
     std::optional<int64_t> idle_since_us = {};   // while idle records wait for a write
     std::optional<DueSnapshot> due_snapshot = {};
+    std::optional<NewChain> new_chain = {};
+    int64_t next_empty_hold_us = 0;
     // Set when a stopping node has handed over: it still uploads up to here.
     std::optional<storage::Lsn> last_commit = {};
     int64_t check_us = 0;
@@ -69,6 +76,7 @@ class Archiver final : public LoopParticipant {
   [[nodiscard]] ArchiveState& archive() { return lead_->archive; }
   [[nodiscard]] const ArchiveState& archive() const { return lead_->archive; }
   void follow_leadership();
+  [[nodiscard]] storage::Lsn advance_hold();
   void start_log_job();
   void start_bulk_job();
   template <typename Work, typename Done>

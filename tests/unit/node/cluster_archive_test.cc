@@ -1,5 +1,6 @@
 // The archiver of three nodes, against a store that fails, repeats and reorders.
 #include <random>
+#include <set>
 
 #include "server/archive/archive_lag.h"
 #include "server/archive/handlers.h"
@@ -163,6 +164,50 @@ TEST_F(ClusterArchive, ALongOutageWithARestartAndAFailoverLeavesNoGap) {
   trim_logs();
   for (Member* member : alive())
     EXPECT_GT(member->node->log().wal().oldest_lsn().value(), archived);
+}
+
+TEST_F(ClusterArchive, AnEmptyClusterDoesNotAnnounceEachCommit) {
+  begin();
+  run_ms(1000);
+  const storage::Lsn before = leads->node->log().commit().lsn;
+  std::set<storage::Lsn> announced;
+  for (int i = 0; i < 120; ++i, run_ms(100)) {
+    all_replies(send(*leads, {{"MULTI"}, {"SET", "k", "v"}, {"DEL", "k"}, {"EXEC"}}));
+    announced.insert(cluster_of(*asked->node).standings().leaders_archive_hold().value());
+  }
+  ASSERT_EQ(figures().state, "empty");
+  EXPECT_LE(announced.size(), 3u);
+  EXPECT_GT(*announced.rbegin(), before);
+}
+
+TEST_F(ClusterArchive, LogBeforeTheSnapshotThatBeginsAChainIsNotHeld) {
+  begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
+  bool refuse = false;  // puts, but no listing
+  bucket.on_put = [&](const std::string&, const std::string&, std::string_view) { refuse = true; };
+  bucket.draw_fault = [&] { return std::exchange(refuse, false) ? Fault::kRefused : Fault::kNone; };
+  write();
+  const storage::Lsn early = leads->node->log().last().lsn;
+  trim_logs();
+  run_ms(130'000);
+  trim_logs();
+  for (Member* member : alive()) EXPECT_GT(member->node->log().wal().oldest_lsn(), early);
+  bucket.on_put = nullptr;
+  wait_until_current(70'000);
+  expect_whole();
+}
+
+TEST_F(ClusterArchive, FollowersOfAnOlderLeaderHoldTheLogForMinutes) {
+  builds = {{1, 14}, {2, 14}, {3, 14}};
+  begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
+  write();
+  wait_until_current();
+  const uint64_t archived = figures().lsn;
+  bucket.draw_fault = [] { return Fault::kRefused; };
+  trim_logs();
+  EXPECT_LE(asked->node->log().wal().oldest_lsn().value(), archived);
+  run_ms(1'210'000);
+  trim_logs();
+  EXPECT_GT(asked->node->log().wal().oldest_lsn().value(), archived);
 }
 
 TEST_F(ClusterArchive, PastHoursGetRunsAndPruningLeavesNothingOfThem) {
