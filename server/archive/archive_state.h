@@ -30,6 +30,11 @@ class ArchiveState {
   [[nodiscard]] uint64_t uptime_ms(int64_t now_us) const {
     return static_cast<uint64_t>(now_us / 1000 + uptime_offset_ms_);
   }
+  // Of the log objects that this leader has uploaded, before compression.
+  [[nodiscard]] uint64_t plain_bytes() const { return plain_bytes_; }
+  // Also before compression. A listing has only stored sizes, so the objects of earlier leaders are
+  // taken to have shrunk as much as this one's.
+  [[nodiscard]] uint64_t log_bytes_since_snapshot() const;
 
   void survey_again(int64_t now_us);
   void continue_at(const storage::Continuation& found, int64_t now_us);
@@ -39,9 +44,8 @@ class ArchiveState {
   void log_read(storage::Lsn last);
   void log_uploaded(const storage::ArchiveObject& object, uint64_t plain_bytes);
   void chain_begun(const storage::ArchiveObject& snapshot, int64_t now_us);
-  // A snapshot that does not begin a chain. `log_bytes`: Continuation::log_bytes_since when its
-  // upload began.
-  void snapshot_uploaded(const storage::ArchiveObject& snapshot, uint64_t log_bytes,
+  // A snapshot that does not begin a chain. `plain_bytes`: plain_bytes() when its upload began.
+  void snapshot_uploaded(const storage::ArchiveObject& snapshot, uint64_t plain_bytes,
                          int64_t now_us);
 
  private:
@@ -52,6 +56,8 @@ class ArchiveState {
   int64_t uptime_offset_ms_;
   storage::Continuation chain_;
   storage::Lsn idle_until_{0};
+  uint64_t plain_bytes_ = 0, stored_bytes_ = 0;  // of this leader's log objects
+  uint64_t counted_from_ = 0;                    // `plain_bytes_` at the newest snapshot or survey
 };
 
 }  // namespace kvorum::server

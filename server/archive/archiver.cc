@@ -333,7 +333,7 @@ void Archiver::seek_snapshot() {
   Leadership& lead = *lead_;
   const auto period_ms =
       static_cast<uint64_t>(1000 * std::min(kDayS, task_.options.archive_keep_for_s));
-  const uint64_t log_bytes = archive().chain().log_bytes_since;
+  const uint64_t log_bytes = archive().log_bytes_since_snapshot();
   const storage::ArchiveWriter self = writer(), &last = archive().chain().newest_snapshot.writer;
   const bool old = log_bytes != 0 && self.uptime_ms >= last.uptime_ms + period_ms;
   // A long log soon makes the node take a snapshot anyway.
@@ -372,7 +372,7 @@ void Archiver::upload_snapshot() {
   run(
       bulk_, [upload, pin = file](ArchiveJobs& jobs) { return jobs.upload_snapshot(upload); },
       [this, first = archive().is(Phase::kNeedsChain),
-       log_bytes = archive().chain().log_bytes_since](const absl::StatusOr<ArchiveObject>& object) {
+       plain_bytes = archive().plain_bytes()](const absl::StatusOr<ArchiveObject>& object) {
         if (!object.ok() && first) survey_again();  // it may have arrived
         if (absl::IsDataLoss(object.status())) persistence_.want_snapshot();
         if (!object.ok()) return;
@@ -383,7 +383,7 @@ void Archiver::upload_snapshot() {
         counts_.bytes += object->bytes;
         lead_->due_snapshot.reset();
         if (first) return archive().chain_begun(*object, now_us());
-        archive().snapshot_uploaded(*object, log_bytes, now_us());
+        archive().snapshot_uploaded(*object, plain_bytes, now_us());
       });
 }
 

@@ -15,8 +15,8 @@ struct Continuation {
   bool needs_snapshot = false;
   // For deciding when the next snapshot is due. Zeros if there is none.
   ArchiveObject newest_snapshot;
-  uint64_t log_bytes_since = 0;
-  uint64_t write_ms = 0;  // ArchiveChain::last_write_ms()
+  uint64_t log_bytes_since = 0;  // as stored
+  uint64_t write_ms = 0;         // ArchiveChain::last_write_ms()
 };
 
 // One for each chain, the newest first. The leader takes the first whose tip it knows to be a

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "server/archive/archive_lag.h"
+#include "server/archive/archive_state.h"
 #include "server/archive/handlers.h"
 #include "server/archive/idle_record.h"
 #include "storage/archive/archive.h"
@@ -334,6 +335,30 @@ TEST_F(ClusterArchive, UploadsNoticeWithinMinutesThatARemoteWasEmptied) {
   EXPECT_TRUE(has_logged(*leads, "ALARM: objects are missing"));
   wait_until_current();
   EXPECT_EQ(restored_keys(), written);
+}
+
+TEST(ArchiveStateTest, TheLogOfAnEarlierLeaderCountsAsIfUnpacked) {
+  storage::Continuation found;
+  found.tip.lsn = storage::Lsn{10};
+  found.log_bytes_since = 1000;
+  ArchiveState state(0);
+  state.continue_at(found, 0);
+  EXPECT_EQ(state.log_bytes_since_snapshot(), 1000u);
+  const auto upload = [&] {
+    storage::ArchiveObject object;
+    object.from = state.tip();
+    object.to.lsn = state.tip().lsn.next();
+    object.bytes = 100;
+    state.log_uploaded(object, 400);
+  };
+  upload();
+  EXPECT_EQ(state.log_bytes_since_snapshot(), 4400u);
+  storage::ArchiveObject snapshot;
+  snapshot.from = state.tip();
+  const uint64_t before_snapshot = state.plain_bytes();
+  upload();
+  state.snapshot_uploaded(snapshot, before_snapshot, 0);
+  EXPECT_EQ(state.log_bytes_since_snapshot(), 400u);
 }
 
 TEST(ArchiveLagTest, IsTheWaitOfTheOldestMissingRecord) {
