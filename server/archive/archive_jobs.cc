@@ -7,6 +7,7 @@
 #include "storage/archive/origin.h"
 #include "storage/archive/snapshot_object.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/disk/whole_file.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::server {
@@ -66,15 +67,44 @@ absl::StatusOr<ArchiveObject> ArchiveJobs::upload_snapshot(const SnapshotUpload&
     return storage::put_snapshot(*store_, access_.files, path, upload.writer, upload.chain_end,
                                  upload.write_ms);
   };
-  if (upload.writer.version < storage::kArchiveHoursVersion) return put(upload.path);
-  // Named like a download, so that a start removes it. It leaves most of the room to the log.
-  const std::string copy = storage::join_path(access_.scratch, "snap-upload.kvs");
-  std::optional<absl::StatusOr<ArchiveObject>> object;
-  if (storage::compress_snapshot(*store_, access_.files, upload.path, copy, upload.room / 4).ok())
-    object = put(copy);
-  access_.files.remove(copy).IgnoreError();
+  if (!make_copy(upload)) return put(upload.path);
+  absl::StatusOr<ArchiveObject> object = put(copy_path());
+  if (absl::IsUnavailable(object.status()) || absl::IsDeadlineExceeded(object.status()))
+    return object;
+  remove_copy();
   // Damage has to be reported for the original.
-  return object.has_value() && !absl::IsDataLoss(object->status()) ? *object : put(upload.path);
+  return absl::IsDataLoss(object.status()) ? put(upload.path) : object;
+}
+
+// Named like a download, so that a start removes it.
+std::string ArchiveJobs::copy_path() const {
+  return storage::join_path(access_.scratch, "snap-upload.kvs");
+}
+
+bool ArchiveJobs::make_copy(const SnapshotUpload& upload) {
+  if (upload.may_compress && copy_source_ == upload.path) return true;
+  remove_copy();
+  const uint64_t most_bytes = upload.room / 4;  // the rest is for the log
+  if (!upload.may_compress || most_bytes == 0 ||
+      upload.writer.version < storage::kArchiveHoursVersion) {
+    return false;
+  }
+  copy_bytes_ = std::min(most_bytes, upload.bytes);
+  const absl::Status status =
+      storage::compress_snapshot(*store_, access_.files, upload.path, copy_path(), most_bytes);
+  if (!status.ok()) {
+    remove_copy();
+    return false;
+  }
+  copy_source_ = upload.path;
+  copy_bytes_ = storage::size_of_file(access_.files, copy_path()).value_or(most_bytes);
+  return true;
+}
+
+void ArchiveJobs::remove_copy() {
+  if (copy_bytes_ != 0) access_.files.remove(copy_path()).IgnoreError();
+  copy_source_.clear();
+  copy_bytes_ = 0;
 }
 
 absl::StatusOr<bool> ArchiveJobs::check_and_prune(const storage::Incarnation& incarnation,

@@ -1,7 +1,8 @@
 // The blocking work of the archiver, apart from the log (log_uploader.h). An object belongs to one
-// background thread, except cancel().
+// background thread, except cancel() and copy_bytes().
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -32,6 +33,7 @@ struct SnapshotUpload {
   storage::ArchiveWriter writer;
   uint64_t room = 0;
   uint64_t write_ms = 0;  // see put_snapshot()
+  bool may_compress = true;
 };
 
 // For an error of LogReader.
@@ -54,8 +56,12 @@ class ArchiveJobs {
   // `plan` has the whole log, which begins with the record `oldest`.
   [[nodiscard]] absl::StatusOr<ArchiveSurvey> survey(const storage::LogPlan& plan,
                                                      storage::Lsn oldest, const OwnOrigin& origin);
+  // If the store fails, a compressed copy stays in the data directory for the next attempt.
   [[nodiscard]] absl::StatusOr<storage::ArchiveObject> upload_snapshot(
       const SnapshotUpload& upload);
+  // The disk space that this copy takes, or may take while it is written. 0: there is none.
+  [[nodiscard]] uint64_t copy_bytes() const { return copy_bytes_; }
+  void remove_copy();
   // Prunes the chain that has the record `request.tip`, which may have grown since. False: that
   // chain is missing, or cannot be restored to its end.
   [[nodiscard]] absl::StatusOr<bool> check_and_prune(const storage::Incarnation& incarnation,
@@ -64,15 +70,21 @@ class ArchiveJobs {
   [[nodiscard]] absl::Status check_room(uint64_t needed, uint64_t room);
   [[nodiscard]] const storage::ArchiveAccess& access() const { return access_; }
   void cancel() { store_->cancel(); }
+  void resume() { store_->resume(); }
 
  private:
   absl::StatusOr<storage::ArchiveFolder> read_own_folder(const storage::Incarnation& incarnation,
                                                          const OwnOrigin& origin,
                                                          storage::ListedHours listed);
+  // False: it has no room, or cannot be made for another reason.
+  [[nodiscard]] bool make_copy(const SnapshotUpload& upload);
+  [[nodiscard]] std::string copy_path() const;
 
   const std::shared_ptr<storage::ArchiveStore> store_;
   const storage::ArchiveAccess access_;
   const std::string directory_;
+  std::string copy_source_;  // the path of the snapshot that has a whole copy
+  std::atomic<uint64_t> copy_bytes_ = 0;
 };
 
 }  // namespace kvorum::server

@@ -55,6 +55,7 @@ bool Archiver::tick() {
         log_.lane, [&jobs = *log_.jobs, all] { jobs.access().remove_downloads(all); }, [] {});
   }
   follow_leadership();
+  release_snapshot_copy();
   Lsn archived{0};
   if (lead_.has_value()) {
     const Lsn commit = task_.log.commit().lsn;
@@ -102,6 +103,23 @@ void Archiver::follow_leadership() {
   lead_ = Leadership{log.term(), ArchiveState(now_us())};
   for (Worker* worker : {&log_, &bulk_}) note_outcome(*worker, absl::OkStatus());
   log_.next_us = bulk_.next_us = 0;
+}
+
+// Log is given up when the room for others is gone, so the copy has to go before that.
+void Archiver::release_snapshot_copy() {
+  const uint64_t bytes = bulk_.jobs->copy_bytes();
+  if (bytes == 0) return;
+  const bool is_due = lead_.has_value() && lead_->due_snapshot.has_value();
+  const bool disk_is_short = persistence_.room_for_others() < bytes;
+  if (!disk_is_short && (bulk_.busy || (is_due && !stopping()))) return;
+  if (disk_is_short && is_due) lead_->due_snapshot->may_compress = false;
+  if (bulk_.busy) {  // an open file keeps its space, so the upload has to end
+    bulk_.interrupted = true;
+    return bulk_.jobs->cancel();
+  }
+  bulk_.busy = true;
+  task_.host.run(
+      bulk_.lane, [&jobs = *bulk_.jobs] { jobs.remove_copy(); }, [this] { bulk_.finish_job(); });
 }
 
 void Archiver::start_log_job() {
@@ -157,6 +175,11 @@ void Archiver::close() {
 
 // --- Jobs.
 
+void Archiver::Worker::finish_job() {
+  busy = false;
+  if (std::exchange(interrupted, false)) jobs->resume();
+}
+
 // `work` gets the worker's ArchiveJobs on its thread, and returns a StatusOr. `done` gets that on
 // the loop, unless the leadership has ended.
 template <typename Work, typename Done>
@@ -166,9 +189,10 @@ void Archiver::run(Worker& worker, Work work, Done done) {
   task_.host.run(
       worker.lane, [&jobs = *worker.jobs, work = std::move(work), result] { *result = work(jobs); },
       [this, &worker, number = leaderships_, done = std::move(done), result] {
-        worker.busy = false;
+        const bool interrupted = worker.interrupted && absl::IsCancelled(result->status());
+        worker.finish_job();
         if (!lead_.has_value() || leaderships_ != number) return;
-        note_outcome(worker, result->status());
+        if (!interrupted) note_outcome(worker, result->status());
         done(*result);
       });
 }
@@ -368,7 +392,8 @@ void Archiver::upload_snapshot() {
                               archive().tip(),
                               writer(),
                               persistence_.room_for_others(),
-                              archive().chain().write_ms};
+                              archive().chain().write_ms,
+                              lead_->due_snapshot->may_compress};
   run(
       bulk_, [upload, pin = file](ArchiveJobs& jobs) { return jobs.upload_snapshot(upload); },
       [this, first = archive().is(Phase::kNeedsChain),

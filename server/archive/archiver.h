@@ -38,15 +38,19 @@ class Archiver final : public LoopParticipant {
     int64_t longest_pause_us;  // after failures
     std::unique_ptr<ArchiveJobs> jobs = {};
     bool busy = false;
+    bool interrupted = false;           // its job was cancelled, which is no failure of the store
     int64_t next_us = 0, pause_us = 0;  // monotonic, like the times below
     absl::Status outcome = {};          // of its last job
     int64_t failing_since_us = 0;
+
+    void finish_job();
   };
   using Phase = ArchiveState::Phase;
   struct DueSnapshot {
     storage::Lsn cut;  // it must have this record
     // Waits for the log to be uploaded. Null: the node has none yet, or an upload has taken it.
     std::shared_ptr<const PublishedSnapshot> file = {};
+    bool may_compress = true;  // false once a shortage of disk has taken the copy
   };
   // The attempts to begin a chain.
   struct NewChain {
@@ -77,6 +81,7 @@ class Archiver final : public LoopParticipant {
   [[nodiscard]] const ArchiveState& archive() const { return lead_->archive; }
   void follow_leadership();
   [[nodiscard]] storage::Lsn advance_hold();
+  void release_snapshot_copy();
   void start_log_job();
   void start_bulk_job();
   template <typename Work, typename Done>

@@ -68,8 +68,10 @@ class ArchiveStore {
   using Tell = std::function<void(std::string_view)>;
   void be_patient(Tell tell) { tell_ = std::move(tell); }
 
-  // Ends the call in progress, and fails all later ones. Any thread.
+  // Ends the call in progress, and fails all later ones until resume(). Any thread.
   void cancel() { cancelled_ = true; }
+  // REQUIRES: no call is in progress.
+  void resume() { cancelled_ = false; }
   [[nodiscard]] absl::Status check_cancelled() const {
     return cancelled_ ? absl::CancelledError(shown() + ": cancelled") : absl::OkStatus();
   }

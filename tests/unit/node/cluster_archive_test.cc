@@ -2,13 +2,16 @@
 #include <random>
 #include <set>
 
+#include "server/archive/archive_jobs.h"
 #include "server/archive/archive_lag.h"
 #include "server/archive/archive_state.h"
 #include "server/archive/handlers.h"
 #include "server/archive/idle_record.h"
+#include "server/engine/persistence/persistence.h"
 #include "storage/archive/archive.h"
 #include "storage/log/wal.h"
 #include "storage/restore/archive_restore.h"
+#include "tests/support/archived_log.h"
 #include "tests/support/faulty_store.h"
 #include "tests/unit/node/three_nodes.h"
 
@@ -68,6 +71,25 @@ class ClusterArchive : public ThreeNodes {
     }
   }
 
+  // Listings still work.
+  void refuse_snapshots() {
+    bucket.on_put = [this](const std::string&, const std::string& name, std::string_view) {
+      refuse_call = name.starts_with("snap-");
+    };
+    bucket.draw_fault = [this] {
+      return std::exchange(refuse_call, false) ? Fault::kRefused : Fault::kNone;
+    };
+  }
+  static std::string copy_path(const Member& member) {
+    return member.options.values().data_dir + "/snap-upload.kvs";
+  }
+  static bool has_copy(Member& member) { return member.host.disk.exists(copy_path(member)); }
+  uint64_t archived_snapshot_bytes() {
+    const storage::ArchiveCatalog found = catalog();
+    return found.histories.at(0).spans.back()->snapshots.back()->bytes;
+  }
+
+  bool refuse_call = false;
   storage::FaultyBucket bucket;
   size_t written = 0;  // keys
 };
@@ -183,9 +205,7 @@ TEST_F(ClusterArchive, AnEmptyClusterDoesNotAnnounceEachCommit) {
 
 TEST_F(ClusterArchive, LogBeforeTheSnapshotThatBeginsAChainIsNotHeld) {
   begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
-  bool refuse = false;  // puts, but no listing
-  bucket.on_put = [&](const std::string&, const std::string&, std::string_view) { refuse = true; };
-  bucket.draw_fault = [&] { return std::exchange(refuse, false) ? Fault::kRefused : Fault::kNone; };
+  refuse_snapshots();
   write();
   const storage::Lsn early = leads->node->log().last().lsn;
   trim_logs();
@@ -304,11 +324,7 @@ TEST_F(ClusterArchive, TheWaitForASnapshotAfterALossCountsAsLag) {
   begin({{"archive-keep-for", "80"}});
   write();
   wait_until_current();
-  bool refuse = false;
-  bucket.on_put = [&](const std::string&, const std::string& name, std::string_view) {
-    refuse = name.starts_with("snap-");
-  };
-  bucket.draw_fault = [&] { return std::exchange(refuse, false) ? Fault::kRefused : Fault::kNone; };
+  refuse_snapshots();
   const storage::ArchiveCatalog found = catalog();
   for (const storage::ArchiveObject& each : found.folders[0].objects())
     ASSERT_TRUE(bucket.sound->remove(each.folder(), std::vector{each.name()}).ok());
@@ -335,6 +351,90 @@ TEST_F(ClusterArchive, UploadsNoticeWithinMinutesThatARemoteWasEmptied) {
   EXPECT_TRUE(has_logged(*leads, "ALARM: objects are missing"));
   wait_until_current();
   EXPECT_EQ(restored_keys(), written);
+}
+
+TEST_F(ClusterArchive, ASnapshotIsCompressedOnceForAllAttempts) {
+  begin();
+  refuse_snapshots();
+  write(100'000);
+  ASSERT_TRUE(wait_for([&] { return bucket.puts == 1; }));
+  ASSERT_TRUE(has_copy(*leads));
+  int writes = 0;
+  leads->host.disk.set_fault([&](storage::DiskOperation operation, const std::string& path) {
+    if (operation == storage::DiskOperation::kWrite && path == copy_path(*leads)) ++writes;
+    return absl::OkStatus();
+  });
+  run_ms(5000);
+  bucket.on_put = nullptr;
+  wait_until_current(70'000);
+  leads->host.disk.set_fault(nullptr);
+  EXPECT_GE(bucket.puts, 3u);
+  EXPECT_EQ(writes, 0);
+  EXPECT_FALSE(has_copy(*leads));
+  EXPECT_LT(archived_snapshot_bytes(), 50'000u);
+  expect_whole();
+}
+
+TEST_F(ClusterArchive, AFormerLeaderRemovesItsCompressedCopy) {
+  begin();
+  refuse_snapshots();
+  write();
+  ASSERT_TRUE(wait_for([&] { return has_copy(*leads); }));
+  ASSERT_EQ(say(*leads, {"FAILOVER"}), "+OK\r\n");
+  EXPECT_TRUE(wait_for([&] { return !has_copy(*leads); }));
+}
+
+TEST_F(ClusterArchive, AStartRemovesACompressedCopy) {
+  begin();
+  kill(*asked);
+  asked->host.disk.set_contents(copy_path(*asked), "left by a crash");
+  open(*asked);
+  EXPECT_TRUE(wait_for([&] { return !has_copy(*asked); }));
+}
+
+TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfACompressedCopy) {
+  begin();
+  refuse_snapshots();
+  write(100'000);
+  ASSERT_TRUE(wait_for([&] { return has_copy(*leads); }));
+  bucket.on_put = nullptr;
+  leads->bulk_stuck = true;
+  run_ms(3000);  // the second attempt begins, and hangs
+  storage::SimulatedDisk& disk = leads->host.disk;
+  disk.set_capacity(disk.used_bytes());
+  // The log's own spare room has to be used up too.
+  for (int i = 0; i < 1000 && leads->node->persistence().room_for_others() != 0; ++i, run_ms(20))
+    send(*leads, {{"SET", "1", std::string(30'000, 'w')}});
+  ASSERT_EQ(leads->node->persistence().room_for_others(), 0u);
+  run_ms(100);
+  leads->bulk_stuck = false;
+  ASSERT_TRUE(leads->host.run_one(Lane::kArchiveBulk));
+  EXPECT_FALSE(has_copy(*leads));
+  EXPECT_EQ(bucket.puts, 1u);
+  EXPECT_EQ(archive_figures(*leads->node)->counts.failures, 1u);
+  disk.set_capacity(UINT64_MAX);
+  wait_until_current(70'000);
+  expect_whole();
+}
+
+TEST(ArchiveJobsTest, WithoutRoomForACopyASnapshotIsUploadedAsItIs) {
+  storage::SimulatedDisk disk;
+  storage::FaultyBucket bucket;
+  storage::ArchivedLog log(disk, "data", 1);
+  log.write(1, std::string(100'000, 'v'));
+  ArchiveJobs jobs(bucket.connect(disk), disk, "data", "");
+  SnapshotUpload upload;
+  upload.path = log.save(1);
+  upload.bytes = disk.contents(upload.path).size();
+  upload.writer = log.writer;
+  upload.room = 100;
+  EXPECT_EQ(jobs.upload_snapshot(upload).value().bytes, upload.bytes);
+  EXPECT_FALSE(disk.exists("data/snap-upload.kvs"));
+  upload.room = 100'000;
+  EXPECT_LT(jobs.upload_snapshot(upload).value().bytes, upload.bytes / 2);
+  upload.may_compress = false;
+  EXPECT_EQ(jobs.upload_snapshot(upload).value().bytes, upload.bytes);
+  EXPECT_EQ(jobs.copy_bytes(), 0u);
 }
 
 TEST(ArchiveStateTest, TheLogOfAnEarlierLeaderCountsAsIfUnpacked) {

@@ -101,8 +101,9 @@ class ClusterFixture : public testing::Test {
     NodeId id;
     ClusterHost host;
     OptionTable options;
-    bool disk_stuck = false;        // jobs that write the log do not run
-    bool background_stuck = false;  // nor do the others
+    bool disk_stuck = false;                        // jobs that write the log do not run
+    bool background_stuck = false;                  // nor do the others
+    bool upload_stuck = false, bulk_stuck = false;  // nor those of the archive's two lanes
     std::unique_ptr<Node> node;
     std::vector<std::unique_ptr<TestClient>> clients;
   };
@@ -291,8 +292,8 @@ class ClusterFixture : public testing::Test {
       if (!member->background_stuck) moved |= member->host.run_one(Lane::kBackground);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kWal);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kSync);
-      moved |= member->host.run_one(Lane::kArchiveLog);
-      moved |= member->host.run_one(Lane::kArchiveBulk);
+      if (!member->upload_stuck) moved |= member->host.run_one(Lane::kArchiveLog);
+      if (!member->bulk_stuck) moved |= member->host.run_one(Lane::kArchiveBulk);
     }
     return moved;
   }
