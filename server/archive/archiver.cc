@@ -141,7 +141,7 @@ void Archiver::start_bulk_job() {
 }
 
 // Starts the last upload at once, as a leader hands over meanwhile so that writes do not wait.
-bool Archiver::may_stop(bool patient) {
+bool Archiver::may_stop(StopStage stage) {
   constexpr int64_t kAskedAgainUs = 500'000;  // otherwise the stop was aborted
   constexpr int64_t kWorkingStoreUs = 20 * kSecondUs;
   if (!is_active()) return true;
@@ -153,7 +153,8 @@ bool Archiver::may_stop(bool patient) {
   follow_leadership();
   const bool surveys = lead_.has_value() && archive().is(Phase::kSurveying);
   const bool store_works = log_.outcome.ok() && !surveys;
-  if (!patient && (!store_works || now_us() - stopping_since_us_ >= kWorkingStoreUs)) return true;
+  const bool waits_longer = store_works && now_us() - stopping_since_us_ < kWorkingStoreUs;
+  if (stage == StopStage::kNow || (stage == StopStage::kOverdue && !waits_longer)) return true;
   if (lead_.has_value()) start_log_job();
   if (log_.busy) return false;
   if (!lead_.has_value() || !log_.outcome.ok()) return true;

@@ -28,7 +28,7 @@ class Archiver final : public LoopParticipant {
   Archiver(TaskContext& task, Persistence& persistence);
 
   bool tick() override;
-  bool may_stop(bool patient) override;
+  bool may_stop(StopStage stage) override;
   void close() override;
   [[nodiscard]] std::optional<ArchiveFigures> figures() const;
 

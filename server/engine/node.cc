@@ -98,13 +98,14 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
           *tasks_, Persistence::Events{[this] { refresh_clock(); },
                                        [this] { return shut_down_->in_progress(); }})),
       shut_down_(std::make_unique<ShutDown>(host, clock_, log_, *persistence_,
-                                            [this](bool patient) {
+                                            [this](StopStage stage) {
                                               // They are asked first, as the cluster hands
                                               // leadership over.
                                               const bool ready = std::ranges::all_of(
-                                                  participants_, [patient](const auto& each) {
-                                                    return each->may_stop(patient);
+                                                  participants_, [stage](const auto& each) {
+                                                    return each->may_stop(stage);
                                                   });
+                                              const bool patient = stage == StopStage::kPatient;
                                               return cluster_interface_->may_stop(patient) && ready;
                                             })),
       cluster_interface_(parts.make_cluster(*this)),

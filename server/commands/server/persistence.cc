@@ -119,7 +119,7 @@ void lastsave_command(CommandContext& context) {
 
 // SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [SAFE] [FAILOVER] [ABORT]
 void shutdown_command(CommandContext& context) {
-  bool save = false, no_save = false, force = false, safe = false, abort = false;
+  bool save = false, no_save = false, force = false, safe = false, abort = false, now = false;
   for (const std::string_view word : context.arguments.subspan(1)) {
     if (is_word(word, "save")) {
       save = true;
@@ -131,7 +131,9 @@ void shutdown_command(CommandContext& context) {
       safe = true;
     } else if (is_word(word, "abort")) {
       abort = true;
-    } else if (!is_word(word, "now") && !is_word(word, "failover")) {  // a leader always hands over
+    } else if (is_word(word, "now")) {
+      now = true;
+    } else if (!is_word(word, "failover")) {  // a leader always hands over
       context.reply.error(kSyntaxError);
       return;
     }
@@ -160,6 +162,7 @@ void shutdown_command(CommandContext& context) {
     return true;
   });
   context.node.shut_down().begin(save, force);
+  if (now) context.node.shut_down().skip_long_waits();
 }
 
 }  // namespace kvorum::server

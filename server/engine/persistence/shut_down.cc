@@ -11,6 +11,7 @@ void ShutDown::begin(bool snapshot, bool force) {
   in_progress_ = true;
   begun_us_ = clock_.monotonic_us();
   force_ = force;
+  skips_long_waits_ = false;
   snapshot_ = snapshot;
   if (snapshot) persistence_.dump().cancel();  // one that is under way lacks the last writes
   if (snapshot && !persistence_.save_in_progress()) {
@@ -55,7 +56,9 @@ void ShutDown::tick() {
     return;
   }
   constexpr int64_t kPatienceUs = 2'000'000;
-  if (!may_stop_(clock_.monotonic_us() - begun_us_ < kPatienceUs)) return;  // on to the next tick
+  StopStage stage = skips_long_waits_ ? StopStage::kNow : StopStage::kOverdue;
+  if (clock_.monotonic_us() - begun_us_ < kPatienceUs) stage = StopStage::kPatient;
+  if (!may_stop_(stage)) return;  // on to the next tick
   closing_log_ = true;
   log_.disk().close_cleanly([this](const absl::Status& status) {
     if (!status.ok()) host_.log(LogLevel::kError, base::view(status.message()));

@@ -9,6 +9,7 @@
 #include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
+#include "server/engine/session/loop_participant.h"
 
 namespace kvorum::server {
 
@@ -17,8 +18,7 @@ class Persistence;
 class ShutDown {
  public:
   // Called at each tick until it returns true: the cluster does not need this node any more.
-  // `patient`: there is still time to wait for other nodes.
-  using MayStop = std::function<bool(bool patient)>;
+  using MayStop = std::function<bool(StopStage)>;
 
   ShutDown(Host& host, const TurnClock& clock, RecordLog& log, Persistence& persistence,
            MayStop may_stop)
@@ -31,6 +31,8 @@ class ShutDown {
   // With `snapshot` one is written first; if that fails, the node does not stop, unless `force`.
   // Ends with Host::stopped.
   void begin(bool snapshot, bool force);
+  // For SHUTDOWN NOW; it applies to the stop in progress.
+  void skip_long_waits() { skips_long_waits_ = true; }
   bool in_progress() const { return in_progress_; }
   // Calls the stop off. False: there is none, or it is too late.
   bool abort();
@@ -44,6 +46,7 @@ class ShutDown {
   const MayStop may_stop_;
   int64_t begun_us_ = 0;
   bool in_progress_ = false, snapshot_ = false, force_ = false, closing_log_ = false;
+  bool skips_long_waits_ = false;
 };
 
 }  // namespace kvorum::server

@@ -2,9 +2,17 @@
 // migration. The node calls all of them in a fixed order.
 #pragma once
 
+#include <cstdint>
+
 namespace kvorum::server {
 
 class Session;
+
+enum class StopStage : uint8_t {
+  kPatient,  // the first two seconds
+  kOverdue,  // whoever still waits needs a limit of its own
+  kNow,      // in place of kOverdue after SHUTDOWN NOW: nobody waits
+};
 
 class LoopParticipant {
  public:
@@ -19,9 +27,8 @@ class LoopParticipant {
   // Called before the cluster ends its turn, so that records made here leave with it.
   virtual void end_turn() {}
   virtual void session_closed(Session& /*session*/) {}
-  // Asked at each tick of a clean stop. `patient` is true for the first two seconds; whoever
-  // waits longer needs a limit of its own.
-  [[nodiscard]] virtual bool may_stop(bool /*patient*/) { return true; }
+  // Asked at each tick of a clean stop.
+  [[nodiscard]] virtual bool may_stop(StopStage /*stage*/) { return true; }
   // The process is about to wait for its background threads.
   virtual void close() {}
 };

@@ -417,6 +417,33 @@ TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfACompressedCopy) {
   expect_whole();
 }
 
+class ClusterArchiveStop : public ClusterArchive {
+ protected:
+  void stop_during_a_hanging_upload(const Words& command) {
+    begin();
+    write();
+    wait_until_current();
+    leads->upload_stuck = true;
+    write();
+    send(*leads, {command});
+  }
+  bool stops_within(int64_t ms) {
+    return static_cast<bool>(wait_for([&] { return leads->host.exit_code == 0; }, ms));
+  }
+};
+
+TEST_F(ClusterArchiveStop, WaitsTwentySeconds) {
+  stop_during_a_hanging_upload({"SHUTDOWN"});
+  EXPECT_FALSE(stops_within(19'000));
+  EXPECT_TRUE(stops_within(2000));
+}
+
+TEST_F(ClusterArchiveStop, WaitsTwoSecondsWithNow) {
+  stop_during_a_hanging_upload({"SHUTDOWN", "NOW"});
+  EXPECT_FALSE(stops_within(1500));
+  EXPECT_TRUE(stops_within(1500));
+}
+
 TEST(ArchiveJobsTest, WithoutRoomForACopyASnapshotIsUploadedAsItIs) {
   storage::SimulatedDisk disk;
   storage::FaultyBucket bucket;
