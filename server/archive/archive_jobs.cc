@@ -27,6 +27,12 @@ absl::StatusOr<bool> log_has_record(storage::FileSystem& files, const storage::L
   return RecordMark::of(storage::take_record(bytes).header) == mark;
 }
 
+// Other errors may come from the file that was to be uploaded.
+bool is_failure_of_store(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
+         absl::IsPermissionDenied(status) || absl::IsResourceExhausted(status);
+}
+
 }  // namespace
 
 absl::StatusOr<storage::ArchiveFolder> ArchiveJobs::read_own_folder(
@@ -69,8 +75,7 @@ absl::StatusOr<ArchiveObject> ArchiveJobs::upload_snapshot(const SnapshotUpload&
   };
   if (!make_copy(upload)) return put(upload.path);
   absl::StatusOr<ArchiveObject> object = put(copy_path());
-  if (absl::IsUnavailable(object.status()) || absl::IsDeadlineExceeded(object.status()))
-    return object;
+  if (is_failure_of_store(object.status())) return object;
   remove_copy();
   // Damage has to be reported for the original.
   return absl::IsDataLoss(object.status()) ? put(upload.path) : object;

@@ -231,6 +231,37 @@ TEST_F(ClusterArchive, FollowersOfAnOlderLeaderHoldTheLogForMinutes) {
   EXPECT_GT(asked->node->log().wal().oldest_lsn().value(), archived);
 }
 
+TEST_F(ClusterArchive, AnArchiveOfVersion14GoesOnAfterAnUpgrade) {
+  builds = {{1, 14}, {2, 14}, {3, 14}};
+  begin();
+  for (int i = 0; i < 2; ++i) {
+    write();
+    wait_until_current();
+  }
+  for (Member* member : everyone()) {
+    kill(*member);
+    member->host.newest = storage::newest_version();
+    open(*member);
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+  }
+  int snapshots = 0, in_hours = 0;
+  bucket.on_put = [&](const std::string& folder, const std::string& name, std::string_view) {
+    refuse_call = name.starts_with("snap-") && ++snapshots <= 4;
+    if (folder.find("/hour-") == folder.npos) return;
+    ++in_hours;
+    EXPECT_GT(snapshots, 4) << "an older tool would miss " << name;
+  };
+  bucket.draw_fault = [this] {
+    return std::exchange(refuse_call, false) ? Fault::kRefused : Fault::kNone;
+  };
+  ASSERT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}), "+OK\r\n");
+  for (int i = 0; i < 40; ++i, run_ms(1000)) write();
+  wait_until_current();
+  bucket.on_put = nullptr;
+  EXPECT_GT(in_hours, 0);
+  expect_whole();
+}
+
 TEST_F(ClusterArchive, PastHoursGetRunsAndPruningLeavesNothingOfThem) {
   begin({{"archive-keep-for", "20"}, {"archive-interval", "1"}});
   for (int second = 0; second < 100; ++second, run_ms(1000)) {
@@ -393,20 +424,17 @@ TEST_F(ClusterArchive, AStartRemovesACompressedCopy) {
 }
 
 TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfACompressedCopy) {
-  begin();
+  begin({{"segment-size", "64kb"}});  // so the log has reserved less than a snapshot needs
   refuse_snapshots();
-  write(100'000);
+  write(300'000);
   ASSERT_TRUE(wait_for([&] { return has_copy(*leads); }));
   bucket.on_put = nullptr;
   leads->bulk_stuck = true;
   run_ms(3000);  // the second attempt begins, and hangs
   storage::SimulatedDisk& disk = leads->host.disk;
   disk.set_capacity(disk.used_bytes());
-  // The log's own spare room has to be used up too.
-  for (int i = 0; i < 1000 && leads->node->persistence().room_for_others() != 0; ++i, run_ms(20))
-    send(*leads, {{"SET", "1", std::string(30'000, 'w')}});
+  run_ms(300);
   ASSERT_EQ(leads->node->persistence().room_for_others(), 0u);
-  run_ms(100);
   leads->bulk_stuck = false;
   ASSERT_TRUE(leads->host.run_one(Lane::kArchiveBulk));
   EXPECT_FALSE(has_copy(*leads));
