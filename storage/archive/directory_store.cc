@@ -88,7 +88,7 @@ class DirectoryStore final : public ArchiveStore {
   }
 
   void remove_folder(const std::string& folder) override {
-    files_.remove(join_path(path_, folder) + "/").IgnoreError();
+    files_.remove_directory(join_path(path_, folder)).IgnoreError();
   }
 
  private:

@@ -247,6 +247,9 @@ class FailPointFileSystem final : public FileSystem {
   absl::Status remove(const std::string& path) override {
     return points_.run(kind_of(path), "remove", path, [&] { return files_.remove(path); });
   }
+  absl::Status remove_directory(const std::string& path) override {
+    return points_.run("directory", "remove", path, [&] { return files_.remove_directory(path); });
+  }
   absl::Status sync_directory(const std::string& path) override {
     return points_.run("directory", "sync_directory", path,
                        [&] { return files_.sync_directory(path); });

@@ -79,8 +79,8 @@ class FileSystem {
       const std::string& directory) = 0;  // sorted names
   // Durable only after sync_directory on the parent.
   virtual absl::Status rename(const std::string& from, const std::string& to) = 0;
-  // A file, or an empty directory if `path` ends with a slash.
-  virtual absl::Status remove(const std::string& path) = 0;
+  virtual absl::Status remove(const std::string& path) = 0;            // a file
+  virtual absl::Status remove_directory(const std::string& path) = 0;  // fails unless it is empty
   virtual absl::Status sync_directory(const std::string& path) = 0;
   // Identifies this file: a copy has another birthmark, but writing, renaming or moving the file
   // keeps it. Empty: the file system cannot tell.

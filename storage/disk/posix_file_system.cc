@@ -299,7 +299,12 @@ class PosixFileSystem final : public FileSystem {
   }
 
   absl::Status remove(const std::string& path) override {
-    if ((path.ends_with('/') ? ::rmdir : ::unlink)(path.c_str()) == 0) return absl::OkStatus();
+    if (::unlink(path.c_str()) == 0) return absl::OkStatus();
+    return error_status(errno, "remove", path);
+  }
+
+  absl::Status remove_directory(const std::string& path) override {
+    if (::rmdir(path.c_str()) == 0) return absl::OkStatus();
     return error_status(errno, "remove", path);
   }
 

@@ -408,16 +408,21 @@ absl::Status SimulatedDisk::rename(const std::string& from, const std::string& t
 absl::Status SimulatedDisk::remove(const std::string& path) {
   const std::lock_guard<std::mutex> guard(mutex_);
   if (absl::Status status = begin(DiskOperation::kRemove, path); !status.ok()) return status;
-  if (path.ends_with('/')) {
-    const auto inside = [&path](const auto& name) { return name.first.starts_with(path); };
-    if (std::ranges::any_of(names_, inside)) return absl::InternalError(path + ": not empty");
-    directories_.erase(path.substr(0, path.size() - 1));
-    return absl::OkStatus();
-  }
   const auto found = names_.find(path);
   if (found == names_.end()) return absl::NotFoundError(base::concat(path, ": not found"));
   unsynced_names_.push_back({path, "", found->second});
   names_.erase(found);
+  return absl::OkStatus();
+}
+
+absl::Status SimulatedDisk::remove_directory(const std::string& path) {
+  const std::lock_guard<std::mutex> guard(mutex_);
+  if (absl::Status status = begin(DiskOperation::kRemove, path); !status.ok()) return status;
+  const auto inside = [prefix = path + "/"](const auto& name) {
+    return name.first.starts_with(prefix);
+  };
+  if (std::ranges::any_of(names_, inside)) return absl::InternalError(path + ": not empty");
+  directories_.erase(path);
   return absl::OkStatus();
 }
 

@@ -51,6 +51,7 @@ class SimulatedDisk final : public FileSystem {
   absl::StatusOr<std::vector<std::string>> list(const std::string& directory) override;
   absl::Status rename(const std::string& from, const std::string& to) override;
   absl::Status remove(const std::string& path) override;
+  absl::Status remove_directory(const std::string& path) override;
   absl::Status sync_directory(const std::string& path) override;
   absl::StatusOr<std::string> birthmark(const std::string& path) override;
   std::string change_time(const std::string& path) override;
