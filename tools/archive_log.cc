@@ -18,11 +18,9 @@ absl::StatusOr<std::unique_ptr<ArchiveLog>> ArchiveLog::open(ArchiveInput& input
   auto catalog = storage::read_archive_catalog(*access);
   if (!catalog.ok()) return catalog.status();
   std::unique_ptr<ArchiveLog> log(new ArchiveLog(*access, *std::move(catalog)));
-  const auto named = storage::histories_named(*access, log->catalog_, history);
+  const auto named = storage::histories_meant(*access, log->catalog_, history);
   if (!named.ok()) return named.status();
-  // The id of one history may be the beginning of another's.
-  const auto exact = std::ranges::find(*named, history, &storage::ArchiveHistory::id);
-  log->histories_ = exact == named->end() ? *named : std::vector{*exact};
+  log->histories_ = *named;
   return log;
 }
 

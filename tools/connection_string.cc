@@ -1,6 +1,5 @@
 #include "tools/connection_string.h"
 
-#include "base/text.h"
 #include "storage/archive/location.h"
 
 namespace kvorum::tools {
@@ -13,8 +12,7 @@ bool may_have_secret(std::string_view word) {
 }
 
 std::string without_secret(std::string_view word) {
-  if (!may_have_secret(word)) return std::string(word);
-  return base::concat(word.substr(0, word.find_first_of(":,=@", 1) + 1), "...");
+  return may_have_secret(word) ? storage::hide_after_name(word) : std::string(word);
 }
 
 }  // namespace kvorum::tools

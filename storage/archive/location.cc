@@ -26,9 +26,12 @@ absl::StatusOr<ArchiveLocation> parse_archive_location(std::string_view text) {
   // Any option may be a credential. If one lacks its quotes, the later ones seem to be the path, so
   // that is hidden too.
   const bool plain = rest.starts_with(':') && rest.find_first_of(":=@?", 1) == rest.npos;
-  std::string shown(plain ? text : text.substr(0, name_end + 1));
-  if (!plain) shown += "...";
-  return ArchiveLocation{true, std::string(text), std::move(shown)};
+  return ArchiveLocation{true, std::string(text),
+                         plain ? std::string(text) : hide_after_name(text)};
+}
+
+std::string hide_after_name(std::string_view text) {
+  return base::concat(text.substr(0, text.find_first_of(":,/=@", 1) + 1), "...");
 }
 
 }  // namespace kvorum::storage

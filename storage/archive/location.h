@@ -18,4 +18,7 @@ struct ArchiveLocation {
 // directory, so write ./a:b for one with a colon. kInvalidArgument does not repeat the text.
 [[nodiscard]] absl::StatusOr<ArchiveLocation> parse_archive_location(std::string_view text);
 
+// "name,key=secret:path" gives "name,...".
+[[nodiscard]] std::string hide_after_name(std::string_view text);
+
 }  // namespace kvorum::storage

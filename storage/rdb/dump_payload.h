@@ -24,6 +24,13 @@ class Stream;
 // REQUIRES: as append_collection_value.
 [[nodiscard]] std::string dump_collection(ValueType type, const Elements& elements);
 [[nodiscard]] std::string dump_stream(const Stream& stream);
+// Whichever of these three fits a key's Entry, which this layer cannot name.
+template <typename KeyEntry>
+[[nodiscard]] std::string dump_entry(const KeyEntry& entry, uint64_t hash_seed) {
+  if (entry.type() == ValueType::kString) return dump_string(entry.string());
+  if (entry.type() == ValueType::kStream) return dump_stream(entry.stream());
+  return dump_collection(entry.type(), entry.elements(hash_seed));
+}
 // Appends version and checksum to a type and its value.
 void append_dump_footer(std::string& payload);
 

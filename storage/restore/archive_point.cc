@@ -89,10 +89,8 @@ absl::StatusOr<const ArchiveHistory*> choose_history(const ArchiveAccess& access
                                                      const ArchiveCatalog& catalog,
                                                      std::string_view id, const Point& point) {
   if (id.empty()) return default_history(access, catalog, point);
-  const auto named = histories_named(access, catalog, id);
+  const auto named = histories_meant(access, catalog, id);
   if (!named.ok()) return named.status();
-  const auto exact = std::ranges::find(*named, id, &ArchiveHistory::id);
-  if (exact != named->end()) return *exact;
   if (named->size() == 1) return named->front();
   return ask_for_history(access, catalog, base::concat("several histories begin with ", id));
 }
@@ -213,6 +211,14 @@ absl::StatusOr<std::vector<const ArchiveHistory*>> histories_named(const Archive
   if (!named.empty()) return named;
   return absl::NotFoundError(base::concat(access.store.shown(), ": has no history ", history,
                                           ", only:", list_of_histories(catalog)));
+}
+
+absl::StatusOr<std::vector<const ArchiveHistory*>> histories_meant(const ArchiveAccess& access,
+                                                                   const ArchiveCatalog& catalog,
+                                                                   std::string_view history) {
+  const auto exact = std::ranges::find(catalog.histories, history, &ArchiveHistory::id);
+  if (exact == catalog.histories.end()) return histories_named(access, catalog, history);
+  return std::vector{&*exact};
 }
 
 std::string choice_text(const ArchiveCatalog& catalog, const ArchiveHistory& chosen) {

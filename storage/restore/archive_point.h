@@ -34,6 +34,10 @@ struct ArchivePoint {
 [[nodiscard]] absl::StatusOr<std::vector<const ArchiveHistory*>> histories_named(
     const ArchiveAccess& access, const ArchiveCatalog& catalog, std::string_view history);
 
+// The same, but a whole id gives only its history, though it may be the beginning of another's.
+[[nodiscard]] absl::StatusOr<std::vector<const ArchiveHistory*>> histories_meant(
+    const ArchiveAccess& access, const ArchiveCatalog& catalog, std::string_view history);
+
 // A warning that names the alternative to `chosen`; empty if there is none. The archive cannot tell
 // a test restore beside an idle cluster from one that has replaced it.
 [[nodiscard]] std::string choice_text(const ArchiveCatalog& catalog, const ArchiveHistory& chosen);

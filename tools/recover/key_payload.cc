@@ -33,14 +33,10 @@ bool has_expired(const storage::Entry& entry, storage::ExpiryMs time_ms) {
 KeyPayload key_payload(const storage::Entry& entry, uint64_t hash_seed, const ExpiryRule& rule) {
   KeyPayload payload;
   if (!entry.expires_by(rule.now_ms)) payload.expiry_ms = entry.expiry_ms();
-  if (entry.type() == storage::ValueType::kString) {
-    payload.bytes = storage::dump_string(entry.string());
-  } else if (entry.type() == storage::ValueType::kStream) {
-    payload.bytes = storage::dump_stream(entry.stream());
-  } else if (entry.has_due_fields(rule.now_ms)) {
+  if (entry.has_due_fields(rule.now_ms)) {
     dump_hash_with_due_fields(entry.elements(hash_seed), rule, payload);
   } else {
-    payload.bytes = storage::dump_collection(entry.type(), entry.elements(hash_seed));
+    payload.bytes = storage::dump_entry(entry, hash_seed);
   }
   return payload;
 }

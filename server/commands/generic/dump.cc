@@ -172,13 +172,8 @@ void dump_command(CommandContext& context) {
   } else if (!context.reply.has_room(
                  std::min<uint64_t>(entry->value_bytes(), entry->memory_bytes()))) {
     context.keys.refuse(kReplyTooLong);
-  } else if (entry->type() == ValueType::kString) {
-    context.reply.bulk(storage::dump_string(entry->string()));
-  } else if (entry->type() == ValueType::kStream) {
-    context.reply.bulk(storage::dump_stream(entry->stream()));
   } else {
-    const ValueType type = entry->type();
-    context.reply.bulk(storage::dump_collection(type, elements_of(context, entry, type)));
+    context.reply.bulk(storage::dump_entry(*entry, context.keys.keyspace().hash_seed()));
   }
 }
 

@@ -52,12 +52,6 @@ bool read_migrate_options(CommandContext& context, MigrateOptions& options) {
   return true;
 }
 
-std::string dump_for_target(const storage::Entry& entry, uint64_t hash_seed) {
-  if (entry.type() == storage::ValueType::kString) return storage::dump_string(entry.string());
-  if (entry.type() == storage::ValueType::kStream) return storage::dump_stream(entry.stream());
-  return storage::dump_collection(entry.type(), entry.elements(hash_seed));
-}
-
 // The keys are held as payloads, and once more as requests.
 bool has_room_to_migrate(CommandContext& context, const MigrateOptions& options) {
   uint64_t bytes = 0;
@@ -80,7 +74,7 @@ void add_restores(CommandContext& context, const MigrateOptions& options,
     const int64_t left_ms = entry->expiry_ms() - context.node.clock().now_ms();
     const std::string lifetime =
         std::to_string(entry->expiry_ms() == 0 ? 0 : std::max<int64_t>(1, left_ms));
-    const std::string payload = dump_for_target(*entry, context.keys.keyspace().hash_seed());
+    const std::string payload = storage::dump_entry(*entry, context.keys.keyspace().hash_seed());
     std::vector<std::string_view> words = {"RESTORE", key, lifetime, payload};
     if (options.replace) words.emplace_back("REPLACE");
     resp::append_request(order.restores, words);
