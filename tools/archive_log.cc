@@ -32,7 +32,7 @@ void ArchiveLog::seek(const storage::ArchiveHistory& history, const LogWindow& w
   of_runs_.clear();
   objects_read_ = 0;
   last_read_ = storage::Lsn{0};
-  unread_ = {};
+  reader_ = nullptr;
   error_ = absl::OkStatus();
   choose_objects(history);
   progress.begin("reading the archive's log", storage::total_bytes(objects_));
@@ -68,40 +68,50 @@ void ArchiveLog::choose_if_in_window(const storage::ArchiveObject& object) {
   if (!window_.overlaps(object.from.lsn.next(), object.to.lsn, object.min_ms, object.max_ms))
     return;
   if (!object.is_run()) return objects_.push_back(&object);
-  if (!error_.ok()) return;
-  const auto listed = storage::list_run(access_.store, object);
-  error_ = listed.status();
-  if (!listed.ok()) return;
   storage::ArchiveObject rest = object;
-  for (const storage::ArchiveObject& each : *listed) {
-    choose_if_in_window(of_runs_.emplace_back(each));
-    rest.from = each.to;
+  // A listing is no snapshot of the store, so a second one has to confirm a loss.
+  for (int listing = 0; listing < 2; ++listing) {
+    if (!error_.ok()) return;
+    const auto listed = storage::list_run(access_.store, rest);
+    error_ = listed.status();
+    if (!listed.ok()) return;
+    for (const storage::ArchiveObject& each : *listed) {
+      choose_if_in_window(of_runs_.emplace_back(each));
+      rest.from = each.to;
+    }
+    if (rest.from == rest.to) return;
   }
-  // An object is lost. Reading the rest of the run reports that.
-  if (rest.from != rest.to) objects_.push_back(&of_runs_.emplace_back(rest));
+  objects_.push_back(&of_runs_.emplace_back(rest));  // open_object() reports the loss
 }
 
-void ArchiveLog::read_object() {
-  records_.clear();
-  const auto keep = [this](const storage::RecordView& record) {
-    if (record.header.lsn > last_read_ && window_.contains(record.header)) {
-      records_ += record.bytes;
-      last_read_ = record.header.lsn;
-    }
-    return true;
-  };
-  error_ = storage::read_next_log(access_, *fetcher_, *objects_[objects_read_++], keep);
-  unread_ = records_;
+absl::Status ArchiveLog::open_object() {
+  const storage::ArchiveObject& object = *objects_[objects_read_++];
+  if (object.is_run()) {
+    fetcher_->skip_run();
+    return storage::missing_in_run(access_.store, object, object.from.lsn);
+  }
+  auto reader = storage::open_next_log(access_, *fetcher_, object);
+  if (!reader.ok()) return reader.status();
+  reader_ = *std::move(reader);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<const storage::RecordView*> ArchiveLog::next() {
-  while (unread_.empty()) {
-    if (!error_.ok()) return std::exchange(error_, absl::OkStatus());
-    if (objects_read_ == objects_.size()) return nullptr;
-    read_object();
+  if (!error_.ok()) return std::exchange(error_, absl::OkStatus());
+  while (true) {
+    if (reader_ == nullptr) {
+      if (objects_read_ == objects_.size()) return nullptr;
+      if (absl::Status status = open_object(); !status.ok()) return status;
+    }
+    absl::StatusOr<const storage::RecordView*> record = reader_->next();
+    if (record.value_or(nullptr) == nullptr) {
+      reader_ = nullptr;
+      if (!record.ok()) return record;
+    } else if ((*record)->header.lsn > last_read_ && window_.contains((*record)->header)) {
+      last_read_ = (*record)->header.lsn;
+      return record;
+    }
   }
-  record_ = storage::take_record(unread_);
-  return &record_;
 }
 
 }  // namespace kvorum::tools

@@ -40,7 +40,7 @@ class ArchiveLog {
   ArchiveLog(storage::ArchiveAccess access, storage::ArchiveCatalog catalog);
   void choose_objects(const storage::ArchiveHistory& history);
   void choose_if_in_window(const storage::ArchiveObject& object);
-  void read_object();
+  absl::Status open_object();
 
   const storage::ArchiveAccess access_;
   const storage::ArchiveCatalog catalog_;
@@ -51,11 +51,9 @@ class ArchiveLog {
   storage::ObjectList objects_;
   size_t objects_read_ = 0;
   std::unique_ptr<storage::ObjectFetcher> fetcher_;
-  storage::Lsn last_read_{0};  // objects of two leaders may overlap
-  std::string records_;        // of the current object
-  std::string_view unread_;    // the end of `records_`
-  absl::Status error_;         // of that object; returned after its sound records
-  storage::RecordView record_;
+  storage::Lsn last_read_{0};                         // objects of two leaders may overlap
+  std::unique_ptr<storage::LogObjectReader> reader_;  // of the current object
+  absl::Status error_;                                // of seek(), for the first call of next()
 };
 
 }  // namespace kvorum::tools

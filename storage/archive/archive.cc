@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "storage/archive/directory_store.h"
-#include "storage/archive/log_object.h"
 #include "storage/archive/rclone_store.h"
 #include "storage/archive/runs.h"
 #include "storage/disk/cluster_version.h"
@@ -123,9 +122,7 @@ absl::Status read_run(const ArchiveAccess& access, ObjectFetcher& outer, const A
     outer.reach(bytes += each.bytes);
   }
   const RecordMark& last = objects->empty() ? run.from : objects->back().to;
-  return absl::DataLossError(base::concat(
-      access.store.shown(), ": the log after lsn ", last.lsn.value(), " is missing in ",
-      archive_folder_name(run.writer.incarnation), "/", hour_folder_name(hour_of(run.to))));
+  return missing_in_run(access.store, run, last.lsn);
 }
 
 }  // namespace
@@ -217,13 +214,25 @@ absl::StatusOr<std::vector<ArchiveObject>> list_run(ArchiveStore& store, const A
   return objects_of_run(run, folder.objects());
 }
 
+absl::Status missing_in_run(const ArchiveStore& store, const ArchiveObject& run, Lsn last) {
+  return absl::DataLossError(base::concat(
+      store.shown(), ": the log after lsn ", last.value(), " is missing in ",
+      archive_folder_name(run.writer.incarnation), "/", hour_folder_name(hour_of(run.to))));
+}
+
+absl::StatusOr<std::unique_ptr<LogObjectReader>> open_next_log(const ArchiveAccess& access,
+                                                               ObjectFetcher& fetcher,
+                                                               const ArchiveObject& object) {
+  const auto path = fetcher.next();
+  if (!path.ok()) return path.status();
+  return LogObjectReader::open(access.files, *path, object, access.shown(object));
+}
+
 absl::Status read_next_log(const ArchiveAccess& access, ObjectFetcher& fetcher,
                            const ArchiveObject& object,
                            absl::FunctionRef<bool(const RecordView&)> visit) {
   if (object.is_run()) return read_run(access, fetcher, object, visit);
-  const auto path = fetcher.next();
-  if (!path.ok()) return path.status();
-  const auto reader = LogObjectReader::open(access.files, *path, object, access.shown(object));
+  const auto reader = open_next_log(access, fetcher, object);
   if (!reader.ok()) return reader.status();
   while (true) {
     const auto record = (*reader)->next();

@@ -12,6 +12,7 @@
 #include "storage/archive/catalog.h"
 #include "storage/archive/history.h"
 #include "storage/archive/location.h"
+#include "storage/archive/log_object.h"
 #include "storage/archive/object_fetcher.h"
 #include "storage/archive/pruning.h"
 
@@ -53,6 +54,14 @@ struct ArchiveCatalog {
 // The objects that `run` stands for, up to the first one that is missing.
 [[nodiscard]] absl::StatusOr<std::vector<ArchiveObject>> list_run(ArchiveStore& store,
                                                                   const ArchiveObject& run);
+
+// kDataLoss for the objects of `run` that are missing after the record `last`.
+[[nodiscard]] absl::Status missing_in_run(const ArchiveStore& store, const ArchiveObject& run,
+                                          Lsn last);
+
+// Opens the log object that `fetcher` has next. REQUIRES: it is no run.
+[[nodiscard]] absl::StatusOr<std::unique_ptr<LogObjectReader>> open_next_log(
+    const ArchiveAccess& access, ObjectFetcher& fetcher, const ArchiveObject& object);
 
 // Reads the log object or run that `fetcher` has next, until `visit` returns false.
 [[nodiscard]] absl::Status read_next_log(const ArchiveAccess& access, ObjectFetcher& fetcher,

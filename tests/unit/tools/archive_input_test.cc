@@ -12,6 +12,7 @@
 #include "tests/support/archived_log.h"
 #include "tests/support/simulated_disk.h"
 #include "tools/archive_check.h"
+#include "tools/archive_log.h"
 #include "tools/archive_stats.h"
 #include "tools/arguments.h"
 #include "tools/restore.h"
@@ -37,6 +38,19 @@ class ArchiveInputTest : public testing::Test {
     const auto line = [this](std::string_view text) { lines_ += base::concat(text, "\n"); };
     return verify_archive(access_, "", line, hidden_);
   }
+
+  // The lsns, with "!" for each error.
+  std::string read_log(const LogWindow& window) {
+    const auto input = ArchiveInput::open(disk_, "archive").value();
+    const auto log = ArchiveLog::open(*input, "").value();
+    log->seek(*log->histories().at(0), window, hidden_);
+    for (std::string text;;) {
+      const auto record = log->next();
+      if (record.ok() && *record == nullptr) return text;
+      text += record.ok() ? base::concat((*record)->header.lsn.value(), " ") : "! ";
+    }
+  }
+  static storage::Point at(uint64_t lsn) { return {.lsn = storage::Lsn{lsn}, .unix_ms = {}}; }
 
   storage::SimulatedDisk disk_;
   const std::unique_ptr<storage::ArchiveStore> store_ = make_directory_store(disk_, "archive", 1);
@@ -116,6 +130,34 @@ TEST_F(ArchiveInputTest, VerifyIgnoresOnlyWhatWasPrunedMeanwhile) {
   EXPECT_TRUE(absl::IsDataLoss(verify_while_removing({log})));
   second.put_log(*store_, 5, 20);
   EXPECT_TRUE(verify_while_removing({snapshot, log}).ok());
+}
+
+TEST_F(ArchiveInputTest, TheLogGoesOnAfterADamagedObject) {
+  EXPECT_EQ(read_log({at(9), at(12)}), "9 10 11 12 ");
+  disk_.flip_bit(middle_, disk_.contents(middle_).size() - 1, 0);
+  EXPECT_EQ(read_log({at(9), at(22)}), "9 10 ! 21 22 ");
+}
+
+TEST_F(ArchiveInputTest, TheLogOfAnObjectIsReadAsItIsAskedFor) {
+  log_.write(20, std::string(200'000, 'v'));
+  log_.put_log(*store_, 35, 60);
+  const auto input = ArchiveInput::open(disk_, "archive").value();
+  const auto log = ArchiveLog::open(*input, "").value();
+  log->seek(*log->histories().at(0), {at(36), {}}, hidden_);
+  ASSERT_EQ(log->next().value()->header.lsn, storage::Lsn{36});
+  const uint64_t reads = disk_.calls(storage::DiskOperation::kRead);
+  for (uint64_t lsn = 37; lsn <= 60; ++lsn) ASSERT_EQ(log->next().value()->header.lsn.value(), lsn);
+  EXPECT_GT(disk_.calls(storage::DiskOperation::kRead), reads + 10);
+}
+
+TEST_F(ArchiveInputTest, TheLogOfARunIsReadUpToALostObject) {
+  const auto folder = storage::read_archive_folder(access_, log_.writer.incarnation);
+  log_.now_ms += 3'600'000;
+  log_.write(1);
+  ASSERT_TRUE(storage::update_runs(*store_, *folder, log_.mark(41)).ok());
+  EXPECT_EQ(read_log({at(9), at(12)}), "9 10 11 12 ");
+  ASSERT_TRUE(disk_.remove(middle_).ok());
+  EXPECT_THAT(read_log({at(9), at(12)}), testing::StartsWith("9 10 ! "));
 }
 
 TEST_F(ArchiveInputTest, StatsListTheMoments) {
