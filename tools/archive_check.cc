@@ -31,16 +31,46 @@ bool was_pruned(const storage::ArchiveObject& object, const storage::ArchiveFold
   return replaced;
 }
 
+// From the newest snapshot that is not after the window's beginning, up to the window's end.
+storage::ObjectList objects_needed(const storage::ArchiveHistory& history,
+                                   const LogWindow& window) {
+  const auto begins_by = [](const storage::ArchiveObject& object, const storage::Point& point) {
+    const storage::Lsn first = object.is_snapshot() ? object.from.lsn : object.from.lsn.next();
+    return LogWindow{{}, point}.overlaps(first, first, object.min_ms, object.min_ms);
+  };
+  storage::ObjectList objects;
+  for (const storage::ArchiveChain* chain : history.chains) {
+    objects.insert(objects.end(), chain->objects.begin(), chain->objects.end());
+  }
+  const bool has_beginning = window.since.lsn.has_value() || window.since.unix_ms.has_value();
+  storage::Lsn base{0};
+  for (const storage::ArchiveObject* object : objects) {
+    if (has_beginning && object->is_snapshot() && begins_by(*object, window.since) &&
+        begins_by(*object, window.until))
+      base = std::max(base, object->from.lsn);
+  }
+  std::erase_if(objects, [&](const storage::ArchiveObject* object) {
+    const bool too_old = object->is_snapshot() ? object->from.lsn < base : object->to.lsn <= base;
+    return too_old || !begins_by(*object, window.until);
+  });
+  return objects;
+}
+
 class HistoryCheck {
  public:
   HistoryCheck(const storage::ArchiveAccess& access, const storage::ArchiveHistory& history,
-               const std::function<void(std::string_view)>& line, base::Progress& progress)
-      : access_(access), history_(history), line_(line), progress_(progress) {}
+               const LogWindow& window, const std::function<void(std::string_view)>& line,
+               base::Progress& progress)
+      : access_(access),
+        history_(history),
+        window_(window),
+        line_(line),
+        progress_(progress),
+        objects_(objects_needed(history, window)) {}
+
+  [[nodiscard]] bool has_objects() const { return !objects_.empty(); }
 
   absl::Status run() {
-    for (const storage::ArchiveChain* chain : history_.chains) {
-      objects_.insert(objects_.end(), chain->objects.begin(), chain->objects.end());
-    }
     progress_.begin("verify: history " + history_.id, storage::total_bytes(objects_));
     storage::ObjectFetcher fetcher(access_, objects_, progress_);
     for (const storage::ArchiveObject* object : objects_) {
@@ -53,6 +83,11 @@ class HistoryCheck {
       unreadable_.emplace_back(object, base::concat(status.message(), hint));
     }
     if (absl::Status status = report_faults(); !status.ok()) return status;
+    if (!window_.is_everything()) {
+      line_(base::concat("history ", history_.id, ": ok for the moments asked for, ",
+                         objects_.size(), " objects read"));
+      return absl::OkStatus();
+    }
     for (const storage::ArchiveSpan* span : history_.spans) {
       line_(base::concat("history ", history_.id, ": ok from ", storage::span_text(*span)));
     }
@@ -136,6 +171,13 @@ class HistoryCheck {
                object.from.may_precede(history.spans[i + 1]->first());
       };
       const bool is_last = i + 1 == history.spans.size();
+      const storage::ArchiveSpan* next = is_last ? nullptr : history.spans[i + 1];
+      if (!window_.is_everything() &&
+          !window_.overlaps(span.last().lsn.next(),
+                            next == nullptr ? storage::Lsn::max() : next->first().lsn.previous(),
+                            span.last_ms(), next == nullptr ? UINT64_MAX : next->first_ms())) {
+        continue;
+      }
       if (is_last ? history.lacks_end()
                   : std::ranges::any_of(history.folder->objects(), is_in_gap)) {
         gaps.emplace_back(base::view(storage::missing_after(access_, history, span).message()));
@@ -151,9 +193,10 @@ class HistoryCheck {
 
   const storage::ArchiveAccess& access_;
   const storage::ArchiveHistory& history_;
+  const LogWindow& window_;
   const std::function<void(std::string_view)>& line_;
   base::Progress& progress_;
-  storage::ObjectList objects_;
+  const storage::ObjectList objects_;
   std::vector<std::pair<const storage::ArchiveObject*, std::string>> unreadable_;  // and why
   Moment whole_;  // the newest record that the objects checked so far can restore
   Moment read_;   // the newest sound record in their log
@@ -164,16 +207,24 @@ class HistoryCheck {
 
 absl::Status verify_archive(const storage::ArchiveAccess& access, std::string_view history,
                             const std::function<void(std::string_view)>& line,
-                            base::Progress& progress) {
+                            base::Progress& progress, const LogWindow& window) {
   const auto catalog = storage::read_archive_catalog(access, storage::ListedHours::kAll);
   if (!catalog.ok()) return catalog.status();
   const auto histories = storage::histories_named(access, *catalog, history);
   if (!histories.ok()) return histories.status();
   absl::Status result;
+  bool checked = false;
   for (const storage::ArchiveHistory* each : *histories) {
-    absl::Status status = HistoryCheck(access, *each, line, progress).run();
+    HistoryCheck check(access, *each, window, line, progress);
+    if (!check.has_objects()) continue;
+    checked = true;
+    absl::Status status = check.run();
     if (!status.ok() && !absl::IsDataLoss(status)) return status;
     result.Update(status);
+  }
+  if (!checked) {
+    return absl::NotFoundError(
+        base::concat(access.store.shown(), ": has nothing up to ", window.until.text()));
   }
   for (const storage::ArchiveFolder& folder : catalog->folders) {
     for (const storage::UnfinishedObject& each : folder.unfinished()) {

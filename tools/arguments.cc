@@ -22,8 +22,8 @@ struct OptionUse {
 
 constexpr std::array<OptionUse, 11> kOptionUses = {{
     {"--history", "dump, verify, stats, diff, restore, export, recover"},
-    {"--since", "dump, stats, diff"},
-    {"--until --before", "dump, stats, diff, restore, export, recover"},
+    {"--since", "dump, verify, stats, diff"},
+    {"--until --before", "dump, verify, stats, diff, restore, export, recover"},
     {"--match --db", "dump, stats, export, recover"},
     {"--kind", "dump, stats"},
     {"--from --to --rejoin", "restore"},

@@ -21,11 +21,12 @@ constexpr std::array<CommandHelp, 8> kCommands = {{
      "checksummed piece of the file, a record is one write or transaction,\n"
      "and an effect is one change of a key. With a filter it prints one line\n"
      "for each matching change, with its LSN and time."},
-    {"verify", "DIR|FILE...", "data",
+    {"verify", "DIR|FILE... [--since POINT] [--until POINT]", "data",
      "Checks every byte of a data directory as a start would, or of single\n"
      "files. Damage is reported with file, offset and reason. A torn end of\n"
      "the log is not damage: a power cut leaves one, and it was never synced.\n"
-     "Beside a running server the newest write may look torn."},
+     "Beside a running server the newest write may look torn. The points\n"
+     "are for an archive: it then reads only what restores those moments."},
     {"stats", "DIR|FILE... [FILTER]...", "data",
      "Counts files, frames, records and effects by kind, with their bytes,\n"
      "and shows the range of log positions (LSNs), terms and times. With a\n"

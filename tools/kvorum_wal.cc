@@ -275,12 +275,17 @@ int Tool::verify(const std::string& path) {
   const auto line = [&lines](std::string_view text) { lines.emplace_back(text); };
   const auto archive = open_archive(path);
   if (!archive.ok()) return finish(archive.status());
+  const LogWindow window = arguments_.filter().window;
   if (*archive != nullptr) {
     const auto access = (*archive)->access();
-    const absl::Status status = access.ok()
-                                    ? verify_archive(*access, arguments_.history, line, progress_)
-                                    : access.status();
+    const absl::Status status =
+        access.ok() ? verify_archive(*access, arguments_.history, line, progress_, window)
+                    : access.status();
     return print_verdict((*archive)->store().shown(), lines, status);
+  }
+  if (!window.is_everything()) {
+    return finish(absl::FailedPreconditionError(
+        base::concat(path, ": not an archive, so verify takes no --since, --until or --before")));
   }
   const absl::Status status = read_until_stable(*files_, {path}, [&](std::string& warnings) {
     lines.clear();

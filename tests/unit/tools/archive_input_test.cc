@@ -34,9 +34,9 @@ class ArchiveInputTest : public testing::Test {
     log_.put_snapshot(*store_, 35, 30);  // after an outage
   }
 
-  absl::Status verify() {
+  absl::Status verify(const LogWindow& window = {}) {
     const auto line = [this](std::string_view text) { lines_ += base::concat(text, "\n"); };
-    return verify_archive(access_, "", line, hidden_);
+    return verify_archive(access_, "", line, hidden_, window);
   }
 
   // The lsns, with "!" for each error.
@@ -111,6 +111,23 @@ TEST_F(ArchiveInputTest, VerifyNamesAMissingObject) {
   ASSERT_TRUE(disk_.remove(middle_).ok());
   EXPECT_THAT(verify().ToString(),
               HasSubstr("DATA_LOSS: archive: the log after lsn 10 is missing"));
+}
+
+TEST_F(ArchiveInputTest, VerifyReadsOnlyWhatTheMomentsAskedForNeed) {
+  EXPECT_TRUE(parse_arguments({"verify", "a", "--since", "3", "--before", "9"}).ok());
+  disk_.flip_bit(middle_, disk_.contents(middle_).size() - 1, 0);
+  EXPECT_TRUE(verify({{}, at(10)}).ok());
+  EXPECT_THAT(lines_, HasSubstr("ok for the moments asked for, 2 objects read"));
+  EXPECT_TRUE(verify({at(35), {}}).ok());
+  EXPECT_TRUE(absl::IsDataLoss(verify({at(25), at(26)}))) << "their snapshot is before the damage";
+  EXPECT_TRUE(absl::IsNotFound(verify({{}, at(4)})));
+}
+
+TEST_F(ArchiveInputTest, VerifyNamesOnlyAGapThatTheMomentsAskedForHave) {
+  ASSERT_TRUE(disk_.remove(middle_).ok());
+  EXPECT_TRUE(verify({{}, at(10)}).ok());
+  EXPECT_TRUE(verify({at(35), {}}).ok());
+  EXPECT_TRUE(absl::IsDataLoss(verify({at(25), at(26)})));
 }
 
 TEST_F(ArchiveInputTest, VerifyIgnoresOnlyWhatWasPrunedMeanwhile) {
