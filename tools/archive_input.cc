@@ -31,7 +31,7 @@ absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::open(storage::FileSy
     if (!location->remote) return nullptr;
   }
   auto store = storage::open_archive_store(files, *location);
-  store->be_patient([](std::string_view line) {
+  store->retry_reads([](std::string_view line) {
     const char* erase_bar = base::has_place_for_bar(/*many_lines=*/false) ? "\r\033[K" : "";
     std::fputs(base::concat(erase_bar, "kvorum-wal: ", line, "\n").c_str(), stderr);
   });

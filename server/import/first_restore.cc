@@ -150,7 +150,7 @@ absl::StatusOr<std::unique_ptr<storage::ArchiveStore>> prepare_first_restore(Hos
 absl::Status restore_at_first_start(Host& host, const OptionTable& table,
                                     storage::ArchiveStore& store, base::Progress& progress) {
   const Options& options = table.values();
-  store.be_patient([&](std::string_view line) {
+  store.retry_reads([&](std::string_view line) {
     progress.clear();
     host.log(LogLevel::kWarning, base::concat("the restore waits: ", line));
   });

@@ -77,7 +77,7 @@ class RcloneStore final : public ArchiveStore {
 
   absl::StatusOr<std::vector<std::string>> list_folders() override {
     std::set<std::string> names;
-    const absl::Status status = patiently([&] {
+    const absl::Status status = with_retries([&] {
       return read_lines({"lsf", "--dirs-only", "--dir-slash=false", kAlias},
                         [&names](std::string_view line) { names.emplace(line); });
     });
@@ -88,7 +88,7 @@ class RcloneStore final : public ArchiveStore {
 
   // After a failure, names come again.
   absl::Status list(const std::string& folder, Depth depth, Visit visit) override {
-    return patiently([&] {
+    return with_retries([&] {
       absl::Status status = list_once(folder, depth, visit);
       if (!absl::IsNotFound(status) || !seen_folders_.contains(folder))
         return unless_not_found(status);
@@ -111,7 +111,7 @@ class RcloneStore final : public ArchiveStore {
       if (!file.ok()) return absl::FailedPreconditionError(file.status().message());
       download.file = *std::move(file);
     }
-    const absl::Status status = patiently([&] { return download_rest(download); });
+    const absl::Status status = with_retries([&] { return download_rest(download); });
     if (!status.ok()) return status;
     return scratch;
   }
@@ -163,7 +163,7 @@ class RcloneStore final : public ArchiveStore {
   }
 
   // Until the store has answered once, most errors are mistakes of the user, who should not wait.
-  absl::Status patiently(absl::FunctionRef<absl::Status()> attempt) {
+  absl::Status with_retries(absl::FunctionRef<absl::Status()> attempt) {
     constexpr uint64_t kLongestPauseMs = 15'000;
     for (uint64_t since_ms = monotonic_ms(), pause_ms = 0;;) {
       const uint64_t kept_before = kept_bytes_;
@@ -176,9 +176,9 @@ class RcloneStore final : public ArchiveStore {
         pause_ms = 0;
       }
       const uint64_t waited_ms = monotonic_ms() - since_ms;
-      if (waited_ms >= options_.patience_ms) return status;
+      if (waited_ms >= options_.retry_ms) return status;
       tell()(base::concat(status.message(), "; trying again for up to ",
-                          (options_.patience_ms - waited_ms) / 1000, " s"));
+                          (options_.retry_ms - waited_ms) / 1000, " s"));
       pause_ms = std::clamp(2 * pause_ms, options_.pause_ms, kLongestPauseMs);
       sleep_unless_cancelled(pause_ms, cancelled());
     }

@@ -22,8 +22,8 @@ struct RcloneOptions {
   // A folder's listing comes all at once. rclone itself gives up on a connection that is silent for
   // 30 s.
   uint64_t listing_ms = 600'000;
-  // After be_patient(): how long calls are repeated without progress, and the first pause.
-  uint64_t patience_ms = 900'000, pause_ms = 1000;
+  // After retry_reads(): how long calls are repeated without progress, and the first pause.
+  uint64_t retry_ms = 900'000, pause_ms = 1000;
 };
 
 // `files` are the real ones, and outlive the result. REQUIRES: location.remote.

@@ -66,7 +66,7 @@ class ArchiveStore {
   // From now on, listings and fetches outlast an outage of some minutes. `tell` gets a line about
   // each wait.
   using Tell = std::function<void(std::string_view)>;
-  void be_patient(Tell tell) { tell_ = std::move(tell); }
+  void retry_reads(Tell tell) { tell_ = std::move(tell); }
 
   // Ends the call in progress, and fails all later ones until resume(). Any thread.
   void cancel() { cancelled_ = true; }

@@ -184,13 +184,13 @@ TEST_F(RcloneTest, StatisticsThatStandStillAreNoProgress) {
               HasSubstr("has made no progress"));
 }
 
-TEST_F(RcloneTest, APatientStoreWaitsForAnOutageButNotForAMistakeAndNotForEver) {
+TEST_F(RcloneTest, ARetryingStoreWaitsForAnOutageButNotForAMistakeAndNotForEver) {
   for (const std::string code : {"403", "503"}) {
     RcloneOptions options = script("echo status code: " + code + " >&2; exit 1\n");
-    options.patience_ms = 1000;
+    options.retry_ms = 1000;
     const auto store = remote(":local:" + root_, options);
     std::string told;
-    store->be_patient([&](std::string_view line) { told += line; });
+    store->retry_reads([&](std::string_view line) { told += line; });
     EXPECT_THAT(store->list_folders().status().ToString(), HasSubstr("the store answers " + code));
     EXPECT_EQ(told.empty(), code == "403") << told;
   }
