@@ -112,6 +112,8 @@ TEST_P(StoreTest, NothingIsDoneAfterCancel) {
   EXPECT_TRUE(absl::IsCancelled(store_->put("f", "a.kva", "one")));
   EXPECT_TRUE(absl::IsCancelled(store_->list_folders().status()));
   EXPECT_FALSE(std::filesystem::exists(path_));
+  store_->resume();
+  EXPECT_TRUE(store_->put("f", "a.kva", "one").ok());
 }
 
 TEST_P(StoreTest, ListsAFolderOrATreeAndRemovesOnlyAnEmptyFolder) {
@@ -182,6 +184,14 @@ TEST_F(RcloneTest, StatisticsThatStandStillAreNoProgress) {
   options.call_ms = 50;
   EXPECT_THAT(remote(":local:" + root_, options)->put("f", "a.kva", "x").ToString(),
               HasSubstr("has made no progress"));
+}
+
+TEST_F(RcloneTest, ProgressExtendsTheTimeLimit) {
+  // Reports progress for more than three seconds.
+  RcloneOptions options = script(R"(end=$(($(date +%s) + 4)); n=0
+      while [ $(date +%s) -lt $end ]; do n=$((n + 1)); echo '{"stats":{"bytes":'$n'}}' >&2; done)");
+  options.call_ms = 2000;
+  EXPECT_EQ(remote(":local:" + root_, options)->put("f", "a.kva", "x"), absl::OkStatus());
 }
 
 TEST_F(RcloneTest, ARetryingStoreWaitsForAnOutageButNotForAMistakeAndNotForEver) {

@@ -1,0 +1,123 @@
+#include "storage/archive/rclone_calls.h"
+
+#include <optional>
+
+#include "base/text.h"
+#include "storage/archive/rclone_messages.h"
+
+namespace kvorum::storage {
+namespace {
+
+constexpr std::string_view kAliasVariable = "RCLONE_CONFIG_KVORUM_ARCHIVE_ALIAS_";
+
+constexpr int kRcloneNoDirectory = 3;
+constexpr int kRcloneNoFile = 4;
+
+// As variables, because an rclone that lacks one of these flags would refuse it.
+constexpr std::string_view kRcloneSettings[] = {
+    // A temporary file would get a shortened name, which nobody prunes.
+    "RCLONE_INPLACE=true",
+    // Credentials may have rights on objects only.
+    "RCLONE_GCS_NO_CHECK_BUCKET=true", "RCLONE_AZUREBLOB_NO_CHECK_CONTAINER=true",
+    // The server would read a snapshot again, silently, for longer than --timeout. SSH checks the
+    // transfer, and our own checksums the rest.
+    "RCLONE_SFTP_DISABLE_HASHCHECK=true"};
+
+}  // namespace
+
+std::string one_per_line(std::span<const std::string> names) {
+  std::string lines;
+  for (const std::string& name : names) lines += name + "\n";
+  return lines;
+}
+
+absl::Status RcloneCalls::damaged(std::string_view doubt) const {
+  return absl::DataLossError(base::concat(shown(), ": an encrypted object is damaged", doubt));
+}
+
+absl::StatusOr<bool> RcloneCalls::is_encrypted() {
+  bool encrypted = false;
+  const absl::Status status = read_lines(
+      {"backend", "features", kRcloneAlias},
+      [&](std::string_view line) { encrypted |= line.find("Encrypted drive") != line.npos; });
+  if (!status.ok()) return status;
+  return encrypted;
+}
+
+absl::Status RcloneCalls::read_lines(Words words, absl::FunctionRef<void(std::string_view)> visit) {
+  std::string pending;
+  ProgramCall call;
+  call.limit_ms = options_.listing_ms;
+  call.output = [&](std::string_view bytes) {
+    pending += bytes;
+    const size_t whole = pending.rfind('\n') + 1;
+    for (const auto line : base::split({pending.data(), whole}, "\n")) visit(line);
+    pending.erase(0, whole);
+    return absl::OkStatus();
+  };
+  return run(words, std::move(call));
+}
+
+absl::Status RcloneCalls::run(Words words, ProgramCall call, ArchiveStore::Reach reach) {
+  call.arguments = {options_.program};
+  for (const std::string_view word : words) call.arguments.emplace_back(word);
+  // The caller repeats what fails, and has to learn of a dead store soon.
+  call.arguments.insert(call.arguments.end(),
+                        {"--ask-password=false", "--retries=1", "--low-level-retries=3",
+                         "--contimeout=10s", "--timeout=30s"});
+  call.arguments.insert(call.arguments.end(),
+                        {"--use-json-log", "--stats=1s", "--stats-log-level=ERROR"});
+  // The user's RCLONE_ variables could set these.
+  call.arguments.insert(call.arguments.end(),
+                        {"--dry-run=false", "--progress=false", "--interactive=false",
+                         "--log-file=", "--syslog=false"});
+  call.environment.assign(std::begin(kRcloneSettings), std::end(kRcloneSettings));
+  call.environment.push_back(base::concat(kAliasVariable, "TYPE=alias"));
+  call.environment.push_back(base::concat(kAliasVariable, "REMOTE=", location_.text));
+  call.judge = [reach, last = RcloneCounts()](std::string_view line) mutable {
+    const std::optional<RcloneCounts> counts = read_rclone_counts(line);
+    if (!counts.has_value()) return ProgramCall::Line::kMessage;
+    reach(counts->bytes);
+    return std::exchange(last, *counts) == *counts ? ProgramCall::Line::kNoProgress
+                                                   : ProgramCall::Line::kProgress;
+  };
+  const std::string_view command = *words.begin();
+  call.waits = [&](uint64_t silent_ms) {
+    if (!tell_) return;
+    tell_(base::concat(shown(), ": waiting for a ", command == "lsf" ? "listing" : "download",
+                       ", nothing has arrived for ", silent_ms / 1000, " s"));
+  };
+  const auto end = run_program(call, cancelled_);
+  if (!end.ok()) {
+    return absl::Status(end.status().code(), base::concat(shown(), ": ", end.status().message()));
+  }
+  if (end->exit_code != 0) return explain(command, *end);
+  is_reachable_ = true;
+  return absl::OkStatus();
+}
+
+absl::Status RcloneCalls::explain(std::string_view command, const ProgramEnd& end) {
+  if (end.exit_code == kRcloneNoDirectory || end.exit_code == kRcloneNoFile) {
+    return absl::NotFoundError(base::concat(shown(), ": no such bucket or directory"));
+  }
+  const auto says = [&](const char* text) { return end.errors.find(text) != std::string::npos; };
+  if (says("failed to authenticate decrypted block") || says("not an encrypted file")) {
+    return damaged();
+  }
+  if ((command == "cat" || command == "copy") && says("unexpected EOF")) {
+    return absl::OutOfRangeError("a download ended early");
+  }
+  RcloneFailure failure = read_rclone_failure(end.errors, location_.text);
+  is_reachable_ |= failure.is_outage;
+  if (failure.reason.empty()) {
+    const std::string_view trial = command == "delete" ? "deletefile" : command;
+    failure.reason =
+        base::concat("try `rclone ", trial, "` on the remote",
+                     command == "lsf" ? "" : " with a test file", " to see rclone's own message");
+  }
+  return absl::UnavailableError(base::concat(shown(), ": rclone ", command,
+                                             " failed with exit code ", end.exit_code, ": ",
+                                             failure.reason));
+}
+
+}  // namespace kvorum::storage
