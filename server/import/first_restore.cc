@@ -73,9 +73,10 @@ absl::StatusOr<bool> has_history(storage::ArchiveStore& store) {
   });
   if (found) return true;
   // A backup or a history's own folder was named by mistake. The restore says that.
-  const absl::Status status =
+  absl::Status status =
       store.list("", storage::ArchiveStore::Depth::kFolder,
                  [&](std::string_view name, uint64_t) { found |= name.ends_with(".kvs"); });
+  if (status.ok() && !found) status = store.check_password();
   if (!status.ok()) return status;
   return found;
 }

@@ -30,6 +30,22 @@ absl::StatusOr<ArchiveLocation> parse_archive_location(std::string_view text) {
                          plain ? std::string(text) : hide_after_name(text)};
 }
 
+ArchiveLocation root_of_remote(const ArchiveLocation& location) {
+  const std::string& text = location.text;
+  char quote = 0;
+  for (size_t i = 1; i < text.size(); ++i) {
+    const char c = text[i];
+    if (quote != 0) {
+      if (c == quote) quote = 0;
+    } else if (c == ':') {
+      return {true, text.substr(0, i + 1), location.shown};
+    } else if ((c == '"' || c == '\'') && (text[i - 1] == '=' || text[i - 1] == c)) {
+      quote = c;  // a value begins, or goes on after a doubled quote
+    }
+  }
+  return location;
+}
+
 std::string hide_after_name(std::string_view text) {
   return base::concat(text.substr(0, text.find_first_of(":,/=@", 1) + 1), "...");
 }

@@ -18,6 +18,9 @@ struct ArchiveLocation {
 // directory, so write ./a:b for one with a colon. kInvalidArgument does not repeat the text.
 [[nodiscard]] absl::StatusOr<ArchiveLocation> parse_archive_location(std::string_view text);
 
+// The same remote without its path. REQUIRES: location.remote.
+[[nodiscard]] ArchiveLocation root_of_remote(const ArchiveLocation& location);
+
 // "name,key=secret:path" gives "name,...".
 [[nodiscard]] std::string hide_after_name(std::string_view text);
 

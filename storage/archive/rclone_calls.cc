@@ -44,6 +44,30 @@ absl::StatusOr<bool> RcloneCalls::is_encrypted() {
   return encrypted;
 }
 
+// A wrong password also encrypts the path differently, so nothing at all is found there.
+absl::StatusOr<bool> RcloneCalls::has_only_undecryptable_names() const {
+  bool decrypted = false, skipped = false;
+  ProgramCall call;
+  call.limit_ms = options_.listing_ms;
+  // rclone 1.60 tells of a skipped name only at this level.
+  call.environment = {"RCLONE_LOG_LEVEL=DEBUG", "RCLONE_VERBOSE=0", "RCLONE_QUIET=false"};
+  call.output = [&decrypted](std::string_view) {
+    decrypted = true;
+    return absl::OkStatus();
+  };
+  call.judge = [&skipped](std::string_view line) {
+    const auto says = [line](std::string_view text) { return line.find(text) != line.npos; };
+    skipped |= says("undecryptable");
+    // These lines quote the configuration, which must not be searched for an error's reason.
+    const bool is_debug = says(R"("level":"debug")") || says("DEBUG : ");
+    return is_debug ? ProgramCall::Line::kNoProgress : ProgramCall::Line::kMessage;
+  };
+  RcloneCalls root(root_of_remote(location_), options_, cancelled_, tell_);
+  const absl::Status status = unless_not_found(root.run({"lsf", kRcloneAlias}, std::move(call)));
+  if (!status.ok()) return status;
+  return skipped && !decrypted;
+}
+
 absl::Status RcloneCalls::read_lines(Words words, absl::FunctionRef<void(std::string_view)> visit) {
   std::string pending;
   ProgramCall call;
@@ -71,12 +95,13 @@ absl::Status RcloneCalls::run(Words words, ProgramCall call, ArchiveStore::Reach
   call.arguments.insert(call.arguments.end(),
                         {"--dry-run=false", "--progress=false", "--interactive=false",
                          "--log-file=", "--syslog=false"});
-  call.environment.assign(std::begin(kRcloneSettings), std::end(kRcloneSettings));
+  for (const std::string_view setting : kRcloneSettings) call.environment.emplace_back(setting);
   call.environment.push_back(base::concat(kAliasVariable, "TYPE=alias"));
   call.environment.push_back(base::concat(kAliasVariable, "REMOTE=", location_.text));
-  call.judge = [reach, last = RcloneCounts()](std::string_view line) mutable {
+  call.judge = [reach, other = std::move(call.judge),
+                last = RcloneCounts()](std::string_view line) mutable {
     const std::optional<RcloneCounts> counts = read_rclone_counts(line);
-    if (!counts.has_value()) return ProgramCall::Line::kMessage;
+    if (!counts.has_value()) return other ? other(line) : ProgramCall::Line::kMessage;
     reach(counts->bytes);
     return std::exchange(last, *counts) == *counts ? ProgramCall::Line::kNoProgress
                                                    : ProgramCall::Line::kProgress;

@@ -44,6 +44,7 @@ class RcloneCalls {
   // A call has succeeded, or has failed by an outage.
   [[nodiscard]] bool is_reachable() const { return is_reachable_; }
 
+  // `call.judge` gets the lines that are no statistics.
   // kNotFound: no such bucket or directory. kOutOfRange: a download ended early. Else as
   // ArchiveStore.
   [[nodiscard]] absl::Status run(
@@ -52,6 +53,9 @@ class RcloneCalls {
                                         absl::FunctionRef<void(std::string_view)> visit);
   // True for `crypt`.
   [[nodiscard]] absl::StatusOr<bool> is_encrypted();
+  // True if the top of the remote, above the location's path, has names, and `crypt` can decrypt
+  // none of them.
+  [[nodiscard]] absl::StatusOr<bool> has_only_undecryptable_names() const;
   [[nodiscard]] absl::Status damaged(std::string_view doubt = "") const;
 
  private:

@@ -66,6 +66,16 @@ class RcloneStore final : public ArchiveStore {
     });
   }
 
+  absl::Status check_password() override {
+    return with_retries([this] {
+      absl::StatusOr<bool> wrong = calls_.is_encrypted();
+      if (wrong.value_or(false)) wrong = calls_.has_only_undecryptable_names();
+      if (!wrong.value_or(false)) return wrong.status();
+      return absl::FailedPreconditionError(base::concat(
+          shown(), ": the password of crypt seems wrong, as it decrypts none of the names there"));
+    });
+  }
+
   absl::StatusOr<std::string> fetch(const std::string& folder, std::span<const std::string> names,
                                     const std::string& scratch, Reach reach) override {
     RcloneDownload download(calls_, files_, folder, names, scratch, reach);

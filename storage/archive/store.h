@@ -45,6 +45,10 @@ class ArchiveStore {
   enum class Depth : uint8_t { kFolder, kTree };
   [[nodiscard]] virtual absl::Status list(const std::string& folder, Depth depth, Visit visit) = 0;
 
+  // An encrypted store hides the names that it cannot decrypt, so with a wrong password it looks
+  // empty. kFailedPrecondition: it has such names, and no others.
+  [[nodiscard]] virtual absl::Status check_password() { return absl::OkStatus(); }
+
   // True: fetch() copies into `scratch`, an existing directory, and the caller has to remove the
   // copies, also after an error. False: it returns the store's own directory.
   [[nodiscard]] virtual bool downloads() const = 0;

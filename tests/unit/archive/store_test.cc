@@ -157,6 +157,24 @@ TEST_F(RcloneTest, CredentialsAreInNoArgumentAndNoError) {
   EXPECT_THAT(words, Not(HasSubstr("hunter2")));
 }
 
+TEST_F(RcloneTest, AWrongPasswordIsToldFromAnEmptyStore) {
+  // "one" and "two", from `rclone obscure`.
+  const std::string right = "dTf8I6wOZdTOlFT4aYCqjCKqZg", wrong = "LaOpq5K7fXGDBzy1HfXZ1JLc4A";
+  const auto crypt = [&](const std::string& password, const std::string& path) {
+    return remote(
+        base::concat(":crypt,remote=':local:", root_, "/scratch',password=", password, ":", path));
+  };
+  EXPECT_EQ(crypt(wrong, "shop")->check_password(), absl::OkStatus());
+  ASSERT_TRUE(crypt(right, "shop")->put("f", "a.kva", "x").ok());
+  for (const std::string path : {"", "shop"}) {
+    const absl::Status status = crypt(wrong, path)->check_password();
+    EXPECT_THAT(status.ToString(), HasSubstr("the password of crypt seems wrong")) << path;
+    EXPECT_THAT(status.ToString(), Not(HasSubstr(wrong)));
+  }
+  EXPECT_EQ(crypt(right, "other")->check_password(), absl::OkStatus());
+  EXPECT_EQ(remote(":local:" + root_)->check_password(), absl::OkStatus());
+}
+
 TEST_F(RcloneTest, ADownloadThatEndsEarlyIsDamageOnlyIfItAlwaysEndsThere) {
   const std::string cut = "echo unexpected EOF >&2; exit 1\n";
   const auto fetch = [&](const std::string& text) {
@@ -295,6 +313,15 @@ std::string kind_of_location(std::string_view text) {
   const auto location = parse_archive_location(text);
   if (!location.ok()) return "refused";
   return (location->remote ? "remote " : "directory ") + location->shown;
+}
+
+TEST(Location, TheRootOfARemoteEndsAtTheFirstColonOutsideQuotes) {
+  const auto root = [](std::string_view text) {
+    return root_of_remote(*parse_archive_location(text)).text;
+  };
+  EXPECT_EQ(root("secret:shop/a:b"), "secret:");
+  EXPECT_EQ(root(":crypt,remote='s3:it''s:',password=a'b:shop"),
+            ":crypt,remote='s3:it''s:',password=a'b:");
 }
 
 TEST(Location, IsADirectoryOrARemoteAndShowsNoCredential) {
