@@ -16,7 +16,9 @@ class DeclaredTest(ContainerTest):
 
 class Lists(DeclaredTest):
     def test_files_alone_grow_a_standalone_node_and_shrink_the_cluster(self):
-        self.make_nodes(4, *FOLLOW)
+        self.make_nodes(4)
+        for node in self.nodes:
+            node.environment["KVORUM_MEMBERS_FOLLOW_PEERS"] = "yes"
         self.run_first(1)
         self.start_writer()
         self.run_first(3)

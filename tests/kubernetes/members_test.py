@@ -1,6 +1,10 @@
 """The members follow `replicas`, unless that would lose the cluster."""
 
+import json
+
 from fixture import KubernetesTest
+from namespace import wait_until
+from release import CHART
 
 
 class Members(KubernetesTest):
@@ -41,3 +45,31 @@ class Members(KubernetesTest):
         self.assertEqual(self.node("kvorum-1").acl_users(), ["default"])
         self.scale("grow", 3)
         self.release.helm("test")
+
+    def test_a_growth_whose_pods_never_start_is_rolled_back(self):
+        self.install_under_load(replicas=1)
+        self.namespace.kubectl("create", "quota", "volumes", "--hard=persistentvolumeclaims=1")
+        with self.step("grow"):
+            self.assertEqual(self.release.start_upgrade(replicas=3).returncode, 0)
+            self.assertEqual(len(self.node("kvorum-1").execute_command("MEMBER LIST")), 3)
+        with self.step("roll back"):
+            self.release.helm("rollback", "--wait")
+            self.assertEqual(len(self.node("kvorum-1").execute_command("MEMBER LIST")), 1)
+        with self.step("restart"):
+            self.namespace.kubectl("delete", "pod/kvorum-1")
+            self.wait_for_voters(1)
+
+    def test_scaled_pods_wait_and_the_members_follow_without_hooks(self):
+        self.install_under_load()
+        with self.step("kubectl scale"):
+            self.namespace.kubectl("scale", "statefulset/kvorum", "--replicas=4")
+            wait_until("the fourth says why it is not ready", lambda: "not among its peers" in
+                       self.namespace.kubectl("exec", "kvorum-4", "--", "kvorum-ctl", "ready",
+                                              check=False).stderr)
+        for replicas in (4, 3):
+            with self.step(f"{replicas} without hooks"):
+                self.release.helm("upgrade", CHART, "--values=-", "--no-hooks",
+                                  text_in=json.dumps({**self.release.values, "replicas": replicas}))
+                self.wait_for_voters(replicas)
+                for pod in self.namespace.nodes().values():
+                    self.assertEqual(pod["status"]["containerStatuses"][0]["restartCount"], 0)

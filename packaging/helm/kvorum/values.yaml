@@ -11,8 +11,7 @@ image:
 imagePullSecrets: []
 
 # The number of nodes. Three tolerate the loss of one, and five the loss of two. Change it with
-# `helm upgrade`, which also changes the cluster's members. `kubectl scale` does not.
-# One node can grow, but a cluster cannot shrink to one.
+# `helm upgrade`, and the cluster's members follow. `kubectl scale` changes only the pods.
 replicas: 3
 
 # The number of shards, each with `replicas` nodes. Raising it from 0 restarts the pods.

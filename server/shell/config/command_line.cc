@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <optional>
 #include <vector>
 
@@ -98,6 +99,16 @@ absl::Status check_together(const OptionTable& options) {
       base::concat(options.origin(option, problem->element), ": ", problem->text));
 }
 
+// The chart may run an older image, which would refuse the flag but ignores a variable.
+absl::Status read_environment(OptionTable& options) {
+  constexpr char kVariable[] = "KVORUM_MEMBERS_FOLLOW_PEERS";
+  const char* const given = std::getenv(kVariable);
+  if (given == nullptr || *given == '\0') return absl::OkStatus();
+  const absl::Status status = options.set(*OptionTable::find("members-follow-peers"), given);
+  if (status.ok()) return status;
+  return absl::InvalidArgumentError(base::concat(kVariable, ": ", status.message()));
+}
+
 }  // namespace
 
 Machine this_machine() {
@@ -118,7 +129,8 @@ absl::StatusOr<CommandLine> read_command_line(std::span<const std::string_view> 
   }
   if (result.action != CommandLine::Action::kServe) return result;
   DirectiveReader reader(options, files);
-  absl::Status status = choose_file(*split, result);
+  absl::Status status = read_environment(options);
+  if (status.ok()) status = choose_file(*split, result);
   if (status.ok()) status = read_chosen_file(result, files, reader, options);
   result.renamed_by_file = reader.command_names();
   if (status.ok() && split->standard_input) status = read_piped_config(files, reader);

@@ -39,6 +39,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+        # Not a flag, which an image of 0.5.0 would refuse.
+        - {name: KVORUM_MEMBERS_FOLLOW_PEERS, value: "yes"}
         {{- if $resources.limits.memory }}
         - name: MEMORY_LIMIT
           valueFrom:

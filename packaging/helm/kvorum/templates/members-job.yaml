@@ -1,7 +1,8 @@
 {{- /*
-Changes the members before the pods. Nodes that leave must still run for their removal, and new
-pods are not ready until they are members, so with --wait a later hook would never start.
-An installation needs it only over volumes that were kept from a release with more nodes.
+The leader follows the list in the ConfigMap by itself. But the kubelet takes up to a minute to
+deliver it, and by then the pods that leave have stopped, perhaps with the majority. So this Job
+refuses an unsafe list, gives a safe one to the nodes at once, and waits for the leader. For an image
+of 0.5.0 it changes the members itself, also after an installation over kept volumes.
 
 If no leader answers, the hook may only be unable to reach it. Pods then restart only for a repair:
 in a rollback, or if Kubernetes reports that none is ready.
