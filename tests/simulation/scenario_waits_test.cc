@@ -138,6 +138,54 @@ TEST_F(ScenarioWaitsTest, ASessionReadDoesNotWaitForThatFollowersDisk) {
   story.expect_recovery();
 }
 
+// The former leader rejects the third leader's first append. Its disk holds that rejection back, so
+// the lost record is still in its log when the read index arrives.
+TEST_F(ScenarioWaitsTest, AReadIndexCommitsNoRecordThatTheLeaderLacks) {
+  const Endpoint old = leader;
+  story.cut_off(old);
+  EXPECT_EQ(story.client(old).ask({"SET", "k", "lost"}, 20), "silence");
+  ASSERT_TRUE(step_until(
+      story, [&] { return story.leader() != 0 && story.leader() != old; }, 2 * kSecondUs));
+  const Endpoint second = story.leader(), third = other_than(old, second);
+  EXPECT_EQ(story.client(second).ask({"SET", "other", "new"}), "OK");
+  story.run_ms(500);
+  story.hand_over(third);
+  story.wait_for_leader();
+
+  story.node(old).stick_disk(now_us() + 4 * kSecondUs);
+  network_of(story).partition_anew([&] { cut_off(story, old, second); });
+  const server::Cluster& at_old = cluster_of(*story.node(old).node());
+  const storage::NodeId leader_id = replica_of(story, third).id();
+  const auto follows_third = [&] {
+    return at_old.leader() == leader_id && at_old.ready_link(leader_id) != nullptr &&
+           !at_old.outage();
+  };
+  ASSERT_TRUE(step_until(story, follows_third, 3 * kSecondUs));
+  EXPECT_EQ(story.client(old).ask({"GET", "other"}), "new");
+  story.expect_recovery();
+}
+
+// The index covers a write that was answered early, and the leader steps down before its commit.
+TEST(ScenarioRefusedReadIndexTest, ItCommitsNothing) {
+  Scenario story(5);
+  story.elect();
+  story.run_ms(500);
+  const Endpoint leader = story.leader(), follower = story.follower();
+  ScenarioClient writer = story.client(leader), reader = story.client(follower);
+  EXPECT_EQ(writer.ask({"CLIENT", "QUORUM", "1"}), "OK");
+  for (int n = 1; n < 4; ++n) {
+    cut_off(story, leader, story.follower(n));
+    cut_off(story, follower, story.follower(n));
+  }
+  EXPECT_EQ(writer.ask({"SET", "k", "lost"}, 20), "OK");
+  const storage::Lsn lost = log_of(story, leader).last().lsn;
+  EXPECT_EQ(reader.ask({"GET", "k"}, 20), "silence");
+  story.run_ms(1000);
+  EXPECT_FALSE(story.node(leader).leads());
+  EXPECT_LT(log_of(story, follower).commit().lsn, lost);
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioWaitsTest, WatchAtAFollowerWaitsForItsOwnKeysOnly) {
   ScenarioClient writer = story.client(leader), watcher = story.client(story.follower());
   for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 200'000);
