@@ -413,7 +413,7 @@ bool Node::may_write(WriteNeed need) {
   if (paused && !need.despite_pause) return false;
   if (need.bytes != 0) return !persistence_->must_wait_for_room(need.bytes);
   // Expiring or evicting a key frees nothing while a snapshot still has to write it.
-  return need.despite_pause || !persistence_->writes_wait_for_memory();
+  return need.despite_pause || need.despite_uncommitted || !persistence_->writes_wait_for_memory();
 }
 
 // True: more of it is due.

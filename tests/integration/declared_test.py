@@ -56,8 +56,8 @@ class Tool(DeclaredTest):
 
 
 class Copy(DeclaredTest):
-    def test_a_smaller_copy_with_the_same_secret_leaves_the_original_alone(self):
-        self.make_nodes(5, *FOLLOW)
+    def test_a_copy_with_the_same_secret_leaves_the_original_alone(self):
+        self.make_nodes(6, *FOLLOW)
         original, copies = self.nodes[:3], self.nodes[3:]
         self.run_first(3)
         original[0].ask("SET", "k", "original")
@@ -66,19 +66,26 @@ class Copy(DeclaredTest):
         for number, (node, copy) in enumerate(zip(original, copies), 1):
             shutil.copytree(self.directory / node.name, self.directory / copy.name)
             copy.command += ["--id", str(number)]
+        self.nodes = original
         self.run_first(3)
+        self.start_writer()
 
         wanted = [f"127.0.0.1:{copy.port}" for copy in copies]
-        self.put(copies, "peers", f"1={wanted[0]},2={wanted[1]}")
-        self.nodes = original
-        self.start_writer()
-        for copy in copies:
+        peers = [f"{number}={address}" for number, address in enumerate(wanted, 1)]
+        # The log has the only address of the third, which is the original's.
+        self.put(copies, "peers", ",".join(peers[:2]))
+        for copy in copies[:2]:
             copy.start()
+        copies[0].wait_for_line("no leader heard of")
+        self.put(copies, "peers", ",".join(peers))
+        copies[2].start()
         wait_for(lambda: self.addresses(copies[0]) == wanted, "the copy has its own members")
         self.assertEqual(copies[1].ask("SET", "k", "copy", "GET"), b"original")
         self.assertEqual(original[2].ask("GET", "k"), b"original")
         self.check_no_write_is_lost()
         self.assertFalse(self.writer.unknown)
+        for node in original:
+            self.assertNotIn("refused the peer", node.log())
 
 
 if __name__ == "__main__":

@@ -309,6 +309,8 @@ class Copies(ContainerTest):
         self.assertEqual(node.ask("COPY", "k", "second"), 1)
         self.expect_no_room("COPY", "k", "third")
         self.assertEqual(node.ask("COPY", "k", "second", "REPLACE"), 1)
+        node.ask("RPUSH", "short", *["v" * 950] * 1000)
+        self.expect_no_room("EVAL", "for i = 1, 100 do redis.call('COPY', 'short', i) end", 0)
 
     def test_a_script_keeps_old_entries_only_at_the_leader_and_within_the_limit(self):
         node = self.start(3)

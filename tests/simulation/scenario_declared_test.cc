@@ -93,6 +93,16 @@ TEST(ScenarioDeclaredTest, AStaleListAtTheLeaderShrinksNothing) {
   story.expect_recovery();
 }
 
+TEST(ScenarioDeclaredTest, ALeaderWithAStaleListMakesWayForAChange) {
+  DeclaredStory story(3);
+  const Endpoint stale = story.leader();
+  story.declare(DeclaredStory::first(4), {story.follower(0), story.follower(1), 4});
+  story.start(4);
+  story.expect_voters(DeclaredStory::first(4));
+  EXPECT_NE(story.leader(), stale);
+  story.expect_recovery();
+}
+
 TEST(ScenarioDeclaredTest, TwoStaleListsAreNoMajorityOfFiveEvenAmongTheConnected) {
   DeclaredStory story(5);
   if (story.leader() != 1) story.hand_over(1);
@@ -196,10 +206,8 @@ TEST_P(ScenarioDeclaredSeedTest, OnlyUnlistedMembersLeaveAndTheOthersConverge) {
       strike();
     }
     run_checked(15 * kSecondUs);
-    // A leader with an old list changes nothing.
-    story.node(stale).set_priority(0);
     story.expect_voters(list);
-    story.node(stale).set_priority(1);
+    if (story.leader() != stale) story.hand_over(stale);
     run_checked(12 * kSecondUs);
   }
   story.expect_recovery();

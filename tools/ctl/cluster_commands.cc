@@ -32,8 +32,7 @@ struct Declaration {
 };
 
 // Gives the list to each connected member that follows its `peers`, ahead of its files. Without
-// `changes`, only to those that have another list than the members: a rollback's files never
-// change.
+// `changes`, only to those that still have another list, such as that of a failed upgrade.
 absl::StatusOr<Declaration> declare_list(const client::ServerOptions& login,
                                          const ClusterState& cluster, const PeerList& wanted,
                                          bool changes) {

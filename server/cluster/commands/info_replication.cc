@@ -110,7 +110,7 @@ void write_version(Node& node, InfoLines& lines) {
 void write_declared_members(Node& node, InfoLines& lines) {
   if (!node.options().values().members_follow_peers) return;
   const DeclaredMembers& declared = cluster_of(node).declared_members();
-  lines.add("members_equal_peers", declared.are_equal() ? "yes" : "no");
+  lines.add("members_equal_peers", declared.members_equal_list() ? "yes" : "no");
   if (!declared.waits_for().empty())
     lines.add("members_wait_reason", std::string_view(declared.waits_for()));
 }

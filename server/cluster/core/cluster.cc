@@ -87,7 +87,8 @@ Cluster::Cluster(Node& node)
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
                     node.options().values(), clock_, log_),
       declared_members_(
-          *this, driver_, standings_, node.host(), node.options().values(), clock_, log_,
+          *this, driver_, standings_, succession_, node.host(), node.options().values(), clock_,
+          log_,
           [this](const PeerAddress& added) { return with_member(added, /*stays_learner=*/false); }),
       keyspace_check_(*this, driver_, snapshots_, node.host(), clock_, log_, node.keys()),
       file_edits_(

@@ -1,5 +1,7 @@
 #include "server/cluster/core/declared_members.h"
 
+#include <map>
+
 #include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/members/membership_change.h"
@@ -16,12 +18,14 @@ namespace {
 constexpr int64_t kRemovalDelayUs = 10'000'000;
 // Kubernetes takes up to a minute and a half to bring a changed file to all pods.
 constexpr int64_t kWaitBeforeWarningUs = 120'000'000;
+constexpr int64_t kComparisonIntervalUs = 5'000'000;
 
 }  // namespace
 
 void DeclaredMembers::tick() {
   read_list();
-  if (list_.empty() || !cluster_.leads() || are_equal()) {
+  hand_over_if_list_is_old();
+  if (list_.empty() || !cluster_.leads() || members_equal_list()) {
     agreed_since_us_.reset();
     return note_wait({});
   }
@@ -54,15 +58,49 @@ DeclaredFacts DeclaredMembers::facts() const {
   return known;
 }
 
+// 0: the node declares nothing.
+uint64_t DeclaredMembers::digest_at(NodeId id) const {
+  if (id == cluster_.identity().node) return digest_of(list_);
+  const auto told = standings_.others().find(id);
+  return told == standings_.others().end() ? 0 : told->second.declared;
+}
+
+// One of a majority of the voters that asks for a change, with another list than this node's.
+NodeId DeclaredMembers::voter_with_newer_list() const {
+  if (list_.empty() || !cluster_.leads()) return storage::kNobody;
+  std::vector<PeerAddress> members;
+  for (const auto& member : cluster_.membership().members) {
+    members.push_back({member.id, member.address});
+  }
+  const uint64_t own = digest_of(list_), unchanged = digest_of(members);
+  std::map<uint64_t, size_t> voters;
+  for (const NodeId id : facts().connected) {
+    const uint64_t digest = digest_at(id);
+    if (!cluster_.membership().is_voter(id) || digest == 0 || digest == own || digest == unchanged)
+      continue;
+    if (++voters[digest] > cluster_.voters() / 2) return id;
+  }
+  return storage::kNobody;
+}
+
+// A leader knows only its own list in full, so with an old one it would block every change.
+void DeclaredMembers::hand_over_if_list_is_old() {
+  const int64_t now_us = clock_.monotonic_us();
+  if (now_us < next_comparison_us_) return;
+  next_comparison_us_ = now_us + kComparisonIntervalUs;
+  const NodeId voter = voter_with_newer_list();
+  // Only at the second time in a row: the file may just be on its way.
+  if (!std::exchange(was_outvoted_, voter != storage::kNobody) || !was_outvoted_) return;
+  if (!succession_.handing_over() && succession_.hand_over({.to = voter}).ok())
+    host_.log(LogLevel::kInfo,
+              "a majority has other peers than this node, and gets the leadership");
+}
+
 absl::Status DeclaredMembers::check_agreement(const DeclaredFacts& known) const {
   const uint64_t own = digest_of(list_);
   size_t agreeing = 0, agreeing_voters = 0, differing = 0;
   for (const NodeId id : known.connected) {
-    const auto told = standings_.others().find(id);
-    const uint64_t theirs = id == known.leader                  ? own
-                            : told == standings_.others().end() ? 0
-                                                                : told->second.declared;
-    if (theirs != own) {
+    if (digest_at(id) != own) {
       ++differing;
       continue;
     }

@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/standings.h"
+#include "server/cluster/core/succession.h"
 #include "server/cluster/members/declared_change.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/host/host.h"
@@ -30,11 +31,12 @@ class DeclaredMembers {
   using AddMember = std::function<absl::StatusOr<replication::Membership>(const PeerAddress&)>;
 
   DeclaredMembers(const ClusterView& cluster, ReplicaDriver& driver, Standings& standings,
-                  Host& host, const Options& options, const TurnClock& clock, const RecordLog& log,
-                  AddMember add_member)
+                  Succession& succession, Host& host, const Options& options,
+                  const TurnClock& clock, const RecordLog& log, AddMember add_member)
       : cluster_(cluster),
         driver_(driver),
         standings_(standings),
+        succession_(succession),
         host_(host),
         options_(options),
         clock_(clock),
@@ -47,13 +49,18 @@ class DeclaredMembers {
   [[nodiscard]] absl::Status check_command(storage::NodeId id,
                                            std::optional<std::string_view> address);
   // Whether the members that this node knows are those of its list.
-  [[nodiscard]] bool are_equal() const { return equals_declared(cluster_.membership(), list_); }
+  [[nodiscard]] bool members_equal_list() const {
+    return equals_declared(cluster_.membership(), list_);
+  }
   // At the leader: why it makes no change. Empty: nothing is in the way.
   [[nodiscard]] const std::string& waits_for() const { return waits_for_; }
 
  private:
   void read_list();
   [[nodiscard]] DeclaredFacts facts() const;
+  [[nodiscard]] uint64_t digest_at(storage::NodeId id) const;
+  [[nodiscard]] storage::NodeId voter_with_newer_list() const;
+  void hand_over_if_list_is_old();
   [[nodiscard]] absl::Status check_agreement(const DeclaredFacts& known) const;
   [[nodiscard]] absl::StatusOr<replication::Membership> next_membership();
   void note_wait(std::string_view reason);
@@ -61,6 +68,7 @@ class DeclaredMembers {
   const ClusterView& cluster_;
   ReplicaDriver& driver_;
   Standings& standings_;
+  Succession& succession_;
   Host& host_;
   const Options& options_;
   const TurnClock& clock_;
@@ -70,6 +78,8 @@ class DeclaredMembers {
   std::vector<PeerAddress> list_;        // empty: nothing is declared
   // Monotonic. Since then this node leads, and the members agree with `list_` without a break.
   std::optional<int64_t> agreed_since_us_;
+  int64_t next_comparison_us_ = 0;  // monotonic
+  bool was_outvoted_ = false;       // at the last one, by voter_with_newer_list()
   std::string waits_for_;
   std::optional<int64_t> log_wait_at_us_;  // monotonic; unless `waits_for_` is logged already
 };

@@ -48,27 +48,28 @@ const Member* first_to_leave(const Membership& membership, DeclaredList list,
 
 // Judged by the final list, so that a shrink that cannot end does not begin.
 absl::Status check_voter_may_leave(const Membership& membership, DeclaredList list,
-                                   const DeclaredFacts& facts, const Member& leaving) {
-  size_t voters = 0, fit = 0;
+                                   const DeclaredFacts& facts) {
+  size_t voters = 0, reachable_voters = 0;
   for (const PeerAddress& declared : list) {
     const Member* member = membership.find(declared.id);
     if (member != nullptr && member->stays_learner) continue;
     ++voters;
     if (member == nullptr) continue;
-    if (member->voter && facts.connected.contains(member->id)) ++fit;
-    // A working voter stays until its replacement has the data.
-    if (!member->voter && facts.connected.contains(leaving.id)) {
+    if (member->voter && facts.connected.contains(member->id)) ++reachable_voters;
+    // Also a voter that is down stays until its replacement has the data: it may be restarting.
+    if (!member->voter) {
       return absl::FailedPreconditionError(
           base::concat("node ", member->id.value(), " is not yet a voter"));
     }
   }
-  // With `all`, each removal of an unreachable voter brings the writes nearer.
+  // With `all`, writes need every voter whoever leaves, so that sets no minimum.
   const bool all = membership.write_quorum.setting() == replication::WriteQuorum::kAll;
   const size_t needed = std::max(
       {voters / 2 + 1, facts.min_voters, all ? 0 : membership.write_quorum.needed(voters)});
-  if (fit >= needed) return absl::OkStatus();
-  return absl::FailedPreconditionError(base::concat(
-      "writes need ", needed, " of the listed nodes as reachable voters, and there are ", fit));
+  if (reachable_voters >= needed) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      base::concat("writes need ", needed,
+                   " of the listed nodes as reachable voters, and there are ", reachable_voters));
 }
 
 }  // namespace
@@ -93,7 +94,7 @@ bool equals_declared(const Membership& membership, DeclaredList list) {
          });
 }
 
-bool has_moved(const Membership& membership, DeclaredList list) {
+bool all_addresses_differ(const Membership& membership, DeclaredList list) {
   bool moved = false;
   for (const Member& member : membership.members) {
     if (find_declared(list, member.id) == nullptr) continue;
@@ -106,8 +107,9 @@ bool has_moved(const Membership& membership, DeclaredList list) {
 absl::StatusOr<DeclaredStep> next_declared_step(const Membership& membership, DeclaredList list,
                                                 const DeclaredFacts& facts) {
   const Member* leaving = first_to_leave(membership, list, facts);
-  // New addresses would end has_moved(), and the leaving members would be dialled at the original.
-  if (leaving == nullptr || !has_moved(membership, list)) {
+  // After any other change, a copy would dial the leaving members of its original.
+  const bool leaves_first = leaving != nullptr && all_addresses_differ(membership, list);
+  if (!leaves_first) {
     const auto is_taken = [&](const PeerAddress& declared) {
       return leaving_member_has(membership, list, declared);
     };
@@ -124,8 +126,8 @@ absl::StatusOr<DeclaredStep> next_declared_step(const Membership& membership, De
     }
   }
   CHECK(leaving != nullptr) << "the members equal the list";
-  if (leaving->voter) {
-    const absl::Status status = check_voter_may_leave(membership, list, facts, *leaving);
+  if (leaving->voter && !leaves_first) {
+    const absl::Status status = check_voter_may_leave(membership, list, facts);
     if (!status.ok()) return status;
   }
   return DeclaredStep{DeclaredStep::Kind::kRemove, leaving->id};

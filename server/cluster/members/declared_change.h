@@ -24,7 +24,8 @@ using DeclaredList = std::span<const PeerAddress>;
 [[nodiscard]] bool equals_declared(const replication::Membership& membership, DeclaredList list);
 // The list gives each member that it names another address. So these may be copies of the data
 // directories, and the membership's addresses those of the original, which must not be dialled.
-[[nodiscard]] bool has_moved(const replication::Membership& membership, DeclaredList list);
+[[nodiscard]] bool all_addresses_differ(const replication::Membership& membership,
+                                        DeclaredList list);
 
 // What the leader knows.
 struct DeclaredFacts {

@@ -59,7 +59,7 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
   // Declared addresses replace those of the log, so that a copy never dials its original.
   const DeclaredList declared = options_.members_follow_peers ? *configured : DeclaredList();
   const auto add_members = [&](const replication::Membership& members) {
-    const bool moved = has_moved(members, declared);
+    const bool moved = all_addresses_differ(members, declared);
     for (const replication::Member& each : members.members) {
       if (const PeerAddress* listed = find_declared(declared, each.id)) {
         add(each.id, listed->address);

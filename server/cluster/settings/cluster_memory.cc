@@ -129,13 +129,16 @@ bool ClusterMemory::tick() {
 
 // The usable memory of the smallest member that has room for the default of maxmemory. 0: no limit.
 uint64_t ClusterMemory::memory_for_writes() const {
+  if (default_bytes_ == 0) return usable_bytes_;
   uint64_t smallest = 0;
   for (const replication::Member& member : cluster_.membership().members) {
+    // The default may come from a member that has been down since this node started.
     const NodeFiles* const told = files_.last_of(member.id);
-    if (default_bytes_ == 0 || told == nullptr || told->usable_memory == 0) continue;
-    if (fitting_maxmemory(told->usable_memory, storage::newest_version()) < default_bytes_)
+    const uint64_t usable =
+        told == nullptr ? usable_memory_from_old_default(default_bytes_) : told->usable_memory;
+    if (usable == 0 || fitting_maxmemory(usable, storage::newest_version()) < default_bytes_)
       continue;
-    if (smallest == 0 || told->usable_memory < smallest) smallest = told->usable_memory;
+    if (smallest == 0 || usable < smallest) smallest = usable;
   }
   return smallest == 0 ? usable_bytes_ : smallest;
 }

@@ -172,7 +172,8 @@ bool is_stray_own_value(Node& node, const ClusterView& cluster, const FilesOfNod
   });
   return others != 0 && 2 * others >= std::ssize(files) && !is_membership_option(name) &&
          !node.shared_options().has_clusters_value(name) &&
-         stops_service(node, cluster, *OptionTable::find(name), line.value);
+         (stops_service(node, cluster, *OptionTable::find(name), line.value) ||
+          (name == "maxmemory" && shrinks_data_for_own_limit(node, files, line.value)));
 }
 
 }  // namespace

@@ -65,10 +65,11 @@ TEST_F(DeclaredChangeTest, ALearnerCanAlwaysBeDropped) {
   EXPECT_EQ(step("Lcc", {"1=n1:1"}), "remove 2");
 }
 
-TEST_F(DeclaredChangeTest, AWorkingVoterWaitsForItsReplacement) {
+TEST_F(DeclaredChangeTest, AVoterWaitsForItsReplacement) {
   const std::vector<std::string> replaced = {"1=n1:1", "2=n2:1", "4=n4:1"};
   EXPECT_EQ(step("Lvvc", replaced), "node 4 is not yet a voter");
-  EXPECT_EQ(step("Lvdc", replaced), "remove 3");
+  EXPECT_EQ(step("Lvdc", replaced), "node 4 is not yet a voter");
+  EXPECT_EQ(step("Lvdv", replaced), "remove 3");
   EXPECT_EQ(step("Lvvr", replaced), "remove 3");
 }
 
@@ -97,9 +98,10 @@ TEST_F(DeclaredChangeTest, NoTwoMembersGetOneAddress) {
 TEST_F(DeclaredChangeTest, ACopyDropsTheOriginalsOtherMembersBeforeItTakesItsAddresses) {
   const std::vector<std::string> copy = {"1=c1:1", "2=c2:1", "3=c3:1", "6=c6:1"};
   EXPECT_EQ(step("Lvvd", copy), "remove 4");
-  EXPECT_TRUE(has_moved(membership, *parse_peers(copy)));
+  EXPECT_TRUE(all_addresses_differ(membership, *parse_peers(copy)));
+  EXPECT_EQ(step("Lvd", {"1=c1:1", "2=c2:1", "4=c4:1", "5=c5:1"}), "remove 3");
   EXPECT_EQ(step("Lvv", copy), "addresses");
-  EXPECT_FALSE(has_moved(membership, {}));
+  EXPECT_FALSE(all_addresses_differ(membership, {}));
 }
 
 TEST_F(DeclaredChangeTest, EveryShrinkIsRefusedAtOnceOrKeepsAMajorityThroughout) {
