@@ -249,6 +249,7 @@ class Replacing(ShardsTest):
         survivor, lost, removed = self.grown(3)
         for shard in (lost, removed):
             self.back_up(shard)
+        moved = set(removed.leader().ask("KEYS", "*"))
         for _ in range(2):
             self.assertIn("can be stopped", self.ctl("remove", [removed]))
         for shard in (lost, removed):
@@ -256,8 +257,44 @@ class Replacing(ShardsTest):
         listed = [survivor, self.restored(lost)]
         self.assertIn("former owner", self.ctl("replace", listed, "--drop-keys", code=1))
         listed.append(self.restored(removed))
-        self.ctl("replace", listed, "--drop-keys")
+        old_copies = len(moved & set(survivor.ask("KEYS", "*")))
+        self.assertIn(f"would delete: {old_copies}.", self.ctl("replace", listed, code=1))
+        states = [shard.leader().info("shards")["shard_state"] for shard in listed]
+        self.assertEqual(states, ["serving", "restored", "restored"])
+        self.assertIn(f"deleted: {old_copies}\n", self.ctl("replace", listed, "--drop-keys"))
         self.assertEqual(sum(shard.ask("DBSIZE") for shard in listed), 100)
+
+    def lose_after_password_change(self, count):
+        """Returns the replacement of the last shard, and then the survivors."""
+        *survivors, lost = shards = [self.candidate() for _ in range(count)]
+        self.create(*shards)
+        for shard in shards:
+            shard.ask("ACL", "SETUSER", "app", "on", ">old")
+        self.back_up(lost)
+        for shard in shards:
+            shard.ask("ACL", "SETUSER", "app", "resetpass", ">new")
+        lost.nodes[0].kill()
+        return [self.restored(lost), *survivors]
+
+    def check_password(self, shard, valid, invalid):
+        self.assertEqual(shard.ask("AUTH", "app", valid), b"OK")
+        with self.assertRaisesRegex(Refused, "^WRONGPASS"):
+            shard.ask("AUTH", "app", invalid)
+
+    def test_a_password_that_was_withdrawn_after_the_backup_stays_withdrawn(self):
+        listed = self.lose_after_password_change(2)
+        self.assertIn("SHARD ALIGN", self.ctl("replace", listed))
+        self.assertNotIn("SHARD ALIGN", self.ctl("replace", listed))
+        for shard in listed:
+            self.check_password(shard, "new", "old")
+
+    def test_no_users_are_copied_if_the_survivors_differ(self):
+        _, first, second = listed = self.lose_after_password_change(3)
+        second.ask("ACL", "SETUSER", "app", "resetpass", ">own")
+        for _ in range(2):  # the second run takes the replacement for a survivor
+            self.assertIn("differ in users", self.ctl("replace", listed, code=1))
+            self.check_password(first, "new", "old")
+            self.check_password(second, "own", "new")
 
 
 class MovingSlots(ShardsTest):

@@ -107,7 +107,8 @@ shrink  moves all slots to the listed shards, and removes the others. Stop those
          succeeded. It replaces functions as rebalance does.
 remove  moves the slots of this shard to the others, and removes it.
 replace  gives the slots of lost shards to restored or empty clusters. List these and all shards
-         that have survived. Each slot goes to the first whose backup has it.
+         that have survived. Each slot goes to the first whose backup has it. The replacements get
+         the users, functions and options of the survivors.
 move-in  makes one empty cluster follow each master of a Redis Cluster, and waits for the copies.
 
 --drop-keys  lets replace delete the keys that a backup has in other shards' slots.

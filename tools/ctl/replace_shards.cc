@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "base/text.h"
+#include "tools/client/replies.h"
 #include "tools/ctl/attempts.h"
 #include "tools/ctl/shard_commands.h"
 #include "tools/ctl/wanted_shards.h"
@@ -41,9 +42,33 @@ absl::Status check_others_are_lost(const Options& options, const WantedShards& s
   return absl::OkStatus();
 }
 
+absl::Status add_keys_in_slots(NodeClient& node, const SlotSet& slots, int64_t& keys) {
+  for (size_t slot = 0; slot < slots.size(); ++slot) {
+    if (!slots[slot]) continue;
+    const absl::StatusOr<resp::Reply> count =
+        node.ask({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
+    if (!count.ok()) return count.status();
+    keys += count->integer;
+  }
+  return absl::OkStatus();
+}
+
+// SHARD CREATE deletes the keys of slots that have moved since a backup even without DROPKEYS.
+absl::Status confirm_deletion(const Options& options, int64_t keys) {
+  if (keys == 0) return absl::OkStatus();
+  if (!options.drops_keys) {
+    return absl::AbortedError(
+        base::concat("the backups have keys of slots that have moved to other shards since. Keys "
+                     "that --drop-keys would delete: ",
+                     keys, ". Nothing has changed"));
+  }
+  say(base::concat("keys of other shards' slots that will be deleted: ", keys));
+  return absl::OkStatus();
+}
+
 // Each lost slot goes to the first replacement whose backup has it. `shards` begins with the
 // survivors.
-absl::StatusOr<Command> plan_replacing(const Options& options, const WantedShards& shards) {
+absl::StatusOr<Command> plan_replacing(const Options& options, WantedShards& shards) {
   SlotSet left = ~SlotSet(), in_no_backup = left;
   const auto slots_of = [](const WantedShard& each) {
     return knows_its_slots(each) ? parse_slots(each.self().slots) : ~SlotSet();
@@ -56,14 +81,20 @@ absl::StatusOr<Command> plan_replacing(const Options& options, const WantedShard
                      "and list that cluster. --accept-empty-slots gives their keys up"));
   }
   Command create = {"SHARD", "CREATE"};
-  for (const WantedShard& each : shards) {
+  int64_t old_keys = 0;
+  for (WantedShard& each : shards) {
     create.push_back(each.node.address());
     const SlotSet slots = left & (slots_of(each) | (survives(each) ? SlotSet() : in_no_backup));
     left &= ~slots;
+    if (!survives(each) && knows_its_slots(each)) {
+      const absl::Status counted = add_keys_in_slots(each.node, slots_of(each) & ~slots, old_keys);
+      if (!counted.ok()) return counted;
+    }
     if (survives(each) || slots.none()) continue;
     add_slots_clause(slots, create);
     if (options.drops_keys) create.emplace_back("DROPKEYS");
   }
+  if (absl::Status status = confirm_deletion(options, old_keys); !status.ok()) return status;
   return create;
 }
 
@@ -75,12 +106,8 @@ absl::Status tell_survivors(WantedShards& shards, const std::string& subcommand)
   return status;
 }
 
-absl::Status make_replace_steps(const Options& options, WantedShards& shards) {
-  std::stable_partition(shards.begin(), shards.end(), knows_its_slots);
-  std::stable_partition(shards.begin(), shards.end(), survives);
-  if (!survives(shards.front()))
-    return absl::AbortedError(
-        "no listed shard has survived: use join for a whole restored deployment");
+// `shards` begins with the survivors.
+absl::Status join_replacements(const Options& options, WantedShards& shards) {
   if (absl::Status status = check_others_are_lost(options, shards); !status.ok()) return status;
   const auto has_joined = [&](const WantedShard& each) { return each.has_joined(shards.front()); };
   if (std::ranges::all_of(shards, has_joined)) return absl::OkStatus();
@@ -96,13 +123,60 @@ absl::Status make_replace_steps(const Options& options, WantedShards& shards) {
                                          has_keys ? ". --drop-keys deletes them" : ""));
 }
 
+absl::Status not_aligned(std::string_view reason) {
+  return absl::AbortedError(base::concat(
+      "all listed clusters are shards, but the passwords of a backup may still be valid: ", reason,
+      ". Send SHARD ALIGN to a shard that has today's settings"));
+}
+
+// A backup has the users of its day. SHARD ALIGN changes every shard, so it is sent only if the
+// survivors are alike. If they are not, one may be the replacement of an interrupted run.
+absl::Status align_replacements(WantedShards& shards, const std::vector<std::string>& survivors) {
+  const auto model = std::ranges::find(shards, survivors.front(), &WantedShard::id);
+  if (model == shards.end()) return not_aligned("a surviving shard was lost meanwhile");
+  const absl::StatusOr<resp::Reply> list = model->node.ask({"SHARD", "LIST"});
+  if (!list.ok()) return list.status();
+  const bool has_replaced = survivors.size() < shards.size();
+  for (const resp::Reply& row : list->elements) {
+    const auto text = [&](std::string_view name) { return client::field(row, name).text; };
+    if (text("link") == "self" || std::ranges::count(survivors, text("id")) == 0) continue;
+    if (text("link") != "up") return absl::UnavailableError("no link to " + text("leader"));
+    if (has_replaced ? !text("differs").empty() : absl::StrContains(text("differs"), "users")) {
+      return not_aligned(base::concat(model->node.address(), " and ", text("leader"), " differ in ",
+                                      text("differs")));
+    }
+  }
+  if (!has_replaced) return absl::OkStatus();
+  absl::Status status = model->node.ask({"SHARD", "ALIGN"}).status();
+  if (status.ok()) say("SHARD ALIGN at " + model->node.address());
+  return absl::IsFailedPrecondition(status) ? not_aligned(base::view(status.message())) : status;
+}
+
+// `survivors` keeps their ids from the first attempt: later the replacements serve too.
+absl::Status make_replace_steps(const Options& options, WantedShards& shards,
+                                std::vector<std::string>& survivors) {
+  std::stable_partition(shards.begin(), shards.end(), knows_its_slots);
+  std::stable_partition(shards.begin(), shards.end(), survives);
+  if (!survives(shards.front()))
+    return absl::AbortedError(
+        "no listed shard has survived: use join for a whole restored deployment");
+  if (survivors.empty()) {
+    for (const WantedShard& each : shards) {
+      if (survives(each)) survivors.push_back(each.id);
+    }
+  }
+  const absl::Status joined = join_replacements(options, shards);
+  return joined.ok() ? align_replacements(shards, survivors) : joined;
+}
+
 }  // namespace
 
 absl::Status replace_shards(const Options& options) {
-  absl::Status status = keep_trying_shards(
-      options, [&](WantedShards& shards) { return make_replace_steps(options, shards); });
-  if (status.ok())
-    say("all listed clusters are shards; SHARD ALIGN at a survivor gives them today's users");
+  std::vector<std::string> survivors;
+  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
+    return make_replace_steps(options, shards, survivors);
+  });
+  if (status.ok()) say("all listed clusters are shards");
   return status;
 }
 

@@ -113,6 +113,8 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
 }
 
 Refusal Shards::guard(const Session& session, const Command& command, resp::Arguments arguments) {
+  // Also at a stopped shard: an operator has to know how many keys SHARD CREATE would delete.
+  if (state_.map() != nullptr && command.name == "cluster|countkeysinslot") return {};
   if (const std::string_view error = state_.key_refusal(); !error.empty())
     return other_refusal(is_about_data(session, command) ? error : "");
   if (state_.map() != nullptr && !has_one_plain_key(session, command) &&
