@@ -85,6 +85,38 @@ TEST(ShardMoveFaultTest, ASilentReceiverHoldsClientsOnlyForThePause) {
   EXPECT_EQ(ask_owner(story, "GET bar"), "2");
 }
 
+// The whole copy fits into the window, so the sender is done with its walk long before the receiver
+// confirms anything. A pause that began by a timer would run out meanwhile.
+TEST(ShardMoveFaultTest, AStalledMachineDelaysAMoveButCostsNoAttempt) {
+  constexpr int64_t kStallUs = 2'000'000;
+  for (const auto& [site, only_disk] : {std::pair{kB, true}, {kB, false}, {kA, false}}) {
+    SCOPED_TRACE(base::concat("site ", site, only_disk ? ", its disk" : ", its process"));
+    MoveScenario story({1, 1},
+                       [](size_t, server::Options& options) { options.shard_timeout_ms = 10'000; });
+    for (const char* part : {"x", "y", "z"})
+      story.repeat(5000, base::concat("'SET', '{bar}", part, "' .. i, string.rep('v', 20)"));
+    RegionClient client = story.client(kA);
+    story.begin_and_reach(Step::kCopying);
+    const auto has_begun_to_send = [&] {
+      const auto* const copy = shards_of(*story.node(kA).node()).leader()->outgoing();
+      return copy != nullptr && copy->confirmed_bytes().has_value();
+    };
+    ASSERT_TRUE(story.federation().run_until(has_begun_to_send, 1'000'000, /*poll_us=*/0));
+    if (only_disk) {
+      story.node(site).stick_disk(story.federation().world().now_us() + kStallUs);
+    } else {
+      story.node(site).pause(kStallUs);
+    }
+    for (int i = 1; site == kB && i <= 10; ++i) {
+      story.run_ms(100);
+      EXPECT_EQ(client.ask("INCR {bar}x0", 50), std::to_string(i)) << "the sender has paused";
+    }
+    EXPECT_EQ(story.outcome(), story.kSuccess);
+    EXPECT_EQ(shard_map_at(story.node(kA))->attempt, 1u);
+    EXPECT_EQ(story.ask(kB, "DBSIZE"), site == kB ? "15001" : "15000");
+  }
+}
+
 TEST(ShardMoveFaultTest, AReceiverThatDoesNotFitSaysWhy) {
   MoveScenario story({1, 1});
   story.repeat(1000, "'SET', '{bar}' .. i, string.rep('x', 1000)");

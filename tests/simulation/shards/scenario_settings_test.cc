@@ -88,6 +88,25 @@ TEST(ShardSettingsTest, ALeaderWhoseFollowersHaveAPasswordDoesNotSpreadItsLackOf
   EXPECT_THAT(a.ask("SHARD ALIGN"), HasSubstr("differ in requirepass"));
 }
 
+TEST(ShardSettingsTest, NoShardIsAddedWhileTheAskedNodesDifferInPassword) {
+  ShardScenario story({3, 1});
+  RegionClient a = story.client(kA);
+  EXPECT_EQ(a.ask("SHARD CREATE"), "OK");
+  for (const auto& node : story.site(kA).nodes()) node->set_option("requirepass", "word");
+  EXPECT_EQ(a.ask("AUTH word"), "OK");
+  story.site(kA).leader()->set_option("requirepass", "");
+  story.run_ms(200);
+  EXPECT_THAT(a.ask("SHARD ADD node-21:7000"), HasSubstr("its nodes differ in requirepass"));
+  EXPECT_THAT(story.ask(kB, "GET bar"), HasSubstr("is not a shard yet"));
+  EXPECT_EQ(shard_map_at(*story.site(kA).leader())->shards.size(), 1u);
+
+  story.site(kA).leader()->set_option("requirepass", "word");
+  story.run_ms(200);
+  EXPECT_EQ(a.ask("SHARD ADD node-21:7000"), "OK");
+  EXPECT_THAT(story.ask(kB, "DBSIZE"), StartsWith("-NOAUTH"));
+  EXPECT_EQ(story.ask(kB, "AUTH word"), "OK");
+}
+
 TEST(ShardSettingsTest, NeitherARemovedShardNorAUserWithoutAclAligns) {
   MoveScenario story({3, 1, 1});
   RegionClient client = story.client(kA);
