@@ -59,3 +59,17 @@ foreach(commit IN ITEMS a4ece05 823f0a1 451f3b7 39c35e5 8d87a45 87c0ab8)
                                                  ON TIMEOUT 3600)
   upgrade_from(from_${commit} ${directory}/kvorum-server FIXTURES_REQUIRED ${commit})
 endforeach()
+
+# shard_upgrade_from(<name> <server> [<property of the test> <value>]...)
+function(shard_upgrade_from name server)
+  add_test(NAME upgrade_test.${name}.shards
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_upgrade_test.py)
+  set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_EARLIER_SERVER=${server})
+  set_tests_properties(upgrade_test.${name}.shards PROPERTIES LABELS upgrade TIMEOUT 600 ENVIRONMENT
+                                                              "${programs}" ${ARGN})
+endfunction()
+
+# Shards came with version 14.
+shard_upgrade_from(stand_in_14 ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_14)
+shard_upgrade_from(from_87c0ab8 ${CMAKE_SOURCE_DIR}/build/earlier-servers/87c0ab8/kvorum-server
+                   FIXTURES_REQUIRED 87c0ab8)
