@@ -12,7 +12,6 @@ from typing import Iterator, NamedTuple, Optional
 
 from clients.client_programs import install_node_packages
 from clients.versions import Versions
-from differential.newer_servers_test import find_server
 from shards.deployments import TAGS, Deployment, Kvorum, Valkey
 from shards.program import Program
 
@@ -48,6 +47,9 @@ def events(deployment: Deployment) -> Iterator[str]:
     yield "hand-over"
     deployment.remove(former)
     yield "former leader removed"
+    deployment.add_spare()
+    deployment.hand_over(deployment.spare)
+    yield "its replacement leads"
     deployment.network.isolated = deployment.leader().source
     leader = deployment.leader()
     yield PARTITION
@@ -103,12 +105,15 @@ def play(
     return outcomes
 
 
-def through_changes(server_command: str, versions: Versions) -> Optional[str]:
+def through_changes(
+    server_command: str, versions: Versions, valkey: Optional[str] = None
+) -> Optional[str]:
+    """With `valkey`, the path of that server, its cluster is the control."""
     if problem := install_node_packages():
         return problem
     outcomes = play(Kvorum, server_command, versions)
     control = {}
-    if valkey := find_server("valkey"):
+    if valkey is not None:
         command = shlex.quote(valkey) + " --port {port} --dir {dir} --save ''"
         control = play(Valkey, command, versions)
     problems = []

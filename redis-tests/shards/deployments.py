@@ -1,14 +1,15 @@
 """The same three shards, and the same changes to them, with kvorum and with Valkey.
 
 The first shard has several nodes. The second and third have one each, and the third is not part of
-the deployment until it grows. Valkey needs these three masters to elect a new one.
+the deployment until it grows. Valkey needs these three masters to elect a new one. A spare node
+starts only when it joins the first shard.
 """
 
 import abc
 import contextlib
 import tempfile
 from pathlib import Path
-from typing import Any
+from typing import Any, Optional
 
 from harness.regions import Node, as_map, wait_for
 from harness.servers import free_port
@@ -45,6 +46,8 @@ class Deployment(abc.ABC):
         self.network = cleanup.enter_context(contextlib.closing(Network()))
         nodes = [Member(command, self.folder, i + 1, self.network) for i in range(first_size + 2)]
         *self.first, self.second, self.third = nodes
+        self.spare = Member(command, self.folder, len(nodes) + 1, self.network)
+        cleanup.callback(self.spare.kill)
         self.configure()
         for node in nodes:
             node.start()
@@ -65,6 +68,10 @@ class Deployment(abc.ABC):
     @abc.abstractmethod
     def add_third(self) -> None:
         """It gets no slots."""
+
+    @abc.abstractmethod
+    def add_spare(self) -> None:
+        """Starts it, and waits until it could lead the first shard."""
 
     @abc.abstractmethod
     def remove(self, node: Member) -> None:
@@ -95,10 +102,10 @@ class Deployment(abc.ABC):
         wait_for(lambda: states() == {b"success"}, "the move succeeds")
         self.wait_for_owner(slots[0], receiver)
 
-    def hand_over(self) -> Member:
+    def hand_over(self, successor: Optional[Member] = None) -> Member:
         """Returns the former leader."""
         former = self.leader()
-        successor = self.first[self.first.index(former) - 1]
+        successor = successor or self.first[self.first.index(former) - 1]
         successor.ask("CLUSTER", "FAILOVER")
         self.wait_for_owner(0, successor)
         return former
@@ -107,12 +114,16 @@ class Deployment(abc.ABC):
 class Kvorum(Deployment):
     def configure(self) -> None:
         for shard in self.first, [self.second], [self.third]:
-            peers = ",".join(f"{node.number}={node.address}" for node in shard)
             for node in shard:
-                node.command += (
-                    f"--id {node.number} --cluster-id {shard[0].name} --peers {peers} "
-                    f"--shard-secret secret --election-timeout-ms {ELECTION_TIMEOUT_MS}"
-                ).split()
+                self._configure(node, shard[0].name, shard)
+        self._first_name = self.first[0].name
+
+    def _configure(self, node: Member, cluster_name: str, members: list[Member]) -> None:
+        peers = ",".join(f"{each.number}={each.address}" for each in members)
+        node.command += (
+            f"--id {node.number} --cluster-id {cluster_name} --peers {peers} "
+            f"--shard-secret secret --election-timeout-ms {ELECTION_TIMEOUT_MS}"
+        ).split()
 
     def create(self) -> None:
         first = self.leader().address, "SLOTS", 0, 8191
@@ -120,6 +131,20 @@ class Kvorum(Deployment):
 
     def add_third(self) -> None:
         self.leader().ask("SHARD", "ADD", self.third.address)
+
+    def add_spare(self) -> None:
+        leader = self.leader()
+        self.first.append(self.spare)
+        self._configure(self.spare, self._first_name, self.first)
+        self.spare.start()
+        leader.ask("MEMBER", "ADD", self.spare.number, self.spare.address)
+        voters = str(len(self.first))
+        wait_for(
+            lambda: all(node.info("quorum").get("voters") == voters for node in self.first),
+            "the new node votes",
+        )
+        # A linearizable read, so the node then knows that its promotion is committed.
+        wait_for(lambda: self.spare.ask("DBSIZE") >= 0, "the new node serves")
 
     def remove(self, node: Member) -> None:
         if node is self.third:
@@ -132,7 +157,7 @@ class Kvorum(Deployment):
 class Valkey(Deployment):
     def configure(self) -> None:
         self._bus_ports = {}
-        for node in *self.first, self.second, self.third:
+        for node in *self.first, self.second, self.third, self.spare:
             bus = free_port()
             self._bus_ports[node] = self.network.open_port(node.source, bus)
             node.command += (
@@ -164,6 +189,24 @@ class Valkey(Deployment):
 
     def add_third(self) -> None:
         self._meet([*self.first, self.second, self.third])
+
+    def add_spare(self) -> None:
+        master, spare = self.leader(), self.spare
+        spare.start()
+        wait_for(lambda: spare.ask("PING"), "the new node answers")
+        self._meet([*self.first, self.second, self.third, spare])
+        self.first.append(spare)
+        spare.ask("CLUSTER", "REPLICATE", master.cluster_id())
+        wait_for(lambda: b"connected" in spare.ask("ROLE"), "the new replica connects")
+        # A master votes only for a node that it knows as a replica.
+        for voter in master, self.second, self.third:
+            wait_for(
+                lambda: any(
+                    line.startswith(spare.cluster_id())
+                    for line in voter.ask("CLUSTER", "REPLICAS", master.cluster_id())
+                ),
+                f"{voter.name} knows the new replica",
+            )
 
     def remove(self, node: Member) -> None:
         """As `valkey-cli --cluster del-node` does. The other nodes forget it through gossip."""

@@ -6,6 +6,7 @@ from typing import Callable, Optional
 
 from clients.client_programs import install_node_packages
 from clients.versions import OLDER, Versions
+from differential.newer_servers_test import VERSIONS, find_server
 from harness.report import Report
 from shards.changes_test import through_changes
 from shards.deployments import Deployment, Kvorum
@@ -32,3 +33,8 @@ def run(report: Report, server_command: str, versions: Versions) -> None:
     elif versions.covers("node"):  # ioredis 5 ignores the server's SUNSUBSCRIBE
         add("shard-channel", partial(shard_channel, versions=versions))
     report.run("shard-clients/changes", partial(through_changes, server_command, versions))
+    control = "shard-clients/valkey-control"
+    if valkey := find_server("valkey"):
+        report.run(control, partial(through_changes, server_command, versions, valkey))
+    else:
+        report.skip([control], f"no valkey-server {VERSIONS['valkey']} in KVORUM_PEERS or on PATH")
