@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from container_fixture import ContainerTest
-from migration_fixture import Refused, free_port, wait_for
+from migration_fixture import Refused, free_port, value_of, wait_for
 
 LIMIT_MB = 128
 PROCESS_MB = 32  # what memory-limit sets aside for the program itself
@@ -312,17 +312,28 @@ class Copies(ContainerTest):
         node.ask("RPUSH", "short", *["v" * 950] * 1000)
         self.expect_no_room("EVAL", "for i = 1, 100 do redis.call('COPY', 'short', i) end", 0)
 
-    def test_a_script_keeps_old_entries_only_at_the_leader_and_within_the_limit(self):
+    def change_often(self, count):
+        """In one transaction; returns the reply of EXEC."""
+        with contextlib.closing(self.nodes[0].endpoint.connect()) as connection:
+            connection.command("MULTI")
+            for first in range(1, count, 1000):
+                for number in range(first, first + 1000):
+                    connection.send(b"SETRANGE", b"k", b"0", b"%d" % number)
+                for _ in range(1000):
+                    connection.read()
+            return value_of(connection.command("EXEC"))
+
+    def test_a_transaction_keeps_old_entries_only_at_the_leader_and_within_the_limit(self):
         node = self.start(3)
         node.ask("SETRANGE", "k", 3900, "v")
-        script = "for i = 1, ARGV[1] do redis.call('SETRANGE', 'k', 0, i) end"
-        node.ask("EVAL", script, 0, 10_000)
+        self.change_often(10_000)
         for each in self.nodes:
             self.assertEqual(each.ask("GETRANGE", "k", 0, 4), b"10000")
         if SANITIZED:  # its allocator cannot be asked
             return
         self.assertLess(sorted(map(peak_mb, self.nodes))[1], PROCESS_MB + 10)
-        self.expect_no_room("EVAL", script, 0, 50_000)
+        with self.assertRaisesRegex(Refused, "OOM .* memory-limit"):
+            self.change_often(30_000)
         self.assertEqual(node.ask("GETRANGE", "k", 0, 4), b"10000")
         self.assertLess(max(map(peak_mb, self.nodes)), LIMIT_MB)
 

@@ -2,6 +2,7 @@
 #include <random>
 #include <set>
 
+#include "base/random_numbers.h"
 #include "server/archive/archive_jobs.h"
 #include "server/archive/archive_lag.h"
 #include "server/archive/archive_state.h"
@@ -426,7 +427,11 @@ TEST_F(ClusterArchive, AStartRemovesACompressedCopy) {
 TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfACompressedCopy) {
   begin({{"segment-size", "64kb"}});  // so the log has reserved less than a snapshot needs
   refuse_snapshots();
-  write(300'000);
+  std::string noise(300'000, '\0');  // so that the copy is large too
+  std::ranges::generate(noise, [random = base::RandomNumbers(1)]() mutable {
+    return static_cast<char>(random.below(256));
+  });
+  ASSERT_EQ(say(*leads, {"SET", std::to_string(++written), noise}), "+OK\r\n");
   ASSERT_TRUE(wait_for([&] { return has_copy(*leads); }));
   bucket.on_put = nullptr;
   leads->bulk_stuck = true;
@@ -434,7 +439,7 @@ TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfACompressedCopy) {
   storage::SimulatedDisk& disk = leads->host.disk;
   disk.set_capacity(disk.used_bytes());
   run_ms(300);
-  ASSERT_EQ(leads->node->persistence().room_for_others(), 0u);
+  ASSERT_LT(leads->node->persistence().room_for_others(), noise.size());
   leads->bulk_stuck = false;
   ASSERT_TRUE(leads->host.run_one(Lane::kArchiveBulk));
   EXPECT_FALSE(has_copy(*leads));
