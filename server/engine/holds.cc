@@ -37,8 +37,12 @@ bool log_lacks_room(Node& node, const Session& session, const Command& command,
                     resp::Arguments arguments) {
   uint64_t bytes = command.flags & kExec ? session.multi.bytes : 0;
   for (const std::string_view argument : arguments) bytes += argument.size();
-  return node.persistence().must_wait_for_room(bytes) ||
-         node.log().waiting_bytes() > node.options().values().max_uncommitted_bytes;
+  if (node.persistence().must_wait_for_room(bytes)) return true;
+  // A client whose replies have just left is served first, so a long pipeline would take all room
+  // that a commit frees. Half of it is therefore kept for clients that have no write under way.
+  const uint64_t waiting = node.log().waiting_bytes();
+  const uint64_t most = node.options().values().max_uncommitted_bytes;
+  return waiting > most / 2 && (waiting > most || session.output.gated());
 }
 
 enum class Verdict : uint8_t { kRun, kHold };

@@ -66,6 +66,11 @@ class Members(KubernetesTest):
             wait_until("the fourth says why it is not ready", lambda: "not among its peers" in
                        self.namespace.kubectl("exec", "kvorum-4", "--", "kvorum-ctl", "ready",
                                               check=False).stderr)
+        with self.step("undo it"):
+            takes_over = "--force-conflicts" in self.release.helm("upgrade", "--help").stdout
+            self.release.helm("upgrade", CHART, "--reuse-values", "--wait",
+                              *(["--force-conflicts"] if takes_over else []))
+            self.wait_for_voters(3)
         for replicas in (4, 3):
             with self.step(f"{replicas} without hooks"):
                 self.release.helm("upgrade", CHART, "--values=-", "--no-hooks",

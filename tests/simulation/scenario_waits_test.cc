@@ -292,5 +292,29 @@ TEST_F(ScenarioWaitsTest, AForwardedWriteIsAnsweredAsSoonAsTheLogHasItsReply) {
   story.expect_recovery();
 }
 
+TEST(ScenarioFullLogTest, ALongPipelineStarvesNoOtherWriter) {
+  Scenario story(3, [](Parameters& parameters) {
+    parameters.max_uncommitted_bytes = 2 << 10;
+    parameters.sync_us = 10'000;
+  });
+  story.elect();
+  story.run_ms(500);
+  ScenarioClient loader = story.client(story.leader());
+  ScenarioClient near = story.client(story.leader()), far = story.client(story.follower());
+  int loaded = 0;
+  loader.listen([&](const std::string&) { ++loaded; });
+  constexpr int kWrites = 5000;
+  for (int i = 0; i < kWrites; ++i) loader.send({"SET", "k", "v"});
+  story.run_ms(100);
+  for (int i = 1; i <= 3; ++i) {
+    EXPECT_EQ(near.ask({"INCR", "near"}, 500), std::to_string(i));
+    EXPECT_EQ(far.ask({"INCR", "far"}, 500), std::to_string(i));
+  }
+  EXPECT_GT(loaded, 0);
+  EXPECT_LT(loaded, kWrites) << "the log was not full all the time";
+  loader.listen(nullptr);
+  story.expect_well();
+}
+
 }  // namespace
 }  // namespace kvorum::simulation
