@@ -179,7 +179,8 @@ size_t Eviction::goal_bytes() const {
 
 bool Eviction::should_evict(size_t used) const {
   if (used <= goal_bytes()) return false;
-  const uint64_t backlog = std::min(kEvictionBacklogBytes, task_.options.max_uncommitted_bytes / 2);
+  // Pipelines wait at half of max-uncommitted-bytes.
+  const uint64_t backlog = std::min(kEvictionBacklogBytes, task_.options.max_uncommitted_bytes / 4);
   if (used <= ceiling_bytes_ && task_.log.uncommitted_bytes() > backlog) return false;
   return task_.may_write({}) && has_candidates();
 }
