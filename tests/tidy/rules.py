@@ -80,6 +80,7 @@ ARROWS = {
         "storage/snapshot/",
     ],
     "storage/restore/": ["base/", "storage/"],
+    "storage/types/": ["base/", "storage/"],
     "replication/": [
         "base/",
         "replication/",

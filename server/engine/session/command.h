@@ -155,6 +155,8 @@ std::span<const Command> geo_commands();
 std::span<const Command> stream_commands();
 std::span<const Command> bitmap_commands();
 std::span<const Command> hyperloglog_commands();
+std::span<const Command> json_commands();
+std::span<const Command> bloom_commands();
 std::span<const Command> generic_commands();
 std::span<const Command> transaction_commands();
 std::span<const Command> connection_commands();

@@ -1,0 +1,29 @@
+// How the commands of the group "json" find and change documents. The text of a document is
+// Entry::string(). Belongs to the loop.
+#pragma once
+
+#include <string_view>
+
+#include "server/engine/keys/key_access.h"
+#include "server/engine/session/command.h"
+#include "storage/types/document/document_edit.h"
+
+namespace kvorum::server {
+
+// False for null.
+[[nodiscard]] bool is_document(const storage::Entry* entry);
+
+// These log the change, announce its event and keep the key's expiry. The entry and its text are
+// invalid afterwards. They call KeyAccess::refuse() if the text would be too long, or if the
+// cluster's version has no documents; the caller just goes on to write its reply.
+
+// `old`: the document that is there, or null. REQUIRES: `text` is normalised.
+void set_document(CommandContext& context, std::string_view key, const storage::Entry* old,
+                  std::string_view text, storage::DocumentEvent event);
+// Logs a short result whole. REQUIRES: the result is normalised.
+void edit_document(CommandContext& context, std::string_view key, const storage::Entry& document,
+                   const storage::DocumentEdit& edit, storage::DocumentEvent event);
+void delete_document(CommandContext& context, std::string_view key, const storage::Entry& document,
+                     storage::DocumentEvent event = storage::DocumentEvent::kDel);
+
+}  // namespace kvorum::server
