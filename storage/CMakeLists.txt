@@ -1,6 +1,7 @@
 add_subdirectory(disk)
 add_subdirectory(log)
 add_subdirectory(values)
+add_subdirectory(json)
 add_subdirectory(rdb)
 add_subdirectory(keyspace)
 add_subdirectory(regions)

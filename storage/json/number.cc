@@ -1,0 +1,114 @@
+#include "storage/json/number.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
+#include "base/text.h"
+
+namespace kvorum::json {
+namespace {
+
+struct FloatFormat {
+  int bits;  // of the significand
+  int min_exponent, max_exponent;
+};
+
+// Infinite on overflow.
+double round_to_format(double value, const FloatFormat& format) {
+  const int last_bit = std::max(std::ilogb(value), format.min_exponent) - format.bits + 1;
+  const double rounded = std::ldexp(std::nearbyint(std::ldexp(value, -last_bit)), last_bit);
+  return std::ilogb(rounded) > format.max_exponent ? HUGE_VAL : rounded;
+}
+
+// A long double holds every 64-bit integer exactly, on x86-64 and on arm64.
+long double exact_value(std::string_view number) {
+  if (const auto value = base::parse_integer<int64_t>(number))
+    return static_cast<long double>(*value);
+  if (const auto value = base::parse_integer<uint64_t>(number))
+    return static_cast<long double>(*value);
+  return to_double(number);
+}
+
+bool overflows(int64_t a, Operation operation, int64_t b, int64_t& result) {
+  if (operation == Operation::kAdd) return __builtin_add_overflow(a, b, &result);
+  if (operation == Operation::kMultiply) return __builtin_mul_overflow(a, b, &result);
+  for (result = 1; b > 0; b /= 2) {
+    if (b % 2 == 1 && __builtin_mul_overflow(result, a, &result)) return true;
+    if (b > 1 && __builtin_mul_overflow(a, a, &a)) return true;
+  }
+  return b < 0;  // no integer holds such a power
+}
+
+}  // namespace
+
+bool is_integer(std::string_view number) {
+  return std::ranges::none_of(number, [](char c) { return c == '.' || c == 'e' || c == 'E'; });
+}
+
+double to_double(std::string_view number) {
+  double value = 0;
+  std::from_chars(number.data(), number.data() + number.size(), value);
+  return value;
+}
+
+std::partial_ordering compare_numbers(std::string_view a, std::string_view b) {
+  return exact_value(a) <=> exact_value(b);
+}
+
+void append_double(std::string& out, double value) {
+  const double size = std::abs(value);
+  const bool fixed = size == 0 || (size >= 1e-5 && size < 1e16);
+  const auto format = fixed ? std::chars_format::fixed : std::chars_format::scientific;
+  char buffer[32];
+  const std::string_view text(buffer, std::to_chars(buffer, std::end(buffer), value, format).ptr);
+  if (fixed) {
+    out += text;
+    if (is_integer(text)) out += ".0";
+    return;
+  }
+  // The exponent has neither a plus sign nor a leading zero.
+  const size_t sign = text.find('e') + 1;
+  out += text.substr(0, text[sign] == '-' ? sign + 1 : sign);
+  out += text.substr(text[sign + 1] == '0' ? sign + 2 : sign + 1);
+}
+
+std::optional<double> shortest_at_width(double value, FloatWidth width) {
+  if (!std::isfinite(value)) return std::nullopt;
+  if (width == FloatWidth::kFp64) return value;
+  constexpr FloatFormat kFormats[] = {{8, -126, 127}, {11, -14, 15}, {24, -126, 127}};
+  const FloatFormat& format = kFormats[static_cast<size_t>(width)];
+  const double rounded = round_to_format(value, format);
+  if (std::isinf(rounded)) return std::nullopt;
+  constexpr auto kScientific = std::chars_format::scientific;
+  char buffer[32];
+  if (width == FloatWidth::kFp32) {
+    const auto single = static_cast<float>(rounded);
+    return to_double({buffer, std::to_chars(buffer, std::end(buffer), single, kScientific).ptr});
+  }
+  for (int decimals = 0;; ++decimals) {
+    char* end = std::to_chars(buffer, std::end(buffer), rounded, kScientific, decimals).ptr;
+    const double candidate = to_double({buffer, end});
+    if (round_to_format(candidate, format) == rounded) return candidate;
+  }
+}
+
+absl::StatusOr<std::string> calculate(std::string_view a, Operation operation, std::string_view b) {
+  const auto left = base::parse_integer<int64_t>(a), right = base::parse_integer<int64_t>(b);
+  if (left && right) {
+    int64_t result = 0;
+    if (overflows(*left, operation, *right, result))
+      return absl::OutOfRangeError("numeric overflow");
+    return std::to_string(result);
+  }
+  const double x = to_double(a), y = to_double(b);
+  const double result = operation == Operation::kAdd        ? x + y
+                        : operation == Operation::kMultiply ? x * y
+                                                            : std::pow(x, y);
+  if (!std::isfinite(result)) return absl::OutOfRangeError("result is not a number");
+  std::string text;
+  append_double(text, result);
+  return text;
+}
+
+}  // namespace kvorum::json
