@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <cstdlib>
 
 #include "base/text.h"
 
@@ -41,6 +42,22 @@ bool overflows(int64_t a, Operation operation, int64_t b, int64_t& result) {
 }
 
 }  // namespace
+
+std::optional<double> parse_number(std::string_view token) {
+  const auto digit_at = [token](size_t at) {
+    return at < token.size() && token[at] >= '0' && token[at] <= '9';
+  };
+  // from_chars also takes "inf", ".5", "01" and "1.".
+  const size_t first = token.starts_with('-') ? 1 : 0, point = token.find('.');
+  if (!digit_at(first) || (token[first] == '0' && digit_at(first + 1))) return std::nullopt;
+  if (point != token.npos && !digit_at(point + 1)) return std::nullopt;
+  double value = 0;
+  const auto [end, error] = std::from_chars(token.data(), token.data() + token.size(), value);
+  if (end != token.data() + token.size()) return std::nullopt;
+  // from_chars does not tell an underflow, which gives zero, from an overflow.
+  if (error != std::errc()) value = std::strtod(std::string(token).c_str(), nullptr);
+  return std::isfinite(value) ? std::optional(value) : std::nullopt;
+}
 
 bool is_integer(std::string_view number) {
   return std::ranges::none_of(number, [](char c) { return c == '.' || c == 'e' || c == 'E'; });

@@ -11,6 +11,9 @@
 
 namespace kvorum::json {
 
+// Any spelling that JSON allows. Nothing for other text, or a number too large for a double.
+[[nodiscard]] std::optional<double> parse_number(std::string_view token);
+
 [[nodiscard]] bool is_integer(std::string_view number);
 [[nodiscard]] double to_double(std::string_view number);
 // By value: 3 equals 3.0.

@@ -1,11 +1,10 @@
 #include "storage/json/syntax_error.h"
 
 #include <charconv>
-#include <cmath>
-#include <cstdlib>
 
 #include "base/text.h"
 #include "storage/json/limits.h"
+#include "storage/json/number.h"
 #include "storage/json/scanner.h"
 
 namespace kvorum::json {
@@ -88,8 +87,7 @@ class SyntaxChecker {
       take_one_of("+-");
       if (!digits()) return false;
     }
-    const std::string token(between(text_, begin, at_));
-    if (std::isfinite(std::strtod(token.c_str(), nullptr))) return true;
+    if (parse_number(between(text_, begin, at_))) return true;
     at_ = begin;
     return fail("number out of range");
   }

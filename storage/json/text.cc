@@ -3,7 +3,6 @@
 #include <simdjson.h>
 
 #include <bit>
-#include <cmath>
 #include <vector>
 
 #include "absl/hash/hash.h"
@@ -88,7 +87,7 @@ class Normalizer {
       base::append_long(out_, token);
       return !parsed.get_raw_json_string().error();
     }
-    if (token != "true" && token != "false" && token != "null") return number(parsed, token);
+    if (token != "true" && token != "false" && token != "null") return number(token);
     out_ += token;
     return true;
   }
@@ -103,9 +102,10 @@ class Normalizer {
     return true;
   }
 
-  bool number(ondemand::value& parsed, std::string_view token) {
-    double real = 0;
-    if (parsed.get_double().get(real) || !std::isfinite(real)) return false;
+  // Not by simdjson: version 3.0 reads 0.1234567890123456789012345 as 1.09e-7.
+  bool number(std::string_view token) {
+    const std::optional<double> real = parse_number(token);
+    if (!real) return false;
     const bool is_long = token.size() > 17;
     if (is_integer(token) && token != "-0" &&
         (!is_long || base::parse_integer<int64_t>(token) || base::parse_integer<uint64_t>(token))) {
@@ -115,7 +115,7 @@ class Normalizer {
     if (is_long && options_.lost_digits != nullptr && has_more_digits_than_double(token)) {
       *options_.lost_digits = true;
     }
-    append_double(out_, real);
+    append_double(out_, *real);
     return true;
   }
 

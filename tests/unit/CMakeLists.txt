@@ -12,6 +12,7 @@ if(KVORUM_SANITIZE STREQUAL "thread")
 endif()
 
 add_subdirectory(base)
+add_subdirectory(json)
 add_subdirectory(lua)
 add_subdirectory(resp)
 add_subdirectory(storage)

@@ -1,0 +1,12 @@
+// JSON Merge Patch (RFC 7396) on normalised text. Any thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace kvorum::json {
+
+// Members keep their order, and new ones come last. The result may exceed kMaxTextBytes.
+[[nodiscard]] std::string merge_patch(std::string_view target, std::string_view patch);
+
+}  // namespace kvorum::json
