@@ -1,0 +1,81 @@
+#include "server/commands/json/target.h"
+
+#include "server/engine/working_memory.h"
+#include "storage/json/quoting.h"
+
+namespace kvorum::server::documents {
+
+bool fail_with_status(CommandContext& context, const absl::Status& error) {
+  return fail_with(context, base::concat("ERR ", error.message()));
+}
+
+bool fail_at_path(CommandContext& context, std::string_view path, std::string_view complaint) {
+  constexpr size_t kShownBytes = 256;
+  return fail_with(context,
+                   base::concat("ERR Path '", path.substr(0, kShownBytes), "' ", complaint));
+}
+
+bool check_argument_count(CommandContext& context, size_t most) {
+  if (context.arguments.size() <= most) return true;
+  reply_wrong_arity(context);
+  return false;
+}
+
+bool check_working_memory(CommandContext& context, uint64_t bytes) {
+  return WorkingMemory(context.node).take(bytes) || fail_with(context, kNoRoomToWork);
+}
+
+std::string_view path_argument(const CommandContext& context, size_t index) {
+  return index < context.arguments.size() ? context.arguments[index] : ".";
+}
+
+bool read_value(CommandContext& context, std::string_view text, std::string& value,
+                const json::TextOptions& options) {
+  // For a padded copy, the result, and the parser's index of a text with short tokens.
+  if (text.size() <= json::kMaxTextBytes && !check_working_memory(context, 4 * text.size()))
+    return false;
+  return take_result(context, json::normalize(text, options), value);
+}
+
+bool find_document(CommandContext& context, std::string_view key, Lookup mode,
+                   const storage::Entry*& entry) {
+  entry = context.keys.lookup(key, mode);
+  return entry == nullptr || is_document(entry) || fail_with(context, kWrongType);
+}
+
+bool find_target(CommandContext& context, std::string_view path, Lookup mode, Target& target,
+                 size_t key_index) {
+  target.path_text = path;
+  if (!take_result(context, json::parse_path(path), target.path)) return false;
+  if (!find_document(context, context.arguments[key_index], mode, target.entry)) return false;
+  if (target.entry == nullptr) return true;
+  target.text = target.entry->string();
+  return take_result(context, json::find_matches(target.text, target.path.steps), target.matches);
+}
+
+std::string_view kind_name(json::Kind kind) {
+  constexpr std::string_view kNames[] = {"null", "boolean", "number", "string", "array", "object"};
+  return kNames[static_cast<size_t>(kind)];
+}
+
+std::string_view type_name(std::string_view value) {
+  const json::Kind kind = json::kind_of(value);
+  return kind == json::Kind::kNumber && json::is_integer(value) ? "integer" : kind_name(kind);
+}
+
+int64_t length_of(std::string_view value) {
+  const bool is_string = json::kind_of(value) == json::Kind::kString;
+  return static_cast<int64_t>(is_string ? json::unquote(value).size()
+                                        : json::count_children(value));
+}
+
+int64_t nearest_index(int64_t index, int64_t size) {
+  return std::max<int64_t>(0, index < 0 ? index + size : std::min(index, size - 1));
+}
+
+void reply_number(CommandContext& context, std::string_view number) {
+  const std::optional<int64_t> integer = base::parse_integer<int64_t>(number);
+  integer ? context.reply.integer(*integer) : context.reply.real(json::to_double(number));
+}
+
+}  // namespace kvorum::server::documents

@@ -1,0 +1,194 @@
+// The JSON commands: replies, edge cases and limits. Paths and text are tested in tests/unit/json.
+#include <gtest/gtest.h>
+
+#include <string>
+#include <string_view>
+
+#include "base/text.h"
+#include "tests/unit/node/node_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+class JsonCommands : public NodeFixture {
+ protected:
+  // Splits the command at blanks. The reply's lines are joined by blanks, without the lengths of
+  // bulk strings.
+  std::string ask(std::string_view command) {
+    const auto words = base::split(command, " ");
+    const std::string reply = run(std::vector<std::string>(words.begin(), words.end()));
+    std::string shown;
+    for (const std::string_view line : base::split(reply, "\r\n")) {
+      if (line[0] == '$' && line != "$-1") continue;
+      shown += base::concat(shown.empty() ? "" : " ", line == "$-1" ? "nil" : line);
+    }
+    return shown;
+  }
+
+  // Each line is "command -> reply".
+  void check(std::string_view script) {
+    for (const std::string_view line : base::split(script, "\n")) {
+      const size_t arrow = line.find(" -> ");
+      EXPECT_EQ(ask(line.substr(0, arrow)), line.substr(arrow + 4)) << line;
+    }
+  }
+};
+
+TEST_F(JsonCommands, SetAddsOnlyAtPlainPathsBelowAnObject) {
+  check(R"(
+    JSON.SET k $.a 1 -> -ERR new objects must be created at the root
+    JSON.SET k $ {} XX -> nil
+    JSON.SET k $ {} NX -> +OK
+    JSON.SET k $ 1 NX -> nil
+    JSON.SET k a [1.50] -> +OK
+    JSON.SET k $.b 1 XX -> nil
+    JSON.SET k $.b.c 1 -> nil
+    JSON.SET k $.a.c 1 -> nil
+    JSON.SET k $.a[1] 1 -> -ERR array index out of range
+    JSON.SET k $..b 1 -> -ERR wrong static path: only names and indexes can add a member
+    JSON.SET k $ [1,] -> -ERR expected value at line 1 column 4
+    JSON.SET k $[0 1 -> -ERR invalid path: expected ']' at column 4
+    JSON.SET k $ 1 NX XX -> -ERR syntax error
+    JSON.SET k $ 1 FPHA FP8 -> -ERR invalid FPHA type
+    JSON.SET k $.b [3.14159,1] FPHA fp16 -> +OK
+    JSON.GET k -> {"a":[1.5],"b":[3.14,1.0]})");
+}
+
+TEST_F(JsonCommands, GetShapesItsReplyByTheKindOfPath) {
+  check(R"(
+    JSON.SET k . {"b":{"a":2},"a":1} -> +OK
+    JSON.GET k $..a -> [1,2]
+    JSON.GET k NOESCAPE ..a -> 1
+    JSON.GET k $.x -> []
+    JSON.GET k .x -> -ERR Path '.x' does not exist
+    JSON.GET k a b.a a -> {"a":1,"b.a":2}
+    JSON.GET k a $.x -> {"a":[1],"$.x":[]}
+    JSON.GET k INDENT > NEWLINE / SPACE _ $.b -> [/>{/>>"a":_2/>}/]
+    JSON.GET k FORMAT EXPAND $ -> -ERR FORMAT is not supported
+    SET s 1 -> +OK
+    JSON.GET s -> -WRONGTYPE Operation against a key holding the wrong kind of value
+    JSON.MGET k s none $.a -> *3 [1] nil nil
+    JSON.MGET k .x -> *1 nil)");
+  EXPECT_EQ(run({"JSON.GET", "k", "$"}), "$21\r\n[{\"b\":{\"a\":2},\"a\":1}]\r\n");
+  EXPECT_EQ(run({"EVAL", "return #redis.call('JSON.GET', KEYS[1], '$')", "1", "k"}), ":21\r\n");
+}
+
+TEST_F(JsonCommands, MsetChangesAllOrNothing) {
+  check(R"(
+    JSON.MSET a $ {} b $ 1 a $.x [1] a $.x[0] 2 -> +OK
+    JSON.MSET b $ 2 a $.y.z 1 -> -ERR Path '$.y.z' does not exist
+    JSON.MSET b $ 2 c $ x -> -ERR expected value at line 1 column 1
+    JSON.MSET b $ 2 c -> -ERR wrong number of arguments for 'json.mset' command
+    JSON.MGET a b c . -> *3 {"x":[2]} 1 nil)");
+}
+
+TEST_F(JsonCommands, MergeClearAndDelete) {
+  check(R"(
+    JSON.MERGE k $ {"a":{"a":1},"b":2,"c":"s"} -> +OK
+    JSON.MERGE k $ {"d":[1],"b":null,"a":{"e":3}} -> +OK
+    JSON.MERGE k $.f 1.5 -> +OK
+    JSON.GET k -> {"a":{"a":1,"e":3},"c":"s","d":[1],"f":1.5}
+    JSON.DEL k $..a -> :1
+    JSON.CLEAR k $.* -> :2
+    JSON.CLEAR k $.* -> :0
+    JSON.GET k -> {"c":"s","d":[],"f":0}
+    JSON.FORGET k $.* -> :3
+    EXISTS k -> :0)");
+}
+
+TEST_F(JsonCommands, ScalarsChangeOnlyWhereTheTypeFits) {
+  check(R"(
+    JSON.SET k $ [1,2.0,true,"é"] -> +OK
+    JSON.NUMINCRBY k $.* 1 -> [2,3.0,null,null]
+    JSON.NUMPOWBY k .* 2 -> 9.0
+    JSON.NUMMULTBY k $[1,0] 9223372036854775807 -> -ERR numeric overflow
+    JSON.NUMINCRBY k $.* true -> -ERR expected a number but found boolean
+    JSON.TOGGLE k $[1,2] -> *2 nil :0
+    JSON.TOGGLE k [2] -> true
+    JSON.TOGGLE k . -> -ERR Path '.' does not exist or is not of type boolean
+    JSON.STRAPPEND k [3] "\n" -> :3
+    JSON.GET k -> [4,9.0,true,"é\n"])");
+}
+
+TEST_F(JsonCommands, ArrayIndexesCountFromEitherEnd) {
+  check(R"(
+    JSON.SET k $ [] -> +OK
+    JSON.ARRPOP k -> nil
+    JSON.ARRAPPEND k $ 1 3.0 3 -> *1 :3
+    JSON.ARRINSERT k . -2 {"a":1,"b":2} -> :4
+    JSON.ARRINSERT k . 5 0 -> -ERR index out of bounds
+    JSON.ARRINDEX k . 3 -> :3
+    JSON.ARRINDEX k . 3 0 -1 -> :-1
+    JSON.ARRINDEX k . {"b":2,"a":1} -9 0 -> :1
+    JSON.ARRTRIM k . 2 -1 -> :2
+    JSON.ARRPOP k $ 99 -> *1 3
+    JSON.ARRPOP k . -9223372036854775808 -> 3.0
+    JSON.ARRINSERT k . 0 7 -> :1
+    JSON.ARRTRIM k . 1 1 -> :0
+    JSON.GET k -> [])");
+}
+
+TEST_F(JsonCommands, DescribesValuesInBothProtocols) {
+  check(R"(
+    JSON.SET k $ {"a":[1,1.5,null,false],"s":"xy"} -> +OK
+    JSON.TYPE k $.a.* -> *4 integer number null boolean
+    JSON.ARRLEN k $.* -> *2 :4 nil
+    JSON.STRLEN k s -> :2
+    JSON.STRLEN k -> -WRONGTYPE wrong type of path value - expected string but found object
+    JSON.OBJLEN k -> :2
+    JSON.OBJLEN k x -> nil
+    JSON.OBJKEYS k $ -> *1 *2 a s
+    JSON.RESP k -> *5 +{ a *5 +[ :1 1.5 nil +false s xy
+    JSON.DEBUG MEMORY k s -> :4)");
+  run({"HELLO", "3"});
+  check(R"(
+    JSON.TYPE k $ -> *1 *1 object
+    JSON.TYPE none -> *1 _
+    JSON.NUMINCRBY k $.a[:3] 1 -> *3 :2 ,2.5 _
+    JSON.NUMINCRBY k a[0] 1 -> *1 :3)");
+}
+
+TEST_F(JsonCommands, MissingKey) {
+  check(R"(
+    JSON.GET k $ -> nil
+    JSON.RESP k $ -> nil
+    JSON.DEL k -> :0
+    JSON.DEBUG MEMORY k -> :0
+    JSON.ARRLEN k -> nil
+    JSON.ARRLEN k $ -> -ERR could not perform this operation on a key that doesn't exist
+    JSON.ARRPOP k -> -ERR could not perform this operation on a key that doesn't exist)");
+}
+
+TEST_F(JsonCommands, EditsOfALongDocumentSurviveARestartAndKeepTheExpiry) {
+  const std::string head = R"({"pad":")" + std::string(100000, 'x') + "\",";
+  ASSERT_EQ(run({"JSON.SET", "k", "$", head + R"("a":[1],"b":1})"}), kOk);
+  check(R"(
+    PEXPIRE k 5000 -> :1
+    JSON.ARRAPPEND k a 2 3 -> :3
+    JSON.NUMINCRBY k $.a[1:] 10 -> [12,13]
+    JSON.MSET k c {} k c.d 1 -> +OK
+    JSON.DEL k b -> :1)");
+  restart();
+  EXPECT_TRUE(ask("JSON.GET k NOESCAPE") == head + R"("a":[1,12,13],"c":{"d":1}})");
+  EXPECT_EQ(ask("JSON.SET k $ 1"), "+OK");
+  EXPECT_EQ(ask("PTTL k"), ":5000");
+}
+
+TEST_F(JsonCommands, LimitsRefuseWithoutAChange) {
+  std::string zeros = "[0";
+  for (int i = 0; i < 1000; ++i) zeros += ",0";
+  zeros += "]";
+  ASSERT_EQ(run({"JSON.SET", "k", "$", zeros}), kOk);
+  const std::string filler(100000, 'x');
+  EXPECT_EQ(ask("JSON.SET k $.* \"" + filler + "\""),
+            "-ERR the document would be longer than 64 MiB");
+  EXPECT_EQ(ask("JSON.ARRAPPEND k $ " + std::string(128, '[') + std::string(128, ']')),
+            "-ERR the document would be nested deeper than 128 levels");
+  set_option("max-reply-bytes", "1mb");
+  EXPECT_EQ(ask("JSON.GET k INDENT " + filler),
+            "-ERR the reply would be larger than max-reply-bytes");
+  EXPECT_EQ(ask("JSON.GET k"), zeros);
+}
+
+}  // namespace
+}  // namespace kvorum::server
