@@ -43,6 +43,8 @@ foreach(source IN LISTS targets)
   add_executable(${target} ${source})
   if(name STREQUAL rdb) # needs no node, and is built in a fraction of the time without one
     target_link_libraries(${target} PRIVATE kvorum_rdb)
+  elseif(name STREQUAL json)
+    target_link_libraries(${target} PRIVATE kvorum_json)
   elseif(name STREQUAL lua_codecs)
     target_link_libraries(${target} PRIVATE kvorum_lua)
   else()
