@@ -71,6 +71,15 @@ inline void copy_long(char* to, std::string_view bytes) {
   });
 }
 
+inline void fill_with_zeros(char* to, size_t bytes) {
+  for (; bytes > kStretchBytes; bytes -= kStretchBytes) {
+    std::memset(to, 0, kStretchBytes);
+    to += kStretchBytes;
+    keep_alive();
+  }
+  std::memset(to, 0, bytes);
+}
+
 // So many bytes from `memory` on are about to be filled. Where they are many, asks the system for
 // large pages: it clears a page when that is first touched, and with small ones this takes several
 // times as long as the copying.

@@ -95,8 +95,7 @@ absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderK
   storage::RdbWriter writer(reader);
   absl::Status status = entries.for_each(
       [](const storage::Entry& entry) {
-        return entry.type() == storage::ValueType::kHash ||
-               entry.type() == storage::ValueType::kStream;
+        return entry.type() == storage::ValueType::kHash || !is_built_in(entry.type());
       },
       [&writer](uint8_t database, const storage::EntryRanges& entry) {
         writer.note_version(database, entry);

@@ -6,15 +6,13 @@
 
 #include "base/text.h"
 #include "storage/restore/point.h"
+#include "storage/values/type_table.h"
 #include "tools/json.h"
 
 namespace kvorum::tools {
 namespace {
 
 using server::ImportReport;
-
-constexpr std::array<std::string_view, 6> kTypeNames = {"strings", "hashes",      "sets",
-                                                        "lists",   "sorted sets", "streams"};
 
 std::string origin_text(const ImportReport& report) {
   const storage::RdbFacts& facts = report.facts;
@@ -36,7 +34,8 @@ std::string counts_text(const ImportReport& report) {
     if (database.expired > 0) text += base::concat(", and ", database.expired, " have expired");
   }
   for (size_t i = 0; i < report.types.size(); ++i) {
-    if (report.types[i] > 0) text += base::concat("\n  ", kTypeNames[i], ": ", report.types[i]);
+    if (report.types[i] > 0)
+      text += base::concat("\n  ", storage::kTypeTable[i]->plural, ": ", report.types[i]);
   }
   if (report.libraries > 0) text += base::concat("\nlibraries of functions: ", report.libraries);
   if (report.expired_fields > 0) {
@@ -95,7 +94,8 @@ std::string import_json(const ImportReport& report, const absl::Status& status) 
   }
   object.json("databases", by_database);
   JsonObject by_type;
-  for (size_t i = 0; i < report.types.size(); ++i) by_type.number(kTypeNames[i], report.types[i]);
+  for (size_t i = 0; i < report.types.size(); ++i)
+    by_type.number(storage::kTypeTable[i]->plural, report.types[i]);
   object.json("types", by_type);
   JsonList left_out;
   for (const auto& [what, found] : report.unsupported) {

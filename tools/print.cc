@@ -3,23 +3,21 @@
 #include <cstdio>
 #include <utility>
 
-#include "absl/strings/escaping.h"
 #include "base/text.h"
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/log/identity.h"
 #include "storage/log/record_output.h"
+#include "storage/types/quoted_bytes.h"
+#include "storage/values/type_methods.h"
 #include "tools/json.h"
 #include "tools/print_regions.h"
-#include "tools/print_stream.h"
 
 namespace kvorum::tools {
 namespace {
 
 using storage::Effect;
 using storage::EffectKind;
-
-constexpr size_t kMaxShownBytes = 200;
 
 std::string time(storage::Hlc hlc) {
   return base::concat("time ", storage::HybridLogicalClock::wall_ms(hlc), " ms logic ",
@@ -114,12 +112,7 @@ std::string_view effect_name(const Effect& effect) {
   return effect.evicted ? "evict" : name_of(effect.kind);
 }
 
-std::string quoted(std::string_view bytes) {
-  const std::string_view shown = bytes.substr(0, kMaxShownBytes);
-  std::string text = base::concat("\"", absl::CHexEscape({shown.data(), shown.size()}), "\"");
-  if (shown.size() < bytes.size()) text += base::concat("... (", bytes.size(), " bytes)");
-  return text;
-}
+std::string quoted(std::string_view bytes) { return storage::quoted_bytes(bytes); }
 
 std::string describe(const storage::FrameHeader& header) {
   std::string text = base::concat("frame ", name_of(header.kind), " segment ", header.segment,
@@ -166,7 +159,7 @@ std::string_view string_event(const Effect& effect) {
   if (effect.type != storage::ValueType::kString) return {};
   if (effect.event == storage::CollectionEvent::kStringSilent) return "none";
   if (effect.event == storage::CollectionEvent::kStringSetAndExpire) return "set,expire";
-  return event_name(effect.event);
+  return event_name(effect);
 }
 
 std::string describe_string_event(const Effect& effect) {
@@ -179,11 +172,11 @@ std::string describe_string_event(const Effect& effect) {
 std::string describe(const Effect& effect) {
   const std::string from = place(effect.database, effect.key);
   if (const auto state = describe_region_state(effect)) return "set " + from + ": " + *state;
-  if (effect.type == storage::ValueType::kStream) {
-    const std::string_view event = event_name(effect.event);
+  if (!is_built_in(effect.type)) {
+    const std::string_view event = event_name(effect);
     return base::concat(name_of(effect.kind), " ", from, event.empty() ? "" : " by ", event,
                         effect.expiry_ms == 0 ? std::string() : " expiry " + expiry(effect), ": ",
-                        describe_stream(effect));
+                        methods_of(effect.type).describe(effect));
   }
   switch (effect.kind) {
     case EffectKind::kSet:
@@ -194,7 +187,7 @@ std::string describe(const Effect& effect) {
                           quoted(effect.value), " new length ", effect.length,
                           describe_string_event(effect));
     case EffectKind::kChange:
-      return base::concat("change ", from, " by ", event_name(effect.event), " ",
+      return base::concat("change ", from, " by ", event_name(effect), " ",
                           quoted(shown_change(effect)));
     case EffectKind::kSetExpiry:
       return base::concat("set-expiry ", from, " expiry ", expiry(effect));
@@ -298,7 +291,7 @@ void add_effect_fields(const Effect& effect, JsonObject& object) {
   const bool whole = kind == EffectKind::kFlush || kind == EffectKind::kSwapDatabases;
   if (!whole) object.text("key", effect.key);
   const bool change = kind == EffectKind::kChange;
-  if (change) object.text("event", event_name(effect.event)).text("change", shown_change(effect));
+  if (change) object.text("event", event_name(effect)).text("change", shown_change(effect));
   if (!string_event(effect).empty()) object.text("event", string_event(effect));
   if (kind == EffectKind::kSet || kind == EffectKind::kSplice)
     object.text("value", shown_change(effect));

@@ -58,8 +58,8 @@ std::string_view encoding_name(const CommandContext& context, const storage::Ent
       return is_listpack_list(context, entry) ? "listpack" : "quicklist";
     case storage::ValueType::kSortedSet:
       return entry.raw() ? "skiplist" : "listpack";
-    case storage::ValueType::kStream:
-      return "stream";
+    default:
+      return type_row(entry.type()).encoding;
   }
   const std::string_view text = entry.string();
   int64_t value = 0;

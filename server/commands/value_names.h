@@ -9,23 +9,7 @@
 
 namespace kvorum::server {
 
-inline std::string_view type_name(storage::ValueType type) {
-  switch (type) {
-    case storage::ValueType::kString:
-      return "string";
-    case storage::ValueType::kHash:
-      return "hash";
-    case storage::ValueType::kSet:
-      return "set";
-    case storage::ValueType::kList:
-      return "list";
-    case storage::ValueType::kSortedSet:
-      return "zset";
-    case storage::ValueType::kStream:
-      return "stream";
-  }
-  return "unknown";
-}
+inline std::string_view type_name(storage::ValueType type) { return type_row(type).name; }
 
 // What Redis would hold the value as: "int", "embstr", "listpack" … Whether a list or a set is a
 // listpack is not stored: it follows from the contents and the options, as in a Redis that has just

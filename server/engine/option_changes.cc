@@ -30,6 +30,7 @@ constexpr std::string_view kSharedOptions[] = {
     "max-bulk-bytes",        "request-id-ttl",      "request-id-memory",
     "max-record-bytes",      "max-reply-bytes",     "busy-reply-threshold",
     "script-time-limit-ms",  "script-memory-limit", "shard-allow-differences",
+    "script-numbers",
 };
 
 // Redis' options that clients ask for and that have a fixed value here. `appendonly` hides the

@@ -8,6 +8,7 @@
 #include "resp/parser.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/refusal.h"
+#include "storage/values/value_type.h"
 
 namespace kvorum::server {
 
@@ -30,5 +31,7 @@ inline constexpr std::string_view kLoadsSource =
 
 // An error text: `what` needs this format version, and how to upgrade the cluster to it.
 [[nodiscard]] std::string needs_version(Node& node, std::string_view what, uint32_t version);
+// The error if a node or a region could not read a value of this type yet; otherwise empty.
+[[nodiscard]] std::string type_refusal(Node& node, storage::ValueType type);
 
 }  // namespace kvorum::server

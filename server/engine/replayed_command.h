@@ -28,5 +28,9 @@ namespace kvorum::server {
 // True if the running command comes from a source known to be older than this Redis version (70'200
 // for 7.2.0). Valkey counts as Redis 7.2.4, from which it was forked.
 [[nodiscard]] bool replays_source_before(Node& node, int version);
+// The same for a name such as "Redis 7.0.15".
+[[nodiscard]] bool is_server_before(std::string_view server, int version);
+// True if the running command comes from Valkey, as a source or in a file.
+[[nodiscard]] bool replays_valkey(Node& node);
 
 }  // namespace kvorum::server

@@ -26,6 +26,7 @@ uint32_t version_with_option(std::string_view name, std::string_view value) {
     return storage::kRegionsVersion;
   }
   if (name == "shard-allow-differences") return storage::kAlikeShardsVersion;
+  if (name == "script-numbers") return storage::kShortestNumbersVersion;
   const bool newer = name == "set-max-listpack-entries" || name == "set-max-listpack-value" ||
                      name == "stream-idmp-duration" || name == "stream-idmp-maxsize" ||
                      (name == "maxmemory-policy" && value.ends_with("-lrm"));

@@ -2,17 +2,34 @@
 // there is always room. Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "server/engine/host/memory_budget.h"
 #include "server/engine/node.h"
+#include "server/engine/options/memory_limit.h"
 
 namespace kvorum::server {
 
 inline constexpr char kNoRoomToWork[] =
     "OOM the command needs more memory than is left of memory-limit";
+
+// For a short record that adds so much data. Every member has to hold it, so the smallest decides,
+// unless that one is too small for maxmemory anyway.
+[[nodiscard]] inline bool has_room_for_value(Node& node, uint64_t bytes) {
+  const Options& options = node.options().values();
+  if (node.clock().replays()) return true;
+  const auto fits = [&](uint64_t usable) {
+    return usable == 0 ||
+           node.used_bytes() + bytes <=
+               std::max(heap_marks(usable).tight_bytes, options.maxmemory) + usable / 50;
+  };
+  const uint64_t smallest = options.smallest_member.usable_bytes;
+  return fits(usable_memory(options)) &&
+         (options.maxmemory == 0 || options.maxmemory > smallest || fits(smallest));
+}
 
 class WorkingMemory {
  public:

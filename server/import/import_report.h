@@ -10,6 +10,7 @@
 
 #include "server/engine/shown_text.h"
 #include "storage/rdb/rdb_reader.h"
+#include "storage/values/value_type.h"
 
 namespace kvorum::server {
 
@@ -38,13 +39,13 @@ struct ImportReport {
   uint64_t expired_fields = 0;  // of hashes, left out
   uint64_t kept_expired_fields = 0;
   std::map<uint64_t, Database> databases;
-  std::array<uint64_t, 6> types{};                 // by storage::ValueType
-  std::map<std::string, Unsupported> unsupported;  // "an array"
-  uint64_t libraries = 0;                          // of functions
-  std::vector<std::string> failed_libraries;       // each with its first line and its error
-  std::map<std::string, Skipped> skipped;          // commands, by name
-  std::vector<std::string> warnings;               // each names its file
-  uint64_t snapshot_bytes = 0;                     // 0: nothing was written
+  std::array<uint64_t, storage::kValueTypeCount> types{};  // by storage::ValueType
+  std::map<std::string, Unsupported> unsupported;          // "an array"
+  uint64_t libraries = 0;                                  // of functions
+  std::vector<std::string> failed_libraries;               // each with its first line and its error
+  std::map<std::string, Skipped> skipped;                  // commands, by name
+  std::vector<std::string> warnings;                       // each names its file
+  uint64_t snapshot_bytes = 0;                             // 0: nothing was written
 
   [[nodiscard]] uint64_t keys() const;
   [[nodiscard]] uint64_t expired_keys() const;

@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/script_numbers.h"
 #include "server/import/command_replay.h"
 #include "server/import/key_census.h"
 #include "storage/disk/posix_file_system.h"
+#include "storage/keyspace/source_key.h"
 
 namespace kvorum::server {
 namespace {
@@ -51,6 +53,15 @@ absl::Status unknown_file(const std::string& name, std::string_view beginning) {
 
 std::string key_place(const storage::RdbKey& key) {
   return base::concat("db ", key.database, " \"", shown_text(key.name), "\"");
+}
+
+// Keeps what depends on the server that wrote the data, where it is not the default.
+void note_server(std::string_view server, ReplayNode& node) {
+  const auto set = [&node](std::string_view key, std::string_view value) {
+    node.apply({.database = storage::kSystemDatabase, .key = key, .value = value});
+  };
+  if (script_numbers_of(server) == kSeventeenDigits) set(kScriptNumbers, kSeventeenDigits);
+  if (server.starts_with("Valkey")) set(storage::kSourceServerKey, server);
 }
 
 }  // namespace
@@ -116,6 +127,7 @@ absl::Status SourceReader::read_dump(const Part& part) {
     }
     show_progress(part);
   }
+  note_server(report_.facts.server, node_);
   for (const std::string& code : (*reader)->libraries()) add_library(code);
   absl::Status status = check_all_supported(part);
   // The report then says what --skip-unsupported would import.
@@ -152,6 +164,11 @@ absl::Status SourceReader::add_key(const Part& part, const storage::RdbKey& key)
   if (!key.flaw.empty()) {
     report_.warn(
         base::concat(part.name, ": ", key_place(key), " is ", key.flaw, ", which was corrected"));
+  }
+  if (value.lost_digits) {
+    report_.warn(
+        base::concat(part.name, ": ", key_place(key),
+                     " has a number with more digits than a double holds, which was rounded"));
   }
   node_.apply({.kind = storage::EffectKind::kSet,
                .database = database,

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "base/long_work.h"
-#include "storage/changes/stream_commands.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/values/collection.h"
 #include "storage/values/field_expiry.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 
@@ -44,7 +44,7 @@ struct ListSplice {
 };
 
 std::string_view event_of_effect(const Effect& effect) {
-  const std::string_view named = event_name(effect.event);
+  const std::string_view named = event_name(effect);
   if (!named.empty()) return named;
   switch (effect.kind) {
     case EffectKind::kSet:
@@ -136,8 +136,8 @@ void EffectCommands::add_whole_value(const Effect& effect) {
     return out_.send({"SET", effect.key, effect.value, "PXAT", out_.text(effect.expiry_ms)});
   }
   add_delete(effect.key);
-  if (effect.type == ValueType::kStream) {
-    add_whole_stream(effect.key, effect.value, out_);
+  if (!is_built_in(effect.type)) {
+    methods_of(effect.type).add_value_commands(effect.key, effect.value, out_);
   } else {
     add_rows(effect, effect.value);
   }
@@ -181,7 +181,7 @@ void EffectCommands::add_splice(const Effect& effect) {
 }
 
 void EffectCommands::add_change(const Effect& effect) {
-  if (effect.type == ValueType::kStream) return add_stream_change(effect, out_);
+  if (!is_built_in(effect.type)) return methods_of(effect.type).add_change_commands(effect, out_);
   std::string_view change = effect.value.substr(1);
   ExpiryMs expiry_ms = 0;
   switch (static_cast<CollectionChange>(effect.value.front())) {

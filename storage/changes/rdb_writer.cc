@@ -7,10 +7,10 @@
 #include "storage/keyspace/script_keys.h"
 #include "storage/rdb/crc64.h"
 #include "storage/rdb/rdb_output.h"
-#include "storage/rdb/rdb_stream.h"
 #include "storage/rdb/rdb_value.h"
 #include "storage/values/collection.h"
 #include "storage/values/row_ranges.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 
@@ -26,8 +26,8 @@ bool holds_functions(uint8_t database, const EntryRanges& entry) {
 
 // A replica that lacks expiring fields needs none: they are deleted by commands of their own.
 RdbType RdbWriter::type_of(const EntryRanges& entry) const {
-  if (entry.type == ValueType::kStream) {
-    return rdb_type_of_stream(entry.value, reader_ != RdbReaderKind::kRedis);
+  if (!is_built_in(entry.type)) {
+    return methods_of(entry.type).rdb_type(entry.value, reader_ != RdbReaderKind::kRedis);
   }
   if (entry.type == ValueType::kHash && reader_ != RdbReaderKind::kOldValkey) {
     RowRanges field;
@@ -78,8 +78,8 @@ base::Steps RdbWriter::add(uint8_t database, uint64_t keys, EntryRanges entry) {
   co_await write_rdb_string(entry.key, out_);
   if (entry.type == ValueType::kString) {
     co_await write_rdb_string(entry.value, out_);
-  } else if (entry.type == ValueType::kStream) {
-    co_await write_rdb_stream(entry.value, reader_ != RdbReaderKind::kRedis, out_);
+  } else if (!is_built_in(entry.type)) {
+    co_await methods_of(entry.type).write_rdb(entry.value, reader_ != RdbReaderKind::kRedis, out_);
   } else {
     co_await add_collection(type, entry);
   }

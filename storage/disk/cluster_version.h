@@ -120,6 +120,10 @@ inline constexpr uint32_t kMemoryShareVersion = 15;
 inline constexpr uint32_t kAlikeShardsVersion = 15;
 // Since when an archive is compressed, and its log lies in a folder for each hour.
 inline constexpr uint32_t kArchiveHoursVersion = 15;
+// Since when there are JSON documents and Bloom filters.
+inline constexpr uint32_t kModuleTypesVersion = 15;
+// Since when scripts spell numbers in the shortest form, unless the data says otherwise.
+inline constexpr uint32_t kShortestNumbersVersion = 15;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -201,7 +201,7 @@ bool take_set(std::string_view& bytes, Effect& effect) {
     return false;
   }
   if (!take_sized(bytes, effect.value)) return false;
-  return effect.type == ValueType::kString || are_rows(effect.type, effect.value);
+  return effect.type == ValueType::kString || is_value(effect.type, effect.value);
 }
 
 bool take_change(std::string_view& bytes, Effect& effect) {

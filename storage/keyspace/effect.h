@@ -9,6 +9,7 @@
 
 #include "storage/disk/types.h"
 #include "storage/values/collection_event.h"
+#include "storage/values/type_table.h"
 #include "storage/values/value_type.h"
 
 namespace kvorum::storage {
@@ -68,6 +69,10 @@ struct Effect {
   ExpiryMs expiry_ms = 0;
   Stamp stamp = {};
 };
+
+[[nodiscard]] inline std::string_view event_name(const Effect& effect) {
+  return event_name(effect.type, effect.event);
+}
 
 // Appends the encoding of `effect` to `out`.
 void encode_effect(const Effect& effect, std::string& out);

@@ -8,7 +8,7 @@
 #include "storage/keyspace/entry_access.h"
 #include "storage/values/inline_rows.h"
 #include "storage/values/relocation.h"
-#include "storage/values/stream.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 
@@ -27,8 +27,6 @@ Elements Entry::elements(uint64_t hash_seed) const {
   if (is_large()) return static_cast<const Collection*>(large())->elements();
   return inline_elements(type(), hash_seed, inline_value());
 }
-
-const Stream& Entry::stream() const { return *static_cast<const Stream*>(large()); }
 
 ExpiryMs Entry::first_field_expiry_ms() const {
   if (!is_large()) return first_to_expire(inline_value()).expiry_ms;
@@ -91,9 +89,10 @@ void EntryAccess::set_large(Entry& entry, LargeValue* value) {
 
 EntryPtr EntryAccess::make_of_type(const Fields& fields, std::string_view encoded,
                                    uint64_t hash_seed, Collection::Dropped dropped) {
-  if (fields.type == ValueType::kString) return make(fields, encoded);
-  if (fields.type == ValueType::kStream) {
-    return make_large(fields, Stream::create(hash_seed, encoded, std::move(dropped)));
+  if (!has_rows(fields.type)) return make(fields, encoded);
+  if (!is_built_in(fields.type)) {
+    auto value = methods_of(fields.type).compound->create(hash_seed, encoded, dropped);
+    return value == nullptr ? nullptr : make_large(fields, std::move(value));
   }
   return make_collection(fields, Collection::create_checked(fields.type, hash_seed, encoded,
                                                             std::move(dropped), fields.raw));

@@ -22,7 +22,6 @@ namespace kvorum::storage {
 inline constexpr size_t kMaxInlineValueBytes = 4095;
 inline constexpr uint32_t kIdleClockPeriodSeconds = uint32_t{1} << 20;
 
-class Stream;
 class Entry;
 struct EntryDeleter {
   void operator()(Entry* entry) const;
@@ -38,7 +37,7 @@ class Entry {
     return {bytes() + key_offset(), key_size()};
   }
   ValueType type() const { return static_cast<ValueType>(flags_ & kTypeMask); }
-  // The whole string, contiguous. REQUIRES: type() == ValueType::kString. Valid until the entry
+  // The whole string, contiguous. REQUIRES: !has_rows(type()). Valid until the entry
   // changes.
   std::string_view string() const {
     if (is_large()) return static_cast<const LargeString*>(large())->view();
@@ -50,8 +49,11 @@ class Entry {
   // The elements of a collection. REQUIRES: type() is one. Valid until the entry changes.
   // `hash_seed`: the keyspace's.
   Elements elements(uint64_t hash_seed) const;
-  // REQUIRES: type() == ValueType::kStream. Valid until the entry changes.
-  const Stream& stream() const;
+  // REQUIRES: `Value` is the CompoundValue of type(). Valid until the entry changes.
+  template <class Value>
+  const Value& as() const {
+    return *static_cast<const Value*>(large());
+  }
   // Of the value, as snapshots have it.
   uint64_t value_bytes() const {
     return is_large() ? large()->encoded_bytes() : inline_value().size();

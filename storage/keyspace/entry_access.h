@@ -30,7 +30,7 @@ class EntryAccess {
   // A string, or the rows of an inline collection. A string is inline or large by its length alone,
   // so equal contents have one representation.
   static EntryPtr make(const Fields& fields, std::string_view value);
-  // What a collection's rows make, or a string. `encoded`: as snapshots have it.
+  // `encoded`: as snapshots have it. Null only as for CompoundMethods::create.
   static EntryPtr make_of_type(const Fields& fields, std::string_view encoded, uint64_t hash_seed,
                                std::shared_ptr<DroppedTrees> dropped = nullptr);
   static EntryPtr make_collection(const Fields& fields,
@@ -87,7 +87,7 @@ class EntryAccess {
     uint64_t size = 0;  // bytes of a string, elements of a collection
   };
   static Measures measure(const Entry& entry, uint64_t hash_seed) {
-    if (entry.is_large() || entry.type() != ValueType::kString) {
+    if (entry.is_large() || has_rows(entry.type())) {
       return measure_rows_or_large(entry, hash_seed);
     }
     const EntryTraits traits = EntryAccess::traits(entry);

@@ -43,9 +43,10 @@ class Inverse {
     kReplace,  // entry was put in the place of old_entry
     kRemove,   // old_entry was taken out; entry has its large value now, or is null
     kSplice,   // entry's large string was changed in place
-    kChange,   // entry's large collection was changed in place
-    kSwap,     // database and other_database changed places
-    kFlush,    // database had another table
+    kEdit,    // the same by a Replacement; splice.length bytes have taken the place of splice.bytes
+    kChange,  // entry's large collection was changed in place
+    kSwap,    // database and other_database changed places
+    kFlush,   // database had another table
   };
   // Kept apart, so that steps without it stay small.
   struct Aside {
@@ -75,7 +76,7 @@ class Inverse {
     // Without its large value if `entry` has taken that over; undo gives it back.
     EntryPtr old_entry;
     Entry* entry;
-    std::unique_ptr<Aside> aside;  // of kSplice, kChange and kFlush
+    std::unique_ptr<Aside> aside;  // of kSplice, kEdit, kChange and kFlush
   };
 
   void add_replacement(int database, HashPrefix prefix, EntryPtr old_entry, Entry* entry) {
@@ -90,9 +91,10 @@ class Inverse {
     memory_bytes_ += old_entry->memory_bytes();
     add(StepKind::kRemove, database, prefix, std::move(old_entry), large_holder);
   }
-  void add_splice(int database, HashPrefix prefix, Entry* entry, std::unique_ptr<Aside> aside) {
+  void add_splice(StepKind kind, int database, HashPrefix prefix, Entry* entry,
+                  std::unique_ptr<Aside> aside) {
     memory_bytes_ += sizeof(Aside) + aside->splice.bytes.size();
-    add(StepKind::kSplice, database, prefix, nullptr, entry).aside = std::move(aside);
+    add(kind, database, prefix, nullptr, entry).aside = std::move(aside);
   }
   void add_change(int database, HashPrefix prefix, Entry* entry, std::unique_ptr<Aside> aside) {
     memory_bytes_ += sizeof(Aside) + aside->change.size();

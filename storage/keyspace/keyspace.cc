@@ -11,7 +11,7 @@
 #include "storage/keyspace/tombstones.h"
 #include "storage/values/collection.h"
 #include "storage/values/digest.h"
-#include "storage/values/stream.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 
@@ -148,10 +148,6 @@ bool Keyspace::apply(const Effect& effect, Stamp stamp, Inverse& inverse) {
       apply_splice(effect, stamp, inverse);
       return false;
     case EffectKind::kChange:
-      if (effect.type == ValueType::kStream) {
-        apply_stream_change(effect, stamp, inverse);
-        return false;
-      }
       if (!apply_change(effect, stamp, inverse)) return false;
       if (tombstones_ != nullptr) inverse.marks_ += tombstones_->note_removal(effect, stamp);
       return true;
@@ -211,25 +207,76 @@ void Keyspace::apply_splice(const Effect& effect, Stamp stamp, Inverse& inverse)
   put(effect.database, prefix, std::move(spliced), false, inverse);
 }
 
-void Keyspace::splice_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
-                               Inverse& inverse) {
+template <class Change>
+std::unique_ptr<Inverse::Aside> Keyspace::change_large(const Effect& effect, HashPrefix prefix,
+                                                       Entry& entry, Stamp stamp,
+                                                       const Change& change) {
   Table& table = database_table(effect.database);
   if (observer_ != nullptr) observer_->entry_changes(table, prefix, entry);
   auto aside = std::make_unique<Inverse::Aside>();
   aside->stamp = entry.stamp();
   aside->raw = entry.raw();
   table.begin_change(prefix, entry);
-  auto& string = static_cast<LargeString&>(EntryAccess::writable_large(entry));
-  aside->splice = string.undo_of_splice(effect.offset, effect.value.size(), effect.length);
-  string.splice(effect.offset, effect.value, effect.length);
-  EntryAccess::restamp(entry, stamp, true);
+  change(EntryAccess::writable_large(entry), *aside);
+  EntryAccess::restamp(entry, stamp,
+                       entry.raw() || effect.raw || effect.kind == EffectKind::kSplice);
   access_clock_.changed(entry);
   table.end_change(prefix, entry);
-  inverse.add_splice(effect.database, prefix, &entry, std::move(aside));
+  return aside;
+}
+
+void Keyspace::splice_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
+                               Inverse& inverse) {
+  const auto splice = [&](LargeValue& value, Inverse::Aside& aside) {
+    auto& string = static_cast<LargeString&>(value);
+    aside.splice = string.undo_of_splice(effect.offset, effect.value.size(), effect.length);
+    string.splice(effect.offset, effect.value, effect.length);
+  };
+  inverse.add_splice(Inverse::StepKind::kSplice, effect.database, prefix, &entry,
+                     change_large(effect, prefix, entry, stamp, splice));
+}
+
+bool Keyspace::apply_edit(const Effect& effect, Stamp stamp, Inverse& inverse) {
+  const HashPrefix prefix = hash_prefix(effect.key);
+  Entry* entry = database_table(effect.database).find(prefix, effect.key);
+  if (entry == nullptr || entry->type() != effect.type) return false;
+  const Replacement edit = methods_of(effect.type).replacement_of(effect.value);
+  const std::string_view old = entry->string();
+  if (edit.offset > old.size() || edit.removed > old.size() - edit.offset) return false;
+  const size_t length = old.size() - edit.removed + edit.bytes.size();
+  if (length == 0) {
+    take(effect.database, prefix, effect.key, nullptr, inverse);
+    return true;
+  }
+  // One that has shrunk much is made anew, to give its memory back.
+  if (std::min(old.size(), length) <= kMaxInlineValueBytes ||
+      length < EntryAccess::large(*entry)->memory_bytes() / 2) {
+    put(effect.database, prefix,
+        EntryAccess::make({effect.key, effect.type, entry->raw() || effect.raw, entry->expiry_ms(),
+                           stamp, &pool_},
+                          replaced(old, edit)),
+        false, inverse);
+    return false;
+  }
+  const auto replace = [&](LargeValue& value, Inverse::Aside& aside) {
+    auto& string = static_cast<LargeString&>(value);
+    aside.splice = {edit.offset,
+                    base::copy_of_long(string.view().substr(edit.offset, edit.removed)),
+                    edit.bytes.size()};
+    string.replace(edit);
+  };
+  inverse.add_splice(Inverse::StepKind::kEdit, effect.database, prefix, entry,
+                     change_large(effect, prefix, *entry, stamp, replace));
+  return false;
 }
 
 // A collection in its entry is made anew, and the old entry moves into the inverse.
 bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse) {
+  if (!is_built_in(effect.type)) {
+    if (!has_rows(effect.type)) return apply_edit(effect, stamp, inverse);
+    apply_compound_change(effect, stamp, inverse);
+    return false;
+  }
   const HashPrefix prefix = hash_prefix(effect.key);
   Entry* entry = database_table(effect.database).find(prefix, effect.key);
   const bool known = entry != nullptr && entry->type() == effect.type;
@@ -276,20 +323,13 @@ bool Keyspace::trim_a_clone(const Effect& effect, HashPrefix prefix, Entry*& ent
 
 void Keyspace::change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
                                Inverse& inverse) {
-  Table& table = database_table(effect.database);
-  if (observer_ != nullptr) observer_->entry_changes(table, prefix, entry);
-  auto aside = std::make_unique<Inverse::Aside>();
-  aside->stamp = entry.stamp();
-  aside->raw = entry.raw();
-  table.begin_change(prefix, entry);
-  auto& value = static_cast<CompoundValue&>(EntryAccess::writable_large(entry));
-  if (effect.raw && effect.type == ValueType::kHash)
-    static_cast<Collection&>(value).set_outgrown(true);
-  value.change(effect.value, &aside->change);
-  EntryAccess::restamp(entry, stamp, entry.raw() || effect.raw);
-  access_clock_.changed(entry);
-  table.end_change(prefix, entry);
-  inverse.add_change(effect.database, prefix, &entry, std::move(aside));
+  const auto change = [&](LargeValue& value, Inverse::Aside& aside) {
+    if (effect.raw && effect.type == ValueType::kHash)
+      static_cast<Collection&>(value).set_outgrown(true);
+    static_cast<CompoundValue&>(value).change(effect.value, &aside.change);
+  };
+  inverse.add_change(effect.database, prefix, &entry,
+                     change_large(effect, prefix, entry, stamp, change));
 }
 
 // A large collection that has become small moves into its entry. True: it was empty, and is gone.
@@ -319,13 +359,14 @@ void Keyspace::apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inve
   put(effect.database, prefix, std::move(changed), true, inverse);
 }
 
-void Keyspace::apply_stream_change(const Effect& effect, Stamp stamp, Inverse& inverse) {
+void Keyspace::apply_compound_change(const Effect& effect, Stamp stamp, Inverse& inverse) {
   const HashPrefix prefix = hash_prefix(effect.key);
   Entry* entry = database_table(effect.database).find(prefix, effect.key);
-  if (entry == nullptr || entry->type() != ValueType::kStream) {
+  if (entry == nullptr || entry->type() != effect.type) {
     EntryPtr made = EntryAccess::make_of_type({effect.key, effect.type, effect.raw, 0, stamp}, {},
                                               hash_seed_, dropped_);
-    static_cast<Stream*>(EntryAccess::large(*made))->change(effect.value, nullptr);
+    if (made == nullptr) return;
+    static_cast<CompoundValue*>(EntryAccess::large(*made))->change(effect.value, nullptr);
     put(effect.database, prefix, std::move(made), false, inverse);
     return;
   }
@@ -437,22 +478,23 @@ const Entry* Keyspace::undo_step(Inverse::Step& step) {
       CHECK(inserted);
       return old_entry;
     }
-    case Inverse::StepKind::kSplice: {
+    case Inverse::StepKind::kSplice:
+    case Inverse::StepKind::kEdit:
+    case Inverse::StepKind::kChange: {
       const LargeString::Undo& splice = step.aside->splice;
       table.begin_change(step.prefix, *step.entry);
-      static_cast<LargeString&>(EntryAccess::writable_large(*step.entry))
-          .splice(splice.offset, splice.bytes, splice.length);
+      LargeValue& value = EntryAccess::writable_large(*step.entry);
+      if (step.kind == Inverse::StepKind::kSplice) {
+        static_cast<LargeString&>(value).splice(splice.offset, splice.bytes, splice.length);
+      } else if (step.kind == Inverse::StepKind::kEdit) {
+        static_cast<LargeString&>(value).replace({splice.offset, splice.length, splice.bytes});
+      } else {
+        static_cast<CompoundValue&>(value).undo(step.aside->change);
+      }
       EntryAccess::restamp(*step.entry, step.aside->stamp, step.aside->raw);
       table.end_change(step.prefix, *step.entry);
       return step.entry;
     }
-    case Inverse::StepKind::kChange:
-      table.begin_change(step.prefix, *step.entry);
-      static_cast<CompoundValue&>(EntryAccess::writable_large(*step.entry))
-          .undo(step.aside->change);
-      EntryAccess::restamp(*step.entry, step.aside->stamp, step.aside->raw);
-      table.end_change(step.prefix, *step.entry);
-      return step.entry;
     case Inverse::StepKind::kSwap:
       databases_[step.database].swap(databases_[step.other_database]);
       break;
@@ -559,6 +601,10 @@ const Entry* Keyspace::random_entry(int database, uint64_t random) const {
 
 const Entry* Keyspace::next_to_expire(int database) const {
   return database_table(database).expiries().first();
+}
+
+bool Keyspace::has_type(int database, ValueType type) const {
+  return size(database) != 0 && database_table(database).value_sizes().has(type);
 }
 
 size_t Keyspace::hashes_with_expiring_fields(int database) const {

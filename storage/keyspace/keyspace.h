@@ -124,6 +124,8 @@ class Keyspace {
   // The key that expires first, or null if no key has an expiry.
   const Entry* next_to_expire(int database) const;
 
+  bool has_type(int database, ValueType type) const;
+
   // Hashes with fields that expire: how many there are, and the one whose field is first, or null.
   size_t hashes_with_expiring_fields(int database) const;
   const Entry* next_with_expiring_field(int database) const;
@@ -176,7 +178,14 @@ class Keyspace {
   void apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inverse);
   void apply_rename(const Effect& effect, int to_database, std::string_view to_key, Stamp stamp,
                     Inverse& inverse);
-  void apply_stream_change(const Effect& effect, Stamp stamp, Inverse& inverse);
+  void apply_compound_change(const Effect& effect, Stamp stamp, Inverse& inverse);
+  // For a type of ValueForm::kBytes. True: no byte was left, and the key is gone.
+  bool apply_edit(const Effect& effect, Stamp stamp, Inverse& inverse);
+  // Calls `change` with the entry's large value and the Aside that is returned, and does all that
+  // has to be done around it.
+  template <class Change>
+  std::unique_ptr<Inverse::Aside> change_large(const Effect& effect, HashPrefix prefix,
+                                               Entry& entry, Stamp stamp, const Change& change);
   void apply_copy(const Effect& effect, Stamp stamp, Inverse& inverse);
   void apply_flush(int database, Inverse& inverse);
   void splice_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,

@@ -21,6 +21,7 @@ class SizeHistogram {
   void add(ValueType type, uint64_t size) { ++count(type, size); }
   void remove(ValueType type, uint64_t size) { --count(type, size); }
   [[nodiscard]] const Bins& bins(ValueType type) const { return bins_[static_cast<size_t>(type)]; }
+  [[nodiscard]] bool has(ValueType type) const { return bins(type) != Bins(); }
 
  private:
   uint64_t& count(ValueType type, uint64_t size) {
@@ -28,7 +29,7 @@ class SizeHistogram {
     return bins_[static_cast<size_t>(type)][std::min(bin, kBins - 1)];
   }
 
-  std::array<Bins, static_cast<size_t>(ValueType::kStream) + 1> bins_{};
+  std::array<Bins, kValueTypeCount> bins_{};
 };
 
 }  // namespace kvorum::storage

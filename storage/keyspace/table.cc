@@ -11,8 +11,9 @@ namespace kvorum::storage {
 
 namespace {
 
-[[gnu::noinline]] size_t unpacked_bytes_of(const Entry& stream) {
-  return stream.value_bytes() - std::min<size_t>(stream.value_bytes(), stream.memory_bytes());
+[[gnu::noinline]] size_t unpacked_bytes_of(const Entry& entry) {
+  const size_t bytes = entry.value_bytes();
+  return bytes - std::min(bytes, entry.memory_bytes());
 }
 
 }  // namespace
@@ -36,7 +37,7 @@ inline Table::Counted& Table::counted(const Entry& entry) {
 [[gnu::flatten]] uint64_t Table::count_in(const Entry& entry) {
   const auto [hash, size] = EntryAccess::measure(entry, hash_seed_);
   partitions_->value_sizes.add(entry.type(), size);
-  if (entry.type() == ValueType::kStream) unpacked_bytes_ += unpacked_bytes_of(entry);
+  if (!is_built_in(entry.type())) unpacked_bytes_ += unpacked_bytes_of(entry);
   if (entry.type() != ValueType::kString) counted(entry) = {&entry, hash, size};
   return hash;
 }
@@ -48,7 +49,7 @@ inline Table::Counted& Table::counted(const Entry& entry) {
                                 ? EntryAccess::Measures{known->hash, known->size}
                                 : EntryAccess::measure(entry, hash_seed_);
   partitions_->value_sizes.remove(entry.type(), size);
-  if (entry.type() == ValueType::kStream) unpacked_bytes_ -= unpacked_bytes_of(entry);
+  if (!is_built_in(entry.type())) unpacked_bytes_ -= unpacked_bytes_of(entry);
   return hash;
 }
 

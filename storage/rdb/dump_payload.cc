@@ -1,11 +1,12 @@
 #include "storage/rdb/dump_payload.h"
 
+#include "base/check.h"
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
 #include "storage/rdb/crc64.h"
 #include "storage/rdb/rdb_input.h"
 #include "storage/rdb/rdb_output.h"
-#include "storage/rdb/rdb_stream.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 namespace {
@@ -55,11 +56,26 @@ std::string dump_collection(ValueType type, const Elements& elements) {
   return payload;
 }
 
-std::string dump_stream(const Stream& stream) {
-  std::string payload;
-  append_stream_value(stream, payload);
+std::string dump_value(ValueType type, std::string_view value) {
+  const TypeMethods& methods = methods_of(type);
+  ByteSource source(value);
+  const ByteRange all(source, 0, value.size());
+  std::string payload(1, static_cast<char>(methods.rdb_type(all, /*for_valkey=*/false)));
+  std::string part;
+  for (base::Steps steps = methods.write_rdb(all, /*for_valkey=*/false, part); steps.advance();
+       part.clear())
+    base::append_long(payload, part);
+  base::append_long(payload, part);
+  CHECK(source.status().ok());
   append_dump_footer(payload);
   return payload;
+}
+
+std::string dump_value(ValueType type, const LargeValue& value) {
+  std::string rows;
+  base::reserve_long(rows, value.encoded_bytes());
+  value.visit_encoded([&rows](std::string_view piece) { base::append_long(rows, piece); });
+  return dump_value(type, rows);
 }
 
 absl::Status load_dump(std::string_view payload, uint64_t max_bytes, RdbValue& value) {

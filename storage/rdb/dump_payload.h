@@ -14,21 +14,24 @@
 #include "absl/status/status.h"
 #include "storage/rdb/rdb_value.h"
 #include "storage/values/elements.h"
+#include "storage/values/large_value.h"
+#include "storage/values/type_table.h"
 #include "storage/values/value_type.h"
 
 namespace kvorum::storage {
 
-class Stream;
-
 [[nodiscard]] std::string dump_string(std::string_view text);
 // REQUIRES: as append_collection_value.
 [[nodiscard]] std::string dump_collection(ValueType type, const Elements& elements);
-[[nodiscard]] std::string dump_stream(const Stream& stream);
-// Whichever of these three fits a key's Entry, which this layer cannot name.
+// For a type that is not built in. `value` is as in a snapshot.
+[[nodiscard]] std::string dump_value(ValueType type, std::string_view value);
+[[nodiscard]] std::string dump_value(ValueType type, const LargeValue& value);
+// Whichever of these fits a key's Entry, which this layer cannot name.
 template <typename KeyEntry>
 [[nodiscard]] std::string dump_entry(const KeyEntry& entry, uint64_t hash_seed) {
   if (entry.type() == ValueType::kString) return dump_string(entry.string());
-  if (entry.type() == ValueType::kStream) return dump_stream(entry.stream());
+  if (!has_rows(entry.type())) return dump_value(entry.type(), entry.string());
+  if (!is_built_in(entry.type())) return dump_value(entry.type(), entry.template as<LargeValue>());
   return dump_collection(entry.type(), entry.elements(hash_seed));
 }
 // Appends version and checksum to a type and its value.

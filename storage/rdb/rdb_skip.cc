@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "base/long_work.h"
+#include "storage/rdb/rdb_module.h"
 
 namespace kvorum::storage {
 namespace {
@@ -15,18 +16,10 @@ bool skip_lengths(RdbInput& input, int count) {
   return true;
 }
 
-// Nine characters of six bits, and ten bits of version.
-std::string module_type_name(uint64_t id) {
-  constexpr std::string_view kCharacters =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-  std::string name;
-  for (int shift = 58; shift >= 10; shift -= 6) name += kCharacters[id >> shift & 63];
-  return name;
-}
+}  // namespace
 
-// Parts that each begin with what they are, up to a 0.
 bool skip_module_parts(RdbInput& input) {
-  enum Part : uint8_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
+  using enum rdb_module::Part;
   base::LongLoop loop;
   for (uint64_t part = kString;; loop.step()) {
     if (!input.take_length(part)) return false;
@@ -54,8 +47,6 @@ bool skip_module_parts(RdbInput& input) {
   }
 }
 
-}  // namespace
-
 bool skip_array(RdbInput& input) {
   enum Kind : uint8_t { kLongText, kInteger, kReal, kShortText };
   uint64_t count = 0;
@@ -81,13 +72,6 @@ bool skip_path_hash(RdbInput& input) {
 bool skip_key_metadata(RdbInput& input) {
   constexpr uint64_t kClassBytes = 4;
   return input.take_counted([&] { return input.skip(kClassBytes) && skip_module_parts(input); });
-}
-
-bool skip_module_value(RdbInput& input, std::string& type) {
-  uint64_t id = 0;
-  if (!input.take_length(id)) return false;
-  type = module_type_name(id);
-  return skip_module_parts(input);
 }
 
 bool skip_module_data(RdbInput& input) {

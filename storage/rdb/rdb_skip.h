@@ -14,8 +14,8 @@ namespace kvorum::storage {
 [[nodiscard]] bool skip_path_hash(RdbInput& input);  // Valkey 9.2
 // What modules have attached to a key.
 [[nodiscard]] bool skip_key_metadata(RdbInput& input);
-// `type`: the name that the module gives to such values.
-[[nodiscard]] bool skip_module_value(RdbInput& input, std::string& type);
+// The rest of a module's value (rdb_module.h).
+[[nodiscard]] bool skip_module_parts(RdbInput& input);
 // What a module has saved besides its values.
 [[nodiscard]] bool skip_module_data(RdbInput& input);
 [[nodiscard]] bool skip_old_function(RdbInput& input);

@@ -9,10 +9,11 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "storage/rdb/packed_elements.h"
+#include "storage/rdb/rdb_module.h"
 #include "storage/rdb/rdb_output.h"
 #include "storage/rdb/rdb_skip.h"
-#include "storage/rdb/rdb_stream.h"
 #include "storage/rdb/row_builder.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 namespace {
@@ -259,11 +260,22 @@ bool take_string_value(RdbInput& input, uint64_t max_bytes, RdbValue& value) {
   return true;
 }
 
-bool take_module_value(RdbInput& input, RdbValue& value) {
-  std::string name;
-  if (!skip_module_value(input, name)) return false;
-  value.unsupported = base::concat("a value of the module type ", name);
-  return true;
+// For all but strings and collections.
+bool take_by_methods(RdbInput& input, RdbTag tag, uint64_t max_bytes, RdbValue& value) {
+  if (tag.type == RdbType::kModule && !input.take_length(tag.module_id)) return false;
+  for (size_t type = 0; type < kValueTypeCount; ++type) {
+    const TypeMethods* methods = kTypeTable[type]->methods;
+    if (methods == nullptr || !methods->reads_rdb(tag)) continue;
+    value.type = static_cast<ValueType>(type);
+    return methods->take_rdb(input, tag, max_bytes, value);
+  }
+  if (tag.type != RdbType::kModule) {
+    return input.refuse(
+        base::concat("a value of type ", static_cast<uint8_t>(tag.type), ", which is not known"));
+  }
+  value.unsupported =
+      base::concat("a value of the module type ", rdb_module::name_of(tag.module_id));
+  return skip_module_parts(input);
 }
 
 bool take_valkey_value(RdbInput& input, RdbType type, uint64_t max_bytes, RdbValue& value) {
@@ -329,19 +341,10 @@ bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_
       return read(ValueType::kHash).read_plain();
     case RdbType::kSortedSet:
       return read(ValueType::kSortedSet).read_sorted_set();
-    case RdbType::kModule:
-      return take_module_value(input, value);
     case RdbType::kListOfZiplists:
       return read(ValueType::kList).read_list_of_ziplists();
     case RdbType::kListOfListpacks:
       return read(ValueType::kList).read_list_of_listpacks();
-    case RdbType::kStream:
-    case RdbType::kStream2:
-    case RdbType::kStream3:
-    case RdbType::kStream4:
-    case RdbType::kStream5:
-      value.type = ValueType::kStream;
-      return take_stream(input, rdb_type, max_bytes, value.bytes);
     case RdbType::kArray:
       value.unsupported = "an array";
       return skip_array(input);
@@ -361,7 +364,7 @@ bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_
     case RdbType::kHashOfValues:
       return read(ValueType::kHash).read_values_for_shared_names(names, /*packed=*/false);
     default:
-      return input.refuse(base::concat("a value of type ", type, ", which is not known"));
+      return take_by_methods(input, {rdb_type}, max_bytes, value);
   }
 }
 
@@ -377,7 +380,7 @@ RdbType plain_type(ValueType type) {
       return RdbType::kList;
     case ValueType::kSortedSet:
       return RdbType::kSortedSet;
-    case ValueType::kStream:
+    default:
       break;
   }
   CHECK(false) << "type " << static_cast<int>(type);

@@ -18,17 +18,17 @@ namespace kvorum::storage {
 struct RdbValue {
   // See Entry::raw().
   [[nodiscard]] bool has_outgrown_packing() const {
-    return !packed && type != ValueType::kString && type != ValueType::kList &&
-           type != ValueType::kStream;
+    return !packed && is_built_in(type) && type != ValueType::kString && type != ValueType::kList;
   }
 
   ValueType type = ValueType::kString;
   // The string, or the collection's rows (row.h), which may be none: such a key is as good as
-  // absent. Those of a sorted set are in no order. For a stream see stream_rows.h.
+  // absent. Those of a sorted set are in no order. Other types are as in a snapshot.
   std::string bytes;
   // Redis 7.0 would hold the collection in one piece, as it does with small ones (OBJECT ENCODING).
   bool packed = false;
   bool fields_expire = false;
+  bool lost_digits = false;  // a number in a document was rounded to a double
   // Not empty: what it is, and why it cannot be had here: "an array". It was only skipped.
   std::string unsupported;
 };
@@ -44,7 +44,7 @@ using RdbFieldNames = std::map<uint64_t, std::string>;
 [[nodiscard]] bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_bytes,
                               RdbValue& value, const RdbFieldNames& names = {});
 
-// The oldest type that holds such a value, element by element.
+// The oldest type that holds such a value, element by element. REQUIRES: is_built_in(type).
 [[nodiscard]] RdbType plain_type(ValueType type);
 // Append a type and a value of it.
 void append_string_value(std::string_view text, std::string& out);

@@ -164,7 +164,7 @@ class ValueDifference {
 
   void begin_elements() {
     steps_.assign(3, {});
-    steps_[0].event = steps_[1].event = event_of_adding(to_.type());
+    steps_[0].event = steps_[1].event = type_row(to_.type()).event_of_adding;
     steps_.back().event = event_of_taking(to_.type());
     spent_ = 0;
   }

@@ -8,9 +8,6 @@
 
 namespace kvorum::storage {
 
-// The event of the usual command that adds to a value of this type: `set`, `hset` and so on.
-[[nodiscard]] CollectionEvent event_of_adding(ValueType type);
-
 // A set that gives the target the entry's value and expiry. It points into the entry or into
 // `rows`, which must be empty.
 [[nodiscard]] Effect set_of_whole_value(const Entry& entry, EffectTarget target, std::string& rows);

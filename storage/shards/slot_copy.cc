@@ -10,7 +10,6 @@
 #include "storage/regions/value_pieces.h"
 #include "storage/regions/whole_value.h"
 #include "storage/shards/slot_keys.h"
-#include "storage/shards/stream_pieces.h"
 
 namespace kvorum::storage {
 
@@ -110,20 +109,9 @@ void SlotCopy::add_entry(uint8_t database, const Entry& entry) {
     std::string rows;
     return add_effect(set_of_whole_value(entry, {database, entry.key()}, rows));
   }
-  // Each piece repeats the key, which must not multiply the bytes.
-  const size_t bytes = std::max(part_bytes_, entry.key().size());
-  auto& append_piece = queue_.emplace_back().append_piece;
-  if (entry.type() == ValueType::kStream) {
-    append_piece = [pieces = std::make_shared<StreamPieces>(entry, bytes)](std::string& out) {
-      return pieces->append_some(out);
-    };
-  } else {
-    append_piece = [pieces = std::make_shared<ValuePieces>(entry, keyspace_.hash_seed()),
-                    key = base::copy_of_long(entry.key()), bytes](std::string& out) {
-      return pieces->write_some({0, key}, bytes,
-                                [&out](const Effect& effect) { encode_effect(effect, out); });
-    };
-  }
+  queue_.emplace_back().append_piece =
+      [pieces = std::make_shared<ValuePieces>(entry, keyspace_.hash_seed()),
+       bytes = part_bytes_](std::string& out) { return pieces->append_some(bytes, out); };
   count(entry.key().size() + entry.value_bytes());
 }
 

@@ -5,7 +5,7 @@
 #include "storage/disk/sized_bytes.h"
 #include "storage/values/collection.h"
 #include "storage/values/row_ranges.h"
-#include "storage/values/stream_rows.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 
@@ -17,10 +17,6 @@ constexpr uint8_t kRaw = 0x10;
 constexpr uint8_t kHasExpiry = 0x20;
 constexpr uint8_t kLongKey = 0xff;
 constexpr size_t kMaxHeadBytes = kHeaderBytes + sizeof(ExpiryMs) + sizeof(uint32_t);
-
-bool is_known(ValueType type, std::string_view value) {
-  return type == ValueType::kString || are_rows(type, value);
-}
 
 // Takes what stands before the key.
 bool take_entry_head(std::string_view& bytes, EntryAccess::Fields& fields, uint32_t& key_bytes,
@@ -59,12 +55,13 @@ ByteRange take_some_rows(ByteRange& rows, ValueType type) {
 }
 
 bool are_later_rows(ValueType type, std::string_view rows) {
-  if (type != ValueType::kStream || rows.empty()) return are_rows(type, rows);
-  for (Row row; !rows.empty();) {
-    if (!take_row(rows, RowTail::kValue, row) || !is_stream_row(row)) return false;
-    if (part_of(row.name) == StreamPart::kHead) return false;
-  }
-  return true;
+  if (is_built_in(type)) return are_rows(type, rows);
+  return !rows.empty() && methods_of(type).compound->are_later_rows(rows);
+}
+
+RowsHash hash_some_rows(ValueType type, uint64_t seed, std::string_view rows) {
+  return is_built_in(type) ? hash_rows(type, seed, rows)
+                           : methods_of(type).compound->hash_rows(seed, rows);
 }
 
 }  // namespace
@@ -114,7 +111,7 @@ bool take_entry(std::string_view& bytes, EncodedEntry& entry) {
   }
   entry.fields.key = entry.key_value.substr(0, key_bytes);
   entry.value = entry.key_value.substr(key_bytes);
-  if (!is_known(entry.fields.type, entry.value)) return false;
+  if (!is_value(entry.fields.type, entry.value)) return false;
   bytes = rest;
   return true;
 }
@@ -124,7 +121,7 @@ bool take_entry(ByteRange& bytes, EntryRanges& entry) {
   std::string_view rest = head;
   EntryAccess::Fields fields;
   uint32_t key_bytes = 0, value_bytes = 0;
-  if (!take_entry_head(rest, fields, key_bytes, value_bytes) || fields.type > ValueType::kStream) {
+  if (!take_entry_head(rest, fields, key_bytes, value_bytes) || !is_known(fields.type)) {
     return bytes.malformed();
   }
   bytes.take(head.size() - rest.size());
@@ -141,9 +138,8 @@ bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer) {
     return bytes.malformed();
   }
   entry.more_rows = ranges.value;
-  const ByteRange value = ranges.type == ValueType::kString
-                              ? entry.more_rows.take(value_bytes)
-                              : take_some_rows(entry.more_rows, ranges.type);
+  const ByteRange value = !has_rows(ranges.type) ? entry.more_rows.take(value_bytes)
+                                                 : take_some_rows(entry.more_rows, ranges.type);
   buffer.clear();
   append_range(ranges.key, buffer);
   append_range(value, buffer);
@@ -151,7 +147,7 @@ bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer) {
   entry.key_value = buffer;
   entry.fields.key = entry.key_value.substr(0, key_bytes);
   entry.value = entry.key_value.substr(key_bytes);
-  return is_known(ranges.type, entry.value) || bytes.malformed();
+  return is_value(ranges.type, entry.value) || bytes.malformed();
 }
 
 void EncodedEntry::visit_more_rows(absl::FunctionRef<void(std::string_view)> visit) const {
@@ -169,10 +165,10 @@ void EncodedEntry::visit_more_rows(absl::FunctionRef<void(std::string_view)> vis
 uint64_t EncodedEntry::hash(uint64_t hash_seed) const {
   const EntryTraits traits{fields.stamp, fields.expiry_ms, fields.type, fields.raw,
                            fields.key.size()};
-  if (fields.type != ValueType::kString) {
-    RowsHash rows = hash_rows(fields.type, hash_seed, value);
+  if (has_rows(fields.type)) {
+    RowsHash rows = hash_some_rows(fields.type, hash_seed, value);
     visit_more_rows([&](std::string_view more) {
-      rows = joined(fields.type, rows, hash_rows(fields.type, hash_seed, more));
+      rows = joined(fields.type, rows, hash_some_rows(fields.type, hash_seed, more));
     });
     return hash_large_entry(traits, fields.key, rows.hash, rows.rows, hash_seed);
   }

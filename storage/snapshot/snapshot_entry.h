@@ -27,12 +27,21 @@ struct EncodedEntry {
   EntryAccess::Fields fields;
   std::string_view value;
   std::string_view key_value;  // both, one after the other
-  // Of a long collection or stream in a file, `value` has only the first rows, and these follow.
+  // Of a long value with rows in a file, `value` has only the first rows, and these follow.
   ByteRange more_rows = {};
 
   // Reads them in runs of whole rows. If they are malformed, their source fails.
   void visit_more_rows(absl::FunctionRef<void(std::string_view)> visit) const;
   [[nodiscard]] uint64_t hash(uint64_t hash_seed) const;
+  // The effect that makes it. REQUIRES: there are no more rows.
+  [[nodiscard]] Effect as_set(uint8_t database) const {
+    return {.database = database,
+            .type = fields.type,
+            .raw = fields.raw,
+            .key = fields.key,
+            .value = value,
+            .expiry_ms = fields.expiry_ms};
+  }
 };
 
 // Takes one entry from the front of `bytes`. False if the bytes are not one; trusts no length.

@@ -1,1 +1,1 @@
-kvorum_library(kvorum_values kvorum_disk PkgConfig::libxxhash)
+kvorum_library(kvorum_values kvorum_disk kvorum_types PkgConfig::libxxhash)

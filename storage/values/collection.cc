@@ -12,8 +12,8 @@
 #include "storage/values/digest.h"
 #include "storage/values/list_hash.h"
 #include "storage/values/relocation.h"
-#include "storage/values/stream_change.h"
 #include "storage/values/tree_builder.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 
@@ -93,12 +93,12 @@ bool is_collection(ValueType type) {
 }
 
 RowTail row_tail(ValueType type) {
-  if (type == ValueType::kHash || type == ValueType::kStream) return RowTail::kValue;
+  if (type == ValueType::kHash || !is_built_in(type)) return RowTail::kValue;
   return type == ValueType::kSortedSet ? RowTail::kScore : RowTail::kNothing;
 }
 
 bool is_change(ValueType type, std::string_view change) {
-  if (type == ValueType::kStream) return is_stream_change(change);
+  if (!is_built_in(type)) return is_known(type) && methods_of(type).is_change(change);
   if (!is_collection(type) || change.empty()) return false;
   const auto kind = static_cast<CollectionChange>(change.front());
   change.remove_prefix(1);
@@ -129,8 +129,12 @@ bool is_change(ValueType type, std::string_view change) {
   return true;
 }
 
+bool is_value(ValueType type, std::string_view bytes) {
+  if (!is_built_in(type)) return is_known(type) && methods_of(type).is_value(bytes);
+  return type == ValueType::kString || are_rows(type, bytes);
+}
+
 bool are_rows(ValueType type, std::string_view rows) {
-  if (type == ValueType::kStream) return are_stream_rows(rows);
   if (!is_collection(type) || rows.empty()) return false;
   Row row;
   for (base::LongLoop loop; !rows.empty(); loop.step()) {

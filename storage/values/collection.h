@@ -50,9 +50,11 @@ struct ExchangedRange {
 [[nodiscard]] bool is_collection(ValueType type);
 // What is behind the names of the type's rows.
 [[nodiscard]] RowTail row_tail(ValueType type);
-// False if the bytes are no change of such a collection.
+// False if the bytes are no change of such a value.
 [[nodiscard]] bool is_change(ValueType type, std::string_view change);
-// False if the bytes are not one row or more.
+// False if the bytes are no value of the type, as a set and a snapshot have it.
+[[nodiscard]] bool is_value(ValueType type, std::string_view bytes);
+// False if the bytes are not one row or more of a collection.
 [[nodiscard]] bool are_rows(ValueType type, std::string_view rows);
 
 // The rows of a collection that lies in its entry. `seed`: the keyspace's.

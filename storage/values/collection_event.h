@@ -8,7 +8,8 @@
 
 namespace kvorum::storage {
 
-// The numbers are part of the record format; there is room for 63.
+// The numbers are part of the record format; there is room for 63. A type may give the first 32
+// meanings of its own (TypeRow::events).
 enum class CollectionEvent : uint8_t {
   kNone = 0,
   kHashSet = 1,

@@ -25,13 +25,14 @@ uint64_t hash_long(std::string_view value, size_t begin, size_t end) {
   return sum + hash_chunks(value, begin, end);
 }
 
-void fill_with_zeros(char* to, size_t bytes) {
-  for (; bytes > base::kStretchBytes; bytes -= base::kStretchBytes) {
-    std::memset(to, 0, base::kStretchBytes);
-    to += base::kStretchBytes;
-    base::keep_alive();
+// Like memmove, with keep_alive() in between.
+void move_long(char* to, const char* from, size_t bytes) {
+  for (size_t done = 0; done < bytes && to != from; base::keep_alive()) {
+    const size_t size = std::min(bytes - done, base::kStretchBytes);
+    const size_t at = to < from ? done : bytes - done - size;
+    std::memmove(to + at, from + at, size);
+    done += size;
   }
-  std::memset(to, 0, bytes);
 }
 
 }  // namespace
@@ -54,7 +55,7 @@ LargeString::Reference LargeString::create_spliced(std::string_view old, size_t 
   Reference string(new LargeString);
   string->reserve(length);
   base::copy_long(string->data_, old);
-  fill_with_zeros(string->data_ + old.size(), length - old.size());
+  base::fill_with_zeros(string->data_ + old.size(), length - old.size());
   base::copy_long(string->data_ + offset, bytes);
   string->size_ = length;
   string->hash_ = hash_long(string->view(), 0, length);
@@ -127,10 +128,33 @@ void LargeString::splice(size_t offset, std::string_view bytes, size_t new_lengt
 
   hash_ -= hash_long(view(), begin, end);
   if (new_length > capacity_) reserve(std::max(new_length, capacity_ + capacity_ / 4));
-  if (new_length > old_length) fill_with_zeros(data_ + old_length, new_length - old_length);
+  if (new_length > old_length) base::fill_with_zeros(data_ + old_length, new_length - old_length);
   base::copy_long(data_ + offset, bytes);
   size_ = new_length;
   hash_ += hash_long(view(), begin, end);
+}
+
+void LargeString::replace(const Replacement& replacement) {
+  const auto [offset, removed, bytes] = replacement;
+  CHECK(!shared() && offset <= size_ && removed <= size_ - offset);
+  const size_t new_length = size_ - removed + bytes.size();
+  const size_t begin = offset - offset % kValueChunkBytes;
+  const size_t end = new_length == size_ ? offset + removed : std::max(size_, new_length);
+  hash_ -= hash_long(view(), begin, end);
+  if (new_length > capacity_) reserve(new_length);  // rounded up to a size class
+  move_long(data_ + offset + bytes.size(), data_ + offset + removed, size_ - offset - removed);
+  base::copy_long(data_ + offset, bytes);
+  size_ = new_length;
+  hash_ += hash_long(view(), begin, end);
+}
+
+std::string replaced(std::string_view text, const Replacement& replacement) {
+  std::string result;
+  base::reserve_long(result, text.size() - replacement.removed + replacement.bytes.size());
+  base::append_long(result, text.substr(0, replacement.offset));
+  base::append_long(result, replacement.bytes);
+  base::append_long(result, text.substr(replacement.offset + replacement.removed));
+  return result;
 }
 
 }  // namespace kvorum::storage

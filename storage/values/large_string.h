@@ -12,6 +12,16 @@
 
 namespace kvorum::storage {
 
+// `bytes` take the place of `removed` bytes from `offset` on, and what follows them moves.
+struct Replacement {
+  uint64_t offset = 0;
+  uint64_t removed = 0;
+  std::string_view bytes = {};
+};
+
+// REQUIRES: the removed bytes are within `text`.
+[[nodiscard]] std::string replaced(std::string_view text, const Replacement& replacement);
+
 class LargeString final : public LargeValue {
  public:
   using Reference = std::unique_ptr<LargeString, Release>;
@@ -47,6 +57,8 @@ class LargeString final : public LargeValue {
   // REQUIRES: !shared(), offset + bytes.size() <= new_length, `bytes` is not part of this string.
   void splice(size_t offset, std::string_view bytes, size_t new_length);
   [[nodiscard]] Undo undo_of_splice(size_t offset, size_t size, size_t new_length) const;
+  // REQUIRES: !shared(), the removed bytes are within this string, and the new ones are not.
+  void replace(const Replacement& replacement);
 
  private:
   LargeString() = default;

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/wide_vectors.h"
 #include "storage/disk/byte_order.h"
+#include "storage/values/murmur_hash.h"
 
 namespace kvorum::storage::sketch {
 
@@ -205,31 +206,11 @@ double tau(double x) {
   return sum / 3;
 }
 
-// MurmurHash64A, as Redis seeds it.
-uint64_t hash_element(std::string_view element) {
-  constexpr uint64_t kFactor = 0xc6a4a7935bd1e995;
-  constexpr uint64_t kSeed = 0xadc83b19;
-  constexpr int kShift = 47;
-  uint64_t hash = kSeed ^ element.size() * kFactor;
-  base::in_stretches(element, [&hash](std::string_view piece) {
-    for (; piece.size() >= sizeof(uint64_t); piece.remove_prefix(sizeof(uint64_t))) {
-      uint64_t word = load_little_endian<uint64_t>(piece.data()) * kFactor;
-      word = (word ^ word >> kShift) * kFactor;
-      hash = (hash ^ word) * kFactor;
-    }
-    if (piece.empty()) return;
-    uint64_t rest = 0;
-    for (size_t i = piece.size(); i > 0; --i) rest = rest << 8 | static_cast<uint8_t>(piece[i - 1]);
-    hash = (hash ^ rest) * kFactor;
-  });
-  hash = (hash ^ hash >> kShift) * kFactor;
-  return hash ^ hash >> kShift;
-}
-
 }  // namespace
 
 Mark mark_of(std::string_view element) {
-  const uint64_t hash = hash_element(element);
+  constexpr uint64_t kSeedOfRedis = 0xadc83b19;
+  const uint64_t hash = murmur_hash(element, kSeedOfRedis);
   const uint64_t rest = hash >> kIndexBits | uint64_t{1} << kValueBits;
   return {.index = hash & (kRegisters - 1),
           .value = static_cast<uint8_t>(std::countr_zero(rest) + 1)};

@@ -1,6 +1,7 @@
 // What a key can hold, and what every value has besides its bytes.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 namespace kvorum::storage {
@@ -13,7 +14,16 @@ enum class ValueType : uint8_t {
   kList = 3,
   kSortedSet = 4,
   kStream = 5,
+  kDocument = 6,
+  kFilter = 7,  // the last that an entry has room for
 };
+inline constexpr size_t kValueTypeCount = 8;
+
+[[nodiscard]] constexpr bool is_known(ValueType type) {
+  return static_cast<size_t>(type) < kValueTypeCount;
+}
+// Strings and collections. For the others see type_table.h.
+[[nodiscard]] constexpr bool is_built_in(ValueType type) { return type <= ValueType::kSortedSet; }
 
 // Milliseconds since the Unix epoch; 0 means the key does not expire.
 using ExpiryMs = int64_t;

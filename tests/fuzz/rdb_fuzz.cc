@@ -17,10 +17,10 @@
 #include "storage/disk/sequential_file.h"
 #include "storage/rdb/dump_payload.h"
 #include "storage/rdb/rdb_reader.h"
-#include "storage/rdb/rdb_stream.h"
 #include "storage/rdb/rdb_value.h"
+#include "storage/types/stream/rdb_stream.h"
+#include "storage/types/stream/stream.h"
 #include "storage/values/collection.h"
-#include "storage/values/stream.h"
 #include "tests/fuzz/file_in_memory.h"
 
 namespace kvorum {
@@ -65,8 +65,7 @@ void check_stream(std::string_view rows) {
   CHECK(storage::are_stream_rows(rows));
   const auto stream = storage::Stream::create(/*seed=*/1, rows);
   CHECK(stream->encoded_bytes() == rows.size()) << "a row is there twice";
-  std::string written;
-  append_stream_value(*stream, written);
+  const std::string written = dump_value(storage::ValueType::kStream, *stream);
   storage::RdbValue again;
   CHECK(take(written, storage::RdbDialect::kRedis, again, 2 * kMaxValueBytes));
   const bool times = static_cast<storage::RdbType>(written.front()) >= storage::RdbType::kStream3;
@@ -81,9 +80,12 @@ void check_value(std::string_view bytes, storage::RdbDialect dialect) {
   std::string written;
   if (value.type == storage::ValueType::kString) {
     storage::append_string_value(value.bytes, written);
+  } else if (!is_built_in(value.type)) {
+    CHECK(storage::is_value(value.type, value.bytes));
+    written = dump_value(value.type, value.bytes);
   } else {
     if (value.bytes.empty()) return;
-    CHECK(storage::are_rows(value.type, value.bytes));
+    CHECK(storage::is_value(value.type, value.bytes));
     storage::append_collection_value(
         value.type, storage::inline_elements(value.type, /*seed=*/1, value.bytes), written);
   }

@@ -1,10 +1,10 @@
 #include "tests/fuzz/values.h"
 
 #include "storage/rdb/dump_payload.h"
-#include "storage/rdb/rdb_stream.h"
+#include "storage/types/stream/rdb_stream.h"
+#include "storage/types/stream/stream.h"
+#include "storage/types/stream/stream_node.h"
 #include "storage/values/collection.h"
-#include "storage/values/stream.h"
-#include "storage/values/stream_node.h"
 #include "tests/fuzz/edit.h"
 
 namespace kvorum::fuzz {
@@ -69,7 +69,9 @@ std::string sample_dump(Input& input) {
   if (type == ValueType::kString) {
     storage::append_string_value(value, payload);
   } else if (type == ValueType::kStream) {
-    append_stream_value(*storage::Stream::create(/*seed=*/1, value), payload);
+    constexpr size_t kFooterBytes = 10;
+    payload = dump_value(type, *storage::Stream::create(/*seed=*/1, value));
+    payload.resize(payload.size() - kFooterBytes);
   } else {
     append_collection_value(type, inline_elements(type, /*seed=*/1, value), payload);
   }

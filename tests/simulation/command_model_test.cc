@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/values/stream_rows.h"
+#include "storage/types/stream/stream_rows.h"
 #include "tests/support/collection_model.h"
 
 namespace kvorum::simulation {

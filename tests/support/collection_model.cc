@@ -5,9 +5,9 @@
 
 #include "base/check.h"
 #include "storage/disk/byte_order.h"
+#include "storage/types/stream/stream_change.h"
 #include "storage/values/collection.h"
 #include "storage/values/field_expiry.h"
-#include "storage/values/stream_change.h"
 
 namespace kvorum::storage {
 

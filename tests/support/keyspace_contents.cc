@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "storage/values/stream.h"
 #include "tests/support/collection_model.h"
 
 namespace kvorum::storage {
@@ -29,11 +28,10 @@ void apply_change(const Effect& effect, Stamp stamp, ModelDatabase& database) {
 }
 
 std::string model_value(const Entry& entry, uint64_t hash_seed) {
-  if (entry.type() == ValueType::kString) return std::string(entry.string());
-  if (entry.type() != ValueType::kStream)
-    return model_rows(entry.type(), entry.elements(hash_seed));
+  if (!has_rows(entry.type())) return std::string(entry.string());
+  if (is_built_in(entry.type())) return model_rows(entry.type(), entry.elements(hash_seed));
   std::string rows;
-  entry.stream().visit_encoded([&rows](std::string_view piece) { rows += piece; });
+  entry.as<LargeValue>().visit_encoded([&rows](std::string_view piece) { rows += piece; });
   return rows;
 }
 

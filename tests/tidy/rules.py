@@ -317,6 +317,30 @@ def banned_code(files):
                     yield Violation(file.path, line, f"{match.group(0).strip()}: {why}")
 
 
+# The code that may name a type of storage/types, besides the type's own folder there.
+TYPE_USERS = {
+    "Document": ["server/commands/json/"],
+    "Filter": ["server/commands/bloom/"],
+    "Stream": [
+        "server/commands/stream/",
+        "server/commands/generic/dump.cc",  # RESTORE in a cluster before version 9
+        "server/engine/session/key_waiters.cc",  # readers wait for IDs and groups
+        "server/engine/session/transactions.cc",  # WATCH ignores groups
+    ],
+}
+
+
+def value_types(files):
+    """Other code reaches a type through the table of types."""
+    for file in cpp(files):
+        for name, users in TYPE_USERS.items():
+            if below(file.path, ["tests/", f"storage/types/{name.lower()}/", *users]):
+                continue
+            for match in re.finditer(rf"\bValueType::k{name}\b", file.code):
+                line = source.line_of(file.code, match.start())
+                yield Violation(file.path, line, f"{match.group(0)}: ask type_row() instead")
+
+
 def length(files):
     """Lines that fit the screen, functions that fit into a head."""
     for file in files:
@@ -536,6 +560,7 @@ RULES = {
         packages,
         banned_headers,
         banned_code,
+        value_types,
         length,
         markers,
         uncounted_skips,

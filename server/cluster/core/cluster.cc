@@ -17,6 +17,7 @@
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/script_numbers.h"
 #include "storage/log/wal.h"
 #include "storage/snapshot/snapshot_format.h"
 
@@ -288,7 +289,8 @@ void Cluster::tick_as_leader() {
   succession_.hand_over_if_log_lacks(node_.region_status().backlog_from);
   succession_.hand_over_if_another_is_preferred();
   if (replica().settled() && !replica().transferring()) {
-    member_watch_.propose_membership();
+    member_watch_.propose_membership(
+        [this](uint32_t wanted) { return keep_script_numbers(node_, wanted); });
     orphan_merge_.tick(orphan_offer_.files_left() > 0);
     keyspace_check_.propose_digest();
   }

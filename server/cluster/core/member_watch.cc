@@ -68,9 +68,11 @@ std::optional<replication::Membership> MemberWatch::next_membership() const {
   return changed;
 }
 
-void MemberWatch::propose_membership() {
+void MemberWatch::propose_membership(absl::FunctionRef<bool(uint32_t wanted)> prepare_version) {
   const auto changed = next_membership();
   if (!changed.has_value() || log_.record_open()) return;
+  const bool raises = changed->version > cluster_.replica().membership().version;
+  if (raises && !prepare_version(changed->version)) return;
   driver_.change_membership(*changed);
   driver_.do_ready();
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "absl/functional/function_ref.h"
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/links/peer_links.h"
 #include "server/cluster/links/peer_sessions.h"
@@ -44,10 +45,10 @@ class MemberWatch {
   // learner. Each is a record that changes one voter (Raft dissertation, section 4.2.2). A member
   // that answers only at another address than the membership has gets that address there, unless
   // addresses are declared. The cluster's version rises to what all members have noted
-  // (version_keeper.h).
+  // (version_keeper.h), once `prepare_version` says that the data is ready for it.
   //
   // REQUIRES: the replica is settled, and does not transfer its leadership.
-  void propose_membership();
+  void propose_membership(absl::FunctionRef<bool(uint32_t wanted)> prepare_version);
 
  private:
   std::optional<replication::Membership> next_membership() const;

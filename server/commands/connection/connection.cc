@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "server/commands/connection/client_line.h"
 #include "server/commands/connection/handlers.h"
+#include "server/commands/server/handlers.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
 #include "server/engine/arguments.h"
@@ -163,7 +164,7 @@ void hello_command(CommandContext& context) {
   reply_field(reply, "mode", context.node.appears_as_redis_cluster() ? "cluster" : "standalone");
   reply_field(reply, "role", context.node.appears_as_replica() ? "replica" : "master");
   reply.bulk("modules");
-  reply.array(0);
+  module_list_command(context);
   if (zone.empty()) return;
   reply_field(reply, "availability_zone", zone);
 }

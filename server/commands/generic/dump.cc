@@ -11,7 +11,7 @@
 #include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/rdb/dump_payload.h"
-#include "storage/values/stream_rows.h"
+#include "storage/types/stream/stream_rows.h"
 
 namespace kvorum::server {
 
@@ -76,9 +76,7 @@ bool read_restore_expiry(CommandContext& context, bool absolute, ExpiryMs& expir
 }
 
 uint32_t version_that_holds(const RdbValue& value) {
-  if (value.fields_expire) return storage::kFieldExpiryVersion;
-  if (value.type == ValueType::kStream) return storage::kStreamsVersion;
-  return value.type == ValueType::kString ? 0 : storage::kCollectionsVersion;
+  return value.fields_expire ? storage::kFieldExpiryVersion : type_row(value.type).version;
 }
 
 bool read_payload(CommandContext& context, RdbValue& value) {
@@ -94,6 +92,8 @@ bool read_payload(CommandContext& context, RdbValue& value) {
   } else if (context.node.cluster_status().version < version_that_holds(value)) {
     context.reply.error(
         needs_version(context.node, "ERR 'restore' of this value", version_that_holds(value)));
+  } else if (const std::string error = type_refusal(context.node, value.type); !error.empty()) {
+    context.reply.error(error);
   } else {
     if (value.type == ValueType::kStream &&
         context.node.cluster_status().version < storage::kStreamExtrasVersion) {
@@ -111,7 +111,7 @@ void restore_expired(CommandContext& context, bool present) {
 
 // Whether Redis would choose its encoding for larger collections.
 bool outgrows(const CommandContext& context, const RdbValue& value) {
-  if (value.type == ValueType::kString || value.type == ValueType::kStream) return false;
+  if (!is_collection(value.type)) return false;
   const storage::RowTail tail = storage::row_tail(value.type);
   EncodingLimits limits;
   uint64_t size = 0;

@@ -9,7 +9,6 @@
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
-#include "server/engine/options/memory_limit.h"
 #include "server/engine/working_memory.h"
 
 namespace kvorum::server {
@@ -86,13 +85,9 @@ void count_found_keys(CommandContext& context, Found found) {
 
 // A copy shares its value only until the next start, which loads it twice. A cache evicts before.
 bool has_room_for_copy(Node& node, uint64_t bytes, const Entry* replaced) {
-  const Options& options = node.options().values();
-  if (options.memory_limit == 0 || node.clock().replays()) return true;
   bytes -= std::min<uint64_t>(bytes, replaced == nullptr ? 0 : replaced->memory_bytes());
-  const uint64_t most_bytes = std::max(heap_marks(options).tight_bytes, options.maxmemory);
-  const uint64_t after_bytes = node.used_bytes() + bytes;
-  return options.maxmemory_policy.starts_with("allkeys") || bytes == 0 ||
-         !MemoryBudget::is_notable(after_bytes - std::min(after_bytes, most_bytes), options);
+  return bytes == 0 || node.options().values().maxmemory_policy.starts_with("allkeys") ||
+         has_room_for_value(node, bytes);
 }
 
 }  // namespace

@@ -267,9 +267,8 @@ void sort_elements(CommandContext& context, bool may_store) {
   SortOptions options;
   if (!read_sort_options(context, may_store, options)) return;
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kRead);
-  if (entry != nullptr &&
-      (entry->type() == ValueType::kString || entry->type() == ValueType::kHash ||
-       entry->type() == ValueType::kStream)) {
+  if (entry != nullptr && (entry->type() == ValueType::kString ||
+                           entry->type() == ValueType::kHash || !is_built_in(entry->type()))) {
     return context.reply.error(kWrongType);
   }
   std::vector<Sorted> selected;

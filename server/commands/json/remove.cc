@@ -1,6 +1,7 @@
 // Commands that remove or empty the values at a path.
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
+#include "server/engine/replayed_command.h"
 
 namespace kvorum::server::documents {
 namespace {
@@ -35,7 +36,9 @@ void json_del_command(CommandContext& context) {
     if (!take_result(context, editor.finish(), edit)) return;
   }
   const std::string_view key = context.arguments[1];
-  if (target.path.is_root() || (edit->replaces_root() && json::is_empty_container(edit->bytes))) {
+  // Valkey keeps a root that has become empty.
+  if (target.path.is_root() || (edit->replaces_root() && json::is_empty_container(edit->bytes) &&
+                                !replays_valkey(context.node))) {
     delete_document(context, key, *target.entry);
   } else {
     store_edit(context, key, target.entry, *edit, storage::DocumentEvent::kDel);

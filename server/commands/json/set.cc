@@ -4,6 +4,7 @@
 
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
+#include "server/engine/replayed_command.h"
 #include "storage/json/merge.h"
 
 namespace kvorum::server::documents {
@@ -77,6 +78,13 @@ bool read_assignment(CommandContext& context, size_t key_index, const json::Text
          read_value(context, context.arguments[key_index + 2], assignment.value, options);
 }
 
+// The document that a write at this path changes. Valkey makes the key anew for the root, and so
+// drops its expiry.
+const storage::Entry* changed_document(CommandContext& context, const storage::Entry* entry,
+                                       std::string_view path) {
+  return replays_valkey(context.node) && json::parse_path(path)->is_root() ? nullptr : entry;
+}
+
 void assign(CommandContext& context, Assignment&& assignment, storage::DocumentEvent event) {
   const std::string_view key = context.arguments[1];
   const storage::Entry* entry = nullptr;
@@ -85,7 +93,7 @@ void assign(CommandContext& context, Assignment&& assignment, storage::DocumentE
   std::optional<json::Edit> edit;
   if (!take_result(context, edit_for(document, std::move(assignment)), edit)) return;
   if (!edit) return context.reply.null();
-  store_edit(context, key, entry, *edit, event);
+  store_edit(context, key, changed_document(context, entry, context.arguments[2]), *edit, event);
   context.reply.ok();
 }
 
@@ -183,7 +191,8 @@ void json_mset_command(CommandContext& context) {
     const std::string_view key = context.arguments[1 + 3 * i];
     const storage::Entry* entry = context.keys.lookup(key, Lookup::kWrite);
     loop.step_over(edits[i].offset + edits[i].bytes.size());
-    store_edit(context, key, entry, edits[i], storage::DocumentEvent::kMset);
+    store_edit(context, key, changed_document(context, entry, context.arguments[2 + 3 * i]),
+               edits[i], storage::DocumentEvent::kMset);
   }
   context.reply.ok();
 }

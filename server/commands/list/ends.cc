@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/list/handlers.h"
 #include "server/commands/pop_arguments.h"
 #include "server/engine/arguments.h"
+#include "server/engine/working_memory.h"
 
 namespace kvorum::server {
 
@@ -104,6 +106,48 @@ bool read_list_end(CommandContext& context, std::string_view word, ListEnd& end)
   end = is_word(word, "RIGHT") ? ListEnd::kRight : ListEnd::kLeft;
   if (end == ListEnd::kRight || is_word(word, "LEFT")) return true;
   return fail_with(context, kSyntaxError);
+}
+
+struct MovedAmount {
+  int64_t count = 1;
+  bool exactly = false;
+  bool keeps_order = false;
+};
+
+bool read_moved_amount(CommandContext& context, MovedAmount& amount) {
+  const resp::Arguments words = context.arguments.subspan(5);
+  if (words.empty()) return true;
+  if (words.size() != 3) return fail_with(context, kSyntaxError);
+  amount.exactly = is_word(words[0], "EXACTLY");
+  amount.keeps_order = is_word(words[2], "BULK");
+  if ((!amount.exactly && !is_word(words[0], "COUNT")) ||
+      (!amount.keeps_order && !is_word(words[2], "OBO")))
+    return fail_with(context, kSyntaxError);
+  return read_integer_between(context, words[1], 1, LONG_MAX, amount.count,
+                              "ERR count should be greater than 0");
+}
+
+// As if all were popped before the first is pushed. A list that is its own destination must
+// not become empty in between, or it would lose its expiry.
+void move_elements(CommandContext& context, const ListMove& move, resp::Arguments pushed) {
+  const auto find = [&](std::string_view key) { return context.keys.lookup(key, Lookup::kPeek); };
+  const auto push = [&] {
+    push_elements(context, move.destination, find(move.destination), move.to, pushed);
+  };
+  const auto drop = [&](ListEnd end) {
+    const Entry* source = find(move.source);
+    const uint64_t size = elements_of(context, source, ValueType::kList).size();
+    drop_elements(context, move.source, source, end, range_at(end, size, pushed.size()));
+  };
+  const bool in_place = move.source == move.destination && move.from == move.to;
+  if (in_place &&
+      elements_of(context, find(move.source), ValueType::kList).size() > pushed.size()) {
+    drop(move.from);
+    return push();
+  }
+  push();
+  const ListEnd other_end = move.to == ListEnd::kLeft ? ListEnd::kRight : ListEnd::kLeft;
+  if (!context.keys.refused()) drop(in_place ? other_end : move.from);
 }
 
 }  // namespace
@@ -208,6 +252,44 @@ void lmpop_command(CommandContext& context) {
 void lmove_command(CommandContext& context) {
   ListMove move;
   if (read_list_move(context, move) && !move_element(context, move)) context.reply.null();
+}
+
+// LMOVEM source destination LEFT | RIGHT LEFT | RIGHT [COUNT n | EXACTLY n OBO | BULK]
+void lmovem_command(CommandContext& context) {
+  ListMove move;
+  MovedAmount amount;
+  if (!read_list_move(context, move) || !read_moved_amount(context, amount)) return;
+  const Entry* source = context.keys.lookup(move.source, Lookup::kWrite);
+  if (refuse_other_type(context, source, ValueType::kList)) return;
+  const Elements elements = elements_of(context, source, ValueType::kList);
+  const auto wanted = static_cast<uint64_t>(amount.count);
+  if (elements.size() < (amount.exactly ? wanted : 1)) return context.reply.null();
+  if (refuse_other_type(context, context.keys.lookup(move.destination, Lookup::kWrite),
+                        ValueType::kList))
+    return;
+  const bool to_left = move.to == ListEnd::kLeft;
+  const ListEnd first_pushed = !amount.keeps_order ? move.from
+                               : to_left           ? ListEnd::kRight
+                                                   : ListEnd::kLeft;
+  WorkingMemory memory(context.node);
+  std::vector<std::string> copies;
+  uint64_t bytes = 0;
+  visit_range(elements, range_at(move.from, elements.size(), std::min(wanted, elements.size())),
+              first_pushed, [&](uint64_t, std::string_view element) {
+                bytes += 1 + element.size();
+                if (refuse_too_large(context, 0, bytes) ||
+                    !memory.take(3 * sizeof(std::string) + element.size()))
+                  return false;
+                copies.push_back(base::copy_of_long(element));
+                return true;
+              });
+  if (memory.exhausted()) return context.reply.error(kNoRoomToWork);
+  if (context.keys.refused()) return;
+  move_elements(context, move, std::vector<std::string_view>(copies.begin(), copies.end()));
+  context.reply.array(copies.size());
+  base::LongLoop loop;
+  for (size_t i = 0; i < copies.size(); ++i, loop.step())
+    context.reply.bulk(copies[to_left ? copies.size() - 1 - i : i]);
 }
 
 // RPOPLPUSH source destination

@@ -20,6 +20,7 @@ void ltrim_command(CommandContext& context);
 
 // ends.cc
 void lmove_command(CommandContext& context);
+void lmovem_command(CommandContext& context);
 void lmpop_command(CommandContext& context);
 void lpop_command(CommandContext& context);
 void lpush_command(CommandContext& context);

@@ -37,6 +37,11 @@ constexpr Command kListTable[] = {
      keys_at(1, 2, 1, "RW access delete;RW insert"), lmove_command, "list", "6.2.0",
      "source<key> destination<key> wherefrom(LEFT|RIGHT) whereto(LEFT|RIGHT)",
      "Take an element from one end of a list and push it to one end of another"},
+    {"lmovem", -5, kWrite | kDenyOom | kCollections | kSharable,
+     keys_at(1, 2, 1, "RW access delete;RW insert"), lmovem_command, "list", "8.10.0",
+     "source<key> destination<key> wherefrom(LEFT|RIGHT) whereto(LEFT|RIGHT) "
+     "several{amount(count<integer>=COUNT|exactly<integer>=EXACTLY) order(OBO|BULK)}?",
+     "LMOVE of several elements"},
     {"lmpop", -4, kWrite | kMovableKeys | kCollections | kSharable,
      counted_keys(1, "RW access delete"), lmpop_command, "list", "7.0.0",
      "numkeys<integer> key* where(LEFT|RIGHT) count<integer>=COUNT?",

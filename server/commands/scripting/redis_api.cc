@@ -14,6 +14,7 @@
 #include "server/commands/scripting/sha1.h"
 #include "server/engine/node.h"
 #include "server/engine/options/version.h"
+#include "server/engine/script_numbers.h"
 
 namespace kvorum::server {
 
@@ -32,8 +33,8 @@ ScriptRun& script_run_of(lua_State* state) {
   return *run;
 }
 
-// With all 17 digits: Lua's own conversion keeps 14. Not in the shortest form, as replies have it:
-// the text may be a key or a member, and has to match what earlier builds have stored.
+// Lua's own conversion would keep only 14 digits. Only Redis before 7.0 passes scripts on to be
+// replayed.
 void replace_number_by_text(lua_State* state, int index) {
   const double number = lua_tonumber(state, index);
   std::array<char, resp::kRealBytes> buffer;
@@ -42,6 +43,9 @@ void replace_number_by_text(lua_State* state, int index) {
     lua::push_string(state, {buffer.data(), end});
   } else if (std::isnan(number)) {
     lua_pushliteral(state, "nan");  // never "-nan"
+  } else if (Node& node = script_run_of(state).context().node;
+             !node.clock().replays() && script_numbers(node.tasks()) == kShortestNumbers) {
+    lua::push_string(state, resp::print_real(number == 0 ? 0 : number, buffer));  // never "-0"
   } else {
     char* end =
         std::to_chars(buffer.begin(), buffer.end(), number, std::chars_format::general, 17).ptr;

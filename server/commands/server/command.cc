@@ -8,6 +8,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/options/glob.h"
+#include "server/engine/options/redis_modules.h"
 #include "server/engine/renamed_commands.h"
 
 namespace kvorum::server {
@@ -42,8 +43,10 @@ bool passes(const Command& command, ListFilter filter, std::string_view value) {
   switch (filter) {
     case ListFilter::kNone:
       return true;
-    case ListFilter::kModule:
-      return false;  // there are none
+    case ListFilter::kModule: {
+      const ModuleFeature* feature = find_module_feature(&ModuleFeature::listed_as, value);
+      return feature != nullptr && feature->category == command.group;
+    }
     case ListFilter::kCategory:
       return has_category(command, value);
     case ListFilter::kPattern:

@@ -5,12 +5,21 @@
 #include "server/cluster/commands/info_replication.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/node.h"
+#include "server/engine/options/redis_modules.h"
 #include "server/migration/commands/handlers.h"
 #include "server/regions/commands/handlers.h"
 #include "server/shards/commands/handlers.h"
 
 namespace kvorum::server {
 namespace {
+
+void write_modules_section(Node& /*node*/, InfoLines& lines) {
+  for (const ModuleFeature& feature : kModuleFeatures) {
+    if (!feature.is_built_in()) continue;
+    lines.add("module", base::concat("name=", feature.listed_as, ",ver=", kModuleVersion,
+                                     ",api=1,filters=0,usedby=[],using=[],options=[]"));
+  }
+}
 
 struct Section {
   std::string_view name;  // lower case
@@ -37,7 +46,7 @@ constexpr Section kSections[] = {
     {"settings", "Settings", false, write_settings_section},
     {"tls", "TLS", false, write_tls_section},
     {"cpu", "CPU", true, write_cpu_section},
-    {"modules", "Modules", true, [](Node&, InfoLines&) {}},
+    {"modules", "Modules", true, write_modules_section},
     {"commandstats", "Commandstats", false, write_commandstats_section},
     {"errorstats", "Errorstats", true, write_errorstats_section},
     {"latencystats", "Latencystats", false, write_latencystats_section},

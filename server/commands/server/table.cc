@@ -123,7 +123,7 @@ constexpr Command kMemberSubcommands[] = {
 constexpr Command kModuleSubcommands[] = {
     help_row("module|help", "server", "5.0.0"),
     {"module|list", 2, kAdmin | kNoScript, kNoKeys, module_list_command, "server", "4.0.0", "",
-     "Always empty", "nondeterministic_output_order"},
+     "The modules of Redis that are built in", "nondeterministic_output_order"},
 };
 
 constexpr Command kMemorySubcommands[] = {
@@ -190,7 +190,7 @@ constexpr Command kServerTable[] = {
      "version<integer>=VERSION?", "kvorum's release, and the Redis release that it announces"},
     container("member", "cluster", "7.0.0", "The cluster's members", kMemberSubcommands),
     container("memory", "server", "4.0.0", "What takes memory", kMemorySubcommands),
-    container("module", "server", "4.0.0", "For tools that ask; there are no modules",
+    container("module", "server", "4.0.0", "For tools that ask; no module can be loaded",
               kModuleSubcommands),
     {"monitor", 1, kAdmin | kNoScript | kLoading | kStale, kNoKeys, monitor_command, "server",
      "1.0.0", "", "Watch all commands as they arrive"},

@@ -37,11 +37,15 @@ class NamedSets {
   bool read(resp::Arguments keys);
 
   // These call `visit` for each member of the result, once.
-  void intersect(Visit visit) { intersect_up_to(UINT64_MAX, visit); }
+  void intersect(Visit visit);
   void unite(Visit visit);
   void subtract(Visit visit);  // from the first set all others
-  // Stops after `limit` members, and returns how many it has found.
-  uint64_t intersect_up_to(uint64_t limit, Visit visit);
+  // The size of the result. The operation stops soon after `limit` members.
+  uint64_t count(void (NamedSets::*operation)(Visit), uint64_t limit) {
+    wanted_ = limit;
+    (this->*operation)([this](std::string_view) { wanted_ -= wanted_ != 0 ? 1 : 0; });
+    return limit - wanted_;
+  }
   // If it is exhausted, the members that were visited are not the result.
   WorkingMemory& memory() { return memory_; }
 
@@ -70,6 +74,7 @@ class NamedSets {
   CommandContext& context_;
   WorkingMemory memory_;
   std::vector<Set> sets_;
+  uint64_t wanted_ = UINT64_MAX;  // further members
   std::string row_;
   base::LongLoop loop_;
 };
@@ -85,21 +90,18 @@ bool NamedSets::read(resp::Arguments keys) {
   return true;
 }
 
-uint64_t NamedSets::intersect_up_to(uint64_t limit, Visit visit) {
+void NamedSets::intersect(Visit visit) {
   // A member that is not in all sets is most likely missing in a small one.
   std::sort(sets_.begin(), sets_.end(), [this](const Set& a, const Set& b) {
     loop_.step();
     return a.size < b.size;
   });
-  uint64_t found = 0;
-  for (MemberSieve sieve(sets_[0].members, loop_); sieve.next_batch(limit - found);) {
+  for (MemberSieve sieve(sets_[0].members, loop_); sieve.next_batch(wanted_);) {
     for (size_t i = 1; i < sets_.size() && !sieve.members().empty(); ++i) {
       sieve.keep_members_of(sets_[i].members);
     }
     for (const auto& member : sieve.members()) visit(member.name());
-    found += sieve.members().size();
   }
-  return found;
 }
 
 void NamedSets::unite(Visit visit) {
@@ -109,13 +111,13 @@ void NamedSets::unite(Visit visit) {
                  std::max_element(sets_.begin(), sets_.end(),
                                   [](const Set& a, const Set& b) { return a.size < b.size; }));
   const Elements& largest = sets_[0].members;
-  for (auto place = largest.begin(); !place.at_end(); place.next()) {
+  for (auto place = largest.begin(); !place.at_end() && wanted_ != 0; place.next()) {
     loop_.step();
     visit(place.row().name);
   }
   storage::Tree seen = empty_tree();
   for (size_t i = 1; i < sets_.size(); ++i) {
-    for (MemberSieve sieve(sets_[i].members, loop_); sieve.next_batch();) {
+    for (MemberSieve sieve(sets_[i].members, loop_); sieve.next_batch(wanted_);) {
       sieve.drop_members_of(largest);
       for (const auto& member : sieve.members()) {
         if (sets_.size() == 2 || add(member.name(), seen)) visit(member.name());
@@ -136,7 +138,7 @@ void NamedSets::subtract(Visit visit) {
       add(place.row().name, joined);
     }
   }
-  for (MemberSieve sieve(sets_[0].members, loop_); sieve.next_batch();) {
+  for (MemberSieve sieve(sets_[0].members, loop_); sieve.next_batch(wanted_);) {
     if (join) sieve.drop_members_of(joined);
     for (size_t i = 0; !join && i < others.size() && !sieve.members().empty(); ++i) {
       sieve.drop_members_of(others[i].members);
@@ -171,18 +173,7 @@ void store_set(CommandContext& context, SetOperation operation, CollectionEvent 
   context.reply.integer(static_cast<int64_t>(result.size()));
 }
 
-}  // namespace
-
-// SINTER key [key ...]
-void sinter_command(CommandContext& context) { reply_set(context, &NamedSets::intersect); }
-
-// SINTERSTORE destination key [key ...]
-void sinterstore_command(CommandContext& context) {
-  store_set(context, &NamedSets::intersect, CollectionEvent::kSetIntersectionStore);
-}
-
-// SINTERCARD numkeys key [key ...] [LIMIT limit]
-void sintercard_command(CommandContext& context) {
+void count_set(CommandContext& context, SetOperation operation) {
   const resp::Arguments arguments = context.arguments;
   int64_t count = 0;
   if (!read_integer_between(context, arguments[1], 1, LONG_MAX, count,
@@ -194,11 +185,13 @@ void sintercard_command(CommandContext& context) {
     return context.reply.error("ERR Number of keys can't be greater than number of args");
   }
   int64_t limit = 0;  // none
-  for (size_t i = 2 + keys; i < arguments.size(); i += 2) {
+  for (size_t i = 2 + keys; i < arguments.size(); ++i) {
+    // The exact number is a good estimate.
+    if (operation == &NamedSets::unite && is_word(arguments[i], "APPROX")) continue;
     if (!is_word(arguments[i], "LIMIT") || i + 1 == arguments.size()) {
       return context.reply.error(kSyntaxError);
     }
-    if (!read_integer_between(context, arguments[i + 1], 0, LONG_MAX, limit,
+    if (!read_integer_between(context, arguments[++i], 0, LONG_MAX, limit,
                               "ERR LIMIT can't be negative")) {
       return;
     }
@@ -206,8 +199,29 @@ void sintercard_command(CommandContext& context) {
   NamedSets sets(context);
   if (!sets.read(arguments.subspan(2, keys))) return;
   const uint64_t most = limit == 0 ? UINT64_MAX : static_cast<uint64_t>(limit);
-  context.reply.integer(static_cast<int64_t>(sets.intersect_up_to(most, [](std::string_view) {})));
+  const uint64_t found = sets.count(operation, most);
+  if (sets.memory().exhausted()) return context.reply.error(kNoRoomToWork);
+  context.reply.integer(static_cast<int64_t>(found));
 }
+
+}  // namespace
+
+// SINTER key [key ...]
+void sinter_command(CommandContext& context) { reply_set(context, &NamedSets::intersect); }
+
+// SINTERSTORE destination key [key ...]
+void sinterstore_command(CommandContext& context) {
+  store_set(context, &NamedSets::intersect, CollectionEvent::kSetIntersectionStore);
+}
+
+// SINTERCARD numkeys key [key ...] [LIMIT limit]
+void sintercard_command(CommandContext& context) { count_set(context, &NamedSets::intersect); }
+
+// SUNIONCARD numkeys key [key ...] [APPROX] [LIMIT limit]
+void sunioncard_command(CommandContext& context) { count_set(context, &NamedSets::unite); }
+
+// SDIFFCARD numkeys key [key ...] [LIMIT limit]
+void sdiffcard_command(CommandContext& context) { count_set(context, &NamedSets::subtract); }
 
 // SUNION key [key ...]
 void sunion_command(CommandContext& context) { reply_set(context, &NamedSets::unite); }

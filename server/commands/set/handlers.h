@@ -16,6 +16,8 @@ void sdiff_command(CommandContext& context);
 void sdiffstore_command(CommandContext& context);
 void sinter_command(CommandContext& context);
 void sintercard_command(CommandContext& context);
+void sunioncard_command(CommandContext& context);
+void sdiffcard_command(CommandContext& context);
 void sinterstore_command(CommandContext& context);
 void sunion_command(CommandContext& context);
 void sunionstore_command(CommandContext& context);

@@ -10,8 +10,8 @@
 #include "server/commands/stream/ids.h"
 #include "server/engine/arguments.h"
 #include "server/engine/keys/key_access.h"
-#include "storage/values/stream.h"
-#include "storage/values/stream_change.h"
+#include "storage/types/stream/stream.h"
+#include "storage/types/stream/stream_change.h"
 
 namespace kvorum::server {
 
@@ -22,8 +22,9 @@ using storage::StreamPending;
 
 // Null unless there is an entry and it holds a stream.
 [[nodiscard]] inline const Stream* stream_of(const storage::Entry* entry) {
-  return entry != nullptr && entry->type() == storage::ValueType::kStream ? &entry->stream()
-                                                                          : nullptr;
+  return entry != nullptr && entry->type() == storage::ValueType::kStream
+             ? &entry->as<storage::Stream>()
+             : nullptr;
 }
 // False, after replying with an error, if the key has another type. `stream` is null if there is no
 // key, and valid until the key changes.

@@ -11,8 +11,8 @@
 #include "server/commands/stream/trim.h"
 #include "server/engine/node.h"
 #include "server/engine/replayed_command.h"
-#include "storage/values/stream_node.h"
-#include "storage/values/stream_token.h"
+#include "storage/types/stream/stream_node.h"
+#include "storage/types/stream/stream_token.h"
 
 namespace kvorum::server {
 
@@ -191,7 +191,8 @@ void xadd_command(CommandContext& context) {
   edit.make(CollectionEvent::kStreamAdd);
   reply_stream_id(context.reply, entry.id);
   if (options.trim.by == StreamTrim::By::kNothing) return;
-  trim_stream(context, context.keys.keyspace().find(context.session.database, key)->stream(),
+  trim_stream(context,
+              context.keys.keyspace().find(context.session.database, key)->as<storage::Stream>(),
               options.trim);
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/engine/session/command.h"
-#include "storage/values/stream_rows.h"
+#include "storage/types/stream/stream_rows.h"
 
 namespace kvorum::server {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "storage/values/stream.h"
+#include "storage/types/stream/stream.h"
 
 namespace kvorum::server {
 

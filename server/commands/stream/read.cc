@@ -1,4 +1,5 @@
 // XREAD and XREADGROUP.
+#include <algorithm>
 #include <vector>
 
 #include "server/commands/long_reply.h"
@@ -14,12 +15,19 @@ namespace {
 // The reply: for each stream that has something, its key and its entries.
 class ReplyByStream {
  public:
-  ReplyByStream(resp::ReplyWriter& reply, size_t keys)
-      : reply_(reply), as_map_(reply.protocol() == resp::Protocol::kResp3), single_(keys == 1) {}
+  ReplyByStream(resp::ReplyWriter& reply, const StreamReadRequest& request)
+      : reply_(reply),
+        as_map_(reply.protocol() == resp::Protocol::kResp3),
+        single_(request.keys.size() == 1),
+        each_(request.count),
+        left_(request.max_count) {}
 
   [[nodiscard]] bool empty() const { return streams_ == 0; }
+  // How many entries the next stream may give.
+  [[nodiscard]] uint64_t room() const { return std::min(each_, left_); }
   // The entries follow.
-  void add(std::string_view key) {
+  void add(std::string_view key, uint64_t entries) {
+    left_ -= entries;
     if (single_) {
       as_map_ ? reply_.map(1) : reply_.array(1);
     } else if (streams_ == 0) {
@@ -38,6 +46,8 @@ class ReplyByStream {
   resp::ReplyWriter& reply_;
   const bool as_map_;
   const bool single_;
+  const uint64_t each_;
+  uint64_t left_;
   size_t mark_ = 0;
   size_t streams_ = 0;
 };
@@ -60,7 +70,8 @@ struct ClaimableEntry {
 
 // Pending entries that have left the stream are passed over, and stay pending.
 std::vector<ClaimableEntry> find_claimable(const CommandContext& context,
-                                           const StreamReadRequest& request, const Stream& stream) {
+                                           const StreamReadRequest& request, const Stream& stream,
+                                           uint64_t most) {
   std::vector<ClaimableEntry> found;
   if (!request.claim_idle_ms.has_value()) return found;
   // Mostly nothing is due, and this tells without passing over all that were trimmed away.
@@ -69,7 +80,7 @@ std::vector<ClaimableEntry> find_claimable(const CommandContext& context,
     return found;
   for (const StreamPending& pending : stream.pending_by_age(request.group)) {
     const auto idle = static_cast<uint64_t>(idle_ms(context, pending.delivered_ms));
-    if (found.size() == request.count || idle < *request.claim_idle_ms) break;
+    if (found.size() == most || idle < *request.claim_idle_ms) break;
     if (const auto entry = stream.find_entry(pending.id)) found.push_back({pending, *entry});
   }
   return found;
@@ -131,11 +142,12 @@ void deliver_again(CommandContext& context, const Stream& stream,
 
 ConsumerVisit serve_newest(CommandContext& context, const StreamReadRequest& request, size_t i,
                            const Stream& stream, ReplyByStream& streams, StreamEdit& edit) {
-  const std::vector<ClaimableEntry> claimed = find_claimable(context, request, stream);
+  const std::vector<ClaimableEntry> claimed =
+      find_claimable(context, request, stream, streams.room());
   const auto entries = entries_after(stream, stream.find_group(request.group)->last_id)
-                           .first(request.count - claimed.size());
+                           .first(streams.room() - claimed.size());
   if (claimed.empty() && entries.empty()) return ConsumerVisit::kFoundNothing;
-  streams.add(request.keys[i]);
+  streams.add(request.keys[i], claimed.size() + entries.size());
   context.reply.array(claimed.size() + entries.size());
   deliver_claimed(context, request, claimed, edit);
   if (!entries.empty()) deliver_new(context, request, stream, entries, edit);
@@ -144,10 +156,10 @@ ConsumerVisit serve_newest(CommandContext& context, const StreamReadRequest& req
 
 ConsumerVisit serve_history(CommandContext& context, const StreamReadRequest& request, size_t i,
                             const Stream& stream, ReplyByStream& streams, StreamEdit& edit) {
-  streams.add(request.keys[i]);
-  const auto history =
-      stream.pending_of(request.group, request.consumer, next_id(request.after[i]));
-  deliver_again(context, stream, history.first(request.count), edit);
+  const auto history = stream.pending_of(request.group, request.consumer, next_id(request.after[i]))
+                           .first(streams.room());
+  streams.add(request.keys[i], history.size());
+  deliver_again(context, stream, history, edit);
   // Older versions note no empty visit, but have always noted this one.
   return edit.empty() && has_stream_extras(context) ? ConsumerVisit::kFoundNothing
                                                     : ConsumerVisit::kSeen;
@@ -166,20 +178,20 @@ void deliver_from_stream(CommandContext& context, const StreamReadRequest& reque
 
 }  // namespace
 
-// XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]
+// XREAD [COUNT count] [MAXCOUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]
 void xread_command(CommandContext& context) {
   StreamReadRequest request;
   if (!read_stream_request(context, /*grouped=*/false, request)) return;
-  ReplyByStream streams(context.reply, request.keys.size());
+  ReplyByStream streams(context.reply, request);
   base::LongLoop loop;
   LongReply reply(context);
   for (size_t i = 0; i < request.keys.size(); ++i) {
     if (!reply.make_room()) return;
     const Stream* stream = stream_to_read(context, request, i);
     if (stream == nullptr) continue;
-    const auto entries = entries_after(*stream, request.after[i]).first(request.count);
+    const auto entries = entries_after(*stream, request.after[i]).first(streams.room());
     if (entries.empty()) continue;
-    streams.add(request.keys[i]);
+    streams.add(request.keys[i], entries.size());
     reply_entries(context.reply, entries);
     loop.step(entries.size());
   }
@@ -187,12 +199,12 @@ void xread_command(CommandContext& context) {
   streams.end();
 }
 
-// XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK]
-//            STREAMS key [key ...] id [id ...]
+// XREADGROUP GROUP group consumer [COUNT count] [MAXCOUNT count] [BLOCK milliseconds]
+//            [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]
 void xreadgroup_command(CommandContext& context) {
   StreamReadRequest request;
   if (!read_stream_request(context, /*grouped=*/true, request)) return;
-  ReplyByStream streams(context.reply, request.keys.size());
+  ReplyByStream streams(context.reply, request);
   LongReply reply(context);
   for (size_t i = 0; i < request.keys.size(); ++i) {
     if (!reply.make_room() || context.keys.refused()) return;

@@ -51,6 +51,14 @@ bool take_stream_read_option(CommandContext& context, resp::Arguments& rest,
     request.count = count > 0 ? static_cast<uint64_t>(count) : UINT64_MAX;
     return true;
   }
+  if (takes("MAXCOUNT", 2)) {
+    int64_t count = 0;
+    if (!read_integer_between(context, words[1], 1, INT64_MAX, count,
+                              "ERR MAXCOUNT must be a positive integer"))
+      return false;
+    request.max_count = static_cast<uint64_t>(count);
+    return true;
+  }
   if (takes("BLOCK", 2)) return read_timeout_ms(context, words[1], request.timeout_ms);
   if (takes("CLAIM", 2)) {
     return allow_group_option(context, request, "CLAIM") &&
@@ -190,6 +198,9 @@ bool read_stream_request(CommandContext& context, bool grouped, StreamReadReques
   }
   if (grouped && !request.has_group) {
     return fail_with(context, "ERR Missing GROUP option for XREADGROUP");
+  }
+  if (request.count != UINT64_MAX && request.count > request.max_count) {
+    return fail_with(context, "ERR MAXCOUNT must be greater than or equal to COUNT");
   }
   request.keys = rest.first(rest.size() / 2);
   base::LongLoop loop;

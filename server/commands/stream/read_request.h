@@ -17,8 +17,9 @@ struct StreamReadRequest {
   std::string_view group;
   std::string_view consumer;
   bool acknowledges = true;
-  uint64_t count = UINT64_MAX;  // of each stream
-  int64_t timeout_ms = -1;      // -1: it does not wait; 0: for ever
+  uint64_t count = UINT64_MAX;      // of each stream
+  uint64_t max_count = UINT64_MAX;  // of all streams together
+  int64_t timeout_ms = -1;          // -1: it does not wait; 0: for ever
   std::optional<uint64_t> claim_idle_ms;
   resp::Arguments keys;
   // For each key, the ID after which to read. kMaxStreamId also stands for `>`.

@@ -87,11 +87,13 @@ constexpr Command kStreamCommands[] = {
      "key start end count<integer>=COUNT?", "The entries between two IDs"},
     {"xread", -4, kReadOnly | kBlocking | kMovableKeys, stream_keys(1, "RO access"), xread_command,
      "stream", "5.0.0",
-     "count<integer>=COUNT? milliseconds<integer>=BLOCK? streams{key* id*}=STREAMS",
+     "count<integer>=COUNT? maxcount<integer>=MAXCOUNT? milliseconds<integer>=BLOCK? streams{key* "
+     "id*}=STREAMS",
      "The entries after an ID; can wait for them"},
     {"xreadgroup", -7, kStreamWrite | kBlocking | kMovableKeys, stream_keys(4, "RO access"),
      xreadgroup_command, "stream", "5.0.0",
-     "group-block{group consumer}=GROUP count<integer>=COUNT? milliseconds<integer>=BLOCK? "
+     "group-block{group consumer}=GROUP count<integer>=COUNT? maxcount<integer>=MAXCOUNT? "
+     "milliseconds<integer>=BLOCK? "
      "min-idle-time<integer>=CLAIM? NOACK? streams{key* id*}=STREAMS",
      "XREAD that gives each entry to one consumer of a group"},
     {"xrevrange", -4, kReadOnly, one_key("RO access"), xrevrange_command, "stream", "5.0.0",

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/options/glob.h"
+#include "server/engine/options/redis_modules.h"
 #include "server/engine/session/command_categories.h"
 #include "server/engine/session/command_traits.h"
 
@@ -35,7 +36,8 @@ bool is_name_of_other_servers(std::string_view name) {
       "cluster|set-config-epoch cluster|syncslots module|load module|loadex "
       "module|unload trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember "
       "vrange vrem vsetattr vsim";
-  return std::ranges::count(base::split(kAbsentNames, " "), name) != 0;
+  return std::ranges::count(base::split(kAbsentNames, " "), name) != 0 ||
+         find_absent_feature(name) != nullptr;
 }
 
 // The error, if the name of a rule with + or - stands for nothing.

@@ -24,6 +24,8 @@ using storage::Entry;
 
 // Whether the effect is that of a command that writes a whole value, whatever was there.
 bool overwrites(const Effect& effect) {
+  // Each change of a short document is a set.
+  if (!is_built_in(effect.type)) return false;
   if (effect.type != storage::ValueType::kString) return effect.kind == EffectKind::kSet;
   return effect.event == CollectionEvent::kStringSet ||
          effect.event == CollectionEvent::kStringSetAndExpire;
@@ -37,7 +39,7 @@ void notify_named(Publications& publications, const Effect& effect, const Entry*
   const auto notify_if_overwritten = [&] {
     notify_overwritten(publications, held_type(old), effect.type, effect.key, effect.database);
   };
-  const std::string_view name = event_name(effect.event);
+  const std::string_view name = event_name(effect);
   if (effect.event == CollectionEvent::kRestore) {
     notify('n', "new");
     notify('g', name);
@@ -169,7 +171,7 @@ void notify_effect(Publications& publications, const storage::Keyspace& keyspace
 
 void notify_change(Publications& publications, const Effect& effect, const Entry* old) {
   notify_named(publications, effect, old);
-  const std::string_view event = event_name(effect.event);
+  const std::string_view event = event_name(effect);
   if (effect.type != storage::ValueType::kHash || event.empty() || !publications.wants_fields()) {
     return;
   }

@@ -72,7 +72,7 @@ class KeyChanges {
   }
   // Like apply(), but the effect is not sent to other regions.
   bool apply_here(const storage::Effect& effect);
-  // Like apply(), for a change of a collection (EffectKind::kChange). Also sends its keyspace
+  // Like apply(), for an effect that names its event. Also sends its keyspace
   // events, including those for creating the key and for deleting it with its last element.
   void apply_to_collection(const storage::Effect& effect);
   [[nodiscard]] uint64_t room_in_record() const {

@@ -1,11 +1,13 @@
 #include "server/engine/options/keyspace_events.h"
 
+#include "storage/values/type_table.h"
+
 namespace kvorum::server {
 
 namespace {
 
 // In the order of output. The letters up to 'd' are what 'A' stands for. No event has the class
-// 'd' (modules) or 'a' (arrays).
+// 'a' (arrays).
 constexpr std::string_view kClasses = "g$lshzxetdmnoca";
 constexpr size_t kClassesInAll = 10;
 constexpr std::string_view kFieldChannels = "STIV";  // in the order of their bits
@@ -66,22 +68,6 @@ bool field_events_wanted(uint32_t flags) {
   return (flags & kAllFieldChannels) != 0 && (flags & class_bit(kClasses.find('h'))) != 0;
 }
 
-char event_class(storage::ValueType type) {
-  switch (type) {
-    case storage::ValueType::kString:
-      return '$';
-    case storage::ValueType::kHash:
-      return 'h';
-    case storage::ValueType::kSet:
-      return 's';
-    case storage::ValueType::kList:
-      return 'l';
-    case storage::ValueType::kSortedSet:
-      return 'z';
-    case storage::ValueType::kStream:
-      return 't';
-  }
-  return 'g';
-}
+char event_class(storage::ValueType type) { return type_row(type).event_class; }
 
 }  // namespace kvorum::server

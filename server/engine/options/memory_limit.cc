@@ -141,9 +141,8 @@ absl::Status check_maxmemory(const Options& options, uint64_t maxmemory) {
                    bytes_text(static_cast<int64_t>(smallest.usable_bytes))));
 }
 
-HeapMarks heap_marks(const Options& options) {
-  const uint64_t usable = usable_memory(options);
-  return {usable / 1000 * kTightPerMille, usable / 1000 * kFullPerMille};
+HeapMarks heap_marks(uint64_t usable_bytes) {
+  return {usable_bytes / 1000 * kTightPerMille, usable_bytes / 1000 * kFullPerMille};
 }
 
 // What is freed in this time is a small part of the limit, even at 500 MB/s.

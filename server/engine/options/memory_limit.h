@@ -25,12 +25,16 @@ namespace kvorum::server {
 // CONFIG SET and edits of files all go by this.
 [[nodiscard]] absl::Status check_maxmemory(const Options& options, uint64_t maxmemory);
 
-// Sizes of the heap's pages in use. REQUIRES: there is a memory-limit.
+// Sizes of the heap's pages in use. At a node with so much usable memory.
 struct HeapMarks {
   uint64_t tight_bytes;  // above it, work that frees memory comes before clients
   uint64_t full_bytes;   // the rest is for the allocator's tables, and for pages just freed
 };
-[[nodiscard]] HeapMarks heap_marks(const Options& options);
+[[nodiscard]] HeapMarks heap_marks(uint64_t usable_bytes);
+// REQUIRES: there is a memory-limit.
+[[nodiscard]] inline HeapMarks heap_marks(const Options& options) {
+  return heap_marks(usable_memory(options));
+}
 
 // How long the allocator may keep freed memory, which counts against the limit. Nullopt: as usual.
 [[nodiscard]] std::optional<int64_t> allocator_delay_ms(const Options& options);

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/engine/options/option_row.h"
-#include "storage/values/stream_rows.h"
+#include "storage/types/stream/stream_rows.h"
 
 namespace kvorum::server {
 
@@ -387,6 +387,9 @@ std::vector<Row> script_rows() {
       {{"scripts", "script-cache-size", "", kBytes, true, false, 0, kNoLimit, "",
         "Size of the cache of compiled scripts."},
        &Options::script_cache_size},
+      {{"scripts", "script-numbers", "", kChoice, true, false, 0, 0, "auto|17-digits|shortest",
+        "Spelling of the numbers that scripts pass to commands; auto: as the data was written."},
+       &Options::script_numbers},
   };
 }
 

@@ -186,6 +186,7 @@ struct Options {
   int64_t script_time_limit_ms = 30'000;   // 0: none
   uint64_t script_memory_limit = 1 << 30;
   uint64_t script_cache_size = 16 << 20;
+  std::string script_numbers = "auto";
   // [log]
   std::string log_level = "info";
   std::string log_file;          // empty: standard output

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "server/engine/options/redis_modules.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/session.h"
 
@@ -31,6 +32,8 @@ std::string unknown_command(resp::Arguments arguments) {
   for (size_t i = 1; i < arguments.size() && error.size() - begin < kShownBytes; ++i) {
     error += base::concat("'", quotable(arguments[i], kShownBytes - (error.size() - begin)), "' ");
   }
+  if (const ModuleFeature* feature = find_absent_feature(arguments[0]))
+    error += base::concat("(kvorum has no ", feature->what, ")");
   return error;
 }
 

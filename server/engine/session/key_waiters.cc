@@ -6,7 +6,7 @@
 #include "base/long_work.h"
 #include "server/engine/session/session.h"
 #include "storage/keyspace/changed_keys.h"
-#include "storage/values/stream.h"
+#include "storage/types/stream/stream.h"
 
 namespace kvorum::server {
 
@@ -72,9 +72,9 @@ bool KeyWaiters::has_something(int database, const storage::Entry* entry, const 
   // The reader of a group that is gone gets an error.
   if (entry == nullptr || entry->type() != place.type) return place.group.has_value();
   if (place.type != storage::ValueType::kStream) return true;
-  if (!place.group.has_value()) return has_entry_after(entry->stream(), place.after);
-  const auto group = entry->stream().find_group(*place.group);
-  return !group.has_value() || has_entry_after(entry->stream(), group->last_id);
+  if (!place.group.has_value()) return has_entry_after(entry->as<storage::Stream>(), place.after);
+  const auto group = entry->as<storage::Stream>().find_group(*place.group);
+  return !group.has_value() || has_entry_after(entry->as<storage::Stream>(), group->last_id);
 }
 
 bool KeyWaiters::has_claim(const Key& key, const storage::Entry* entry, const Place& place,
@@ -82,7 +82,8 @@ bool KeyWaiters::has_claim(const Key& key, const storage::Entry* entry, const Pl
   if (!place.claim_idle_ms.has_value() || !place.group.has_value()) return false;
   if (entry == nullptr || entry->type() != storage::ValueType::kStream) return false;
   const uint64_t idle_ms = *place.claim_idle_ms;
-  const storage::Stream::NextClaim next = entry->stream().next_claim(*place.group, idle_ms, now_ms);
+  const storage::Stream::NextClaim next =
+      entry->as<storage::Stream>().next_claim(*place.group, idle_ms, now_ms);
   // What is delivered from now on cannot be claimed earlier, so deliveries need not be noted.
   constexpr uint64_t kShortestPauseMs = 50;
   const uint64_t due_ms = std::min(next.due_ms, now_ms + std::max(idle_ms, kShortestPauseMs));

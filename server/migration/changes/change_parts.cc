@@ -76,7 +76,7 @@ void ChangePartWriter::add_effect(const storage::Effect& effect, std::string_vie
 // The expiry comes last: SETRANGE would make a key anew that had expired in the consumer's copy.
 void ChangePartWriter::add_long_string(const storage::Effect& effect, std::string_view event) {
   using enum storage::EffectKind;
-  if (event.empty()) event = storage::event_name(effect.event);
+  if (event.empty()) event = storage::event_name(effect);
   if (event.empty() && effect.kind == kSet) event = "set";
   storage::EffectCommands commands(*this, shared_);
   storage::Effect piece = effect;

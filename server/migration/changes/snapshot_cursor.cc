@@ -36,12 +36,7 @@ class SnapshotEffects final : public PartMaker {
       const bool functions = entries_.database() == storage::kSystemDatabase &&
                              entry.fields.key == storage::kFunctionsKey;
       if (entries_.database() >= storage::kDatabaseCount && !functions) continue;
-      writer_.add_effect({.database = entries_.database(),
-                          .type = entry.fields.type,
-                          .key = entry.fields.key,
-                          .value = entry.value,
-                          .expiry_ms = entry.fields.expiry_ms},
-                         kSnapshotEvent);
+      writer_.add_effect(entry.as_set(entries_.database()), kSnapshotEvent);
     }
     if (!more.value_or(false)) writer_.end();
     parts = writer_.take_parts();

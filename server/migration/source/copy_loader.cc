@@ -6,10 +6,11 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/engine/script_numbers.h"
 #include "server/engine/shown_text.h"
-#include "server/regions/joining/entry_effects.h"
 #include "storage/keyspace/source_key.h"
 #include "storage/rdb/rdb_reader.h"
+#include "storage/regions/value_pieces.h"
 
 namespace kvorum::server {
 
@@ -28,9 +29,13 @@ constexpr size_t kSourcePartBytes = size_t{256} << 10;
 
 class CopyEffects final : public PartMaker {
  public:
-  CopyEffects(std::unique_ptr<storage::SequentialFile> file, uint64_t databases,
+  CopyEffects(std::unique_ptr<storage::SequentialFile> file, uint64_t databases, uint32_t version,
               std::shared_ptr<CopyLoader::Rest> rest)
-      : file_(std::move(file)), input_(*file_), databases_(databases), rest_(std::move(rest)) {}
+      : file_(std::move(file)),
+        input_(*file_),
+        databases_(databases),
+        version_(version),
+        rest_(std::move(rest)) {}
 
   absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
     if (reader_ == nullptr) {
@@ -45,7 +50,7 @@ class CopyEffects final : public PartMaker {
     while (part.size() < kSourcePartBytes && more.value_or(false)) {
       if (!effects_.has_value()) {
         more = next_key();
-      } else if (!effects_->append_next(part)) {
+      } else if (!effects_->append_some(piece_bytes(), part)) {
         effects_.reset();
       }
     }
@@ -54,32 +59,41 @@ class CopyEffects final : public PartMaker {
   }
 
  private:
+  size_t piece_bytes() const {
+    constexpr size_t kLongPieceBytes = size_t{256} << 20;
+    return type_row(key_.value.type).rows_stand_alone ? kSourcePartBytes : kLongPieceBytes;
+  }
+
+  // Why key_ cannot be taken. Empty: it can.
+  std::string obstacle() const {
+    const storage::TypeRow& type = type_row(key_.value.type);
+    if (!key_.value.unsupported.empty()) return "it is " + shown_text(key_.value.unsupported);
+    if (key_.database >= databases_) return base::concat("kvorum has ", databases_, " databases");
+    if (version_ >= type.version) return {};
+    return base::concat(type.plural, " need version ", type.version, " of the cluster, which has ",
+                        version_);
+  }
+
   absl::StatusOr<bool> next_key() {
     // The size of an entry's block in a snapshot has 32 bits.
     constexpr uint64_t kLongestValue = uint64_t{3} << 30;
-    // Readers of the change stream could not put a stream together from pieces.
-    constexpr size_t kStreamPieceBytes = size_t{256} << 20;
     absl::StatusOr<bool> more = reader_->next(kLongestValue, key_);
     if (!more.ok()) return more;
     if (!*more) return end();
     const storage::RdbValue& value = key_.value;
-    if (!value.unsupported.empty() || key_.database >= databases_) {
-      return absl::FailedPreconditionError(base::concat(
-          "the key \"", shown_text(key_.name), "\" of database ", key_.database,
-          " cannot be taken: ",
-          value.unsupported.empty() ? base::concat("kvorum has ", databases_, " databases")
-                                    : "it is " + shown_text(value.unsupported)));
+    if (const std::string why = obstacle(); !why.empty()) {
+      return absl::FailedPreconditionError(base::concat("the key \"", shown_text(key_.name),
+                                                        "\" of database ", key_.database,
+                                                        " cannot be taken: ", why));
     }
     const ValueType type = value.type;
     if (type != ValueType::kString && value.bytes.empty()) return true;  // Redis skips it, too
-    storage::EncodedEntry entry;
-    entry.fields.key = key_.name;
-    entry.fields.type = type;
-    entry.fields.raw = value.has_outgrown_packing();
-    entry.fields.expiry_ms = key_.expiry_ms;
-    entry.value = value.bytes;
-    effects_.emplace(static_cast<uint8_t>(key_.database), entry,
-                     type == ValueType::kStream ? kStreamPieceBytes : kSourcePartBytes);
+    effects_.emplace(storage::Effect{.database = static_cast<uint8_t>(key_.database),
+                                     .type = type,
+                                     .raw = value.has_outgrown_packing(),
+                                     .key = key_.name,
+                                     .value = value.bytes,
+                                     .expiry_ms = key_.expiry_ms});
     return true;
   }
 
@@ -100,10 +114,11 @@ class CopyEffects final : public PartMaker {
   const std::unique_ptr<storage::SequentialFile> file_;
   storage::RdbInput input_;
   const uint64_t databases_;
+  const uint32_t version_;  // of the format
   const std::shared_ptr<CopyLoader::Rest> rest_;
   std::unique_ptr<storage::RdbReader> reader_;
   storage::RdbKey key_;
-  std::optional<EntryEffects> effects_;  // of key_
+  std::optional<storage::ValuePieces> effects_;  // of key_
 };
 
 }  // namespace
@@ -111,15 +126,17 @@ class CopyEffects final : public PartMaker {
 CopyLoader::CopyLoader(TaskContext& task, const std::string& path)
     : task_(task),
       rest_(std::make_shared<Rest>()),
-      parts_(task.host,
-             [&files = task.host.file_system(), path, rest = rest_,
-              databases = task.options.databases]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
-               auto opened = files.open(path, storage::OpenMode::kRead);
-               if (!opened.ok()) return opened.status();
-               auto file = storage::SequentialFile::open(*std::move(opened));
-               if (!file.ok()) return file.status();
-               return std::make_unique<CopyEffects>(*std::move(file), databases, rest);
-             }) {}
+      parts_(
+          task.host,
+          [&files = task.host.file_system(), path, rest = rest_, databases = task.options.databases,
+           version = task.regions().version_of_all(
+               task.cluster.status.version)]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
+            auto opened = files.open(path, storage::OpenMode::kRead);
+            if (!opened.ok()) return opened.status();
+            auto file = storage::SequentialFile::open(*std::move(opened));
+            if (!file.ok()) return file.status();
+            return std::make_unique<CopyEffects>(*std::move(file), databases, version, rest);
+          }) {}
 
 bool CopyLoader::load_some() {
   const std::optional<std::string> part = parts_.next();
@@ -158,6 +175,8 @@ std::string CopyLoader::finish(SourceSession& session) {
                               .key = storage::kSourceServerKey,
                               .value = rest_->server});
   }
+  if (task_.cluster.status.version >= storage::kShortestNumbersVersion)
+    task_.changes.set_system_key(kScriptNumbers, script_numbers_of(rest_->server));
   for (const std::string& code : rest_->libraries) {
     const std::array<std::string_view, 4> load = {"FUNCTION", "LOAD", "REPLACE", code};
     const std::string error = session.run(load);

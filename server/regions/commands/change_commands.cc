@@ -53,9 +53,11 @@ const Region* read_region(CommandContext& context, const RegionTable& table,
 // Empty if it can be shared.
 std::string_view unsharable_contents(const storage::Keyspace& keyspace, int database) {
   if (keyspace.hashes_with_expiring_fields(database) > 0) return "hash fields that expire";
-  if (keyspace.size(database) == 0) return {};
-  const auto& streams = keyspace.table(database)->value_sizes().bins(storage::ValueType::kStream);
-  return streams != storage::SizeHistogram::Bins() ? "streams" : "";
+  for (size_t number = 0; number < storage::kValueTypeCount; ++number) {
+    const auto type = static_cast<storage::ValueType>(number);
+    if (!type_row(type).sharable && keyspace.has_type(database, type)) return type_row(type).plural;
+  }
+  return {};
 }
 
 }  // namespace

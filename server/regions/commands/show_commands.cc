@@ -96,7 +96,6 @@ void write_lost_value(resp::ReplyWriter& reply, const storage::Conflict& conflic
 
 void write_conflict(resp::ReplyWriter& reply, const storage::RegionTable& table, uint64_t id,
                     const storage::Conflict& conflict) {
-  constexpr std::array<std::string_view, 5> kTypeNames = {"string", "hash", "set", "list", "zset"};
   const bool refused = conflict.winner.region == storage::kNoRegion;
   reply.map(12);
   reply_field(reply, "id", id);
@@ -114,8 +113,7 @@ void write_conflict(resp::ReplyWriter& reply, const storage::RegionTable& table,
   refused ? reply.null() : reply.bulk(table.name_of(conflict.winner.region));
   reply.bulk("winner-stamp");
   refused ? reply.null() : reply.bulk(stamp_in_words(conflict.winner.hlc));
-  reply_field(reply, "type",
-              conflict.type ? kTypeNames[static_cast<size_t>(*conflict.type)] : "none");
+  reply_field(reply, "type", conflict.type ? type_row(*conflict.type).name : "none");
   reply.bulk("value");
   write_lost_value(reply, conflict);
   reply_field(reply, "truncated", int64_t{conflict.truncated ? 1 : 0});

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/script_numbers.h"
 #include "server/regions/state/quorum_members.h"
 #include "server/regions/state/stored_state.h"
 #include "storage/keyspace/users_key.h"
@@ -39,6 +40,15 @@ std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
   if (const uint32_t common = stored_common_version(task_.keyspace()); joiner_.version < common) {
     return refuse("it has version ", joiner_.version, " and all regions have ", common,
                   ": upgrade it");
+  }
+  for (size_t number = 0; number < storage::kValueTypeCount; ++number) {
+    const auto type = static_cast<storage::ValueType>(number);
+    for (int database = 0; database < storage::kDatabaseCount; ++database) {
+      if (joiner_.version >= type_row(type).version || !task_.keyspace().has_type(database, type))
+        continue;
+      return refuse("it has version ", joiner_.version, ", which cannot hold the ",
+                    type_row(type).plural, " of database ", database, ": upgrade it");
+    }
   }
   if (joiner_.has_users && storage::find_users(task_.keyspace()) == nullptr) {
     return refuse("it has users, and the primary has none to put in their place");
@@ -98,8 +108,18 @@ std::optional<link::Refusal> CopyGiver::step(bool may_write) {
     if (id_ == storage::kNoRegion) return refusal;
   }
   if (finished_ || (source_ == nullptr && !all_know_it())) return std::nullopt;
-  if (source_ == nullptr)
+  if (source_ == nullptr) {
     source_ = std::make_unique<CopySource>(task_, persistence_, task_.log.last().lsn);
+    if (joiner_.version >= storage::kShortestNumbersVersion) {
+      std::string part;
+      storage::encode_effect({.database = storage::kSystemDatabase,
+                              .key = kScriptNumbers,
+                              .value = script_numbers(task_)},
+                             part);
+      sent_bytes_ += part.size();
+      channel_.send(link::encode(link::CopyPart{part}));
+    }
+  }
   constexpr int kPartsAtOnce = 8;
   for (int i = 0; i < kPartsAtOnce && sent_bytes_ < taken_bytes_ + link::kWindowBytes; ++i) {
     const std::optional<std::string> part = source_->next_part();

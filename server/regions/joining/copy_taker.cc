@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/script_numbers.h"
 #include "server/regions/writes/travelling_keys.h"
 
 namespace kvorum::server {
@@ -20,6 +21,7 @@ bool belongs_in_copy(const Effect& effect) {
     return false;
   }
   if (effect.database != storage::kSystemDatabase) return effect.database < storage::kDatabaseCount;
+  if (effect.key == kScriptNumbers) return effect.kind == EffectKind::kSet;
   return is_copied_system_key(effect.key, effect.kind == EffectKind::kSet ? effect.expiry_ms : 0);
 }
 
@@ -46,6 +48,9 @@ void CopyTaker::clear_data() {
        {storage::kConflictsKey, storage::kConflictCountKey, storage::kRegionVersionKey}) {
     changes.set_system_key(key, {});
   }
+  // A primary whose copy does not replace this is too old to know another spelling.
+  if (task_.cluster.status.version >= storage::kShortestNumbersVersion)
+    changes.set_system_key(kScriptNumbers, kSeventeenDigits);
 }
 
 bool CopyTaker::apply(std::string_view effects) {

@@ -104,7 +104,7 @@ absl::Status SnapshotCopy::copy_some(std::vector<std::string>& parts) {
     } else if (!rest_.empty()) {
       EncodedEntry entry;
       if (!storage::take_entry(rest_, entry)) return malformed("entry");
-      if (const auto database = target_of(entry)) entry_.emplace(*database, entry, part_bytes_);
+      if (const auto database = target_of(entry)) entry_.emplace(entry.as_set(*database));
     } else {
       if (bytes >= kPartsReadInStep * part_bytes_) break;
       const absl::StatusOr<bool> more = copied_->read_block(block_, SIZE_MAX);
@@ -142,7 +142,7 @@ std::optional<uint8_t> SnapshotCopy::target_of(EncodedEntry& entry) const {
 
 void SnapshotCopy::add_effect(std::vector<std::string>& parts) {
   const size_t before = part_.size();
-  if (!entry_->append_next(part_)) entry_.reset();
+  if (!entry_->append_some(part_bytes_, part_)) entry_.reset();
   if (part_.size() < part_bytes_) return;
   // An effect that does not fit begins the next part.
   std::string next;

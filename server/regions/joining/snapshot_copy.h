@@ -16,8 +16,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "server/regions/joining/copy_source.h"
-#include "server/regions/joining/entry_effects.h"
 #include "storage/disk/file_system.h"
+#include "storage/regions/value_pieces.h"
+#include "storage/snapshot/snapshot_entry.h"
 #include "storage/snapshot/snapshot_reader.h"
 
 namespace kvorum::server {
@@ -56,7 +57,7 @@ class SnapshotCopy {
   std::unique_ptr<storage::SnapshotReader> copied_;
   storage::SnapshotBlock block_;
   std::string_view rest_;  // the unread part of block_, in the second pass
-  std::optional<EntryEffects> entry_;
+  std::optional<storage::ValuePieces> entry_;
   std::string part_;
 
   std::optional<storage::RegionTable> table_;

@@ -1,5 +1,6 @@
 #include "server/regions/writes/shared_effects.h"
 
+#include <array>
 #include <functional>
 #include <map>
 #include <string>
@@ -23,8 +24,6 @@ using storage::ValueType;
 
 namespace {
 
-constexpr std::string_view kNoSharedStreams =
-    "ERR a shared database cannot hold streams: use a database that has a home region";
 constexpr std::string_view kNoSharedFieldExpiry =
     "ERR hash fields cannot expire in a shared database: use a database that has a home region";
 constexpr std::string_view kNoSharedPositions =
@@ -41,8 +40,21 @@ constexpr std::string_view kSharedFlushTooLong =
 // What a delete takes in a record besides its key, with its place in the note.
 constexpr uint64_t kSharedDeleteBytes = 16;
 
+std::string_view cannot_be_shared(ValueType type) {
+  static const auto kErrors = [] {
+    std::array<std::string, storage::kValueTypeCount> errors;
+    for (size_t number = 0; number < errors.size(); ++number) {
+      errors[number] =
+          base::concat("ERR a shared database cannot hold ", storage::kTypeTable[number]->plural,
+                       ": use a database that has a home region");
+    }
+    return errors;
+  }();
+  return kErrors[static_cast<size_t>(type)];
+}
+
 std::string_view share_set(const Effect& effect, EffectOutlets outlets) {
-  if (effect.type == ValueType::kStream) return kNoSharedStreams;
+  if (!type_row(effect.type).sharable) return cannot_be_shared(effect.type);
   if (effect.type == ValueType::kString && effect.value.size() > storage::kMaxSharedStringBytes) {
     return kSharedStringTooLong;
   }
@@ -55,7 +67,7 @@ std::string_view share_set(const Effect& effect, EffectOutlets outlets) {
 }
 
 std::string_view share_elements(const Effect& effect, EffectOutlets outlets) {
-  if (effect.type == ValueType::kStream) return kNoSharedStreams;
+  if (!type_row(effect.type).sharable) return cannot_be_shared(effect.type);
   const CollectionChange kind = storage::kind_of_change(effect.value);
   if (kind == CollectionChange::kExchange) return kNoSharedPositions;
   if (kind != CollectionChange::kPut && kind != CollectionChange::kTake) {
@@ -78,7 +90,7 @@ std::string_view share_carried_key(const Effect& effect, const storage::Keyspace
       .key = effect.kind == EffectKind::kMove ? effect.key : effect.other_key};
   const Entry* entry = keyspace.find(effect.database, effect.key);
   if (entry == nullptr || (to.database == effect.database && to.key == effect.key)) return {};
-  if (entry->type() == ValueType::kStream) return kNoSharedStreams;
+  if (!type_row(entry->type()).sharable) return cannot_be_shared(entry->type());
   if (entry->value_bytes() > room_bytes) return kRecordTooLong;
   std::string rows;
   Effect set = storage::set_of_whole_value(*entry, to, rows);

@@ -13,6 +13,7 @@
 #include "server/engine/node.h"
 #include "server/engine/option_changes.h"
 #include "server/engine/options/membership_options.h"
+#include "server/engine/script_numbers.h"
 #include "server/engine/shared_options.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/values/collection.h"
@@ -100,6 +101,8 @@ SettingValues NodeSettings::options() const {
                         value != OptionTable::default_value(option);
     if (pinned || !node_.options().is_default(option)) all.emplace(option.name, value);
   }
+  // With `auto` it depends on each shard's data, and moved keys need the same.
+  all[std::string(kScriptNumbers)] = script_numbers(node_.tasks());
   return all;
 }
 

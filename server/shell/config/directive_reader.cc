@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/edit_distance.h"
+#include "server/engine/options/redis_modules.h"
 #include "server/engine/options/without_meaning.h"
 #include "server/shell/config/command_renames.h"
 #include "server/shell/config/redis_directives.h"
@@ -129,6 +130,7 @@ DirectiveReader::Method DirectiveReader::method_for(std::string_view name) {
       {"cluster-enabled", &DirectiveReader::cluster_enabled},
       {"dir", &DirectiveReader::dir},
       {"include", &DirectiveReader::include},
+      {"loadmodule", &DirectiveReader::load_module},
       {"rename-command", &DirectiveReader::rename},
       {"save", &DirectiveReader::save},
       {"user", &DirectiveReader::user},
@@ -222,6 +224,21 @@ absl::Status DirectiveReader::finish(bool as_redis) {
     return sharding_->error(
         "kvorum cannot be a node of a Redis Cluster: its shards are made by SHARD CREATE; with "
         "emulate-redis-cluster yes it appears to clients as a whole cluster of one shard");
+  }
+  return absl::OkStatus();
+}
+
+// The configuration of Redis's own package loads all its modules, whether or not they are used.
+absl::Status DirectiveReader::load_module(const Directive& directive) {
+  const std::string_view path = directive.values[0];
+  if (path.empty() && directive.values.size() == 1) return absl::OkStatus();
+  const ModuleFeature* feature =
+      find_module_feature(&ModuleFeature::file, path.substr(path.rfind('/') + 1));
+  if (feature == nullptr) return directive.error("kvorum has no modules");
+  const bool whole = feature->is_built_in() && directive.values.size() == 1;
+  if (!whole && notes_.warnings.size() < kMaxWarnings) {
+    notes_.warnings.push_back(directive.about(base::concat(
+        "ignored: kvorum has no ", feature->is_built_in() ? "options for " : "", feature->what)));
   }
   return absl::OkStatus();
 }

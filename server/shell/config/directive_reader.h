@@ -76,6 +76,7 @@ class DirectiveReader {
   absl::Status rewrite_size(const Directive& directive);
   absl::Status rewrite_percentage(const Directive& directive);
   absl::Status cluster_enabled(const Directive& directive);
+  absl::Status load_module(const Directive& directive);
   absl::Status rename(const Directive& directive);
   absl::Status user(const Directive& directive);
 

@@ -19,7 +19,6 @@ struct UnsupportedRow {
 constexpr UnsupportedRow kUnsupportedRows[] = {
     {"client-default-resp", "2", "connections begin with RESP2; a client chooses with HELLO"},
     {"import-mode", "no", "kvorum cannot hold back expiry and eviction"},
-    {"loadmodule", "", "kvorum has no modules"},
     {"rdma-port", "0", "kvorum has no RDMA"},
     {"sentinel", "",
      "kvorum is no Sentinel, and needs none: set sentinel-name on every node, and give clients the "

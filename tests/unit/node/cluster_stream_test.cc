@@ -1,7 +1,7 @@
 // Streams in a cluster: where reads run, and readers that wait through a failover.
 #include "storage/disk/cluster_version.h"
 #include "storage/rdb/dump_payload.h"
-#include "storage/values/stream.h"
+#include "storage/types/stream/stream.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -192,7 +192,7 @@ class StreamsBeforeVersion9 : public ClusterStreams {
 
   void expect_only_older_rows() {
     std::string rows;
-    leader()->node->keyspace().find(0, "s")->stream().visit_encoded(
+    leader()->node->keyspace().find(0, "s")->as<storage::Stream>().visit_encoded(
         [&](std::string_view piece) { rows += piece; });
     EXPECT_EQ(storage::without_stream_extras(rows), rows);
   }
@@ -225,12 +225,14 @@ TEST_F(StreamsBeforeVersion9, RestoreLeavesOutWhatNeedsIt) {
   append_stream_row(storage::StreamPending{"g", {1, 0}, "", 0, 1, 1}, rows);
   append_stream_row(storage::StreamIdempotence(), rows);
   append_stream_row(storage::StreamToken{"p", "a", {1, 0}}, rows);
-  const std::string payload = storage::dump_stream(*storage::Stream::create(1, rows));
+  const std::string payload =
+      storage::dump_value(storage::ValueType::kStream, *storage::Stream::create(1, rows));
   TestClient& client = connect(follower());
   ASSERT_EQ(ask(client, {"RESTORE", "s", "0", payload, "REPLACE"}), kOk);
   expect_only_older_rows();
   EXPECT_THAT(ask(client, {"XPENDING", "s", "g"}), testing::EndsWith("$0\r\n\r\n$1\r\n1\r\n"));
-  EXPECT_FALSE(leader()->node->keyspace().find(0, "s")->stream().idempotence().has_value());
+  EXPECT_FALSE(
+      leader()->node->keyspace().find(0, "s")->as<storage::Stream>().idempotence().has_value());
 }
 
 }  // namespace

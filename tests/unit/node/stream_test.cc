@@ -1,8 +1,8 @@
 // What golden/stream.txt cannot show: time, restarts, waiting, and where Redis 7.0 is wrong.
-#include "storage/values/stream.h"
+#include "storage/types/stream/stream.h"
 
 #include "base/text.h"
-#include "storage/values/stream_change.h"
+#include "storage/types/stream/stream_change.h"
 #include "tests/support/collection_model.h"
 #include "tests/support/random.h"
 #include "tests/unit/node/node_fixture.h"
@@ -259,10 +259,10 @@ TEST_F(StreamCommands, AnIdempotentIdExpiresAndALaterXaddFreesIt) {
   const std::string second = say("XADD s IDMP p a * f v");
   EXPECT_NE(second, first);
   EXPECT_EQ(say("XADD s IDMP p a * f v"), second);
-  EXPECT_EQ(node->keyspace().find(0, "s")->stream().tokens().size(), 1u);
+  EXPECT_EQ(node->keyspace().find(0, "s")->as<storage::Stream>().tokens().size(), 1u);
   advance_ms(2000);
   say("XADD s * f v");
-  EXPECT_TRUE(node->keyspace().find(0, "s")->stream().tokens().empty());
+  EXPECT_TRUE(node->keyspace().find(0, "s")->as<storage::Stream>().tokens().empty());
 }
 
 TEST_F(StreamCommands, AnOverlongIdempotentIdIsRefused) {

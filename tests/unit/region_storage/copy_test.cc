@@ -1,7 +1,7 @@
 // The copy that a joining region gets.
 #include "server/regions/joining/snapshot_copy.h"
+#include "storage/types/stream/stream.h"
 #include "storage/values/collection.h"
-#include "storage/values/stream.h"
 #include "tests/support/keyspace_contents.h"
 #include "tests/unit/region_storage/fake_region.h"
 
@@ -37,7 +37,7 @@ std::vector<std::pair<std::string_view, std::string>> state_of_region(Hlc unchan
 void apply_part(std::string_view part, Keyspace& keyspace) {
   for (Effect effect; !part.empty();) {
     ASSERT_TRUE(storage::decode_effect(part, effect));
-    EXPECT_EQ(event_name(effect.event), "");
+    EXPECT_EQ(event_name(effect), "");
     storage::Inverse inverse;
     keyspace.apply(effect, {Hlc{1}, NodeId{1}}, inverse);
   }
@@ -146,7 +146,7 @@ TEST_F(SnapshotCopyTest, ValuesOfAllTypesAndSizesArriveInShortParts) {
   for (const char* key : {"1-3", "1-70", "2-70", "ordered"}) {
     EXPECT_EQ(rows_in_order(copy_, key), rows_in_order(original_, key)) << key;
   }
-  EXPECT_EQ(copy_.find(0, "stream400")->stream().pending_of("g", "c").size(), 400u);
+  EXPECT_EQ(copy_.find(0, "stream400")->as<storage::Stream>().pending_of("g", "c").size(), 400u);
   for (const std::string& part : parts_) EXPECT_LT(part.size(), kPartBytes + 100);
 }
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "storage/types/stream/stream_change.h"
 #include "storage/values/collection.h"
-#include "storage/values/stream_change.h"
 #include "tests/support/collection_model.h"
 
 namespace kvorum::storage {

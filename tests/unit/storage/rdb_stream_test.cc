@@ -1,5 +1,5 @@
 // Streams in Redis's format: recorded ones, and forgeries put together from their parts.
-#include "storage/rdb/rdb_stream.h"
+#include "storage/types/stream/rdb_stream.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "storage/rdb/dump_payload.h"
 #include "storage/rdb/rdb_output.h"
-#include "storage/values/stream.h"
+#include "storage/types/stream/stream.h"
 
 namespace kvorum::storage {
 namespace {
@@ -94,17 +94,17 @@ TEST_F(RdbStreamTest, TheDumpOfARestoredStreamHasTheBytesOfRedis) {
       "800005f40000008000000000098330303704822d3003f40000000000000080090a01ff03800001117001010500"
       "000301016701050801000000000000000100000000000000050ee68faaa2010000010101630ee68faaa2010000"
       "01000000000000000100000000000000050a00d356e3d0806d77c0");
-  EXPECT_EQ(dump_stream(*stream_of(recorded)), recorded);
+  EXPECT_EQ(dump_value(ValueType::kStream, *stream_of(recorded)), recorded);
 }
 
 TEST_F(RdbStreamTest, TheOldestTypeIsWrittenUnlessItLosesSomething) {
   const auto plain = stream_of(payload_of({}));
-  const std::string oldest = dump_stream(*plain);
+  const std::string oldest = dump_value(ValueType::kStream, *plain);
   EXPECT_EQ(oldest.front(), 15);
   EXPECT_EQ(oldest[oldest.size() - 10], 9);
   EXPECT_EQ(stream_of(oldest)->hash(), plain->hash());
   const auto expect_unchanged = [](const Parts& parts) {
-    EXPECT_EQ(dump_stream(*stream_of(payload_of(parts))), payload_of(parts));
+    EXPECT_EQ(dump_value(ValueType::kStream, *stream_of(payload_of(parts))), payload_of(parts));
   };
   expect_unchanged({.head = lengths({2, 6, 0, 5, 0, 0, 0, 3})});  // trimmed
   expect_unchanged({.head = lengths({2, 6, 0, 5, 0, 4, 0, 2})});  // a deleted ID
@@ -129,7 +129,7 @@ TEST_F(RdbStreamTest, LaterTypesKeepActiveTimesTokensAndReleasedEntries) {
   with_released.groups = counted(
       {group({pending(5), undelivered(6), undelivered(7)}, {active}) + counted({id(7), id(6)})});
   for (const auto& [parts, version] : {std::pair(with_tokens, 13), {with_released, 14}}) {
-    const std::string dumped = dump_stream(*stream_of(payload_of(parts)));
+    const std::string dumped = dump_value(ValueType::kStream, *stream_of(payload_of(parts)));
     EXPECT_EQ(dumped, payload_of(parts));
     EXPECT_EQ(dumped[dumped.size() - 10], version);
   }
@@ -141,13 +141,16 @@ TEST_F(RdbStreamTest, ActiveTimesAreReadButAloneNeedNoLaterType) {
       stream_of(payload_of({.groups = counted({group({pending(5)}, {active})}), .type = 21}));
   const StreamConsumer loaded = stream->consumers("g").front();
   EXPECT_NE(loaded.active_ms, loaded.seen_ms);
-  EXPECT_EQ(dump_stream(*stream),
+  EXPECT_EQ(dump_value(ValueType::kStream, *stream),
             payload_of({.groups = counted({group({pending(5)}, {consumer('a', {id(5)})})})}));
 }
 
 TEST_F(RdbStreamTest, AStreamOfRedis8ThatUsesNothingNewIsDumpedInTheOldestType) {
   const std::string unused = lengths({100, 100, 0, 0, 0});
-  EXPECT_EQ(dump_stream(*stream_of(payload_of({.producers = unused, .type = 27}))).front(), 15);
+  EXPECT_EQ(
+      dump_value(ValueType::kStream, *stream_of(payload_of({.producers = unused, .type = 27})))
+          .front(),
+      15);
 }
 
 TEST_F(RdbStreamTest, ForgedProducersAreRefused) {

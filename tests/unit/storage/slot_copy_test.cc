@@ -5,7 +5,7 @@
 #include <map>
 
 #include "storage/regions/content_digest.h"
-#include "storage/values/stream_change.h"
+#include "storage/types/stream/stream_change.h"
 #include "tests/unit/storage/keyspace_model.h"
 
 namespace kvorum::storage {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "storage/keyspace/relocation_pass.h"
-#include "storage/values/stream_rows.h"
+#include "storage/types/stream/stream_rows.h"
 #include "tests/unit/storage/snapshot_test_files.h"
 
 namespace kvorum::storage {

@@ -1,5 +1,5 @@
 // The short form in which a stream keeps its entries: what comes out is what the log has.
-#include "storage/values/stream_entries.h"
+#include "storage/types/stream/stream_entries.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Streams against a plain model, and their bytes. keyspace_test.cc and snapshot_writer_test.cc have
 // them among the other types.
-#include "storage/values/stream.h"
+#include "storage/types/stream/stream.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "storage/types/stream/stream_change.h"
 #include "storage/values/digest.h"
-#include "storage/values/stream_change.h"
 #include "tests/support/collection_model.h"
 #include "tests/support/random.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "server/import/aof_manifest.h"
-#include "storage/values/stream.h"
+#include "storage/types/stream/stream.h"
 #include "tests/unit/tools/import_fixture.h"
 #include "tools/import_output.h"
 
@@ -89,10 +89,10 @@ TEST_F(ImportCommandsTest, StreamCommandsMayHaveFormsThatClientsCannotSend) {
       "XDEL t 3;XSETID t 2");
   ASSERT_TRUE(status.ok()) << status;
   const auto keyspace = load();
-  const storage::Stream& produced = keyspace->find(0, "s")->stream();
+  const storage::Stream& produced = keyspace->find(0, "s")->as<storage::Stream>();
   EXPECT_EQ(produced.length(), 3U);
   EXPECT_EQ(produced.find_token("p", "a").value_or(storage::StreamToken()).id.ms, 2U);
-  const storage::Stream& trimmed = keyspace->find(0, "t")->stream();
+  const storage::Stream& trimmed = keyspace->find(0, "t")->as<storage::Stream>();
   EXPECT_EQ(trimmed.length(), 0U);
   EXPECT_EQ(trimmed.head().last_id.ms, 2U);
 }
@@ -155,8 +155,8 @@ TEST_F(ImportCommandsTest, TheLimitOfAnExactTrimIsIgnored) {
       "XADD t 1-1 a 1;XADD t 2-1 a 2;XADD t 3-1 a 3;XTRIM t MINID = 3-1 LIMIT 1");
   ASSERT_TRUE(status.ok()) << status;
   const auto keyspace = load();
-  EXPECT_EQ(keyspace->find(0, "s")->stream().length(), 1U);
-  EXPECT_EQ(keyspace->find(0, "t")->stream().length(), 1U);
+  EXPECT_EQ(keyspace->find(0, "s")->as<storage::Stream>().length(), 1U);
+  EXPECT_EQ(keyspace->find(0, "t")->as<storage::Stream>().length(), 1U);
 }
 
 TEST_F(ImportCommandsTest, StringsMayGrowBeyondMaxBulkBytes) {

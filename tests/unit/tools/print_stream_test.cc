@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "storage/values/stream_change.h"
+#include "storage/types/stream/stream_change.h"
 #include "tools/print.h"
 
 namespace kvorum::tools {

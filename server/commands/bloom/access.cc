@@ -1,0 +1,64 @@
+#include "server/commands/bloom/access.h"
+
+#include <string>
+
+#include "server/engine/arguments.h"
+#include "server/engine/refusals.h"
+#include "server/engine/working_memory.h"
+
+namespace kvorum::server {
+namespace {
+
+const storage::Filter* apply_to_filter(CommandContext& context, storage::EffectKind kind,
+                                       std::string_view value, storage::FilterEvent event,
+                                       uint64_t new_bytes) {
+  if (new_bytes != 0 && !has_room_for_value(context.node, new_bytes))
+    context.keys.refuse(kNoRoomToWork);
+  if (context.keys.refused()) return nullptr;
+  const storage::Effect effect{.kind = kind,
+                               .database = static_cast<uint8_t>(context.session.database),
+                               .type = storage::ValueType::kFilter,
+                               .event = static_cast<storage::CollectionEvent>(event),
+                               .key = context.arguments[1],
+                               .value = value};
+  context.keys.change_collection(effect);
+  if (context.keys.refused()) return nullptr;
+  return filter_of(context.keys.keyspace().find(effect.database, effect.key));
+}
+
+}  // namespace
+
+const storage::Filter* filter_of(const storage::Entry* entry) {
+  const bool found = entry != nullptr && entry->type() == storage::ValueType::kFilter;
+  return found ? &entry->as<storage::Filter>() : nullptr;
+}
+
+bool find_filter(CommandContext& context, Lookup mode, const storage::Filter*& filter) {
+  const storage::Entry* entry = context.keys.lookup(context.arguments[1], mode);
+  filter = filter_of(entry);
+  return !refuse_other_type(context, entry, storage::ValueType::kFilter);
+}
+
+const storage::Filter* find_existing_filter(CommandContext& context, Lookup mode) {
+  const storage::Filter* filter = nullptr;
+  if (find_filter(context, mode, filter) && filter == nullptr) context.reply.error(kFilterNotFound);
+  return filter;
+}
+
+const storage::Filter* create_filter(CommandContext& context, const storage::FilterHeader& header,
+                                     storage::FilterEvent event) {
+  CHECK(header.is_valid());
+  const std::string error = type_refusal(context.node, storage::ValueType::kFilter);
+  if (!error.empty()) context.keys.refuse(error);
+  std::string rows;
+  append_header_row(header, rows);
+  return apply_to_filter(context, storage::EffectKind::kSet, rows, event,
+                         header.total(&storage::FilterLayer::bytes));
+}
+
+const storage::Filter* change_filter(CommandContext& context, std::string_view change,
+                                     storage::FilterEvent event, uint64_t new_bytes) {
+  return apply_to_filter(context, storage::EffectKind::kChange, change, event, new_bytes);
+}
+
+}  // namespace kvorum::server

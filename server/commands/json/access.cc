@@ -1,0 +1,67 @@
+#include "server/commands/json/access.h"
+
+#include <string>
+
+#include "server/engine/refusals.h"
+#include "storage/json/limits.h"
+
+namespace kvorum::server {
+namespace {
+
+constexpr std::string_view kDocumentTooLong = "ERR the document would be larger than 64 MiB";
+
+storage::Effect document_effect(const CommandContext& context, storage::EffectKind kind,
+                                std::string_view key, std::string_view value,
+                                storage::DocumentEvent event) {
+  return {.kind = kind,
+          .database = static_cast<uint8_t>(context.session.database),
+          .type = storage::ValueType::kDocument,
+          .event = static_cast<storage::CollectionEvent>(event),
+          .key = key,
+          .value = value};
+}
+
+void log_document_edit(CommandContext& context, std::string_view key,
+                       const storage::DocumentEdit& edit, storage::DocumentEvent event) {
+  context.keys.change_collection(document_effect(context, storage::EffectKind::kChange, key,
+                                                 encode_document_edit(edit), event));
+}
+
+}  // namespace
+
+bool is_document(const storage::Entry* entry) {
+  return entry != nullptr && entry->type() == storage::ValueType::kDocument;
+}
+
+void set_document(CommandContext& context, std::string_view key, const storage::Entry* old,
+                  std::string_view text, storage::DocumentEvent event) {
+  if (text.size() > json::kMaxTextBytes) return context.keys.refuse(kDocumentTooLong);
+  storage::Effect set = document_effect(context, storage::EffectKind::kSet, key, text, event);
+  if (old != nullptr) {
+    set.expiry_ms = old->expiry_ms();
+  } else if (const std::string error = type_refusal(context.node, set.type); !error.empty()) {
+    return context.keys.refuse(error);
+  }
+  context.keys.change_collection(set);
+}
+
+void edit_document(CommandContext& context, std::string_view key, const storage::Entry& document,
+                   const storage::DocumentEdit& edit, storage::DocumentEvent event) {
+  const std::string_view text = document.string();
+  CHECK(edit.offset <= text.size() && edit.removed <= text.size() - edit.offset);
+  const size_t length = text.size() - edit.removed + edit.bytes.size();
+  if (length > json::kMaxTextBytes) return context.keys.refuse(kDocumentTooLong);
+  if (length > storage::kMaxInlineValueBytes) return log_document_edit(context, key, edit, event);
+  set_document(context, key, &document,
+               storage::replaced(text, {edit.offset, edit.removed, edit.bytes}), event);
+}
+
+// An edit, unlike a delete, tells the other nodes its event.
+void delete_document(CommandContext& context, std::string_view key, const storage::Entry& document,
+                     storage::DocumentEvent event) {
+  log_document_edit(
+      context, key,
+      {.removed = document.string().size(), .verb = storage::DocumentEdit::Verb::kDelete}, event);
+}
+
+}  // namespace kvorum::server

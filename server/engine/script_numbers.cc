@@ -1,0 +1,38 @@
+#include "server/engine/script_numbers.h"
+
+#include "server/engine/keys/task_context.h"
+#include "server/engine/node.h"
+#include "server/engine/replayed_command.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/keyspace/system_string.h"
+
+namespace kvorum::server {
+
+std::string_view script_numbers(const TaskContext& task) {
+  if (task.options.script_numbers != "auto") return task.options.script_numbers;
+  const std::string_view stored = storage::system_string(task.keyspace(), kScriptNumbers);
+  if (!stored.empty()) return stored;
+  return task.cluster.status.version < storage::kShortestNumbersVersion ? kSeventeenDigits
+                                                                        : kShortestNumbers;
+}
+
+bool keep_script_numbers(Node& node, uint32_t wanted_version) {
+  constexpr uint32_t kFirst = storage::kShortestNumbersVersion;
+  const uint32_t version = node.cluster_status().version;
+  if (version >= kFirst || wanted_version < kFirst ||
+      !storage::system_string(node.keyspace(), kScriptNumbers).empty()) {
+    return true;
+  }
+  // Scripts came with the system database, so older data has no spelling to keep.
+  if (version < storage::kSystemDatabaseVersion) return true;
+  if (!node.tasks().may_write({.despite_pause = true, .despite_uncommitted = true})) return false;
+  node.keys().changes().set_system_key(kScriptNumbers, kSeventeenDigits);
+  node.keys().changes().seal();
+  return true;
+}
+
+std::string_view script_numbers_of(std::string_view server) {
+  return is_server_before(server, 70'200) ? kSeventeenDigits : kShortestNumbers;
+}
+
+}  // namespace kvorum::server

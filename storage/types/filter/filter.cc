@@ -1,0 +1,212 @@
+#include "storage/types/filter/filter.h"
+
+#include <cstring>
+#include <new>
+#include <utility>
+
+#include "base/check.h"
+#include "storage/disk/sized_bytes.h"
+#include "storage/values/allocation_size.h"
+#include "storage/values/murmur_hash.h"
+#include "storage/values/relocation.h"
+
+namespace kvorum::storage {
+namespace {
+
+constexpr uint64_t kFilterSeed = 0xc6a4a7935bd1e995;
+
+char* allocate_bitmap(size_t bytes) {
+  char* bitmap = static_cast<char*>(::operator new(bytes, std::nothrow));
+  CHECK(bitmap != nullptr) << "out of memory for " << bytes << " bytes";
+  base::prepare_long(bitmap, bytes);
+  return bitmap;
+}
+
+}  // namespace
+
+FilterItem::FilterItem(std::string_view item)
+    : first_(murmur_hash(item, kFilterSeed)), stride_(murmur_hash(item, first_)) {}
+
+Filter::~Filter() {
+  for (char* bitmap : bitmaps_) ::operator delete(bitmap);
+}
+
+LargeValue::Reference Filter::create(std::string_view rows) {
+  const std::optional<FilterHeader> header = take_header_row(rows);
+  CHECK(header.has_value());
+  auto* filter = new Filter;
+  filter->header_ = {header->options, header->expansion};
+  for (const FilterLayer& layer : header->layers) filter->add_layer(layer);
+  filter->add_rows(rows);
+  return Reference(filter);
+}
+
+bool Filter::contains(const FilterItem& item) const {
+  // The last layer has the most items.
+  for (size_t number = bitmaps_.size(); number-- > 0;) {
+    const FilterLayer& layer = header_.layers[number];
+    uint64_t found = 0;
+    while (found < layer.hashes && has_bit(number, item.bit(layer, found))) ++found;
+    if (found == layer.hashes) return true;
+  }
+  return false;
+}
+
+FilterBlock Filter::block_at(uint64_t offset, size_t most_bytes) const {
+  uint64_t within = offset;
+  for (size_t layer = 0; layer < bitmaps_.size(); ++layer) {
+    const std::string_view bitmap(bitmaps_[layer], header_.layers[layer].bytes);
+    if (within < bitmap.size()) return {offset, bitmap.substr(within, most_bytes)};
+    within -= bitmap.size();
+  }
+  return {offset};
+}
+
+LargeValue::Reference Filter::clone() const {
+  auto* copy = new Filter;
+  copy->header_ = header_;
+  copy->bitmap_bytes_ = bitmap_bytes_;
+  copy->bitmaps_hash_ = bitmaps_hash_;
+  for (size_t layer = 0; layer < bitmaps_.size(); ++layer) {
+    const uint64_t bytes = header_.layers[layer].bytes;
+    base::copy_long(copy->bitmaps_.emplace_back(allocate_bitmap(bytes)), {bitmaps_[layer], bytes});
+  }
+  return Reference(copy);
+}
+
+size_t Filter::memory_bytes() const {
+  size_t bytes = allocation_bytes(sizeof(Filter)) +
+                 allocation_bytes(bitmaps_.size() * sizeof(FilterLayer)) +
+                 allocation_bytes(bitmaps_.size() * sizeof(char*));
+  for (const FilterLayer& layer : header_.layers)
+    bytes += padded_bytes(allocation_bytes(layer.bytes));
+  return bytes;
+}
+
+void Filter::visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const {
+  std::string row;
+  append_header_row(header_, row);
+  visit(row);
+  for (uint64_t offset = 0; offset < bitmap_bytes_;) {
+    const FilterBlock block = block_at(offset, kFilterBlockBytes);
+    row.clear();
+    append_block_rows(block, row);
+    visit(row);
+    offset += block.bytes.size();
+  }
+}
+
+LargeValue::Reference Filter::relocate(Relocation& relocation) {
+  if (!relocation.wants(this, sizeof(*this))) return nullptr;
+  auto* moved = new Filter;
+  moved->header_ = header_;
+  moved->bitmaps_ = bitmaps_;
+  moved->bitmap_bytes_ = bitmap_bytes_;
+  moved->bitmaps_hash_ = bitmaps_hash_;
+  bitmaps_.clear();
+  return Reference(moved);
+}
+
+uint64_t Filter::relocate_parts(uint64_t cursor, Relocation& relocation) {
+  if (cursor < bitmaps_.size()) relocation.relocate(bitmaps_[cursor], header_.layers[cursor].bytes);
+  return cursor + 1 < bitmaps_.size() ? cursor + 1 : 0;
+}
+
+void Filter::change(std::string_view change, std::string* undo) {
+  CHECK(!shared());
+  const auto kind = static_cast<FilterChange>(change.front());
+  change.remove_prefix(1);
+  switch (kind) {
+    case FilterChange::kAddItems:
+      return add_items(change, undo);
+    case FilterChange::kAddLayer: {
+      FilterLayer layer;
+      CHECK(take_filter_layer(change, layer));
+      if (!header_.has_room_for(layer)) return;
+      if (undo != nullptr) add_step(FilterChange::kTakeLayer, {}, *undo);
+      return add_layer(layer);
+    }
+    case FilterChange::kPutBlocks:
+      return put_blocks(change, undo);
+    case FilterChange::kTakeItems:
+      return take_items(change);
+    case FilterChange::kTakeLayer:
+      return take_layer();
+  }
+}
+
+void Filter::add_layer(const FilterLayer& layer) {
+  header_.layers.push_back(layer);
+  base::fill_with_zeros(bitmaps_.emplace_back(allocate_bitmap(layer.bytes)), layer.bytes);
+  bitmap_bytes_ += layer.bytes;
+}
+
+// Its bits have been undone already, so the hash stays.
+void Filter::take_layer() {
+  CHECK(bitmaps_.size() > 1);
+  bitmap_bytes_ -= header_.layers.back().bytes;
+  ::operator delete(bitmaps_.back());
+  bitmaps_.pop_back();
+  header_.layers.pop_back();
+}
+
+void Filter::flip_bit(uint32_t bit) {
+  const uint64_t within = uint64_t{bit} / 64 * 8;
+  const uint64_t offset = bitmap_bytes_ - header_.layers.back().bytes + within;
+  const auto before = load_little_endian<uint64_t>(bitmaps_.back() + within);
+  const uint64_t after = before ^ uint64_t { 1 } << bit % 64;
+  store_little_endian(bitmaps_.back() + within, after);
+  bitmaps_hash_ += hash_filter_word(offset, after) - hash_filter_word(offset, before);
+}
+
+void Filter::add_items(std::string_view items, std::string* undo) {
+  FilterLayer& layer = header_.layers.back();
+  const size_t begin = undo == nullptr ? 0 : undo->size();
+  if (undo != nullptr) {
+    undo->reserve(begin + 1 + (layer.hashes + 2) * sizeof(uint32_t));
+    *undo += static_cast<char>(FilterChange::kTakeItems);
+  }
+  uint32_t count = 0;
+  base::LongLoop loop;
+  for (std::string_view text; take_sized(items, text); ++count, loop.step(layer.hashes)) {
+    const FilterItem item(text);
+    for (uint64_t index = 0; index < layer.hashes; ++index) {
+      const uint32_t bit = item.bit(layer, index);
+      if (has_bit(bitmaps_.size() - 1, bit)) continue;
+      flip_bit(bit);
+      if (undo != nullptr) append_little_endian(bit, *undo);
+    }
+  }
+  layer.items += count;
+  if (undo == nullptr) return;
+  append_little_endian(count, *undo);
+  end_step(begin, *undo);
+}
+
+void Filter::take_items(std::string_view step) {
+  uint32_t number = 0;
+  for (base::LongLoop loop; take_little_endian(step, number) && !step.empty(); loop.step())
+    flip_bit(number);
+  header_.layers.back().items -= number;
+}
+
+// What lies outside the bitmaps, or behind the end of its layer, is left out.
+void Filter::put_blocks(std::string_view rows, std::string* undo) {
+  base::LongLoop loop;
+  for (FilterBlock block; take_block_row(rows, block); loop.step_over(block.bytes.size())) {
+    const FilterBlock old = block_at(block.offset, block.bytes.size());
+    if (old.bytes.empty()) continue;
+    if (undo != nullptr) {
+      std::string row;
+      append_block_rows(old, row);
+      add_step(FilterChange::kPutBlocks, row, *undo);
+    }
+    const FilterBlock words =
+        block_at(old.offset / 8 * 8, (old.offset % 8 + old.bytes.size() + 7) / 8 * 8);
+    bitmaps_hash_ -= words.hash();
+    std::memcpy(const_cast<char*>(old.bytes.data()), block.bytes.data(), old.bytes.size());
+    bitmaps_hash_ += words.hash();
+  }
+}
+
+}  // namespace kvorum::storage
