@@ -56,6 +56,7 @@ bool Archiver::tick() {
   }
   follow_leadership();
   release_snapshot_copy();
+  release_retired_snapshot();
   Lsn archived{0};
   if (lead_.has_value()) {
     const Lsn commit = task_.log.commit().lsn;
@@ -113,13 +114,18 @@ void Archiver::release_snapshot_copy() {
   const bool disk_is_short = persistence_.room_for_others() < bytes;
   if (!disk_is_short && (bulk_.busy || (is_due && !stopping()))) return;
   if (disk_is_short && is_due) lead_->due_snapshot->may_compress = false;
-  if (bulk_.busy) {  // an open file keeps its space, so the upload has to end
-    bulk_.interrupted = true;
-    return bulk_.jobs->cancel();
-  }
+  if (bulk_.busy) return bulk_.interrupt();  // an open file keeps its space
   bulk_.busy = true;
   task_.host.run(
       bulk_.lane, [&jobs = *bulk_.jobs] { jobs.remove_copy(); }, [this] { bulk_.finish_job(); });
+}
+
+// A slow upload keeps its snapshot on the disk after the node has taken a newer one.
+void Archiver::release_retired_snapshot() {
+  const PublishedSnapshot* newest = persistence_.newest_snapshot();
+  const bool retired =
+      bulk_.snapshot.has_value() && newest != nullptr && newest->lsn > *bulk_.snapshot;
+  if (retired && persistence_.room_for_others() == 0) bulk_.interrupt();
 }
 
 void Archiver::start_log_job() {
@@ -176,8 +182,14 @@ void Archiver::close() {
 
 // --- Jobs.
 
+void Archiver::Worker::interrupt() {
+  interrupted = true;
+  jobs->cancel();
+}
+
 void Archiver::Worker::finish_job() {
   busy = false;
+  snapshot.reset();
   if (std::exchange(interrupted, false)) jobs->resume();
 }
 
@@ -395,6 +407,7 @@ void Archiver::upload_snapshot() {
                               persistence_.room_for_others(),
                               archive().chain().write_ms,
                               lead_->due_snapshot->may_compress};
+  bulk_.snapshot = file->lsn;
   run(
       bulk_, [upload, pin = file](ArchiveJobs& jobs) { return jobs.upload_snapshot(upload); },
       [this, first = archive().is(Phase::kNeedsChain),

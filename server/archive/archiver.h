@@ -40,9 +40,11 @@ class Archiver final : public LoopParticipant {
     bool busy = false;
     bool interrupted = false;           // its job was cancelled, which is no failure of the store
     int64_t next_us = 0, pause_us = 0;  // monotonic, like the times below
-    absl::Status outcome = {};          // of its last job
+    std::optional<storage::Lsn> snapshot = {};  // the one that its job uploads
+    absl::Status outcome = {};                  // of its last job
     int64_t failing_since_us = 0;
 
+    void interrupt();
     void finish_job();
   };
   using Phase = ArchiveState::Phase;
@@ -82,6 +84,7 @@ class Archiver final : public LoopParticipant {
   void follow_leadership();
   [[nodiscard]] storage::Lsn advance_hold();
   void release_snapshot_copy();
+  void release_retired_snapshot();
   void start_log_job();
   void start_bulk_job();
   template <typename Work, typename Done>

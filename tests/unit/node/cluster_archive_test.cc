@@ -232,9 +232,9 @@ TEST_F(ClusterArchive, FollowersOfAnOlderLeaderHoldTheLogForMinutes) {
   EXPECT_GT(asked->node->log().wal().oldest_lsn().value(), archived);
 }
 
-TEST_F(ClusterArchive, AnArchiveOfVersion14GoesOnAfterAnUpgrade) {
+TEST_F(ClusterArchive, AnArchiveOfVersion14GoesOnAfterAnUpgradeAndIsPruned) {
   builds = {{1, 14}, {2, 14}, {3, 14}};
-  begin();
+  begin({{"archive-keep-for", "60"}});
   for (int i = 0; i < 2; ++i) {
     write();
     wait_until_current();
@@ -260,6 +260,16 @@ TEST_F(ClusterArchive, AnArchiveOfVersion14GoesOnAfterAnUpgrade) {
   wait_until_current();
   bucket.on_put = nullptr;
   EXPECT_GT(in_hours, 0);
+  expect_whole();
+  const auto old_objects = [&] {
+    const storage::ArchiveCatalog found = catalog();
+    return std::ranges::count_if(found.folders[0].objects(),
+                                 [](const auto& object) { return object.writer.version == 14; });
+  };
+  EXPECT_GT(old_objects(), 0);
+  for (int i = 0; i < 150; ++i, run_ms(1000)) write();
+  wait_until_current();
+  EXPECT_EQ(old_objects(), 0);
   expect_whole();
 }
 
@@ -446,6 +456,28 @@ TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfACompressedCopy) {
   EXPECT_EQ(bucket.puts, 1u);
   EXPECT_EQ(archive_figures(*leads->node)->counts.failures, 1u);
   disk.set_capacity(UINT64_MAX);
+  wait_until_current(70'000);
+  expect_whole();
+}
+
+TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfARetiredSnapshot) {
+  begin({{"segment-size", "64kb"}});
+  run_ms(1000);
+  leads->bulk_stuck = true;
+  write(300'000);
+  run_ms(1000);  // the upload begins, and hangs
+  write(300'000);
+  say(*leads, {"BGSAVE"});
+  run_ms(1000);
+  storage::SimulatedDisk& disk = leads->host.disk;
+  disk.set_capacity(disk.used_bytes());
+  ASSERT_TRUE(wait_for([&] { return leads->node->persistence().room_for_others() == 0; }));
+  run_ms(100);
+  disk.set_capacity(UINT64_MAX);
+  leads->bulk_stuck = false;
+  ASSERT_TRUE(leads->host.run_one(Lane::kArchiveBulk));
+  EXPECT_EQ(bucket.puts, 0u);
+  EXPECT_EQ(archive_figures(*leads->node)->counts.failures, 0u);
   wait_until_current(70'000);
   expect_whole();
 }
