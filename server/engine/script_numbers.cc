@@ -16,6 +16,11 @@ std::string_view script_numbers(const TaskContext& task) {
                                                                         : kShortestNumbers;
 }
 
+bool may_adopt_script_numbers(const TaskContext& task) {
+  return task.keyspace().keys_of_clients() == 0 &&
+         task.cluster.status.version >= storage::kShortestNumbersVersion;
+}
+
 bool keep_script_numbers(Node& node, uint32_t wanted_version) {
   constexpr uint32_t kFirst = storage::kShortestNumbersVersion;
   const uint32_t version = node.cluster_status().version;

@@ -18,6 +18,8 @@ inline constexpr std::string_view kSeventeenDigits = "17-digits", kShortestNumbe
 // The spelling in force. Without the key it follows from the format version, so a leader stores
 // it before the version rises.
 [[nodiscard]] std::string_view script_numbers(const TaskContext& task);
+// Whether it may change without the operator's word: no key can have been written with it.
+[[nodiscard]] bool may_adopt_script_numbers(const TaskContext& task);
 // For a leader that wants to raise the version. False: it cannot write the key now.
 [[nodiscard]] bool keep_script_numbers(Node& node, uint32_t wanted_version);
 // The spelling of data from this server, such as "Redis 7.0.15".

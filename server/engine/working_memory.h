@@ -27,8 +27,7 @@ inline constexpr char kNoRoomToWork[] =
                std::max(heap_marks(usable).tight_bytes, options.maxmemory) + usable / 50;
   };
   const uint64_t smallest = options.smallest_member.usable_bytes;
-  return fits(usable_memory(options)) &&
-         (options.maxmemory == 0 || options.maxmemory > smallest || fits(smallest));
+  return fits(usable_memory(options)) && (options.maxmemory > smallest || fits(smallest));
 }
 
 class WorkingMemory {

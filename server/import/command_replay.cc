@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/script_numbers.h"
 
 namespace kvorum::server {
 namespace {
@@ -25,7 +26,15 @@ absl::Status CommandReplay::run(absl::FunctionRef<void()> step) {
   while (true) {
     const absl::StatusOr<Found> found = reader_.next();
     if (!found.ok()) return found.status();
-    if (*found != Found::kCommand) return end(*found == Found::kCutShort);
+    if (*found != Found::kCommand) {
+      absl::Status status = end(*found == Found::kCutShort);
+      // Only Redis before 7.0 wrote scripts into such a file, which need not name its server.
+      if (status.ok() && scripts_ > 0)
+        node_.apply({.database = storage::kSystemDatabase,
+                     .key = kScriptNumbers,
+                     .value = kSeventeenDigits});
+      return status;
+    }
     if (absl::Status status = take_command(); !status.ok()) return status;
     if (transaction_offset_.has_value()) continue;
     node_.keep();

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/text.h"
+#include "storage/json/quoting.h"
 #include "storage/json/scanner.h"
 #include "storage/json/text.h"
 
@@ -113,10 +114,16 @@ class PathParser {
   bool string(std::string& out) {
     const size_t begin = at_;
     const char quote = text_[at_++];
-    for (out = '"'; peek() != quote; out += text_[at_++]) {
+    for (out = '"'; peek() != quote; ++at_) {
       const bool escaped = take("\\");
       if (at_ == text_.size()) return fail("expected a closing quote");
-      if (escaped ? peek() != '\'' : peek() == '"') out += '\\';
+      std::string quoted;
+      append_quoted(quoted, text_.substr(at_, 1));
+      if (escaped && peek() != '\'') {
+        out += {'\\', peek()};
+      } else {
+        out.append(quoted, 1, quoted.size() - 2);
+      }
     }
     ++at_;
     out += '"';

@@ -77,6 +77,8 @@ bool is_blind(std::string_view effects) {
     if (!decode_effect(effects, effect)) return false;
     if (effect.kind != EffectKind::kSet && effect.kind != EffectKind::kDelete) return false;
     if (is_base_table(effect.database)) return false;
+    // The set of a document may be an edit, and that of a filter relies on the key's absence.
+    if (!is_built_in(effect.type) && effect.event != CollectionEvent::kRestore) return false;
     // A request id: its client may have retried, and the request must not take effect twice.
     if (effect.kind == EffectKind::kSet && effect.database == kSystemDatabase) return false;
   }

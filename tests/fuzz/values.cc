@@ -1,10 +1,11 @@
 #include "tests/fuzz/values.h"
 
 #include "storage/rdb/dump_payload.h"
-#include "storage/types/stream/rdb_stream.h"
+#include "storage/types/filter/filter_rows.h"
 #include "storage/types/stream/stream.h"
 #include "storage/types/stream/stream_node.h"
 #include "storage/values/collection.h"
+#include "storage/values/type_methods.h"
 #include "tests/fuzz/edit.h"
 
 namespace kvorum::fuzz {
@@ -41,15 +42,25 @@ std::string sample_stream(size_t entries) {
   return value + rows;
 }
 
+std::string sample_filter(size_t capacity) {
+  const storage::FilterLayer layer = *storage::FilterLayer::plan(capacity, 0.01);
+  std::string rows;
+  storage::append_header_row({.expansion = 2, .layers = {layer, layer}}, rows);
+  storage::append_block_rows({layer.bytes, std::string(layer.bytes, 'v')}, rows);
+  return rows;
+}
+
 }  // namespace
 
 ValueType any_type(Input& input) {
-  return static_cast<ValueType>(input.below(static_cast<size_t>(ValueType::kStream) + 1));
+  return static_cast<ValueType>(input.below(storage::kValueTypeCount));
 }
 
 std::string sample_value(ValueType type, size_t elements) {
   if (type == ValueType::kString) return std::string(35 * elements, 'v');
   if (type == ValueType::kStream) return sample_stream(elements);
+  if (type == ValueType::kDocument) return "[1.5,\"" + std::string(35 * elements, 'v') + "\"]";
+  if (type == ValueType::kFilter) return sample_filter(elements);
   std::string rows;
   for (size_t i = 0; i < elements; ++i) {
     const std::string name = std::to_string(i);
@@ -68,9 +79,11 @@ std::string sample_dump(Input& input) {
   std::string payload;
   if (type == ValueType::kString) {
     storage::append_string_value(value, payload);
-  } else if (type == ValueType::kStream) {
+  } else if (!is_built_in(type)) {
     constexpr size_t kFooterBytes = 10;
-    payload = dump_value(type, *storage::Stream::create(/*seed=*/1, value));
+    payload = has_rows(type)
+                  ? dump_value(type, *methods_of(type).compound->create(/*seed=*/1, value, nullptr))
+                  : dump_value(type, value);
     payload.resize(payload.size() - kFooterBytes);
   } else {
     append_collection_value(type, inline_elements(type, /*seed=*/1, value), payload);

@@ -177,6 +177,11 @@ class Tidy(unittest.TestCase):
                 self.expect_found({path: f"\n{code}\n"}, path, 2, "banned_code")
         self.expect_found({"base/a.cc": "#if 0\nint a;\n#endif\n"}, "base/a.cc", 1, "banned_code")
 
+    def test_a_type_is_named_only_in_its_folders(self):
+        code = "auto a = ValueType::kFilter;\n"
+        self.expect_found({"storage/rdb/a.cc": code}, "storage/rdb/a.cc", 1, "value_types")
+        self.expect_clean({"storage/types/filter/a.cc": code, "server/commands/bloom/a.cc": code})
+
     def test_words_in_comments_and_strings_are_not_code(self):
         self.expect_clean({"storage/log/a.cc": '// throw 1\nconst char* a = "throw 1; rand()";\n'})
 

@@ -20,8 +20,9 @@ void bf_scandump_command(CommandContext& context) {
     context.reply.integer(1);
     return context.reply.bulk(encode_filter_header(filter->header()));
   }
+  std::string buffer;
   const storage::FilterBlock chunk =
-      filter->block_at(static_cast<uint64_t>(cursor) - 1, kChunkBytes);
+      filter->block_at(static_cast<uint64_t>(cursor) - 1, kChunkBytes, buffer);
   context.reply.integer(chunk.bytes.empty() ? 0 : static_cast<int64_t>(chunk.cursor()));
   context.reply.bulk(chunk.bytes);
 }
@@ -45,7 +46,7 @@ void bf_loadchunk_command(CommandContext& context) {
   }
   if (cursor <= std::ssize(data)) return context.reply.error(kBadData);
   const uint64_t offset = static_cast<uint64_t>(cursor) - data.size() - 1;
-  const size_t room = filter->block_at(offset, SIZE_MAX).bytes.size();
+  const size_t room = filter->place_of(offset).bytes_left;
   if (room == 0) return context.reply.error("ERR invalid offset - no link found");
   if (room < data.size())
     return context.reply.error("ERR invalid chunk - Too big for current filter");

@@ -1,9 +1,11 @@
 // Commands that write a value at a path, and may create a key or a member.
+#include <algorithm>
 #include <deque>
 #include <map>
 
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
+#include "server/engine/node.h"
 #include "server/engine/replayed_command.h"
 #include "storage/json/merge.h"
 
@@ -17,17 +19,37 @@ struct Assignment {
   bool merges = false;
 };
 
-void replace_matches(json::Editor& editor, const json::Matches& matches,
-                     const Assignment& assignment) {
+// Takes the first match and those inside it from `rest`, and patches the inner ones first.
+std::string merged(std::string_view document, std::span<const json::Match>& rest,
+                   std::string_view patch) {
+  const json::Match outer = rest.front();
+  rest = rest.subspan(1);
+  std::string value;
+  size_t copied = outer.begin;
+  while (!rest.empty() && rest.front().begin < outer.end) {
+    base::append_long(value, json::between(document, copied, rest.front().begin));
+    copied = rest.front().end;
+    base::append_long(value, merged(document, rest, patch));
+  }
+  base::append_long(value, json::between(document, copied, outer.end));
+  return json::merge_patch(value, patch);
+}
+
+void replace_matches(json::Editor& editor, json::Matches matches, const Assignment& assignment) {
+  if (!assignment.merges) matches = json::outermost(std::move(matches));
   // A patch of nulls adds no text, so the editor's limit would not bound the work.
   if (matches.size() * assignment.value.size() > json::kMaxTextBytes)
     return editor.fail(json::too_long_error());
-  for (const json::Match& match : matches) {
-    if (assignment.merges) {
-      editor.replace(match, json::merge_patch(match.in(editor.document()), assignment.value));
-    } else {
-      editor.replace(match, assignment.value);
-    }
+  if (!assignment.merges) {
+    for (const json::Match& match : matches) editor.replace(match, assignment.value);
+    return;
+  }
+  std::ranges::sort(matches, {}, &json::Match::begin);
+  const auto same = [](const json::Match& a, const json::Match& b) { return a.begin == b.begin; };
+  matches.erase(std::unique(matches.begin(), matches.end(), same), matches.end());
+  for (std::span<const json::Match> rest = matches; !rest.empty();) {
+    const json::Match& outer = rest.front();
+    editor.replace(outer, merged(editor.document(), rest, assignment.value));
   }
 }
 
@@ -65,7 +87,7 @@ absl::StatusOr<std::optional<json::Edit>> edit_for(std::string_view document,
   if (matches->empty()) {
     if (assignment.may_add) add_at_path(editor, assignment);
   } else if (assignment.may_replace) {
-    replace_matches(editor, json::outermost(*std::move(matches)), assignment);
+    replace_matches(editor, *std::move(matches), assignment);
   }
   return editor.finish();
 }
@@ -126,7 +148,7 @@ class Draft {
 };
 
 // One edit for each key of JSON.MSET, in order.
-bool prepare_all_edits(CommandContext& context, std::deque<json::Edit>& edits) {
+bool prepare_all_edits(CommandContext& context, std::deque<std::optional<json::Edit>>& edits) {
   std::map<std::string_view, Draft> drafts;
   uint64_t bytes = 0;
   base::LongLoop loop;
@@ -139,12 +161,14 @@ bool prepare_all_edits(CommandContext& context, std::deque<json::Edit>& edits) {
       return false;
     Draft& draft = drafts.try_emplace(key, entry).first->second;
     loop.step_over(draft.text().size() + assignment.value.size());
-    std::optional<json::Edit> edit;
+    std::optional<json::Edit>& edit = edits.emplace_back();
     if (!take_result(context, edit_for(draft.text(), std::move(assignment)), edit)) return false;
+    // Redis applies the other parts, and passes the whole command on.
+    if (!edit && context.node.clock().replays()) continue;
     if (!edit) return fail_at_path(context, context.arguments[i + 1]);
     bytes += edit->bytes.size();
     if (bytes > context.keys.room_in_record()) return fail_with(context, kRecordTooLong);
-    draft.add(edits.emplace_back(*std::move(edit)));
+    draft.add(*edit);
   }
   return true;
 }
@@ -184,15 +208,16 @@ void json_merge_command(CommandContext& context) {
 // JSON.MSET key path value [key path value ...]
 void json_mset_command(CommandContext& context) {
   if (context.arguments.size() % 3 != 1) return reply_wrong_arity(context);
-  std::deque<json::Edit> edits;
+  std::deque<std::optional<json::Edit>> edits;
   if (!prepare_all_edits(context, edits)) return;
   base::LongLoop loop;
   for (size_t i = 0; i < edits.size(); ++i) {
+    if (!edits[i]) continue;
     const std::string_view key = context.arguments[1 + 3 * i];
     const storage::Entry* entry = context.keys.lookup(key, Lookup::kWrite);
-    loop.step_over(edits[i].offset + edits[i].bytes.size());
+    loop.step_over(edits[i]->offset + edits[i]->bytes.size());
     store_edit(context, key, changed_document(context, entry, context.arguments[2 + 3 * i]),
-               edits[i], storage::DocumentEvent::kMset);
+               *edits[i], storage::DocumentEvent::kMset);
   }
   context.reply.ok();
 }

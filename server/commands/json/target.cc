@@ -58,6 +58,14 @@ std::string_view kind_name(json::Kind kind) {
   return kNames[static_cast<size_t>(kind)];
 }
 
+// Clients match these texts of Redis, grammar included.
+std::string lack_of(json::Kind kind) {
+  constexpr std::string_view kEndings[] = {
+      "not null",     "not a bool",   "does not contains a number",
+      "not a string", "not an array", "not an object"};
+  return base::concat("does not exist or ", kEndings[static_cast<size_t>(kind)]);
+}
+
 std::string_view type_name(std::string_view value) {
   const json::Kind kind = json::kind_of(value);
   return kind == json::Kind::kNumber && json::is_integer(value) ? "integer" : kind_name(kind);

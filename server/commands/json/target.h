@@ -53,6 +53,8 @@ template <class Value>
                                Target& target, size_t key_index = 1);
 
 [[nodiscard]] std::string_view kind_name(json::Kind kind);
+// The complaint about a path that has no value of this kind.
+[[nodiscard]] std::string lack_of(json::Kind kind);
 // As JSON.TYPE answers: it tells integers from other numbers.
 [[nodiscard]] std::string_view type_name(std::string_view value);
 // The bytes of a string, or the children of an array or object.

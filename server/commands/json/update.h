@@ -39,8 +39,7 @@ class Update {
       last_ = &results_[i].emplace(change(editor, target_.matches[i], value));
     }
     if (is_legacy() && last_ == nullptr) {
-      return fail_at_path(context_, path,
-                          base::concat("does not exist or is not of type ", kind_name(kind)));
+      return fail_at_path(context_, path, lack_of(kind));
     }
     return take_result(context_, editor.finish(), edit_);
   }

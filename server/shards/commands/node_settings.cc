@@ -208,6 +208,10 @@ absl::Status NodeSettings::take_options(const SettingValues& wanted) {
       // The node's files have a value too.
       if (!node_.options().is_default(option))
         shared.change({{name, node_.options().own_default(option)}});
+    } else if (name == kScriptNumbers && *ours != *theirs &&
+               !may_adopt_script_numbers(node_.tasks())) {
+      status.Update(absl::InvalidArgumentError(
+          "its data has other script-numbers, which only CONFIG SET changes"));
     } else if (is_alike_at_shards(option) && (ours == present.end() || *ours != *theirs)) {
       const std::string_view words[] = {"CONFIG", "SET", name, theirs->second};
       const OptionChanges changes =

@@ -4,6 +4,7 @@
 
 #include "base/long_work.h"
 #include "server/engine/access/user_files.h"
+#include "server/engine/script_numbers.h"
 
 namespace kvorum::server::shard_link {
 
@@ -97,6 +98,7 @@ void append_needs(const Needs& needs, std::string& out) {
   }
   append_sized(pack_settings(needs.rules), out);
   append_sized(pack_settings(needs.digests), out);
+  append_sized(needs.shortest_numbers ? kShortestNumbers : "", out);
 }
 
 Needs read_needs(FieldReader& fields) {
@@ -108,6 +110,7 @@ Needs read_needs(FieldReader& fields) {
   }
   needs.rules = read_later_settings(fields, /*of_users=*/true);
   needs.digests = read_later_settings(fields);
+  needs.shortest_numbers = read_later_text(fields) == kShortestNumbers;
   return needs;
 }
 

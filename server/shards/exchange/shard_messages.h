@@ -74,6 +74,7 @@ struct Needs {
   std::vector<std::string> users = {}, libraries = {};
   // The users' rules and the libraries' digests. No rules: only names are compared.
   SettingValues rules = {}, digests = {};
+  bool shortest_numbers = false;  // script-numbers
 };
 
 // Follows a Status that shows the attempt. The receiver answers when it is free.

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/users.h"
+#include "server/engine/script_numbers.h"
 #include "server/engine/stored_request.h"
 
 namespace kvorum::server {
@@ -16,6 +17,10 @@ storage::MoveFailure unmet_need(std::string_view what, std::string_view name,
   constexpr size_t kShownBytes = 128;
   return {base::concat("the receiver ", what, " '", name.substr(0, kShownBytes), "'", advice),
           /*is_final=*/true};
+}
+
+std::string_view spelling_in(const shard_link::Needs& needs) {
+  return needs.shortest_numbers ? kShortestNumbers : kSeventeenDigits;
 }
 
 std::optional<storage::MoveFailure> find_unmet_setting(const ShardContext& context,
@@ -30,6 +35,8 @@ std::optional<storage::MoveFailure> find_unmet_setting(const ShardContext& conte
     if (digest != needs.digests.end() && digest->second != digest_of_setting(code->second))
       return unmet_need("has other code in the function library", name);
   }
+  if (script_numbers(context.task) != spelling_in(needs))
+    return unmet_need("lacks the sender's script-numbers", spelling_in(needs), ": see CONFIG SET");
   if (needs.rules.empty()) return std::nullopt;
   const std::optional<std::string> weaker = context.settings->find_weaker_user(needs.rules);
   if (!weaker.has_value()) return std::nullopt;
@@ -42,6 +49,7 @@ shard_link::Needs needs_of_sender(const ShardContext& context) {
   const TaskContext& task = context.task;
   shard_link::Needs needs{context.cluster.version(), task.clock.now_ms(),
                           task.options.shard_pause_ms};
+  needs.shortest_numbers = script_numbers(task) == kShortestNumbers;
   ShardSettings own = context.settings->read();
   for (const auto& [name, rules] : own.users) needs.users.push_back(name);
   for (const auto& [name, code] : own.functions) needs.libraries.push_back(name);
@@ -65,6 +73,17 @@ std::optional<storage::MoveFailure> find_unmet_need(const ShardContext& context,
       base::concat("the receiver's clock is ", std::abs(ahead_ms),
                    ahead_ms < 0 ? " ms behind" : " ms ahead, or the link is that slow",
                    ": see max-clock-drift-ms")};
+}
+
+std::optional<storage::MoveFailure> adopt_script_numbers(TaskContext& task,
+                                                         const shard_link::Needs& needs) {
+  if (script_numbers(task) == spelling_in(needs) || !may_adopt_script_numbers(task))
+    return std::nullopt;
+  if (!task.may_write({.of_arriving_slots = true}) || task.log.record_open())
+    return storage::MoveFailure{"the receiver cannot write its log"};
+  task.changes.set_system_key(kScriptNumbers, spelling_in(needs));
+  task.changes.seal();
+  return std::nullopt;
 }
 
 std::string request_key_here(Users& users, std::string_view key) {

@@ -1,5 +1,5 @@
-// What slots depend on besides their keys: the format version, the time, users and functions.
-// Belongs to the loop.
+// What slots depend on besides their keys: the format version, the time, users, functions, and the
+// spelling of numbers in scripts. Belongs to the loop.
 #pragma once
 
 #include <optional>
@@ -12,6 +12,9 @@
 namespace kvorum::server {
 
 [[nodiscard]] shard_link::Needs needs_of_sender(const ShardContext& context);
+// A receiver without keys takes the sender's spelling.
+[[nodiscard]] std::optional<storage::MoveFailure> adopt_script_numbers(
+    TaskContext& task, const shard_link::Needs& needs);
 // Call it as soon as the message has come.
 [[nodiscard]] std::optional<storage::MoveFailure> find_unmet_need(const ShardContext& context,
                                                                   const shard_link::Needs& needs);

@@ -20,7 +20,9 @@ std::string lasting_obstacle(const ShardContext& context, const storage::ShardMa
 }  // namespace
 
 void MoveReceiver::receive(ShardLink& from, const shard_link::MoveBegin& begin) const {
-  if (const auto failure = find_unmet_need(parts_.context, begin.needs)) {
+  auto failure = adopt_script_numbers(parts_.context.task, begin.needs);
+  if (!failure.has_value()) failure = find_unmet_need(parts_.context, begin.needs);
+  if (failure.has_value()) {
     from.channel->send(encode(shard_link::MoveRefusal{begin.attempt, *failure}));
   } else {
     from.asked_attempt = begin.attempt;

@@ -1,7 +1,6 @@
 #include "storage/types/filter/filter.h"
 
-#include <cstring>
-#include <new>
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -15,21 +14,10 @@ namespace {
 
 constexpr uint64_t kFilterSeed = 0xc6a4a7935bd1e995;
 
-char* allocate_bitmap(size_t bytes) {
-  char* bitmap = static_cast<char*>(::operator new(bytes, std::nothrow));
-  CHECK(bitmap != nullptr) << "out of memory for " << bytes << " bytes";
-  base::prepare_long(bitmap, bytes);
-  return bitmap;
-}
-
 }  // namespace
 
 FilterItem::FilterItem(std::string_view item)
     : first_(murmur_hash(item, kFilterSeed)), stride_(murmur_hash(item, first_)) {}
-
-Filter::~Filter() {
-  for (char* bitmap : bitmaps_) ::operator delete(bitmap);
-}
 
 LargeValue::Reference Filter::create(std::string_view rows) {
   const std::optional<FilterHeader> header = take_header_row(rows);
@@ -52,43 +40,45 @@ bool Filter::contains(const FilterItem& item) const {
   return false;
 }
 
-FilterBlock Filter::block_at(uint64_t offset, size_t most_bytes) const {
-  uint64_t within = offset;
+Filter::Place Filter::place_of(uint64_t offset) const {
   for (size_t layer = 0; layer < bitmaps_.size(); ++layer) {
-    const std::string_view bitmap(bitmaps_[layer], header_.layers[layer].bytes);
-    if (within < bitmap.size()) return {offset, bitmap.substr(within, most_bytes)};
-    within -= bitmap.size();
+    const uint64_t bytes = header_.layers[layer].bytes;
+    if (offset < bytes) return {layer, offset, bytes - offset};
+    offset -= bytes;
   }
-  return {offset};
+  return {};
+}
+
+FilterBlock Filter::block_at(uint64_t offset, size_t most_bytes, std::string& buffer) const {
+  const Place place = place_of(offset);
+  buffer.clear();
+  bitmaps_[place.layer].append_to(place.within, std::min(most_bytes, place.bytes_left), buffer);
+  return {offset, buffer};
 }
 
 LargeValue::Reference Filter::clone() const {
   auto* copy = new Filter;
   copy->header_ = header_;
+  copy->bitmaps_ = std::vector(bitmaps_);
   copy->bitmap_bytes_ = bitmap_bytes_;
   copy->bitmaps_hash_ = bitmaps_hash_;
-  for (size_t layer = 0; layer < bitmaps_.size(); ++layer) {
-    const uint64_t bytes = header_.layers[layer].bytes;
-    base::copy_long(copy->bitmaps_.emplace_back(allocate_bitmap(bytes)), {bitmaps_[layer], bytes});
-  }
   return Reference(copy);
 }
 
 size_t Filter::memory_bytes() const {
   size_t bytes = allocation_bytes(sizeof(Filter)) +
                  allocation_bytes(bitmaps_.size() * sizeof(FilterLayer)) +
-                 allocation_bytes(bitmaps_.size() * sizeof(char*));
-  for (const FilterLayer& layer : header_.layers)
-    bytes += padded_bytes(allocation_bytes(layer.bytes));
+                 allocation_bytes(bitmaps_.size() * sizeof(PagedBitmap));
+  for (const PagedBitmap& bitmap : bitmaps_) bytes += bitmap.memory_bytes();
   return bytes;
 }
 
 void Filter::visit_encoded(absl::FunctionRef<void(std::string_view)> visit) const {
-  std::string row;
+  std::string row, buffer;
   append_header_row(header_, row);
   visit(row);
   for (uint64_t offset = 0; offset < bitmap_bytes_;) {
-    const FilterBlock block = block_at(offset, kFilterBlockBytes);
+    const FilterBlock block = block_at(offset, kFilterBlockBytes, buffer);
     row.clear();
     append_block_rows(block, row);
     visit(row);
@@ -97,19 +87,20 @@ void Filter::visit_encoded(absl::FunctionRef<void(std::string_view)> visit) cons
 }
 
 LargeValue::Reference Filter::relocate(Relocation& relocation) {
-  if (!relocation.wants(this, sizeof(*this))) return nullptr;
-  auto* moved = new Filter;
-  moved->header_ = header_;
-  moved->bitmaps_ = bitmaps_;
-  moved->bitmap_bytes_ = bitmap_bytes_;
-  moved->bitmaps_hash_ = bitmaps_hash_;
-  bitmaps_.clear();
-  return Reference(moved);
+  return relocation.wants(this, sizeof(*this)) ? clone() : nullptr;
 }
 
+// The cursor counts the pages of all layers.
 uint64_t Filter::relocate_parts(uint64_t cursor, Relocation& relocation) {
-  if (cursor < bitmaps_.size()) relocation.relocate(bitmaps_[cursor], header_.layers[cursor].bytes);
-  return cursor + 1 < bitmaps_.size() ? cursor + 1 : 0;
+  uint64_t page = cursor;
+  for (PagedBitmap& bitmap : bitmaps_) {
+    if (page < bitmap.pages()) {
+      bitmap.relocate(page, relocation);
+      return cursor + 1;
+    }
+    page -= bitmap.pages();
+  }
+  return 0;
 }
 
 void Filter::change(std::string_view change, std::string* undo) {
@@ -137,7 +128,7 @@ void Filter::change(std::string_view change, std::string* undo) {
 
 void Filter::add_layer(const FilterLayer& layer) {
   header_.layers.push_back(layer);
-  base::fill_with_zeros(bitmaps_.emplace_back(allocate_bitmap(layer.bytes)), layer.bytes);
+  bitmaps_.emplace_back(layer.bytes);
   bitmap_bytes_ += layer.bytes;
 }
 
@@ -145,18 +136,21 @@ void Filter::add_layer(const FilterLayer& layer) {
 void Filter::take_layer() {
   CHECK(bitmaps_.size() > 1);
   bitmap_bytes_ -= header_.layers.back().bytes;
-  ::operator delete(bitmaps_.back());
   bitmaps_.pop_back();
   header_.layers.pop_back();
 }
 
+void Filter::set_word(PagedBitmap& bitmap, uint64_t begin, uint64_t within, uint64_t word) {
+  bitmaps_hash_ += hash_filter_word(begin + within, word) -
+                   hash_filter_word(begin + within, bitmap.word(within));
+  bitmap.set_word(within, word);
+}
+
 void Filter::flip_bit(uint32_t bit) {
   const uint64_t within = uint64_t{bit} / 64 * 8;
-  const uint64_t offset = bitmap_bytes_ - header_.layers.back().bytes + within;
-  const auto before = load_little_endian<uint64_t>(bitmaps_.back() + within);
-  const uint64_t after = before ^ uint64_t { 1 } << bit % 64;
-  store_little_endian(bitmaps_.back() + within, after);
-  bitmaps_hash_ += hash_filter_word(offset, after) - hash_filter_word(offset, before);
+  PagedBitmap& bitmap = bitmaps_.back();
+  set_word(bitmap, bitmap_bytes_ - header_.layers.back().bytes, within,
+           bitmap.word(within) ^ uint64_t{1} << bit % 64);
 }
 
 void Filter::add_items(std::string_view items, std::string* undo) {
@@ -193,19 +187,22 @@ void Filter::take_items(std::string_view step) {
 // What lies outside the bitmaps, or behind the end of its layer, is left out.
 void Filter::put_blocks(std::string_view rows, std::string* undo) {
   base::LongLoop loop;
-  for (FilterBlock block; take_block_row(rows, block); loop.step_over(block.bytes.size())) {
-    const FilterBlock old = block_at(block.offset, block.bytes.size());
-    if (old.bytes.empty()) continue;
+  std::string words;
+  for (FilterBlock block; take_block_row(rows, block); loop.step(block.bytes.size() / 256)) {
+    const uint64_t before = block.offset % 8, first = block.offset - before;
+    const FilterBlock old = block_at(first, (before + block.bytes.size() + 7) / 8 * 8, words);
+    if (words.empty()) continue;
     if (undo != nullptr) {
-      std::string row;
-      append_block_rows(old, row);
-      add_step(FilterChange::kPutBlocks, row, *undo);
+      std::string old_rows;
+      append_block_rows(old, old_rows);
+      add_step(FilterChange::kPutBlocks, old_rows, *undo);
     }
-    const FilterBlock words =
-        block_at(old.offset / 8 * 8, (old.offset % 8 + old.bytes.size() + 7) / 8 * 8);
-    bitmaps_hash_ -= words.hash();
-    std::memcpy(const_cast<char*>(old.bytes.data()), block.bytes.data(), old.bytes.size());
-    bitmaps_hash_ += words.hash();
+    block.bytes.copy(&words[before], words.size() - before);
+    const Place place = place_of(first);
+    for (size_t at = 0; at < words.size(); at += 8) {
+      set_word(bitmaps_[place.layer], first - place.within, place.within + at,
+               load_little_endian<uint64_t>(&words[at]));
+    }
   }
 }
 

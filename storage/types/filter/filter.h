@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "storage/types/filter/filter_rows.h"
+#include "storage/types/filter/paged_bitmap.h"
 #include "storage/values/compound_value.h"
 
 namespace kvorum::storage {
@@ -32,11 +33,18 @@ class Filter final : public CompoundValue {
 
   [[nodiscard]] const FilterHeader& header() const { return header_; }
   [[nodiscard]] bool has_bit(size_t layer, uint32_t bit) const {
-    return (static_cast<uint8_t>(bitmaps_[layer][bit / 8]) >> bit % 8 & 1) != 0;
+    return (bitmaps_[layer].word(size_t{bit} / 64 * 8) >> bit % 64 & 1) != 0;
   }
   [[nodiscard]] bool contains(const FilterItem& item) const;
-  // From `offset` to the end of its layer, at most `most_bytes`. Empty behind the last layer.
-  [[nodiscard]] FilterBlock block_at(uint64_t offset, size_t most_bytes) const;
+  // Where an offset that counts through all layers lies.
+  struct Place {
+    size_t layer = 0;
+    uint64_t within = 0;
+    uint64_t bytes_left = 0;  // of that layer; 0: it is behind the last one
+  };
+  [[nodiscard]] Place place_of(uint64_t offset) const;
+  // From `offset` to the end of its layer, at most `most_bytes`. Its bytes are put into `buffer`.
+  [[nodiscard]] FilterBlock block_at(uint64_t offset, size_t most_bytes, std::string& buffer) const;
 
   [[nodiscard]] Reference clone() const override;
   [[nodiscard]] uint64_t hash() const override { return header_.hash() + bitmaps_hash_; }
@@ -53,20 +61,22 @@ class Filter final : public CompoundValue {
 
  private:
   Filter() = default;
-  ~Filter() override;
+  ~Filter() override = default;
 
   void add_layer(const FilterLayer& layer);
   void take_layer();
   void add_items(std::string_view items, std::string* undo);
   void take_items(std::string_view step);
   void put_blocks(std::string_view rows, std::string* undo);
+  // `begin`: the offset of the bitmap among all.
+  void set_word(PagedBitmap& bitmap, uint64_t begin, uint64_t within, uint64_t word);
   // In the last layer.
   void flip_bit(uint32_t bit);
 
   FilterHeader header_;
-  std::vector<char*> bitmaps_;  // one for each layer; owned
-  uint64_t bitmap_bytes_ = 0;   // of all of them
-  uint64_t bitmaps_hash_ = 0;   // the sum of hash_filter_word()
+  std::vector<PagedBitmap> bitmaps_;  // one for each layer
+  uint64_t bitmap_bytes_ = 0;         // of all of them
+  uint64_t bitmaps_hash_ = 0;         // the sum of hash_filter_word()
 };
 
 }  // namespace kvorum::storage

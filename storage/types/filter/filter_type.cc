@@ -26,12 +26,12 @@ void append_put_blocks(std::string_view rows, std::string& change) {
 
 base::Steps cut_filter(const LargeValue& value, PieceSink& out) {
   const auto& filter = static_cast<const Filter&>(value);
-  std::string piece;
+  std::string piece, buffer;
   append_header_row(filter.header(), piece);
   out.add(piece, kChunkLoaded);
   for (uint64_t offset = 0; offset < filter.header().total(&FilterLayer::bytes);) {
     co_await std::suspend_always();
-    const FilterBlock block = filter.block_at(offset, out.room_bytes);
+    const FilterBlock block = filter.block_at(offset, out.room_bytes, buffer);
     offset += block.bytes.size();
     if (block.is_zero()) continue;
     piece.assign(1, static_cast<char>(FilterChange::kPutBlocks));

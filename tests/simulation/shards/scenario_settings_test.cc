@@ -118,6 +118,21 @@ TEST(ShardSettingsTest, NeitherARemovedShardNorAUserWithoutAclAligns) {
   EXPECT_EQ(story.ask(kA, "AUTH operator any"), "OK");
 }
 
+TEST(ShardSettingsTest, OnlyAShardWithoutKeysTakesAnotherSpellingOfNumbers) {
+  MoveScenario story({3, 3});
+  const auto spelled = [&] {
+    return story.client(kB).ask({"EVAL", "return redis.call('echo', 19.99)", "0"});
+  };
+  EXPECT_EQ(story.ask(kA, "CONFIG SET script-numbers 17-digits"), "OK");
+  EXPECT_EQ(story.ask(kB, "SET foo 1"), "OK");
+  EXPECT_THAT(story.move(), HasSubstr("lacks the sender's script-numbers '17-digits'"));
+  EXPECT_THAT(story.ask(kA, "SHARD ALIGN"), HasSubstr("other script-numbers"));
+  EXPECT_EQ(spelled(), "19.99");
+  EXPECT_EQ(story.ask(kB, "FLUSHALL"), "OK");
+  EXPECT_THAT(story.move(), testing::Not(HasSubstr("script-numbers")));
+  EXPECT_EQ(spelled(), "19.989999999999998");
+}
+
 TEST(ShardSettingsTest, DifferencesAreShownUntilOneCommandEndsThem) {
   MoveScenario story({3, 3});
   story.client(kA).ask(load_library(1));

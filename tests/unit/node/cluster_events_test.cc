@@ -22,7 +22,7 @@ class EventsTest : public ClusterFixture {
   // "0:set key, 0:expire key"
   std::string heard(TestClient& listener) {
     run_ms(50);
-    static const std::regex event("__keyevent@(\\d+)__:(\\w+)\r\n\\$\\d+\r\n(\\w+)\r\n");
+    static const std::regex event("__keyevent@(\\d+)__:([\\w.]+)\r\n\\$\\d+\r\n(\\w+)\r\n");
     const std::string pushes = listener.take();
     std::string all;
     for (std::sregex_iterator each(pushes.begin(), pushes.end(), event), end; each != end; ++each) {
@@ -47,6 +47,23 @@ TEST_F(EventsTest, EveryNodeAnnouncesTheSameOfFieldsThatExpire) {
     EXPECT_EQ(heard(*listener),
               "0:new h, 0:hset h, 0:hexpire h, 0:hpersist h, 0:hset h, 0:hdel h, 0:hexpire h, "
               "0:hexpired h, 0:hexpired h, 0:del h");
+  }
+}
+
+TEST_F(EventsTest, EveryNodeAnnouncesTheSameOfDocumentsAndFilters) {
+  start_three({{"notify-keyspace-events", "EAno"}});
+  TestClient& at_leader = listen(*leader());
+  TestClient& at_follower = listen(follower());
+  TestClient& writer = connect(follower());
+  ask(writer, {"JSON.SET", "d", "$", "[1]"});
+  ask(writer, {"JSON.NUMINCRBY", "d", "$[0]", "1"});
+  ask(writer, {"JSON.ARRAPPEND", "d", "$", '"' + std::string(5000, 'x') + '"'});
+  ask(writer, {"JSON.DEL", "d"});
+  ask(writer, {"BF.MADD", "f", "a", "b"});
+  for (TestClient* listener : {&at_leader, &at_follower}) {
+    EXPECT_EQ(heard(*listener),
+              "0:new d, 0:json.set d, 0:json.numincrby d, 0:json.arrappend d, 0:json.del d, 0:del "
+              "d, 0:new f");
   }
 }
 

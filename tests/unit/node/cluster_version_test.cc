@@ -84,6 +84,42 @@ TEST_F(VersionTest, ACommandThatNeedsANewerOneSaysWhoHoldsItBack) {
   EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), ":1\r\n");
 }
 
+TEST_F(VersionTest, DocumentsAndFiltersNeedVersion15) {
+  builds = {{3, 14}};
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  const std::vector<std::string> writes[] = {
+      {"JSON.SET", "d", "$", "1"},
+      {"BF.RESERVE", "f", "0.1", "1"},
+      {"RESTORE", "r", "0", dump_value(storage::ValueType::kDocument, "[]")}};
+  for (const auto& words : writes)
+    EXPECT_THAT(say(follower(), words), HasSubstr("needs version 15 of the cluster"));
+  EXPECT_EQ(say(follower(), {"DBSIZE"}), ":0\r\n");
+  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
+  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
+  for (const auto& words : writes) EXPECT_EQ(say(follower(), words), kOk);
+}
+
+TEST_F(VersionTest, AnUpgradedClusterKeepsItsSpellingOfNumbers) {
+  builds = {{3, 14}};
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  const auto expect_everywhere = [&](const char* text) {
+    run_ms(100);
+    for (Member* member : everyone()) {
+      EXPECT_THAT(say(*member, {"EVAL_RO", "return redis.call('echo', 19.99)", "0"}),
+                  HasSubstr(text));
+    }
+  };
+  expect_everywhere("19.989999999999998");
+  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
+  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
+  ASSERT_NO_FATAL_FAILURE(restart_as(*leader(), storage::newest_version()));
+  expect_everywhere("19.989999999999998");
+  ASSERT_EQ(say(follower(), {"CONFIG", "SET", "script-numbers", "shortest"}), kOk);
+  expect_everywhere("19.99\r");
+}
+
 TEST_F(VersionTest, NoFieldGetsAnExpiryBeforeVersion5) {
   builds = {{3, 4}};
   start(3);

@@ -5,34 +5,12 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "tests/unit/node/node_fixture.h"
+#include "tests/unit/node/scripted_fixture.h"
 
 namespace kvorum::server {
 namespace {
 
-class JsonCommands : public NodeFixture {
- protected:
-  // Splits the command at blanks. The reply's lines are joined by blanks, without the lengths of
-  // bulk strings.
-  std::string ask(std::string_view command) {
-    const auto words = base::split(command, " ");
-    const std::string reply = run(std::vector<std::string>(words.begin(), words.end()));
-    std::string shown;
-    for (const std::string_view line : base::split(reply, "\r\n")) {
-      if (line[0] == '$' && line != "$-1") continue;
-      shown += base::concat(shown.empty() ? "" : " ", line == "$-1" ? "nil" : line);
-    }
-    return shown;
-  }
-
-  // Each line is "command -> reply".
-  void check(std::string_view script) {
-    for (const std::string_view line : base::split(script, "\n")) {
-      const size_t arrow = line.find(" -> ");
-      EXPECT_EQ(ask(line.substr(0, arrow)), line.substr(arrow + 4)) << line;
-    }
-  }
-};
+using JsonCommands = ScriptedFixture;
 
 TEST_F(JsonCommands, SetAddsOnlyAtPlainPathsBelowAnObject) {
   check(R"(
@@ -105,7 +83,7 @@ TEST_F(JsonCommands, ScalarsChangeOnlyWhereTheTypeFits) {
     JSON.NUMINCRBY k $.* true -> -ERR expected a number but found boolean
     JSON.TOGGLE k $[1,2] -> *2 nil :0
     JSON.TOGGLE k [2] -> true
-    JSON.TOGGLE k . -> -ERR Path '.' does not exist or is not of type boolean
+    JSON.TOGGLE k . -> -ERR Path '.' does not exist or not a bool
     JSON.STRAPPEND k [3] "\n" -> :3
     JSON.GET k -> [4,9.0,true,"é\n"])");
 }
@@ -188,6 +166,46 @@ TEST_F(JsonCommands, LimitsRefuseWithoutAChange) {
   EXPECT_EQ(ask("JSON.GET k INDENT " + filler),
             "-ERR the reply would be larger than max-reply-bytes");
   EXPECT_EQ(ask("JSON.GET k"), zeros);
+}
+
+TEST_F(JsonCommands, MergePatchesMatchesInsideOtherMatches) {
+  check(R"(
+    JSON.SET k $ {"b":{"b":1,"c":{"b":{}}}} -> +OK
+    JSON.MERGE k $..b {"f":3} -> +OK
+    JSON.GET k -> {"b":{"b":{"f":3},"c":{"b":{"f":3}},"f":3}})");
+}
+
+TEST_F(JsonCommands, AQuotedNameMayHaveAnyCharacter) {
+  check("JSON.SET k $ {} -> +OK\nJSON.SET k $['\t\"ä'] 1 -> +OK");
+  check(R"(JSON.GET k -> {"\t\"ä":1})");
+}
+
+TEST_F(JsonCommands, AReplayedMsetSkipsWhatRedisHasSkipped) {
+  node->clock().set_replays(true);
+  check("JSON.MSET k $ {} k $.no.such 1 k $.x 2 -> +OK\nJSON.GET k x -> 2");
+}
+
+TEST_F(JsonCommands, ADumpHasTheBytesOfRedis) {
+  using std::string_literals::operator""s;
+  check(R"(JSON.SET k $ {"a":1} -> +OK)");
+  EXPECT_THAT(run({"DUMP", "k"}),
+              testing::HasSubstr("\n\x07\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03\x05\x07{\"a\":1}\0"s));
+}
+
+TEST_F(JsonCommands, ASmallEditOfALongDocumentMakesAShortRecord) {
+  ASSERT_EQ(run({"JSON.SET", "k", "$", R"({"n":9,"s":")" + std::string(1 << 20, 'x') + "\"}"}),
+            kOk);
+  node->keys().changes().set_max_record_bytes(150);
+  check("JSON.NUMINCRBY k $.n 1 -> [10]\nJSON.STRLEN k s -> :1048576");
+}
+
+TEST_F(JsonCommands, SearchIsRefusedByNameAndRulesMayNameIt) {
+  EXPECT_THAT(ask("FT.SEARCH index *"), testing::EndsWith("(kvorum has no search)"));
+  check(R"(
+    ACL SETUSER u on ~* +@all -@json -@search -ts.add +json.get -> +OK
+    ACL DRYRUN u JSON.GET k -> +OK
+    ACL DRYRUN u BF.ADD k a -> +OK)");
+  EXPECT_THAT(ask("ACL DRYRUN u JSON.DEL k"), testing::HasSubstr("no permissions"));
 }
 
 }  // namespace

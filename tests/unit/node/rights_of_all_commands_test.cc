@@ -45,8 +45,12 @@ georadius my:zset 0 0 30000 km STORE my:none STORE my:new ASC
 georadiusbymember my:zset 1 1 km STORE my:new
 georadiusbymember my:zset 1 1 km STOREDIST my:none STOREDIST my:new
 geosearchstore my:new my:zset FROMMEMBER 1 BYRADIUS 1 km STOREDIST
+json.debug memory my:none
+json.mget my:none my:new $
+json.mset my:none $ 1 my:new $ 1
 lcs my:string my:string LEN
 lmove my:list my:list LEFT LEFT
+lmovem my:list my:list LEFT LEFT COUNT 1 OBO
 lmpop 2 my:none my:list LEFT COUNT 1
 memory usage my:string SAMPLES 1
 mget my:string my:string
@@ -66,6 +70,7 @@ rename my:string my:new
 renamenx my:string my:new
 rpoplpush my:list my:list
 sdiff my:set my:none
+sdiffcard 2 my:set my:none LIMIT 1
 sdiffstore my:new my:set my:none
 sinter my:set my:set
 sintercard 2 my:set my:set LIMIT 1
@@ -75,6 +80,7 @@ sort my:list LIMIT 0 1 STORE my:new
 sort my:list BY store GET store store my:new ALPHA
 sort_ro my:list BY nosort GET #
 sunion my:set my:set
+sunioncard 2 my:set my:set APPROX
 sunionstore my:new my:set my:set
 touch my:string my:list
 unlink my:string my:list

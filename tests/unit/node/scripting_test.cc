@@ -66,11 +66,17 @@ TEST_F(Scripting, ScriptIsOneRecordAndItsReplyWaitsForIt) {
   EXPECT_EQ(take(session) + take(reader), ":1\r\n:1\r\n");
 }
 
-TEST_F(Scripting, NumbersBecomeTheArgumentsThatEarlierBuildsHaveStored) {
+TEST_F(Scripting, NumbersBecomeArgumentsInEitherSpelling) {
   const auto expect_text = [&](std::string_view number, std::string_view text) {
     EXPECT_EQ(eval(base::concat("return redis.call('echo', ", number, ")")),
               base::concat("$", text.size(), "\r\n", text, "\r\n"));
   };
+  expect_text("19.99", "19.99");
+  expect_text("1e17", "100000000000000000");
+  expect_text("2^63", "9223372036854776000");
+  expect_text("0.00012345", "1.2345e-4");
+  expect_text("math.ceil(-0.5)", "0");
+  set_option("script-numbers", "17-digits");
   expect_text("0.1", "0.10000000000000001");
   expect_text("1e17", "1e+17");
   expect_text("-2^62", "-4.6116860184273879e+18");

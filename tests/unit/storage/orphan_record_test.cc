@@ -132,5 +132,15 @@ TEST_F(OrphanRecordTest, AnUnreadableRecordKeepsBackAllEarlierOnes) {
   EXPECT_EQ(mergeable(2), Lsns{3});
 }
 
+TEST(OrphanDocumentTest, OnlyARestoredOneIsABlindWrite) {
+  for (const auto event :
+       {type_row(ValueType::kDocument).event_of_adding, CollectionEvent::kRestore}) {
+    std::string effects;
+    encode_effect({.type = ValueType::kDocument, .event = event, .key = "k", .value = "{}"},
+                  effects);
+    EXPECT_EQ(is_blind(effects), event == CollectionEvent::kRestore);
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::storage

@@ -219,7 +219,7 @@ TEST(RdbValue, WhatIsNotSupportedIsNamedAndSkipped) {
   EXPECT_TRUE(absl::IsUnimplemented(array)) << array;
   EXPECT_EQ(std::string(array.message()), "an array");
   EXPECT_EQ(take_of("\x17\x01\x01p\x01\x01g\x01v", RdbDialect::kValkey), "a path hash: string ");
-  EXPECT_EQ(take_of(from_hex("078145e25238df912c03020505017804000000000000f03f00")),
+  EXPECT_EQ(take_of(from_hex("078145e25238df912c02020505017804000000000000f03f00")),
             "a value of the module type ReJSON-RL: string ");
 }
 
