@@ -54,7 +54,7 @@ constexpr std::array<CommandHelp, 8> kCommands = {{
      "file, plain or gzipped, - for standard input, or appendonlydir or its\n"
      "manifest. DIR is new, empty, or the directory that holds FILE. Expired\n"
      "keys are left out; --keep-expired keeps them without an expiry. If\n"
-     "FILE has something that kvorum cannot take (modules' data, arrays, a\n"
+     "FILE has something that kvorum cannot take (time series, arrays, a\n"
      "library that does not load), nothing is imported; --skip-unsupported\n"
      "imports the rest. --dry-run only reads FILE and counts its keys."},
     {"export",

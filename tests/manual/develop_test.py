@@ -35,6 +35,13 @@ class Develop(ManualTest):
     def test_lua(self, page):
         self.play(self.node, page["EVAL"])
 
+    @of_page("develop/json-bloom.md")
+    def test_json_and_bloom(self, page):
+        self.play(self.node, page["JSON.ARRAPPEND"])
+        self.play(self.node, page["$.tags"])
+        self.assertEqual(self.node.send("JSON.GET cart:7 $.tags"), '"[]"')
+        self.play(self.node, page["BF.RESERVE"])
+
     @of_page("develop/pubsub-caching.md")
     def test_messages(self, page):
         subscriber = self.leader.start("kvorum-cli subscribe news")
