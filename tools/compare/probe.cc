@@ -7,6 +7,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/json/members.h"
+#include "storage/json/scanner.h"
+#include "storage/json/text.h"
 
 namespace kvorum::compare {
 namespace {
@@ -89,6 +92,40 @@ std::string contrast_lists(std::string_view what, std::string_view name_field, c
   return {};
 }
 
+// Names the first place where two normalised JSON values differ. An empty text is a missing value.
+// REQUIRES: they differ.
+std::string contrast_json(const std::string& path, std::string_view source, std::string_view copy) {
+  if (source.starts_with('[') && copy.starts_with('[')) {
+    json::Children one(source), other(copy);
+    for (size_t index = 0;; ++index) {
+      const std::string_view left = one.next() ? one.value() : "";
+      const std::string_view right = other.next() ? other.value() : "";
+      if (!left.empty() && json::equal_documents(left, right)) continue;
+      return contrast_json(base::concat(path, "[", index, "]"), left, right);
+    }
+  }
+  if (source.starts_with('{') && copy.starts_with('{')) {
+    std::array members = {json::Members(source), json::Members(copy)};
+    const auto value = [&](size_t side, std::string_view name) {
+      const json::Members::Member* member = members[side].find(name);
+      return member == nullptr ? std::string_view() : member->value;
+    };
+    for (const json::Members& each : members) {
+      for (const json::Members::Member& member : each.in_order()) {
+        const std::string_view left = value(kSource, member.name),
+                               right = value(kCopy, member.name);
+        if (json::equal_documents(left, right)) continue;
+        const std::string name = shown(member.name.substr(1, member.name.size() - 2));
+        return contrast_json(base::concat(path, "[", name, "]"), left, right);
+      }
+    }
+  }
+  const auto excerpt = [](std::string_view text) {
+    return text.empty() ? "none" : shown(text, kShownValueBytes);
+  };
+  return contrast("value at " + path, excerpt(source), excerpt(copy));
+}
+
 // Empty: there is no later one.
 std::string id_after(std::string_view id) {
   const size_t dash = std::min(id.find('-'), id.size());
@@ -118,6 +155,9 @@ class Judge {
   std::string stream_head();
   std::string groups();
   std::string pending();
+  [[nodiscard]] std::string document() const;
+  std::string filter_header();
+  std::string filter_bitmap();
 
   // A null reply if that command was not sent.
   [[nodiscard]] const Reply& reply(size_t side, size_t index = 0) const {
@@ -187,8 +227,10 @@ std::string Judge::key(bool absolute_expiry, int64_t unix_ms) {
 
 std::string Judge::begin_value() {
   static const std::map<std::string_view, Kind> kFirstProbes = {
-      {"string", Kind::kString}, {"list", Kind::kList}, {"hash", Kind::kScan},
-      {"set", Kind::kScan},      {"zset", Kind::kScan}, {"stream", Kind::kEntries}};
+      {"string", Kind::kString},      {"list", Kind::kList},
+      {"hash", Kind::kScan},          {"set", Kind::kScan},
+      {"zset", Kind::kScan},          {"stream", Kind::kEntries},
+      {"ReJSON-RL", Kind::kDocument}, {"MBbloom--", Kind::kFilterHeader}};
   const auto first = kFirstProbes.find(probe_.type);
   if (first == kFirstProbes.end()) return "cannot compare values of the type " + shown(probe_.type);
   const auto memory_bytes =
@@ -197,6 +239,9 @@ std::string Judge::begin_value() {
   Probe& page = follow_with(first->second);
   page.count = is_small ? kMostPageElements / 4 : 1;
   page.expected_bytes = is_small ? memory_bytes : kPageBytes / (memory_bytes == 0 ? 16 : 1);
+  if (page.kind == Kind::kDocument || page.kind == Kind::kFilterHeader) {
+    page.expected_bytes = memory_bytes == 0 ? kPageBytes : memory_bytes;
+  }
   return {};
 }
 
@@ -367,6 +412,43 @@ std::string Judge::pending() {
   return {};
 }
 
+// Servers spell numbers and escapes differently, and Redis reorders members when one is removed.
+std::string Judge::document() const {
+  if (is_same(reply(kSource), reply(kCopy))) return {};
+  std::array<std::string, 2> texts;
+  for (const size_t side : {kSource, kCopy}) {
+    if (reply(side).type != Reply::Type::kBulk) continue;
+    absl::StatusOr<std::string> text = json::normalize(reply(side).text);
+    if (!text.ok())
+      return "cannot read the document: " + shown(base::view(text.status().message()));
+    texts[side] = *std::move(text);
+  }
+  if (json::equal_documents(texts[kSource], texts[kCopy])) return {};
+  return contrast_json("$", texts[kSource], texts[kCopy]);
+}
+
+std::string Judge::filter_header() {
+  if (!is_same(reply(kSource), reply(kCopy)))
+    return "the sizes or item counts of the filters differ";
+  follow_with(Kind::kFilterBitmap).expected_bytes = probe_.expected_bytes;
+  return {};
+}
+
+// The chunks of two servers may have different lengths. The next probe begins after the shorter.
+std::string Judge::filter_bitmap() {
+  const std::string& source = element(reply(kSource), 1).text;
+  const std::string& copy = element(reply(kCopy), 1).text;
+  if (source.empty() && copy.empty()) return {};
+  const auto equal_bytes =
+      static_cast<size_t>(std::ranges::mismatch(source, copy).in1 - source.begin());
+  if (equal_bytes == 0 || equal_bytes < std::min(source.size(), copy.size())) {
+    return contrast(base::concat("byte ", probe_.offset + equal_bytes, " of the filter"),
+                    shown(source.substr(equal_bytes, 1)), shown(copy.substr(equal_bytes, 1)));
+  }
+  next_.emplace_back(probe_).offset += equal_bytes;
+  return {};
+}
+
 void add_member_commands(const Probe& probe, bool field_expiry, std::vector<Command>& commands) {
   const auto add_for_all = [&](Command command) {
     command.insert(command.end(), probe.members.begin(), probe.members.end());
@@ -417,6 +499,12 @@ void add_commands(const Probe& probe, size_t side, const BothAbilities& abilitie
       return add({"XINFO", "CONSUMERS", key, probe.group});
     case Kind::kPending:
       return add({"XPENDING", key, probe.group, probe.first_id, "+", count});
+    case Kind::kDocument:
+      return add({"JSON.GET", key});
+    case Kind::kFilterHeader:
+      return add({"BF.SCANDUMP", key, "0"});
+    case Kind::kFilterBitmap:  // a cursor is an offset plus one
+      return add({"BF.SCANDUMP", key, std::to_string(probe.offset + 1)});
     case Kind::kFunctions:
       if (abilities[side].functions) add({"FUNCTION", "LIST", "WITHCODE"});
       return;
@@ -449,6 +537,12 @@ std::string judge(Probe& probe, const BothReplies& replies, const BothAbilities&
                             answers.reply(kSource), answers.reply(kCopy), {});
     case Kind::kPending:
       return answers.pending();
+    case Kind::kDocument:
+      return answers.document();
+    case Kind::kFilterHeader:
+      return answers.filter_header();
+    case Kind::kFilterBitmap:
+      return answers.filter_bitmap();
     case Kind::kFunctions:
       break;
   }

@@ -108,7 +108,8 @@ std::vector<resp::Reply> Server::ask_all(std::span<const Command> commands) {
   }
   for (size_t i = 0; i < replies.size(); ++i) {
     if (is_error(replies[i]) &&
-        !is_error_of(replies[i], {"WRONGTYPE", "NOGROUP", "ERR no such key"})) {
+        !is_error_of(replies[i], {"WRONGTYPE", "NOGROUP", "ERR no such key", "ERR not found",
+                                  "Existing key has wrong Redis type"})) {
       fail(base::concat("it answers ", commands[i].front(), " with ", shown(replies[i].text)));
     }
   }
