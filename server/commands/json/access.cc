@@ -8,7 +8,7 @@
 namespace kvorum::server {
 namespace {
 
-constexpr std::string_view kDocumentTooLong = "ERR the document would be larger than 64 MiB";
+constexpr std::string_view kDocumentTooLong = "ERR the document would be longer than 64 MiB";
 
 storage::Effect document_effect(const CommandContext& context, storage::EffectKind kind,
                                 std::string_view key, std::string_view value,
