@@ -49,13 +49,16 @@ std::vector<char*> c_strings(const std::vector<std::string>& texts) {
   return pointers;
 }
 
-std::vector<char*> environment_with(const std::vector<std::string>& added) {
+std::vector<char*> environment_of(const ProgramCall& call) {
+  const std::vector<std::string>& added = call.environment;
   std::vector<char*> variables = c_strings(added);
   for (char** each = environ; *each != nullptr; ++each) {
     const std::string_view variable = *each;
     const std::string_view name = variable.substr(0, variable.find('=') + 1);
     const auto replaces = [name](const std::string& ours) { return ours.starts_with(name); };
-    if (std::ranges::none_of(added, replaces)) variables.push_back(*each);
+    const auto begins = [name](std::string_view prefix) { return name.starts_with(prefix); };
+    if (std::ranges::none_of(added, replaces) && std::ranges::none_of(call.withheld, begins))
+      variables.push_back(*each);
   }
   variables.push_back(nullptr);
   return variables;
@@ -156,7 +159,7 @@ class ChildProgram {
     arguments.push_back(nullptr);
     if (error == 0) {
       error = ::posix_spawnp(&pid_, arguments[0], &actions, &attributes, arguments.data(),
-                             environment_with(call_.environment).data());
+                             environment_of(call_).data());
     }
     if (error != 0) pid_ = -1;
     ::posix_spawnattr_destroy(&attributes);

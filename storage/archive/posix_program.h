@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,8 @@ namespace kvorum::storage {
 struct ProgramCall {
   std::vector<std::string> arguments;    // the first is the program, which is looked up in PATH
   std::vector<std::string> environment;  // NAME=value, on top of this process's
+  // This process's variables that begin with one of these are not passed on.
+  std::span<const std::string_view> withheld;
   // Standard input is a regular file: the one at `input_path`, or else one with `input`.
   std::string_view input;
   std::string input_path;

@@ -23,6 +23,13 @@ constexpr std::string_view kRcloneSettings[] = {
     // transfer, and our own checksums the rest.
     "RCLONE_SFTP_DISABLE_HASHCHECK=true"};
 
+// Set for other uses of rclone, they would hide objects from a listing, and shorten a restore.
+constexpr std::string_view kRcloneFilters[] = {
+    "RCLONE_EXCLUDE",   "RCLONE_INCLUDE",    "RCLONE_FILTER",   "RCLONE_FILES_",
+    "RCLONE_DIRS_ONLY", "RCLONE_DIR_SLASH",  "RCLONE_ABSOLUTE", "RCLONE_CSV",
+    "RCLONE_MIN_AGE",   "RCLONE_MAX_AGE",    "RCLONE_MIN_SIZE", "RCLONE_MAX_SIZE",
+    "RCLONE_MAX_DEPTH", "RCLONE_HASH_FILTER"};
+
 }  // namespace
 
 std::string one_per_line(std::span<const std::string> names) {
@@ -95,6 +102,7 @@ absl::Status RcloneCalls::run(Words words, ProgramCall call, ArchiveStore::Reach
   call.arguments.insert(call.arguments.end(),
                         {"--dry-run=false", "--progress=false", "--interactive=false",
                          "--log-file=", "--syslog=false"});
+  call.withheld = kRcloneFilters;
   for (const std::string_view setting : kRcloneSettings) call.environment.emplace_back(setting);
   call.environment.push_back(base::concat(kAliasVariable, "TYPE=alias"));
   call.environment.push_back(base::concat(kAliasVariable, "REMOTE=", location_.text));

@@ -308,11 +308,13 @@ class Remote(Archives):
 
     def test_variables_of_rclone_do_not_turn_uploads_off(self):
         location = f":local:{self.root}/bucket"
-        with mock.patch.dict(os.environ, RCLONE_DRY_RUN="true", RCLONE_PROGRESS="true"):
+        with mock.patch.dict(os.environ, RCLONE_DRY_RUN="true", RCLONE_PROGRESS="true",
+                             RCLONE_MAX_DEPTH="1", RCLONE_EXCLUDE="*.tmp"):
             cluster = self.begin(location, 1, "--archive-interval", "1")
-            self.write(cluster.nodes[0])
-            self.wait_until_current(cluster)
-            self.assertEqual(self.restored(location, "restored"), 50)
+            for prefix in "ab":
+                self.write(cluster.nodes[0], prefix)
+                self.wait_until_current(cluster)
+            self.assertEqual(self.restored(location, "restored"), 100)
 
     def test_a_stop_does_not_wait_for_a_store_that_hangs(self):
         program = self.root / "bin" / "rclone"
