@@ -62,6 +62,14 @@ void ArchiveLog::choose_objects(const storage::ArchiveHistory& history) {
       reached_ms = object->max_ms;
     }
   }
+  for (const storage::UnfinishedObject& each : history.folder->unfinished()) {
+    const storage::ArchiveObject& object = each.object;
+    if (object.end().lsn > reached &&
+        window_.overlaps(reached.next(), object.end().lsn, reached_ms, object.max_ms)) {
+      gaps_.push_back(base::concat(access_.shown(object), ": incomplete; it would have reached ",
+                                   storage::time_text(object.max_ms)));
+    }
+  }
 }
 
 void ArchiveLog::choose_if_in_window(const storage::ArchiveObject& object) {

@@ -196,16 +196,16 @@ void Archiver::Worker::finish_job() {
 // `work` gets the worker's ArchiveJobs on its thread, and returns a StatusOr. `done` gets that on
 // the loop, unless the leadership has ended.
 template <typename Work, typename Done>
-void Archiver::run(Worker& worker, Work work, Done done) {
+void Archiver::run(Worker& worker, Work work, Done done, bool sets_outcome) {
   worker.busy = true;
   auto result = std::make_shared<decltype(work(*worker.jobs))>();
   task_.host.run(
       worker.lane, [&jobs = *worker.jobs, work = std::move(work), result] { *result = work(jobs); },
-      [this, &worker, number = leaderships_, done = std::move(done), result] {
+      [this, &worker, number = leaderships_, done = std::move(done), result, sets_outcome] {
         const bool interrupted = worker.interrupted && absl::IsCancelled(result->status());
         worker.finish_job();
         if (!lead_.has_value() || leaderships_ != number) return;
-        if (!interrupted) note_outcome(worker, result->status());
+        if (sets_outcome && !interrupted) note_outcome(worker, result->status());
         done(*result);
       });
 }
@@ -414,7 +414,14 @@ void Archiver::upload_snapshot() {
        plain_bytes = archive().plain_bytes()](const absl::StatusOr<ArchiveObject>& object) {
         if (!object.ok() && first) survey_again();  // it may have arrived
         if (absl::IsDataLoss(object.status())) persistence_.want_snapshot();
-        if (!object.ok()) return;
+        if (!object.ok()) {
+          // A full store takes the snapshot only after pruning, and the next attempt would come
+          // before that for ever.
+          if (!absl::IsCancelled(object.status()) && !stopping() && archive().takes_log() &&
+              now_us() >= lead_->check_us)
+            check_and_prune(/*sets_outcome=*/false);
+          return;
+        }
         task_.host.log(LogLevel::kInfo,
                        base::concat("archived the snapshot at lsn ", object->from.lsn.value(), ": ",
                                     object->bytes, " bytes"));
@@ -426,7 +433,7 @@ void Archiver::upload_snapshot() {
       });
 }
 
-void Archiver::check_and_prune() {
+void Archiver::check_and_prune(bool sets_outcome) {
   const int64_t keep_s = task_.options.archive_keep_for_s;
   const storage::ArchiveWriter self = writer();
   const storage::PruneRequest request{archive().tip(), static_cast<uint64_t>(keep_s) * 1000,
@@ -445,7 +452,8 @@ void Archiver::check_and_prune() {
         lead_->due_snapshot.reset();
         task_.host.log(LogLevel::kError,
                        "ALARM: objects are missing from the archive; it gets a new snapshot");
-      });
+      },
+      sets_outcome);
 }
 
 storage::ArchiveWriter Archiver::writer() const {

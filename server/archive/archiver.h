@@ -88,7 +88,7 @@ class Archiver final : public LoopParticipant {
   void start_log_job();
   void start_bulk_job();
   template <typename Work, typename Done>
-  void run(Worker& worker, Work work, Done done);
+  void run(Worker& worker, Work work, Done done, bool sets_outcome = true);
   void note_outcome(Worker& worker, const absl::Status& status);
   void survey();
   void survey_again();
@@ -99,7 +99,7 @@ class Archiver final : public LoopParticipant {
   void take_progress(const LogProgress& progress, storage::Lsn wanted);
   void seek_snapshot();
   void upload_snapshot();
-  void check_and_prune();
+  void check_and_prune(bool sets_outcome = true);
   [[nodiscard]] storage::Position uploadable() const;
   [[nodiscard]] storage::Lsn goal() const {
     return lead_->last_commit.value_or(task_.log.commit().lsn);

@@ -26,6 +26,7 @@ constexpr std::pair<std::string_view, std::string_view> kRcloneReasons[] = {
     {"signaturedoesnotmatch", "the credentials are refused"},
     {"unable to authenticate", "the credentials are refused"},
     {"requesttimetooskewed", "the clock is too far from the store's"},
+    {"restore first", "the object is in cold storage, and must be restored there first"},
     {"accessdenied", "access is denied"},
     {"forbidden", "access is denied"},
     {"permission denied", "access is denied"},

@@ -41,7 +41,7 @@ class RcloneStore final : public ArchiveStore {
   absl::StatusOr<std::vector<std::string>> list_folders() override {
     std::set<std::string> names;
     const absl::Status status = with_retries([&] {
-      return calls_.read_lines({"lsf", "--dirs-only", "--dir-slash=false", kRcloneAlias},
+      return calls_.read_lines({"lsf", "--dirs-only", "--dir-slash=false", listed_path("")},
                                [&names](std::string_view line) { names.emplace(line); });
     });
     if (!status.ok()) return status;
@@ -109,10 +109,16 @@ class RcloneStore final : public ArchiveStore {
   }
 
  private:
+  // rclone's alias cleans a path such as "a//b" only if something follows it. Without the dot, the
+  // top would be listed in another place than the objects are written to.
+  static std::string listed_path(std::string_view folder) {
+    return base::concat(kRcloneAlias, folder.empty() ? "." : folder);
+  }
+
   absl::Status list_once(const std::string& folder, Depth depth, Visit visit) {
     return calls_.read_lines(
         {"lsf", depth == Depth::kTree ? "--recursive" : "--recursive=false", "--format=sp",
-         "--separator=;", base::concat(kRcloneAlias, folder)},
+         "--separator=;", listed_path(folder)},
         [&](std::string_view line) {
           const size_t end = line.find(';');
           if (end == line.npos) return;

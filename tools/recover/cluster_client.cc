@@ -56,6 +56,13 @@ absl::Status ClusterClient::open() {
     };
     clock_ahead_ms_ += part(0) * 1000 + part(1) / 1000 - unix_ms();
   }
+  // This node may die during the download, which can take hours.
+  const auto members = (*node)->ask({"MEMBER", "LIST"});
+  if (!members.ok()) return with_address(server_.address, members.status());
+  for (const resp::Reply& member : members->elements) {
+    const std::string address = client::field(member, "address").text;
+    if (members->elements.size() > 1 && address != server_.address) addresses_.push_back(address);
+  }
   return absl::OkStatus();
 }
 

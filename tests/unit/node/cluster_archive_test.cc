@@ -482,6 +482,21 @@ TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfARetiredSnapshot) {
   expect_whole();
 }
 
+TEST_F(ClusterArchive, PruningGoesOnWhileSnapshotsAreRefused) {
+  begin({{"archive-keep-for", "20"}, {"archive-interval", "1"}});
+  const auto snapshots = [&] {
+    const storage::ArchiveCatalog found = catalog();
+    return found.histories.at(0).spans.back()->snapshots.size();
+  };
+  for (int i = 0; i < 30; ++i, run_ms(1000)) write();
+  ASSERT_EQ(snapshots(), 2u);
+  refuse_snapshots();
+  for (int i = 0; i < 90; ++i, run_ms(1000)) write();
+  EXPECT_EQ(snapshots(), 1u);
+  EXPECT_EQ(figures().state, "failing");
+  EXPECT_TRUE(figures().alarm);
+}
+
 class ClusterArchiveStop : public ClusterArchive {
  protected:
   void stop_during_a_hanging_upload(const Words& command) {
