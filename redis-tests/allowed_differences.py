@@ -23,11 +23,17 @@ WITH_SCORES = (
 ).split()
 SYNTAX_ERROR = Reply(b"-", b"ERR syntax error")
 NO_INTEGER = Reply(b"-", b"ERR value is not an integer or out of range")
+# A script of differential/scripts, and what it stores since Redis 7.2.
+PUSH_NUMBERS = "redis.call('rpush','l',0,-7,0.1,2^53,1e17,1/0) return redis.call('lrange','l',0,-1)"
+SHORTEST_NUMBERS = Reply(b"*", tuple(
+    Reply(b"$", text) for text in b"0 -7 0.1 9007199254740992 100000000000000000 inf".split()))
 
 ALLOWED_DIFFERENCES = (
     *(AllowedDifference(name, "reals", "scores have their shortest form") for name in WITH_SCORES),
     AllowedDifference("OBJECT ENCODING", "list-encoding", "small lists are listpacks today"),
     AllowedDifference("DUMP", "type", "kvorum writes the oldest form, for any version of Redis"),
+    AllowedDifference("MODULE LIST", "modules", "JSON and Bloom filters are built in"),
+    AllowedDifference("HELLO", "hello-with-modules", "JSON and Bloom filters are built in"),
     AllowedDifference("LOLWUT", "type", "it shows the version and no picture"),
     AllowedDifference("CLIENT HELP", "help", "the words are kvorum's own"),
     AllowedDifference("CONFIG HELP", "help", "the words are kvorum's own"),
@@ -61,6 +67,8 @@ def _newer_syntax(words: Sequence[str], reference: Reply, subject: Reply) -> Opt
         return "the range is checked before the key"
     if name == "bitcount" and len(words) == 3 and reference == SYNTAX_ERROR:
         return "the end is optional" if subject.integer() is not None else None
+    if name == "eval" and PUSH_NUMBERS in words and subject == SHORTEST_NUMBERS:
+        return "a script's numbers have their shortest form"
     if name in ("zrank", "zrevrank") and len(words) == 4 and reference.is_error:
         return "a third argument may be WITHSCORE" if subject == SYNTAX_ERROR else None
     return None

@@ -104,6 +104,26 @@ def hello(reference: Reply, subject: Reply, _argument: str = "") -> bool:
     return _map_except(reference, subject, (b"version", b"id"))
 
 
+def built_in_modules(reference: Reply, subject: Reply, _argument: str = "") -> bool:
+    """The reference lists no module, and the subject exactly the two that kvorum has built in."""
+    def fields(name: bytes) -> Sequence[Reply]:
+        text = partial(Reply, b"$")
+        return (text(b"name"), text(name), text(b"ver"), Reply(b":", b"80800"),
+                text(b"path"), text(b""), text(b"args"), Reply(b"*", ()))
+
+    listed = [module.children() for module in subject.children()]
+    return (reference == Reply(b"*", ()) and subject.kind == b"*"
+            and listed == [fields(b"ReJSON"), fields(b"bf")])
+
+
+def hello_with_modules(reference: Reply, subject: Reply, _argument: str = "") -> bool:
+    """HELLO's map, whose last value is the list of modules."""
+    first, second = reference.children(), subject.children()
+    if not first or not second or not built_in_modules(first[-1], second[-1]):
+        return False
+    return hello(reference, Reply(subject.kind, (*second[:-1], first[-1])))
+
+
 def as_map(reference: Reply, subject: Reply, _argument: str = "") -> bool:
     """The same pairs in any order."""
     if not reference.is_aggregate or len(reference.children()) != len(subject.children()):
@@ -241,6 +261,8 @@ NORMALISERS: Dict[str, Comparison] = {
     "help": help_text,
     "matching": matching,
     "hello": hello,
+    "modules": built_in_modules,
+    "hello-with-modules": hello_with_modules,
     "map": as_map,
     "client-list": client_list,
     "monitor": monitor,
