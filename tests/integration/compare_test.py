@@ -12,6 +12,7 @@ import unittest
 
 from migration_fixture import (LIBRARY, ROOT, MigrationTest, Refused, encode_command, free_port,
                                replication, value_of, wait_for, write_at_random)
+from harness.altering_proxy import AlteringProxy
 
 EQUAL, DIFFERENT, FAILED, UNSETTLED = range(4)
 FAR_MS = 4_000_000_000_000
@@ -58,6 +59,16 @@ PLANTED = [
     ("large-stream", [], "XDEL K 1400", '"1400-0"'),
     ("large-pending", [], "XACK K g 1400", 'pending entry of group "g": "1400-0"'),
     ("large-string", [], "SETRANGE K 599999 x", "from byte 599999"),
+]
+# The key, its document at the source and in the copy, and what has to be said.
+DOCUMENTS = [
+    ("reordered", '{"a":1,"b":[{"c":2,"d":3}]}', '{"b":[{"d":3,"c":2}],"a":1}', None),
+    ("nested", '{"a":1,"b":[0,{"c":2}]}', '{"b":[0,{"c":3}],"a":1}',
+     'value at $["b"][1]["c"]: "2" at the source, "3" in the copy'),
+    ("member", '{"a":1}', '{"a":1,"b":2}', 'value at $["b"]: none at the source, "2" in the copy'),
+    ("order", "[1,2]", "[2,1]", 'value at $[0]: "1" at the source, "2" in the copy'),
+    ("shorter", "[1,2]", "[1]", 'value at $[1]: "2" at the source, none in the copy'),
+    ("number", "3", "3.0", 'value at $: "3" at the source, "3.0" in the copy'),
 ]
 
 
@@ -134,6 +145,29 @@ class Findings(CompareTest):
         for node in cluster.nodes:
             result = self.check_status(compare(source, node), DIFFERENT)
             self.assertCountEqual(findings(result), [key for key, _, _, _ in PLANTED])
+
+    def test_documents_are_compared_parsed_and_filters_by_header_and_bitmap(self):
+        source, copy = self.node(), self.node()
+        for key, one, two, _ in DOCUMENTS:
+            source.ask("JSON.MSET", f"{key}:one", "$", one, f"{key}:two", "$", two)
+        for key in ("filter", "count", "bit"):
+            source.ask_all(["BF.MADD", f"{key}:one", *range(400)],
+                           ["BF.LOADCHUNK", f"{key}:one", 1002, "a"],  # in the third layer
+                           ["COPY", f"{key}:one", f"{key}:two"])
+        source.ask_all(["BF.ADD", "count:two", "other"], ["BF.LOADCHUNK", "bit:two", 1002, "c"],
+                       ["JSON.SET", "spelling", "$", '["spelled",100.0]'],
+                       ["ACL", "SETUSER", "reader", "on", ">secret", *RIGHTS])
+        self.follow(copy, source)
+        self.check_status(compare(source, copy, "--source-user", "reader",
+                                  KVORUM_SOURCE_PASSWORD="secret"), EQUAL)
+        # The copy takes no writes, so a proxy makes it answer from other keys.
+        with AlteringProxy(copy.endpoint, lambda data: data.replace(b'd",100.0]', b'd", 1e2 ]'),
+                           lambda data: data.replace(b":one\r\n", b":two\r\n")) as proxy:
+            result = self.check_status(compare(source, proxy.endpoint), DIFFERENT)
+        self.assertEqual(findings(result), {
+            **{f"{key}:one": text for key, _, _, text in DOCUMENTS if text},
+            "count:one": "the sizes or item counts of the filters differ",
+            "bit:one": 'byte 1000 of the filter: "a" at the source, "c" in the copy'})
 
     def test_the_source_gets_only_reads_with_short_replies(self):
         source, copy = self.peer("--client-output-buffer-limit", "normal 3mb 0 0"), self.node()
