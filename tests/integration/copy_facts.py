@@ -2,7 +2,7 @@
 
 import socket
 
-from migration_fixture import Refused, as_map, encode_command
+from migration_fixture import Refused, as_map, encode_command, read_filter
 
 
 class Client:
@@ -95,6 +95,9 @@ _READERS = {
     b"hash": (["HGETALL"], [], _hash_facts),
     b"zset": (["ZRANGE"], [0, -1, "WITHSCORES"], _sorted_set_facts),
     b"stream": (["XINFO", "STREAM"], ["FULL", "COUNT", 0], _stream_facts),
+    b"ReJSON-RL": (["JSON.GET"], [], lambda client, key, value: {"value": value}),
+    b"MBbloom--": (["BF.INFO"], [], lambda client, key, info: {
+        "info": info, "value": read_filter(client.ask, key)}),
 }
 
 

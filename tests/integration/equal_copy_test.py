@@ -9,7 +9,8 @@ import unittest
 
 from changes_test import read_on, replay
 from copy_facts import Client, differences, facts_of
-from generated_commands import LIBRARIES, PREPARED, WEIGHTS, Case, Grammar, prepare
+from generated_commands import (ALL_PREPARED, LIBRARIES, PREPARED, PREPARED_OF_MODULES, WEIGHTS,
+                                Case, Grammar, prepare)
 from migration_fixture import SEED, MigrationTest, Refused, replication, wait_for
 
 ROUNDS = int(os.environ.get("KVORUM_COPY_ROUNDS", "1"))
@@ -28,15 +29,16 @@ class CopyTest(MigrationTest):
         return client
 
     def begin(self, origin, node):
-        """Commands of the table of `node` will run at `origin`."""
+        """Commands of the table of `node` will run at `origin`, except those of modules."""
         self.origin, self.grammar = self.client(origin), Grammar(self.client(node))
         self.cases, self.failures, self.reported = {}, [], set()
-        self.names = [name for name in sorted(self.grammar.docs) if self.origin.knows(name)]
+        self.names = [name for name in sorted(self.grammar.docs) if self.origin.knows(name)
+                      and self.grammar.group(name) not in PREPARED_OF_MODULES]
         self.given = {"host": ["127.0.0.1"], "port": [self.peer().port]}
 
     def prepare_keys(self, groups=PREPARED):
         keys = {f"{group}:{i}": commands for group in groups
-                for i, commands in enumerate(PREPARED[group])}
+                for i, commands in enumerate(ALL_PREPARED[group])}
         self.origin.run([["FLUSHALL"], ["FUNCTION", "LOAD", "REPLACE", LIBRARIES[0]], *WEIGHTS]
                         + [each for key in keys for each in prepare(keys[key], key)])
         self.given["serialized-value"] = self.origin.run([["DUMP", key] for key in keys])
@@ -237,6 +239,26 @@ class Out(OutTest):
         for _ in self.seeds():
             self.run_commands_with_keys()
             self.compare_replica("replica", replica)
+        self.assertEqual(node.wait_for_line("gets a full copy"), 1)
+
+    def test_documents_and_filters_give_an_equal_copy_in_kvorum(self):
+        node = self.node("--keep-for", "3600", "--fsync", "never")
+        replica, copy = (self.client(self.node("--fsync", "never")) for _ in range(2))
+        self.begin(node, node)
+        self.follow(replica.node, node)
+        self.names = [name for name in sorted(self.grammar.docs)
+                      if self.grammar.group(name) in PREPARED_OF_MODULES]
+        for _ in self.seeds():
+            position, _ = node.ask("CHANGES", "NOW")
+            self.origin.ask("FUNCTION", "FLUSH")
+            self.prepare_keys(PREPARED_OF_MODULES)
+            for name in self.names:
+                self.run_command(name, 10)
+            self.compare_replica("replica", replica)
+            original = facts_of(self.origin)
+            self.compare_changes("CHANGES", position, original, copy)
+            self.compare_changes("CHANGES SNAPSHOT", "SNAPSHOT", original, copy)
+            self.compare_dumps(original, copy)
         self.assertEqual(node.wait_for_line("gets a full copy"), 1)
 
 

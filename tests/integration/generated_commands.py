@@ -56,6 +56,14 @@ VALUES = {
     "ttl": [0, 0, 9_000_000, FUTURE_MS], "frequency": [5],
     "script": SCRIPTS, "function": ["one_f"], "function-code": LIBRARIES,
     "library-name": ["one", "two"], "migrate timeout": [60_000],
+    "json path": ["$", ".", "$.n", ".s", "$.list", "list", "$.list[0]", "$.list[-1]", "$.list[1:3]",
+                  "$.new", "$.inner.on", "$.inner.*", "$..n", "$..list", "$..*", "$['a\"b']",
+                  "$.list[?(@>1)]"],
+    "json value": ["2", "-0.5", "1e2", "null", "true", '"x"', '"\\u00e9\\n"', "[]", "[0.1,2]", "{}",
+                   '{"n":null,"list":[7]}', '"%s"' % ("w" * 5000)],
+    "bloom capacity": [1, 2, 100, 50_000], "bloom expansion": [1, 2, 4],
+    "bloom error": [0.5, 0.01, 1e-9], "bloom error-rate": [0.5, 0.01, 1e-9],
+    "bloom iterator": [2, 4, 9, 17], "bloom data": [b"\xff", bytes(8), b"abc"],
 }
 
 
@@ -109,6 +117,16 @@ PREPARED = {
 }
 PREPARED["bitmap"] = PREPARED["string"]
 PREPARED["sort"] = PREPARED["list"] * 3 + PREPARED["set"] + PREPARED["sorted-set"]
+DOCUMENT = ('{"n":1,"s":"text","list":[1,2.5,"c",[4]],"padding":"%s","a\\"b":[1],'
+            '"inner":{"n":3,"on":true,"list":[]}}')
+# The same for the types that Redis has in modules, which the installed servers lack.
+PREPARED_OF_MODULES = {
+    "json": [[["JSON.SET", "@", "$", DOCUMENT % ("p" * length)]] + expiry
+             for length in (0, 20_000) for expiry in ([], EXPIRES)],
+    "bloom": [[["BF.ADD", "@", "a"]] + EXPIRES, [["BF.MADD", "@", *range(700)]],
+              [["BF.RESERVE", "@", 0.01, 1]], [["BF.RESERVE", "@", 0.01, 2, "NONSCALING"]]],
+}
+ALL_PREPARED = PREPARED | PREPARED_OF_MODULES
 # For SORT. Some weights are equal, and some are missing.
 WEIGHTS = [["MSET", *_pairs([b"weight:" + name for name in NAMES[:8]], [1, 1, 1, 0, 2])],
            *(["HSET", b"fields:" + name, "f", name] for name in NAMES[:6])]
@@ -209,8 +227,9 @@ class Case:
         key = f"{self.name}:{len(self._keys)}"
         self._keys.append(key)
         group = self._grammar.group(self._command)
-        if group not in PREPARED or rng.random() < 0.05:
+        if group not in ALL_PREPARED or rng.random() < 0.05:
             group = rng.choice(sorted(PREPARED))
         if rng.random() < 0.9:
-            self.commands.append(["COPY", f"{group}:{rng.randrange(len(PREPARED[group]))}", key])
+            number = rng.randrange(len(ALL_PREPARED[group]))
+            self.commands.append(["COPY", f"{group}:{number}", key])
         return key

@@ -86,6 +86,16 @@ def read_sorted_set(ask, key):
     return list(zip(flat[::2], map(float, flat[1::2])))
 
 
+def read_filter(ask, key):
+    """The header of a Bloom filter, and its bitmaps."""
+    cursor, header = ask("BF.SCANDUMP", key, 0)
+    bitmaps = b""
+    while cursor != 0:
+        cursor, chunk = ask("BF.SCANDUMP", key, cursor)
+        bitmaps += chunk
+    return header, bitmaps
+
+
 READERS = {
     b"string": read_string,
     b"list": lambda ask, key: ask("LRANGE", key, 0, -1),
@@ -93,6 +103,8 @@ READERS = {
     b"hash": read_hash,
     b"zset": read_sorted_set,
     b"stream": read_stream,
+    b"ReJSON-RL": lambda ask, key: ask("JSON.GET", key),
+    b"MBbloom--": read_filter,
 }
 
 

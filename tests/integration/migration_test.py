@@ -239,11 +239,11 @@ class Obstacles(MigrationTest):
             return b"+FULLRESYNC %s 0\r\n$%d\r\n%s" % (b"a" * 40, len(file), file)
 
         empty = copy(b"REDIS0009\xff" + bytes(8))
-        transaction = [[b"MULTI"], [b"SET", b"k", b"v"], [b"JSON.SET", b"j", b"$", b"1"], [b"EXEC"]]
-        # The id of the module type ReJSON-RL, and a value without parts.
-        module_value = b"\x07\x01j\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03\x00"
+        transaction = [[b"MULTI"], [b"SET", b"k", b"v"], [b"TS.ADD", b"t", b"1", b"1"], [b"EXEC"]]
+        # The id of the module type ReJSON-RL with the unknown version 9, and a value without parts.
+        module_value = b"\x07\x01j\x81\x45\xe2\x52\x38\xdf\x91\x2c\x09\x00"
         for answer, text in (
-                (empty + b"".join(map(encode_command, transaction)), "JSON.SET"),
+                (empty + b"".join(map(encode_command, transaction)), "TS.ADD"),
                 (empty + encode_command([b"SHUTDOWN"]), "SHUTDOWN"),
                 (empty + b"*1\r\n$x\r\n", "malformed"),
                 (copy(b"REDIS0009" + module_value + b"\xff" + bytes(8)), "ReJSON-RL"),

@@ -108,7 +108,8 @@ class Rules(MigrationTest):
 
     def test_names_of_other_servers_are_accepted_and_typos_are_not(self):
         node = self.node()
-        for name in [*self.peer().ask("COMMAND", "LIST"), b"arcount", b"clusterscan", b"@array"]:
+        for name in [*self.peer().ask("COMMAND", "LIST"), b"arcount", b"clusterscan", b"@array",
+                     b"ft.search", b"@search", b"ts.add", b"@cuckoo"]:
             node.ask("ACL", "SETUSER", "u", "reset", b"+" + name, b"-" + name)
         node.ask("ACL", "SETUSER", "u", "reset", "+module|load")
         self.assertIn(b"no permissions", node.ask("ACL", "DRYRUN", "u", "MODULE", "LIST"))
