@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 import sys
+import time
 import unittest
 from pathlib import Path
 
@@ -312,6 +313,30 @@ class Copies(ContainerTest):
         node.ask("RPUSH", "short", *["v" * 950] * 1000)
         self.expect_no_room("EVAL", "for i = 1, 100 do redis.call('COPY', 'short', i) end", 0)
 
+    def test_a_leader_without_a_limit_refuses_a_copy_that_its_followers_cannot_hold(self):
+        self.make_nodes(3, "--maxmemory", "70mb")
+        leader, *followers = self.nodes
+        for node in followers:
+            node.command += ["--memory-limit", f"{LIMIT_MB}mb"]
+        self.run_first(3)
+
+        def leads():
+            for node in followers:
+                if node.info("quorum")["node_role"] == "leader":
+                    node.ask("FAILOVER", "TO", "127.0.0.1", leader.port)
+            return leader.info("quorum")["node_role"] == "leader"
+
+        wait_for(leads, "the node without a limit leads")
+        limit = "CONFIG", "GET", "max-bulk-bytes"
+        wait_for(lambda: leader.ask(*limit) == followers[0].ask(*limit), "it knows their limits")
+        for _ in range(10):
+            leader.ask("RPUSH", "k", *["v" * 950] * 3000)
+        self.assertEqual(leader.ask("COPY", "k", "second"), 1)
+        self.expect_no_room("COPY", "k", "third")
+        self.expect_no_room("BF.RESERVE", "filter", 0.01, 50_000_000)
+        self.assertEqual(leader.info("quorum")["node_role"], "leader")
+        self.assertEqual([node.ask("DBSIZE") for node in self.nodes], [2] * 3)
+
     def change_often(self, count):
         """In one transaction; returns the reply of EXEC."""
         with contextlib.closing(self.nodes[0].endpoint.connect()) as connection:
@@ -445,8 +470,53 @@ class Drift(ContainerTest):
         node.ask("CONFIG", "SET", "activedefrag", "no")
 
 
+class GrowingValues(ContainerTest):
+    """A few old values keep the pages of each size in use. These are smaller forms of the loads in
+    scripts/bench.d/drift.py, with the default options of defragmentation."""
+
+    KEY_BYTES = 50  # about what a key takes beside its value
+
+    def start(self, *flags):
+        self.make_nodes(1, "--memory-limit", f"{LIMIT_MB}mb", "--fsync", "never", *flags)
+        self.run_first(1)
+        return self.nodes[0]
+
+    def for_keys(self, length, numbers, statement):
+        """The statement has the number i, its key k, and a value v of that length."""
+        batches = (numbers[first:first + 500] for first in range(0, len(numbers), 500))
+        self.nodes[0].ask_all(*(
+            ["EVAL", "local v = string.rep('v', ARGV[1]) for i = ARGV[2], ARGV[3], ARGV[4] do "
+             f"local k = #v .. ':' .. i {statement} end", 0, length, each[0], each[-1], each.step]
+            for each in batches))
+
+    def test_a_cache_in_which_one_key_in_25_stays_hot(self):
+        node = self.start("--maxmemory-policy", "allkeys-lru")
+        maxmemory, seconds, hot = int(node.info("memory")["maxmemory"]), 4, {}
+        for length in (100, 220, 440, 840):
+            count = maxmemory // (length + self.KEY_BYTES) // seconds
+            for end in range(count, seconds * count + 1, count):
+                next_second = time.monotonic() + 1  # the last use of a key is known to the second
+                for each, numbers in hot.items():
+                    self.for_keys(each, numbers, "redis.call('GET', k)")
+                self.for_keys(length, range(end - count, end), "redis.call('SET', k, v)")
+                hot[length] = range(0, end, 25)
+                time.sleep(max(0, next_second - time.monotonic()))
+        self.assertGreater(node.ask("EXISTS", *(f"100:{i}" for i in hot[100])), len(hot[100]) / 2)
+        self.assertLess(peak_mb(node), LIMIT_MB)
+
+    def test_nine_keys_in_ten_are_deleted_six_times(self):
+        node, kept = self.start(), 0
+        for length in (100, 170, 270, 400, 600, 840):
+            numbers = range((24 << 20) // (length + self.KEY_BYTES))
+            self.for_keys(length, numbers, "redis.call('SET', k, v)")
+            self.for_keys(length, numbers, "if i % 10 > 0 then redis.call('DEL', k) end")
+            kept += len(numbers[::10])
+        self.assertEqual(node.ask("DBSIZE"), kept)
+        self.assertLess(peak_mb(node), LIMIT_MB)
+
+
 if __name__ == "__main__":
-    if SANITIZED and sys.argv[1:] == ["Drift"]:
+    if SANITIZED and sys.argv[1:] in (["Drift"], ["GrowingValues"]):
         print("a sanitizer replaces jemalloc")
         sys.exit(SKIPPED)
     unittest.main()
