@@ -112,7 +112,9 @@ foreach(test IN ITEMS ${operating_tests}
                       declared.Lists declared.Tool declared.Copy
                       memory_limit.CatchUp memory_limit.Changes memory_limit.SmallNode
                       memory_limit.Drift memory_limit.WholeKeys memory_limit.Bursts
-                      memory_limit.Copies
+                      memory_limit.Copies memory_limit.GrowingValues
+                      module_types.Survival module_types.FromValkey module_types.ScriptNumbers
+                      module_types.Modules
                       dump.Standalone dump.Members dump.LargeCollections dump.LongElements
                       dump.LargeGroups
                       archive_start.Standalone archive_start.Members archive_start.Histories
@@ -126,7 +128,8 @@ foreach(test IN ITEMS ${operating_tests}
   set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT "${programs}")
 endforeach()
 set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
-set_tests_properties(link_timeouts.Outage memory_limit.Drift PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(link_timeouts.Outage memory_limit.Drift memory_limit.GrowingValues
+                     PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(archive_s3.S3 PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
 
 add_test(NAME equal_copy.more_seeds COMMAND ${Python3_EXECUTABLE} -B
