@@ -21,6 +21,8 @@ READ_VALUE = {
     "set": "SMEMBERS {}",
     "zset": "ZRANGE {} 0 -1 WITHSCORES",
     "stream": "XINFO STREAM {} FULL COUNT 0",
+    "ReJSON-RL": "JSON.GET {}",
+    "MBbloom--": "BF.CARD {}",
 }
 
 
@@ -68,6 +70,14 @@ def flatten(reply: Reply) -> bytes:
     return b"%s%d %s" % (reply.kind, len(reply.body), body)
 
 
+def filter_reads(node: Node, key: bytes) -> Iterator[str]:
+    """The commands that read the header and all bitmaps of a Bloom filter."""
+    cursor = 0
+    while following := node.do("BF.SCANDUMP", key, cursor).children()[0].integer():
+        yield f"BF.SCANDUMP {{}} {cursor}"
+        cursor = following
+
+
 def questions(node: Node, databases: int = DATABASES) -> Iterator[str]:
     """The commands that read every key of `node`, with all that is stored about it."""
     has_versions = b"object|version" in flatten(node.do("COMMAND", "INFO", "object"))
@@ -77,6 +87,7 @@ def questions(node: Node, databases: int = DATABASES) -> Iterator[str]:
         for key in strings(node.do("KEYS", "*")):
             kind = text(node.do("TYPE", key))
             reads = [READ_VALUE[kind], "PEXPIRETIME {}", "OBJECT ENCODING {}"]
+            reads += filter_reads(node, key) if kind == "MBbloom--" else []
             reads += ["OBJECT VERSION {}"] if has_versions else []
             yield from (f"{database} {read.format(quote(key))}" for read in reads)
 

@@ -31,6 +31,8 @@ WRITES = [
     (4, "ZADD log:zset 1 today"),
     (5, "XACK snapshot:stream readers 3-1"),
     (9, "XNACK log:extras readers FAIL IDS 1 2-1"),
+    (15, "JSON.SET snapshot:long-document $.today 1"),
+    (15, "BF.ADD log:filter today"),
 ]
 
 # These small lists and sets were stored before OBJECT ENCODING called any of them a listpack.
