@@ -1,9 +1,15 @@
 """The archive at a store that is slow, fails, or holds a week. It uses the rclone of PATH."""
 
+import contextlib
 import os
+import re
+import shutil
 import socket
+import subprocess
+import threading
 import time
 import unittest
+from pathlib import Path
 from unittest import mock
 
 from archive_test import Archives
@@ -11,6 +17,36 @@ from imitated_s3 import ImitatedS3
 from lost_records_test import wait_for, wal_tool
 
 LOCATION = "s3:bucket/shop"
+
+
+def rclone_peaks_kib(parent):
+    """The peak memory of each rclone that runs below a process."""
+    with contextlib.suppress(OSError):  # a process has ended
+        for children in Path(f"/proc/{parent}/task").glob("*/children"):
+            for child in children.read_text().split():
+                status = Path(f"/proc/{child}/status").read_text()
+                if peak := re.match(r"Name:\s*rclone\n.*VmHWM:\s*(\d+)", status, re.DOTALL):
+                    yield int(peak[1])
+                else:
+                    yield from rclone_peaks_kib(child)
+
+
+@contextlib.contextmanager
+def measured(step):
+    """Prints the time of a step, and the memory of its largest rclone."""
+    peaks, ended = [0], threading.Event()
+
+    def sample():
+        while not ended.wait(0.02):
+            peaks.extend(rclone_peaks_kib(os.getpid()))
+
+    threading.Thread(target=sample).start()
+    began = time.monotonic()
+    try:
+        yield
+    finally:
+        ended.set()
+    print(f"{step}: {time.monotonic() - began:.1f} s, {max(peaks) >> 10} MiB in rclone", flush=True)
 
 
 class AtStore(Archives):
@@ -30,6 +66,40 @@ class AtStore(Archives):
 
     def count(self, method, part=""):
         return sum(each == method and part in key for each, key in self.store.requests)
+
+    def tool_despite_outages(self, *words):
+        """Listings fail, and then downloads, each until the tool has said that it tries again."""
+        outages = [("LIST", 502, "BadGateway"), ("GET", 403, "AccessDenied")]
+        self.store.fault = lambda method, _: next(
+            (fault for failing, *fault in outages if failing == method), None)
+        with subprocess.Popen([os.environ["KVORUM_WAL"], *words], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE) as tool:
+            said = ""
+            for line in tool.stderr:
+                said += line
+                if "trying again" in line:
+                    outages = [each for each in outages if f"answers {each[1]}" not in line]
+            output = tool.stdout.read()
+        self.assertEqual((tool.returncode, outages), (0, []), said)
+        return output
+
+    def delete_find_and_recover(self):
+        """Follows docs/operate/recovering.md at a store that is slow and sometimes fails."""
+        self.store.delay_s = 0.03
+        self.archive("cart:")
+        since_ms = time.time_ns() // 1_000_000
+        self.archive("user:")
+        self.server.ask("DEL", "user:1", "user:2", "cart:1")
+        self.server.ask("SET", "user:2", "newer")
+        self.wait_until_current(self.cluster)
+        found = self.tool_despite_outages("dump", LOCATION, "--since", str(since_ms),
+                                          "--match", "user:*", "--kind", "delete,flush")
+        self.assertRegex(found, r'^(lsn \d+ \S+ delete db 0) "user:1"\n\1 "user:2"\n$')
+        sums = self.tool_despite_outages("recover", LOCATION, f"127.0.0.1:{self.server.port}",
+                                         "--before", found.split()[1], "--match", "user:*")
+        self.assertRegex(sums, "50 keys match .*: 1 created, 0 replaced")
+        self.assertEqual(self.server.ask("MGET", "user:1", "user:2", "cart:1"),
+                         [b"1", b"newer", None])
 
 
 class Outages(AtStore):
@@ -69,6 +139,9 @@ class Outages(AtStore):
         self.assertEqual(self.restored(LOCATION, "restored"), 1)
         self.assertLess(self.store.sent_bytes, 1_500_000)
 
+    def test_deleted_keys_are_found_and_recovered(self):
+        self.delete_find_and_recover()
+
 
 class Uploads(AtStore):
     NODES = 3
@@ -101,6 +174,22 @@ class Uploads(AtStore):
             self.assertEqual(node.process.wait(60), 0)
         self.assertEqual(self.restored(LOCATION, "restored"), 150)
 
+    def test_every_call_has_the_settings_for_gcs_azure_and_sftp(self):
+        settings = ("RCLONE_GCS_NO_CHECK_BUCKET", "RCLONE_AZUREBLOB_NO_CHECK_CONTAINER",
+                    "RCLONE_SFTP_DISABLE_HASHCHECK")
+        program, calls = self.root / "rclone", self.root / "calls"
+        program.write_text(f"#!/bin/sh\necho $1 ${' $'.join(settings)} >> '{calls}'\n"
+                           f"exec '{shutil.which('rclone')}' \"$@\"\n")
+        program.chmod(0o755)
+        with mock.patch.dict(os.environ, PATH=f"{self.root}:{os.environ['PATH']}"):
+            cluster = self.begin("s3:bucket/other", 1, prefix="other-")
+            cluster.leader().ask("SET", "key", 1)
+            self.wait_until_current(cluster)
+            self.assertEqual(self.restored("s3:bucket/other", "restored"), 1)
+        lines = set(calls.read_text().splitlines())
+        commands = {"lsf", "copyto", "cat"} | {line.split()[0] for line in lines}
+        self.assertEqual(lines, {f"{command} true true true" for command in commands})
+
 
 class Week(AtStore):
     OBJECTS = 7 * 86_400 // 5
@@ -131,7 +220,7 @@ class Week(AtStore):
                 self.store.put(f"{history}/snap-{rest}.kvs", b"x")
         return (hlc >> 16) // 3_600_000
 
-    def test_a_new_leader_and_stats_need_a_few_requests(self):
+    def test_stats_a_new_leader_and_recovering_need_a_few_requests(self):
         last_hour = self.add_week(15)
         self.server.start()
         wait_for(lambda: any(int(key.split("/run-")[1].split("-")[5], 16) + (5000 << 16)
@@ -141,16 +230,25 @@ class Week(AtStore):
         self.server.stop()
         self.store.delay_s = 0.03
         self.store.requests.clear()
-        stats = wal_tool("stats", LOCATION).stdout
+        with measured("stats"):
+            stats = wal_tool("stats", LOCATION).stdout
         self.assertEqual(stats.count("can be restored"), 1, stats)
         self.assertIn(f"log objects: {self.OBJECTS},", stats)
         self.assertLess(len(self.store.requests), 20)
         self.store.requests.clear()
-        self.server.start()
-        self.keys(self.server)
-        self.archive("new")
+        with measured("from a leader's start to its first upload"):
+            self.server.start()
+            self.write(self.server, "new")
+            wait_for(lambda: int(self.server.info("archive")["archive_uploaded_objects"]),
+                     "it uploads", 120)
+        self.wait_until_current(self.cluster)
         self.assertLess([method for method, _ in self.store.requests].index("PUT"), 40)
         self.assertEqual(self.restored(LOCATION, "restored"), 51)
+        self.store.requests.clear()
+        self.delete_find_and_recover()
+        # The leader may still be checking the hours since its snapshot.
+        hours = {key for method, key in self.store.requests if method == "LIST" and "hour-" in key}
+        self.assertLess(len(hours), 5)
 
 
 if __name__ == "__main__":
