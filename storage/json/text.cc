@@ -3,6 +3,7 @@
 #include <simdjson.h>
 
 #include <bit>
+#include <utility>
 #include <vector>
 
 #include "absl/hash/hash.h"
@@ -33,6 +34,48 @@ bool has_more_digits_than_double(std::string_view number) {
   return number.size() > (is_integer(number) ? 17u : 18u);
 }
 
+// True for the usual numbers, which need no conversion: a double keeps 15 digits as they are.
+bool is_short_and_normal(std::string_view token) {
+  if (token.size() > 15 || token == "-0") return false;
+  if (token[0] == '-') token.remove_prefix(1);
+  size_t point = token.size();
+  for (size_t at = 0; at < token.size(); ++at) {
+    if (token[at] >= '0' && token[at] <= '9') continue;
+    if (token[at] != '.' || point != token.size()) return false;
+    point = at;
+  }
+  if (point == 0 || (token[0] == '0' && point > 1)) return false;
+  return point == token.size() || (token.back() > '0' && !token.starts_with("0.0000"));
+}
+
+// Most texts come normalised. So the output is noted as a run of the input, and copied only where
+// the two part.
+class RunOutput {
+ public:
+  size_t size() const { return text_.size() + run_.size(); }
+  // REQUIRES: the token lies in the padded input.
+  void copy(std::string_view token) {
+    if (token.data() == run_.data() + run_.size()) return extend(token.size());
+    text();
+    run_ = token;
+  }
+  void add(char c) {
+    if (!run_.empty() && *(run_.data() + run_.size()) == c) return extend(1);
+    text() += c;
+  }
+  // All of it, to read or change.
+  std::string& text() {
+    if (!run_.empty()) base::append_long(text_, std::exchange(run_, {}));
+    return text_;
+  }
+
+ private:
+  void extend(size_t bytes) { run_ = {run_.data(), run_.size() + bytes}; }
+
+  std::string text_;
+  std::string_view run_;
+};
+
 // Visits every value, as simdjson checks only those. A method returns false at an error.
 class Normalizer {
  public:
@@ -43,11 +86,11 @@ class Normalizer {
         has_escapes_(text.find('\\') != text.npos) {}
 
   absl::StatusOr<std::string> run() {
-    out_.reserve(text_.size());
+    out_.text().reserve(text_.size());
     buffers_.name_hashes.clear();
     const bool valid = document();
     if (out_.size() > kMaxTextBytes) return too_long_error();
-    if (valid) return std::move(out_);
+    if (valid) return std::move(out_.text());
     if (error_.ok()) error_ = find_syntax_error(text_);
     return error_.ok() ? absl::ResourceExhaustedError("the text could not be parsed") : error_;
   }
@@ -69,9 +112,9 @@ class Normalizer {
       return false;
     }
     for (auto element : wrapper) {
-      if (element.error() || !out_.empty() || !value(element.value_unsafe(), 0)) return false;
+      if (element.error() || out_.size() != 0 || !value(element.value_unsafe(), 0)) return false;
     }
-    return !out_.empty() && parsed.current_location().error() == simdjson::OUT_OF_BOUNDS;
+    return out_.size() != 0 && parsed.current_location().error() == simdjson::OUT_OF_BOUNDS;
   }
 
   bool value(ondemand::value& parsed, size_t depth) {
@@ -84,11 +127,11 @@ class Normalizer {
     while (token.size() > 1 && is_blank(token.back())) token.remove_suffix(1);
     if (token[0] == '"') {
       if (is_escaped(token)) return requote(parsed.get_string());
-      base::append_long(out_, token);
+      out_.copy(token);
       return !parsed.get_raw_json_string().error();
     }
     if (token != "true" && token != "false" && token != "null") return number(token);
-    out_ += token;
+    out_.copy(token);
     return true;
   }
 
@@ -98,24 +141,28 @@ class Normalizer {
 
   bool requote(simdjson::simdjson_result<std::string_view> bytes) {
     if (bytes.error()) return false;
-    append_quoted(out_, bytes.value_unsafe());
+    append_quoted(out_.text(), bytes.value_unsafe());
     return true;
   }
 
   // Not by simdjson: version 3.0 reads 0.1234567890123456789012345 as 1.09e-7.
   bool number(std::string_view token) {
+    if (is_short_and_normal(token)) {
+      out_.copy(token);
+      return true;
+    }
     const std::optional<double> real = parse_number(token);
     if (!real) return false;
     const bool is_long = token.size() > 17;
     if (is_integer(token) && token != "-0" &&
         (!is_long || base::parse_integer<int64_t>(token) || base::parse_integer<uint64_t>(token))) {
-      out_ += token;
+      out_.copy(token);
       return true;
     }
     if (is_long && options_.lost_digits != nullptr && has_more_digits_than_double(token)) {
       *options_.lost_digits = true;
     }
-    append_double(out_, *real);
+    append_double(out_.text(), *real);
     return true;
   }
 
@@ -125,20 +172,20 @@ class Normalizer {
     if (parsed.get_array().get(elements)) return false;
     const size_t begin = out_.size();
     bool rounds = options_.array_width.has_value();
-    out_ += '[';
+    out_.add('[');
     for (auto element : elements) {
-      if (out_.size() > begin + 1) out_ += ',';
+      if (out_.size() > begin + 1) out_.add(',');
       const size_t at = out_.size();
       if (element.error() || !value(element.value_unsafe(), depth)) return false;
-      rounds = rounds && kind_of(between(out_, at, at + 1)) == Kind::kNumber;
+      rounds = rounds && kind_of(between(out_.text(), at, at + 1)) == Kind::kNumber;
     }
-    out_ += ']';
+    out_.add(']');
     return !rounds || round_array(begin, offset_in_text(source));
   }
 
   bool round_array(size_t begin, size_t source_offset) {
     const std::string numbers = take_output_from(begin);
-    out_ += '[';
+    out_.add('[');
     for (Children children(numbers); children.next();) {
       const auto rounded = shortest_at_width(to_double(children.value()), *options_.array_width);
       if (!rounded) {
@@ -148,10 +195,10 @@ class Normalizer {
                           base::concat("value out of range for ", name));
         return false;
       }
-      if (out_.size() > begin + 1) out_ += ',';
-      append_double(out_, *rounded);
+      if (out_.size() > begin + 1) out_.add(',');
+      append_double(out_.text(), *rounded);
     }
-    out_ += ']';
+    out_.add(']');
     return true;
   }
 
@@ -159,30 +206,32 @@ class Normalizer {
     ondemand::object fields;
     if (parsed.get_object().get(fields)) return false;
     const size_t begin = out_.size(), first_hash = buffers_.name_hashes.size();
-    out_ += '{';
+    out_.add('{');
     for (auto result : fields) {
       if (result.error()) return false;
-      if (out_.size() > begin + 1) out_ += ',';
+      if (out_.size() > begin + 1) out_.add(',');
       ondemand::field& field = result.value_unsafe();
       if (!name(field) || !value(field.value(), depth)) return false;
     }
-    out_ += '}';
+    out_.add('}');
     if (has_repeated_hash(first_hash)) drop_repeated_names(begin);
     buffers_.name_hashes.resize(first_hash);
     return true;
   }
 
   bool name(ondemand::field& field) {
-    const size_t begin = out_.size(), quote = offset_in_text(field.key().raw()) - 1;
-    const std::string_view token = between(text_, quote, string_end(text_, quote));
-    if (!is_escaped(token)) {
-      out_ += token;
-    } else if (!requote(field.unescaped_key())) {
-      return false;
+    const std::string_view rest =
+        std::string_view(buffers_.input).substr(offset_in_text(field.key().raw()));
+    std::string_view written = rest.substr(0, string_end(rest, 0));
+    if (const size_t begin = out_.size(); is_escaped(written)) {
+      if (!requote(field.unescaped_key())) return false;
+      written = std::string_view(out_.text()).substr(begin);
+    } else {
+      out_.copy(written);
     }
-    const absl::string_view written(out_.data() + begin, out_.size() - begin);
-    buffers_.name_hashes.push_back(absl::Hash<absl::string_view>()(written));
-    out_ += ':';
+    buffers_.name_hashes.push_back(
+        absl::Hash<absl::string_view>()({written.data(), written.size()}));
+    out_.add(':');
     return true;
   }
 
@@ -208,17 +257,17 @@ class Normalizer {
     const std::string with_repeats = take_output_from(begin);
     const Members members(with_repeats);
     for (const Members::Member& member : members.in_order()) {
-      out_ += out_.size() == begin ? '{' : ',';
-      out_.append(member.name) += ':';
-      base::append_long(out_, member.value);
+      out_.add(out_.size() == begin ? '{' : ',');
+      out_.text().append(member.name) += ':';
+      base::append_long(out_.text(), member.value);
       loop_.step();
     }
-    out_ += '}';
+    out_.add('}');
   }
 
   std::string take_output_from(size_t begin) {
-    std::string tail = base::copy_of_long(between(out_, begin, out_.size()));
-    out_.resize(begin);
+    std::string tail = base::copy_of_long(between(out_.text(), begin, out_.size()));
+    out_.text().resize(begin);
     return tail;
   }
 
@@ -230,7 +279,7 @@ class Normalizer {
   const TextOptions& options_;
   ParserBuffers& buffers_;
   const bool has_escapes_;
-  std::string out_;
+  RunOutput out_;
   absl::Status error_;  // only for what is no syntax error
   base::LongLoop loop_;
 };

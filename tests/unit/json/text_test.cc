@@ -129,5 +129,15 @@ TEST(JsonCbor, RefusesWhatJsonLacks) {
   EXPECT_EQ(text_of_cbor(std::string(1000, '\x81')).status(), too_deep_error());
 }
 
+// An exponent makes a number go through a double.
+TEST(ShortNumbers, AreSpelledLikeThoseThatAreConverted) {
+  for (const std::string whole : {"0", "-0", "00", "7", "-10", "999999999", "", "-"}) {
+    for (const char* fraction : {".", ".0", ".1", ".10", ".00001", ".000001", ".99999", ".1.1"}) {
+      const std::string number = whole + fraction;
+      EXPECT_EQ(normalize(number).value_or("bad"), normalize(number + "e0").value_or("bad"));
+    }
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::json
