@@ -142,6 +142,23 @@ class Outages(AtStore):
     def test_deleted_keys_are_found_and_recovered(self):
         self.delete_find_and_recover()
 
+    def test_a_store_that_is_too_full_for_a_snapshot_is_pruned(self):
+        def snapshots():
+            return {key for key in list(self.store.objects) if "/snap-" in key}
+
+        def refuse(method, key):
+            if method == "PUT" and "/snap-" in key and len(snapshots()) >= 2:
+                return 403, "QuotaExceeded"
+            return None
+
+        self.store.fault = refuse
+        self.server.stop()
+        self.server.command += ["--archive-keep-for", "3"]
+        self.server.start()
+        self.write_all_the_time(self.cluster)
+        seen = set()
+        wait_for(lambda: seen.update(snapshots()) or len(seen) >= 4, "snapshots go on", 120)
+
 
 class Uploads(AtStore):
     NODES = 3
@@ -173,6 +190,13 @@ class Uploads(AtStore):
         for node in self.cluster.nodes:
             self.assertEqual(node.process.wait(60), 0)
         self.assertEqual(self.restored(LOCATION, "restored"), 150)
+
+    def test_a_path_with_a_doubled_slash_is_read_where_it_is_written(self):
+        location = "s3:bucket/other//shop"
+        cluster = self.begin(location, 1, prefix="other-")
+        cluster.leader().ask("SET", "key", 1)
+        self.wait_until_current(cluster)
+        self.assertEqual(self.restored(location, "restored"), 1)
 
     def test_every_call_has_the_settings_for_gcs_azure_and_sftp(self):
         settings = ("RCLONE_GCS_NO_CHECK_BUCKET", "RCLONE_AZUREBLOB_NO_CHECK_CONTAINER",

@@ -253,6 +253,17 @@ class Clusters(ToolTest):
         next(node for node in cluster.nodes if node not in (leader, follower)).kill()
         self.assertIn("error", self.recover(source, follower, "--replace", "--timeout", 1, code=2))
 
+    def test_the_node_that_was_named_may_fail(self):
+        source, cluster = self.source(20_000), self.cluster(3)
+        leader = cluster.leader()
+        words = [os.environ["KVORUM_WAL"], "recover", *source, address(leader), "--match", "*"]
+        with subprocess.Popen(list(map(str, words)), stdout=subprocess.PIPE) as tool:
+            tool.stdout.readline()  # it cannot finish while the pipe is full
+            leader.kill()
+            tool.communicate()
+        self.assertEqual(tool.returncode, 0)
+        self.assertEqual(cluster.leader().ask("DBSIZE"), 20_000)
+
     def test_the_source_of_a_move_gets_no_keys(self):
         source, cluster, redis = self.source(1), self.cluster(3), self.peer()
         self.follow(cluster.leader(), redis)
