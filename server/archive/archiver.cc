@@ -202,7 +202,7 @@ void Archiver::run(Worker& worker, Work work, Done done, bool sets_outcome) {
   task_.host.run(
       worker.lane, [&jobs = *worker.jobs, work = std::move(work), result] { *result = work(jobs); },
       [this, &worker, number = leaderships_, done = std::move(done), result, sets_outcome] {
-        const bool interrupted = worker.interrupted && absl::IsCancelled(result->status());
+        const bool interrupted = worker.interrupted && !result->ok();
         worker.finish_job();
         if (!lead_.has_value() || leaderships_ != number) return;
         if (sets_outcome && !interrupted) note_outcome(worker, result->status());

@@ -79,7 +79,7 @@ TEST_P(StoredTypes, UndoRestoresThem) {
     for (int i = 0; i < 20; ++i) run(random_command());
     set_option("memory-limit", "128mb");
     run({"BF.RESERVE", "too large", "0.01", "100000000"});
-    ASSERT_THAT(run({"EXEC"}), testing::StartsWith("-OOM"));
+    ASSERT_THAT(run({"EXEC"}), testing::HasSubstr("discarded because of: OOM"));
     ASSERT_EQ(std::pair(contents(node->keyspace()), node->keyspace().digest()), before);
     for (int i = 0; i < 10; ++i) run(random_command());
   }

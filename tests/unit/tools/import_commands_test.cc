@@ -199,10 +199,10 @@ TEST_F(ImportCommandsTest, EveryCutLeavesWholeCommandsAndTransactions) {
 }
 
 TEST_F(ImportCommandsTest, ACommandThatCannotBeTakenIsNamedWithItsPlace) {
-  const absl::Status status = replay("SET a x;json.set secret $ 1");
+  const absl::Status status = replay("SET a x;topk.add secret $ 1");
   EXPECT_TRUE(absl::IsFailedPrecondition(status));
   EXPECT_EQ(status.message(),
-            "old/file: offset 27: JSON.SET cannot be taken: kvorum has no such command for data; "
+            "old/file: offset 27: TOPK.ADD cannot be taken: kvorum has no such command for data; "
             "--skip-unsupported imports the rest");
   expect_nothing_is_left();
   EXPECT_THAT(replay("SET a x;MULTI;INCR a;EXEC").ToString(),
