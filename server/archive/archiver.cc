@@ -120,12 +120,13 @@ void Archiver::release_snapshot_copy() {
       bulk_.lane, [&jobs = *bulk_.jobs] { jobs.remove_copy(); }, [this] { bulk_.finish_job(); });
 }
 
-// A slow upload keeps its snapshot on the disk after the node has taken a newer one.
+// A slow upload keeps its snapshot on the disk after the node has taken a newer one. It ends only
+// when little room is left, or a small disk with a slow store would never archive a snapshot.
 void Archiver::release_retired_snapshot() {
   const PublishedSnapshot* newest = persistence_.newest_snapshot();
   const bool retired =
       bulk_.snapshot.has_value() && newest != nullptr && newest->lsn > *bulk_.snapshot;
-  if (retired && persistence_.room_for_others() == 0) bulk_.interrupt();
+  if (retired && persistence_.room_for_others() < newest->bytes / 8) bulk_.interrupt();
 }
 
 void Archiver::start_log_job() {
@@ -202,6 +203,7 @@ void Archiver::run(Worker& worker, Work work, Done done, bool sets_outcome) {
   task_.host.run(
       worker.lane, [&jobs = *worker.jobs, work = std::move(work), result] { *result = work(jobs); },
       [this, &worker, number = leaderships_, done = std::move(done), result, sets_outcome] {
+        // It may also fail for its file, which is gone. A retry will meet any error of the store.
         const bool interrupted = worker.interrupted && !result->ok();
         worker.finish_job();
         if (!lead_.has_value() || leaderships_ != number) return;
@@ -415,8 +417,7 @@ void Archiver::upload_snapshot() {
         if (!object.ok() && first) survey_again();  // it may have arrived
         if (absl::IsDataLoss(object.status())) persistence_.want_snapshot();
         if (!object.ok()) {
-          // A full store takes the snapshot only after pruning, and the next attempt would come
-          // before that for ever.
+          // Prune now: the store may be full, and retries would always run before pruning.
           if (!absl::IsCancelled(object.status()) && !stopping() && archive().takes_log() &&
               now_us() >= lead_->check_us)
             check_and_prune(/*sets_outcome=*/false);

@@ -212,6 +212,8 @@ absl::Status NodeSettings::take_options(const SettingValues& wanted) {
                !may_adopt_script_numbers(node_.tasks())) {
       status.Update(absl::InvalidArgumentError(
           "its data has other script-numbers, which only CONFIG SET changes"));
+    } else if (name == kScriptNumbers && node_.options().is_default(option)) {
+      if (*ours != *theirs) node_.keys().changes().set_system_key(name, theirs->second);
     } else if (is_alike_at_shards(option) && (ours == present.end() || *ours != *theirs)) {
       const std::string_view words[] = {"CONFIG", "SET", name, theirs->second};
       const OptionChanges changes =
