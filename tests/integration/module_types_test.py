@@ -5,6 +5,7 @@ import json
 import os
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from changes_test import read_on, replay
 from generated_commands import FUTURE_MS
@@ -182,6 +183,20 @@ class Survival(ModuleTypesTest):
         self.world.settle()
         self.check(*other.nodes)
         self.assertEqual(len(set(self.world.digests().values())), 1)
+
+    def test_documents_are_created_while_a_region_joins(self):
+        home, other = self.world.add("eu"), self.world.add("us")
+        home.start()
+        node, count = home.leader(), 0
+        self.wait_until_serving(node)
+        pool = self.enterContext(ThreadPoolExecutor())  # a node ends with the thread that starts it
+        forming = pool.submit(self.world.form, shared=None)
+        while not forming.done():
+            count += 1
+            node.ask("JSON.SET", count, "$", "{}")
+        forming.result()
+        self.world.settle()
+        self.assertEqual(other.leader().ask("DBSIZE"), count)
 
     def test_a_shared_database_refuses_both_types(self):
         (node,) = self.world.add("eu").nodes

@@ -67,6 +67,16 @@ std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
   }
   if (!may_write) return std::nullopt;
   id_ = table.regions.back().id.next();
+  // The joiner tells its version again only after its copy. Until then, the primary would have to
+  // refuse the types that it has stored while it was alone.
+  if (const uint32_t both = std::min(task_.cluster.status.version, joiner_.version);
+      table.count() == 1 && both >= storage::kModuleTypesVersion) {
+    note_.apply_as_item({.database = storage::kSystemDatabase,
+                         .key = storage::kRegionVersionKey,
+                         .value = std::to_string(both)},
+                        static_cast<uint8_t>(storage::ItemKind::kEffect), 0);
+    task_.changes.seal();
+  }
   note_.change_table(storage::ItemKind::kAdmit,
                      storage::admit_text(id_, joiner_.name, joiner_.incarnation));
   task_.changes.seal();
