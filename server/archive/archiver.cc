@@ -203,7 +203,7 @@ void Archiver::run(Worker& worker, Work work, Done done, bool sets_outcome) {
   task_.host.run(
       worker.lane, [&jobs = *worker.jobs, work = std::move(work), result] { *result = work(jobs); },
       [this, &worker, number = leaderships_, done = std::move(done), result, sets_outcome] {
-        // It may also fail for its file, which is gone. A retry will meet any error of the store.
+        // An interrupted job may find its file gone. If the store failed too, the retry shows it.
         const bool interrupted = worker.interrupted && !result->ok();
         worker.finish_job();
         if (!lead_.has_value() || leaderships_ != number) return;

@@ -260,6 +260,11 @@ class FromValkey(ModuleTypesTest):
             node.ask_all(*map(str.split, self.AMBIGUOUS))  # clients get Redis's meaning
             self.assertEqual(keys_at(node), self.AS_IN_REDIS)
 
+    def test_items_that_a_full_filter_refused_in_redis_do_not_stop_the_import(self):
+        node = self.imported(self.append_only_file(
+            self.REDIS, "BF.RESERVE f 0.01 1 NONSCALING", "BF.MADD f a b c", "BF.ADD f d"))
+        self.assertEqual(node.ask("BF.MEXISTS", "f", *"abcd"), [1, 0, 0, 0])
+
     def test_a_live_source_has_the_same_rules(self):
         def following(*lines):
             node = self.node()

@@ -235,6 +235,16 @@ class Clusters(ToolTest):
         fill(node, count)
         return self.present_of(node)
 
+    def recover_while_the_leader_fails(self, source, cluster, node):
+        leader = cluster.leader()
+        words = [os.environ["KVORUM_WAL"], "recover", *source, address(node), "--match", "*"]
+        with subprocess.Popen(list(map(str, words)), stdout=subprocess.PIPE) as tool:
+            tool.stdout.readline()  # it cannot finish while the pipe is full
+            leader.kill()
+            tool.communicate()
+        self.assertEqual(tool.returncode, 0)
+        self.assertEqual(cluster.leader().ask("DBSIZE"), 20_000)
+
     def test_through_a_follower_also_while_the_leader_fails(self):
         source, cluster = self.source(20_000), self.cluster(3)
         leader = cluster.leader()
@@ -243,26 +253,13 @@ class Clusters(ToolTest):
             follower.ask("CONFIG", "SET", "follower-writes", mode)
             self.assertEqual(self.recover(source, follower, match="key:?"), {"created": 10})
             cluster.leader().ask("FLUSHALL")
-        words = [os.environ["KVORUM_WAL"], "recover", *source, address(follower), "--match", "*"]
-        with subprocess.Popen(list(map(str, words)), stdout=subprocess.PIPE) as tool:
-            tool.stdout.readline()  # it cannot finish while the pipe is full
-            leader.kill()
-            tool.communicate()
-        self.assertEqual(tool.returncode, 0)
-        self.assertEqual(cluster.leader().ask("DBSIZE"), 20_000)
+        self.recover_while_the_leader_fails(source, cluster, follower)
         next(node for node in cluster.nodes if node not in (leader, follower)).kill()
         self.assertIn("error", self.recover(source, follower, "--replace", "--timeout", 1, code=2))
 
     def test_the_node_that_was_named_may_fail(self):
         source, cluster = self.source(20_000), self.cluster(3)
-        leader = cluster.leader()
-        words = [os.environ["KVORUM_WAL"], "recover", *source, address(leader), "--match", "*"]
-        with subprocess.Popen(list(map(str, words)), stdout=subprocess.PIPE) as tool:
-            tool.stdout.readline()  # it cannot finish while the pipe is full
-            leader.kill()
-            tool.communicate()
-        self.assertEqual(tool.returncode, 0)
-        self.assertEqual(cluster.leader().ask("DBSIZE"), 20_000)
+        self.recover_while_the_leader_fails(source, cluster, cluster.leader())
 
     def test_the_source_of_a_move_gets_no_keys(self):
         source, cluster, redis = self.source(1), self.cluster(3), self.peer()

@@ -26,7 +26,7 @@ struct NewFilter {
   bool allowed = true;  // false with NOCREATE
 };
 
-// Null if the command has its error.
+// Null after an error reply or a refusal.
 const storage::Filter* make_filter(CommandContext& context, const NewFilter& wanted) {
   constexpr double kHighestError = 0.25;
   const bool scales = wanted.scales && wanted.expansion != 0;
@@ -51,7 +51,7 @@ const storage::Filter* find_or_make_filter(CommandContext& context, const NewFil
   return filter != nullptr ? filter : make_filter(context, wanted);
 }
 
-// Gathers new items into few changes, and answers as if each had been added at once.
+// Gathers new items into few changes, and answers as if each had been added by itself.
 class FilterAdder {
  public:
   FilterAdder(CommandContext& context, const storage::Filter& filter)
@@ -94,15 +94,17 @@ class FilterAdder {
     return true;
   }
 
-  // The sizes are logged, as log() need not round alike on all nodes.
+  // The record has the sizes, as logarithms need not round alike on all nodes.
   bool grow() {
     flush();
     if (filter_ == nullptr) return false;
     const storage::FilterHeader& header = filter_->header();
-    // Redis passes a command on even if it has ended with this error.
-    if (!header.scales())
-      return !context_.node.clock().replays() &&
-             fail_with(context_, "ERR non scaling filter is full");
+    if (!header.scales()) {
+      // Redis passes on a command that has ended with this error, so a replay must not fail.
+      context_.node.clock().replays() ? context_.reply.boolean(false)
+                                      : context_.reply.error("ERR non scaling filter is full");
+      return false;
+    }
     const auto layer =
         FilterLayer::plan(last_layer().capacity * header.expansion, last_layer().error / 2);
     if (!layer.has_value() || !header.has_room_for(*layer)) {

@@ -8,8 +8,6 @@
 namespace kvorum::server {
 namespace {
 
-constexpr std::string_view kDocumentTooLong = "ERR the document would be longer than 64 MiB";
-
 storage::Effect document_effect(const CommandContext& context, storage::EffectKind kind,
                                 std::string_view key, std::string_view value,
                                 storage::DocumentEvent event) {
@@ -35,7 +33,7 @@ bool is_document(const storage::Entry* entry) {
 
 void set_document(CommandContext& context, std::string_view key, const storage::Entry* old,
                   std::string_view text, storage::DocumentEvent event) {
-  if (text.size() > json::kMaxTextBytes) return context.keys.refuse(kDocumentTooLong);
+  CHECK(text.size() <= json::kMaxTextBytes);
   storage::Effect set = document_effect(context, storage::EffectKind::kSet, key, text, event);
   if (old != nullptr) {
     set.expiry_ms = old->expiry_ms();
@@ -50,18 +48,19 @@ void edit_document(CommandContext& context, std::string_view key, const storage:
   const std::string_view text = document.string();
   CHECK(edit.offset <= text.size() && edit.removed <= text.size() - edit.offset);
   const size_t length = text.size() - edit.removed + edit.bytes.size();
-  if (length > json::kMaxTextBytes) return context.keys.refuse(kDocumentTooLong);
+  CHECK(length <= json::kMaxTextBytes);
   if (length > storage::kMaxInlineValueBytes) return log_document_edit(context, key, edit, event);
   set_document(context, key, &document,
                storage::replaced(text, {edit.offset, edit.removed, edit.bytes}), event);
 }
 
 // An edit, unlike a delete, tells the other nodes its event.
-void delete_document(CommandContext& context, std::string_view key, const storage::Entry& document,
-                     storage::DocumentEvent event) {
+void delete_document(CommandContext& context, std::string_view key,
+                     const storage::Entry& document) {
   log_document_edit(
       context, key,
-      {.removed = document.string().size(), .verb = storage::DocumentEdit::Verb::kDelete}, event);
+      {.removed = document.string().size(), .verb = storage::DocumentEdit::Verb::kDelete},
+      storage::DocumentEvent::kDel);
 }
 
 }  // namespace kvorum::server

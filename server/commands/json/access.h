@@ -14,16 +14,16 @@ namespace kvorum::server {
 [[nodiscard]] bool is_document(const storage::Entry* entry);
 
 // These log the change, announce its event and keep the key's expiry. The entry and its text are
-// invalid afterwards. They call KeyAccess::refuse() if the text would be too long, or if the
-// cluster's version has no documents; the caller just goes on to write its reply.
+// invalid afterwards. They call KeyAccess::refuse() if the cluster's version has no documents; the
+// caller just goes on to write its reply.
 
-// `old`: the document that is there, or null. REQUIRES: `text` is normalised.
+// `old`: the document that is there, or null. REQUIRES: `text` is normalised, and within the
+// limits.
 void set_document(CommandContext& context, std::string_view key, const storage::Entry* old,
                   std::string_view text, storage::DocumentEvent event);
-// Logs a short result whole. REQUIRES: the result is normalised.
+// Logs a short result whole. REQUIRES: the same of the result.
 void edit_document(CommandContext& context, std::string_view key, const storage::Entry& document,
                    const storage::DocumentEdit& edit, storage::DocumentEvent event);
-void delete_document(CommandContext& context, std::string_view key, const storage::Entry& document,
-                     storage::DocumentEvent event = storage::DocumentEvent::kDel);
+void delete_document(CommandContext& context, std::string_view key, const storage::Entry& document);
 
 }  // namespace kvorum::server

@@ -44,7 +44,11 @@ void replace_matches(json::Editor& editor, json::Matches matches, const Assignme
     for (const json::Match& match : matches) editor.replace(match, assignment.value);
     return;
   }
-  std::ranges::sort(matches, {}, &json::Match::begin);
+  base::LongLoop loop;
+  std::ranges::sort(matches, [&loop](const json::Match& a, const json::Match& b) {
+    loop.step();
+    return a.begin < b.begin;
+  });
   const auto same = [](const json::Match& a, const json::Match& b) { return a.begin == b.begin; };
   matches.erase(std::unique(matches.begin(), matches.end(), same), matches.end());
   for (std::span<const json::Match> rest = matches; !rest.empty();) {

@@ -40,7 +40,7 @@ bool read_value(CommandContext& context, std::string_view text, std::string& val
 bool find_document(CommandContext& context, std::string_view key, Lookup mode,
                    const storage::Entry*& entry) {
   entry = context.keys.lookup(key, mode);
-  return entry == nullptr || is_document(entry) || fail_with(context, kWrongType);
+  return !refuse_other_type(context, entry, storage::ValueType::kDocument);
 }
 
 bool find_target(CommandContext& context, std::string_view path, Lookup mode, Target& target,
@@ -58,7 +58,7 @@ std::string_view kind_name(json::Kind kind) {
   return kNames[static_cast<size_t>(kind)];
 }
 
-// Clients match these texts of Redis, grammar included.
+// These are Redis's texts, grammar included.
 std::string lack_of(json::Kind kind) {
   constexpr std::string_view kEndings[] = {
       "not null",     "not a bool",   "does not contains a number",

@@ -33,8 +33,8 @@ ScriptRun& script_run_of(lua_State* state) {
   return *run;
 }
 
-// Lua's own conversion would keep only 14 digits. Only Redis before 7.0 passes scripts on to be
-// replayed.
+// Lua's own conversion would keep only 14 digits. A replayed script gets 17, as it comes from a
+// Redis before 7.0: later ones pass on only its effects.
 void replace_number_by_text(lua_State* state, int index) {
   const double number = lua_tonumber(state, index);
   std::array<char, resp::kRealBytes> buffer;

@@ -2,6 +2,7 @@
 // features that are built in.
 #include "server/commands/server/handlers.h"
 #include "server/engine/options/redis_modules.h"
+#include "server/engine/replies/map_fields.h"
 
 namespace kvorum::server {
 
@@ -13,12 +14,9 @@ void module_list_command(CommandContext& context) {
   for (const ModuleFeature& feature : kModuleFeatures) {
     if (!feature.is_built_in()) continue;
     reply.map(4);
-    reply.bulk("name");
-    reply.bulk(feature.listed_as);
-    reply.bulk("ver");
-    reply.integer(kModuleVersion);
-    reply.bulk("path");
-    reply.bulk("");
+    reply_field(reply, "name", feature.listed_as);
+    reply_field(reply, "ver", int64_t{kModuleVersion});
+    reply_field(reply, "path", "");
     reply.bulk("args");
     reply.array(0);
   }
