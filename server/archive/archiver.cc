@@ -88,17 +88,26 @@ Lsn Archiver::advance_hold() {
   return begins_anew ? lead.new_chain->cut : archive().tip().lsn;
 }
 
+// Whether a former leader has to upload its last records itself: its successor may be stopping too,
+// and without a majority there is none.
+bool Archiver::has_to_finish() const {
+  const bool can_upload = archive().takes_log() || (archive().is(Phase::kSurveying) && log_.busy);
+  const bool knows_leader = task_.cluster->storage().leaders_archive_hold().has_value();
+  return can_upload && (stopping() || (!knows_leader && archive().covered() < goal()));
+}
+
 void Archiver::follow_leadership() {
   const RecordLog& log = task_.log;
-  if (lead_.has_value() && (!log.leading() || log.term() != lead_->term)) {
-    // The successor may be stopping too.
-    if (stopping() && !log.leading() && archive().takes_log()) {
-      lead_->last_commit = goal();
+  if (lead_.has_value() && (lead_->has_ended() || !log.leading() || log.term() != lead_->term)) {
+    if (has_to_finish()) {
+      // Nodes that stop together pass the leadership around, and may hand it back.
+      if (std::exchange(lead_->was_leading, log.leading()) || log.leading())
+        lead_->last_commit = log.commit().lsn;
+      lead_->due_snapshot.reset();
       return;
     }
     lead_.reset();
   }
-  if (lead_.has_value() && lead_->last_commit.has_value()) lead_.reset();  // it leads again
   if (lead_.has_value() || !log.leading()) return;
   ++leaderships_;
   lead_ = Leadership{log.term(), ArchiveState(now_us())};
@@ -137,7 +146,7 @@ void Archiver::start_log_job() {
 }
 
 void Archiver::start_bulk_job() {
-  if (!is_free(bulk_) || archive().is(Phase::kSurveying) || stopping()) return;
+  if (!is_free(bulk_) || archive().is(Phase::kSurveying) || uploads_only_log()) return;
   // A store that was mounted during the pause after a failure may have a chain to go on with.
   if (archive().is(Phase::kNeedsChain) && archive().since_us() < bulk_.next_us)
     return survey_again();
@@ -418,7 +427,7 @@ void Archiver::upload_snapshot() {
         if (absl::IsDataLoss(object.status())) persistence_.want_snapshot();
         if (!object.ok()) {
           // Prune now: the store may be full, and retries would always run before pruning.
-          if (!absl::IsCancelled(object.status()) && !stopping() && archive().takes_log() &&
+          if (!absl::IsCancelled(object.status()) && !uploads_only_log() && archive().takes_log() &&
               now_us() >= lead_->check_us)
             check_and_prune(/*sets_outcome=*/false);
           return;
@@ -479,7 +488,7 @@ std::optional<ArchiveFigures> Archiver::figures() const {
   if (!uploader_.has_value()) return std::nullopt;
   ArchiveFigures figures{
       .location = log_.jobs->access().store.shown(), .state = "standby", .counts = counts_};
-  if (!lead_.has_value()) return figures;
+  if (!lead_.has_value() || lead_->has_ended()) return figures;
   figures.leads = true;
   figures.state = is_empty() ? "empty" : archive().is(Phase::kCurrent) ? "current" : "starting";
   figures.lsn = archive().covered().value();

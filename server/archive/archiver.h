@@ -69,18 +69,22 @@ class Archiver final : public LoopParticipant {
     std::optional<DueSnapshot> due_snapshot = {};
     std::optional<NewChain> new_chain = {};
     int64_t next_empty_hold_us = 0;
-    // Set when a stopping node has handed over: it still uploads up to here.
+    // Set when the node has ceased to lead, and still uploads up to here.
     std::optional<storage::Lsn> last_commit = {};
+    bool was_leading = true;  // at the last look
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`
+
+    [[nodiscard]] bool has_ended() const { return last_commit.has_value(); }
   };
 
   [[nodiscard]] bool is_active() const {
     return uploader_.has_value() && task_.cluster.status.started;
   }
-  // REQUIRES: this node leads.
+  // REQUIRES: `lead_` is set.
   [[nodiscard]] ArchiveState& archive() { return lead_->archive; }
   [[nodiscard]] const ArchiveState& archive() const { return lead_->archive; }
+  [[nodiscard]] bool has_to_finish() const;
   void follow_leadership();
   [[nodiscard]] storage::Lsn advance_hold();
   void release_snapshot_copy();
@@ -113,6 +117,7 @@ class Archiver final : public LoopParticipant {
     return !worker.busy && now_us() >= worker.next_us;
   }
   [[nodiscard]] bool stopping() const { return now_us() < stopping_until_us_; }
+  [[nodiscard]] bool uploads_only_log() const { return stopping() || lead_->has_ended(); }
   [[nodiscard]] int64_t now_us() const { return task_.clock.monotonic_us(); }
 
   TaskContext& task_;
