@@ -57,6 +57,12 @@ void Editor::remove(const Matches& matches) {
   }
 }
 
+bool Editor::expect_text(size_t bytes) {
+  if (ok() && new_bytes_.size() + bytes > kMaxTextBytes) fail(too_long_error());
+  if (ok() && !may_grow(new_bytes_, bytes, may_allocate_)) fail(no_memory_error());
+  return ok();
+}
+
 absl::StatusOr<std::optional<Edit>> Editor::finish() {
   if (!ok()) return status_;
   if (splices_.empty()) return std::optional<Edit>();
@@ -67,7 +73,8 @@ absl::StatusOr<std::optional<Edit>> Editor::finish() {
   }
   if (size > kMaxTextBytes) return too_long_error();
   std::optional<Edit> edit = splices_.size() == 1 ? short_edit(splices_[0]) : std::nullopt;
-  if (!edit) edit = edit_of_ancestor();
+  if (!edit) edit = edit_of_ancestor(size);
+  if (!edit) return no_memory_error();
   return edit;
 }
 
@@ -75,12 +82,12 @@ void Editor::add(Splice splice, std::initializer_list<std::string_view> parts) {
   loop_.step();
   splice.bytes_begin = static_cast<uint32_t>(new_bytes_.size());
   for (const std::string_view part : parts) {
-    if (ok() && new_bytes_.size() + part.size() > kMaxTextBytes) fail(too_long_error());
-    if (!ok()) return;
+    if (!expect_text(part.size())) return;
     base::append_long(new_bytes_, part);
   }
   splice.bytes_end = static_cast<uint32_t>(new_bytes_.size());
-  splices_.push_back(splice);
+  if (ok() && !may_grow(splices_, 1, may_allocate_)) fail(no_memory_error());
+  if (ok()) splices_.push_back(splice);
 }
 
 void Editor::check_depth(size_t depth, std::string_view values) {
@@ -129,12 +136,16 @@ std::optional<Edit> Editor::short_edit(const Splice& splice) const {
   return edit;
 }
 
-Edit Editor::edit_of_ancestor() const {
+std::optional<Edit> Editor::edit_of_ancestor(size_t new_document_bytes) const {
   const auto [first, last] = std::ranges::minmax_element(splices_, {}, &Splice::subject);
   Location ancestor = common_ancestor(document_, first->subject, last->subject);
   size_t at = std::min(ancestor.begin, document_.size());
   const size_t end = at == 0 ? document_.size() : value_end(document_, at);
   Edit edit = {.offset = at, .removed = end - at, .path = std::move(ancestor.path)};
+  const size_t bytes =
+      new_document_bytes - std::min(new_document_bytes, document_.size() - edit.removed);
+  if (!may_allocate_(bytes)) return std::nullopt;
+  edit.bytes.reserve(bytes);
   for (const Splice& splice : splices_) {
     base::append_long(edit.bytes, between(document_, at, splice.begin));
     base::append_long(edit.bytes, between(new_bytes_, splice.bytes_begin, splice.bytes_end));

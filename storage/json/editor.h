@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -34,7 +35,8 @@ struct Edit {
 class Editor {
  public:
   // `document` outlives the editor.
-  explicit Editor(std::string_view document) : document_(document) {}
+  explicit Editor(std::string_view document, MayAllocate may_allocate = any_memory)
+      : document_(document), may_allocate_(std::move(may_allocate)) {}
 
   std::string_view document() const { return document_; }
 
@@ -51,6 +53,8 @@ class Editor {
   // same value are removed in the same call.
   void remove(const Matches& matches);
 
+  // For a caller that is about to make so much new text. False: it must not, and ok() is false.
+  bool expect_text(size_t bytes);
   // Makes finish() return this error, unless there was an earlier one.
   void fail(const absl::Status& error) { status_.Update(error); }
   // False after an error, or once a limit is passed. Further changes are ignored.
@@ -75,9 +79,11 @@ class Editor {
   std::string_view comma_for(const Match& container) const;
   void sort_and_drop_covered();
   std::optional<Edit> short_edit(const Splice& splice) const;
-  Edit edit_of_ancestor() const;
+  // Nothing if there is no memory for it.
+  std::optional<Edit> edit_of_ancestor(size_t new_document_bytes) const;
 
   const std::string_view document_;
+  const MayAllocate may_allocate_;
   std::vector<Splice> splices_;
   std::string new_bytes_;
   absl::Status status_;

@@ -23,14 +23,15 @@ std::partial_ordering compare_values(std::string_view a, std::string_view b) {
 // Finds the ends of matches only after the last step, so that a deep path scans no byte twice.
 class Evaluator {
  public:
-  explicit Evaluator(std::string_view document) : document_(document) {}
+  Evaluator(std::string_view document, const MayAllocate& may_allocate)
+      : document_(document), may_allocate_(may_allocate) {}
 
   absl::StatusOr<Matches> run(std::span<const Step> steps) {
     Matches matches = follow(Match(), steps);
     for (size_t i = 0; i < matches.size() && within_limits(); ++i) find_end(matches[i]);
     if (within_limits()) return matches;
-    return absl::OutOfRangeError(too_many_ ? "the path matches too many values"
-                                           : "the path scans the document too many times");
+    if (!status_.ok()) return status_;
+    return absl::OutOfRangeError("the path scans the document too many times");
   }
 
  private:
@@ -40,7 +41,7 @@ class Evaluator {
   };
 
   bool within_limits() const {
-    return !too_many_ && scanned_ <= max_scanned_bytes(document_.size());
+    return status_.ok() && scanned_ <= max_scanned_bytes(document_.size());
   }
   bool charge(size_t bytes) {
     loop_.step_over(bytes);
@@ -59,8 +60,13 @@ class Evaluator {
     charge(match.end - match.begin);
   }
   void add(const Match& match, Matches& out) {
-    too_many_ = too_many_ || out.size() + held_ >= kMaxMatches;
-    if (!too_many_) out.push_back(match);
+    if (out.size() + held_ >= kMaxMatches) {
+      status_ = absl::OutOfRangeError("the path matches too many values");
+    } else if (!may_grow(out, 1, may_allocate_)) {
+      status_ = no_memory_error();
+    } else {
+      out.push_back(match);
+    }
   }
 
   Matches follow(const Match& start, std::span<const Step> steps) {
@@ -102,7 +108,7 @@ class Evaluator {
         continue;
       }
       held_ += out.size();
-      const bool selected = selector.type == Selector::kAll || holds(selector.filter[0], child);
+      const bool selected = selector.type == Selector::kAll || holds(selector.condition[0], child);
       held_ -= out.size();
       if (selected) add(child, out);
     }
@@ -167,9 +173,10 @@ class Evaluator {
   }
 
   const std::string_view document_;
+  const MayAllocate& may_allocate_;
   size_t scanned_ = 0;
-  size_t held_ = 0;  // matches of earlier steps and outer filters, which share kMaxMatches
-  bool too_many_ = false;
+  size_t held_ = 0;  // matches of earlier steps and outer conditions, which share kMaxMatches
+  absl::Status status_;
   // Evaluating "$.limit" again for each element would take quadratic time.
   absl::flat_hash_map<const Operand*, Found> from_root_;
   base::LongLoop loop_;
@@ -177,9 +184,10 @@ class Evaluator {
 
 }  // namespace
 
-absl::StatusOr<Matches> find_matches(std::string_view document, std::span<const Step> steps) {
+absl::StatusOr<Matches> find_matches(std::string_view document, std::span<const Step> steps,
+                                     const MayAllocate& may_allocate) {
   if (document.size() > kMaxTextBytes) return too_long_error();
-  return Evaluator(document).run(steps);
+  return Evaluator(document, may_allocate).run(steps);
 }
 
 Matches outermost(Matches matches) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "storage/json/limits.h"
 #include "storage/json/path.h"
 #include "storage/json/scanner.h"
 
@@ -26,7 +27,8 @@ using Matches = std::vector<Match>;
 // In the order of the selectors; ".." visits a value before its children. A value may be matched
 // twice. Fails past kMaxMatches or max_scanned_bytes(). The matches' own bytes count as scanned, so
 // the caller may scan each once more. The root is found without scanning.
-absl::StatusOr<Matches> find_matches(std::string_view document, std::span<const Step> steps);
+absl::StatusOr<Matches> find_matches(std::string_view document, std::span<const Step> steps,
+                                     const MayAllocate& may_allocate = any_memory);
 
 // In the document's order, without repeats and without those inside another.
 [[nodiscard]] Matches outermost(Matches matches);

@@ -31,14 +31,23 @@ long double exact_value(std::string_view number) {
   return to_double(number);
 }
 
-bool overflows(int64_t a, Operation operation, int64_t b, int64_t& result) {
+// Holds the integers of documents, which are signed or unsigned.
+using WideInteger = __int128_t;
+
+std::optional<WideInteger> integer_in(std::string_view number) {
+  if (const auto value = base::parse_integer<int64_t>(number)) return *value;
+  return base::parse_integer<uint64_t>(number);
+}
+
+// REQUIRES: a power's exponent is not negative.
+bool overflows(WideInteger a, Operation operation, WideInteger b, WideInteger& result) {
   if (operation == Operation::kAdd) return __builtin_add_overflow(a, b, &result);
   if (operation == Operation::kMultiply) return __builtin_mul_overflow(a, b, &result);
   for (result = 1; b > 0; b /= 2) {
     if (b % 2 == 1 && __builtin_mul_overflow(result, a, &result)) return true;
     if (b > 1 && __builtin_mul_overflow(a, a, &a)) return true;
   }
-  return b < 0;  // no integer holds such a power
+  return false;
 }
 
 }  // namespace
@@ -111,12 +120,15 @@ std::optional<double> shortest_at_width(double value, FloatWidth width) {
 }
 
 absl::StatusOr<std::string> calculate(std::string_view a, Operation operation, std::string_view b) {
-  const auto left = base::parse_integer<int64_t>(a), right = base::parse_integer<int64_t>(b);
-  if (left && right) {
-    int64_t result = 0;
-    if (overflows(*left, operation, *right, result))
+  const auto left = integer_in(a), right = integer_in(b);
+  if (left && right && (operation != Operation::kPower || *right >= 0)) {
+    // As in Redis, two signed integers never give an unsigned one.
+    const WideInteger largest = std::max(*left, *right) > INT64_MAX ? UINT64_MAX : INT64_MAX;
+    WideInteger result = 0;
+    if (overflows(*left, operation, *right, result) || result < INT64_MIN || result > largest)
       return absl::OutOfRangeError("numeric overflow");
-    return std::to_string(result);
+    return result < 0 ? std::to_string(static_cast<int64_t>(result))
+                      : std::to_string(static_cast<uint64_t>(result));
   }
   const double x = to_double(a), y = to_double(b);
   const double result = operation == Operation::kAdd        ? x + y

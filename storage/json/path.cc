@@ -86,8 +86,8 @@ class PathParser {
   bool selector(Selector& out) {
     if (take_token("*")) return true;
     if (take("?")) {
-      out.type = Selector::kFilter;
-      return nested_condition(out.filter.emplace_back());
+      out.type = Selector::kCondition;
+      return nested_condition(out.condition.emplace_back());
     }
     if (peek() == '"' || peek() == '\'') {
       out.type = Selector::kName;
@@ -141,7 +141,7 @@ class PathParser {
   }
 
   bool nested_condition(Condition& out) {
-    if (++depth_ > kMaxFilterDepth) return fail("filters are nested too deeply");
+    if (++depth_ > kMaxConditionDepth) return fail("conditions are nested too deeply");
     out.type = Condition::kOr;
     do {
       Condition& all = out.parts.emplace_back();

@@ -15,13 +15,13 @@ struct Condition;
 
 // Chooses among the children of a value.
 struct Selector {
-  enum Type : uint8_t { kName, kIndex, kSlice, kAll, kFilter };
+  enum Type : uint8_t { kName, kIndex, kSlice, kAll, kCondition };
   Type type = kAll;
   std::string name;   // as normalised text, with quotes
   int64_t start = 0;  // of a slice, or the index
   int64_t end = INT64_MAX;
-  int64_t stride = 1;             // positive
-  std::vector<Condition> filter;  // one, for kFilter
+  int64_t stride = 1;                // positive
+  std::vector<Condition> condition;  // one, for kCondition
 };
 
 struct Step {

@@ -362,6 +362,22 @@ class Copies(ContainerTest):
         self.assertEqual(node.ask("GETRANGE", "k", 0, 4), b"10000")
         self.assertLess(max(map(peak_mb, self.nodes)), LIMIT_MB)
 
+    def test_json_writes_need_room_for_their_matches_and_their_text(self):
+        node = self.start(1)
+        node.ask("JSON.SET", "few", "$", str([0] * 600))
+        node.ask("JSON.SET", "few", "$[*]", 1)
+        self.assertEqual(node.ask("JSON.GET", "few", "$[-1]"), b"[1]")
+        if SANITIZED:  # its allocator cannot be asked
+            return
+        text = f'"{"x" * 100_000}"'
+        self.expect_no_room("JSON.SET", "few", "$[*]", text)
+        self.expect_no_room("JSON.MERGE", "few", "$[*]", text)
+        node.ask("JSON.SET", "many", "$", f"[{'1,' * 3_000_000}1]")
+        for name, *value in (("SET", 2), ("NUMINCRBY", 1), ("CLEAR",), ("DEL",), ("TYPE",)):
+            self.expect_no_room(f"JSON.{name}", "many", "$[*]", *value)
+        self.assertEqual(node.ask("JSON.GET", "many", "$[-1]"), b"[1]")
+        self.assertLess(peak_mb(node), LIMIT_MB)
+
     def test_unions_need_room_for_their_members(self):
         node = self.start(1)
         add = ("for j = ARGV[1], ARGV[1] + 99999, 1000 do local t = {} for i = 1, 1000 do "
@@ -375,7 +391,7 @@ class Copies(ContainerTest):
         for command in ("ZUNION 3 0 1 2", "ZUNIONSTORE d 3 0 1 2", "SUNION 0 1 2"):
             self.expect_no_room(*command.split())
         self.assertEqual(node.ask("ZCARD", "d"), 100_000)
-        self.assertLess(peak_mb(node), LIMIT_MB)
+        self.assertLess(peak_mb(node), LIMIT_MB - PROCESS_MB / 4)
 
 
 class SmallNode(ThreeLimits):

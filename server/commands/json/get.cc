@@ -21,8 +21,8 @@ struct NamedPath {
 void reply_whole_document(CommandContext& context, const storage::Entry& entry, bool legacy) {
   constexpr size_t kLeastSharedBytes = size_t{16} << 10;
   static_assert(kLeastSharedBytes > storage::kMaxInlineValueBytes);
-  if (!context.reply.has_room(0)) return;
   const std::string_view text = entry.string();
+  if (!context.reply.has_room(text.size())) return context.keys.refuse(kReplyTooLong);
   OutputQueue& output = context.session.output;
   context.reply.begin_bulk(text.size() + (legacy ? 0 : 2));
   if (!legacy) output.buffer() += '[';
@@ -73,8 +73,7 @@ bool text_at_paths(CommandContext& context, std::string_view document,
       out += ':';
     }
     json::Matches matches;
-    if (!take_result(context, json::find_matches(document, named.path.steps), matches))
-      return false;
+    if (!match_path(context, document, named.path, matches)) return false;
     if (!legacy) {
       if (!append_matches(context, document, matches, out)) return false;
       continue;
@@ -116,7 +115,7 @@ bool read_get_arguments(CommandContext& context, json::Layout& layout,
 void reply_text_at_path(CommandContext& context, std::string_view document,
                         const json::Path& path) {
   json::Matches matches;
-  if (!take_result(context, json::find_matches(document, path.steps), matches)) return;
+  if (!match_path(context, document, path, matches)) return;
   if (path.legacy)
     return matches.empty() ? context.reply.null() : context.reply.bulk(matches[0].in(document));
   std::string text;

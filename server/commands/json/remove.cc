@@ -31,7 +31,7 @@ void json_del_command(CommandContext& context) {
   if (target.matches.empty()) return context.reply.integer(0);
   std::optional<json::Edit> edit;
   if (!target.path.is_root()) {
-    json::Editor editor(target.text);
+    json::Editor editor(target.text, working_memory_of(context));
     editor.remove(target.matches);
     if (!take_result(context, editor.finish(), edit)) return;
   }
@@ -51,7 +51,7 @@ void json_clear_command(CommandContext& context) {
   Target target;
   if (!find_outermost(context, target)) return;
   if (target.entry == nullptr) return context.reply.error(kNoDocument);
-  json::Editor editor(target.text);
+  json::Editor editor(target.text, working_memory_of(context));
   int64_t count = 0;
   base::LongLoop loop;
   for (const json::Match& match : target.matches) {

@@ -38,8 +38,7 @@ std::string merged(std::string_view document, std::span<const json::Match>& rest
 void replace_matches(json::Editor& editor, json::Matches matches, const Assignment& assignment) {
   if (!assignment.merges) matches = json::outermost(std::move(matches));
   // A patch of nulls adds no text, so the editor's limit would not bound the work.
-  if (matches.size() * assignment.value.size() > json::kMaxTextBytes)
-    return editor.fail(json::too_long_error());
+  if (!editor.expect_text(matches.size() * assignment.value.size())) return;
   if (!assignment.merges) {
     for (const json::Match& match : matches) editor.replace(match, assignment.value);
     return;
@@ -76,7 +75,8 @@ void add_at_path(json::Editor& editor, const Assignment& assignment) {
 }
 
 // `document` is empty for a missing key. No edit: a condition failed, or the parent is missing.
-absl::StatusOr<std::optional<json::Edit>> edit_for(std::string_view document,
+absl::StatusOr<std::optional<json::Edit>> edit_for(CommandContext& context,
+                                                   std::string_view document,
                                                    Assignment&& assignment) {
   const bool is_new = document.empty();
   if (is_new && !assignment.may_add) return std::optional<json::Edit>();
@@ -85,9 +85,10 @@ absl::StatusOr<std::optional<json::Edit>> edit_for(std::string_view document,
         json::Edit{.removed = document.size(), .bytes = std::move(assignment.value)});
   }
   if (is_new) return absl::NotFoundError("new objects must be created at the root");
-  absl::StatusOr<json::Matches> matches = json::find_matches(document, assignment.path.steps);
+  absl::StatusOr<json::Matches> matches =
+      json::find_matches(document, assignment.path.steps, working_memory_of(context));
   if (!matches.ok()) return matches.status();
-  json::Editor editor(document);
+  json::Editor editor(document, working_memory_of(context));
   if (matches->empty()) {
     if (assignment.may_add) add_at_path(editor, assignment);
   } else if (assignment.may_replace) {
@@ -117,7 +118,7 @@ void assign(CommandContext& context, Assignment&& assignment, storage::DocumentE
   if (!find_document(context, key, Lookup::kWrite, entry)) return;
   const std::string_view document = entry == nullptr ? "" : entry->string();
   std::optional<json::Edit> edit;
-  if (!take_result(context, edit_for(document, std::move(assignment)), edit)) return;
+  if (!take_result(context, edit_for(context, document, std::move(assignment)), edit)) return;
   if (!edit) return context.reply.null();
   store_edit(context, key, changed_document(context, entry, context.arguments[2]), *edit, event);
   context.reply.ok();
@@ -166,7 +167,8 @@ bool prepare_all_edits(CommandContext& context, std::deque<std::optional<json::E
     Draft& draft = drafts.try_emplace(key, entry).first->second;
     loop.step_over(draft.text().size() + assignment.value.size());
     std::optional<json::Edit>& edit = edits.emplace_back();
-    if (!take_result(context, edit_for(draft.text(), std::move(assignment)), edit)) return false;
+    if (!take_result(context, edit_for(context, draft.text(), std::move(assignment)), edit))
+      return false;
     // Redis applies the other parts, and passes the whole command on.
     if (!edit && context.node.clock().replays()) continue;
     if (!edit) return fail_at_path(context, context.arguments[i + 1]);

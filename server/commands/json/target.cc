@@ -6,6 +6,7 @@
 namespace kvorum::server::documents {
 
 bool fail_with_status(CommandContext& context, const absl::Status& error) {
+  if (error == json::no_memory_error()) return fail_with(context, kNoRoomToWork);
   return fail_with(context, base::concat("ERR ", error.message()));
 }
 
@@ -23,6 +24,16 @@ bool check_argument_count(CommandContext& context, size_t most) {
 
 bool check_working_memory(CommandContext& context, uint64_t bytes) {
   return WorkingMemory(context.node).take(bytes) || fail_with(context, kNoRoomToWork);
+}
+
+json::MayAllocate working_memory_of(CommandContext& context) {
+  return [&node = context.node](size_t bytes) { return WorkingMemory(node).take(bytes); };
+}
+
+bool match_path(CommandContext& context, std::string_view document, const json::Path& path,
+                json::Matches& matches) {
+  return take_result(context, json::find_matches(document, path.steps, working_memory_of(context)),
+                     matches);
 }
 
 std::string_view path_argument(const CommandContext& context, size_t index) {
@@ -50,7 +61,7 @@ bool find_target(CommandContext& context, std::string_view path, Lookup mode, Ta
   if (!find_document(context, context.arguments[key_index], mode, target.entry)) return false;
   if (target.entry == nullptr) return true;
   target.text = target.entry->string();
-  return take_result(context, json::find_matches(target.text, target.path.steps), target.matches);
+  return match_path(context, target.text, target.path, target.matches);
 }
 
 std::string_view kind_name(json::Kind kind) {

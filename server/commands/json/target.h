@@ -31,6 +31,9 @@ bool fail_at_path(CommandContext& context, std::string_view path,
                   std::string_view complaint = "does not exist");
 [[nodiscard]] bool check_argument_count(CommandContext& context, size_t most);
 [[nodiscard]] bool check_working_memory(CommandContext& context, uint64_t bytes);
+[[nodiscard]] json::MayAllocate working_memory_of(CommandContext& context);
+[[nodiscard]] bool match_path(CommandContext& context, std::string_view document,
+                              const json::Path& path, json::Matches& matches);
 
 // Moves the result to `out`, unless it is an error.
 template <class Value>

@@ -27,10 +27,9 @@ class Update {
   [[nodiscard]] bool prepare(std::string_view path, json::Kind kind, const Change& change) {
     if (!find_target(context_, path, Lookup::kWrite, target_)) return false;
     if (target_.entry == nullptr) return fail_with(context_, kNoDocument);
-    constexpr size_t kBytesPerMatch = 100;  // its result, and the editor's note
-    if (!check_working_memory(context_, target_.matches.size() * kBytesPerMatch)) return false;
+    if (!check_working_memory(context_, target_.matches.size() * sizeof(results_[0]))) return false;
     results_.resize(target_.matches.size());
-    json::Editor editor(target_.text);
+    json::Editor editor(target_.text, working_memory_of(context_));
     base::LongLoop loop;
     for (size_t i = 0; i < results_.size() && editor.ok(); ++i) {
       const std::string_view value = target_.matches[i].in(target_.text);

@@ -210,18 +210,22 @@ class UnitedSources {
       : tables_(std::clamp<uint64_t>(total_size(sources) / kMembersPerTable, 1, kMaxTables)) {
     uint64_t largest = 0;
     for (const Source& source : sources) largest = std::max(largest, source.size);
-    if (!combination.memory.take(largest * kBytesPerMember)) return;
     for (auto& table : tables_) {
       table.reserve(largest / tables_.size());
       combination.loop.step(table.capacity());
+      if (!combination.memory.take(bytes_of(table))) return;
     }
     for (const Source& source : sources) {
       if (combination.memory.exhausted()) return;
       visit_members(combination, source, [&](const Row& member) {
         const double score = number_or_zero(source.weight * source.score_of(member));
-        const auto [known, is_new] = tables_[table_of(member.name)].try_emplace(member.name, score);
+        Table& table = tables_[table_of(member.name)];
+        const size_t slots = table.capacity();
+        const auto [known, is_new] = table.try_emplace(member.name, score);
         if (!is_new) known->second = aggregate_scores(combination.aggregate, known->second, score);
-        return !is_new || ++size_ <= largest || combination.memory.take(kBytesPerMember);
+        size_ += is_new ? 1 : 0;
+        // Count capacity, not members: the tables fill evenly, so all double at about one time.
+        return table.capacity() == slots || combination.memory.take(bytes_of(table));
       });
     }
   }
@@ -241,15 +245,19 @@ class UnitedSources {
   }
 
  private:
+  using Table = absl::flat_hash_map<std::string_view, double>;
+
   static constexpr uint64_t kMembersPerTable = 4096;
   static constexpr uint64_t kMaxTables = 65536;
-  static constexpr uint64_t kBytesPerMember = 2 * sizeof(ScoredName);  // a table may be half empty
 
+  static uint64_t bytes_of(const Table& table) {
+    return table.capacity() * sizeof(Table::value_type);
+  }
   [[nodiscard]] size_t table_of(std::string_view name) const {
     return tables_.size() == 1 ? 0 : std::hash<std::string_view>()(name) % tables_.size();
   }
 
-  std::vector<absl::flat_hash_map<std::string_view, double>> tables_;
+  std::vector<Table> tables_;
   uint64_t size_ = 0;
 };
 

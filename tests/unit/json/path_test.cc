@@ -48,7 +48,7 @@ TEST(JsonPath, ErrorsNameTheirColumn) {
   EXPECT_EQ(selected("1", "$[?(@=~'a')]"), "invalid path: =~ is not supported at column 6");
   EXPECT_EQ(selected("1", "$[::0]"), "invalid path: the step must be positive at column 6");
   EXPECT_EQ(selected("1", "$[?" + std::string(99, '(')),
-            "invalid path: filters are nested too deeply at column 36");
+            "invalid path: conditions are nested too deeply at column 36");
 }
 
 TEST(JsonPath, WorkIsLimited) {

@@ -103,6 +103,16 @@ TEST(JsonNumbers, OnlyArraysOfNumbersAreRounded) {
             "value out of range for F16 at line 1 column 7");
 }
 
+TEST(JsonNumbers, UnsignedIntegersKeepTheirDigits) {
+  EXPECT_EQ(shown(calculate("9223372036854775809", Operation::kAdd, "1")), "9223372036854775810");
+  EXPECT_EQ(shown(calculate("9223372036854775809", Operation::kAdd, "-2")), "9223372036854775807");
+  EXPECT_EQ(shown(calculate("18446744073709551615", Operation::kAdd, "1")), "numeric overflow");
+}
+
+TEST(JsonNumbers, ANegativePowerIsAFraction) {
+  EXPECT_EQ(shown(calculate("2", Operation::kPower, "-1")), "0.5");
+}
+
 TEST(JsonNumbers, OverflowIsAnError) {
   EXPECT_EQ(shown(calculate("-2", Operation::kPower, "63")), "-9223372036854775808");
   EXPECT_EQ(shown(calculate("2", Operation::kPower, "63")), "numeric overflow");

@@ -168,6 +168,26 @@ TEST_F(JsonCommands, LimitsRefuseWithoutAChange) {
   EXPECT_EQ(ask("JSON.GET k"), zeros);
 }
 
+TEST_F(JsonCommands, ADocumentGrowsOnlyAsFarAsAStringAndMayAlwaysShrink) {
+  const std::string element = '"' + std::string(600'000, 'x') + '"';
+  check("JSON.SET k $ [] -> +OK");
+  ASSERT_EQ(run({"JSON.ARRAPPEND", "k", ".", element, element, element}), ":3\r\n");
+  set_option("max-bulk-bytes", "1mb");
+  check(R"(
+    JSON.ARRAPPEND k . 1 -> -ERR the document would be longer than max-bulk-bytes
+    JSON.STRAPPEND k $[*] "y" -> -ERR the document would be longer than max-bulk-bytes
+    JSON.DEL k $[0] -> :1
+    JSON.ARRLEN k -> :2)");
+}
+
+TEST_F(JsonCommands, ADocumentLongerThanTheMemoryOfAllClientsGetsAnError) {
+  ASSERT_EQ(run({"JSON.SET", "k", "$", '"' + std::string(2 << 20, 'x') + '"'}), kOk);
+  set_option("memory-limit", "128mb");
+  set_option("max-reply-bytes", "1mb");
+  set_option("maxmemory-clients", "1mb");
+  check("JSON.GET k -> -ERR the reply would be larger than max-reply-bytes");
+}
+
 TEST_F(JsonCommands, MergePatchesMatchesInsideOtherMatches) {
   check(R"(
     JSON.SET k $ {"b":{"b":1,"c":{"b":{}}}} -> +OK
