@@ -21,6 +21,9 @@
 
 namespace kvorum::storage {
 
+// The reason for refusing a value that is sound, but longer than its reader allows.
+inline constexpr std::string_view kRdbValueTooLarge = "too large";
+
 class RdbInput {
  public:
   static constexpr size_t kWindowBytes = size_t{1} << 20;

@@ -255,7 +255,7 @@ bool take_names_then_values(RdbInput& input, RdbType type, uint64_t max_bytes, R
 bool take_string_value(RdbInput& input, uint64_t max_bytes, RdbValue& value) {
   std::string_view text;
   if (!input.take_string(text)) return false;
-  if (text.size() > max_bytes) return input.refuse("too large");
+  if (text.size() > max_bytes) return input.refuse(kRdbValueTooLarge);
   value.bytes = base::copy_of_long(text);
   return true;
 }

@@ -7,6 +7,7 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "storage/rdb/rdb_input.h"
 #include "storage/values/collection.h"
 #include "storage/values/digest.h"
 
@@ -50,12 +51,13 @@ bool RowBuilder::add(std::string_view element) {
 bool RowBuilder::add_row(const Row& row) {
   if (std::isnan(row.score)) return refuse("a score that is no number");
   if (row.expiry_ms < 0) return refuse("an expiry before 1970");
-  if (row.name.size() + row.value.size() > max_bytes_ - rows_.size()) return refuse("too large");
+  if (row.name.size() + row.value.size() > max_bytes_ - rows_.size())
+    return refuse(kRdbValueTooLarge);
   Row added = row;
   // Only Valkey allows more than the year 10889. Redis would refuse the DUMP of such a field.
   added.expiry_ms = std::min(added.expiry_ms, (ExpiryMs{1} << 48) - 1);
   append_row(added, tail_, rows_);
-  if (rows_.size() > max_bytes_) return refuse("too large");
+  if (rows_.size() > max_bytes_) return refuse(kRdbValueTooLarge);
   any_expiry_ = any_expiry_ || row.expiry_ms != 0;
   ++row_count_;
   return true;

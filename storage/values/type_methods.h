@@ -43,6 +43,8 @@ struct CompoundMethods {
   void (*append_adding)(std::string_view rows, std::string& change);
   // Both arguments outlive the steps.
   base::Steps (*cut)(const LargeValue& value, PieceSink& out);
+  // What a set or a change allocates beyond its own bytes, such as an empty Bloom filter's bitmap.
+  uint64_t (*reserved_bytes)(const Effect& effect);
 };
 
 // What stands before a value in Redis's format.

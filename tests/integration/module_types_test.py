@@ -2,13 +2,12 @@
 migration_fixture.py."""
 
 import json
-import os
-import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from changes_test import read_on, replay
 from generated_commands import FUTURE_MS
+from lost_records_test import wal_tool
 from migration_fixture import Refused, as_map, contents, encode_command, wait_for
 from shards_test import ShardsTest, address, keys_at
 
@@ -35,8 +34,7 @@ def preamble(*fields):
 
 class ModuleTypesTest(ShardsTest):
     def run_wal(self, *words, succeeds=True):
-        done = subprocess.run([os.environ["KVORUM_WAL"], *words], text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        done = wal_tool(*words)
         self.assertEqual(done.returncode == 0, succeeds, done.stdout)
         return done.stdout
 
@@ -136,6 +134,15 @@ class Survival(ModuleTypesTest):
         self.assertRegex(self.run_wal("import", "--dry-run", dump),
                          r"JSON documents: 3\s+Bloom filters: 2")
         self.check(self.imported(dump))
+
+    def test_a_filter_is_copied_in_chunks_under_the_smallest_memory_limit(self):
+        source, small = self.node(), self.node("--memory-limit", "96mb")
+        source.ask("BF.INSERT", "k", "CAPACITY", 8_000_000, "ITEMS", *range(100))
+        cursor, chunk = source.ask("BF.SCANDUMP", "k", 0)
+        while cursor:
+            small.ask("BF.LOADCHUNK", "k", cursor, chunk)
+            cursor, chunk = source.ask("BF.SCANDUMP", "k", cursor)
+        self.assertEqual(small.ask("BF.MEXISTS", "k", *range(101)), [1] * 100 + [0])
 
     def test_a_replay_of_changes(self):
         node = self.follower(self.cluster(3))
@@ -357,7 +364,7 @@ class Modules(ModuleTypesTest):
         node = self.start_with("rejson", "redisgraph")
         self.assertNotEqual(node.process.wait(60), 0)
         node.kill()
-        self.assertIn("kvorum has no modules", node.log())
+        self.assertIn("kvorum cannot load modules", node.log())
 
     def test_clients_find_two_modules_and_their_categories(self):
         node = self.node()

@@ -64,6 +64,19 @@ TEST_F(ScenarioCollectionsTest, UndoBringsBackFieldsWithTheirExpiries) {
   story_.expect_recovery();
 }
 
+TEST_F(ScenarioCollectionsTest, UndoBringsBackADocumentAndAFilter) {
+  const std::string text = R"({"n":9,"list":[1],"long":")" + std::string(5000, 'x') + R"("})";
+  ASSERT_EQ(ask({"JSON.SET", "document", "$", text}), "OK");
+  ASSERT_EQ(ask({"BF.INSERT", "filter", "CAPACITY", "2", "ITEMS", "a"}), "[1]");
+  ASSERT_NO_FATAL_FAILURE(expect_undone({{"JSON.NUMINCRBY", "document", "$.n", "1"},
+                                         {"JSON.ARRAPPEND", "document", "$.list", "2"},
+                                         {"JSON.DEL", "document", "$.long"},
+                                         {"BF.MADD", "filter", "b", "c", "d"}}));
+  EXPECT_EQ(ask({"JSON.GET", "document"}), text);
+  EXPECT_EQ(ask({"BF.MADD", "filter", "a", "b", "c"}), "[0 1 1]");
+  story_.expect_recovery();
+}
+
 TEST_F(ScenarioCollectionsTest, UndoBringsBackAStreamWithItsPendingEntries) {
   for (const char* id : {"1-1", "1-2", "1-3"}) ASSERT_EQ(ask({"XADD", "s", id, "f", "v"}), id);
   ASSERT_EQ(ask({"XGROUP", "CREATE", "s", "g", "0"}), "OK");

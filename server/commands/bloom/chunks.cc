@@ -9,7 +9,8 @@ namespace kvorum::server {
 
 // BF.SCANDUMP key iterator
 void bf_scandump_command(CommandContext& context) {
-  constexpr size_t kChunkBytes = size_t{16} << 20;
+  // Small enough for BF.LOADCHUNK under the smallest memory-limit.
+  constexpr size_t kChunkBytes = size_t{4} << 20;
   const storage::Filter* filter = find_existing_filter(context, Lookup::kRead);
   int64_t cursor = 0;
   if (filter == nullptr ||

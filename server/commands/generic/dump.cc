@@ -11,6 +11,7 @@
 #include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/rdb/dump_payload.h"
+#include "storage/rdb/rdb_input.h"
 #include "storage/types/stream/stream_rows.h"
 
 namespace kvorum::server {
@@ -87,6 +88,8 @@ bool read_payload(CommandContext& context, RdbValue& value) {
     context.reply.error("ERR DUMP payload version or checksum are wrong");
   } else if (absl::IsUnimplemented(status)) {
     context.reply.error(base::concat("ERR not supported: ", status.message()));
+  } else if (base::view(status.message()).ends_with(storage::kRdbValueTooLarge)) {
+    context.reply.error(kRecordTooLong);
   } else if (!status.ok()) {
     context.reply.error("ERR Bad data format");
   } else if (context.node.cluster_status().version < version_that_holds(value)) {

@@ -4,11 +4,13 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/host/memory_budget.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/request_id_usage.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/shards/moves/move_needs.h"
 #include "storage/shards/slot_keys.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::server {
 
@@ -22,6 +24,18 @@ namespace {
 bool leaves_room(uint64_t bytes, uint64_t limit) {
   constexpr uint64_t kSparePart = 32;
   return bytes <= limit - limit / kSparePart;
+}
+
+// A cache evicts only after a part has arrived, so the heap has to hold both for a moment.
+std::optional<MoveFailure> lack_of_heap(const TaskContext& task, uint64_t bytes) {
+  if (MemoryBudget::has_room(bytes, task.host, task.options)) return std::nullopt;
+  return MoveFailure{"the receiver has no room within memory-limit"};
+}
+
+uint64_t bytes_reserved_by(const Effect& effect) {
+  const bool has_value = effect.kind == EffectKind::kSet || effect.kind == EffectKind::kChange;
+  if (!has_value || type_row(effect.type).form != storage::ValueForm::kCompound) return 0;
+  return methods_of(effect.type).compound->reserved_bytes(effect);
 }
 
 }  // namespace
@@ -95,13 +109,14 @@ bool IncomingCopy::has_work() const {
 std::optional<MoveFailure> IncomingCopy::lack_of_room(size_t bytes) const {
   const Eviction& eviction = parts_.context.eviction;
   const uint64_t limit = task_.options.maxmemory;
-  if (limit == 0 || leaves_room(eviction.used_bytes() + bytes, limit)) return std::nullopt;
-  const bool is_large = std::cmp_greater(arrived_bytes_, limit / 2);
+  if (limit == 0 || leaves_room(eviction.used_bytes() + bytes, limit))
+    return lack_of_heap(task_, bytes);
+  const bool is_large = std::cmp_greater(arrived_bytes_, limit / 2) || bytes > limit / 2;
   // If many keys have to stay, the others might all be evicted in vain.
   const bool only_expiring = task_.options.maxmemory_policy.starts_with("volatile-");
   const bool most_can_go = 4 * storage::KeySampler::population(task_.keyspace(), only_expiring) >=
                            3 * task_.keyspace().size(0);
-  if (eviction.can_evict() && most_can_go && !is_large) return std::nullopt;
+  if (eviction.can_evict() && most_can_go && !is_large) return lack_of_heap(task_, bytes);
   return MoveFailure{"the receiver has no room within maxmemory", /*is_final=*/true,
                      /*half_may_fit=*/is_large && most_can_go && eviction.limit_bytes() != 0};
 }
@@ -113,12 +128,12 @@ void IncomingCopy::log_parts() {
     if (!eviction.make_room()) break;
     std::string_view effects = waiting_.front();
     failure_ = lack_of_room(effects.size());
-    arrived_bytes_ -= static_cast<int64_t>(eviction.used_bytes());
+    const auto used_before = static_cast<int64_t>(eviction.used_bytes());
     for (Effect effect; !effects.empty() && !failure_.has_value();) {
       if (!decode_effect(effects, effect) || !apply(effect)) failure_ = {"the copy is malformed"};
     }
     task_.changes.seal();
-    arrived_bytes_ += static_cast<int64_t>(eviction.used_bytes());
+    arrived_bytes_ += static_cast<int64_t>(eviction.used_bytes()) - used_before;
     logged_bytes_ += waiting_.front().size();
     waiting_.pop_front();
   } while (has_work() && !time.over_now());
@@ -135,7 +150,8 @@ bool IncomingCopy::apply(const Effect& effect) {
   const bool of_two_keys = (effect.kind == kRename || effect.kind == kCopy) &&
                            effect.other_database == 0 && arrives(effect.other_key);
   if (effect.database != 0 || !arrives(effect.key) || !(of_one_key || of_two_keys)) return false;
-  task_.changes.apply_here(effect);
+  if (const uint64_t bytes = bytes_reserved_by(effect); bytes != 0) failure_ = lack_of_room(bytes);
+  if (!failure_.has_value()) task_.changes.apply_here(effect);
   return true;
 }
 

@@ -234,7 +234,7 @@ absl::Status DirectiveReader::load_module(const Directive& directive) {
   if (path.empty() && directive.values.size() == 1) return absl::OkStatus();
   const ModuleFeature* feature =
       find_module_feature(&ModuleFeature::file, path.substr(path.rfind('/') + 1));
-  if (feature == nullptr) return directive.error("kvorum has no modules");
+  if (feature == nullptr) return directive.error("kvorum cannot load modules");
   const bool whole = feature->is_built_in() && directive.values.size() == 1;
   if (!whole && notes_.warnings.size() < kMaxWarnings) {
     notes_.warnings.push_back(directive.about(base::concat(

@@ -60,7 +60,7 @@ bool take_rdb_document(RdbInput& input, RdbTag tag, uint64_t max_bytes, RdbValue
     value.unsupported =
         base::concat("a JSON document that cannot be read: ", text.status().message());
   } else if (text->size() > max_bytes) {
-    return input.refuse("too large");
+    return input.refuse(kRdbValueTooLarge);
   } else {
     value.bytes = *std::move(text);
   }

@@ -40,6 +40,15 @@ base::Steps cut_filter(const LargeValue& value, PieceSink& out) {
   }
 }
 
+uint64_t bytes_of_new_bitmaps(const Effect& effect) {
+  std::string_view rest = effect.value;
+  if (effect.kind == EffectKind::kSet) return take_header_row(rest)->total(&FilterLayer::bytes);
+  const auto kind = static_cast<FilterChange>(rest.front());
+  rest.remove_prefix(1);
+  FilterLayer layer;
+  return kind == FilterChange::kAddLayer && take_filter_layer(rest, layer) ? layer.bytes : 0;
+}
+
 void add_whole_filter(std::string_view key, std::string_view rows, CommandBuilder& out) {
   out.send({"BF.LOADCHUNK", key, "1", encode_filter_header(*take_header_row(rows))});
   for (FilterBlock block; take_block_row(rows, block);) {
@@ -87,6 +96,7 @@ constexpr CompoundMethods kFilterCompound = {
     .hash_rows = hash_filter_rows,
     .append_adding = append_put_blocks,
     .cut = cut_filter,
+    .reserved_bytes = bytes_of_new_bitmaps,
 };
 
 constexpr TypeMethods kFilterMethods = {

@@ -44,7 +44,7 @@ bool take_rdb_filter(RdbInput& input, RdbTag /*tag*/, uint64_t max_bytes, RdbVal
     if (!header.has_room_for(layer)) return skip_filter(input, kLarge, value);
     FilterBlock block{header.total(&FilterLayer::bytes)};
     header.layers.push_back(layer);
-    if (filter_rows_bytes(header) > max_bytes) return input.refuse("too large");
+    if (filter_rows_bytes(header) > max_bytes) return input.refuse(kRdbValueTooLarge);
     if (!take(block.bytes)) return false;
     if (block.bytes.size() != layer.bytes) return input.refuse(kDamaged);
     append_block_rows(block, value.bytes);

@@ -149,7 +149,7 @@ class RdbStreamReader {
     const size_t before = rows_.size();
     append_stream_row(part, rows_);
     loop_.step(1 + (rows_.size() - before) / 256);
-    return rows_.size() <= max_bytes_ || input_.refuse("too large");
+    return rows_.size() <= max_bytes_ || input_.refuse(kRdbValueTooLarge);
   }
 
   RdbInput& input_;
@@ -172,7 +172,7 @@ bool RdbStreamReader::read(std::string& rows) {
   }
   append_stream_row(head_, rows);
   base::append_long(rows, rows_);
-  return rows.size() <= max_bytes_ || input_.refuse("too large");
+  return rows.size() <= max_bytes_ || input_.refuse(kRdbValueTooLarge);
 }
 
 bool RdbStreamReader::read_node() {

@@ -56,6 +56,7 @@ constexpr CompoundMethods kStreamCompound = {
     .hash_rows = hash_stream_rows,
     .append_adding = append_put_steps,
     .cut = cut_stream,
+    .reserved_bytes = [](const Effect&) { return uint64_t{0}; },
 };
 
 constexpr TypeMethods kStreamMethods = {

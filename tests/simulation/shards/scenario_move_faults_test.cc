@@ -117,6 +117,19 @@ TEST(ShardMoveFaultTest, AStalledMachineDelaysAMoveButCostsNoAttempt) {
   }
 }
 
+TEST(ShardMoveFaultTest, AnEmptyBloomFilterNeedsTheRoomOfItsBitmap) {
+  MoveScenario story({1, 1});
+  ASSERT_EQ(story.ask(kA, "BF.RESERVE bar 0.01 2000000"), "OK");
+  ASSERT_EQ(story.ask(kB, "SET foo kept"), "OK");
+  for (const std::string policy : {"noeviction", "allkeys-lru"}) {
+    EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 2mb maxmemory-policy " + policy), "OK");
+    EXPECT_EQ(story.move(), "failed message the receiver has no room within maxmemory");
+    EXPECT_EQ(story.ask(kB, "KEYS *"), "[foo]");
+  }
+  EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 4mb"), "OK");
+  EXPECT_EQ(story.move(), story.kSuccess);
+}
+
 TEST(ShardMoveFaultTest, AReceiverThatDoesNotFitSaysWhy) {
   MoveScenario story({1, 1});
   story.repeat(1000, "'SET', '{bar}' .. i, string.rep('x', 1000)");

@@ -95,7 +95,7 @@ TEST_F(BloomCommands, ChunksOfAnyLengthRebuildAFilter) {
     BF.LOADCHUNK k 100000 xy -> -ERR invalid offset - no link found)");
 }
 
-TEST_F(BloomCommands, ACopySharesPagesButNoItems) {
+TEST_F(BloomCommands, ACopyAndItsOriginalChangeApart) {
   check(R"(
     BF.INSERT k CAPACITY 100000 ITEMS a -> *1 :1
     COPY k copy -> :1
@@ -104,6 +104,15 @@ TEST_F(BloomCommands, ACopySharesPagesButNoItems) {
     BF.MEXISTS k a b c -> *3 :1 :1 :0
     DEL k -> :1
     BF.MEXISTS copy a b c -> *3 :1 :0 :1)");
+}
+
+TEST_F(BloomCommands, RestoreNamesTheLimitThatASoundDumpExceeds) {
+  check("BF.RESERVE k 0.01 1000 -> +OK");
+  const std::string reply = run({"DUMP", "k"});
+  const size_t begin = reply.find('\n') + 1;
+  node->keys().changes().set_max_record_bytes(1000);
+  EXPECT_EQ(run({"RESTORE", "copy", "0", reply.substr(begin, reply.size() - begin - 2)}),
+            "-ERR the changes would be larger than max-record-bytes\r\n");
 }
 
 TEST_F(BloomCommands, GrowthPastALimitChangesNothing) {
