@@ -17,7 +17,7 @@ constexpr int64_t kUnprovenUs = 1'000'000;
 
 void limit_client_memory(Node& node) {
   for (const auto& [id, session] : node.sessions()) {
-    auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
+    auto* connection = &Connection::of(*session);
     connection->release_memory();  // so that no client is closed for an empty buffer
     connection->update_figures();
   }
@@ -27,7 +27,7 @@ void limit_client_memory(Node& node) {
 void look_at_idle_clients(Node& node, int64_t now_us) {
   const int64_t timeout_us = node.options().values().timeout_s * 1'000'000;
   for (const auto& [id, session] : node.sessions()) {
-    auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
+    auto* connection = &Connection::of(*session);
     connection->look_after_input();
     connection->update_figures();
     if (connection->standing() == Standing::kUnproven &&

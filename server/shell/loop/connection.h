@@ -34,6 +34,9 @@ class Connection final : private TransportEvents {
   // Takes over an accepted socket and registers it with the node, or refuses it with an error. The
   // connection deletes itself when it has been closed. `tls`: null, or its handshake has ended.
   static void open(Server& server, int socket, SocketKind kind, std::unique_ptr<TlsStream> tls);
+  static Connection& of(const Session& session) {
+    return *reinterpret_cast<Connection*>(session.connection.host_tag);
+  }
 
   // The node has made the session ready: sends replies that may leave, executes commands that
   // waited, or closes.

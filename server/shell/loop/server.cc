@@ -256,7 +256,7 @@ void Server::flush_replies_and_records() {
   // What the node does at the end of a turn may release replies. They are sent now, not after the
   // next event.
   do {
-    serve_ready();
+    ready_.serve(*node_);
     node_->end_turn();
   } while (!ready_.empty());
   for (DialledSockets& sockets : diallers_) sockets.end_turn();
@@ -280,34 +280,8 @@ void Server::end_turn() {
 }
 
 bool Server::has_hung_up(const Session& session) {
-  const Readiness readiness =
-      reinterpret_cast<Connection*>(session.connection.host_tag)->transport().poll_now();
+  const Readiness readiness = Connection::of(session).transport().poll_now();
   return readiness.input_ended || readiness.broken;
-}
-
-// Their buffers count as free already, so the next client must not fill that room first.
-void Server::close_evicted() {
-  std::vector<Connection*> evicted;
-  for (const auto& [id, session] : node_->sessions()) {
-    if (session->state() == SessionState::kClosed)
-      evicted.push_back(reinterpret_cast<Connection*>(session->connection.host_tag));
-  }
-  for (Connection* each : evicted) each->close();
-}
-
-void Server::serve_ready() {
-  // Serving a session may make others ready: repeat until none is left.
-  while (!ready_.empty()) {
-    std::swap(serving_, ready_);
-    node_->refresh_clock();
-    for (Session* const& session : serving_) {
-      if (session == nullptr) continue;
-      const uint64_t evicted = node_->statistics().evicted_clients;
-      reinterpret_cast<Connection*>(session->connection.host_tag)->handle_ready();
-      if (node_->statistics().evicted_clients != evicted) close_evicted();
-    }
-    serving_.clear();
-  }
 }
 
 // Called from inside a script that takes long. The loop does not turn meanwhile: connections are
@@ -321,7 +295,7 @@ void Server::serve_while_busy(const Session& running) {
   std::vector<Connection*> connections;
   std::vector<const Transport*> transports;
   for (const auto& [id, session] : node_->sessions()) {
-    auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
+    auto* connection = &Connection::of(*session);
     const Standing standing = connection->standing();
     if (session.get() == &running || session->link != nullptr) continue;
     if (standing != Standing::kClient && standing != Standing::kPeer) continue;
@@ -409,7 +383,7 @@ void Server::close_sockets() {
   // subscribers are gone.
   for (const Standing standing : {Standing::kClient, Standing::kUnproven, Standing::kPeer}) {
     for (const auto& [id, session] : all_sessions()) {
-      auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
+      auto* connection = &Connection::of(*session);
       if (connection->standing() != standing) continue;
       connection->discard_socket_input();
       connection->close();
@@ -437,7 +411,7 @@ void Server::drain_output() {
   for (size_t least = SIZE_MAX;;) {
     size_t bytes = 0;
     for (const auto& [id, session] : node_->sessions()) {
-      bytes += reinterpret_cast<Connection*>(session->connection.host_tag)->undelivered_bytes();
+      bytes += Connection::of(*session).undelivered_bytes();
     }
     const int64_t now_us = monotonic_us();
     if (bytes < least) progress_us = now_us;
@@ -455,9 +429,7 @@ std::vector<std::pair<uint64_t, Session*>> Server::all_sessions() const {
 }
 
 void Server::connection_closed(Connection& connection) {
-  Session* session = &connection.session();
-  std::erase(ready_, session);
-  std::ranges::replace(serving_, session, static_cast<Session*>(nullptr));
+  ready_.forget(connection.session());
   input_queue_->forget(connection);
 }
 
@@ -477,7 +449,7 @@ size_t Server::leaving_clients() {
   if (io_threads_.started() == 0 || begin_us < no_look_for_leaving_until_us_) return 0;
   std::vector<const Transport*> transports;
   for (const auto& [id, session] : node_->sessions()) {
-    auto* connection = reinterpret_cast<Connection*>(session->connection.host_tag);
+    auto* connection = &Connection::of(*session);
     if (connection->standing() == Standing::kClient) transports.push_back(&connection->transport());
   }
   const ptrdiff_t leaving =

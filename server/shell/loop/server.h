@@ -31,6 +31,7 @@
 #include "server/shell/loop/log_lane.h"
 #include "server/shell/loop/option_watch.h"
 #include "server/shell/loop/peer_admission.h"
+#include "server/shell/loop/ready_sessions.h"
 #include "server/shell/loop/short_wait.h"
 #include "server/shell/loop/thread_choice.h"
 #include "server/shell/net/listener.h"
@@ -103,7 +104,7 @@ class Server : public SystemHost {
   storage::FileSystem& file_system() override { return files_; }
   void run(Lane lane, std::function<void()> work, std::function<void()> done) override;
   void run_brief_write(std::function<void()> work, std::function<void()> done) override;
-  void session_ready(Session& session) override { ready_.push_back(&session); }
+  void session_ready(Session& session) override { ready_.add(session); }
   bool has_hung_up(const Session& session) override;
   DialledSockets& dialler(LinkKind kind) override { return diallers_[static_cast<size_t>(kind)]; }
   void serve_while_busy(const Session& running) override;
@@ -134,8 +135,6 @@ class Server : public SystemHost {
   void before_poll();
   void flush_replies_and_records();
   void end_turn();
-  void serve_ready();
-  void close_evicted();
   void tick();
   void drain_output();
   void handle_signal(int number);
@@ -166,8 +165,7 @@ class Server : public SystemHost {
   std::array<DialledSockets, kLinkKinds> diallers_;  // by LinkKind
   IoThreads io_threads_;
   ThreadChoice thread_choice_;
-  std::vector<Session*> ready_;
-  std::vector<Session*> serving_;     // the batch of ready_ being served; null: closed since
+  ReadySessions ready_;
   size_t clients_ = 0;                // connections that count in maxclients
   size_t client_room_ = 0;            // how many of them the limit of open files allows
   std::deque<Connection*> unproven_;  // oldest first

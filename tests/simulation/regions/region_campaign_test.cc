@@ -44,16 +44,20 @@ TEST(RegionSeedTest, TheFirstSeedsBreakNoPromise) {
   EXPECT_GT(run_region_seeds(1, 8).operations, 1000u);
 }
 
-TEST(RegionSeedTest, SeedsOfRareCasesPass) {
-  // A removed node on a full disk kept links over which it sent nothing.
-  EXPECT_GT(run_region_seeds(64260, 1).operations, 0u);
-  // A rebuild listed a change as refused that its own region had overwritten.
-  EXPECT_GT(run_region_seeds(65559, 1).operations, 0u);
-  // The clocks of removed regions had votes, so one machine that was replaced twice had three.
-  EXPECT_GT(run_region_seeds(66488, 1).operations, 0u);
-  // After a full disk the log retired the segment that it was writing.
-  EXPECT_GT(run_region_seeds(66307, 1).operations, 0u);
+constexpr uint64_t kRareRegionSeeds[] = {
+    64260,  // A removed node on a full disk kept links over which it sent nothing.
+    65559,  // A rebuild listed a change as refused that its own region had overwritten.
+    66488,  // The clocks of removed regions had votes: a machine that was replaced twice had three.
+    66307,  // After a full disk the log retired the segment that it was writing.
+};
+
+class RareRegionSeedTest : public testing::TestWithParam<uint64_t> {};
+
+TEST_P(RareRegionSeedTest, BreaksNoPromise) {
+  EXPECT_GT(run_region_seeds(GetParam(), 1).operations, 0u);
 }
+
+INSTANTIATE_TEST_SUITE_P(Seeds, RareRegionSeedTest, testing::ValuesIn(kRareRegionSeeds));
 
 }  // namespace
 }  // namespace kvorum::simulation
