@@ -16,7 +16,7 @@ inline constexpr uint32_t kMaxMoveFailures = 5;
 struct MoveFailure {
   std::string reason;
   bool is_final = false;      // another attempt would fail too
-  bool half_may_fit = false;  // but not one with fewer slots
+  bool half_may_fit = false;  // a move of half the slots may succeed
 };
 
 // --- The sender. `now_s`: the Unix time, for operators.

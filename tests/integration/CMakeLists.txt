@@ -103,8 +103,8 @@ foreach(test IN ITEMS ${operating_tests}
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members lost_records.WholeCluster
                       live_reading.Healthy live_reading.Damaged
-                      shards.FullSender shards.MovingIn shards.MovingSlots shards.Reshaping shards.Operating
-                      shards.Control shards.Replacing
+                      shards.FullSender shards.MovingSlots shards.Reshaping shards.Operating
+                      shards.Control shard_move_in.MovingIn shard_replace.Replacing
                       archive.Directory archive.Remote archive_s3.S3 archive_start.Optional
                       archive_store.Outages archive_store.Uploads archive_store.Week
                       recover.Finding recover.Recovering recover.Clusters
@@ -149,7 +149,7 @@ foreach(folder IN LISTS folders)
     set(has_peer ON)
     add_test(NAME migration.with${peer}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer migration_test moving_out_test
-                     shards_test.MovingIn shards_test.MovingSlots ${source_classes}
+                     shard_move_in_test.MovingIn shards_test.MovingSlots ${source_classes}
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     add_test(NAME equal_copy.with${peer}
              COMMAND ${Python3_EXECUTABLE} -B -m unittest --buffer equal_copy_test copy_cases_test

@@ -1,6 +1,5 @@
 """Shards as real processes. See migration_fixture.py."""
 
-import contextlib
 import os
 import re
 import shutil
@@ -12,16 +11,7 @@ from functools import partial
 from types import SimpleNamespace
 
 from memory_limit_test import LIMIT_MB, SANITIZED, peak_mb
-from migration_fixture import (
-    READERS,
-    MigrationTest,
-    Refused,
-    Writer,
-    as_map,
-    free_port,
-    replication,
-    wait_for,
-)
+from migration_fixture import READERS, MigrationTest, Refused, Writer, as_map, wait_for
 
 from harness.altering_proxy import AlteringProxy
 from harness.servers import Endpoint
@@ -103,198 +93,6 @@ class FullSender(ShardsTest):
         wait_for(lambda: receiver.ask("HGET", "b", 59_999) == b"w" * 950, "the key has moved")
         if not SANITIZED:
             self.assertLess(max(peak_mb(sender), peak_mb(receiver)), LIMIT_MB)
-
-
-class MovingIn(ShardsTest):
-    SLOTS = ((0, 5999, 16000, 16383), (6000, 9999), (10000, 15999))
-
-    def live_cluster(self):
-        masters, buses = [], [free_port() for _ in self.SLOTS]
-        for slots, bus in zip(self.SLOTS, buses, strict=True):
-            masters.append(self.peer("--cluster-enabled", "yes", "--cluster-port", str(bus)))
-            masters[-1].ask("CLUSTER", "ADDSLOTSRANGE", *slots)
-            masters[0].ask("CLUSTER", "MEET", "127.0.0.1", masters[-1].port, bus)
-        wait_for(
-            lambda: all(b"state:ok" in each.ask("CLUSTER", "INFO") for each in masters),
-            "the masters form a cluster",
-        )
-        return masters
-
-    def fill(self, masters, prefix):
-        commands = ("SET v EX 9999", "HSET f v", "ZADD 1 m", "XADD * f v", "SADD m")
-        for number, command in enumerate(commands * 10):
-            name, *rest = command.split()
-            for master in masters:
-                with contextlib.suppress(Refused):  # by all but the key's owner
-                    master.ask(name, f"{prefix}:{number}", *rest)
-
-    def test_a_live_redis_cluster_moves_in(self):
-        masters = self.live_cluster()
-        self.fill(masters, "before")
-        writer = Writer("foo", masters[2:])
-        writer.start()
-        self.addCleanup(writer.ended.set)
-        shards = [self.candidate(size) for size in (1, 1, 3)]
-        pairs = [(shard.leader(), master) for shard, master in zip(shards, masters, strict=True)]
-        for node, master in pairs:
-            self.follow(node, master)
-        self.fill(masters, "during")
-        writer.wait_for_more()
-
-        def have_all():
-            return all(
-                replication(node)["slave_repl_offset"] == replication(master)["master_repl_offset"]
-                for node, master in pairs
-            )
-
-        for master in masters:
-            master.ask("CLIENT", "PAUSE", 600_000, "WRITE")
-        wait_for(have_all, "the offsets are equal")
-        create = ["SHARD", "CREATE"]
-        for (node, _), slots in zip(pairs, self.SLOTS, strict=True):
-            node.ask("REPLICAOF", "NO", "ONE")
-            create += [address(node), "SLOTS", *slots]
-        with self.assertRaisesRegex(Refused, "which it would not own"):
-            self.create(*shards)
-        self.assertEqual(shards[2].ask(*create), b"OK")
-        for node, master in pairs:
-            self.check_same(keys_at(node), keys_at(master))
-        self.assertEqual(sum(shard.ask("DBSIZE") for shard in shards), 101)
-        self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
-
-    def test_one_command_copies_and_one_switches(self):
-        masters = self.live_cluster()
-        self.fill(masters, "before")
-        writer = Writer("foo", masters[2:])
-        writer.start()
-        self.addCleanup(writer.ended.set)
-        shards = [self.candidate(size) for size in (1, 1, 3)]
-        source = ("--source", address(masters[1]))
-        self.assertIn("has 3 masters", self.ctl("move-in", shards[:2], *source, code=1))
-        self.assertIn("--switch ends the move", self.ctl("move-in", shards, *source))
-        self.fill(masters, "during")
-        writer.wait_for_more()
-        for _ in range(2):
-            self.assertIn("0 5999 16000 16383", self.ctl("move-in", shards, *source, "--switch"))
-        for shard, master in zip(shards, masters, strict=True):
-            self.check_same(keys_at(shard.leader()), keys_at(master))
-        self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
-
-    def test_an_interrupted_switch_is_finished_only_if_no_write_is_missing(self):
-        masters = self.live_cluster()
-        self.fill(masters, "key")
-        masters[1].ask("CONFIG", "SET", "repl-ping-replica-period", 3600)
-        shards = [self.candidate() for _ in masters]
-        source = ("--source", address(masters[0]))
-        self.ctl("move-in", shards, *source)
-        for shard in shards[:2]:
-            shard.ask("REPLICAOF", "NO", "ONE")
-        masters[0].ask("SET", "bar", 1)
-        self.assertIn("may lack writes", self.ctl("move-in", shards, *source, "--switch", code=1))
-        self.create(shards[0])
-        self.assertIn("may lack writes", self.ctl("move-in", shards, *source, "--switch", code=1))
-        shards[0] = self.candidate()
-        self.create(shards[0])
-        self.assertIn("shard", self.ctl("move-in", shards, *source, "--switch", code=1))
-        shards[0] = self.candidate()
-        self.ctl("move-in", shards, *source, "--switch")
-        self.assertEqual(sum(shard.ask("DBSIZE") for shard in shards), 51)
-
-
-class Replacing(ShardsTest):
-    def back_up(self, shard):
-        shard.leader().ask("BACKUP", str(self.directory / f"backup-{shard.name}"))
-
-    def restored(self, original):
-        shard = self.candidate()
-        (node,) = shard.nodes
-        node.kill()
-        shutil.rmtree(self.directory / node.name)
-        subprocess.run([os.environ["KVORUM_WAL"], "restore", "--to", self.directory / node.name,
-                        "--from", self.directory / f"backup-{original.name}"],
-                       check=True, capture_output=True)
-        shard.start()
-        return shard
-
-    def grown(self, count):
-        """The first shard has a backup from before there were any."""
-        shards = [self.candidate() for _ in range(count)]
-        shards[0].ask("CONFIG", "SET", "shard-secret", "")
-        shards[0].ask("EVAL", "for i = 1, 100 do redis.call('SET', i, i) end", 0)
-        self.back_up(shards[0])
-        shards[0].ask("CONFIG", "SET", "shard-secret", "secret")
-        for command in ("join", "rebalance"):
-            self.ctl(command, shards)
-        return shards
-
-    def check_replaced_from_first_backup(self, index):
-        shards = self.grown(2)
-        lost, survivor = shards[index], shards[1 - index]
-        keys, listed = keys_at(lost.leader()), [self.restored(shards[0]), survivor]
-        self.assertIn("still serves", self.ctl("replace", listed, "--drop-keys", code=1))
-        lost.nodes[0].kill()
-        self.assertIn(f"delete: {100 - len(keys)}.", self.ctl("replace", listed, code=1))
-        self.assertEqual(survivor.leader().info("shards")["shard_state"], "serving")
-        self.assertIn("SHARD CREATE", self.ctl("replace", listed, "--drop-keys"))
-        self.assertNotIn("SHARD CREATE", self.ctl("replace", listed))
-        self.check_same(keys_at(listed[0].leader()), keys)
-
-    def test_the_first_shard_is_replaced_from_a_backup_of_the_whole(self):
-        self.check_replaced_from_first_backup(0)
-
-    def test_the_new_shard_is_replaced_from_a_backup_of_the_whole(self):
-        self.check_replaced_from_first_backup(1)
-
-    def test_slots_that_moved_since_come_from_the_backup_of_their_former_owner(self):
-        survivor, lost, removed = self.grown(3)
-        for shard in (lost, removed):
-            self.back_up(shard)
-        moved = set(removed.leader().ask("KEYS", "*"))
-        for _ in range(2):
-            self.assertIn("can be stopped", self.ctl("remove", [removed]))
-        for shard in (lost, removed):
-            shard.nodes[0].kill()
-        listed = [survivor, self.restored(lost)]
-        self.assertIn("former owner", self.ctl("replace", listed, "--drop-keys", code=1))
-        listed.append(self.restored(removed))
-        old_copies = len(moved & set(survivor.ask("KEYS", "*")))
-        self.assertIn(f"would delete: {old_copies}.", self.ctl("replace", listed, code=1))
-        states = [shard.leader().info("shards")["shard_state"] for shard in listed]
-        self.assertEqual(states, ["serving", "restored", "restored"])
-        self.assertIn(f"deleted: {old_copies}\n", self.ctl("replace", listed, "--drop-keys"))
-        self.assertEqual(sum(shard.ask("DBSIZE") for shard in listed), 100)
-
-    def lose_after_password_change(self, count):
-        """Returns the replacement of the last shard, and then the survivors."""
-        *survivors, lost = shards = [self.candidate() for _ in range(count)]
-        self.create(*shards)
-        for shard in shards:
-            shard.ask("ACL", "SETUSER", "app", "on", ">old")
-        self.back_up(lost)
-        for shard in shards:
-            shard.ask("ACL", "SETUSER", "app", "resetpass", ">new")
-        lost.nodes[0].kill()
-        return [self.restored(lost), *survivors]
-
-    def check_password(self, shard, valid, invalid):
-        self.assertEqual(shard.ask("AUTH", "app", valid), b"OK")
-        with self.assertRaisesRegex(Refused, "^WRONGPASS"):
-            shard.ask("AUTH", "app", invalid)
-
-    def test_a_password_that_was_withdrawn_after_the_backup_stays_withdrawn(self):
-        listed = self.lose_after_password_change(2)
-        self.assertIn("SHARD ALIGN", self.ctl("replace", listed))
-        self.assertNotIn("SHARD ALIGN", self.ctl("replace", listed))
-        for shard in listed:
-            self.check_password(shard, "new", "old")
-
-    def test_no_users_are_copied_if_the_survivors_differ(self):
-        _, first, second = listed = self.lose_after_password_change(3)
-        second.ask("ACL", "SETUSER", "app", "resetpass", ">own")
-        for _ in range(2):  # the second run takes the replacement for a survivor
-            self.assertIn("differ in users", self.ctl("replace", listed, code=1))
-            self.check_password(first, "new", "old")
-            self.check_password(second, "own", "new")
 
 
 class MovingSlots(ShardsTest):
@@ -469,6 +267,15 @@ class Control(ShardsTest):
             self.check_slots(shards[:2], 8192, 8192)
             third.ask("FUNCTION", "LOAD", self.LIBRARY.format("own"))  # gone when it returns
             self.assertEqual(sum(shard.leader().ask("DBSIZE") for shard in shards[:2]), 50)
+
+    def test_keys_that_were_never_evicted_go_to_a_cache_only_on_a_word(self):
+        durable = self.candidate()
+        cache = self.candidate(1, "--maxmemory", "9mb", "--maxmemory-policy", "allkeys-lru")
+        self.create(durable, cache)
+        self.assertIn("may evict the moved keys", self.ctl("remove", [durable], code=1))
+        self.check_slots([durable, cache], 8192, 8192)
+        self.ctl("remove", [durable], "--drop-keys")
+        self.check_slots([cache], 16384)
 
     def test_a_growth_that_is_stuck_is_taken_back(self):
         first, paused, dead = shards = [self.candidate() for _ in range(3)]

@@ -1,5 +1,6 @@
 // The command `move-in`: one cluster follows each master of a Redis Cluster, and takes its slots.
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -63,26 +64,55 @@ bool has_followed(const resp::Reply& own_info, const resp::Reply& masters_info) 
   return info_field(own_info, "source_ended_replid") == info_field(masters_info, "master_replid");
 }
 
+// Whether the master's stream has only PINGs after `offset`. A paused master goes on sending them
+// to its replicas.
+absl::StatusOr<bool> has_only_pinged(const Master& master, const resp::Reply& info,
+                                     int64_t offset) {
+  constexpr auto kPingBytes = std::ssize(std::string_view("*1\r\n$4\r\nping\r\n"));
+  const int64_t bytes = info_number(info, "master_repl_offset") - offset;
+  if (bytes <= 0) return bytes == 0;
+  // For an offset outside its backlog, the master would begin a whole copy.
+  if (bytes % kPingBytes != 0 || bytes > info_number(info, "repl_backlog_histlen")) return false;
+  absl::StatusOr<NodeClient> link = NodeClient::open(master.server, master.server.address);
+  if (!link.ok()) return link.status();
+  const auto answer =
+      link->ask({"PSYNC", info_field(info, "master_replid"), std::to_string(offset + 1)});
+  if (absl::IsUnavailable(answer.status())) return answer.status();
+  if (!answer.ok())
+    return absl::AbortedError(
+        base::concat("cannot check for missing writes: ", answer.status().message()));
+  if (!answer->text.starts_with("CONTINUE")) return false;
+  for (int64_t left = bytes; left > 0; left -= kPingBytes) {
+    const absl::StatusOr<resp::Reply> command = link->receive();
+    if (!command.ok()) return command.status();
+    if (command->elements.size() != 1 || !absl::EqualsIgnoreCase(command->elements[0].text, "ping"))
+      return false;
+  }
+  return true;
+}
+
 // OK once `node` has all that the master had written when this was called.
 absl::Status catch_up(NodeClient& node, const Master& master) {
-  const absl::StatusOr<resp::Reply> theirs = ask_source(master.server, {"INFO", "replication"});
-  if (!theirs.ok()) return theirs.status();
-  const auto number = [](const resp::Reply& info, std::string_view name) {
-    return base::parse_integer<int64_t>(info_field(info, name)).value_or(0);
-  };
+  absl::StatusOr<resp::Reply> theirs;
+  bool has_copy = false;
   return keep_trying(kShortTimeout, [&] {
-    const absl::StatusOr<resp::Reply> own = node.ask({"INFO", "replication"});
+    // A master takes a new id for its first replica.
+    if (!has_copy) theirs = ask_source(master.server, {"INFO", "replication"});
+    const absl::StatusOr<resp::Reply> own =
+        theirs.ok() ? node.ask({"INFO", "replication"}) : theirs;
     if (!own.ok()) return own.status();
     if (has_followed(*own, *theirs)) {
-      if (number(*own, "source_ended_offset") == number(*theirs, "master_repl_offset"))
-        return absl::OkStatus();
+      const absl::StatusOr<bool> has_all =
+          has_only_pinged(master, *theirs, info_number(*own, "source_ended_offset"));
+      if (!has_all.ok() || *has_all) return has_all.status();
       return absl::AbortedError(
           base::concat(node.address(), " has stopped following, and may lack writes of ",
                        master.server.address, ": begin again with an empty cluster in its place"));
     }
-    const bool has_copy = info_field(*own, "source_phase") == "following" &&
-                          info_field(*own, "source_replid") == info_field(*theirs, "master_replid");
-    const int64_t behind = number(*theirs, "master_repl_offset") - number(*own, "source_offset");
+    has_copy = info_field(*own, "source_phase") == "following" &&
+               info_field(*own, "source_replid") == info_field(*theirs, "master_replid");
+    const int64_t behind =
+        info_number(*theirs, "master_repl_offset") - info_number(*own, "source_offset");
     if (has_copy && behind <= 0) return absl::OkStatus();
     const std::string trouble = info_field(*own, "source_trouble");
     return absl::UnavailableError(base::concat(
@@ -96,7 +126,7 @@ absl::Status follow(NodeClient& node, const Master& master) {
   const absl::StatusOr<resp::Reply> theirs = ask_source(master.server, {"INFO", "replication"});
   const absl::StatusOr<resp::Reply> own = theirs.ok() ? node.ask({"INFO", "replication"}) : theirs;
   if (!own.ok() || has_followed(*own, *theirs)) return own.status();
-  // It is shown only while it is empty.
+  // CONFIG GET hides it once it is set.
   if (const auto secret = node.ask({"CONFIG", "GET", "shard-secret"});
       secret.ok() && !secret->elements.empty())
     return absl::AbortedError(node.address() + " has no shard-secret");
@@ -105,13 +135,60 @@ absl::Status follow(NodeClient& node, const Master& master) {
   return absl::IsFailedPrecondition(status) ? absl::AbortedError(status.message()) : status;
 }
 
+// A repeated run may list the clusters in another order. Each stays with its master.
+absl::Status order_by_master(const Masters& masters, WantedShards& shards) {
+  std::vector<std::string> ids;
+  for (WantedShard& shard : shards) {
+    const absl::StatusOr<resp::Reply> own = shard.node.ask({"INFO", "replication"});
+    if (!own.ok()) return own.status();
+    const std::string ended = info_field(*own, "source_ended_replid");
+    ids.push_back(ended.empty() ? info_field(*own, "source_replid") : ended);
+  }
+  for (size_t i = 0; i < masters.size(); ++i) {
+    const absl::StatusOr<resp::Reply> theirs =
+        ask_source(masters[i].server, {"INFO", "replication"});
+    if (!theirs.ok()) return theirs.status();
+    const auto follower = std::ranges::find(ids, info_field(*theirs, "master_replid"));
+    const auto place = static_cast<size_t>(follower - ids.begin());
+    if (follower == ids.end() || place == i) continue;
+    std::swap(shards[i], shards[place]);
+    std::swap(ids[i], ids[place]);
+  }
+  return absl::OkStatus();
+}
+
+// Replication brings no users along.
+absl::Status check_protection(const Options& options, NodeClient& node, const Master& master) {
+  const absl::StatusOr<bool> theirs = NodeClient::needs_login(master.server, master.server.address);
+  if (!theirs.ok() || !*theirs) return theirs.status();
+  const absl::StatusOr<std::string> allowed = node.read_option("shard-allow-differences");
+  if (!allowed.ok() || *allowed == "yes") return allowed.status();
+  const absl::StatusOr<ClusterState> cluster = node.read_cluster();
+  if (!cluster.ok()) return cluster.status();
+  for (const ClusterState::Member& member : cluster->members) {  // each has its own requirepass
+    const std::string& address = cluster->members.size() == 1 ? node.address() : member.address;
+    if (NodeClient::needs_login(options.login, address).value_or(true)) continue;
+    return absl::AbortedError(base::concat(
+        master.server.address, " needs a password, but ", address,
+        " needs none. Give it the source's users, or set shard-allow-differences there"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status make_move_in_steps(const Options& options, WantedShards& shards, bool& has_paused) {
   constexpr char kDayMs[] = "86400000";
   const absl::StatusOr<Masters> masters = read_masters(options);
   if (!masters.ok()) return masters.status();
+  absl::Status status = order_by_master(*masters, shards);
+  const auto for_each_follower = [&](const auto& step) {
+    for (size_t i = 0; i < shards.size() && status.ok(); ++i)
+      status = step(shards[i].node, (*masters)[i]);
+  };
+  for_each_follower(std::bind_front(check_protection, std::cref(options)));
+  for_each_follower(follow);
+  if (!status.ok()) return status;
   Command create = {"SHARD", "CREATE"};
   for (size_t i = 0; i < shards.size(); ++i) {
-    if (absl::Status status = follow(shards[i].node, (*masters)[i]); !status.ok()) return status;
     create.push_back(shards[i].node.address());
     add_slots_clause((*masters)[i].slots, create);
   }
@@ -119,11 +196,6 @@ absl::Status make_move_in_steps(const Options& options, WantedShards& shards, bo
   if (std::ranges::all_of(shards, &WantedShard::is_shard))
     return options.switches ? send_and_say(shards, create)
                             : absl::AbortedError("the listed clusters are shards already");
-  absl::Status status;
-  const auto for_each_follower = [&](const auto& step) {
-    for (size_t i = 0; i < shards.size() && status.ok(); ++i)
-      status = step(shards[i].node, (*masters)[i]);
-  };
   for_each_follower(catch_up);
   if (!options.switches) return status;
   for_each_follower([&](NodeClient&, const Master& master) {

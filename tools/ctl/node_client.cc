@@ -54,21 +54,40 @@ NodeClient::NodeClient(std::string address)
 
 absl::StatusOr<NodeClient> NodeClient::open(client::ServerOptions login,
                                             const std::string& address) {
-  login.address = address;
-  if (absl::Status status = client::complete_server(login); !status.ok()) return status;
   NodeClient node(address);
-  if (const absl::Status status = node.connection_->open(login); !status.ok()) {
-    return absl::UnavailableError(base::concat(address, ": ", status.message()));
-  }
-  const absl::Status status = node.ask(login.login_command()).status();
+  absl::Status status = node.connect(login);
+  if (status.ok()) status = node.ask(login.login_command()).status();
   if (!status.ok()) return status;
   return node;
+}
+
+absl::StatusOr<bool> NodeClient::needs_login(client::ServerOptions login,
+                                             const std::string& address) {
+  NodeClient node(address);
+  absl::Status status = node.connect(login);
+  if (status.ok()) status = node.ask({"PING"}).status();
+  if (status.ok() || absl::IsFailedPrecondition(status))
+    return base::view(status.message()).starts_with(address + ": NOAUTH");
+  return status;
+}
+
+absl::Status NodeClient::connect(client::ServerOptions& login) {
+  login.address = address_;
+  absl::Status status = client::complete_server(login);
+  if (!status.ok()) return status;
+  status = connection_->open(login);
+  return status.ok() ? status
+                     : absl::UnavailableError(base::concat(address_, ": ", status.message()));
 }
 
 absl::StatusOr<resp::Reply> NodeClient::ask(const Command& command) {
   std::string request;
   const std::vector<std::string_view> words(command.begin(), command.end());
   resp::append_request(request, words);
+  return receive(request);
+}
+
+absl::StatusOr<resp::Reply> NodeClient::receive(std::string_view request) {
   std::vector<resp::Reply> replies;
   if (const absl::Status status = connection_->exchange(request, 1, replies); !status.ok()) {
     return absl::UnavailableError(base::concat(address_, ": ", status.message()));
@@ -78,13 +97,18 @@ absl::StatusOr<resp::Reply> NodeClient::ask(const Command& command) {
   return absl::Status(code_of_error(reply.text), base::concat(address_, ": ", reply.text));
 }
 
-absl::StatusOr<int64_t> NodeClient::read_number_option(const std::string& name) {
+absl::StatusOr<std::string> NodeClient::read_option(const std::string& name) {
   const absl::StatusOr<resp::Reply> reply = ask({"CONFIG", "GET", name});
-  // CONFIG may be renamed. The leader itself still refuses a removal below its write quorum.
-  if (absl::IsFailedPrecondition(reply.status())) return 0;
+  if (absl::IsFailedPrecondition(reply.status())) return std::string();
   if (!reply.ok()) return reply.status();
-  if (reply->elements.empty()) return 0;
-  return base::parse_integer<int64_t>(reply->elements.back().text).value_or(0);
+  return reply->elements.empty() ? std::string() : reply->elements.back().text;
+}
+
+// If CONFIG is renamed, the leader itself still refuses a removal below its write quorum.
+absl::StatusOr<int64_t> NodeClient::read_number_option(const std::string& name) {
+  const absl::StatusOr<std::string> value = read_option(name);
+  if (!value.ok()) return value.status();
+  return base::parse_integer<int64_t>(*value).value_or(0);
 }
 
 absl::StatusOr<ClusterState> NodeClient::read_cluster() {
@@ -128,6 +152,10 @@ std::string info_field(const resp::Reply& info, std::string_view name) {
     if (line.substr(0, line.find(':')) == name) return std::string(line.substr(line.find(':') + 1));
   }
   return {};
+}
+
+int64_t info_number(const resp::Reply& info, std::string_view name) {
+  return base::parse_integer<int64_t>(info_field(info, name)).value_or(0);
 }
 
 absl::StatusOr<ShardList> NodeClient::read_shards() {

@@ -18,9 +18,15 @@ class NodeClient {
   // Reads the password anew, as its file may have been replaced.
   [[nodiscard]] static absl::StatusOr<NodeClient> open(client::ServerOptions login,
                                                        const std::string& address);
+  [[nodiscard]] static absl::StatusOr<bool> needs_login(client::ServerOptions login,
+                                                        const std::string& address);
 
   // An error reply is an error.
   [[nodiscard]] absl::StatusOr<resp::Reply> ask(const Command& command);
+  // Sends `request`, if any, and reads one reply.
+  [[nodiscard]] absl::StatusOr<resp::Reply> receive(std::string_view request = {});
+  // Empty if the option is hidden, or CONFIG is renamed.
+  [[nodiscard]] absl::StatusOr<std::string> read_option(const std::string& name);
   // An error unless the answer is the leader's.
   [[nodiscard]] absl::StatusOr<ClusterState> read_cluster();
   // What INFO says about members-follow-peers.
@@ -37,6 +43,8 @@ class NodeClient {
 
  private:
   explicit NodeClient(std::string address);
+  // Also completes `login`.
+  [[nodiscard]] absl::Status connect(client::ServerOptions& login);
   // 0 if the option's value is a word, such as "majority".
   [[nodiscard]] absl::StatusOr<int64_t> read_number_option(const std::string& name);
 
@@ -46,6 +54,8 @@ class NodeClient {
 
 // Empty if that reply of INFO lacks it.
 [[nodiscard]] std::string info_field(const resp::Reply& info, std::string_view name);
+// 0 if it lacks it.
+[[nodiscard]] int64_t info_number(const resp::Reply& info, std::string_view name);
 
 // True also if TLS or the login would fail.
 [[nodiscard]] bool accepts_connections(const std::string& address);

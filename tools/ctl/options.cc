@@ -107,11 +107,12 @@ shrink  moves all slots to the listed shards, and removes the others. Stop those
          succeeded. It replaces functions as rebalance does.
 remove  moves the slots of this shard to the others, and removes it.
 replace  gives the slots of lost shards to restored or empty clusters. List these and all shards
-         that have survived. Each slot goes to the first whose backup has it. The replacements get
+         that have survived. Each slot goes to the newest backup that has it. The replacements get
          the users, functions and options of the survivors.
 move-in  makes one empty cluster follow each master of a Redis Cluster, and waits for the copies.
 
---drop-keys  lets replace delete the keys that a backup has in other shards' slots.
+--drop-keys  lets replace delete the keys that a backup has in other shards' slots, and lets
+         remove move keys from a shard that evicts none to a cache.
 --accept-empty-slots  lets replace go on although no backup has some of the lost slots.
 --source  HOST:PORT of any node of the Redis Cluster. Its login has the options below with
          --source- before their names, and KVORUM_SOURCE_PASSWORD.

@@ -1,5 +1,6 @@
 // The command `replace`: restored or empty clusters take the slots of lost shards.
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -66,14 +67,56 @@ absl::Status confirm_deletion(const Options& options, int64_t keys) {
   return absl::OkStatus();
 }
 
-// Each lost slot goes to the first replacement whose backup has it. `shards` begins with the
-// survivors.
+enum class DataAge : uint8_t { kBeforeShards, kEarlierDeployment, kThisDeployment, kSurvivor };
+
+// What a listed cluster can contribute.
+struct Holding {
+  WantedShard* shard = nullptr;
+  SlotSet slots = {};  // whose keys it has
+  // Of two that have a slot, the higher one has the newer keys. SHARD CREATE can lower epochs, so
+  // they come second.
+  std::pair<DataAge, int64_t> age_and_epoch = {};
+};
+
+absl::StatusOr<Holding> holding_of(WantedShard& shard, WantedShard& survivor) {
+  if (survives(shard))
+    return Holding{&shard, parse_slots(shard.self().slots), {DataAge::kSurvivor, 0}};
+  const absl::StatusOr<resp::Reply> info = shard.node.ask({"INFO", "shards", "keyspace"});
+  if (!info.ok()) return info.status();
+  if (!knows_its_slots(shard))
+    return Holding{&shard, info_field(*info, "db0").empty() ? SlotSet() : ~SlotSet()};
+  const auto is_known = [&](const std::string& id) {
+    return std::ranges::count(survivor.known, id, &ListedShard::id) > 0;
+  };
+  const std::string former = info_field(*info, "shard_former_id");
+  if (!former.empty() && !is_known(former) &&
+      std::ranges::none_of(shard.known, is_known, &ListedShard::id)) {
+    return absl::AbortedError(
+        base::concat("the backup at ", shard.node.address(),
+                     " lists none of the current shards, so it may belong to another deployment. "
+                     "To use it anyway, send SHARD DETACH and SHARD CREATE yourself"));
+  }
+  const absl::StatusOr<resp::Reply> today = survivor.node.ask({"INFO", "shards"});
+  if (!today.ok()) return today.status();
+  const DataAge age =
+      info_field(*info, "shard_deployment") == info_field(*today, "shard_deployment")
+          ? DataAge::kThisDeployment
+          : DataAge::kEarlierDeployment;
+  return Holding{
+      &shard, parse_slots(shard.self().slots), {age, info_number(*info, "shard_map_epoch")}};
+}
+
+// Each lost slot goes to the newest backup that has it. Those in no backup go to the last
+// replacement, which is an empty cluster if one is listed. `shards` begins with the survivors.
 absl::StatusOr<Command> plan_replacing(const Options& options, WantedShards& shards) {
   SlotSet left = ~SlotSet(), in_no_backup = left;
-  const auto slots_of = [](const WantedShard& each) {
-    return knows_its_slots(each) ? parse_slots(each.self().slots) : ~SlotSet();
-  };
-  for (const WantedShard& each : shards) in_no_backup &= ~slots_of(each);
+  std::vector<Holding> holdings;
+  for (WantedShard& each : shards) {
+    const absl::StatusOr<Holding> holding = holding_of(each, shards.front());
+    if (!holding.ok()) return holding.status();
+    in_no_backup &= ~holdings.emplace_back(*holding).slots;
+  }
+  std::ranges::stable_sort(holdings, std::greater(), &Holding::age_and_epoch);
   if (in_no_backup.any() && !options.accepts_empty_slots) {
     return absl::AbortedError(
         base::concat("no listed cluster has ", storage::name_slots(in_no_backup),
@@ -82,12 +125,13 @@ absl::StatusOr<Command> plan_replacing(const Options& options, WantedShards& sha
   }
   Command create = {"SHARD", "CREATE"};
   int64_t old_keys = 0;
-  for (WantedShard& each : shards) {
+  for (const Holding& holding : holdings) {
+    WantedShard& each = *holding.shard;
     create.push_back(each.node.address());
-    const SlotSet slots = left & (slots_of(each) | (survives(each) ? SlotSet() : in_no_backup));
+    const SlotSet slots = &holding == &holdings.back() ? left : left & holding.slots;
     left &= ~slots;
     if (!survives(each) && knows_its_slots(each)) {
-      const absl::Status counted = add_keys_in_slots(each.node, slots_of(each) & ~slots, old_keys);
+      const absl::Status counted = add_keys_in_slots(each.node, holding.slots & ~slots, old_keys);
       if (!counted.ok()) return counted;
     }
     if (survives(each) || slots.none()) continue;
@@ -155,7 +199,6 @@ absl::Status align_replacements(WantedShards& shards, const std::vector<std::str
 // `survivors` keeps their ids from the first attempt: later the replacements serve too.
 absl::Status make_replace_steps(const Options& options, WantedShards& shards,
                                 std::vector<std::string>& survivors) {
-  std::stable_partition(shards.begin(), shards.end(), knows_its_slots);
   std::stable_partition(shards.begin(), shards.end(), survives);
   if (!survives(shards.front()))
     return absl::AbortedError(
@@ -176,6 +219,10 @@ absl::Status replace_shards(const Options& options) {
   absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
     return make_replace_steps(options, shards, survivors);
   });
+  if (absl::IsUnauthenticated(status)) {
+    say("a restored cluster has the passwords of its backup: log in there with the old one, and "
+        "set today's with ACL SETUSER");
+  }
   if (status.ok()) say("all listed clusters are shards");
   return status;
 }

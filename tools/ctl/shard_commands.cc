@@ -136,16 +136,35 @@ absl::Status make_shrink_steps(WantedShards& shards, bool& drain_sent) {
   return status.ok() ? send_and_say(shards, command_for("REMOVE", unwanted)) : status;
 }
 
+// A cache evicts to receive, and may then choose the keys that it has just got.
+absl::Status check_no_cache_receives(const Options& options, WantedShard& leaving) {
+  if (options.drops_keys || leaving.self().slots.empty()) return absl::OkStatus();
+  const absl::StatusOr<std::string> own = leaving.node.read_option("maxmemory-policy");
+  if (!own.ok() || *own != "noeviction") return own.status();
+  for (const ListedShard& other : leaving.known) {
+    if (other.id == leaving.id) continue;
+    absl::StatusOr<NodeClient> node = NodeClient::open(options.login, other.leader);
+    const auto theirs = node.ok() ? node->read_option("maxmemory-policy") : node.status();
+    if (!theirs.ok()) return theirs.status();
+    if (theirs->empty() || *theirs == *own) continue;
+    if (node->read_option("maxmemory").value_or("") == "0") continue;
+    return absl::AbortedError(base::concat(
+        leaving.node.address(), " has maxmemory-policy noeviction, but ", other.leader, " has ",
+        *theirs, " and may evict the moved keys. Change that, or give --drop-keys"));
+  }
+  return absl::OkStatus();
+}
+
 // `shards` has only the one that leaves.
 absl::Status make_remove_steps(const Options& options, WantedShards& shards, bool& drain_sent) {
-  const WantedShard& leaving = shards.front();
+  WantedShard& leaving = shards.front();
   if (leaving.state != "serving" && leaving.state != "removed")
     return absl::AbortedError(leaving.node.address() + " does not serve as a shard");
   const auto staying = std::ranges::find_if(
       leaving.known, [&](const ListedShard& each) { return each.id != leaving.id; });
   if (staying == leaving.known.end()) return absl::AbortedError("it is the only shard");
-  absl::Status status;
-  if (leaving.state == "serving")
+  absl::Status status = drain_sent ? absl::OkStatus() : check_no_cache_receives(options, leaving);
+  if (status.ok() && leaving.state == "serving")
     status = make_move_step(shards, {"SHARD", "DRAIN", leaving.id}, drain_sent);
   if (!status.ok()) return status;
   absl::StatusOr<NodeClient> other = NodeClient::open(options.login, staying->leader);

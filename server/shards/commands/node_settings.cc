@@ -48,12 +48,12 @@ class NodeSettings final : public OwnSettings {
   SettingDigests digests() override;
   absl::Status take(const ShardSettings& wanted) override;
   std::optional<std::string> find_weaker_user(const SettingValues& model) override;
-  std::string member_without_secret() override;
+  std::string missing_secret_error() override;
   bool members_agree() override { return members_share_password() || users("") == users("any"); }
 
  private:
   const std::string& password() const { return node_.options().values().requirepass; }
-  FilesOfNodes members() const { return cluster_of(node_).file_edits().peer_files().linked(); }
+  FilesOfNodes members() const;
   const storage::Entry* libraries() const {
     return node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey);
   }
@@ -74,6 +74,17 @@ class NodeSettings final : public OwnSettings {
 };
 
 // --- Reading.
+
+// A member that is down counts with the files that it had, as it may return with them.
+FilesOfNodes NodeSettings::members() const {
+  Cluster& cluster = cluster_of(node_);
+  const PeerFiles& told = cluster.file_edits().peer_files();
+  FilesOfNodes all = told.linked();
+  for (const replication::Member& member : cluster.membership().members) {
+    if (const NodeFiles* files = told.last_of(member.id)) all[member.id] = files;
+  }
+  return all;
+}
 
 SettingValues NodeSettings::users(std::string_view requirepass) const {
   UserRules all = node_.access().users().all();
@@ -144,7 +155,7 @@ bool NodeSettings::members_share_password() const {
   });
 }
 
-std::string NodeSettings::member_without_secret() {
+std::string NodeSettings::missing_secret_error() {
   for (const auto& [id, files] : members()) {
     if (files->lacks_shard_secret)
       return base::concat("its node ", id.value(), " has no shard-secret");

@@ -3,9 +3,11 @@
 
 #include "server/engine/node.h"
 #include "server/engine/replies/map_fields.h"
+#include "server/engine/session/session_token.h"
 #include "server/engine/stats/info_lines.h"
 #include "server/shards/commands/handlers.h"
 #include "server/shards/commands/overview.h"
+#include "server/shards/commands/shown_shards.h"
 #include "server/shards/core/shards.h"
 
 namespace kvorum::server {
@@ -59,6 +61,10 @@ void write_shards_section(Node& node, InfoLines& lines) {
   const DeploymentOverview all = deployment_overview(node);
   lines.add("shard_state", all.state);
   lines.add("shard_deployment", storage::hex(shards.state().map()->deployment));
+  if (const storage::ShardMap& map = *shards.state().map();
+      map.stage == storage::ShardStage::kRestored)
+    lines.add("shard_former_id", replication_id_of(map.shards[map.self].id));
+  lines.add("shard_map_epoch", epoch_for_clients(node, storage::Term{0}));
   lines.add("shard_count", all.shards.size());
   lines.add("shard_slots", all.shards[all.self].slots.count());
   lines.add("shard_links", std::ranges::count(all.shards, "up", &ShardOverview::link));

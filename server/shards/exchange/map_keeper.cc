@@ -156,9 +156,9 @@ std::optional<shard_link::Answer> MapKeeper::answer_offer(const shard_link::Offe
   const bool of_several = offer.map.shards.size() > 1;
   answer.obstacle = state_.obstacle(of_several);
   if (!answer.obstacle.empty()) return answer;
-  if (of_several && offer.only_check) answer.obstacle = context_.settings->member_without_secret();
-  answer.may_pass = !answer.obstacle.empty();
-  if (answer.may_pass) return answer;
+  if (of_several && offer.only_check) answer.obstacle = context_.settings->missing_secret_error();
+  answer.is_temporary = !answer.obstacle.empty();
+  if (answer.is_temporary) return answer;
   // The only shard owns all slots, and need not wait for its keys to be counted.
   const storage::SlotSet occupied = of_several ? state_.occupied_slots() : storage::SlotSet();
   answer.obstacle = obstacle_to_taking(offer.map, id, own, occupied);
@@ -175,6 +175,9 @@ std::optional<shard_link::Answer> MapKeeper::answer_offer(const shard_link::Offe
                .ranges = offer.map.ranges,
                .attempt = own != nullptr ? own->attempt : 0};
   map.hides_keys = (occupied & ~map.slots_of(map.self)).any();
+  // Replacing another shard does not take a drain back.
+  map.drained = own != nullptr && own->drained && own->stage == ShardStage::kDetached &&
+                map.slots_of(map.self).none();
   map.shards[map.self].joined = true;
   context_.task.host.log(LogLevel::kInfo, base::concat("this cluster is now a shard of deployment ",
                                                        storage::hex(map.deployment), ", with ",

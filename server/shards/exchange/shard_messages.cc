@@ -75,7 +75,7 @@ void append(const Offer& offer, std::string& out) {
 void append(const Answer& answer, std::string& out) {
   append_varint(answer.number, out);
   append_sized(answer.obstacle, out);
-  append_varint(answer.may_pass ? 1 : 0, out);
+  append_varint(answer.is_temporary ? 1 : 0, out);
 }
 
 void append(const Published& published, std::string& out) {

@@ -55,8 +55,8 @@ struct Question {
 
 struct Answer {
   uint64_t number = 0;
-  std::string obstacle;   // empty: none
-  bool may_pass = false;  // the obstacle may be gone in a moment
+  std::string obstacle;       // empty: none
+  bool is_temporary = false;  // the obstacle may be gone in a moment
 };
 
 struct Published {

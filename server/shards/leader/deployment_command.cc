@@ -146,7 +146,8 @@ base::Steps DeploymentCommand::back_up() {
 
 base::Steps DeploymentCommand::send_settings(Order::Kind kind) {
   if (kind == Order::Kind::kAlign && !parts_.context.settings->members_agree())
-    co_return fail("TRYAGAIN", "The nodes of this shard differ in requirepass");
+    co_return fail("TRYAGAIN",
+                   "The nodes of this shard differ in requirepass, counting those that are down");
   settings_ = parts_.context.settings->read();
   // No other shard may get a right that is then undone here.
   for (const storage::Lsn read_at = task_.log.last().lsn; task_.log.commit().lsn < read_at;)

@@ -54,7 +54,7 @@ bool Enrolment::fail(std::string_view reason) {
 }
 
 std::string Enrolment::why_it_waits() const {
-  for (const auto& [address, obstacle] : passing_obstacles_) {
+  for (const auto& [address, obstacle] : temporary_obstacles_) {
     if (!obstacle.empty())
       return base::concat(address, " cannot be one of several shards: ", obstacle);
   }
@@ -169,9 +169,10 @@ bool Enrolment::plan_addition() {
     return fail(base::concat("this cluster cannot be one of several shards: ", why));
   }
   // The news that a member has got the secret may be on its way.
-  std::string& obstacle = passing_obstacles_[std::string(kThisCluster)];
-  obstacle = parts_.settings.member_without_secret();
-  if (!parts_.settings.members_agree()) obstacle = "its nodes differ in requirepass";
+  std::string& obstacle = temporary_obstacles_[std::string(kThisCluster)];
+  obstacle = parts_.settings.missing_secret_error();
+  if (!parts_.settings.members_agree())
+    obstacle = "its nodes differ in requirepass, counting those that are down";
   if (!obstacle.empty()) return false;
   plan_ = *own;
   plan_.shards[plan_.self].members = parts_.keeper.status()->sender.members;
@@ -257,8 +258,8 @@ void Enrolment::receive(const storage::ShardId& from, const shard_link::Answer& 
   if (answer.number == question_ && reported_.insert(from).second) send_again_us_.erase(from);
   for (const ListedCluster& each : request_.listed) {
     if (each.shard.id != from || answer.number != number_) continue;
-    passing_obstacles_[each.address] = answer.obstacle;
-    if (answer.may_pass) continue;
+    temporary_obstacles_[each.address] = answer.obstacle;
+    if (answer.is_temporary) continue;
     if (!answer.obstacle.empty()) {
       fail(base::concat(each.address, " cannot become a shard: ", answer.obstacle));
     } else if (checked_.insert(from).second) {

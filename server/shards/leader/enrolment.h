@@ -87,9 +87,9 @@ class Enrolment {
   uint64_t number_ = question_ + 1;                // of all offers of plan_
   std::set<storage::ShardId> reported_, checked_;  // have answered the question, and an offer
   std::map<storage::ShardId, int64_t> send_again_us_;
-  bool has_begun_ = false;                                // some cluster may have changed its map
-  std::string awaited_;                                   // an address
-  std::map<std::string, std::string> passing_obstacles_;  // by address
+  bool has_begun_ = false;                                  // some cluster may have changed its map
+  std::string awaited_;                                     // an address
+  std::map<std::string, std::string> temporary_obstacles_;  // by address
   int64_t deadline_us_ = 0;
 };
 

@@ -76,7 +76,8 @@ bool MessageRelay::end_turn() {
   return true;
 }
 
-// The log is not asked again: another leader's records may have taken the place of the gates'.
+// Does not read the commit position again: a new leader may have replaced the records that these
+// messages wait for.
 void MessageRelay::leadership_ends() {
   deliver(/*despite_backlog=*/true);
   send_committed();

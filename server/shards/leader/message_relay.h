@@ -62,9 +62,10 @@ class MessageRelay {
   uint64_t& dropped_;
   const uint64_t publisher_ = context_.task.host.random() | 1;  // for messages without an id
   uint64_t serial_ = 0;
-  // Messages are numbered from anywhere, as the numbers go into questions, which others send too.
-  uint64_t first_ = publisher_ / 2;                // of outgoing_
-  uint64_t committed_ = first_, served_ = first_;  // the first that is not
+  // Numbers begin at random, so that answers to other questions are not taken for confirmations.
+  uint64_t first_ = publisher_ / 2;  // of outgoing_
+  uint64_t committed_ = first_;      // the first uncommitted message
+  uint64_t served_ = first_;         // the first that was not offered to the links
   std::map<storage::ShardId, Receiver> receivers_;
   std::deque<Outgoing> outgoing_;
   std::deque<shard_link::Published> incoming_;

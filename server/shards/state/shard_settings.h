@@ -33,13 +33,13 @@ class OwnSettings {
 
   [[nodiscard]] virtual ShardSettings read() = 0;
   [[nodiscard]] virtual SettingDigests digests() = 0;
-  // Logs what differs. kUnavailable: call it again. kOutOfRange: it has taken all but the options
-  // that do not fit its members.
+  // Replaces this shard's settings through its log. kUnavailable: call it again. kOutOfRange: it
+  // has taken all but the options that do not fit its members.
   [[nodiscard]] virtual absl::Status take(const ShardSettings& wanted) = 0;
   // A user whom some member would allow more than these users do.
   [[nodiscard]] virtual std::optional<std::string> find_weaker_user(const SettingValues& model) = 0;
   // Why a member could not link with other shards as the leader; empty: none is known.
-  [[nodiscard]] virtual std::string member_without_secret() = 0;
+  [[nodiscard]] virtual std::string missing_secret_error() = 0;
   // False: they differ in requirepass, so read() does not speak for all of them.
   [[nodiscard]] virtual bool members_agree() = 0;
 };

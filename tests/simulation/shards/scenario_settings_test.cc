@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "server/engine/access/access.h"
 #include "tests/simulation/shards/move_scenario.h"
 
 namespace kvorum::simulation {
@@ -151,6 +152,26 @@ TEST(ShardSettingsTest, DifferencesAreShownUntilOneCommandEndsThem) {
   EXPECT_THAT(story.at_leader(kA).ask("INFO shards"), HasSubstr("shard_differing:0"));
   EXPECT_EQ(story.ask(kB, "FCALL f 0"), "1");
   EXPECT_EQ(story.move(), story.kSuccess);
+}
+
+TEST(ShardSettingsTest, AMemberThatIsDownWithoutThePasswordGetsItFromTheLog) {
+  ShardScenario story({1, 3});
+  RegionClient a = story.client(kA);
+  EXPECT_EQ(a.ask("SHARD CREATE"), "OK");
+  story.run_ms(1000);
+  const auto& nodes = story.site(kB).nodes();
+  SimulatedNode& absent = *nodes[nodes[0]->leads() ? 1 : 0];
+  absent.crash();
+  story.site(kA).leader()->set_option("requirepass", "word");
+  for (const auto& node : nodes) {
+    if (node.get() != &absent) node->set_option("requirepass", "word");
+  }
+  story.run_ms(3000);
+  EXPECT_EQ(a.ask("AUTH word"), "OK");
+  EXPECT_EQ(a.ask("SHARD ADD " + address_of(story.site(kB).leader()->id())), "OK");
+  absent.start();
+  story.run_ms(3000);
+  EXPECT_FALSE(absent.node()->access().logins().default_is_open());
 }
 
 TEST(ShardSettingsTest, EveryMemberNeedsTheSecret) {
