@@ -13,7 +13,7 @@ bool SnapshotTurns::ask(uint64_t data_bytes) {
   const int64_t waited_us = asked_us_ - *waits_since_us_;
   uint64_t peers = 0;
   int64_t rank = 1;
-  bool is_taken = false;
+  bool is_taken = !overtaken_.empty();
   for (const auto& [id, standing] : standings_.others()) {
     if (cluster_.link_since(id, peer::Standing::kSnapshotSince) == nullptr) continue;
     ++peers;
@@ -34,9 +34,17 @@ bool SnapshotTurns::ask(uint64_t data_bytes) {
 void SnapshotTurns::tick(bool writing) {
   constexpr int64_t kForgottenAfterUs = 1'000'000;
   if (writing || clock_.monotonic_us() - asked_us_ > kForgottenAfterUs) waits_since_us_.reset();
-  standings_.set_snapshot(writing                       ? SnapshotState::kWriting
-                          : waits_since_us_.has_value() ? SnapshotState::kWaiting
-                                                        : SnapshotState::kNone);
+  for (const auto& [id, standing] : standings_.others()) {
+    if (standing.snapshot != SnapshotState::kWaiting || cluster_.ready_link(id) == nullptr) {
+      overtaken_.erase(id);
+    } else if (writing) {
+      overtaken_.insert(id);
+    }
+  }
+  const bool is_in_line = waits_since_us_.has_value() && overtaken_.empty();
+  standings_.set_snapshot(writing      ? SnapshotState::kWriting
+                          : is_in_line ? SnapshotState::kWaiting
+                                       : SnapshotState::kNone);
 }
 
 }  // namespace kvorum::server

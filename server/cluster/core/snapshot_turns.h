@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 
 #include "server/cluster/core/standings.h"
 #include "server/cluster/view/cluster_view.h"
@@ -28,6 +29,8 @@ class SnapshotTurns {
   const TurnClock& clock_;
   std::optional<int64_t> waits_since_us_;  // monotonic
   int64_t asked_us_ = 0;
+  // The peers that have waited through this node's last snapshot. They go first, whatever their id.
+  std::set<storage::NodeId> overtaken_;
 };
 
 }  // namespace kvorum::server

@@ -161,6 +161,7 @@ bool ReadIndex::has_writes_until(int64_t time_us) {
 }
 
 void ReadIndex::tick() {
+  serve();
   update_current();
   refused_ = false;
   const int64_t now_us = clock_.monotonic_us();
@@ -216,6 +217,8 @@ void ReadIndex::serve() {
   std::erase_if(open_, [&](const Request& request) {
     if (request.index > log_.commit().lsn) return false;
     if (replica.reads_until_us() < request.read_us) return false;
+    // After a reset, the follower's connection may be back before the one that takes the answer.
+    if (cluster_.ready_link(request.follower) == nullptr) return false;
     answer(request, /*refused=*/false);
     return true;
   });

@@ -1,6 +1,7 @@
 #include "server/shell/net/peer_connection.h"
 
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -28,6 +29,13 @@ bool remove_address(NameLookups::Addresses& addresses, const sockaddr_storage& a
   return std::erase_if(addresses, [&](const sockaddr_storage& each) {
            return std::memcmp(&each, &address, sizeof(address)) == 0;
          }) > 0;
+}
+
+// A heartbeat cannot overtake what the kernel has queued, and that would be several MiB on a slow
+// link. This does not limit the bytes in flight: tcp_notsent_lowat in ip-sysctl.
+void keep_send_queue_short(int socket) {
+  constexpr int kUnsentBytes = 128 << 10;
+  ::setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytes, sizeof(kUnsentBytes));
 }
 
 }  // namespace
@@ -211,7 +219,10 @@ void PeerConnections::not_connected(Peer& peer, const absl::Status& status) {
 void PeerConnections::connected(Socket& socket, absl::Status status) {
   Peer& peer = socket.peer;
   if (status.ok()) {
-    if (!timed_by_caller_) socket.transport.end_when_machine_is_silent();
+    if (!timed_by_caller_) {
+      socket.transport.end_when_machine_is_silent();
+      keep_send_queue_short(socket.transport.descriptor());
+    }
     status = socket.transport.start_reading();
   }
   if (!status.ok()) {

@@ -345,5 +345,14 @@ TEST_F(PeerConnectionTest, ClosingDuringALookupOrConnectReportsNothing) {
   EXPECT_THAT(events_, IsEmpty());
 }
 
+TEST_F(PeerConnectionTest, TheKernelQueuesLittleForAPeerThatDoesNotRead) {
+  constexpr size_t kBytes = 8 << 20;
+  connect();
+  connections_.send(kPeer, std::string(kBytes, 'x'));
+  for (int turn = 0; turn < 20; ++turn) uv_run(&loop_, UV_RUN_ONCE);
+  EXPECT_GT(connections_.unsent_bytes(kPeer), kBytes - (1 << 20));
+  EXPECT_EQ(read(kBytes).size(), kBytes);
+}
+
 }  // namespace
 }  // namespace kvorum::server
