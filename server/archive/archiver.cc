@@ -35,8 +35,12 @@ std::unique_ptr<ArchiveJobs> make_jobs(TaskContext& task, const storage::Archive
 
 }  // namespace
 
-Archiver::Archiver(TaskContext& task, Persistence& persistence)
-    : task_(task), persistence_(persistence), hold_(task), started_us_(task.host.monotonic_us()) {
+Archiver::Archiver(TaskContext& task, Persistence& persistence, const ShutDown& shut_down)
+    : task_(task),
+      persistence_(persistence),
+      shut_down_(shut_down),
+      hold_(task),
+      started_us_(task.host.monotonic_us()) {
   if (task.options.archive.empty()) return;
   const auto location = storage::parse_archive_location(task.options.archive);
   CHECK(location.ok()) << "the option table has checked it";
@@ -49,6 +53,7 @@ bool Archiver::tick() {
   constexpr int64_t kTickUs = 50'000;
   if (!is_active() || now_us() < tick_us_) return false;
   tick_us_ = now_us() + kTickUs;
+  if (!stopping()) stopping_since_us_.reset();     // a stop can be aborted
   if (!std::exchange(removed_downloads_, true)) {  // which a crash has left
     const auto all = [](std::string_view) { return true; };
     task_.host.run(
@@ -99,10 +104,8 @@ bool Archiver::has_to_finish() const {
 void Archiver::follow_leadership() {
   const RecordLog& log = task_.log;
   if (lead_.has_value() && (lead_->has_ended() || !log.leading() || log.term() != lead_->term)) {
-    if (has_to_finish()) {
-      // Nodes that stop together pass the leadership around, and may hand it back.
-      if (std::exchange(lead_->was_leading, log.leading()) || log.leading())
-        lead_->last_commit = log.commit().lsn;
+    if (!log.leading() && has_to_finish()) {
+      lead_->last_commit = goal();
       lead_->due_snapshot.reset();
       return;
     }
@@ -158,18 +161,16 @@ void Archiver::start_bulk_job() {
 
 // Starts the last upload at once, as a leader hands over meanwhile so that writes do not wait.
 bool Archiver::may_stop(StopStage stage) {
-  constexpr int64_t kAskedAgainUs = 500'000;  // otherwise the stop was aborted
   constexpr int64_t kWorkingStoreUs = 20 * kSecondUs;
   if (!is_active()) return true;
-  if (!stopping()) {
+  if (!stopping_since_us_.has_value()) {
     log_.next_us = 0;  // also after a failure, once
     stopping_since_us_ = now_us();
   }
-  stopping_until_us_ = now_us() + kAskedAgainUs;
   follow_leadership();
   const bool surveys = lead_.has_value() && archive().is(Phase::kSurveying);
   const bool store_works = log_.outcome.ok() && !surveys;
-  const bool waits_longer = store_works && now_us() - stopping_since_us_ < kWorkingStoreUs;
+  const bool waits_longer = store_works && now_us() - *stopping_since_us_ < kWorkingStoreUs;
   if (stage == StopStage::kNow || (stage == StopStage::kOverdue && !waits_longer)) return true;
   if (lead_.has_value()) start_log_job();
   if (log_.busy) return false;

@@ -20,12 +20,13 @@
 #include "server/archive/log_uploader.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/persistence.h"
+#include "server/engine/persistence/shut_down.h"
 
 namespace kvorum::server {
 
 class Archiver final : public LoopParticipant {
  public:
-  Archiver(TaskContext& task, Persistence& persistence);
+  Archiver(TaskContext& task, Persistence& persistence, const ShutDown& shut_down);
 
   bool tick() override;
   bool may_stop(StopStage stage) override;
@@ -71,7 +72,6 @@ class Archiver final : public LoopParticipant {
     int64_t next_empty_hold_us = 0;
     // Set when the node has ceased to lead, and still uploads up to here.
     std::optional<storage::Lsn> last_commit = {};
-    bool was_leading = true;  // at the last look
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`
 
@@ -116,12 +116,13 @@ class Archiver final : public LoopParticipant {
   [[nodiscard]] bool is_free(const Worker& worker) const {
     return !worker.busy && now_us() >= worker.next_us;
   }
-  [[nodiscard]] bool stopping() const { return now_us() < stopping_until_us_; }
+  [[nodiscard]] bool stopping() const { return shut_down_.in_progress(); }
   [[nodiscard]] bool uploads_only_log() const { return stopping() || lead_->has_ended(); }
   [[nodiscard]] int64_t now_us() const { return task_.clock.monotonic_us(); }
 
   TaskContext& task_;
   Persistence& persistence_;
+  const ShutDown& shut_down_;
   ArchiveHold hold_;
   Worker log_{Lane::kArchiveLog, 4'000'000}, bulk_{Lane::kArchiveBulk, 60'000'000};
   std::optional<LogUploader> uploader_;  // for the thread of `log_`; nullopt: there is no archive
@@ -129,7 +130,8 @@ class Archiver final : public LoopParticipant {
   std::optional<Leadership> lead_;
   uint64_t leaderships_ = 0;  // so far; tells the results of earlier ones apart
   const int64_t started_us_;
-  int64_t tick_us_ = 0, stopping_since_us_ = 0, stopping_until_us_ = 0;
+  int64_t tick_us_ = 0;
+  std::optional<int64_t> stopping_since_us_;
   ArchiveFigures::Counts counts_;
 };
 

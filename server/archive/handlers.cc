@@ -9,7 +9,7 @@
 namespace kvorum::server {
 
 std::unique_ptr<LoopParticipant> make_archiver(Node& node) {
-  return std::make_unique<Archiver>(node.tasks(), node.persistence());
+  return std::make_unique<Archiver>(node.tasks(), node.persistence(), node.shut_down());
 }
 
 std::optional<ArchiveFigures> archive_figures(Node& node) {

@@ -520,7 +520,7 @@ TEST_F(ClusterArchiveStop, WaitsTwoSecondsWithNow) {
   EXPECT_TRUE(stops_within(1500));
 }
 
-TEST_F(ClusterArchiveStop, UploadsTheRestThoughTheLeadershipComesBack) {
+TEST_F(ClusterArchiveStop, UploadsTheRestThoughTheProcessStallsAfterItsHandOver) {
   begin({{"archive-interval", "1"}});
   write();
   wait_until_current();
@@ -530,10 +530,9 @@ TEST_F(ClusterArchiveStop, UploadsTheRestThoughTheLeadershipComesBack) {
   write();  // is not in the upload that has begun
   send(*leads, {{"SHUTDOWN"}});
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
-  const storage::Term term = leads->node->log().term();
-  kill(leader() == asked ? *third : *asked);
-  send(*leader(), {{"SHUTDOWN"}});
-  ASSERT_TRUE(wait_for([&] { return leader() == leads && leads->node->log().term() > term; }));
+  run_ms(100);
+  leads->host.monotonic_now_us += 700'000;
+  leads->host.wall_now_us += 700'000;
   run_ms(5000);
   leads->upload_stuck = false;
   ASSERT_TRUE(stops_within(5000));
