@@ -37,7 +37,7 @@ void SnapshotTurns::tick(bool writing) {
   for (const auto& [id, standing] : standings_.others()) {
     if (standing.snapshot != SnapshotState::kWaiting || cluster_.ready_link(id) == nullptr) {
       overtaken_.erase(id);
-    } else if (writing) {
+    } else if (writing && id > cluster_.identity().node) {
       overtaken_.insert(id);
     }
   }

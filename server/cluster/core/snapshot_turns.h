@@ -29,7 +29,7 @@ class SnapshotTurns {
   const TurnClock& clock_;
   std::optional<int64_t> waits_since_us_;  // monotonic
   int64_t asked_us_ = 0;
-  // The peers that have waited through this node's last snapshot. They go first, whatever their id.
+  // The peers with higher ids that have waited through this node's last snapshot. They go first.
   std::set<storage::NodeId> overtaken_;
 };
 
