@@ -18,7 +18,7 @@ constexpr uint8_t kEffects = 1, kMembership = 3, kLastKind = 4;
 constexpr uint8_t kVersionedForm = 3;   // of a membership
 constexpr uint32_t kNone = UINT32_MAX;  // no known build does
 constexpr uint8_t kExpiryFlag = 2, kAllFlags = 3;
-constexpr uint8_t kHashType = 1, kSortedSetType = 4, kStreamType = 5;
+constexpr uint8_t kHashType = 1, kSortedSetType = 4, kStreamType = 5, kFilterType = 7;
 constexpr uint8_t kFlush = 9, kDatabases = 16, kEveryDatabase = 0xff;
 
 // What follows an effect's kind and database. s: a string; v: a varint; d: a database; 8, 2: so
@@ -107,6 +107,7 @@ uint32_t version_of_due_fields(std::string_view value) {
 // version 4 would read such a row, and keep it for ever.
 uint32_t version_of_collection(uint8_t kind, uint8_t type, std::string_view value) {
   constexpr uint8_t kPut = 1, kExchange = 3, kTakeDue = 5, kLongName = 0xf0;
+  if (type > kStreamType) return 15;  // documents and filters
   if (type == kStreamType) return version_of_stream(kind, value);
   uint8_t change = kPut;
   if (kind == kChange && (!take_byte(value, change) || change > kTakeDue)) return kNone;
@@ -179,7 +180,7 @@ bool take_effect(std::string_view& bytes, uint32_t& version) {
         good = take_byte(bytes, byte) && byte < kDatabases;
         break;
       case 't':
-        good = take_byte(bytes, type) && type <= kStreamType && take_byte(bytes, byte) &&
+        good = take_byte(bytes, type) && type <= kFilterType && take_byte(bytes, byte) &&
                (type != 0 || byte <= kAllFlags || note_string_event(byte >> 2, version));
         expiry_follows = (byte & kExpiryFlag) != 0;
         break;

@@ -3,18 +3,36 @@
 #include <utility>
 
 #include "base/check.h"
+#include "storage/types/document/document_edit.h"
 #include "tests/support/collection_model.h"
+#include "tests/support/filter_model.h"
 
 namespace kvorum::storage {
 
 namespace {
 
+std::string value_of_set(const Effect& effect) {
+  if (!has_rows(effect.type)) return std::string(effect.value);
+  if (effect.type == ValueType::kFilter) return model_filter_rows(effect.value);
+  return print_rows(effect.type, parse_rows(effect.type, effect.value));
+}
+
+// Empty stands for no value. A change creates neither a document nor a filter.
+std::string value_after_change(const Effect& effect, std::string value) {
+  if (effect.type == ValueType::kFilter)
+    return value.empty() ? value : model_filter_rows(value, effect.value);
+  if (effect.type != ValueType::kDocument) return change_rows(effect.type, value, effect.value);
+  DocumentEdit edit;
+  CHECK(decode_document_edit(effect.value, edit));
+  if (!value.empty()) value.replace(edit.offset, edit.removed, edit.bytes);
+  return value;
+}
+
 void apply_change(const Effect& effect, Stamp stamp, ModelDatabase& database) {
   const std::string key(effect.key);
   const auto found = database.find(key);
   const bool known = found != database.end() && found->second.type == effect.type;
-  std::string rows =
-      change_rows(effect.type, known ? found->second.value : std::string(), effect.value);
+  std::string rows = value_after_change(effect, known ? found->second.value : std::string());
   if (rows.empty()) {
     if (known) database.erase(key);
     return;
@@ -58,13 +76,9 @@ void apply_to_model(const Effect& effect, Stamp stamp, ModelContents& contents) 
     contents[static_cast<size_t>(to_database)][to_key] = entry;
   };
   switch (effect.kind) {
-    case EffectKind::kSet: {
-      std::string value = effect.type == ValueType::kString
-                              ? std::string(effect.value)
-                              : print_rows(effect.type, parse_rows(effect.type, effect.value));
-      database[key] = {std::move(value), effect.type, effect.raw, effect.expiry_ms, stamp};
+    case EffectKind::kSet:
+      database[key] = {value_of_set(effect), effect.type, effect.raw, effect.expiry_ms, stamp};
       return;
-    }
     case EffectKind::kSplice: {
       ModelEntry& entry = database[key];
       if (entry.type != ValueType::kString) entry = {};
