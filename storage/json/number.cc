@@ -22,21 +22,18 @@ double round_to_format(double value, const FloatFormat& format) {
   return std::ilogb(rounded) > format.max_exponent ? HUGE_VAL : rounded;
 }
 
-// A long double holds every 64-bit integer exactly, on x86-64 and on arm64.
-long double exact_value(std::string_view number) {
-  if (const auto value = base::parse_integer<int64_t>(number))
-    return static_cast<long double>(*value);
-  if (const auto value = base::parse_integer<uint64_t>(number))
-    return static_cast<long double>(*value);
-  return to_double(number);
-}
-
 // Holds the integers of documents, which are signed or unsigned.
 using WideInteger = __int128_t;
 
 std::optional<WideInteger> integer_in(std::string_view number) {
   if (const auto value = base::parse_integer<int64_t>(number)) return *value;
   return base::parse_integer<uint64_t>(number);
+}
+
+// A long double holds every 64-bit integer exactly, on x86-64 and on arm64.
+long double exact_value(std::string_view number) {
+  if (const auto value = integer_in(number)) return static_cast<long double>(*value);
+  return to_double(number);
 }
 
 // REQUIRES: a power's exponent is not negative.
@@ -122,7 +119,7 @@ std::optional<double> shortest_at_width(double value, FloatWidth width) {
 absl::StatusOr<std::string> calculate(std::string_view a, Operation operation, std::string_view b) {
   const auto left = integer_in(a), right = integer_in(b);
   if (left && right && (operation != Operation::kPower || *right >= 0)) {
-    // As in Redis, two signed integers never give an unsigned one.
+    // Two signed integers never give an unsigned one.
     const WideInteger largest = std::max(*left, *right) > INT64_MAX ? UINT64_MAX : INT64_MAX;
     WideInteger result = 0;
     if (overflows(*left, operation, *right, result) || result < INT64_MIN || result > largest)

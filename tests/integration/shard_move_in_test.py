@@ -30,12 +30,16 @@ class MovingIn(ShardsTest):
                 with contextlib.suppress(Refused):  # by all but the key's owner
                     master.ask(name, f"{prefix}:{number}", *rest)
 
-    def test_a_live_redis_cluster_moves_in(self):
+    def cluster_in_use(self):
         masters = self.live_cluster()
         self.fill(masters, "before")
         writer = Writer("foo", masters[2:])
         writer.start()
         self.addCleanup(writer.ended.set)
+        return masters, writer
+
+    def test_a_live_redis_cluster_moves_in(self):
+        masters, writer = self.cluster_in_use()
         shards = [self.candidate(size) for size in (1, 1, 3)]
         pairs = [(shard.leader(), master) for shard, master in zip(shards, masters, strict=True)]
         for node, master in pairs:
@@ -65,11 +69,7 @@ class MovingIn(ShardsTest):
         self.assertEqual(list(map(int, shards[2].ask("LRANGE", "foo", 0, -1))), writer.acknowledged)
 
     def test_one_command_copies_and_one_switches(self):
-        masters = self.live_cluster()
-        self.fill(masters, "before")
-        writer = Writer("foo", masters[2:])
-        writer.start()
-        self.addCleanup(writer.ended.set)
+        masters, writer = self.cluster_in_use()
         shards = [self.candidate(size) for size in (1, 1, 3)]
         source = ("--source", address(masters[1]))
         self.assertIn("has 3 masters", self.ctl("move-in", shards[:2], *source, code=1))
@@ -116,6 +116,39 @@ class MovingIn(ShardsTest):
         self.ctl("move-in", shards[::-1], *source, "--switch")
         for shard, master in zip(shards, masters, strict=True):
             self.check_same(keys_at(shard.leader()), keys_at(master))
+
+    def test_a_missing_write_as_long_as_three_pings_is_noticed(self):
+        masters = self.live_cluster()
+        shards = [self.candidate() for _ in masters]
+        source = ("--source", address(masters[0]))
+        for _ in range(2):  # the first write to a new replica comes with a SELECT
+            masters[0].ask("SET", "bar", 1)
+            self.ctl("move-in", shards, *source)
+        shards[0].ask("REPLICAOF", "NO", "ONE")
+        ended = int(replication(shards[0].leader())["source_ended_offset"])
+        masters[0].ask("SET", "bar", "x" * 13)
+        gap = int(replication(masters[0])["master_repl_offset"]) - ended
+        self.assertEqual(gap % len(b"*1\r\n$4\r\nping\r\n"), 0)
+        self.assertIn("may lack writes", self.ctl("move-in", shards, *source, "--switch", code=1))
+
+    def test_a_member_that_is_down_does_not_count_as_protected(self):
+        masters = self.live_cluster()
+        shards = [self.candidate(size, "--masterauth", "word") for size in (3, 1, 1)]
+        leader = shards[0].leader()
+        absent = next(node for node in shards[0].nodes if node is not leader)
+        absent.kill()
+        for node in masters + [node for shard in shards for node in shard.nodes]:
+            if node is not absent:
+                node.ask("CONFIG", "SET", "requirepass", "word")
+        password = self.directory / "password"
+        password.write_text("word")
+        flags = ("--source", address(masters[0]), "--source-password-file", password,
+                 "--password-file", password)
+        self.assertIn(f"{address(absent)}: cannot connect",
+                      self.ctl("move-in", shards, *flags, "--timeout", "3", code=1))
+        absent.command += ["--requirepass", "word"]
+        absent.start()
+        self.ctl("move-in", shards, *flags)
 
     def test_protected_keys_go_to_open_clusters_only_if_that_is_allowed(self):
         masters = self.live_cluster()

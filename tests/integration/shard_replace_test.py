@@ -103,7 +103,7 @@ class Replacing(ShardsTest):
         first.nodes[0].kill()
         self.ctl("replace", [self.restored(first), second])
 
-    def test_an_empty_replacement_needs_a_word_and_a_drained_shard_stays_drained(self):
+    def test_an_empty_replacement_needs_a_flag_and_a_drained_shard_stays_drained(self):
         survivor, lost, drained = shards = [self.candidate() for _ in range(3)]
         self.create(*shards)
         survivor.ask("SHARD", "DRAIN", address(drained.nodes[0]))

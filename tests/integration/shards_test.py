@@ -268,7 +268,7 @@ class Control(ShardsTest):
             third.ask("FUNCTION", "LOAD", self.LIBRARY.format("own"))  # gone when it returns
             self.assertEqual(sum(shard.leader().ask("DBSIZE") for shard in shards[:2]), 50)
 
-    def test_keys_that_were_never_evicted_go_to_a_cache_only_on_a_word(self):
+    def test_keys_that_were_never_evicted_go_to_a_cache_only_with_a_flag(self):
         durable = self.candidate()
         cache = self.candidate(1, "--maxmemory", "9mb", "--maxmemory-policy", "allkeys-lru")
         self.create(durable, cache)

@@ -167,7 +167,9 @@ absl::Status check_protection(const Options& options, NodeClient& node, const Ma
   if (!cluster.ok()) return cluster.status();
   for (const ClusterState::Member& member : cluster->members) {  // each has its own requirepass
     const std::string& address = cluster->members.size() == 1 ? node.address() : member.address;
-    if (NodeClient::needs_login(options.login, address).value_or(true)) continue;
+    const absl::StatusOr<bool> own = NodeClient::needs_login(options.login, address);
+    if (!own.ok()) return own.status();
+    if (*own) continue;
     return absl::AbortedError(base::concat(
         master.server.address, " needs a password, but ", address,
         " needs none. Give it the source's users, or set shard-allow-differences there"));

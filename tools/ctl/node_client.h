@@ -54,7 +54,7 @@ class NodeClient {
 
 // Empty if that reply of INFO lacks it.
 [[nodiscard]] std::string info_field(const resp::Reply& info, std::string_view name);
-// 0 if it lacks it.
+// 0 if the field is missing.
 [[nodiscard]] int64_t info_number(const resp::Reply& info, std::string_view name);
 
 // True also if TLS or the login would fail.

@@ -220,7 +220,7 @@ absl::Status replace_shards(const Options& options) {
     return make_replace_steps(options, shards, survivors);
   });
   if (absl::IsUnauthenticated(status)) {
-    say("a restored cluster has the passwords of its backup: log in there with the old one, and "
+    say("if that cluster is restored, it has its backup's passwords: log in with the old one, and "
         "set today's with ACL SETUSER");
   }
   if (status.ok()) say("all listed clusters are shards");
