@@ -102,7 +102,8 @@ foreach(test IN ITEMS ${operating_tests}
                       moving_out.Replicas moving_out.Files moving_out.Migrate changes.Changes
                       changes.Example power_loss.DestroyedSector lost_records.Standalone
                       lost_records.Members lost_records.WholeCluster
-                      live_reading.Healthy live_reading.Damaged
+                      live_reading.Filling live_reading.Reusing live_reading.Members
+                      live_reading.Unfinished live_reading.Damaged
                       shards.FullSender shards.MovingSlots shards.Reshaping shards.Operating
                       shards.Control shard_move_in.MovingIn shard_replace.Replacing
                       archive.Directory archive.Remote archive_s3.S3 archive_start.Optional

@@ -74,7 +74,7 @@ class Servers(unittest.TestCase):
                               timeout=60)
 
 
-class Healthy(Servers):
+class UnderWrites(Servers):
     def expect_no_findings(self, commands):
         failures, examples = collections.Counter(), {}
         for _ in range(RUNS):
@@ -91,14 +91,20 @@ class Healthy(Servers):
                     examples[words[0]] = findings
         self.assertFalse(failures, examples)
 
+
+class Filling(UnderWrites):
     def test_a_segment_that_is_being_filled(self):
         with self.writer(self.standalone(" --segment-size 2mb --snapshot-wal-size 2mb")):
             self.expect_no_findings(self.commands())
 
+
+class Reusing(UnderWrites):
     def test_segments_and_snapshots_that_are_retired_and_reused(self):
         with self.writer(self.standalone(SMALL_FILES)):
             self.expect_no_findings(self.commands())
 
+
+class Members(UnderWrites):
     def test_two_members(self):
         cluster = Region("live", [self.node(SMALL_FILES, name) for name in ("data", "b", "c")])
         cluster.start()
@@ -107,6 +113,8 @@ class Healthy(Servers):
         with self.writer(cluster.leader()):
             self.expect_no_findings([("diff", self.data, self.root / "b"), ("verify", self.data)])
 
+
+class Unfinished(Servers):
     def test_a_segment_that_is_not_begun_yet(self):
         self.standalone("")
         newest = max(self.data.glob("segment-*"))
