@@ -296,7 +296,10 @@ TEST(ShardMoveFaultTest, AnOldBackupDoesNotGetTheSlotsOfAShardThatIsNotListed) {
 
 TEST(ShardMoveFaultTest, HalfACopyIsNeverServed) {
   MoveScenario story({1, 1});
-  story.repeat(8000, "'RPUSH', 'bar', string.rep('x', 1000)");
+  // In few changes, as the model copies the list for each.
+  std::string push = "'RPUSH', 'bar'";
+  for (int i = 0; i < 200; ++i) push += ", string.rep('x', 1000)";
+  story.repeat(40, push);
   story.begin_and_reach(Step::kCopying);
   ASSERT_TRUE(story.federation().run_until(
       [&] { return story.node(kB).node()->keyspace().size(0) > 0; }, 1'000'000, 0));
