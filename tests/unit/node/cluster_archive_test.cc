@@ -3,104 +3,25 @@
 #include <set>
 
 #include "base/random_numbers.h"
-#include "server/archive/handlers.h"
 #include "server/engine/persistence/persistence.h"
-#include "storage/archive/archive.h"
 #include "storage/log/wal.h"
-#include "storage/restore/archive_restore.h"
-#include "tests/support/archived_log.h"
-#include "tests/support/faulty_store.h"
-#include "tests/unit/node/three_nodes.h"
+#include "tests/unit/node/cluster_archive_fixture.h"
 
 namespace kvorum::server {
 namespace {
 
-using Fault = storage::FaultyBucket::Fault;
 using testing::HasSubstr;
-
-class ClusterArchive : public ThreeNodes {
- protected:
-  ~ClusterArchive() override {
-    for (auto& member : members) member->node.reset();  // before the bucket
-  }
-  void begin(std::vector<std::pair<std::string, std::string>> settings = {}) {
-    settings.emplace_back("archive", "bucket");
-    prepare = [this](Member& member) {
-      member.host.archive_store = [&] { return bucket.connect(member.host.disk); };
-    };
-    start_three(settings);
-  }
-  void write(size_t bytes = 1) {
-    ASSERT_TRUE(wait_for([&] { return leader() != nullptr; }));
-    const std::string key = std::to_string(++written);
-    ASSERT_EQ(say(*leader(), {"SET", key, std::string(bytes, 'v')}), "+OK\r\n");
-  }
-  ArchiveFigures figures() { return *archive_figures(*leader()->node); }
-  void wait_until_current(int64_t at_most_ms = 6000) {
-    ASSERT_TRUE(wait_for(
-        [&] {
-          return leader() != nullptr && figures().state == "current" &&
-                 figures().lsn == leader()->node->log().last().lsn.value();
-        },
-        at_most_ms));
-  }
-  storage::ArchiveAccess access() { return {*bucket.sound, bucket.disk, "."}; }
-  storage::ArchiveCatalog catalog() { return storage::read_archive_catalog(access()).value(); }
-  size_t restored_keys(const storage::Point& until = {}) {
-    base::Progress hidden(false);
-    const auto data = storage::restore_archive_data(access(), {"", until}, hidden);
-    EXPECT_TRUE(data.ok()) << data.status();
-    return data.ok() ? data->keyspace->size(0) : 0;
-  }
-  void expect_whole(size_t spans = 1) {
-    const storage::ArchiveCatalog found = catalog();
-    std::string names;
-    for (const auto& object : found.folders[0].objects()) names += object.name() + "\n";
-    ASSERT_EQ(found.histories.size(), 1u) << names;
-    EXPECT_EQ(found.histories[0].spans.size(), spans);
-    EXPECT_EQ(restored_keys(), written);
-  }
-  void trim_logs() {
-    for (int round = 0; round < 2; ++round) {
-      for (int i = 0; i < 8; ++i) write(30'000);
-      for (Member* member : alive()) say(*member, {"BGSAVE"});
-      run_ms(200);
-    }
-  }
-
-  // Listings still work.
-  void refuse_snapshots() {
-    bucket.on_put = [this](const std::string&, const std::string& name, std::string_view) {
-      refuse_call = name.starts_with("snap-");
-    };
-    bucket.draw_fault = [this] {
-      return std::exchange(refuse_call, false) ? Fault::kRefused : Fault::kNone;
-    };
-  }
-  static std::string copy_path(const Member& member) {
-    return member.options.values().data_dir + "/snap-upload.kvs";
-  }
-  static bool has_copy(Member& member) { return member.host.disk.exists(copy_path(member)); }
-  uint64_t archived_snapshot_bytes() {
-    const storage::ArchiveCatalog found = catalog();
-    return found.histories.at(0).spans.back()->snapshots.back()->bytes;
-  }
-
-  bool refuse_call = false;
-  storage::FaultyBucket bucket;
-  size_t written = 0;  // keys
-};
 
 TEST_F(ClusterArchive, AnEmptyOrIdleClusterUploadsNothing) {
   begin();
-  run_ms(40'000);
+  idle_seconds(40);
   EXPECT_EQ(bucket.puts, 0u);
   EXPECT_EQ(figures().state, "empty");
   EXPECT_FALSE(figures().alarm);
   write();
-  run_ms(70'000);
+  idle_seconds(70);
   const uint64_t puts = bucket.puts;
-  run_ms(130'000);
+  idle_seconds(130);
   EXPECT_EQ(bucket.puts, puts);
   EXPECT_FALSE(figures().alarm);
   EXPECT_THAT(say(*asked, {"INFO", "archive"}), HasSubstr("archive_state:standby\r\n"));
@@ -110,16 +31,16 @@ TEST_F(ClusterArchive, AnEmptyOrIdleClusterUploadsNothing) {
 TEST_F(ClusterArchive, ANoOpIsNoLagAndIsUploadedAfterFiveMinutes) {
   begin();
   write();
-  run_ms(70'000);
+  idle_seconds(70);
   write();  // takes the digest record along
   wait_until_current();
   const uint64_t puts = bucket.puts;
   ASSERT_EQ(say(*leader(), {"FAILOVER"}), "+OK\r\n");
-  run_ms(280'000);
+  idle_seconds(280);
   EXPECT_EQ(bucket.puts, puts);
   EXPECT_EQ(figures().lag_ms, 0);
   EXPECT_FALSE(figures().alarm);
-  run_ms(40'000);
+  idle_seconds(40);
   EXPECT_EQ(bucket.puts, puts + 1);
   EXPECT_EQ(catalog().histories[0].tip().lsn, leader()->node->log().last().lsn);
   expect_whole();
@@ -171,7 +92,7 @@ TEST_F(ClusterArchive, ALongOutageWithARestartAndAFailoverLeavesNoGap) {
   for (int i = 0; i < 50; ++i) say(*leads, {"SET", "1", std::string(30'000, 'w')});
   kill(*asked);
   open(*asked);
-  run_ms(1'300'000);
+  idle_seconds(1300);
   trim_logs();
   for (Member* member : alive())
     EXPECT_LE(member->node->log().wal().oldest_lsn().value(), archived);
@@ -206,7 +127,7 @@ TEST_F(ClusterArchive, LogBeforeTheSnapshotThatBeginsAChainIsNotHeld) {
   write();
   const storage::Lsn early = leads->node->log().last().lsn;
   trim_logs();
-  run_ms(130'000);
+  idle_seconds(130);
   trim_logs();
   for (Member* member : alive()) EXPECT_GT(member->node->log().wal().oldest_lsn(), early);
   bucket.on_put = nullptr;
@@ -223,7 +144,7 @@ TEST_F(ClusterArchive, FollowersOfAnOlderLeaderHoldTheLogForMinutes) {
   bucket.draw_fault = [] { return Fault::kRefused; };
   trim_logs();
   EXPECT_LE(asked->node->log().wal().oldest_lsn().value(), archived);
-  run_ms(1'210'000);
+  idle_seconds(1210);
   trim_logs();
   EXPECT_GT(asked->node->log().wal().oldest_lsn().value(), archived);
 }
@@ -295,13 +216,14 @@ TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndGivesUpItsLogBeforeAWriteIsRef
   const uint64_t archived = figures().lsn;
   bucket.draw_fault = [] { return Fault::kRefused; };
   trim_logs();
-  run_ms(80'000);
+  idle_seconds(80);
   EXPECT_TRUE(figures().alarm);
   EXPECT_THAT(say(*leads, {"INFO", "archive"}), HasSubstr("archive_trouble:bucket: no answer"));
   for (Member* member : alive())
     member->host.disk.set_capacity(member->host.disk.used_bytes() + (8 << 20));
+  TestClient& writer = connect(*leads);
   for (int i = 0; i < 600; ++i, run_ms(100))
-    ASSERT_EQ(say(*leads, {"SET", "1", std::string(30'000, 'w')}), "+OK\r\n") << i;
+    ASSERT_EQ(ask(writer, {"SET", "1", std::string(30'000, 'w')}), "+OK\r\n") << i;
   trim_logs();
   for (Member* member : alive())
     EXPECT_GT(member->node->log().wal().oldest_lsn().value(), archived + 1);
@@ -311,7 +233,7 @@ TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndGivesUpItsLogBeforeAWriteIsRef
   EXPECT_FALSE(figures().alarm);
   EXPECT_TRUE(has_logged(*leads, "the archive has a gap"));
   expect_whole(/*spans=*/2);
-  run_ms(240'000);
+  idle_seconds(240);
   expect_whole(/*spans=*/1);
 }
 
@@ -337,7 +259,7 @@ TEST_F(ClusterArchive, TheTimeOfTheLastWriteSurvivesPruning) {
   }
   const uint64_t write_ms = catalog().histories.at(0).chains.back()->last_write_ms();
   ASSERT_NE(write_ms, 0u);
-  run_ms(100'000);
+  idle_seconds(100);
   const storage::ArchiveCatalog found = catalog();
   for (const storage::ArchiveObject& each : found.folders[0].objects())
     EXPECT_TRUE(each.is_snapshot() || each.write_ms == 0) << each.name();
@@ -367,7 +289,7 @@ TEST_F(ClusterArchive, TheWaitForASnapshotAfterALossCountsAsLag) {
   for (const storage::ArchiveObject& each : found.folders[0].objects())
     ASSERT_TRUE(bucket.sound->remove(each.folder(), std::vector{each.name()}).ok());
   ASSERT_TRUE(wait_for([&] { return has_logged(*leads, "ALARM: objects are missing"); }, 15'000));
-  run_ms(31'000);
+  idle_seconds(31);
   EXPECT_GE(figures().lag_ms, 30'000);
   EXPECT_TRUE(figures().alarm);
   bucket.on_put = nullptr;
@@ -385,7 +307,7 @@ TEST_F(ClusterArchive, UploadsNoticeWithinMinutesThatARemoteWasEmptied) {
   const storage::ArchiveCatalog found = catalog();
   for (const storage::ArchiveObject& each : found.folders[0].objects())
     ASSERT_TRUE(bucket.sound->remove(each.folder(), std::vector{each.name()}).ok());
-  for (int i = 0; i < 32; ++i, run_ms(10'000)) write();
+  for (int i = 0; i < 32; ++i, idle_seconds(10)) write();
   EXPECT_TRUE(has_logged(*leads, "ALARM: objects are missing"));
   wait_until_current();
   EXPECT_EQ(restored_keys(), written);
@@ -491,86 +413,6 @@ TEST_F(ClusterArchive, PruningGoesOnWhileSnapshotsAreRefused) {
   EXPECT_EQ(snapshots(), 1u);
   EXPECT_EQ(figures().state, "failing");
   EXPECT_TRUE(figures().alarm);
-}
-
-class ClusterArchiveStop : public ClusterArchive {
- protected:
-  void stop_during_a_hanging_upload(const Words& command) {
-    begin();
-    write();
-    wait_until_current();
-    leads->upload_stuck = true;
-    write();
-    send(*leads, {command});
-  }
-  bool stops_within(int64_t ms) {
-    return static_cast<bool>(wait_for([&] { return leads->host.exit_code == 0; }, ms));
-  }
-};
-
-TEST_F(ClusterArchiveStop, WaitsTwentySeconds) {
-  stop_during_a_hanging_upload({"SHUTDOWN"});
-  EXPECT_FALSE(stops_within(19'000));
-  EXPECT_TRUE(stops_within(2000));
-}
-
-TEST_F(ClusterArchiveStop, WaitsTwoSecondsWithNow) {
-  stop_during_a_hanging_upload({"SHUTDOWN", "NOW"});
-  EXPECT_FALSE(stops_within(1500));
-  EXPECT_TRUE(stops_within(1500));
-}
-
-TEST_F(ClusterArchiveStop, UploadsTheRestThoughTheProcessStallsAfterItsHandOver) {
-  begin({{"archive-interval", "1"}});
-  write();
-  wait_until_current();
-  for (Member* member : alive()) member->upload_stuck = true;
-  write();
-  run_ms(1500);
-  write();  // is not in the upload that has begun
-  send(*leads, {{"SHUTDOWN"}});
-  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
-  run_ms(100);
-  leads->host.monotonic_now_us += 700'000;
-  leads->host.wall_now_us += 700'000;
-  run_ms(5000);
-  leads->upload_stuck = false;
-  ASSERT_TRUE(stops_within(5000));
-  expect_whole();
-}
-
-TEST_F(ClusterArchiveStop, UploadsTheRestIfTheFollowersWentFirst) {
-  begin({{"archive-interval", "60"}});
-  for (int i = 0; i < 2; ++i) {  // the second write begins an interval
-    write();
-    wait_until_current();
-  }
-  write();
-  kill(*asked);
-  kill(*third);
-  run_ms(10'000);
-  ASSERT_EQ(leader(), nullptr);
-  EXPECT_EQ(archive_figures(*leads->node)->state, "standby");
-  ASSERT_LT(restored_keys(), written);
-  send(*leads, {{"SHUTDOWN"}});
-  ASSERT_TRUE(stops_within(5000));
-  expect_whole();
-}
-
-TEST_F(ClusterArchiveStop, ANewLeaderFinishesItsListingAndUploads) {
-  begin();
-  write();
-  wait_until_current();
-  for (Member* member : alive()) member->upload_stuck = true;
-  ASSERT_EQ(say(*leads, {"FAILOVER"}), "+OK\r\n");
-  run_ms(500);
-  write();
-  leads = leader();
-  send(*leads, {{"SHUTDOWN"}});
-  run_ms(500);
-  leads->upload_stuck = false;
-  ASSERT_TRUE(stops_within(5000));
-  expect_whole();
 }
 
 class DrawnArchive : public ClusterArchive, public testing::WithParamInterface<int> {};

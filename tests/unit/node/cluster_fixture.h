@@ -67,6 +67,7 @@ class TestClient {
   bool pump() {
     bool moved = false;
     session_.looked_at();
+    if (input_.empty() && session_.output.size() == 0) return false;
     while (!input_.empty() && session_.open()) {
       const std::vector<std::string_view> words(input_.front().begin(), input_.front().end());
       node_.refresh_clock();
@@ -175,8 +176,11 @@ class ClusterFixture : public testing::Test {
     return all;
   }
   std::vector<Member*> alive() {
-    std::vector<Member*> all = everyone();
-    std::erase_if(all, [](const Member* member) { return member->node == nullptr; });
+    std::vector<Member*> all;
+    all.reserve(members.size());
+    for (const auto& member : members) {
+      if (member->node != nullptr) all.push_back(member.get());
+    }
     return all;
   }
   Member* find(NodeId id) {
@@ -248,7 +252,8 @@ class ClusterFixture : public testing::Test {
   }
   bool deliver(Member& member) {
     bool moved = false;
-    for (Member* other : alive()) {
+    for (const auto& other : members) {
+      if (other.get() == &member || other->node == nullptr) continue;
       const auto row = connections.find({member.id, other->id});
       if (row == connections.end()) continue;
       if (row->second.swallowed) {
@@ -297,11 +302,11 @@ class ClusterFixture : public testing::Test {
     }
     return moved;
   }
-  void run_ms(int64_t ms) {
-    for (int64_t step = 0; step < ms; step += 5) {
+  void run_ms(int64_t ms, int64_t step_ms = 5) {
+    for (int64_t passed_ms = 0; passed_ms < ms; passed_ms += step_ms) {
       for (Member* member : alive()) {
-        member->host.wall_now_us += 5000;
-        member->host.monotonic_now_us += 5000;
+        member->host.wall_now_us += 1000 * step_ms;
+        member->host.monotonic_now_us += 1000 * step_ms;
         member->node->tick();
       }
       for (int turns = 0; turns < 200 && pump(); ++turns) {
