@@ -5,22 +5,22 @@
 #include "server/engine/arguments.h"
 #include "server/engine/refusals.h"
 #include "server/engine/working_memory.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::server {
 namespace {
 
 const storage::Filter* apply_to_filter(CommandContext& context, storage::EffectKind kind,
-                                       std::string_view value, storage::FilterEvent event,
-                                       uint64_t new_bytes) {
-  if (new_bytes != 0 && !has_room_for_value(context.node, new_bytes))
-    context.keys.refuse(kNoRoomToWork);
-  if (context.keys.refused()) return nullptr;
+                                       std::string_view value, storage::FilterEvent event) {
   const storage::Effect effect{.kind = kind,
                                .database = static_cast<uint8_t>(context.session.database),
                                .type = storage::ValueType::kFilter,
                                .event = static_cast<storage::CollectionEvent>(event),
                                .key = context.arguments[1],
                                .value = value};
+  const uint64_t bytes = methods_of(effect.type).compound->reserved_bytes(effect);
+  if (bytes != 0 && !has_room_for_value(context.node, bytes)) context.keys.refuse(kNoRoomToWork);
+  if (context.keys.refused()) return nullptr;
   context.keys.change_collection(effect);
   if (context.keys.refused()) return nullptr;
   return filter_of(context.keys.keyspace().find(effect.database, effect.key));
@@ -52,13 +52,12 @@ const storage::Filter* create_filter(CommandContext& context, const storage::Fil
   if (!error.empty()) context.keys.refuse(error);
   std::string rows;
   append_header_row(header, rows);
-  return apply_to_filter(context, storage::EffectKind::kSet, rows, event,
-                         header.total(&storage::FilterLayer::bytes));
+  return apply_to_filter(context, storage::EffectKind::kSet, rows, event);
 }
 
 const storage::Filter* change_filter(CommandContext& context, std::string_view change,
-                                     storage::FilterEvent event, uint64_t new_bytes) {
-  return apply_to_filter(context, storage::EffectKind::kChange, change, event, new_bytes);
+                                     storage::FilterEvent event) {
+  return apply_to_filter(context, storage::EffectKind::kChange, change, event);
 }
 
 }  // namespace kvorum::server

@@ -24,8 +24,7 @@ inline constexpr std::string_view kFilterNotFound = "ERR not found";
 // needs no further reply.
 const storage::Filter* create_filter(CommandContext& context, const storage::FilterHeader& header,
                                      storage::FilterEvent event);
-// `new_bytes`: of a bitmap that the change adds.
 const storage::Filter* change_filter(CommandContext& context, std::string_view change,
-                                     storage::FilterEvent event, uint64_t new_bytes = 0);
+                                     storage::FilterEvent event);
 
 }  // namespace kvorum::server

@@ -114,7 +114,7 @@ class FilterAdder {
     }
     std::string change(1, static_cast<char>(FilterChange::kAddLayer));
     append_filter_layer(*layer, change);
-    filter_ = change_filter(context_, change, FilterEvent::kAdd, layer->bytes);
+    filter_ = change_filter(context_, change, FilterEvent::kAdd);
     return filter_ != nullptr;
   }
 
