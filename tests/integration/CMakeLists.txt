@@ -92,7 +92,11 @@ list(TRANSFORM source_tests REPLACE "^source" "source_test" OUTPUT_VARIABLE sour
 set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes operating.Rules
                     operating.Alpn operating.HugePages operating.Signals operating.SlowSyncs
                     operating.Packets operating.AtAnyNode directives.Honoured)
-foreach(test IN ITEMS ${operating_tests}
+# Without jemalloc a node does not know how full its heap is.
+if(NOT KVORUM_SANITIZE)
+  set(heap_tests shards.FullReceiver)
+endif()
+foreach(test IN ITEMS ${operating_tests} ${heap_tests}
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer link_timeouts.Outage
                       sentinel_move.Answers sentinel_move.WayBack sentinel_move.Libraries

@@ -95,6 +95,24 @@ class FullSender(ShardsTest):
             self.assertLess(max(peak_mb(sender), peak_mb(receiver)), LIMIT_MB)
 
 
+class FullReceiver(ShardsTest):
+    def test_a_drain_gives_up_if_a_value_cannot_arrive_beside_the_data(self):
+        shards = self.candidate(), self.candidate(
+            1, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "75mb",
+            "--maxmemory-policy", "allkeys-lru")
+        self.create(*shards)
+        sender, receiver = (shard.leader() for shard in shards)
+        sender.ask("BF.RESERVE", "bar", 0.01, 22_000_000)  # 29 MiB
+        for first in range(0, 70_000, 500):
+            receiver.ask("EVAL", f"for i = {first}, {first + 499} do "
+                         "redis.call('SET', '{foo}' .. i, ARGV[1]) end", 1, "foo", "v" * 950)
+        said = self.ctl("shrink", shards[1:], "--timeout", "60", code=1)
+        self.assertIn("no room within memory-limit", said)
+        moves = map(as_map, sender.ask("CLUSTER", "GETSLOTMIGRATIONS"))
+        self.assertIn(b"failed", [move["state"] for move in moves])
+        self.assertEqual((sender.ask("EXISTS", "bar"), receiver.ask("DBSIZE")), (1, 70_000))
+
+
 class MovingSlots(ShardsTest):
     def test_long_values_arrive_whole_also_at_a_replica_of_the_receiver(self):
         shards = self.candidate(), self.candidate()

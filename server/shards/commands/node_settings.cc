@@ -10,6 +10,7 @@
 #include "server/cluster/settings/edit_applier.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/user_comparison.h"
+#include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
 #include "server/engine/option_changes.h"
 #include "server/engine/options/membership_options.h"
@@ -64,6 +65,7 @@ class NodeSettings final : public OwnSettings {
   SettingValues replication() const;
   void take_users(SettingValues wanted);
   void take_functions(const SettingValues& wanted);
+  bool data_fits(const SettingValues& wanted) const;
   absl::Status take_options(const SettingValues& wanted);
   absl::Status take_replication(const SettingValues& wanted);
 
@@ -206,12 +208,32 @@ void NodeSettings::take_functions(const SettingValues& wanted) {
   }
 }
 
+bool NodeSettings::data_fits(const SettingValues& wanted) const {
+  const auto value_of = [&](std::string_view name) {
+    const auto theirs = wanted.find(name);
+    return theirs != wanted.end() ? theirs->second
+                                  : node_.options().own_default(*OptionTable::find(name));
+  };
+  const uint64_t limit = base::parse_integer<uint64_t>(value_of("maxmemory")).value_or(0);
+  if (limit == 0 || node_.eviction().used_bytes() <= limit) return true;
+  // A full shard is a little above its own limit.
+  const Options& own = node_.options().values();
+  return own.maxmemory != 0 && limit >= own.maxmemory &&
+         (own.maxmemory_policy.starts_with("allkeys-") ||
+          value_of("maxmemory-policy") == own.maxmemory_policy);
+}
+
 absl::Status NodeSettings::take_options(const SettingValues& wanted) {
   SharedOptions& shared = node_.shared_options();
   const SettingValues present = options();
+  const bool fits = data_fits(wanted);
   absl::Status status;
+  if (!fits)
+    status = absl::InvalidArgumentError(
+        "its data exceeds that maxmemory: to apply it anyway, send it CONFIG SET");
   for (const Option& option : OptionTable::options()) {
     const std::string name(option.name);
+    if (!fits && (name == "maxmemory" || name == "maxmemory-policy")) continue;
     const auto theirs = wanted.find(name), ours = present.find(name);
     if (theirs == wanted.end()) {
       if (ours == present.end()) continue;

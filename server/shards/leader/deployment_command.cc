@@ -14,7 +14,11 @@ DeploymentCommand::DeploymentCommand(LeaderParts parts, OrderHere order_here,
     : parts_(parts), order_here_(std::move(order_here)), request_(std::move(request)) {
   const storage::ShardMap& map = *parts_.state.map();
   for (const storage::Shard& shard : map.shards) {
-    if (!map.is_gone(shard) && takes_part(shard)) participants_.push_back({shard});
+    // A removed shard gets messages and can give orders while it runs, so it needs the current
+    // users.
+    const bool aligns_it = request_.kind == DeploymentRequest::Kind::kAlign &&
+                           parts_.links.to_shard(shard.id, map.deployment) != nullptr;
+    if ((aligns_it || !map.is_gone(shard)) && takes_part(shard)) participants_.push_back({shard});
   }
   maps_.resize(participants_.size());
   using enum DeploymentRequest::Kind;

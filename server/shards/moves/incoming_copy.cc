@@ -8,6 +8,7 @@
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/request_id_usage.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/options/memory_limit.h"
 #include "server/shards/moves/move_needs.h"
 #include "storage/shards/slot_keys.h"
 #include "storage/values/type_methods.h"
@@ -27,9 +28,12 @@ bool leaves_room(uint64_t bytes, uint64_t limit) {
 }
 
 // A cache evicts only after a part has arrived, so the heap has to hold both for a moment.
-std::optional<MoveFailure> lack_of_heap(const TaskContext& task, uint64_t bytes) {
+std::optional<MoveFailure> lack_of_heap(const ShardContext& context, uint64_t bytes) {
+  const TaskContext& task = context.task;
   if (MemoryBudget::has_room(bytes, task.host, task.options)) return std::nullopt;
-  return MoveFailure{"the receiver has no room within memory-limit"};
+  // Waiting frees what a snapshot or a reply holds, but no data.
+  const bool is_final = context.eviction.used_bytes() + bytes > heap_marks(task.options).full_bytes;
+  return MoveFailure{"the receiver has no room within memory-limit", is_final};
 }
 
 uint64_t bytes_reserved_by(const Effect& effect) {
@@ -110,13 +114,13 @@ std::optional<MoveFailure> IncomingCopy::lack_of_room(size_t bytes) const {
   const Eviction& eviction = parts_.context.eviction;
   const uint64_t limit = task_.options.maxmemory;
   if (limit == 0 || leaves_room(eviction.used_bytes() + bytes, limit))
-    return lack_of_heap(task_, bytes);
+    return lack_of_heap(parts_.context, bytes);
   const bool is_large = std::cmp_greater(arrived_bytes_, limit / 2) || bytes > limit / 2;
   // If many keys have to stay, the others might all be evicted in vain.
   const bool only_expiring = task_.options.maxmemory_policy.starts_with("volatile-");
   const bool most_can_go = 4 * storage::KeySampler::population(task_.keyspace(), only_expiring) >=
                            3 * task_.keyspace().size(0);
-  if (eviction.can_evict() && most_can_go && !is_large) return lack_of_heap(task_, bytes);
+  if (eviction.can_evict() && most_can_go && !is_large) return lack_of_heap(parts_.context, bytes);
   return MoveFailure{"the receiver has no room within maxmemory", /*is_final=*/true,
                      /*half_may_fit=*/is_large && most_can_go && eviction.limit_bytes() != 0};
 }

@@ -119,6 +119,32 @@ TEST(ShardSettingsTest, NeitherARemovedShardNorAUserWithoutAclAligns) {
   EXPECT_EQ(story.ask(kA, "AUTH operator any"), "OK");
 }
 
+TEST(ShardSettingsTest, ARemovedShardThatStillRunsLosesAWithdrawnUser) {
+  MoveScenario story({3, 1, 1});
+  for (const char* command : {"ACL SETUSER app on >old +@all", "SHARD ADD node-31:7000",
+                              "SHARD REMOVE node-31:7000", "ACL SETUSER app off"})
+    EXPECT_EQ(story.ask(kA, command), "OK");
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kC, "AUTH app old"), "OK");
+  EXPECT_EQ(story.ask(kA, "SHARD ALIGN"), "OK");
+  EXPECT_THAT(story.ask(kC, "AUTH app old"), StartsWith("-WRONGPASS"));
+}
+
+TEST(ShardSettingsTest, AligningEvictsNoKey) {
+  MoveScenario story({1, 3});
+  story.repeat(200, "'SET', '{foo}' .. i, string.rep('x', 10000)", kB);
+  const std::string keys = story.ask(kB, "DBSIZE");
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 1mb maxmemory-policy allkeys-lru"), "OK");
+  EXPECT_EQ(story.ask(kA, "ACL SETUSER app on >word"), "OK");
+  EXPECT_THAT(story.ask(kA, "SHARD ALIGN"), HasSubstr("its data exceeds that maxmemory"));
+  story.run_ms(1000);
+  EXPECT_EQ(story.ask(kB, "DBSIZE"), keys);
+  EXPECT_EQ(story.ask(kB, "CONFIG GET maxmemory-policy"), "[maxmemory-policy noeviction]");
+  EXPECT_EQ(story.ask(kB, "AUTH app word"), "OK");
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 9mb"), "OK");
+  EXPECT_EQ(story.ask(kA, "SHARD ALIGN"), "OK");
+}
+
 TEST(ShardSettingsTest, OnlyAShardWithoutKeysTakesAnotherSpellingOfNumbers) {
   MoveScenario story({3, 3});
   const auto spelled = [&] {
