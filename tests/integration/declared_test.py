@@ -54,6 +54,17 @@ class Tool(DeclaredTest):
         self.run_first(1)
         self.check_no_write_is_lost()
 
+    def test_nodes_that_miss_the_undoing_of_their_removal_stay_members(self):
+        self.make_nodes(3, *FOLLOW)
+        self.run_first(3)
+        self.ctl("members", self.peer_list(2))
+        wait_for(lambda: self.nodes[2].ask("CONFIG", "GET", "peers")[1].decode().split()
+                 == self.peer_list(3).split(","), "the removed node has the list of its file")
+        for node in self.nodes[:2]:
+            node.ask("CONFIG", "SET", "peers", self.peer_list(3))
+        self.run_first(3)
+        self.assertEqual(self.nodes[2].info("quorum")["members_equal_peers"], "yes")
+
 
 class Copy(DeclaredTest):
     def test_a_copy_with_the_same_secret_leaves_the_original_alone(self):

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/shared_options.h"
 
@@ -33,7 +35,13 @@ OptionWatch::OptionWatch(Node& node, ReadFiles read) : node_(node), read_(std::m
 }
 
 void OptionWatch::tick() {
-  if (read_ == nullptr || reading_) return;
+  if (read_ == nullptr) return;
+  // kvorum-ctl removes a node with CONFIG SET peers, and the file may never change. Apply the file
+  // again, or the node would ask for its removal after it is added back.
+  const Options& options = node_.options().values();
+  if (options.members_follow_peers && cluster_of(node_).removed() && !lists_itself(options))
+    applied_["peers"] = node_.options().get(*OptionTable::find("peers"));
+  if (reading_) return;
   const int64_t now_us = node_.host().monotonic_us();
   if (now_us < read_at_us_) return;
   end_overlaps(now_us);
