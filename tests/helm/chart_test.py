@@ -236,6 +236,8 @@ class Chart(unittest.TestCase):
     def test_wrong_values_are_refused_with_a_reason(self):
         for values, reason in (
             ({"replica": 3}, "replica"),
+            ({"settings": {"maxmemory": 100}}, "add a unit"),
+            ({"shardSettings": {"1": {"maxmemory": "4096"}}}, "add a unit"),
             ({"replicas": 1, "settings": {"write-quorum": 2}}, "can never be reached"),
             ({"resources": {"limits": {"memory": "1gb"}}}, "no amount of memory"),
             ({"readinessProbe": {"enabled": False}}, "cannot be turned off"),
@@ -382,6 +384,26 @@ class UsualValues(unittest.TestCase):
         service = Rendered({"service": {**fields, "labels": {"a": "b"}}}).one("Service", "kvorum")
         self.assertLess(fields.items(), service["spec"].items())
         self.assertTrue(selects({"a": "b"}, service))
+
+    def test_node_port_hook_labels_and_no_security_context(self):
+        chart = Rendered({"service": {"type": "NodePort", "nodePort": 30079},
+                          "podLabels": {"inject": "yes"}, "hookLabels": {"inject": "no"},
+                          "containerSecurityContext": {"enabled": False}})
+        self.assertEqual(chart.one("Service", "kvorum")["spec"]["ports"][0]["nodePort"], 30079)
+        self.assertEqual(chart.server["securityContext"], {})
+        self.assertTrue(selects({"inject": "yes"}, chart.template))
+        self.assertTrue(all(selects({"inject": "no"}, hook) for hook in chart.hooks))
+
+    def test_a_key_whose_lines_are_commented_out_is_empty(self):
+        defaults = yaml.safe_load((CHART / "values.yaml").read_text())
+        nulls = {name: None for name, value in defaults.items() if value in ({}, [])}
+        self.assertEqual(Rendered(nulls).template, Rendered({}).template)
+
+    def test_without_config_the_hook_changes_the_members(self):
+        for renamed, follows in (([["KEYS", ""], ["CONFIG", ""]], False), (["config", "x"], False),
+                                 ("CONFIG x", False), ([["KEYS", "config"]], True)):
+            variables = Rendered({"settings": {"rename-command": renamed}}).server["env"]
+            self.assertEqual("FOLLOW_PEERS" in str(variables), follows, renamed)
 
     def test_no_password(self):
         chart = Rendered({"auth": {"enabled": False}})

@@ -37,6 +37,8 @@ def environment(container, installed):
     for each in container["env"]:
         if "value" in each:
             variables[each["name"]] = each["value"]
+        elif "secretKeyRef" in each["valueFrom"]:
+            variables[each["name"]] = "password"
         elif (source := each["valueFrom"]["configMapKeyRef"])["name"] in data:
             variables[each["name"]] = data[source["name"]][source["key"]]
     return variables
@@ -51,14 +53,14 @@ class Hooks(unittest.TestCase):
         return holder.getsockname()[1]
 
     @contextlib.contextmanager
-    def job(self, name, values, installed):
+    def job(self, name, values, installed, more_users=b""):
         """Yields the result. Paths lead into self.folder, and nodes' addresses to unused ports."""
         self.folder = folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         chart = Rendered({**values, "hookTimeoutSeconds": 1})
         for each in ("run/kvorum/options", "run/kvorum/users", "tmp", "data"):
             (folder / each).mkdir(parents=True)
         users = chart.one("Secret", "kvorum-new-users")["data"]["aclfile"]
-        (folder / "run/kvorum/users/aclfile").write_bytes(base64.b64decode(users))
+        (folder / "run/kvorum/users/aclfile").write_bytes(base64.b64decode(users) + more_users)
         (folder / "rclone").write_text(f"#!/bin/sh\ntouch {folder}/rclone-ran\n")
         (folder / "rclone").chmod(0o755)
         if values.get("tls") == TLS:
@@ -72,6 +74,10 @@ class Hooks(unittest.TestCase):
             word = re.sub(r"(^|=)(/(run|tmp|data)/)", rf"\1{folder}\2", word)
             return re.sub(r"\b(\d)=[^,]+:\d+", lambda m: f"{m[1]}=127.0.0.1:{ports[m[1]]}", word)
 
+        if "INSTALLED_PEERS" in variables:
+            variables["INSTALLED_PEERS"] = local(variables["INSTALLED_PEERS"])
+            if name != "settings":
+                (folder / "run/kvorum/options/peers").write_text(variables["INSTALLED_PEERS"])
         command = list(map(local, container["command"] + container["args"]))
         if name == "settings":
             port = "--tls-port" if "--port=0" in command else "--port"
@@ -91,12 +97,19 @@ class Hooks(unittest.TestCase):
             ({"settings": {"maxmemory": "2gb"}}, "too small"),
             ({"settings": {"write-quorum": 4}}, "3 nodes"),
             ({"resources": {"limits": {"memory": "512m"}}}, "too small"),
+            ({"settings": {"rename-command": ["MEMBER", ""]}}, "unknown command"),
             ({"users": ["shop on +@al"]}, "cannot read the users"),
             ({"tls": {"secretName": "missing", "mode": "accept"}}, "/tls/"),
         ):
             with self.subTest(values), self.job("settings", values, {}) as result:
                 self.assertEqual(result.returncode, 1)
                 self.assertIn(reason, result.stderr)
+
+    def test_users_must_leave_the_hooks_their_login(self):
+        for rules, status in ((b"off", 1), (b"on >other +@all", 1), (b"on >password +@read", 1),
+                              (b"on >password ~* +@all", 0)):
+            with self.job("settings", RESTART, {}, b"user default " + rules) as result:
+                self.assertEqual(result.returncode, status, (rules, result.stderr))
 
     def test_good_settings_pass_and_contact_nobody(self):
         other = self.enterContext(socket.create_server(("127.0.0.1", 0)))
@@ -134,6 +147,15 @@ class Hooks(unittest.TestCase):
             with self.subTest((name, values)), self.job(name, values, installed) as result:
                 self.assertIn("no leader answers", result.stdout)
                 self.assertEqual(result.returncode, status)
+
+    def test_only_a_repair_that_removes_no_node_needs_no_leader(self):
+        one = {"replicas": 1}
+        for name, values, installed, status in (
+            ("rollback", {}, one, 0), ("members", {"checks": {"restarts": False}}, one, 0),
+            ("rollback", one, {}, 1), ("members", {}, one, 1),
+        ):
+            with self.subTest((name, values)), self.job(name, values, installed) as result:
+                self.assertEqual(result.returncode, status, result.stdout + result.stderr)
 
     def test_a_failure_of_kvorum_ctl_fails_the_job(self):
         script = ROOT / "packaging/helm/kvorum/files/members.sh"

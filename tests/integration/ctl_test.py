@@ -67,6 +67,17 @@ class Members(ContainerTest):
         self.assertIn("would leave no write quorum; node 1 is lost",
                       self.ctl("members", "--timeout", "2", self.peer_list(5), code=1))
 
+    def test_restarts_after_a_shrink_count_only_the_nodes_that_stay(self):
+        self.make_nodes(5)
+        self.run_first(5)
+        self.nodes[0].stop()
+        wait_for(lambda: "lost" in str(self.nodes[1].ask("MEMBER", "LIST")), "one is lost")
+        shrink = ("members", "--before-restarts", self.peer_list(3))
+        self.assertIn("a restart of node 3 would leave no majority",
+                      self.ctl(*shrink, "--timeout", "2", code=1))
+        self.run_first(5)
+        self.assertIn("the members are", self.ctl(*shrink))
+
     def test_a_node_that_waited_for_peers_says_why_it_cannot_start_alone(self):
         self.make_nodes(3)
         self.put(self.nodes, "peers", self.peer_list(3))

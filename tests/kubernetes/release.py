@@ -20,10 +20,11 @@ def image_values(tag):
 class Release:
     def __init__(self, namespace):
         self.namespace = namespace
+        self.program = "helm"
         self.values = {"image": image_values(image.TAGS[0]), "trial": True}
 
     def helm(self, verb, *arguments, **options):
-        return run("helm", "--namespace", self.namespace.name, verb, "kvorum", *arguments,
+        return run(self.program, "--namespace", self.namespace.name, verb, "kvorum", *arguments,
                    f"--timeout={DEADLINE_SECONDS}s", **options)
 
     def install(self, **changes):

@@ -54,6 +54,17 @@ absl::StatusOr<Declaration> declare_list(const client::ServerOptions& login,
   return result;
 }
 
+absl::Status wait_for_safe_restarts(const Options& options,
+                                    const std::vector<std::string>& addresses) {
+  return keep_trying(options.timeout, [&] {
+    absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses);
+    if (!cluster.ok()) return cluster.status();
+    std::erase_if(cluster->state.members,
+                  [&](const auto& member) { return !options.nodes.contains(member.id); });
+    return check_restarts(cluster->state);
+  });
+}
+
 }  // namespace
 
 // Each step is chosen by what the leader reports then, so an interrupted run can be repeated.
@@ -91,8 +102,8 @@ absl::Status change_members(const Options& options) {
   // If the list is unchanged, a cluster that is down is no error: this may be Argo CD's first sync,
   // or the upgrade that repairs it.
   const bool same_list = present->empty() || *present == options.nodes;
-  const bool before_restarts = !options.option_dir.empty() && same_list;
-  if (before_restarts) {
+  const bool only_restarts = !options.option_dir.empty() && same_list;
+  if (only_restarts) {
     const seconds timeout = present->empty() ? seconds(0) : kShortTimeout;
     const absl::Status status = keep_trying(std::min(timeout, options.timeout), [&] {
       return reach_cluster(options.login, addresses).status();
@@ -101,16 +112,16 @@ absl::Status change_members(const Options& options) {
       say(base::concat("no leader answers, so the members stay as they are: ", status.message()));
       return absl::OkStatus();
     }
+  } else if (options.before_restarts) {
+    // First, so that a refusal leaves the members as they are.
+    if (absl::Status status = wait_for_safe_restarts(options, addresses); !status.ok())
+      return status;
   }
   absl::Status status = keep_trying(
       options.timeout, [&] { return make_member_steps(options.login, options.nodes, addresses); });
   if (!status.ok()) return status;
   say("the members are " + peer_list_text(options.nodes));
-  if (!before_restarts) return status;
-  return keep_trying(options.timeout, [&] {
-    const absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses);
-    return cluster.ok() ? check_restarts(cluster->state) : cluster.status();
-  });
+  return only_restarts ? wait_for_safe_restarts(options, addresses) : status;
 }
 
 absl::Status check_cluster(const Options& options) {

@@ -111,6 +111,8 @@ replace  gives the slots of lost shards to restored or empty clusters. List thes
          the users, functions and options of the survivors.
 move-in  makes one empty cluster follow each master of a Redis Cluster, and waits for the copies.
 
+--before-restarts  makes members fail if a node that stays is down, and restarting another would
+         stop the writes.
 --drop-keys  lets replace delete the keys that a backup has in other shards' slots, and lets
          remove move keys from a shard that evicts none to a cache.
 --accept-empty-slots  lets replace go on although no backup has some of the lost slots.
@@ -161,6 +163,7 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   app.add_flag("--drop-keys", options.drops_keys);
   app.add_flag("--accept-empty-slots", options.accepts_empty_slots);
   app.add_flag("--switch", options.switches);
+  app.add_flag("--before-restarts", options.before_restarts);
   app.add_option("--source", options.source.address);
   options.source.role = "source";
   client::add_server_flags(app, options.source);

@@ -34,7 +34,7 @@ struct Options {
   std::string leaving_file;      // empty: not given
   client::ServerOptions login;   // without an address
   client::ServerOptions source;  // any node of a Redis Cluster
-  bool switches = false, drops_keys = false, accepts_empty_slots = false;
+  bool switches = false, drops_keys = false, accepts_empty_slots = false, before_restarts = false;
   std::chrono::seconds timeout{180};
 };
 

@@ -28,7 +28,8 @@ trial: false
 # followed by "-kvorum" unless it contains that word.
 fullnameOverride: ""
 # Replaces the word "kvorum" in that name. Two copies of the chart in one release need different
-# names. Keep the name of an installed cluster: another name is a new cluster with empty volumes.
+# names. Keep the name: another one is a new, empty cluster. `helm upgrade` refuses the change, but
+# Argo CD and `helm template` cannot.
 nameOverride: ""
 # For all objects and pods. A change restarts the pods in turn.
 commonLabels: {}
@@ -115,7 +116,7 @@ resources: {}
 # Kubernetes does not let an upgrade change size or storageClass. Scaling down keeps the volumes.
 persistence:
   size: 10Gi
-  # Empty: the default class.
+  # Empty: the default class. global.storageClass is not used.
   storageClass: ""
   # With true, `helm uninstall` deletes the volumes and their data. Not with several shards.
   deleteWithRelease: false
@@ -125,6 +126,8 @@ service:
   type: ClusterIP
   annotations: {}
   labels: {}
+  # For the types NodePort and LoadBalancer. 0: Kubernetes chooses.
+  nodePort: 0
   loadBalancerSourceRanges: []
   loadBalancerClass: ""
   externalTrafficPolicy: ""
@@ -183,11 +186,14 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 # By default the root is read-only, and there are no capabilities and no privilege escalation.
+# This takes `enabled: false` too.
 containerSecurityContext: {}
 # As in a pod. A podAntiAffinity replaces the chart's, which keeps the nodes on different machines
 # and prefers different zones. The hooks take only nodeAffinity.
 affinity: {}
-# These override podAnnotations for the hooks, for example to keep out a sidecar that never ends.
+# These override podLabels and podAnnotations for the hooks, for example to keep out a sidecar that
+# never ends.
+hookLabels: {}
 hookAnnotations: {}
 
 # These apply only to the nodes.

@@ -1,21 +1,40 @@
 #!/bin/bash
 # Runs `kvorum-ctl members` with the given arguments, and decides whether helm may go on.
 # kvorum.rolloutEnv in _hooks.tpl explains the variables.
+wanted_peers=${*: -1}
 guard=no
 if [ -n "$INSTALLED_PEERS" ] && [ "$INSTALLED_PODS" != "$WANTED_PODS" ]; then
   guard=$CHECK_RESTARTS
 fi
-while IFS= read -r line; do
+# An image of 0.5.0 lacks this flag.
+if [[ $guard = yes && $(kvorum-ctl --help) = *--before-restarts* ]]; then
+  set -- "$@" --before-restarts
+fi
+# A rollback or repair may itself restore the leader or the login. If it removes no node, it goes on
+# when kvorum-ctl has waited 30 s for the same reason.
+brief_wait=()
+if [[ $NEEDS_LEADER = no || $CHECK_RESTARTS = no ]]; then
+  [[ $wanted_peers, != "$INSTALLED_PEERS",* ]] || brief_wait=(-t 30)
+fi
+trap 'kill $! 2>/dev/null' EXIT
+while IFS= read -r "${brief_wait[@]}" line; do
   echo "$line"
-  if [[ $guard = no && $line = "the members are "* ]]; then
+  if [[ $line = "the members are "* ]]; then
     # All that kvorum-ctl has left to do is to wait until restarts are safe.
-    kill $! 2>/dev/null
-    exit 0
+    [ "$guard" = yes ] || exit 0
+    brief_wait=()
   fi
+  # These are the leader's answers.
+  [[ $line != "waiting: a restart of "* && $line != *": ERR "* ]] || brief_wait=()
+  last_line=$line
   if [[ $guard = yes && $NEEDS_LEADER = yes && $line = "no leader answers"* ]]; then
     echo "refused: could not ask whether the pods can restart safely." \
       "If the cluster is down and this upgrade repairs it, set checks.restarts=false."
     exit 1
   fi
 done < <(exec kvorum-ctl "$@")
+if [[ ${#brief_wait[@]} -gt 0 && $last_line = "waiting: "* ]]; then
+  echo "going on, because this may be a repair, and it removes no node"
+  exit 0
+fi
 wait $!

@@ -94,7 +94,7 @@ spec:
 metadata:
   labels:
     {{- include "kvorum.podLabels" (list . "hook") | nindent 4 }}
-  {{- with merge (dict) .Values.hookAnnotations .Values.podAnnotations }}
+  {{- with merge (dict) (.Values.hookAnnotations | default dict) (.Values.podAnnotations | default dict) }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -2,7 +2,7 @@
 {{- define "kvorum.nodePod" -}}
 {{- $name := include "kvorum.name" . -}}
 {{- $resources := include "kvorum.resources" . | fromYaml -}}
-{{- $annotations := deepCopy .Values.podAnnotations -}}
+{{- $annotations := .Values.podAnnotations | default dict | deepCopy -}}
 {{- if .Values.users -}}
   {{- $_ := set $annotations "kvorum/users-checksum" (include "kvorum.aclfile" . | sha256sum) -}}
 {{- end -}}
@@ -39,8 +39,11 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+        {{- /* Without CONFIG the hook cannot give the nodes a list, so it changes the members itself. */}}
+        {{- if not (regexMatch "(?i)--rename-command(=|\n- \")config\\b" (include "kvorum.settingsArguments" .)) }}
         # Not a flag, which an image of 0.5.0 would refuse.
         - {name: KVORUM_MEMBERS_FOLLOW_PEERS, value: "yes"}
+        {{- end }}
         {{- if $resources.limits.memory }}
         - name: MEMORY_LIMIT
           valueFrom:

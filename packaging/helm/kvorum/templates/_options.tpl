@@ -111,7 +111,7 @@ nodes and shards, or on the secrets, which reach running nodes through the optio
 {{- end -}}
 
 {{- define "kvorum.settingsArguments" -}}
-{{- $settings := deepCopy .Values.settings }}
+{{- $settings := .Values.settings | default dict | deepCopy }}
 {{- range $name, $value := dig (toString .shard) dict (.Values.shardSettings | default dict) }}
 {{- $_ := set $settings $name $value }}
 {{- end }}

@@ -5,7 +5,10 @@
 {{- $_ := set $labels "app.kubernetes.io/component" (print (last .) (include "kvorum.shardSuffix" $root)) -}}
 {{- $_ := set $labels "kvorum/role" (last .) -}}
 {{- $_ := set $labels "kvorum/cluster" (include "kvorum.name" $root) -}}
-{{- merge $labels $root.Values.podLabels ($root.Values.commonLabels | default dict) | toYaml -}}
+{{- if eq (last .) "hook" -}}
+  {{- $labels = merge $labels ($root.Values.hookLabels | default dict) -}}
+{{- end -}}
+{{- merge $labels ($root.Values.podLabels | default dict) ($root.Values.commonLabels | default dict) | toYaml -}}
 {{- end -}}
 
 {{/* The fields that the pods of nodes and hooks share. */}}
@@ -14,7 +17,7 @@ automountServiceAccountToken: false
 # Service links would add variables that begin with KVORUM_.
 enableServiceLinks: false
 securityContext:
-  {{- include "kvorum.podSecurityContext" . | nindent 2 }}
+  {{- include "kvorum.securityContext" (list dict .Values.podSecurityContext) | nindent 2 }}
 {{- with concat (.Values.imagePullSecrets | default list) ((.Values.global).imagePullSecrets | default list) }}
 imagePullSecrets:
   {{- range . }}
@@ -35,7 +38,7 @@ imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   {{- $defaults := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
-  {{- include "kvorum.overridden" (list $defaults .Values.containerSecurityContext) | nindent 2 }}
+  {{- include "kvorum.securityContext" (list $defaults .Values.containerSecurityContext) | nindent 2 }}
 {{- end -}}
 
 {{/* Takes (list DEFAULTS FIELDS). Each field replaces its default, and null removes it. */}}
@@ -50,10 +53,11 @@ securityContext:
 {{- toYaml $result -}}
 {{- end -}}
 
-{{- define "kvorum.podSecurityContext" -}}
-{{- $fields := .Values.podSecurityContext -}}
-{{- if and $fields (dig "enabled" true $fields) -}}
-  {{- include "kvorum.overridden" (list dict (omit $fields "enabled")) -}}
+{{/* The same, but `enabled: false` among the fields leaves out everything. */}}
+{{- define "kvorum.securityContext" -}}
+{{- $fields := last . | default dict -}}
+{{- if dig "enabled" true $fields -}}
+  {{- include "kvorum.overridden" (list (first .) (omit $fields "enabled")) -}}
 {{- else -}}
   {}
 {{- end -}}
@@ -61,8 +65,8 @@ securityContext:
 
 {{/* A node's `resources`, with the defaults that values.yaml describes. */}}
 {{- define "kvorum.resources" -}}
-{{- $requests := .Values.resources.requests | default dict | deepCopy -}}
-{{- $limits := .Values.resources.limits | default dict | deepCopy -}}
+{{- $requests := (.Values.resources).requests | default dict | deepCopy -}}
+{{- $limits := (.Values.resources).limits | default dict | deepCopy -}}
 {{- if not (or $requests.cpu $limits.cpu) -}}
   {{- $_ := set $requests "cpu" (ternary "100m" "1" .Values.trial) -}}
 {{- end -}}

@@ -30,6 +30,27 @@
 {{- include "kvorum.forEachShard" (list . "kvorum.validateTlsStage") | trim -}}
 {{- include "kvorum.validatePassword" . -}}
 {{- include "kvorum.validateVolumes" . -}}
+{{- include "kvorum.validateName" . -}}
+{{- end -}}
+
+{{/*
+Under a new name helm would start an empty cluster and delete the old one, with deleteWithRelease also
+its data. A subchart knows its own StatefulSet from those of other copies by the annotation kvorum/copy.
+*/}}
+{{- define "kvorum.validateName" -}}
+{{- $name := include "kvorum.name" . -}}
+{{- if and .Release.IsUpgrade (not (lookup "apps/v1" "StatefulSet" .Release.Namespace $name)) -}}
+  {{- $labels := include "kvorum.nodeLabels" (set (omit .) "shard" 1) | fromYaml -}}
+  {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
+    {{- $copy := dig "metadata" "annotations" "kvorum/copy" "" . -}}
+    {{- if not (deepEqual .spec.selector.matchLabels $labels) -}}
+    {{- else if not $copy -}}
+      {{- fail (printf "%s has pods of chart 0.5.0: keep its name, and finish its upgrade before you add a second copy" .metadata.name) -}}
+    {{- else if eq $copy (dir $.Template.BasePath) -}}
+      {{- fail (printf "An upgrade cannot rename %s to %s, which would be empty: set fullnameOverride=%[1]s" .metadata.name $name) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{/* The nodes drop a final line end, but clients that read the same Secret would send it. */}}
@@ -98,6 +119,21 @@
 {{- end -}}
 {{- end -}}
 
+{{/*
+Refuses settings that pass the trial start, but stop writes or evict all keys.
+Takes (list ROOT SETTINGS).
+*/}}
+{{- define "kvorum.validateWrites" -}}
+{{- $nodes := int (first .).Values.replicas -}}
+{{- $settings := last . -}}
+{{- if and (eq $nodes 1) (gt (get $settings "write-quorum" | int) 1) -}}
+  {{- fail "settings.write-quorum can never be reached by 1 node" -}}
+{{- end -}}
+{{- if regexMatch "^[1-9][0-9]{0,4}$" (include "kvorum.text" (get $settings "maxmemory")) -}}
+  {{- fail "settings.maxmemory is in bytes, so hardly a key would fit: add a unit, as in 100mb" -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "kvorum.validateSettings" -}}
 {{- $owners := dict
   "replicas" (list "id" "peers")
@@ -116,12 +152,9 @@
 {{- if .Values.shards -}}
   {{- $fixed = concat $fixed (list "shard-secret" "shard-previous-secret" "shard-tls") -}}
 {{- end -}}
-{{- /* The node of settings-job.yaml always has a peer, so it would accept 2. */ -}}
-{{- if and (eq (int .Values.replicas) 1) (gt (get .Values.settings "write-quorum" | int) 1) -}}
-  {{- fail "settings.write-quorum can never be reached by 1 node" -}}
-{{- end -}}
-{{- $given := keys .Values.settings -}}
-{{- range .Values.shardSettings -}}
+{{- $given := list -}}
+{{- range append (values (.Values.shardSettings | default dict)) (.Values.settings | default dict) -}}
+  {{- include "kvorum.validateWrites" (list $ .) -}}
   {{- $given = concat $given (keys .) -}}
 {{- end -}}
 {{- range $name := $given -}}

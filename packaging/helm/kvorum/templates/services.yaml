@@ -17,7 +17,12 @@ spec:
   selector:
     {{- include "kvorum.nodeSelector" . | nindent 4 }}
   ports:
-    - {name: redis, port: 6379, targetPort: redis}
+    - name: redis
+      port: 6379
+      targetPort: redis
+      {{- with and (ne .Values.service.type "ClusterIP") .Values.service.nodePort }}
+      nodePort: {{ int . }}
+      {{- end }}
 {{- define "kvorum.nodeServices" -}}
 ---
 # Governs the StatefulSet, and lists every node for Prometheus.

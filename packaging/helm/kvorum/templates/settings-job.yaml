@@ -28,6 +28,12 @@ region. Its Secrets are optional, because Argo CD runs this hook before the firs
           env:
             {{- include "kvorum.rolloutEnv" . | nindent 12 }}
             - {name: POD_INDEX, value: "1"}
+            - name: PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  name: {{ .Values.auth.existingSecret | default (include "kvorum.name" .) | quote }}
+                  key: {{ include "kvorum.passwordKey" . | quote }}
+                  optional: true
             {{- with (include "kvorum.resources" . | fromYaml).limits.memory }}
             - {name: MEMORY_LIMIT, value: {{ include "kvorum.bytes" . | quote }}}
             {{- end }}

@@ -6,6 +6,7 @@ kind: StatefulSet
 metadata:
   {{- include "kvorum.metadata" (list . "") | nindent 2 }}
   annotations:
+    kvorum/copy: {{ dir .Template.BasePath | quote }}
     kvorum/shards: {{ int .Values.shards | quote }}
     kvorum/tls-stage: {{ include "kvorum.tlsStage" . | quote }}
     kvorum/volumes: {{ include "kvorum.volumeValues" . | quote }}
