@@ -394,7 +394,7 @@ class UsualValues(unittest.TestCase):
         self.assertTrue(selects({"inject": "yes"}, chart.template))
         self.assertTrue(all(selects({"inject": "no"}, hook) for hook in chart.hooks))
 
-    def test_a_key_whose_lines_are_commented_out_is_empty(self):
+    def test_null_counts_as_an_empty_map_or_list(self):
         defaults = yaml.safe_load((CHART / "values.yaml").read_text())
         nulls = {name: None for name, value in defaults.items() if value in ({}, [])}
         self.assertEqual(Rendered(nulls).template, Rendered({}).template)

@@ -110,6 +110,7 @@ class Hooks(unittest.TestCase):
                               (b"on >password ~* +@all", 0)):
             with self.job("settings", RESTART, {}, b"user default " + rules) as result:
                 self.assertEqual(result.returncode, status, (rules, result.stderr))
+                self.assertEqual("the chart needs" in result.stderr, status == 1, result.stderr)
 
     def test_good_settings_pass_and_contact_nobody(self):
         other = self.enterContext(socket.create_server(("127.0.0.1", 0)))

@@ -54,7 +54,7 @@ class Tool(DeclaredTest):
         self.run_first(1)
         self.check_no_write_is_lost()
 
-    def test_nodes_that_miss_the_undoing_of_their_removal_stay_members(self):
+    def test_a_removed_node_returns_to_its_file_and_can_be_added_back(self):
         self.make_nodes(3, *FOLLOW)
         self.run_first(3)
         self.ctl("members", self.peer_list(2))

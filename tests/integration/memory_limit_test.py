@@ -57,7 +57,7 @@ class Bursts(ContainerTest):
                 for number in range(150):
                     connection.send(b"SETBIT", b"%d" % number, offset, b"1")
                 for _ in range(150):
-                    connection.read()
+                    self.assertEqual(value_of(connection.read()), 0)
             set_bits(b"8000000")
             for number, node in enumerate(self.nodes):
                 self.assertEqual(node.ask("EXISTS", *range(150)), 150)

@@ -24,7 +24,7 @@ while IFS= read -r "${brief_wait[@]}" line; do
     [ "$guard" = yes ] || exit 0
     brief_wait=()
   fi
-  # These are the leader's answers.
+  # A leader has answered and objects, which even a repair must respect.
   [[ $line != "waiting: a restart of "* && $line != *": ERR "* ]] || brief_wait=()
   last_line=$line
   if [[ $guard = yes && $NEEDS_LEADER = yes && $line = "no leader answers"* ]]; then

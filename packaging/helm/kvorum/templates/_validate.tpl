@@ -126,6 +126,7 @@ Takes (list ROOT SETTINGS).
 {{- define "kvorum.validateWrites" -}}
 {{- $nodes := int (first .).Values.replicas -}}
 {{- $settings := last . -}}
+{{- /* The node of settings-job.yaml always has a peer, so it would accept 2. */ -}}
 {{- if and (eq $nodes 1) (gt (get $settings "write-quorum" | int) 1) -}}
   {{- fail "settings.write-quorum can never be reached by 1 node" -}}
 {{- end -}}
