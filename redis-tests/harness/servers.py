@@ -13,6 +13,7 @@ from typing import List, Optional
 
 from harness.connection import Connection
 from harness.processes import spawn
+from harness.resp import TIMEOUT
 
 START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 20.0
@@ -37,6 +38,9 @@ class Endpoint:
             reply = connection.command("AUTH", *filter(None, (self.user, self.password)))
             if reply.is_error:
                 raise ServerFailure(f"AUTH at {self.host}:{self.port} answered {reply.show()}")
+            if reply == TIMEOUT:  # its reply would be taken for that of the next command
+                connection.close()
+                raise TimeoutError(f"AUTH at {self.host}:{self.port} got no reply in time")
         return connection
 
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/call_accounting.h"
@@ -398,6 +399,9 @@ void Dispatch::call(CommandContext& context) {
   if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
   account_for_call(context, duration_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
+  // One read can bring a thousand commands, of which none is long enough to call it.
+  constexpr int64_t kSlowCallUs = 20;
+  if (duration_us >= kSlowCallUs) base::keep_alive();
 }
 
 void Dispatch::call_with_limited_reply(CommandContext& context) {

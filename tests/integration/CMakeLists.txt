@@ -92,11 +92,7 @@ list(TRANSFORM source_tests REPLACE "^source" "source_test" OUTPUT_VARIABLE sour
 set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes operating.Rules
                     operating.Alpn operating.HugePages operating.Signals operating.SlowSyncs
                     operating.Packets operating.AtAnyNode directives.Honoured)
-# Without jemalloc a node does not know how full its heap is.
-if(NOT KVORUM_SANITIZE)
-  set(heap_tests shards.FullReceiver)
-endif()
-foreach(test IN ITEMS ${operating_tests} ${heap_tests}
+foreach(test IN ITEMS ${operating_tests} shards.FullReceiver
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer link_timeouts.Outage
                       sentinel_move.Answers sentinel_move.WayBack sentinel_move.Libraries
@@ -134,7 +130,7 @@ foreach(test IN ITEMS ${operating_tests} ${heap_tests}
 endforeach()
 set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
 set_tests_properties(link_timeouts.Outage memory_limit.Drift memory_limit.GrowingValues
-                     PROPERTIES SKIP_RETURN_CODE 77)
+                     shards.FullReceiver PROPERTIES SKIP_RETURN_CODE 77)
 set_tests_properties(archive_s3.S3 PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
 
 add_test(NAME equal_copy.more_seeds COMMAND ${Python3_EXECUTABLE} -B

@@ -52,5 +52,26 @@ TEST(ClusterFloodTest, LongPipelinesOfManyClientsDeposeNoLeader) {
   EXPECT_EQ(cluster.info_number(leader, "quorum", "term"), term) << cluster.logs();
 }
 
+// The requests fit into one read, and each handles less than a MiB.
+TEST(ClusterFloodTest, AShortPipelineOfSlowCommandsDeposesNoLeader) {
+  constexpr size_t kCommands = KVORUM_SANITIZED ? 50 : 1000;  // these take as long
+  ClusterProcess cluster(3, {"--election-timeout-ms", "600"});
+  ASSERT_TRUE(cluster.start()) << cluster.logs();
+  const int leader = cluster.wait_for_leader();
+  ASSERT_EQ(cluster.ask(leader, {"SET", "a", std::string(900, 'v')}), "OK");
+  const auto term = cluster.info_number(leader, "quorum", "term");
+  std::string requests, replies;
+  for (size_t i = 0; i < kCommands; ++i) {
+    requests += "LCS a a LEN\r\n";
+    replies += ":900\r\n";
+  }
+  RawConnection connection(cluster.port(leader));
+  connection.send(requests);
+  EXPECT_EQ(connection.read(replies.size()), replies);
+  for (int node = 1; node <= 3; ++node) {
+    EXPECT_EQ(cluster.info_number(node, "quorum", "term"), term) << cluster.logs();
+  }
+}
+
 }  // namespace
 }  // namespace kvorum::integration

@@ -5,12 +5,13 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import time
 import unittest
 from functools import partial
 from types import SimpleNamespace
 
-from memory_limit_test import LIMIT_MB, SANITIZED, peak_mb
+from memory_limit_test import LIMIT_MB, SANITIZED, SKIPPED, peak_mb
 from migration_fixture import READERS, MigrationTest, Refused, Writer, as_map, wait_for
 
 from harness.altering_proxy import AlteringProxy
@@ -69,7 +70,9 @@ class ShardsTest(MigrationTest):
 
 class FullSender(ShardsTest):
     def test_a_large_key_is_overwritten_while_it_moves(self):
-        flags = ("--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "75mb")
+        # The copy must stay open while the receiver is stopped, or it keeps no old value alive.
+        flags = ("--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "75mb",
+                 "--shard-timeout-ms", "600000")
         shards = [self.candidate(1, *flags) for _ in range(2)]
         self.create(*shards)
         sender, receiver = (shard.leader() for shard in shards)
@@ -477,4 +480,7 @@ class Operating(ShardsTest):
 
 
 if __name__ == "__main__":
+    if SANITIZED and sys.argv[1:] == ["FullReceiver"]:
+        print("a sanitizer replaces jemalloc")
+        sys.exit(SKIPPED)
     unittest.main(buffer=True)

@@ -12,13 +12,8 @@ using shard_link::Order;
 DeploymentCommand::DeploymentCommand(LeaderParts parts, OrderHere order_here,
                                      DeploymentRequest request)
     : parts_(parts), order_here_(std::move(order_here)), request_(std::move(request)) {
-  const storage::ShardMap& map = *parts_.state.map();
-  for (const storage::Shard& shard : map.shards) {
-    // A removed shard gets messages and can give orders while it runs, so it needs the current
-    // users.
-    const bool aligns_it = request_.kind == DeploymentRequest::Kind::kAlign &&
-                           parts_.links.to_shard(shard.id, map.deployment) != nullptr;
-    if ((aligns_it || !map.is_gone(shard)) && takes_part(shard)) participants_.push_back({shard});
+  for (const storage::Shard& shard : parts_.state.map()->shards) {
+    if (takes_part(shard)) participants_.push_back({shard});
   }
   maps_.resize(participants_.size());
   using enum DeploymentRequest::Kind;
@@ -34,6 +29,11 @@ DeploymentCommand::DeploymentCommand(LeaderParts parts, OrderHere order_here,
 bool DeploymentCommand::takes_part(const storage::Shard& shard) const {
   const bool named = std::ranges::count(request_.named, shard.id) > 0;
   using enum DeploymentRequest::Kind;
+  if (const storage::ShardMap& map = *parts_.state.map(); map.is_gone(shard)) {
+    // A removed shard gets messages and can give orders while it runs, so it needs the current
+    // users.
+    return request_.kind == kAlign && parts_.links.to_shard(shard.id, map.deployment) != nullptr;
+  }
   if (request_.kind == kRemove) return !named;  // it may be dead
   if (request_.kind == kAlign) return shard.id != self_;
   return named || request_.kind != kWelcome;
