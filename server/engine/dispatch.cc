@@ -399,7 +399,7 @@ void Dispatch::call(CommandContext& context) {
   if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
   account_for_call(context, duration_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
-  // One read can bring a thousand commands, of which none is long enough to call it.
+  // Keeps heartbeats going in a pipeline whose commands are each too short to send one.
   constexpr int64_t kSlowCallUs = 20;
   if (duration_us >= kSlowCallUs) base::keep_alive();
 }

@@ -10,6 +10,11 @@ from migration_fixture import value_of, wait_for
 from harness.servers import ServerFailure  # isort: skip
 
 
+def takes_login(node, *login):
+    with contextlib.closing(node.endpoint.connect()) as connection:
+        return not connection.command("AUTH", *login).is_error
+
+
 class Secrets(ContainerTest):
     def test_new_secrets_arrive_node_by_node_and_no_client_is_disturbed(self):
         self.make_nodes(3)
@@ -33,6 +38,36 @@ class Secrets(ContainerTest):
             self.assertNotIn("third", node.log())
             node.stop()
             self.run_first(3)
+
+    def change_password(self, node, password):
+        self.put([node], "requirepass", password)
+        node.endpoint = dataclasses.replace(node.endpoint, password=password)
+        self.wait_for_option(node, "requirepass", password)
+
+    def test_the_old_password_works_at_every_node_during_the_overlap(self):
+        self.make_nodes(3)
+        self.run_first(3)
+        self.nodes[0].ask("ACL", "SETUSER", "shop", "on", ">second", "+@all")
+        for changed in self.nodes:
+            self.put([changed], "requirepass-overlap", "600")
+            self.change_password(changed, "second")
+            for node in self.nodes:
+                self.assertEqual(node.ask_all(("AUTH", "first"), ("SET", "k", 1)), [b"OK"] * 2)
+                self.assertFalse(takes_login(node, "shop", "first"))
+                self.assertFalse(takes_login(node, "wrong"))
+        self.nodes[0].ask("CONFIG", "SET", "requirepass-overlap", 0)
+        self.change_password(self.nodes[1], "third")
+        self.assertEqual([takes_login(node, "first") for node in self.nodes], [False, False, True])
+        self.nodes[2].ask("ACL", "SETUSER", "default", "resetpass", ">second")
+        self.assertFalse(takes_login(self.nodes[2], "first"))
+
+    def test_a_longer_overlap_revives_no_password(self):
+        self.make_nodes(1, "--requirepass-overlap", "1")
+        self.run_first(1)
+        node, = self.nodes
+        self.change_password(node, "second")
+        node.ask("CONFIG", "SET", "requirepass-overlap", 600)
+        wait_for(lambda: not takes_login(node, "first"), "the overlap has ended")
 
     def wait_for_option(self, node, name, value):
         def is_set():

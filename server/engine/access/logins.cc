@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "server/engine/access/password.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/tracking.h"
 
@@ -62,9 +63,39 @@ Logins::Logins(const Options& options, const TurnClock& clock, Users& users,
 bool Logins::default_is_open() { return accepts(kDefaultUser, {}); }
 
 bool Logins::accepts(std::string_view user, const Credential& credential) {
-  if (!users_.known() || !users_.edit_allows(user, credential)) return false;
+  if (!users_.known()) return false;
+  const Credential current = with_current_password(user, credential);
+  if (!users_.edit_allows(user, current)) return false;
   const std::shared_ptr<Account> account = users_.find(user);
-  return account != nullptr && account->user().accepts(credential, options_.requirepass);
+  return account != nullptr && account->user().accepts(current, options_.requirepass);
+}
+
+void Logins::keep_old_password(std::string_view password) {
+  old_password_.reset();
+  if (password.empty()) return;
+  old_password_ = {hash_password(password), options_.requirepass, clock_.monotonic_us(),
+                   options_.requirepass_overlap_s};
+}
+
+void Logins::forget_expired_password() {
+  if (!old_password_.has_value()) return;
+  const int64_t overlap_s = std::min(old_password_->overlap_s, options_.requirepass_overlap_s);
+  if (old_password_->successor != options_.requirepass ||
+      clock_.monotonic_us() >= old_password_->since_us + overlap_s * 1'000'000) {
+    old_password_.reset();
+  }
+}
+
+Credential Logins::with_current_password(std::string_view user, const Credential& credential) {
+  forget_expired_password();
+  if (!old_password_.has_value()) return credential;
+  const std::shared_ptr<Account> account = users_.find(user);
+  Credential current = credential;
+  if (account != nullptr && account->user().follows_requirepass() &&
+      same_password(credential.password, old_password_->hash)) {
+    current.password = hash_password(options_.requirepass);
+  }
+  return current;
 }
 
 void Logins::begin(Session& session) {
@@ -81,7 +112,7 @@ void Logins::begin(Session& session) {
 
 bool Logins::log_in(Session& session, std::string_view user, const Credential& credential) {
   if (session.login.revoked || !accepts(user, credential)) return false;
-  assign(session, users_.find(user), credential);
+  assign(session, users_.find(user), with_current_password(user, credential));
   return true;
 }
 
@@ -163,7 +194,8 @@ bool Logins::keeps_login(Session& session) {
   std::shared_ptr<Account> account = users_.find(user_name_of(session));
   if (account == nullptr || account->id() != user_id_of(session)) return false;
   if (!is_verified(session.login) &&
-      !account->user().accepts(session.login.credential, options_.requirepass)) {
+      !account->user().accepts(with_current_password(account->name(), session.login.credential),
+                               options_.requirepass)) {
     return false;
   }
   set_account(session.login, std::move(account));

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "server/engine/access/users.h"
@@ -36,6 +38,10 @@ class Logins {
   [[nodiscard]] bool accepts(std::string_view user, const Credential& credential);
   // Returns false, and leaves the session unchanged, if the login is rejected.
   [[nodiscard]] bool log_in(Session& session, std::string_view user, const Credential& credential);
+  // Call it when requirepass has just replaced `password`, which then stays valid for
+  // requirepass-overlap, or until requirepass changes again.
+  void keep_old_password(std::string_view password);
+  void forget_expired_password();
 
   // --- Forwarding: a follower describes its client's login, and the leader repeats it.
   [[nodiscard]] RemoteLogin describe(const Session& session) const;
@@ -67,6 +73,16 @@ class Logins {
   [[nodiscard]] bool any_unverified() const { return newest_unverified_us_ > sure_until_us_; }
 
  private:
+  struct OldPassword {
+    PasswordHash hash;
+    std::string successor;
+    int64_t since_us;
+    int64_t overlap_s;  // the option at that time: raising it later does not extend the overlap
+  };
+
+  // Replaces an old password that is still valid by the current one.
+  [[nodiscard]] Credential with_current_password(std::string_view user,
+                                                 const Credential& credential);
   void assign(Session& session, std::shared_ptr<Account> account, const Credential& credential);
   void begin_late(Session& session);
   void review_remote(Session& session, std::string_view user, uint64_t id);
@@ -84,6 +100,7 @@ class Logins {
   Monitors& monitors_;
   const Tracking& tracking_;
   const ClusterHandle& cluster_;
+  std::optional<OldPassword> old_password_;
   int64_t sure_until_us_ = INT64_MIN;
   int64_t newest_unverified_us_ = INT64_MIN;
   bool any_revoked_ = false;

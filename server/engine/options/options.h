@@ -47,6 +47,7 @@ struct Options {
   int64_t databases = 16;
   bool protected_mode = true;
   std::string requirepass;
+  int64_t requirepass_overlap_s = 0;
   int64_t maxclients = 10000;
   std::string option_dir;
   uint64_t memory_limit = 0;

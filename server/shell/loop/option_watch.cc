@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
+#include "server/engine/access/access.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/shared_options.h"
@@ -59,11 +60,15 @@ void OptionWatch::apply_changed_files(const absl::StatusOr<OptionValues>& files)
   if (!settled) return;
   std::set<std::string> errors;
   if (!files.ok()) errors.emplace(files.status().message());
+  const std::string old_password = node_.options().values().requirepass;
   for (const auto& [name, value] : files.value_or(OptionValues())) {
     if (applied_.at(name) == value) continue;
     const std::string error = apply(*OptionTable::find(name), *files);
     if (!error.empty()) errors.insert(base::concat(name, ": ", error));
   }
+  // After all files, because requirepass-overlap may have changed with it.
+  if (old_password != node_.options().values().requirepass)
+    node_.access().logins().keep_old_password(old_password);
   for (const std::string& error : errors) {
     if (errors_.contains(error)) continue;
     node_.host().log(LogLevel::kWarning,
