@@ -110,7 +110,7 @@ foreach(test IN ITEMS ${operating_tests} shards.FullReceiver
                       archive_store.Outages archive_store.Uploads archive_store.Week
                       recover.Finding recover.Recovering recover.Clusters
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
-                      declared.Lists declared.Tool declared.Copy
+                      declared.Lists declared.Tool declared.Copy declared.EarlierCluster
                       memory_limit.CatchUp memory_limit.Changes memory_limit.SmallNode
                       memory_limit.Drift memory_limit.WholeKeys memory_limit.Bursts
                       memory_limit.Copies memory_limit.GrowingValues

@@ -54,7 +54,7 @@ TEST(ClusterFloodTest, LongPipelinesOfManyClientsDeposeNoLeader) {
 
 // The requests fit into one read, and each handles less than a MiB.
 TEST(ClusterFloodTest, AShortPipelineOfSlowCommandsDeposesNoLeader) {
-  constexpr size_t kCommands = KVORUM_SANITIZED ? 50 : 1000;  // these take as long
+  constexpr size_t kCommands = KVORUM_SANITIZED ? 50 : 1000;  // sanitized builds are slower
   ClusterProcess cluster(3, {"--election-timeout-ms", "600"});
   ASSERT_TRUE(cluster.start()) << cluster.logs();
   const int leader = cluster.wait_for_leader();

@@ -99,5 +99,27 @@ class Copy(DeclaredTest):
             self.assertNotIn("refused the peer", node.log())
 
 
+class EarlierCluster(DeclaredTest):
+    def test_of_two_clusters_with_one_list_only_the_majority_is_ready(self):
+        self.make_nodes(3, *FOLLOW)
+        ports = [str(free_port()) for _ in self.nodes]
+        for node, port in zip(self.nodes, ports):
+            node.command += ["--metrics-port", port]
+        self.run_first(3)
+        for node in self.nodes:
+            node.stop()
+        shutil.rmtree(self.directory / self.nodes[0].name)
+        self.run_first(1)
+
+        self.put(self.nodes, "peers", self.peer_list(3))
+        for node in self.nodes[1:]:
+            node.start()
+        wait_for(lambda: "belong to another cluster" in self.run_ctl("ready", ports[0]).stdout,
+                 "the first is not ready")
+        wait_for(lambda: self.run_ctl("ready", ports[1]).returncode == 0, "the second is ready")
+        self.run_first(1)
+        wait_for(lambda: self.run_ctl("ready", ports[0]).returncode == 0, "the first is ready")
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -236,6 +236,10 @@ void PeerLink::log_once(std::string_view reason, LogLevel level) {
   host_.log(level, base::concat("peer ", identity_.peer.value(), " (", address(), "): ", reason));
 }
 
+bool PeerLink::met_other_incarnation() const {
+  return last_error_.find(peer::kOtherIncarnation) != std::string::npos;
+}
+
 void PeerLink::go_down(std::string_view reason) {
   channel_.hang_up();
   const bool was_ready = ready();
@@ -248,8 +252,8 @@ void PeerLink::go_down(std::string_view reason) {
   const int64_t now_us = host_.monotonic_us();
   if (was_ready) down_since_us_ = now_us;
   if (was_ready && now_us - ready_at_us_ >= kProvenAfterUs) backoff_.reset();
-  const bool unreached =
-      state_ == State::kDialling || reason.find(peer::kOtherIncarnation) != std::string_view::npos;
+  last_error_ = reason;
+  const bool unreached = state_ == State::kDialling || met_other_incarnation();
   const int64_t backoff_us =
       std::min(backoff_.next_us(), unreached ? kMaxUnreachedBackoffUs : kMaxBackoffUs);
   // At random between half the backoff and all of it, so that two nodes that lost each other do not
@@ -257,7 +261,6 @@ void PeerLink::go_down(std::string_view reason) {
   const auto half = static_cast<uint64_t>(backoff_us / 2);
   dial_at_us_ = now_us + static_cast<int64_t>(half + host_.random() % (half + 1));
   state_ = State::kDown;
-  last_error_ = reason;
   control_.clear();
   bulk_.clear();
   replies_.clear();

@@ -121,6 +121,8 @@ class PeerLink final : public ChannelListener {
   // Why it is not up: of the last attempt. Empty once it is.
   std::string_view last_error() const { return last_error_; }
   bool nobody_listens() const { return last_error_.ends_with("connection refused"); }
+  // True if the last attempt reached a separately created cluster with the same id.
+  bool met_other_incarnation() const;
   int64_t ready_at_us() const { return ready_at_us_; }  // monotonic
   size_t queued_bytes() const { return control_bytes_ + bulk_bytes_ + reply_bytes_; }
 

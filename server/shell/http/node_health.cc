@@ -49,6 +49,17 @@ bool lacks_write_quorum(const Cluster& cluster) {
                                 cluster.membership().write_quorum.needed(cluster.voters());
 }
 
+// A node can lead while most members are learners whose addresses belong to another cluster. A load
+// balancer must not send clients to both clusters.
+bool most_members_are_foreign(const Cluster& cluster) {
+  const auto& members = cluster.membership().members;
+  const auto foreign = std::ranges::count_if(members, [&](const replication::Member& member) {
+    const auto link = cluster.links().find(member.id);
+    return link != cluster.links().end() && link->second->met_other_incarnation();
+  });
+  return foreign > std::ssize(members) / 2;
+}
+
 // In these states commands on keys are refused.
 std::string_view why_region_is_not_ready(Node& node) {
   const std::optional<RegionFigures> region =
@@ -69,6 +80,7 @@ std::string_view why_state_is_not_ready(Node& node) {
     return "it is not among its peers";
   if (!node.loaded()) return cluster.forming() ? "the cluster is forming" : "loading";
   if (cluster.removed()) return "no longer a member";
+  if (most_members_are_foreign(cluster)) return "most of its peers belong to another cluster";
   if (!node.access().users().known()) return "loading";
   if (const std::string_view why = why_region_is_not_ready(node); !why.empty()) return why;
   if (!shards_of(node).state().key_refusal().empty()) {
