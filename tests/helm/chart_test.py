@@ -319,6 +319,19 @@ class Copies(unittest.TestCase):
         result = helm({}, "template", "shop", chart=parent_chart(self, CHART, cache={}, queue={}))
         self.assertIn("Two copies of the chart are named shop-kvorum", result.stderr)
 
+    def test_a_copy_with_the_name_of_an_object_of_another_is_refused(self):
+        for name in ("kvorum-2", "kvorum-users", "kvorum-shard2"):
+            for cache, queue in (({}, {"nameOverride": name}), ({"nameOverride": name}, {})):
+                parent = parent_chart(self, CHART, cache=cache, queue=queue)
+                self.assertIn(f"The copies shop-kvorum and shop-{name} would",
+                              helm({}, "template", "shop", chart=parent).stderr)
+
+    def test_globals_may_have_the_forms_of_other_charts(self):
+        chart = Rendered({"global": {"imageRegistry": {"a": "b"}, "imagePullSecrets": {"a": "b"}}})
+        self.assertEqual(chart.template, Rendered({}).template)
+        chart = Rendered({"global": {"imagePullSecrets": "a"}})
+        self.assertEqual(chart.template["spec"]["imagePullSecrets"], [{"name": "a"}])
+
     def test_names_and_selectors_are_those_of_chart_0_5_0(self):
         released = {"app.kubernetes.io/name": "kvorum", "app.kubernetes.io/instance": "kvorum",
                     "app.kubernetes.io/component": "node"}
@@ -345,6 +358,28 @@ class UsualValues(unittest.TestCase):
             ({"registry": "a.example", "repository": "b.example/k"}, "b.example/k:1"),
         ):
             self.assertEqual(Rendered({"image": {**image, "tag": 1}}).server["image"], expected)
+
+    def test_common_annotations_reach_every_object_and_replace_none(self):
+        plain = Rendered(SHARDED)
+        common = {"team": "shop", "kvorum/shards": "9"}
+        chart = Rendered({**SHARDED, "commonAnnotations": common})
+        for before, after in zip(plain.objects, chart.objects, strict=True):
+            self.assertEqual(after["metadata"]["annotations"],
+                             {**common, **before["metadata"].get("annotations", {})})
+        self.assertEqual(chart.template, plain.template)
+
+    def test_a_common_sync_wave_leaves_the_hooks_in_their_order(self):
+        wave = "argocd.argoproj.io/sync-wave"
+        for each in Rendered({**SHARDED, "commonAnnotations": {wave: "3"}}).objects:
+            annotations = each["metadata"]["annotations"]
+            self.assertNotEqual(wave in annotations, "helm.sh/hook-weight" in annotations)
+
+    def test_the_overlap_of_passwords_restarts_no_pod(self):
+        for seconds, text in ((None, None), (0, "0"), (600, "600")):
+            chart = Rendered({"auth": {"overlapSeconds": seconds}})
+            files = chart.one("ConfigMap", "kvorum-peers")["data"]
+            self.assertEqual(files.get("requirepass-overlap"), text)
+            self.assertEqual(chart.template, Rendered({}).template)
 
     def test_name_and_labels_reach_every_object(self):
         chart = Rendered({**SHARDED, "nameOverride": "db", "commonLabels": {"a": "b"}}, "shop")
@@ -401,7 +436,8 @@ class UsualValues(unittest.TestCase):
 
     def test_without_config_the_hook_changes_the_members(self):
         for renamed, follows in (([["KEYS", ""], ["CONFIG", ""]], False), (["config", "x"], False),
-                                 ("CONFIG x", False), ([["KEYS", "config"]], True)):
+                                 ("CONFIG x", False), ("INFO x", False),
+                                 ([["KEYS", "config"]], True)):
             variables = Rendered({"settings": {"rename-command": renamed}}).server["env"]
             self.assertEqual("FOLLOW_PEERS" in str(variables), follows, renamed)
 

@@ -120,6 +120,7 @@ class Hooks(unittest.TestCase):
             {"shards": 2, "users": ["shop on >password"], "settings": {"write-quorum": 3}},
             {"settings": {"maxmemory": "1gb"}, "resources": {"limits": {"memory": "1.5Gi"}}},
             {"tls": TLS, "shards": 1},
+            {"auth": {"overlapSeconds": 600}},
             {"replicas": 1, "archive": {"location": "s3:new", "restoreFrom": "s3:old"}},
             {"replicas": 1, "settings": {"replicaof": [host, port]}},
             {"replicas": 1, "settings": region},

@@ -55,6 +55,11 @@ class Lifecycle(KubernetesTest):
         for auth in ({}, {"generation": 2}):
             self.release.upgrade(auth=auth)
             self.assertEqual(self.release.secrets(), new)
+        with self.step("new secrets with an overlap"):
+            self.release.upgrade(auth={"generation": 3, "overlapSeconds": 600})
+            self.assertNotEqual(self.release.password(), new["requirepass"])
+            for pod in self.namespace.nodes():
+                self.assertTrue(self.node(pod).execute_command("AUTH", new["requirepass"]))
 
     def destroy_and_restore(self):
         destroyed = time.monotonic()

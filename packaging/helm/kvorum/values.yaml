@@ -33,6 +33,8 @@ fullnameOverride: ""
 nameOverride: ""
 # For all objects and pods. A change restarts the pods in turn.
 commonLabels: {}
+# For all objects. Pods have podAnnotations.
+commonAnnotations: {}
 # The option cluster-id, which is also the master name for Sentinel clients. Empty: the Service's name.
 # It is stored in the volumes, so it cannot change later.
 clusterId: ""
@@ -47,6 +49,10 @@ auth:
   password: ""
   # Raise this number to generate new secrets. A lower number changes nothing.
   generation: 1
+  # Seconds for which the old password stays valid after a change. Give clients the new one once all
+  # nodes have it. Set this only when no pod runs 0.5.0, which cannot start with it. After a leak,
+  # set 0: removing the value does not affect running nodes.
+  # overlapSeconds: 600
   # Your own Secret with both. Required where the chart is only rendered, as by Argo CD: every
   # rendering would generate new secrets. To switch a running cluster, copy both values into it.
   existingSecret: ""
@@ -167,6 +173,9 @@ checks:
   settings: true
   # The leader reports enough nodes to go on writing while each one restarts.
   restarts: true
+  # Before growing: no new pod gets a claim that is older than all those of the present nodes.
+  # Helm must be allowed to read claims.
+  volumes: true
 
 # These apply to the nodes and to the hooks.
 nodeSelector: {}

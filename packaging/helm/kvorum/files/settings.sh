@@ -1,7 +1,10 @@
 #!/bin/bash
 # Starts an empty node with the given flags, and fails if it does not come up or would refuse the
 # hooks. The node ends with the container. kvorum.rolloutEnv in _hooks.tpl explains the variables.
-if [ -z "$INSTALLED_PEERS" ] || [ "$INSTALLED_PODS" = "$WANTED_PODS" ]; then
+
+# requirepass-overlap restarts no pod, but the image must still support it.
+if [[ -z $INSTALLED_PEERS ||
+  ($INSTALLED_PODS = "$WANTED_PODS" && $* != *--requirepass-overlap=*) ]]; then
   echo "no pod will restart"
   exit 0
 fi

@@ -32,6 +32,10 @@ kvorum/cluster: {{ include "kvorum.name" . | quote }}
   {{- fail (printf "Two copies of the chart are named %s: give the new one a nameOverride" $name) -}}
 {{- end -}}
 {{- range $other, $copy := $copies -}}
+  {{- $pair := list $name $other | sortAlpha -}}
+  {{- if regexMatch (printf "^%s-(shard[0-9]+(-.*)?|[0-9]+|nodes|users|new|new-users)$" (first $pair)) (last $pair) -}}
+    {{- fail (printf "The copies %s would have objects of the same name: give the new one another nameOverride" (join " and " $pair)) -}}
+  {{- end -}}
   {{- if and $copy.unlabelled (gt (len $copies) 1) -}}
     {{- fail (printf "%s has pods of chart 0.5.0: finish its upgrade before you add a second copy" $other) -}}
   {{- end -}}

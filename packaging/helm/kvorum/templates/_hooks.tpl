@@ -70,13 +70,14 @@ volumes:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "kvorum.metadata" (list $root (printf "-%s" (index . 2))) | nindent 2 }}
-  annotations:
-    helm.sh/hook: {{ first . }}
-    helm.sh/hook-weight: {{ last . | quote }}
-    # A failed Job stays for its log, until the next attempt.
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-output-log-policy: hook-failed
+  {{- /* A failed Job stays for its log, until the next attempt. */}}
+  {{- $annotations := dict
+    "helm.sh/hook" (first .)
+    "helm.sh/hook-weight" (last . | toString)
+    "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded"
+    "helm.sh/hook-output-log-policy" "hook-failed"
+  }}
+  {{- include "kvorum.metadata" (list $root (printf "-%s" (index . 2)) dict $annotations) | nindent 2 }}
 spec:
   backoffLimit: 0
   # A pod that could not start in time must not act after helm has given up.

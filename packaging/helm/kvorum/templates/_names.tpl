@@ -52,7 +52,9 @@ A cluster without shards is number 1, so that it can become the first shard wher
 
 {{- define "kvorum.image" -}}
 {{- $image := .Values.image -}}
-{{- $registry := (.Values.global).imageRegistry | default $image.registry -}}
+{{- /* The parent's globals may be meant for other charts, and have any form. */ -}}
+{{- $global := (.Values.global).imageRegistry -}}
+{{- $registry := kindIs "string" $global | ternary $global "" | default $image.registry -}}
 {{- $namesRegistry := regexMatch "^(localhost|[^/]*[.:][^/]*)/" $image.repository -}}
 {{- if and $registry (not $namesRegistry) }}{{ trimSuffix "/" $registry }}/{{ end -}}
 {{ $image.repository }}:{{ include "kvorum.text" ($image.tag | default .Chart.AppVersion) }}
@@ -82,17 +84,24 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | quote }}
 {{- end -}}
 
-{{/* Takes (list ROOT SUFFIX [LABELS]). The chart's own labels override those in LABELS. */}}
+{{/* Takes (list ROOT SUFFIX [LABELS [ANNOTATIONS]]). The chart's own labels override LABELS. */}}
 {{- define "kvorum.metadata" -}}
 {{- $root := first . -}}
-{{- $labels := include "kvorum.labels" $root | fromYaml -}}
-{{- range append (slice . 2) ($root.Values.commonLabels | default dict) -}}
-  {{- $labels = merge $labels . -}}
-{{- end -}}
+{{- $given := concat (slice . 2) (list dict dict) -}}
+{{- $labels := merge (include "kvorum.labels" $root | fromYaml) (first $given | default dict) ($root.Values.commonLabels | default dict) -}}
 name: {{ include "kvorum.shardName" $root }}{{ index . 1 }}
 namespace: {{ $root.Release.Namespace | quote }}
 labels:
   {{- toYaml $labels | nindent 2 }}
+{{- $annotations := merge (dict) (index $given 1 | default dict) ($root.Values.commonAnnotations | default dict) }}
+{{- /* In Argo CD, sync-wave overrides hook-weight, so the hooks would all run at once. */}}
+{{- if hasKey $annotations "helm.sh/hook-weight" }}
+  {{- $annotations = omit $annotations "argocd.argoproj.io/sync-wave" }}
+{{- end }}
+{{- with $annotations }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
 {{- end -}}
 
 {{- define "kvorum.passwordKey" -}}

@@ -39,8 +39,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-        {{- /* Without CONFIG the hook cannot give the nodes a list, so it changes the members itself. */}}
-        {{- if not (regexMatch "(?i)--rename-command(=|\n- \")config\\b" (include "kvorum.settingsArguments" .)) }}
+        {{- /* Without CONFIG or INFO the hook cannot give the nodes a list, so it changes the members itself. */}}
+        {{- if not (regexMatch "(?i)--rename-command(=|\n- \")(config|info)\\b" (include "kvorum.settingsArguments" .)) }}
         # Not a flag, which an image of 0.5.0 would refuse.
         - {name: KVORUM_MEMBERS_FOLLOW_PEERS, value: "yes"}
         {{- end }}

@@ -18,7 +18,11 @@ automountServiceAccountToken: false
 enableServiceLinks: false
 securityContext:
   {{- include "kvorum.securityContext" (list dict .Values.podSecurityContext) | nindent 2 }}
-{{- with concat (.Values.imagePullSecrets | default list) ((.Values.global).imagePullSecrets | default list) }}
+{{- $global := (.Values.global).imagePullSecrets | default list }}
+{{- if not (kindIs "slice" $global) }}
+  {{- $global = kindIs "string" $global | ternary (list $global) list }}
+{{- end }}
+{{- with concat (.Values.imagePullSecrets | default list) $global }}
 imagePullSecrets:
   {{- range . }}
   - {{ ternary (dict "name" .) . (kindIs "string" .) | toJson }}

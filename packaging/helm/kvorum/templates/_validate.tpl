@@ -29,8 +29,39 @@
 {{- include "kvorum.validateShards" . -}}
 {{- include "kvorum.forEachShard" (list . "kvorum.validateTlsStage") | trim -}}
 {{- include "kvorum.validatePassword" . -}}
+{{- include "kvorum.validateOverlap" . -}}
 {{- include "kvorum.validateVolumes" . -}}
+{{- include "kvorum.forEachShard" (list . "kvorum.validateKeptVolumes") | trim -}}
 {{- include "kvorum.validateName" . -}}
+{{- end -}}
+
+{{/*
+Claims that are older than all those of the present nodes may be left from an earlier installation.
+New pods on them could bring that cluster back, and the Service would switch to it. If no node is ready,
+they may be the missing majority instead.
+*/}}
+{{- define "kvorum.validateKeptVolumes" -}}
+{{- $name := include "kvorum.shardName" . -}}
+{{- $peers := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-peers" $name) | dig "data" "peers" "" -}}
+{{- $present := splitList "," $peers | len -}}
+{{- $serves := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "status" "readyReplicas" 0 -}}
+{{- if and $serves (gt (int .Values.replicas) $present) (dig "checks" "volumes" true (omit .Values)) -}}
+  {{- $oldest := "" -}}
+  {{- $kept := list -}}
+  {{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 -}}
+    {{- with lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $id) -}}
+      {{- $created := .metadata.creationTimestamp -}}
+      {{- if le $id $present -}}
+        {{- $oldest = list $oldest $created | compact | sortAlpha | first -}}
+      {{- else if lt $created $oldest -}}
+        {{- $kept = append $kept .metadata.name -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- with $kept -}}
+    {{- fail (printf "These claims are older than the present nodes' and may hold another cluster: %s. Save what you need from them, and delete them before you grow. If they belong to this cluster, set checks.volumes=false" (join ", " .)) -}}
+  {{- end -}}
+{{- end -}}
 {{- end -}}
 
 {{/*
@@ -43,10 +74,10 @@ its data. A subchart knows its own StatefulSet from those of other copies by the
   {{- $labels := include "kvorum.nodeLabels" (set (omit .) "shard" 1) | fromYaml -}}
   {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
     {{- $copy := dig "metadata" "annotations" "kvorum/copy" "" . -}}
-    {{- if not (deepEqual .spec.selector.matchLabels $labels) -}}
-    {{- else if not $copy -}}
+    {{- $inRelease := deepEqual .spec.selector.matchLabels $labels -}}
+    {{- if and $inRelease (not $copy) -}}
       {{- fail (printf "%s has pods of chart 0.5.0: keep its name, and finish its upgrade before you add a second copy" .metadata.name) -}}
-    {{- else if eq $copy (dir $.Template.BasePath) -}}
+    {{- else if and $inRelease (eq $copy (dir $.Template.BasePath)) -}}
       {{- fail (printf "An upgrade cannot rename %s to %s, which would be empty: set fullnameOverride=%[1]s" .metadata.name $name) -}}
     {{- end -}}
   {{- end -}}
@@ -61,6 +92,19 @@ its data. A subchart knows its own StatefulSet from those of other copies by the
 {{- end -}}
 {{- if regexMatch "[\r\n]" (toString $password) -}}
   {{- fail "The password has a line end: write it with printf or echo -n" -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The file would reach the pods of the old image too, which the trial start does not try. */}}
+{{- define "kvorum.validateOverlap" -}}
+{{- $name := include "kvorum.name" . -}}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-peers" $name) | dig "data" "requirepass-overlap" "" -}}
+{{- if not (or $installed (kindIs "invalid" .Values.auth.overlapSeconds)) -}}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+    {{- if ne (first .spec.template.spec.containers).image (include "kvorum.image" $) -}}
+      {{- fail "The old image may not know auth.overlapSeconds: change the image first, and add the value in the next upgrade" -}}
+    {{- end -}}
+  {{- end -}}
 {{- end -}}
 {{- end -}}
 
@@ -139,7 +183,7 @@ Takes (list ROOT SETTINGS).
 {{- $owners := dict
   "replicas" (list "id" "peers")
   "clusterId" (list "cluster-id")
-  "auth" (list "requirepass" "cluster-secret" "cluster-previous-secret")
+  "auth" (list "requirepass" "requirepass-overlap" "cluster-secret" "cluster-previous-secret")
   "users" (list "user" "aclfile")
   "resources" (list "memory-limit")
   "persistence" (list "data-dir" "dir")

@@ -12,9 +12,8 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  {{- include "kvorum.metadata" (list . "") | nindent 2 }}
-  annotations:
-    kvorum/generation: {{ max .Values.auth.generation $storedGeneration | quote }}
+  {{- $annotations := dict "kvorum/generation" (max .Values.auth.generation $storedGeneration | toString) }}
+  {{- include "kvorum.metadata" (list . "" dict $annotations) | nindent 2 }}
 type: Opaque
 data:
   {{- toYaml $data | nindent 2 }}

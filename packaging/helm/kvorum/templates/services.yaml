@@ -2,11 +2,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "kvorum.metadata" (list . "" (.Values.service.labels | default dict)) | nindent 2 }}
-  {{- with .Values.service.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "kvorum.metadata" (list . "" .Values.service.labels .Values.service.annotations) | nindent 2 }}
 spec:
   type: {{ .Values.service.type }}
   {{- range $field := list "loadBalancerSourceRanges" "loadBalancerClass" "externalTrafficPolicy" }}

@@ -25,6 +25,9 @@ region. Its Secrets are optional, because Argo CD runs this hook before the firs
             {{- if .Values.shards }}
             - --shard-secret=trial
             {{- end }}
+            {{- if not (kindIs "invalid" .Values.auth.overlapSeconds) }}
+            - --requirepass-overlap={{ int .Values.auth.overlapSeconds }}
+            {{- end }}
           env:
             {{- include "kvorum.rolloutEnv" . | nindent 12 }}
             - {name: POD_INDEX, value: "1"}
@@ -84,11 +87,12 @@ region. Its Secrets are optional, because Argo CD runs this hook before the firs
 apiVersion: v1
 kind: Secret
 metadata:
-  {{- include "kvorum.metadata" (list . "-new-users") | nindent 2 }}
-  annotations:
-    helm.sh/hook: pre-upgrade
-    helm.sh/hook-weight: "-2"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
+  {{- $annotations := dict
+    "helm.sh/hook" "pre-upgrade"
+    "helm.sh/hook-weight" "-2"
+    "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed"
+  }}
+  {{- include "kvorum.metadata" (list . "-new-users" dict $annotations) | nindent 2 }}
 type: Opaque
 data:
   aclfile: {{ include "kvorum.aclfile" . | b64enc | quote }}

@@ -4,12 +4,13 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "kvorum.metadata" (list . "") | nindent 2 }}
-  annotations:
-    kvorum/copy: {{ dir .Template.BasePath | quote }}
-    kvorum/shards: {{ int .Values.shards | quote }}
-    kvorum/tls-stage: {{ include "kvorum.tlsStage" . | quote }}
-    kvorum/volumes: {{ include "kvorum.volumeValues" . | quote }}
+  {{- $annotations := dict
+    "kvorum/copy" (dir .Template.BasePath)
+    "kvorum/shards" (int .Values.shards | toString)
+    "kvorum/tls-stage" (include "kvorum.tlsStage" .)
+    "kvorum/volumes" (include "kvorum.volumeValues" .)
+  }}
+  {{- include "kvorum.metadata" (list . "" dict $annotations) | nindent 2 }}
 spec:
   serviceName: {{ include "kvorum.shardName" . }}-nodes
   replicas: {{ int .Values.replicas }}

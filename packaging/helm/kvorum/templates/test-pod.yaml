@@ -10,7 +10,7 @@ metadata:
   annotations:
     # The pod stays after a success too, for `helm test --logs`.
     {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
-    {{- merge $hook (.Values.hookAnnotations | default dict) (.Values.podAnnotations | default dict) | toYaml | nindent 4 }}
+    {{- merge $hook (.Values.hookAnnotations | default dict) (.Values.podAnnotations | default dict) (.Values.commonAnnotations | default dict) | toYaml | nindent 4 }}
 spec:
   {{- include "kvorum.hookPodSpec" (list . "check" "--timeout" .Values.hookTimeoutSeconds) | nindent 2 }}
 {{- end }}
