@@ -33,6 +33,7 @@ class Figures(NamedTuple):
     used_mib: float
     pause_ms: float
     idle_pause_ms: float
+    slice_ms: float
 
 
 def maxmemory(client: Client) -> int:
@@ -81,15 +82,25 @@ def longest_ping_ms(client: Client, seconds: float) -> float:
     return longest_s * 1000
 
 
+def measure_pauses(client: Client, seconds: float) -> tuple[float, float]:
+    """The longest PING, and the longest slice of defragmenting in whole milliseconds."""
+    client.command("CONFIG", "SET", "latency-monitor-threshold", 1)
+    client.command("LATENCY", "RESET")
+    ping_ms = longest_ping_ms(client, seconds)
+    slices = client.command("LATENCY", "HISTORY", "active-defrag-cycle")
+    return ping_ms, max((ms for _, ms in slices), default=0)
+
+
 def play(bench: Bench, server: Server, client: Client, scenario: Scenario) -> Figures:
     """Pauses are measured between the steps, where only the server's own work causes them."""
     rest_s = bench.scale.drift_rest_s
     idle_ms = longest_ping_ms(client, rest_s)
-    pauses = [longest_ping_ms(client, rest_s)
-              for _ in scenario.steps(client, bench.scale.drift_share)]
-    pauses.append(longest_ping_ms(client, rest_s))
+    rests = [measure_pauses(client, rest_s)
+             for _ in scenario.steps(client, bench.scale.drift_share)]
+    pauses, slices = zip(*rests, measure_pauses(client, rest_s))
     return Figures(server.take_peak_rss_bytes() / MIB, server.rss_bytes() / MIB,
-                   int(client.info("memory")["used_memory"]) / MIB, max(pauses), idle_ms)
+                   int(client.info("memory")["used_memory"]) / MIB, max(pauses), idle_ms,
+                   max(slices) + 1)  # LATENCY rounds down
 
 
 def scenario_rows(bench: Bench, scenario: Scenario) -> list[Row]:
@@ -128,6 +139,7 @@ def scenario_rows(bench: Bench, scenario: Scenario) -> list[Row]:
             row("used memory at the end", "MiB", lambda f: f.used_mib),
             row("resident / used", "×", lambda f: f.resident_mib / f.used_mib),
             row("longest pause between the steps", "ms", lambda f: f.pause_ms, 2),
+            row("each slice of defragmenting then took under", "ms", lambda f: f.slice_ms, 2),
             row("longest pause of the empty server", "ms", lambda f: f.idle_pause_ms)]
 
 

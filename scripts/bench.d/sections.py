@@ -251,6 +251,9 @@ def callgrind_wrapper(output):
 
 def callgrind_count(bench, server, workload, output):
     """Of a server that callgrind_wrapper(output) has started; stops it."""
+    # Its look at the heap runs by the clock, so valgrind's slowness would multiply its share.
+    with contextlib.closing(server.client()) as client:
+        client.command("CONFIG", "SET", "activedefrag", "no")
     dump = ["callgrind_control", "--dump", str(server.pid)]  # and starts again from zero
     subprocess.run(dump, check=True, capture_output=True, timeout=60)
     run_counted_load(bench, server, workload)
