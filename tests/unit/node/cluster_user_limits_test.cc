@@ -40,7 +40,7 @@ TEST_F(UserLimits, TheRightToWriteAllowsNoAdministration) {
 
 TEST_F(UserLimits, SecretsAreShownOnlyToUsersWithEveryRight) {
   start_three();
-  const Words question = {"CONFIG", "GET", "cluster-secret", "requirep*"};
+  const Words question = {"CONFIG", "GET", "cluster-secret", "require*pass"};
   EXPECT_EQ(ask(as_new_user(*asked, "exporter", {"+config|get"}), question), "*0\r\n");
   EXPECT_THAT(ask(as_new_user(*asked, "admin", {"~*", "&*", "+@all"}), question),
               testing::HasSubstr("$6\r\nsecret\r\n"));
