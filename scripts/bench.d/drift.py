@@ -139,7 +139,7 @@ def scenario_rows(bench: Bench, scenario: Scenario) -> list[Row]:
             row("used memory at the end", "MiB", lambda f: f.used_mib),
             row("resident / used", "×", lambda f: f.resident_mib / f.used_mib),
             row("longest pause between the steps", "ms", lambda f: f.pause_ms, 2),
-            row("each slice of defragmenting then took under", "ms", lambda f: f.slice_ms, 2),
+            row("longest defragmenting slice, rounded up", "ms", lambda f: f.slice_ms, 2),
             row("longest pause of the empty server", "ms", lambda f: f.idle_pause_ms)]
 
 

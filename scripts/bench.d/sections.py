@@ -251,7 +251,7 @@ def callgrind_wrapper(output):
 
 def callgrind_count(bench, server, workload, output):
     """Of a server that callgrind_wrapper(output) has started; stops it."""
-    # Its look at the heap runs by the clock, so valgrind's slowness would multiply its share.
+    # The defragmenter checks the heap on a timer, so far more often per request under valgrind.
     with contextlib.closing(server.client()) as client:
         client.command("CONFIG", "SET", "activedefrag", "no")
     dump = ["callgrind_control", "--dump", str(server.pid)]  # and starts again from zero

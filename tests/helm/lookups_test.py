@@ -98,6 +98,12 @@ class Lookups(unittest.TestCase):
         self.add_claims(2026, 2025, 2025)
         self.assertEqual(self.refusal({}), "")
 
+    def test_a_deleted_list_of_peers_is_not_taken_for_one_node(self):
+        self.install({}, ready=3)
+        self.add_claims(2026, 2025, 2025)
+        self.api.objects = [each for each in self.api.objects if each["kind"] != "ConfigMap"]
+        self.assertEqual(self.refusal({}), "")
+
     def test_claims_that_a_shrink_has_left_are_used_again(self):
         self.install({}, ready=3)
         self.add_claims(2026, 2025, 2026, 2025, 2025)

@@ -61,7 +61,18 @@ class Secrets(ContainerTest):
         self.nodes[2].ask("ACL", "SETUSER", "default", "resetpass", ">second")
         self.assertFalse(takes_login(self.nodes[2], "first"))
 
-    def test_a_longer_overlap_revives_no_password(self):
+    def test_a_password_from_config_set_ends_the_overlap(self):
+        self.make_nodes(1, "--requirepass-overlap", "600")
+        self.run_first(1)
+        node, = self.nodes
+        self.change_password(node, "second")
+        self.assertTrue(takes_login(node, "first"))
+        node.ask("CONFIG", "SET", "requirepass", "third")
+        node.endpoint = dataclasses.replace(node.endpoint, password="third")
+        self.assertFalse(takes_login(node, "first"))
+        self.assertFalse(takes_login(node, "second"))
+
+    def test_raising_the_option_does_not_extend_a_running_overlap(self):
         self.make_nodes(1, "--requirepass-overlap", "1")
         self.run_first(1)
         node, = self.nodes

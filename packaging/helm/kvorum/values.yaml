@@ -166,7 +166,7 @@ networkPolicy:
 # How long `helm test` and the hooks wait for the nodes, and for moving slots. Keep it a minute below
 # helm's --timeout.
 hookTimeoutSeconds: 240
-# What must hold before an upgrade restarts pods.
+# What must hold before an upgrade restarts or adds pods.
 checks:
   # An empty node of the new image starts with the new settings, users and certificate. Turn it off
   # for an upgrade in which a parent chart creates or repairs the Secrets that hold them.

@@ -32,6 +32,7 @@ kvorum/cluster: {{ include "kvorum.name" . | quote }}
   {{- fail (printf "Two copies of the chart are named %s: give the new one a nameOverride" $name) -}}
 {{- end -}}
 {{- range $other, $copy := $copies -}}
+  {{- /* Such a name collides with a Service or Secret of the other copy, as with that of its node 2. */ -}}
   {{- $pair := list $name $other | sortAlpha -}}
   {{- if regexMatch (printf "^%s-(shard[0-9]+(-.*)?|[0-9]+|nodes|users|new|new-users)$" (first $pair)) (last $pair) -}}
     {{- fail (printf "The copies %s would have objects of the same name: give the new one another nameOverride" (join " and " $pair)) -}}

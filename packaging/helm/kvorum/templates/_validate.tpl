@@ -45,7 +45,7 @@ they may be the missing majority instead.
 {{- $peers := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-peers" $name) | dig "data" "peers" "" -}}
 {{- $present := splitList "," $peers | len -}}
 {{- $serves := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "status" "readyReplicas" 0 -}}
-{{- if and $serves (gt (int .Values.replicas) $present) (dig "checks" "volumes" true (omit .Values)) -}}
+{{- if and $peers $serves (gt (int .Values.replicas) $present) (dig "checks" "volumes" true (omit .Values)) -}}
   {{- $oldest := "" -}}
   {{- $kept := list -}}
   {{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 -}}
@@ -95,7 +95,7 @@ its data. A subchart knows its own StatefulSet from those of other copies by the
 {{- end -}}
 {{- end -}}
 
-{{/* The file would reach the pods of the old image too, which the trial start does not try. */}}
+{{/* requirepass-overlap also reaches pods that still run the old image, and only the new one is checked. */}}
 {{- define "kvorum.validateOverlap" -}}
 {{- $name := include "kvorum.name" . -}}
 {{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-peers" $name) | dig "data" "requirepass-overlap" "" -}}
