@@ -11,7 +11,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 set(KVORUM_SANITIZE "" CACHE STRING "Value for -fsanitize= in every target, empty for none")
 option(KVORUM_FUZZ "Build only the libFuzzer targets (clang)" OFF)
-option(KVORUM_QUICK_BUILD "Leave out line numbers, and optimise the tools and the archive less" OFF)
+option(KVORUM_QUICK_BUILD "Precompile headers, leave out line numbers, and optimise the tools less" OFF)
 option(KVORUM_LTO "Optimise across files at link time (every executable links slowly)" OFF)
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -37,8 +37,10 @@ set(KVORUM_BUILD_ALONE "" CACHE STRING "Sources that are in no batch (scripts/mu
 
 find_program(KVORUM_CCACHE ccache)
 if(KVORUM_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # With a base directory ccache makes paths relative, so checkouts share its entries.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${KVORUM_CCACHE})
+  # With a base directory ccache makes paths relative, so checkouts share its entries. It needs the
+  # sloppiness for precompiled headers; no source uses __DATE__ or __TIME__.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
+                                  CCACHE_SLOPPINESS=pch_defines,time_macros ${KVORUM_CCACHE})
 endif()
 
 include(cmake/KvorumTargets.cmake)
@@ -83,4 +85,8 @@ elseif(BUILD_TESTING OR NOT DEFINED BUILD_TESTING)
   if(redis_tests AND NOT KVORUM_FUZZ)
     add_subdirectory(redis-tests)
   endif()
+endif()
+
+if(KVORUM_QUICK_BUILD AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  include(cmake/KvorumPrecompiledHeaders.cmake)
 endif()

@@ -7,7 +7,9 @@
 #include <charconv>
 #include <concepts>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,21 +28,40 @@ template <typename Text>
   }
 }
 
-// The parts one after the other; integers in decimal.
+namespace internal {
+
+// A text or an integer.
+class TextPart {
+ public:
+  template <typename Text>
+  requires std::is_class_v<Text>
+  explicit TextPart(const Text& text) : TextPart(view(text)) {}
+  explicit TextPart(const char* text) : TextPart(std::string_view(text)) {}
+  explicit TextPart(std::string_view text) : data_(text.data()), value_(text.size()) {}
+  template <std::integral Integer>
+  explicit TextPart(Integer number)
+      : value_(static_cast<uint64_t>(number)),
+        kind_(std::is_signed_v<Integer> ? Kind::kSigned : Kind::kUnsigned) {
+    static_assert(!std::is_same_v<Integer, char> && !std::is_same_v<Integer, bool>);
+  }
+
+  static std::string join(std::initializer_list<TextPart> parts);
+
+ private:
+  enum class Kind { kText, kSigned, kUnsigned };
+
+  const char* data_ = nullptr;
+  uint64_t value_;  // the integer, or the text's length
+  Kind kind_ = Kind::kText;
+};
+
+}  // namespace internal
+
+// The parts one after the other; integers in decimal. The work is not inline, as nearly each of
+// the many calls would compile a copy of its own.
 template <typename... Parts>
 [[nodiscard]] std::string concat(const Parts&... parts) {
-  std::string text;
-  const auto add = [&text](const auto& part) {
-    using Part = std::decay_t<decltype(part)>;
-    if constexpr (std::is_integral_v<Part>) {
-      static_assert(!std::is_same_v<Part, char> && !std::is_same_v<Part, bool>);
-      text += std::to_string(part);
-    } else {
-      text += view(part);
-    }
-  };
-  (add(parts), ...);
-  return text;
+  return internal::TextPart::join({internal::TextPart(parts)...});
 }
 
 [[nodiscard]] constexpr char lower(char c) {

@@ -1,7 +1,7 @@
 # kvorum_describe_sources(<target> <source>...)
 #
-# Puts each source into compile_commands.json, for editors and clang-tidy, in place of the batches
-# that <target> is compiled from. `<target>_sources` compiles them one by one, if it is asked for.
+# Puts each source into compile_commands.json, for editors and clang-tidy, without the batches and
+# precompiled headers of <target>. `<target>_sources` compiles them that way, if it is asked for.
 function(kvorum_describe_sources target)
   set_target_properties(${target} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
   add_library(${target}_sources OBJECT EXCLUDE_FROM_ALL ${ARGN})
@@ -70,25 +70,13 @@ function(kvorum_program target source)
     return()
   endif()
   add_executable(${target} ${source})
+  kvorum_describe_sources(${target} ${source})
   target_link_options(${target} PRIVATE LINKER:-z,relro,-z,now)
   target_link_libraries(${target} PRIVATE ${ARGN})
   if(NOT KVORUM_SANITIZE)
     target_link_libraries(${target} PRIVATE PkgConfig::jemalloc)
   endif()
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-endfunction()
-
-# kvorum_compile_quickly(<level> [<source>...])
-#
-# For a folder whose code hardly limits any speed: with KVORUM_QUICK_BUILD it is optimised less.
-# The sources named are the exceptions. Their own flag keeps them out of the batches.
-function(kvorum_compile_quickly level)
-  if(KVORUM_QUICK_BUILD)
-    add_compile_options(${level} -DXXH_NO_INLINE_HINTS=1)
-    if(ARGN)
-      set_source_files_properties(${ARGN} PROPERTIES COMPILE_OPTIONS -O2 SKIP_UNITY_BUILD_INCLUSION ON)
-    endif()
-  endif()
 endfunction()
 
 # kvorum_reads_source(<file>...)

@@ -1,4 +1,6 @@
-kvorum_compile_quickly(-Og)
+if(KVORUM_QUICK_BUILD) # they spend their time in the server's libraries
+  add_compile_options(-Og -DXXH_NO_INLINE_HINTS=1)
+endif()
 file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc
      ${CMAKE_CURRENT_SOURCE_DIR}/recover/*.cc)
 list(FILTER parts EXCLUDE REGEX "/kvorum_wal\\.cc$")

@@ -1,3 +1,2 @@
-kvorum_compile_quickly(-O1)
 # Used by both programs. It links the commands, as an append-only file is replayed by their handlers.
 kvorum_library(kvorum_import kvorum_commands)

@@ -20,6 +20,6 @@ add_custom_command(
   VERBATIM)
 target_sources(kvorum_shell PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
-                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 
 kvorum_program(kvorum-server main.cc kvorum_shell)

@@ -9,6 +9,11 @@
 
 namespace kvorum::server {
 
+Options::Options() = default;
+Options::Options(const Options& other) = default;
+Options& Options::operator=(const Options& other) = default;
+Options::~Options() = default;
+
 namespace {
 
 using namespace option_limits;

@@ -36,6 +36,12 @@ struct MemberMemory {
 
 // The values in force, by the names of the options: `write-timeout-ms` → write_timeout_ms.
 struct Options {
+  // Not inline: each is several kilobytes of code, which every library would compile again.
+  Options();
+  Options(const Options& other);
+  Options& operator=(const Options& other);
+  ~Options();
+
   // [node]
   int64_t id = 1;
   std::vector<std::string> bind = {"-127.0.0.1", "-::1"};  // "-": may be missing
