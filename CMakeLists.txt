@@ -35,14 +35,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT KVORUM_SANITIZE)
 endif()
 set(KVORUM_BUILD_ALONE "" CACHE STRING "Sources that are in no batch (scripts/mutants sets it)")
 
-find_program(KVORUM_CCACHE ccache)
-if(KVORUM_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # With a base directory ccache makes paths relative, so checkouts share its entries. It needs the
-  # sloppiness for precompiled headers; no source uses __DATE__ or __TIME__.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
-                                  CCACHE_SLOPPINESS=pch_defines,time_macros ${KVORUM_CCACHE})
-endif()
-
+include(cmake/KvorumCcache.cmake)
 include(cmake/KvorumTargets.cmake)
 include(cmake/KvorumProfile.cmake)
 include(cmake/KvorumCompileOptions.cmake)
@@ -87,6 +80,7 @@ elseif(BUILD_TESTING OR NOT DEFINED BUILD_TESTING)
   endif()
 endif()
 
-if(KVORUM_QUICK_BUILD AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+if(KVORUM_QUICK_BUILD AND NOT KVORUM_PROFILE AND CMAKE_BUILD_TYPE STREQUAL "Release"
+   AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   include(cmake/KvorumPrecompiledHeaders.cmake)
 endif()

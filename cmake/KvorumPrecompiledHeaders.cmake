@@ -1,32 +1,6 @@
 # Headers that many targets read are parsed once. For a small library they take longer than its own
 # code. Included last, when all targets exist.
 
-# kvorum_precompile(<name> <level> HEADERS <header>... FOR <target>...)
-#
-# GCC stores its optimisation settings with the headers, so the targets must all have that level.
-function(kvorum_precompile name level)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "HEADERS;FOR")
-  file(CONFIGURE OUTPUT empty.cc CONTENT "")
-  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/empty.cc)
-  target_compile_options(${name} PRIVATE ${level})
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
-  list(TRANSFORM arg_HEADERS REPLACE "^(.+)$" "<\\1>")
-  target_precompile_headers(${name} PRIVATE ${arg_HEADERS})
-  set_target_properties(${name} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
-  foreach(target IN LISTS arg_FOR)
-    get_target_property(levels ${target} COMPILE_OPTIONS)
-    list(FILTER levels INCLUDE REGEX "^-O")
-    if(NOT "-O3;${levels}" MATCHES "${level};?$")
-      message(FATAL_ERROR "${target} is not compiled with ${level}, as ${name} is")
-    endif()
-    target_precompile_headers(${target} REUSE_FROM ${name})
-  endforeach()
-  # Each of GCC's garbage collections walks all headers, so the first waits for 700 MiB.
-  set_target_properties(${name} ${arg_FOR} PROPERTIES COMPILE_FLAGS --param=ggc-min-heapsize=716800)
-endfunction()
-
-set(CMAKE_PCH_PROLOGUE "") # the default would hide the warnings of our own headers
-
 set(library_headers
     algorithm charconv deque functional map memory optional set span sstream string vector
     absl/container/btree_map.h absl/container/flat_hash_map.h absl/container/flat_hash_set.h
@@ -49,7 +23,7 @@ kvorum_precompile(
   HEADERS ${library_headers}
   FOR kvorum_comparison kvorum_control kvorum_tool_client kvorum_wal_parts kvorum-compare kvorum-ctl
       kvorum-wal)
-if(NOT TARGET node_test)
+if(NOT TARGET node_test) # a build without tests
   return()
 endif()
 
@@ -59,6 +33,7 @@ kvorum_precompile(
   FOR kvorum_region_simulation kvorum_shard_simulation kvorum_simulation kvorum_simulator)
 kvorum_precompile(
   test_headers -O0
+  DEFINE _FILE_OFFSET_BITS=64 # which hiredis gives some of them
   HEADERS ${library_headers} gmock/gmock.h
   FOR archive_test base_test chaos_test integration_test json_test load_test lua_test regions_test
       replication_test resp_test shards_test shell_test storage_test tools_test upgrade_test)

@@ -79,6 +79,38 @@ function(kvorum_program target source)
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endfunction()
 
+# kvorum_precompile(<name> <level> [DEFINE <definition>...] HEADERS <header>... FOR <target>...)
+#
+# GCC stores its optimisation settings with the headers, so the targets must all have that level.
+set(CMAKE_PCH_PROLOGUE "") # the default would hide the warnings of our own headers
+function(kvorum_precompile name level)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" "DEFINE;HEADERS;FOR")
+  file(CONFIGURE OUTPUT empty.cc CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/empty.cc)
+  target_compile_options(${name} PRIVATE ${level})
+  target_compile_definitions(${name} PRIVATE ${arg_DEFINE})
+  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR})
+  list(TRANSFORM arg_HEADERS REPLACE "^(.+)$" "<\\1>")
+  target_precompile_headers(${name} PRIVATE ${arg_HEADERS})
+  set_target_properties(${name} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
+  # ccache must compare the files themselves. By default it falls back on the preprocessor's output,
+  # which lacks the macros, and would return stale headers.
+  set_property(TARGET ${name} PROPERTY CXX_COMPILER_LAUNCHER env CCACHE_DEPEND=1
+                                       CCACHE_NAMESPACE=headers ${CMAKE_CXX_COMPILER_LAUNCHER})
+  foreach(target IN LISTS arg_FOR)
+    get_target_property(options ${target} COMPILE_OPTIONS)
+    separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS_RELEASE}")
+    list(APPEND flags ${options})
+    list(FILTER flags INCLUDE REGEX "^-O")
+    list(GET flags -1 own_level)
+    if(NOT own_level STREQUAL level)
+      message(FATAL_ERROR "${target} is compiled with ${own_level}, but ${name} with ${level}")
+    endif()
+    target_compile_definitions(${target} PRIVATE ${arg_DEFINE})
+    target_precompile_headers(${target} REUSE_FROM ${name})
+  endforeach()
+endfunction()
+
 # kvorum_reads_source(<file>...)
 #
 # These tests read files of the repository (documents, golden output): KVORUM_SOURCE_DIR is where it

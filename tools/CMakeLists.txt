@@ -1,4 +1,4 @@
-if(KVORUM_QUICK_BUILD) # they spend their time in the server's libraries
+if(KVORUM_QUICK_BUILD) # the tools spend their time in the server's libraries
   add_compile_options(-Og -DXXH_NO_INLINE_HINTS=1)
 endif()
 file(GLOB parts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc

@@ -18,8 +18,8 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -DPAGE=${http}/page -DOUTPUT=page_files.cc -P ${http}/embed_page.cmake
   DEPENDS ${page} ${http}/embed_page.cmake
   VERBATIM)
-target_sources(kvorum_shell PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
-set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
-                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+# A library of its own: a target with a generated source compiles only after all that it links.
+kvorum_library_of(kvorum_page ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
+target_link_libraries(kvorum_shell PRIVATE kvorum_page)
 
 kvorum_program(kvorum-server main.cc kvorum_shell)

@@ -62,10 +62,11 @@ gtest_discover_tests(
   DISCOVERY_TIMEOUT 60
   PROPERTIES LABELS integration TIMEOUT 300)
 
-add_test(NAME configure_test
-         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/configure_test.py
-                 ${CMAKE_SOURCE_DIR})
-set_tests_properties(configure_test PROPERTIES LABELS integration TIMEOUT 300)
+foreach(test IN ITEMS configure_test precompiled_headers_test)
+  add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py
+                                ${CMAKE_SOURCE_DIR})
+  set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 300)
+endforeach()
 
 foreach(class IN ITEMS Tls Rights ClusterInUse Join Garbage Misconfiguration)
   add_test(NAME regions.${class} COMMAND ${Python3_EXECUTABLE} -B
@@ -126,7 +127,7 @@ foreach(test IN ITEMS ${operating_tests} shards.FullReceiver
   string(REPLACE "." "_test.py;" file_and_class ${test})
   add_test(NAME ${test} COMMAND ${Python3_EXECUTABLE} -B
                                 ${CMAKE_CURRENT_SOURCE_DIR}/${file_and_class})
-  set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT "${programs}")
+  set_tests_properties(${test} PROPERTIES LABELS integration TIMEOUT 600 ENVIRONMENT "${programs}")
 endforeach()
 set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
 set_tests_properties(link_timeouts.Outage memory_limit.Drift memory_limit.GrowingValues

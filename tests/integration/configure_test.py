@@ -32,7 +32,7 @@ class ConfigureTest(unittest.TestCase):
         self.without_hiredis = f"-DPKG_CONFIG_EXECUTABLE={pkg_config}"
 
     def configure(self, *options):
-        command = ["cmake", "-S", ROOT, "-B", self.build, "-G", "Ninja", *options]
+        command = ["cmake", "-S", ROOT, "-B", self.build, "--preset", "release", *options]
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
     def expect_server_without_tests(self, missing, *options):

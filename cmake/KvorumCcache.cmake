@@ -1,0 +1,8 @@
+# ccache is used if it is installed.
+find_program(KVORUM_CCACHE ccache)
+if(KVORUM_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  # With a base directory ccache makes paths relative, so checkouts share its entries. It needs the
+  # sloppiness for precompiled headers; no source uses __DATE__ or __TIME__.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}
+                                  CCACHE_SLOPPINESS=pch_defines,time_macros ${KVORUM_CCACHE})
+endif()
