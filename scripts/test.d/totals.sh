@@ -58,6 +58,7 @@ count() {
 # expect_skips LIST: a skipped test whose name is no line of the file LIST has failed.
 expect_skips() {
   local name
+  [ -r "$1" ] || step "expected skips" cat "$1"
   while read -r name; do
     failed=$((failed + 1))
     skipped=$((skipped - 1))

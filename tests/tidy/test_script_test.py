@@ -61,6 +61,16 @@ class TestScript(unittest.TestCase):
             self.assertEqual((result.returncode, result.stdout.splitlines()[-2:]),
                              (status, ["skipped lacks: no tool", totals]))
 
+    def test_a_skip_of_googletest_is_counted_too(self):
+        (self.directory / "output").write_text("no tool\n[  SKIPPED ] A.B\n[  PASSED  ] 0 tests\n")
+        (self.directory / "CTestTestfile.cmake").write_text(
+            'add_test(runs true)\nadd_test("A.B/(1, 2)" cat output)\n'
+            'set_tests_properties("A.B/(1, 2)" PROPERTIES SKIP_REGULAR_EXPRESSION SKIPPED)\n')
+        part = f"ctest --output-junit junit.xml && python3 '{PARTS}/skips.py' junit.xml"
+        result = self.bash("totals.sh", 'run part sh -c "$1"; finish', part)
+        self.assertEqual(result.stdout.splitlines()[-2:],
+                         ["skipped A.B/(1,_2): no tool", "1 passed, 0 failed, 1 skipped"])
+
     def test_the_suite_redis_names_and_counts_each_wanted_test_that_it_cannot_run(self):
         (self.directory / "part.py").write_text("""
 from harness.report import Report
