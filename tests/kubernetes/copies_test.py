@@ -3,9 +3,10 @@
 import json
 import sys
 
+import image
 from fixture import KubernetesTest
 from namespace import wait_until
-from release import CHART, RELEASED_CHART, ROOT
+from release import CHART, RELEASED_CHART, ROOT, image_values
 from writers import connect
 
 sys.path.append(str(ROOT / "tests/helm"))
@@ -15,6 +16,7 @@ from parent_chart import parent_chart  # noqa: E402
 class Copies(KubernetesTest):
     def test_released_chart_upgrades_with_its_values(self):
         values = {**self.release.values, "users": ["shop on >password ~* +@all"],
+                  "image": image_values(image.RELEASED_TAG),
                   "settings": {"maxmemory-policy": "volatile-lru"},
                   "podSecurityContext": {"runAsGroup": None}}
         self.release.helm("install", RELEASED_CHART, "--values=-", "--wait",
@@ -24,6 +26,13 @@ class Copies(KubernetesTest):
         with self.step("upgrade from chart 0.5.0"):
             self.release.helm("upgrade", CHART, "--reuse-values", "--wait")
             self.wait_for_voters(3)
+        self.assertEqual(self.node("kvorum-1").config_get("members-follow-peers"), {})
+        with self.step("upgrade from image 0.5.0"):
+            self.release.helm("upgrade", CHART, "--reuse-values", "--wait",
+                              f"--set=image.tag={image.TAGS[0]}")
+            self.wait_for_voters(3)
+        self.assertEqual(self.node("kvorum-1").config_get("members-follow-peers"),
+                         {"members-follow-peers": "yes"})
         roles = sorted(self.node(name).role()[0] for name in self.namespace.nodes())
         self.assertEqual(roles, ["master", "slave", "slave"])
         for pod in self.namespace.nodes().values():

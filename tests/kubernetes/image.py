@@ -10,6 +10,7 @@ from pathlib import Path
 REPOSITORY = "localhost/kvorum"
 # Two names of one image, so that a test can upgrade from the first to the second.
 TAGS = ["first", "second"]
+RELEASED_TAG = "0.5.0"
 PROGRAMS = ["kvorum-server", "kvorum-ctl", "kvorum-wal"]
 # As in packaging/container/Containerfile.
 CONFIG = {
@@ -40,7 +41,7 @@ def write_layer(path, programs):
         layer.addfile(data)
 
 
-def write(path, debian_root, programs):
+def write(path, debian_root, programs, tags=TAGS):
     """Writes a file for `ctr images import`."""
     architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
     with tempfile.TemporaryDirectory() as name, tarfile.open(path, "w", dereference=True) as image:
@@ -52,7 +53,7 @@ def write(path, debian_root, programs):
                 "rootfs": {"type": "layers", "diff_ids": list(map(digest, layers.values()))}},
             "manifest.json": [{
                 "Config": "config.json", "Layers": list(layers),
-                "RepoTags": [f"{REPOSITORY}:{tag}" for tag in TAGS]}],
+                "RepoTags": [f"{REPOSITORY}:{tag}" for tag in tags]}],
         }
         for member, document in documents.items():
             Path(name, member).write_text(json.dumps(document))

@@ -55,6 +55,11 @@ class Members(KubernetesTest):
         with self.step("roll back"):
             self.release.helm("rollback", "--wait")
             self.assertEqual(len(self.node("kvorum-1").execute_command("MEMBER LIST")), 1)
+        with self.step("the same with --atomic"):
+            upgrade = self.release.helm("upgrade", CHART, "--reuse-values", "--set=replicas=3",
+                                        "--atomic", "--timeout=60s", check=False)
+            self.assertIn("has been rolled back", upgrade.stderr)
+            self.assertEqual(len(self.node("kvorum-1").execute_command("MEMBER LIST")), 1)
         with self.step("restart"):
             self.namespace.kubectl("delete", "pod/kvorum-1")
             self.wait_for_voters(1)

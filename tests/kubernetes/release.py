@@ -24,8 +24,8 @@ class Release:
         self.values = {"image": image_values(image.TAGS[0]), "trial": True}
 
     def helm(self, verb, *arguments, **options):
-        return run(self.program, "--namespace", self.namespace.name, verb, "kvorum", *arguments,
-                   f"--timeout={DEADLINE_SECONDS}s", **options)
+        return run(self.program, "--namespace", self.namespace.name, verb, "kvorum",
+                   f"--timeout={DEADLINE_SECONDS}s", *arguments, **options)
 
     def install(self, **changes):
         self._deploy("install", changes)
