@@ -154,6 +154,16 @@ bool has_room_for_undo(Node& node, size_t replaced_bytes_before) {
          WorkingMemory(node).take(step);
 }
 
+// For a command that names no key. A lookup makes the reply wait for that key's last change.
+void depend_on_all_it_shows(Node& node, const Command& command) {
+  if (!(command.flags & command_flag::kOfScripts)) {
+    node.keys().basis().dependency = node.log().last().lsn;
+    return;
+  }
+  for (const auto key : {storage::kScriptsKey, storage::kFunctionsKey, storage::kScriptFlushesKey})
+    (void)node.keys().lookup_in(storage::kSystemDatabase, key, Lookup::kPeek);
+}
+
 }  // namespace
 
 Dispatch::Dispatch(Node& node)
@@ -385,7 +395,7 @@ void Dispatch::call(CommandContext& context) {
   }
   if (context.keys.refused() && !session.inside.any()) take_back(context, reply_begin);
   ReplyBasis& basis = node_.keys().basis();
-  if (command.flags & command_flag::kKeyspaceWide) basis.dependency = node_.log().last().lsn;
+  if (command.flags & command_flag::kKeyspaceWide) depend_on_all_it_shows(node_, command);
   // Not INFO, which has to answer when nothing can be committed.
   if ((command.flags & command_flag::kShowsOptions) && (command.flags & command_flag::kAdmin) &&
       has_uncommitted_options(node_)) {
@@ -399,9 +409,8 @@ void Dispatch::call(CommandContext& context) {
   if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
   account_for_call(context, duration_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
-  // Keeps heartbeats going in a pipeline whose commands are each too short to send one.
-  constexpr int64_t kSlowCallUs = 20;
-  if (duration_us >= kSlowCallUs) base::keep_alive();
+  // Every 1,024 us, for a pipeline whose commands are each too short to send a heartbeat.
+  if (begin_us >> 10 != (begin_us + duration_us) >> 10) base::keep_alive();
 }
 
 void Dispatch::call_with_limited_reply(CommandContext& context) {

@@ -33,8 +33,9 @@ bool paused(const Attempt& a, ClientPause::Mode mode) {
   return may_publish && cluster.messages_backed_up();
 }
 
-bool log_lacks_room(Node& node, const Session& session, const Command& command,
-                    resp::Arguments arguments) {
+[[gnu::always_inline]] inline bool log_lacks_room(Node& node, const Session& session,
+                                                  const Command& command,
+                                                  resp::Arguments arguments) {
   uint64_t bytes = command.flags & kExec ? session.multi.bytes : 0;
   for (const std::string_view argument : arguments) bytes += argument.size();
   if (node.persistence().must_wait_for_room(bytes)) return true;

@@ -32,7 +32,7 @@ constexpr auto kByteFactors = [] {
 
 }  // namespace
 
-uint32_t crc32c(std::string_view bytes, uint32_t before) {
+[[gnu::flatten]] uint32_t crc32c(std::string_view bytes, uint32_t before) {
   uint32_t crc = ~before;
   base::in_stretches(bytes, [&crc](std::string_view piece) {
     // ISA-L forgot the const; it only reads.

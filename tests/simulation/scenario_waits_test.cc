@@ -82,6 +82,32 @@ TEST_F(ScenarioWaitsTest, AMissWaitsForARemovalOfItsKeyOnly) {
   story.expect_recovery();
 }
 
+// redis-py sends SCRIPT EXISTS before each pipeline that has a script.
+TEST_F(ScenarioWaitsTest, QuestionsAboutScriptsWaitOnlyForChangesOfScripts) {
+  using Words = std::vector<std::string>;
+  const auto waits_for = [&](const Words& question, const Words& write) {
+    ScenarioClient writer = story.client(leader), reader = story.client(leader);
+    for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 500'000);
+    writer.send(write);
+    story.run_ms(30);
+    reader.send(question);
+    const bool waits = reader.answer(100) == "silence";
+    story.run_ms(1000);
+    return waits;
+  };
+  const Words exists = {"SCRIPT", "EXISTS", "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"};
+  const Words list = {"FUNCTION", "LIST"};
+  EXPECT_EQ(story.client(leader).ask({"EVAL", "return 1", "0"}), "1");
+  EXPECT_FALSE(waits_for(exists, {"SET", "k", "v"}));
+  EXPECT_TRUE(waits_for(exists, {"SCRIPT", "FLUSH"}));
+  EXPECT_TRUE(waits_for(exists, {"SCRIPT", "LOAD", "return 1"}));
+  EXPECT_TRUE(waits_for(
+      list, {"FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function() end)"}));
+  EXPECT_FALSE(waits_for(list, {"DEL", "k"}));
+  EXPECT_TRUE(waits_for(list, {"FUNCTION", "FLUSH"}));
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioWaitsTest, IndependentWritesDoNotQueueUp) {
   for (Endpoint id = 1; id <= 3; ++id) slow_down_disk(id);
   EXPECT_LT(longest_wait_of_independent_writes_us(), kTwoSlowSyncsUs);

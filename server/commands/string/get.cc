@@ -47,7 +47,7 @@ const Entry* reply_string(CommandContext& context) {
 }  // namespace
 
 // GET key
-void get_command(CommandContext& context) { reply_string(context); }
+[[gnu::flatten]] void get_command(CommandContext& context) { reply_string(context); }
 
 // GETDEL key
 void getdel_command(CommandContext& context) {

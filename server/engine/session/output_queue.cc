@@ -69,7 +69,7 @@ void OutputQueue::wait_for_message(uint64_t message) {
   marks_.back().gate->message = message;
 }
 
-bool OutputQueue::open(const GateView& view) {
+[[gnu::flatten]] bool OutputQueue::open(const GateView& view) {
   const size_t before = open_;
   must_repeat_ = false;
   for (; !marks_.empty(); marks_.pop_front()) {
