@@ -137,6 +137,8 @@ absl::StatusOr<NodeClient::Declared> NodeClient::read_declared() {
   const absl::StatusOr<resp::Reply> info = ask({"INFO", "quorum"});
   if (absl::IsFailedPrecondition(info.status())) return Declared();  // INFO may be renamed
   if (!info.ok()) return info.status();
+  if (info_field(*info, "node_role") == "removed")  // its INFO lacks these fields
+    return absl::UnavailableError(base::concat(address_, ": it is no longer a member"));
   const std::string equal = info_field(*info, "members_equal_peers");
   return Declared{!equal.empty(), equal == "yes", info_field(*info, "members_wait_reason")};
 }
