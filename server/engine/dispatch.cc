@@ -154,6 +154,10 @@ bool has_room_for_undo(Node& node, size_t replaced_bytes_before) {
          WorkingMemory(node).take(step);
 }
 
+[[gnu::flatten, gnu::always_inline]] inline bool has_unsealed_reply(const Session& session) {
+  return !session.output.unsealed().empty();
+}
+
 // For a command that names no key. A lookup makes the reply wait for that key's last change.
 void depend_on_all_it_shows(Node& node, const Command& command) {
   if (!(command.flags & command_flag::kOfScripts)) {
@@ -357,7 +361,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
                                  &session);
   }
   if (session.waits_for == nullptr) session.apply_reply_mode();
-  const bool answered = !session.output.unsealed().empty();
+  const bool answered = has_unsealed_reply(session);
   const bool failed = undo != nullptr && session.output.unsealed().starts_with('-');
   seal(session, gate, kind);
   if (waits_.tries_again(session)) {

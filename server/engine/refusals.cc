@@ -24,7 +24,7 @@ constexpr std::string_view kFollowsSource = "READONLY You can't write against a 
 constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to write.";
 
 // While a new leader still awaits enough voters, the write is held instead (holds.cc).
-[[gnu::flatten]] bool lacks_voters(Node& node, const Session& session) {
+[[gnu::flatten, gnu::always_inline]] inline bool lacks_voters(Node& node, const Session& session) {
   return missing_voters(node, session) > node.cluster_status().awaited_voters;
 }
 

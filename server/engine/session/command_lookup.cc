@@ -22,6 +22,11 @@ std::string unknown_subcommand(const Command& container, std::string_view name) 
                       base::upper(container.name), " HELP.");
 }
 
+// The names in the table are in lower case.
+[[gnu::flatten]] bool has_this_name(const Command& command, std::string_view word) {
+  return std::ranges::equal(command.name, word, {}, {}, [](char c) { return base::lower(c); });
+}
+
 }  // namespace
 
 std::string unknown_command(resp::Arguments arguments) {
@@ -41,7 +46,7 @@ const Command* CommandLookup::resolve(const Session& session, resp::Arguments ar
                                       std::string& error) const {
   // A pipeline mostly repeats itself: compare with the last command before hashing.
   const Command* command = session.activity.last_command;
-  if (command == nullptr || !base::equal_ignoring_case(command->name, arguments[0])) {
+  if (command == nullptr || !has_this_name(*command, arguments[0])) {
     command = find_(arguments[0]);
   }
   if (command == nullptr) {
