@@ -53,7 +53,9 @@ absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan, 
   for (const storage::Continuation& each : storage::find_continuations(*folder)) {
     if (each.tip.lsn < oldest) {
       found.earlier.push_back(each);
-    } else if (!found.own.has_value() && each.tip.lsn <= plan.last.lsn) {
+    } else if (each.tip.lsn > plan.last.lsn) {
+      found.later.push_back(each);
+    } else if (!found.own.has_value()) {
       const absl::StatusOr<bool> own = log_has_record(access_.files, plan, each.tip);
       if (own.value_or(false)) found.own = each;
       if (is_gone_from_log(own.status())) {

@@ -273,10 +273,14 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
     return archive().continue_at(*found.own, now_us());
   }
   // In a cluster a term and an lsn name one record. Copies of a standalone node may share both.
-  const auto own = std::ranges::find_if(found.earlier, [this](const auto& each) {
+  const auto is_own = [this](const auto& each) {
     return task_.cluster->storage().has_peers() &&
            task_.cluster->quorum().term_at(each.tip.lsn) == each.tip.term;
-  });
+  };
+  // During the listing, a former leader that is stopping has uploaded records of this term. The
+  // next survey searches the log that far.
+  if (std::ranges::any_of(found.later, is_own)) return;
+  const auto own = std::ranges::find_if(found.earlier, is_own);
   constexpr std::string_view kReason = "this node's log does not go back that far";
   if (own == found.earlier.end()) {
     if (!found.earlier.empty() && !lead_->gap_logged)

@@ -72,6 +72,8 @@ std::vector<Parameters> rare_worlds() {
   // No log may be damaged while only the leader knows that a change to two voters is committed.
   worlds.push_back(Parameters::draw(8000294));
   for (Parameters& world : worlds) world.independent_writers = false;
+  // A stopping leader archives records of its successor, while that one lists the archive.
+  worlds.push_back(Parameters::draw(7200208));
   return worlds;
 }
 
