@@ -12,7 +12,7 @@ add_custom_target(
 # The programs that name it (base/build.h).
 foreach(program IN ITEMS kvorum-server kvorum-wal kvorum-compare kvorum-ctl)
   target_sources(${program} PRIVATE ${KVORUM_COMMIT_SOURCE})
-  # It is compiled after each commit, and is quicker without those headers.
+  # It is compiled after each commit, and is quicker without precompiled headers.
   set_source_files_properties(${KVORUM_COMMIT_SOURCE} TARGET_DIRECTORY ${program}
                               PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
   add_dependencies(${program} kvorum_commit)

@@ -245,7 +245,7 @@ storage::Position Archiver::uploadable() const {
 }
 
 void Archiver::survey() {
-  // Only with a record of its own term has this node all that earlier leaders have uploaded.
+  // Only with a record of its own term has this node all archived records of earlier terms.
   const storage::Position last = uploadable();
   if (last.term != lead_->term) return;
   const Lsn oldest = task_.log.wal().oldest_lsn();

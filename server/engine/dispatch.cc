@@ -158,16 +158,6 @@ bool has_room_for_undo(Node& node, size_t replaced_bytes_before) {
   return !session.output.unsealed().empty();
 }
 
-// For a command that names no key. A lookup makes the reply wait for that key's last change.
-void depend_on_all_it_shows(Node& node, const Command& command) {
-  if (!(command.flags & command_flag::kOfScripts)) {
-    node.keys().basis().dependency = node.log().last().lsn;
-    return;
-  }
-  for (const auto key : {storage::kScriptsKey, storage::kFunctionsKey, storage::kScriptFlushesKey})
-    (void)node.keys().lookup_in(storage::kSystemDatabase, key, Lookup::kPeek);
-}
-
 }  // namespace
 
 Dispatch::Dispatch(Node& node)
@@ -414,7 +404,7 @@ void Dispatch::call(CommandContext& context) {
   account_for_call(context, duration_us,
                    std::string_view(session.output.buffer()).substr(reply_begin));
   // Every 1,024 us, for a pipeline whose commands are each too short to send a heartbeat.
-  if (begin_us >> 10 != (begin_us + duration_us) >> 10) base::keep_alive();
+  if ((begin_us >> 10) != ((begin_us + duration_us) >> 10)) base::keep_alive();
 }
 
 void Dispatch::call_with_limited_reply(CommandContext& context) {

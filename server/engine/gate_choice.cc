@@ -6,6 +6,7 @@
 #include "server/engine/node.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/uncommitted_settings.h"
+#include "storage/keyspace/script_keys.h"
 
 namespace kvorum::server {
 
@@ -22,6 +23,16 @@ size_t missing_voters(Node& node, const Session& session) {
                static_cast<size_t>(node.options().values().min_replicas_to_write) + 1);
   if (needed <= 1) return 0;
   return needed - std::min(needed, node.cluster_interface().quorum().reachable_voters());
+}
+
+void depend_on_all_it_shows(Node& node, const Command& command) {
+  if (!(command.flags & command_flag::kOfScripts)) {
+    node.keys().basis().dependency = node.log().last().lsn;
+    return;
+  }
+  // A lookup makes the reply wait for that key's last change.
+  for (const auto key : {storage::kScriptsKey, storage::kFunctionsKey, storage::kScriptFlushesKey})
+    (void)node.keys().lookup_in(storage::kSystemDatabase, key, Lookup::kPeek);
 }
 
 namespace {

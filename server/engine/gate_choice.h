@@ -24,6 +24,10 @@ replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Ses
 // How many more voters would have to be reachable for a write of this session. REQUIRES: it leads.
 size_t missing_voters(Node& node, const Session& session);
 
+// For a kKeyspaceWide command. Its reply waits for the whole log; with kOfScripts, only for changes
+// of scripts and functions.
+void depend_on_all_it_shows(Node& node, const Command& command);
+
 // Also updates what the session has seen. `written`: the record that the reply acknowledges, if
 // any. `recorded`: the command has just sealed a record of effects.
 std::optional<Gate> choose_gate(Node& node, Session& session, const Command& command,

@@ -43,6 +43,9 @@ class PrecompiledHeadersTest(unittest.TestCase):
         for checkout, macro, constant in (("first", 1, 10), ("second", 2, 10), ("first", 1, 20),
                                           ("third", 1, 10), ("third", 1, 30)):
             self.assertEqual(self.build(checkout, macro, constant), macro + constant)
+        counters = subprocess.check_output(
+            ["ccache", "--dir", self.directory / "cache", "--print-stats"], text=True)
+        self.assertRegex(counters, r"direct_cache_hit\t[1-9]")  # the checkouts shared entries
 
 
 if __name__ == "__main__":

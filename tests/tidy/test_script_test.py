@@ -61,6 +61,12 @@ class TestScript(unittest.TestCase):
             self.assertEqual((result.returncode, result.stdout.splitlines()[-2:]),
                              (status, ["skipped lacks: no tool", totals]))
 
+    def test_a_missing_list_of_expected_skips_fails(self):
+        script = "run part echo 1 passed, 0 failed; expect_skips list; finish"
+        result = self.bash("totals.sh", script)
+        self.assertEqual((result.returncode, result.stdout.splitlines()[-1]),
+                         (1, "1 passed, 1 failed, 0 skipped"))
+
     def test_a_skip_of_googletest_is_counted_too(self):
         (self.directory / "output").write_text("no tool\n[  SKIPPED ] A.B\n[  PASSED  ] 0 tests\n")
         (self.directory / "CTestTestfile.cmake").write_text(
