@@ -70,7 +70,7 @@ class Archiver final : public LoopParticipant {
     std::optional<DueSnapshot> due_snapshot = {};
     std::optional<NewChain> new_chain = {};
     int64_t next_empty_hold_us = 0;
-    // Set when the node has ceased to lead, and still uploads up to here.
+    // Set when the node has ceased to lead, and still uploads at least up to here.
     std::optional<storage::Lsn> last_commit = {};
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`

@@ -50,6 +50,28 @@ TEST_F(ClusterArchiveStop, UploadsTheRestThoughTheProcessStallsAfterItsHandOver)
   expect_whole();
 }
 
+TEST_F(ClusterArchiveStop, TheSuccessorContinuesAfterRecordsThatArrivedDuringItsListing) {
+  begin({{"archive-interval", "1"}});
+  write();
+  wait_until_current();
+  for (Member* member : alive()) member->upload_stuck = true;
+  write();
+  run_ms(1500);
+  write();  // needs a second upload
+  send(*leads, {{"SHUTDOWN"}});
+  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  run_ms(500);
+  write();  // after the successor has asked for its listing
+  run_ms(500);
+  leads->upload_stuck = false;
+  ASSERT_TRUE(stops_within(5000));
+  ASSERT_EQ(restored_keys(), written);
+  write();
+  leader()->upload_stuck = false;
+  wait_until_current();
+  expect_whole();
+}
+
 TEST_F(ClusterArchiveStop, UploadsTheRestIfTheFollowersWentFirst) {
   begin({{"archive-interval", "60"}});
   for (int i = 0; i < 2; ++i) {  // the second write begins an interval
