@@ -154,10 +154,6 @@ bool has_room_for_undo(Node& node, size_t replaced_bytes_before) {
          WorkingMemory(node).take(step);
 }
 
-[[gnu::flatten, gnu::always_inline]] inline bool has_unsealed_reply(const Session& session) {
-  return !session.output.unsealed().empty();
-}
-
 }  // namespace
 
 Dispatch::Dispatch(Node& node)
@@ -351,7 +347,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
                                  &session);
   }
   if (session.waits_for == nullptr) session.apply_reply_mode();
-  const bool answered = has_unsealed_reply(session);
+  const bool answered = session.output.has_unsealed();
   const bool failed = undo != nullptr && session.output.unsealed().starts_with('-');
   seal(session, gate, kind);
   if (waits_.tries_again(session)) {

@@ -30,9 +30,8 @@ void depend_on_all_it_shows(Node& node, const Command& command) {
     node.keys().basis().dependency = node.log().last().lsn;
     return;
   }
-  // A lookup makes the reply wait for that key's last change.
   for (const auto key : {storage::kScriptsKey, storage::kFunctionsKey, storage::kScriptFlushesKey})
-    (void)node.keys().lookup_in(storage::kSystemDatabase, key, Lookup::kPeek);
+    node.keys().depend_on_system_key(key);
 }
 
 namespace {

@@ -15,7 +15,7 @@ namespace kvorum::server {
 // The reply shows the users, so at the leader it waits until their newest change is committed.
 inline Users& shown_users(CommandContext& context) {
   if (context.node.log().leading()) {
-    context.keys.lookup_in(storage::kSystemDatabase, storage::kUsersKey, Lookup::kPeek);
+    context.keys.depend_on_system_key(storage::kUsersKey);
   }
   return context.node.access().users();
 }

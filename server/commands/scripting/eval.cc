@@ -77,7 +77,7 @@ void evalsha_command(CommandContext& context) {
   ScriptCache& cache = Scripts::of(context.node).cache();
   if (const CachedScript* script = cache.find(sha))
     return run_cached_script(context, *script, keys);
-  depend_on_system_key(context.keys, storage::kScriptsKey);
+  context.keys.depend_on_system_key(storage::kScriptsKey);
   const std::optional<std::string_view> body = cache.find_logged(sha);
   if (!body) return context.reply.error(kNoSuchScript);
   run_script_body(context, *body, keys);
@@ -85,7 +85,7 @@ void evalsha_command(CommandContext& context) {
 
 // FCALL function numkeys [key ...] [arg ...]
 void fcall_command(CommandContext& context) {
-  depend_on_system_key(context.keys, storage::kFunctionsKey);
+  context.keys.depend_on_system_key(storage::kFunctionsKey);
   Libraries& libraries = Scripts::of(context.node).libraries();
   const RegisteredFunction* function = libraries.find(context.arguments[1]);
   if (function == nullptr) return context.reply.error("ERR Function not found");

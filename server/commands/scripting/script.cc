@@ -69,7 +69,7 @@ void script_load_command(CommandContext& context) {
   const absl::StatusOr<const CachedScript*> added = cache.add(context.arguments[2]);
   if (!added.ok()) return reply_script_error(context, added.status());
   const CachedScript& script = **added;
-  depend_on_system_key(context.keys, storage::kScriptsKey);
+  context.keys.depend_on_system_key(storage::kScriptsKey);
   if (!cache.find_logged(script.sha))
     put_system_field(context, storage::kScriptsKey, script.sha, script.body);
   context.reply.bulk(script.sha);

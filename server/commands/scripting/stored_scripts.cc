@@ -30,10 +30,6 @@ std::optional<std::string_view> stored_script(const storage::Keyspace& keyspace,
   return place.row().value;
 }
 
-bool depend_on_system_key(KeyAccess& keys, std::string_view key) {
-  return keys.lookup_in(kSystemDatabase, key, Lookup::kPeek) != nullptr;
-}
-
 void put_system_field(CommandContext& context, std::string_view key, std::string_view name,
                       std::string_view value) {
   std::string change;
@@ -58,7 +54,7 @@ void set_system_key(KeyAccess& keys, std::string_view key, std::string_view valu
 }
 
 void delete_system_key(KeyAccess& keys, std::string_view key) {
-  if (!depend_on_system_key(keys, key)) return;
+  if (!keys.depend_on_system_key(key)) return;
   keys.change({.kind = storage::EffectKind::kDelete, .database = kSystemDatabase, .key = key});
 }
 

@@ -10,12 +10,9 @@
 namespace kvorum::server {
 
 // The body of a script of SCRIPT LOAD, valid until kScriptsKey changes. Does not make the reply
-// wait for the commit of that key: see depend_on_system_key().
+// wait for the commit of that key: see KeyAccess::depend_on_system_key().
 [[nodiscard]] std::optional<std::string_view> stored_script(const storage::Keyspace& keyspace,
                                                             std::string_view sha);
-
-// The reply of the running command waits for the last change of the key. True if the key exists.
-bool depend_on_system_key(KeyAccess& keys, std::string_view key);
 
 void put_system_field(CommandContext& context, std::string_view key, std::string_view name,
                       std::string_view value);

@@ -54,6 +54,10 @@ class KeyAccess {
     return lookup_in(running_.session->database, key, mode);
   }
   const storage::Entry* lookup_in(int database, std::string_view key, Lookup mode);
+  // The reply of the running command waits for the last change of the key. True if the key exists.
+  bool depend_on_system_key(std::string_view key) {
+    return lookup_in(storage::kSystemDatabase, key, Lookup::kPeek) != nullptr;
+  }
   // As lookup(), and none of the fields with these names is due.
   const storage::Entry* lookup_fields(std::string_view key, Lookup mode,
                                       std::span<const std::string_view> names) {

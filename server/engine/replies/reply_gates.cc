@@ -75,7 +75,7 @@ void ReplyGates::seal_until(Session& session, Position record, OutputKind kind) 
 void ReplyGates::push(Session& session, std::string_view bytes, Position record) {
   if (session.state() == SessionState::kClosed) return;
   // Never into the middle of the reply that is being written, or among those that a script reads.
-  if (&session == replying_ && (session.inside.any() || !session.output.unsealed().empty())) {
+  if (&session == replying_ && (session.inside.any() || session.output.has_unsealed())) {
     deferred_pushes_.emplace_back(bytes, record);
     return;
   }

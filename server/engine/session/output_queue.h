@@ -69,6 +69,7 @@ class OutputQueue {
   std::string& buffer() { return buffer_; }
   // Bytes appended to buffer() since the last seal.
   std::string_view unsealed() const { return std::string_view(buffer_).substr(sealed_); }
+  bool has_unsealed() const { return buffer_.size() > sealed_; }
   void drop_unsealed() { drop_from(sealed_); }
   // REQUIRES: nothing from this offset of buffer() on is sealed.
   void drop_from(size_t offset);

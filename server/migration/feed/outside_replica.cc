@@ -113,7 +113,7 @@ void OutsideReplica::refuse_copy() {
 }
 
 void OutsideReplica::flush() {
-  if (session_.output.unsealed().empty()) return;
+  if (!session_.output.has_unsealed()) return;
   node_.statistics().replication_output_bytes += session_.output.unsealed().size();
   node_.gates().seal_now(session_);
   session_.make_ready();
