@@ -14,6 +14,17 @@ class ClusterArchiveStop : public ClusterArchive {
     write();
     send(*leads, {command});
   }
+  void hand_over_with_two_uploads_left() {
+    begin({{"archive-interval", "1"}});
+    write();
+    wait_until_current();
+    for (Member* member : alive()) member->upload_stuck = true;
+    write();
+    run_ms(1500);
+    write();  // is not in the upload that has begun
+    send(*leads, {{"SHUTDOWN"}});
+    ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  }
   bool stops_within(int64_t ms) {
     return static_cast<bool>(wait_for([&] { return leads->host.exit_code == 0; }, ms));
   }
@@ -32,15 +43,7 @@ TEST_F(ClusterArchiveStop, WaitsTwoSecondsWithNow) {
 }
 
 TEST_F(ClusterArchiveStop, UploadsTheRestThoughTheProcessStallsAfterItsHandOver) {
-  begin({{"archive-interval", "1"}});
-  write();
-  wait_until_current();
-  for (Member* member : alive()) member->upload_stuck = true;
-  write();
-  run_ms(1500);
-  write();  // is not in the upload that has begun
-  send(*leads, {{"SHUTDOWN"}});
-  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  ASSERT_NO_FATAL_FAILURE(hand_over_with_two_uploads_left());
   run_ms(100);
   leads->host.monotonic_now_us += 700'000;
   leads->host.wall_now_us += 700'000;
@@ -51,15 +54,7 @@ TEST_F(ClusterArchiveStop, UploadsTheRestThoughTheProcessStallsAfterItsHandOver)
 }
 
 TEST_F(ClusterArchiveStop, TheSuccessorContinuesAfterRecordsThatArrivedDuringItsListing) {
-  begin({{"archive-interval", "1"}});
-  write();
-  wait_until_current();
-  for (Member* member : alive()) member->upload_stuck = true;
-  write();
-  run_ms(1500);
-  write();  // needs a second upload
-  send(*leads, {{"SHUTDOWN"}});
-  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  ASSERT_NO_FATAL_FAILURE(hand_over_with_two_uploads_left());
   run_ms(500);
   write();  // after the successor has asked for its listing
   run_ms(500);
