@@ -54,10 +54,6 @@ class KeyAccess {
     return lookup_in(running_.session->database, key, mode);
   }
   const storage::Entry* lookup_in(int database, std::string_view key, Lookup mode);
-  // The reply of the running command waits for the last change of the key. True if the key exists.
-  bool depend_on_system_key(std::string_view key) {
-    return lookup_in(storage::kSystemDatabase, key, Lookup::kPeek) != nullptr;
-  }
   // As lookup(), and none of the fields with these names is due.
   const storage::Entry* lookup_fields(std::string_view key, Lookup mode,
                                       std::span<const std::string_view> names) {
@@ -71,6 +67,10 @@ class KeyAccess {
     const storage::Entry* entry = lookup(key, mode);
     if (entry == nullptr || !entry->fields_expire()) return entry;
     return expiry_.without_pile(running_.session->database, *entry);
+  }
+  // The reply of the running command waits for the last change of the key. True if the key exists.
+  bool depend_on_system_key(std::string_view key) {
+    return lookup_in(storage::kSystemDatabase, key, Lookup::kPeek) != nullptr;
   }
   // A write calls this before it looks up a key that its arguments do not name in the client's
   // database. False: it is refused, as only an unconfirmed clock says that the key has expired.

@@ -52,7 +52,7 @@ inline constexpr uint64_t kNoMandatoryKeys = 1ul << 18;
 
 // kvorum's own flags. To treat a kind of command specially, prefer a flag to comparing names.
 inline constexpr uint64_t kCollections = 1ul << 19;        // needs version 4 of the cluster
-inline constexpr uint64_t kKeyspaceWide = 1ul << 20;       // see depend_on_all_it_shows()
+inline constexpr uint64_t kKeyspaceWide = 1ul << 20;       // shows data that it does not name
 inline constexpr uint64_t kRunsInMulti = 1ul << 21;        // MULTI does not queue it
 inline constexpr uint64_t kExec = 1ul << 22;               // runs what MULTI has queued
 inline constexpr uint64_t kWatches = 1ul << 23;            // EXEC depends on what it saw
