@@ -9,8 +9,7 @@ def main(path: str) -> None:
     for case in ElementTree.parse(path).iterfind("testcase[skipped]"):
         # ctest also calls a test skipped that it could not start, and counts it as failed.
         if any(each.get("message", "").startswith("SKIP_") for each in case.iterfind("skipped")):
-            output = case.findtext("system-out", "").partition("[  SKIPPED ]")[0]  # of GoogleTest
-            lines = output.strip().splitlines() or ["it gives no reason"]
+            lines = case.findtext("system-out", "").strip().splitlines() or ["it gives no reason"]
             print(f"skipped {case.get('name', '').replace(' ', '_')}: {lines[-1]}")
 
 

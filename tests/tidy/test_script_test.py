@@ -67,11 +67,10 @@ class TestScript(unittest.TestCase):
         self.assertEqual((result.returncode, result.stdout.splitlines()[-1]),
                          (1, "1 passed, 1 failed, 0 skipped"))
 
-    def test_a_skip_of_googletest_is_counted_too(self):
-        (self.directory / "output").write_text("no tool\n[  SKIPPED ] A.B\n[  PASSED  ] 0 tests\n")
+    def test_a_skip_by_output_is_counted_too_and_its_name_becomes_one_word(self):
         (self.directory / "CTestTestfile.cmake").write_text(
-            'add_test(runs true)\nadd_test("A.B/(1, 2)" cat output)\n'
-            'set_tests_properties("A.B/(1, 2)" PROPERTIES SKIP_REGULAR_EXPRESSION SKIPPED)\n')
+            'add_test(runs true)\nadd_test("A.B/(1, 2)" echo no tool)\n'
+            'set_tests_properties("A.B/(1, 2)" PROPERTIES SKIP_REGULAR_EXPRESSION tool)\n')
         part = f"ctest --output-junit junit.xml && python3 '{PARTS}/skips.py' junit.xml"
         result = self.bash("totals.sh", 'run part sh -c "$1"; finish', part)
         self.assertEqual(result.stdout.splitlines()[-2:],
