@@ -133,9 +133,10 @@ class ManualTest(unittest.TestCase):
     def checkout(self):
         """A machine in whose home scripts/run finds everything built. RunScriptTest builds."""
         machine = self.machine(9)
-        for name in ("scripts/run", "scripts/certificates"):
+        for name in ("scripts/run", "scripts/run.d/build.sh", "scripts/certificates"):
             machine.write(name, (ROOT / name).read_text(), 0o700)
-        for name in ("scripts/install-dependencies", "/usr/local/sbin/cmake"):
+        for name in ("scripts/install-dependencies", "/usr/local/sbin/cmake",
+                     "/usr/local/sbin/ninja"):
             machine.write(name, "#!/bin/sh\n", 0o700)
         machine.path("build").mkdir()
         machine.path("build/release").symlink_to(PROGRAMS)

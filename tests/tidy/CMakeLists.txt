@@ -13,9 +13,11 @@ add_test(NAME tidy.planted_violations_are_found
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
 list(APPEND tests tidy.planted_violations_are_found)
 
-add_test(NAME tidy.test_script COMMAND ${Python3_EXECUTABLE}
-                                       ${CMAKE_CURRENT_SOURCE_DIR}/test_script_test.py)
-list(APPEND tests tidy.test_script)
+foreach(name IN ITEMS test_script build_progress)
+  add_test(NAME tidy.${name} COMMAND ${Python3_EXECUTABLE}
+                                     ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+  list(APPEND tests tidy.${name})
+endforeach()
 
 # No other test starts these, and they import modules of other folders.
 foreach(script IN ITEMS bench redis-suite)
