@@ -4,13 +4,13 @@
 # Prints "planned STEP" for each step, and then Ninja's "[3/75] STEP" as each one ends.
 build() {
   local targets=(kvorum-server kvorum-wal)
-  # Whatever scripts/test has asked for: tests are built only where all of their packages are.
+  # Forget the BUILD_TESTING=ON of scripts/test, so that a missing test package is no error.
   cmake --preset release -UBUILD_TESTING || return
-  # Without the full path, a dry run plans only to check whether build.ninja is up to date.
+  # With the full path, Ninja skips its check of build.ninja, at which a dry run would stop.
   NINJA_STATUS='planned ' ninja -n -C build/release -f "$PWD/build/release/build.ninja" \
-    "${targets[@]}" || return
-  NINJA_STATUS='[%f/%t] ' cmake --build --preset release --parallel "$(nproc)" \
-    --target "${targets[@]}"
+    "${targets[@]}" || true
+  NINJA_STATUS='[%f/%t] ' cmake --build --preset release --target "${targets[@]}" \
+    --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}"
 }
 
 # work_of STEP: the number of sources in its batch, or 1. Some steps take minutes, most a moment.
@@ -32,10 +32,10 @@ show_progress() {
     [[ $line =~ ^\[([1-9][0-9]*)/([0-9]+)\] ]] || continue
     step=${BASH_REMATCH[1]} steps=${BASH_REMATCH[2]} left=
     finished=$((finished + $(work_of "${line#* }")))
-    # Ninja drops planned steps that turn out to be needless, and adds some if a source changes.
+    # Ninja may run fewer or more steps than planned.
     ((step < steps && finished < planned)) || planned=$finished
     # The first steps are too short to tell.
-    ((SECONDS < 60)) ||
+    ((SECONDS < 60 || finished == planned)) ||
       left=", about $((SECONDS * (planned - finished) / finished / 60 + 1)) min left"
     printf '[%s] step %s of %s, %d:%02d%s%b' "${bar:30 - 30 * finished / planned:30}" "$step" \
       "$steps" $((SECONDS / 60)) $((SECONDS % 60)) "$left" "$end"

@@ -1,4 +1,4 @@
-"""scripts/run builds the server where packages of the tests are missing: any of them, or all.
+"""scripts/run builds the server with little memory, and where packages of the tests are missing.
 
 Only configures: what is missing is hidden from CMake and from pkg-config.
 """
@@ -14,6 +14,14 @@ ROOT = pathlib.Path(sys.argv.pop(1)).resolve()
 HIDING_PKG_CONFIG = """#!/bin/sh
 case "$*" in *hiredis*) exit 1 ;; esac
 exec pkg-config "$@"
+"""
+
+SMALL_MACHINE = """
+set(NUMBER_OF_LOGICAL_CORES 8)
+set(TOTAL_PHYSICAL_MEMORY 3900)
+function(cmake_host_system_information RESULT variable QUERY name)
+  set(${variable} ${${name}} PARENT_SCOPE)
+endfunction()
 """
 
 
@@ -56,6 +64,15 @@ class ConfigureTest(unittest.TestCase):
         self.assertIn("The tests need libhiredis-dev", result.stderr)
         # scripts/run drops the options that scripts/test has set.
         self.expect_server_without_tests("libhiredis-dev", "-UBUILD_TESTING")
+
+    def test_eight_cores_with_4_gib_run_two_compilers(self):
+        machine = self.build.with_name("machine.cmake")
+        machine.write_text(SMALL_MACHINE)
+        result = self.configure("-DBUILD_TESTING=OFF", f"-DCMAKE_PROJECT_INCLUDE={machine}")
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn("pool compilers\n  depth = 2\n",
+                      (self.build / "CMakeFiles/rules.ninja").read_text())
+        self.assertIn("pool = compilers\n", (self.build / "build.ninja").read_text())
 
 
 if __name__ == "__main__":

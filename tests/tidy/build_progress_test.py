@@ -49,7 +49,7 @@ class BuildProgress(unittest.TestCase):
         for planned in (0, 3):
             output = "planned Linking\n" * planned + "[1/1] Linking"
             self.assertEqual(self.progress_after_two_minutes(f"echo '{output}'"), [
-                "[##############################] step 1 of 1, 2:00, about 1 min left"])
+                "[##############################] step 1 of 1, 2:00"])
 
 
 if __name__ == "__main__":
