@@ -414,8 +414,12 @@ def whitespace(files):
                 yield Violation(file.path, number, "a tab")
 
 
+def is_for_users(page):
+    return page.startswith("docs/") and not page.startswith(("docs/internals/", "docs/README.md"))
+
+
 def links(files):
-    """Files that the documents name exist."""
+    """Files that the documents name exist, and no page for users names one of the internals."""
     in_markdown = r"\]\(([^)#\s]+)(?:#[^)]*)?\)"
     in_backquotes = r"`((?:docs|scripts|redis-tests|tests)/[\w./-]+)`"
     link = re.compile(f"{in_markdown}|{in_backquotes}")
@@ -435,6 +439,8 @@ def links(files):
                 is_picture = wanted.endswith(".png") and os.path.exists(wanted)  # not in `files`
                 if wanted not in paths and wanted not in folders and not is_picture:
                     yield Violation(file.path, number, f"{wanted} does not exist")
+                elif wanted.startswith("docs/internals/") and is_for_users(file.path):
+                    yield Violation(file.path, number, "move what users need out of the internals")
 
 
 def citations(files):

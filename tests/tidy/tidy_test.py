@@ -235,6 +235,11 @@ class Tidy(unittest.TestCase):
         self.expect_clean({"base/a.cc": "int a;  // docs/wal.md, Frames\n"})
         self.expect_found({"base/a.cc": "int a;  // docs/no/wal.md\n"}, "base/a.cc", 1, "citations")
 
+    def test_pages_for_users_do_not_link_to_the_internals(self):
+        design, link = {"docs/internals/a.md": "[x](a.md)\n"}, "[x](internals/a.md)\n"
+        self.expect_clean({**design, "docs/README.md": link})
+        self.expect_found({**design, "docs/guide.md": link}, "docs/guide.md", 1, "links")
+
     def test_documents_link_to_headings_that_exist(self):
         self.expect_clean({"README.md": "[x](docs/a.md#a-log)\n", "docs/a.md": "## A `Log`\n"})
         self.expect_found({"README.md": "[x](docs/wal.md#no)\n"}, "README.md", 1, "anchors")
