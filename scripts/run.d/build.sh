@@ -3,14 +3,13 @@
 
 # Prints "planned STEP" for each step, and then Ninja's "[3/75] STEP" as each one ends.
 build() {
-  local targets=(kvorum-server kvorum-wal)
   # Forget the BUILD_TESTING=ON of scripts/test, so that a missing test package is no error.
   cmake --preset release -UBUILD_TESTING || return
-  # With the full path, Ninja skips its check of build.ninja, at which a dry run would stop.
-  NINJA_STATUS='planned ' ninja -n -C build/release -f "$PWD/build/release/build.ninja" \
-    "${targets[@]}" || true
-  NINJA_STATUS='[%f/%t] ' cmake --build --preset release --target "${targets[@]}" \
-    --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}"
+  # With the full path, Ninja skips its check of build.ninja. A dry run would stop at that check,
+  # and Ninja 1.12 would count it as a step that never ends.
+  local what=(-C build/release -f "$PWD/build/release/build.ninja" kvorum-server kvorum-wal)
+  NINJA_STATUS='planned ' ninja -n "${what[@]}" || true
+  NINJA_STATUS='[%f/%t] ' ninja -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" "${what[@]}"
 }
 
 # work_of STEP: the number of sources in its batch, or 1. Some steps take minutes, most a moment.

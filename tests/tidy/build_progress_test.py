@@ -19,8 +19,8 @@ foreach(target kvorum-server kvorum-wal)
 endforeach()
 """
 PRESETS = """{"version": 6,
-  "configurePresets": [{"name": "release", "generator": "Ninja", "binaryDir": "build/release"}],
-  "buildPresets": [{"name": "release", "configurePreset": "release"}]}"""
+  "configurePresets": [{"name": "release", "generator": "Ninja", "binaryDir": "build/release"}]}
+"""
 
 
 class BuildProgress(unittest.TestCase):
