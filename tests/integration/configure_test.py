@@ -17,7 +17,6 @@ exec pkg-config "$@"
 """
 
 SMALL_MACHINE = """
-set(NUMBER_OF_LOGICAL_CORES 8)
 set(TOTAL_PHYSICAL_MEMORY 3900)
 function(cmake_host_system_information RESULT variable QUERY name)
   set(${variable} ${${name}} PARENT_SCOPE)
@@ -65,7 +64,7 @@ class ConfigureTest(unittest.TestCase):
         # scripts/run drops the options that scripts/test has set.
         self.expect_server_without_tests("libhiredis-dev", "-UBUILD_TESTING")
 
-    def test_eight_cores_with_4_gib_run_two_compilers(self):
+    def test_a_machine_with_4_gib_runs_two_compilers(self):
         machine = self.build.with_name("machine.cmake")
         machine.write_text(SMALL_MACHINE)
         result = self.configure("-DBUILD_TESTING=OFF", f"-DCMAKE_PROJECT_INCLUDE={machine}")
