@@ -18,6 +18,11 @@ foreach(target kvorum-server kvorum-wal)
   add_library(${target} OBJECT ${sources})
 endforeach()
 """
+# Like the source that names the commit: every build checks it, and few change it.
+UNCHANGED_SOURCE = """
+add_custom_target(check COMMAND test -e commit.cc || touch commit.cc BYPRODUCTS commit.cc)
+target_sources(kvorum-wal PRIVATE ${CMAKE_BINARY_DIR}/commit.cc)
+"""
 PRESETS = """{"version": 6,
   "configurePresets": [{"name": "release", "generator": "Ninja", "binaryDir": "build/release"}]}
 """
@@ -27,6 +32,13 @@ class BuildProgress(unittest.TestCase):
     def setUp(self):
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
+    def write_project(self, addition=""):
+        (self.directory / "CMakeLists.txt").write_text(PROJECT + addition)
+        (self.directory / "CMakePresets.json").write_text(PRESETS)
+        for target, sources in (("kvorum-server", 2), ("kvorum-wal", 8)):
+            for number in range(sources):
+                (self.directory / f"{target}{number}.cc").touch()
+
     def progress_after_two_minutes(self, command):
         # Once it has been unset, SECONDS stands still.
         script = ('set -euo pipefail; source "$0"; unset SECONDS; SECONDS=120; '
@@ -35,11 +47,7 @@ class BuildProgress(unittest.TestCase):
                                        text=True).splitlines()
 
     def test_a_step_weighs_as_much_as_its_sources(self):
-        (self.directory / "CMakeLists.txt").write_text(PROJECT)
-        (self.directory / "CMakePresets.json").write_text(PRESETS)
-        for target, sources in (("kvorum-server", 2), ("kvorum-wal", 8)):
-            for number in range(sources):
-                (self.directory / f"{target}{number}.cc").touch()
+        self.write_project()
         first, _ = self.progress_after_two_minutes("build")
         self.assertIn(first, [  # either batch may end first
             "[######........................] step 1 of 2, 2:00, about 9 min left",
@@ -50,6 +58,29 @@ class BuildProgress(unittest.TestCase):
             output = "planned Linking\n" * planned + "[1/1] Linking"
             self.assertEqual(self.progress_after_two_minutes(f"echo '{output}'"), [
                 "[##############################] step 1 of 1, 2:00"])
+
+    def test_the_bar_fills_when_the_remaining_steps_are_needless(self):
+        self.write_project(UNCHANGED_SOURCE)
+        self.progress_after_two_minutes("build")
+        self.assertEqual(self.progress_after_two_minutes("build")[-1],
+                         "[##############################] step 1 of 1, 2:00")
+
+    def test_a_failed_build_fails_and_logs_its_cause(self):
+        for cause, addition in (
+                ("no_such_command", "no_such_command()"),
+                ("no-such-input", "set_source_files_properties(kvorum-wal0.cc PROPERTIES "
+                                  "SKIP_UNITY_BUILD_INCLUSION ON OBJECT_DEPENDS no-such-input)"),
+                ("no-such-flag", "target_compile_options(kvorum-wal PRIVATE -fno-such-flag)")):
+            with self.subTest(cause):
+                self.write_project(addition)
+                # As in scripts/run, "!" turns off set -e within the build.
+                self.progress_after_two_minutes("! build 2>&1 | tee log")
+                self.assertIn(cause, (self.directory / "log").read_text())
+
+    def test_the_environment_sets_the_number_of_compilers(self):
+        self.progress_after_two_minutes('cmake() { :; }; ninja() { echo "$@" >arguments; }; '
+                                        "CMAKE_BUILD_PARALLEL_LEVEL=37 build")
+        self.assertIn("-j 37 ", (self.directory / "arguments").read_text())
 
 
 if __name__ == "__main__":
