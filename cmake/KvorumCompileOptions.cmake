@@ -23,6 +23,9 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
   add_compile_options(-fsized-deallocation)  # part of C++14; clang has it on since 19
 endif()
+if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
+  add_compile_definitions(KVORUM_LTO)  # base/flatten.h
+endif()
 
 # Scores and distances have to come out alike on all nodes. On arm64 the compiler would otherwise
 # fuse a product and a sum, and round once instead of twice.

@@ -1,5 +1,6 @@
 #include "server/engine/holds.h"
 
+#include "base/flatten.h"
 #include "server/engine/gate_choice.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
@@ -124,8 +125,8 @@ constexpr HoldRule kHoldRules[] = {
 
 }  // namespace
 
-[[gnu::flatten]] bool is_held(Node& node, const Session& session, const Command& command,
-                              resp::Arguments arguments) {
+KVORUM_FLATTEN bool is_held(Node& node, const Session& session, const Command& command,
+                            resp::Arguments arguments) {
   const HoldRule* rule = first_rule<kHoldRules>({node, session, command, arguments});
   return rule != nullptr && rule->verdict == Verdict::kHold;
 }

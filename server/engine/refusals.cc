@@ -1,5 +1,6 @@
 #include "server/engine/refusals.h"
 
+#include "base/flatten.h"
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/gate_choice.h"
@@ -24,7 +25,7 @@ constexpr std::string_view kFollowsSource = "READONLY You can't write against a 
 constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to write.";
 
 // While a new leader still awaits enough voters, the write is held instead (holds.cc).
-[[gnu::flatten, gnu::always_inline]] inline bool lacks_voters(Node& node, const Session& session) {
+[[gnu::always_inline]] KVORUM_FLATTEN inline bool lacks_voters(Node& node, const Session& session) {
   return missing_voters(node, session) > node.cluster_status().awaited_voters;
 }
 
@@ -187,8 +188,8 @@ constexpr RefusalRule kRefusals[] = {
 
 }  // namespace
 
-[[gnu::flatten]] void find_refusal(Node& node, const Session& session, const Command& command,
-                                   resp::Arguments arguments, Refusal& refusal) {
+KVORUM_FLATTEN void find_refusal(Node& node, const Session& session, const Command& command,
+                                 resp::Arguments arguments, Refusal& refusal) {
   const Attempt attempt{node, session, command, arguments};
   if (const RefusalRule* rule = first_rule<kRefusals>(attempt)) apply_rule(*rule, attempt, refusal);
 }

@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/flatten.h"
 #include "storage/values/digest.h"
 
 namespace kvorum::storage {
 
-[[gnu::flatten]] bool MemberSieve::next_batch(uint64_t most) {
+KVORUM_FLATTEN bool MemberSieve::next_batch(uint64_t most) {
   uint64_t lowest = UINT64_MAX, highest = 0;
   size_t count = 0;
   for (; count < std::min<uint64_t>(most, kBatch) && !next_.at_end(); next_.next()) {
@@ -71,24 +72,24 @@ void MemberSieve::find_by_scan(const Elements& other) {
       return;
     }
   };
-  other.visit_leaves_between(
-      lowest_hash_, highest_hash_, [&](std::string_view leaf) __attribute__((flatten)) {
-        for (const char* at = leaf.begin(); at < leaf.end();) {
-          // Whether a row is in the batch cannot be predicted, so candidates are picked without a
-          // branch.
-          std::array<Member, 64> candidates;
-          size_t count = 0;
-          for (Row row; at < leaf.end() && count < candidates.size();) {
-            at = load_row(at, RowTail::kNothing, row);
-            if (row.name.size() > longest) continue;  // it may have megabytes to hash
-            const uint64_t hash = hash_key(row.name, seed_);
-            candidates[count] = {row.name.data(), row.name.size(), hash};
-            count += slots[hash % kSlots] != 0 ? 1 : 0;
-          }
-          std::for_each_n(candidates.begin(), count, mark);
-        }
-        loop_.step_over(leaf.size());
-      });
+  const auto scan = [&](std::string_view leaf) KVORUM_FLATTEN {
+    for (const char* at = leaf.begin(); at < leaf.end();) {
+      // Whether a row is in the batch cannot be predicted, so candidates are picked without a
+      // branch.
+      std::array<Member, 64> candidates;
+      size_t count = 0;
+      for (Row row; at < leaf.end() && count < candidates.size();) {
+        at = load_row(at, RowTail::kNothing, row);
+        if (row.name.size() > longest) continue;  // it may have megabytes to hash
+        const uint64_t hash = hash_key(row.name, seed_);
+        candidates[count] = {row.name.data(), row.name.size(), hash};
+        count += slots[hash % kSlots] != 0 ? 1 : 0;
+      }
+      std::for_each_n(candidates.begin(), count, mark);
+    }
+    loop_.step_over(leaf.size());
+  };
+  other.visit_leaves_between(lowest_hash_, highest_hash_, scan);
 }
 
 }  // namespace kvorum::storage

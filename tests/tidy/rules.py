@@ -245,6 +245,8 @@ BANNED_CODE = [
     ("", r"(?<![\w.>])(rand|srand|drand48)\s*\(", "the C library's generator"),
     ("", r"^\s*#\s*if\s+0\b", "dead code"),
     *((each, "__builtin_prefetch", "use base/prefetch.h") for each in LIBRARIES - {"base/"}),
+    *((folder, r"(gnu::|\(\()flatten\b", "use base/flatten.h")
+      for folder in ("lua/", "storage/", "replication/", "server/")),
     *((folder, r"\bthrow\b", "no exceptions of ours") for folder in LIBRARIES),
     *((folder, PRINTING, "a library does not print") for folder in LIBRARIES - PRINTERS),
     ("replication/", r"\brandom_device\b", "random numbers are seeded"),

@@ -171,6 +171,7 @@ class Tidy(unittest.TestCase):
             ("storage/log/a.cc", "void f() { throw 1; }"),
             ("replication/a.cc", "std::random_device seed;"),
             ("server/engine/a.cc", 'void f() { printf("x"); }'),
+            ("server/engine/a.cc", "[[gnu::flatten]] void f() {}"),
             ("tests/unit/base/a_test.cc", "void f() { sleep(1); }"),
         ]:
             with self.subTest(path=path, code=code):

@@ -1,6 +1,7 @@
 // Commands that answer whole strings. GET is a hot path: one lookup, at most one copy.
 #include <optional>
 
+#include "base/flatten.h"
 #include "base/text.h"
 #include "server/commands/long_reply.h"
 #include "server/commands/shared_writes.h"
@@ -47,7 +48,7 @@ const Entry* reply_string(CommandContext& context) {
 }  // namespace
 
 // GET key
-[[gnu::flatten]] void get_command(CommandContext& context) { reply_string(context); }
+KVORUM_FLATTEN void get_command(CommandContext& context) { reply_string(context); }
 
 // GETDEL key
 void getdel_command(CommandContext& context) {

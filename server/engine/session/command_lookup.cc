@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/flatten.h"
 #include "base/text.h"
 #include "server/engine/options/redis_modules.h"
 #include "server/engine/session/command_traits.h"
@@ -23,7 +24,7 @@ std::string unknown_subcommand(const Command& container, std::string_view name) 
 }
 
 // The names in the table are in lower case.
-[[gnu::flatten]] bool has_this_name(const Command& command, std::string_view word) {
+KVORUM_FLATTEN bool has_this_name(const Command& command, std::string_view word) {
   return std::ranges::equal(command.name, word, {}, {}, [](char c) { return base::lower(c); });
 }
 

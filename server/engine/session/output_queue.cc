@@ -4,6 +4,7 @@
 
 #include "base/buffers.h"
 #include "base/check.h"
+#include "base/flatten.h"
 
 namespace kvorum::server {
 
@@ -69,7 +70,7 @@ void OutputQueue::wait_for_message(uint64_t message) {
   marks_.back().gate->message = message;
 }
 
-[[gnu::flatten]] bool OutputQueue::open(const GateView& view) {
+KVORUM_FLATTEN bool OutputQueue::open(const GateView& view) {
   const size_t before = open_;
   must_repeat_ = false;
   for (; !marks_.empty(); marks_.pop_front()) {
