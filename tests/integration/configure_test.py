@@ -4,6 +4,7 @@ Only configures: what is missing is hidden from CMake and from pkg-config.
 """
 
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -72,6 +73,16 @@ class ConfigureTest(unittest.TestCase):
         self.assertIn("pool compilers\n  depth = 2\n",
                       (self.build / "CMakeFiles/rules.ninja").read_text())
         self.assertIn("pool = compilers\n", (self.build / "build.ninja").read_text())
+
+    def test_functions_are_flattened_only_without_lto(self):
+        for profile, expected in (("", "__attribute__((flatten))"), ("generate", "")):
+            result = self.configure("-DBUILD_TESTING=OFF", f"-DKVORUM_PROFILE={profile}")
+            self.assertEqual(result.returncode, 0, result.stderr)
+            defines = set(re.findall(r"-DKVORUM_\w+", (self.build / "build.ninja").read_text()))
+            expanded = subprocess.check_output(
+                ["cpp", "-P", *defines, "-include", ROOT / "base/flatten.h"],
+                input="KVORUM_FLATTEN", text=True)
+            self.assertEqual(expanded.strip(), expected)
 
 
 if __name__ == "__main__":

@@ -73,7 +73,7 @@ class BuildProgress(unittest.TestCase):
                 ("no-such-flag", "target_compile_options(kvorum-wal PRIVATE -fno-such-flag)")):
             with self.subTest(cause):
                 self.write_project(addition)
-                # As in scripts/run, "!" turns off set -e within the build.
+                # "!" demands a failure. As in scripts/run, it also turns off set -e.
                 self.progress_after_two_minutes("! build 2>&1 | tee log")
                 self.assertIn(cause, (self.directory / "log").read_text())
 
