@@ -11,7 +11,6 @@
 #include "storage/keyspace/tombstones.h"
 #include "storage/values/collection.h"
 #include "storage/values/digest.h"
-#include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
 
@@ -23,11 +22,6 @@ Keyspace::Keyspace(uint64_t hash_seed)
 }
 
 Keyspace::~Keyspace() = default;
-
-[[gnu::always_inline]] inline Table& Keyspace::database_table(int database) const {
-  CHECK(static_cast<unsigned>(database) < kTableCount) << "database " << database;
-  return *databases_[static_cast<unsigned>(database)];
-}
 
 inline HashPrefix Keyspace::hash_prefix(std::string_view key) const {
   return static_cast<HashPrefix>(hash_key(key, hash_seed_) >> 32);
@@ -96,31 +90,6 @@ bool Keyspace::load(int database, EntryPtr entry) {
   return table.insert(prefix, std::move(entry));
 }
 
-Entry* Keyspace::put(int database, HashPrefix prefix, EntryPtr entry, bool gives_up_large,
-                     Inverse& inverse) {
-  Table& table = database_table(database);
-  Entry* added = entry.get();
-  access_clock_.created(*added);
-  EntryPtr old = table.exchange(prefix, std::move(entry));
-  if (old != nullptr) {
-    access_clock_.replaced(*old, *added);
-    if (observer_ != nullptr) observer_->entry_changes(table, prefix, *old);
-    if (gives_up_large && EntryAccess::is_large(*old)) EntryAccess::drop_large(*old);
-  }
-  inverse.add_replacement(database, prefix, std::move(old), added);
-  return added;
-}
-
-void Keyspace::take(int database, HashPrefix prefix, std::string_view key, Entry* large_holder,
-                    Inverse& inverse) {
-  Table& table = database_table(database);
-  EntryPtr old = table.remove(prefix, key);
-  if (old == nullptr) return;
-  if (observer_ != nullptr) observer_->entry_changes(table, prefix, *old);
-  if (large_holder != nullptr && EntryAccess::is_large(*old)) EntryAccess::drop_large(*old);
-  inverse.add_removal(database, prefix, std::move(old), large_holder);
-}
-
 void Keyspace::keep_tombstones(bool keep, Hlc horizon) {
   if (!keep) {
     tombstones_ = nullptr;
@@ -132,275 +101,6 @@ void Keyspace::keep_tombstones(bool keep, Hlc horizon) {
 uint32_t Keyspace::load_tombstones(std::string_view block, Hlc cut) {
   keep_tombstones(true, Hlc{0});
   return tombstones_->load(block, cut);
-}
-
-bool Keyspace::apply(const Effect& effect, Stamp stamp, Inverse& inverse) {
-  if (tombstones_ != nullptr) inverse.marks_ += tombstones_->note(effect, stamp);
-  switch (effect.kind) {
-    case EffectKind::kSet: {
-      EntryPtr entry = EntryAccess::make_of_type(
-          {effect.key, effect.type, effect.raw, effect.expiry_ms, stamp, &pool_}, effect.value,
-          hash_seed_, dropped_);
-      put(effect.database, hash_prefix(effect.key), std::move(entry), false, inverse);
-      return false;
-    }
-    case EffectKind::kSplice:
-      apply_splice(effect, stamp, inverse);
-      return false;
-    case EffectKind::kChange:
-      if (!apply_change(effect, stamp, inverse)) return false;
-      if (tombstones_ != nullptr) inverse.marks_ += tombstones_->note_removal(effect, stamp);
-      return true;
-    case EffectKind::kSetExpiry:
-      apply_set_expiry(effect, stamp, inverse);
-      return false;
-    case EffectKind::kDelete:
-      take(effect.database, hash_prefix(effect.key), effect.key, nullptr, inverse);
-      return false;
-    case EffectKind::kRename:
-      apply_rename(effect, effect.database, effect.other_key, stamp, inverse);
-      return false;
-    case EffectKind::kMove:
-      apply_rename(effect, effect.other_database, effect.key, stamp, inverse);
-      return false;
-    case EffectKind::kCopy:
-      apply_copy(effect, stamp, inverse);
-      return false;
-    case EffectKind::kSwapDatabases:
-      CHECK(effect.database < kDatabaseCount && effect.other_database < kDatabaseCount);
-      databases_[effect.database].swap(databases_[effect.other_database]);
-      inverse.add_swap(effect.database, effect.other_database);
-      return false;
-    case EffectKind::kFlush:
-      for (int database = 0; database < kTableCount; ++database) {
-        const bool meant = effect.database == database ||
-                           (effect.database == kAllDatabases && database < kDatabaseCount);
-        if (meant) apply_flush(database, inverse);
-      }
-      return false;
-    case EffectKind::kRegionNote:
-      if (effect.value.front() == kOwnNote) newest_own_note_ = stamp.hlc;
-      return false;
-    case EffectKind::kMerge:
-    case EffectKind::kForgetTombstones:
-      return false;
-  }
-  CHECK(false) << "effect kind " << static_cast<int>(effect.kind);
-  return false;
-}
-
-void Keyspace::apply_splice(const Effect& effect, Stamp stamp, Inverse& inverse) {
-  CHECK(effect.offset <= effect.length && effect.value.size() <= effect.length - effect.offset);
-  const HashPrefix prefix = hash_prefix(effect.key);
-  Entry* entry = database_table(effect.database).find(prefix, effect.key);
-  const bool in_place = entry != nullptr && entry->type() == ValueType::kString &&
-                        EntryAccess::is_large(*entry) && effect.length > kMaxInlineValueBytes;
-  if (in_place) {
-    return splice_in_place(effect, prefix, *entry, stamp, inverse);
-  }
-  const bool known = entry != nullptr && entry->type() == ValueType::kString;
-  const std::string_view old = known ? entry->string() : std::string_view();
-  const ExpiryMs expiry_ms = known ? entry->expiry_ms() : 0;
-  EntryPtr spliced =
-      EntryAccess::make_spliced({effect.key, ValueType::kString, true, expiry_ms, stamp, &pool_},
-                                {old, effect.offset, effect.value, effect.length});
-  put(effect.database, prefix, std::move(spliced), false, inverse);
-}
-
-template <class Change>
-std::unique_ptr<Inverse::Aside> Keyspace::change_large(const Effect& effect, HashPrefix prefix,
-                                                       Entry& entry, Stamp stamp,
-                                                       const Change& change) {
-  Table& table = database_table(effect.database);
-  if (observer_ != nullptr) observer_->entry_changes(table, prefix, entry);
-  auto aside = std::make_unique<Inverse::Aside>();
-  aside->stamp = entry.stamp();
-  aside->raw = entry.raw();
-  table.begin_change(prefix, entry);
-  change(EntryAccess::writable_large(entry), *aside);
-  EntryAccess::restamp(entry, stamp,
-                       entry.raw() || effect.raw || effect.kind == EffectKind::kSplice);
-  access_clock_.changed(entry);
-  table.end_change(prefix, entry);
-  return aside;
-}
-
-void Keyspace::splice_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
-                               Inverse& inverse) {
-  const auto splice = [&](LargeValue& value, Inverse::Aside& aside) {
-    auto& string = static_cast<LargeString&>(value);
-    aside.splice = string.undo_of_splice(effect.offset, effect.value.size(), effect.length);
-    string.splice(effect.offset, effect.value, effect.length);
-  };
-  inverse.add_splice(Inverse::StepKind::kSplice, effect.database, prefix, &entry,
-                     change_large(effect, prefix, entry, stamp, splice));
-}
-
-bool Keyspace::apply_edit(const Effect& effect, Stamp stamp, Inverse& inverse) {
-  const HashPrefix prefix = hash_prefix(effect.key);
-  Entry* entry = database_table(effect.database).find(prefix, effect.key);
-  if (entry == nullptr || entry->type() != effect.type) return false;
-  const Replacement edit = methods_of(effect.type).replacement_of(effect.value);
-  const std::string_view old = entry->string();
-  if (edit.offset > old.size() || edit.removed > old.size() - edit.offset) return false;
-  const size_t length = old.size() - edit.removed + edit.bytes.size();
-  if (length == 0) {
-    take(effect.database, prefix, effect.key, nullptr, inverse);
-    return true;
-  }
-  // One that has shrunk much is made anew, to give its memory back.
-  if (std::min(old.size(), length) <= kMaxInlineValueBytes ||
-      length < EntryAccess::large(*entry)->memory_bytes() / 2) {
-    put(effect.database, prefix,
-        EntryAccess::make({effect.key, effect.type, entry->raw() || effect.raw, entry->expiry_ms(),
-                           stamp, &pool_},
-                          replaced(old, edit)),
-        false, inverse);
-    return false;
-  }
-  const auto replace = [&](LargeValue& value, Inverse::Aside& aside) {
-    auto& string = static_cast<LargeString&>(value);
-    aside.splice = {edit.offset,
-                    base::copy_of_long(string.view().substr(edit.offset, edit.removed)),
-                    edit.bytes.size()};
-    string.replace(edit);
-  };
-  inverse.add_splice(Inverse::StepKind::kEdit, effect.database, prefix, entry,
-                     change_large(effect, prefix, *entry, stamp, replace));
-  return false;
-}
-
-// A collection in its entry is made anew, and the old entry moves into the inverse.
-bool Keyspace::apply_change(const Effect& effect, Stamp stamp, Inverse& inverse) {
-  if (!is_built_in(effect.type)) {
-    if (!has_rows(effect.type)) return apply_edit(effect, stamp, inverse);
-    apply_compound_change(effect, stamp, inverse);
-    return false;
-  }
-  const HashPrefix prefix = hash_prefix(effect.key);
-  Entry* entry = database_table(effect.database).find(prefix, effect.key);
-  const bool known = entry != nullptr && entry->type() == effect.type;
-  const uint64_t due =
-      known && entry->fields_expire() ? count_taken_as_due(*entry, effect.value) : 0;
-  if (due != 0 && due == entry->elements(hash_seed_).size()) {
-    take(effect.database, prefix, effect.key, nullptr, inverse);  // as quick as DEL
-    return true;
-  }
-  due_fields_taken_ += due;
-  if (known && EntryAccess::is_large(*entry)) {
-    if (effect.type != ValueType::kList || !trim_a_clone(effect, prefix, entry, stamp, inverse))
-      change_in_place(effect, prefix, *entry, stamp, inverse);
-    return shrink(effect, prefix, *entry, stamp, inverse);
-  }
-  const bool raw = effect.raw || (known && entry->raw());
-  const ExpiryMs expiry_ms = known ? entry->expiry_ms() : 0;
-  EntryPtr changed =
-      EntryAccess::make_changed({effect.key, effect.type, raw, expiry_ms, stamp, &pool_},
-                                known ? entry : nullptr, effect.value, hash_seed_, dropped_);
-  if (changed == nullptr) {
-    if (known) take(effect.database, prefix, effect.key, nullptr, inverse);
-    return known;
-  }
-  put(effect.database, prefix, std::move(changed), false, inverse);
-  return false;
-}
-
-// A short record can trim most of a node's data, and its undo would copy all of that. A clone
-// shares the tree instead, and the old entry is the inverse.
-bool Keyspace::trim_a_clone(const Effect& effect, HashPrefix prefix, Entry*& entry, Stamp stamp,
-                            Inverse& inverse) {
-  constexpr uint64_t kLongUndoBytes = 2 << 20;
-  const auto& value = static_cast<const CompoundValue&>(*EntryAccess::large(*entry));
-  const uint64_t bytes = value.encoded_bytes();
-  const uint64_t trimmed = bytes < kLongUndoBytes ? 0 : value.count_trimmed(effect.value);
-  if (trimmed < 2 || bytes / value.size() * trimmed < kLongUndoBytes) return false;
-  EntryPtr clone = EntryAccess::make_sharing(*entry, entry->key(), entry->expiry_ms(), stamp);
-  static_cast<CompoundValue&>(EntryAccess::writable_large(*clone)).change(effect.value, nullptr);
-  EntryAccess::restamp(*clone, stamp, entry->raw() || effect.raw);
-  entry = put(effect.database, prefix, std::move(clone), false, inverse);
-  return true;
-}
-
-void Keyspace::change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
-                               Inverse& inverse) {
-  const auto change = [&](LargeValue& value, Inverse::Aside& aside) {
-    if (effect.raw && effect.type == ValueType::kHash)
-      static_cast<Collection&>(value).set_outgrown(true);
-    static_cast<CompoundValue&>(value).change(effect.value, &aside.change);
-  };
-  inverse.add_change(effect.database, prefix, &entry,
-                     change_large(effect, prefix, entry, stamp, change));
-}
-
-// A large collection that has become small moves into its entry. True: it was empty, and is gone.
-bool Keyspace::shrink(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
-                      Inverse& inverse) {
-  const auto& collection = static_cast<const Collection&>(*EntryAccess::large(entry));
-  if (collection.size() == 0) {
-    take(effect.database, prefix, effect.key, nullptr, inverse);
-    return true;
-  }
-  if (collection.encoded_bytes() <= kMaxInlineRows / 2 && !collection.only_run().empty()) {
-    // Half of what an entry takes, so that the next change does not move it out again.
-    put(effect.database, prefix,
-        EntryAccess::make_of_type({entry.key(), effect.type, entry.raw(), entry.expiry_ms(), stamp},
-                                  collection.only_run(), hash_seed_, dropped_),
-        false, inverse);
-  }
-  return false;
-}
-
-void Keyspace::apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inverse) {
-  const HashPrefix prefix = hash_prefix(effect.key);
-  const Entry* entry = database_table(effect.database).find(prefix, effect.key);
-  if (entry == nullptr) return;
-  EntryPtr changed =
-      EntryAccess::make_sharing(*entry, entry->key(), effect.expiry_ms, stamp, &pool_);
-  put(effect.database, prefix, std::move(changed), true, inverse);
-}
-
-void Keyspace::apply_compound_change(const Effect& effect, Stamp stamp, Inverse& inverse) {
-  const HashPrefix prefix = hash_prefix(effect.key);
-  Entry* entry = database_table(effect.database).find(prefix, effect.key);
-  if (entry == nullptr || entry->type() != effect.type) {
-    EntryPtr made = EntryAccess::make_of_type({effect.key, effect.type, effect.raw, 0, stamp}, {},
-                                              hash_seed_, dropped_);
-    if (made == nullptr) return;
-    static_cast<CompoundValue*>(EntryAccess::large(*made))->change(effect.value, nullptr);
-    put(effect.database, prefix, std::move(made), false, inverse);
-    return;
-  }
-  if (effect.event != CollectionEvent::kStreamTrim ||
-      !trim_a_clone(effect, prefix, entry, stamp, inverse))
-    change_in_place(effect, prefix, *entry, stamp, inverse);
-}
-
-// Puts the new key in before taking the old one out. Undo goes in reverse order: the old entry gets
-// its large value back before the new entry, which has it, is destroyed.
-void Keyspace::apply_rename(const Effect& effect, int to_database, std::string_view to_key,
-                            Stamp stamp, Inverse& inverse) {
-  if (to_database == effect.database && to_key == effect.key) return;
-  const HashPrefix prefix = hash_prefix(effect.key);
-  const Entry* entry = database_table(effect.database).find(prefix, effect.key);
-  if (entry == nullptr) return;
-  EntryPtr renamed = EntryAccess::make_sharing(*entry, to_key, entry->expiry_ms(), stamp);
-  Entry* holder = put(to_database, hash_prefix(to_key), std::move(renamed), false, inverse);
-  access_clock_.replaced(*entry, *holder);
-  take(effect.database, prefix, effect.key, holder, inverse);
-}
-
-void Keyspace::apply_copy(const Effect& effect, Stamp stamp, Inverse& inverse) {
-  if (effect.other_database == effect.database && effect.other_key == effect.key) return;
-  const Entry* entry = find(effect.database, effect.key);
-  if (entry == nullptr) return;
-  EntryPtr copy = EntryAccess::make_sharing(*entry, effect.other_key, entry->expiry_ms(), stamp);
-  put(effect.other_database, hash_prefix(effect.other_key), std::move(copy), false, inverse);
-}
-
-void Keyspace::apply_flush(int database, Inverse& inverse) {
-  if (database_table(database).size() == 0) return;
-  auto& table = databases_[static_cast<size_t>(database)];
-  inverse.add_flush(database, std::exchange(table, make_table()));
 }
 
 void Keyspace::apply_record(std::string_view payload, Stamp stamp, Inverse& inverse) {
@@ -654,13 +354,6 @@ EntryPtr Keyspace::copy_without_due_fields(const Entry& hash, ExpiryMs until_ms)
       {hash.key(), hash.type(), hash.raw(), hash.expiry_ms(), hash.stamp()}, std::move(rest));
   copy->set_access_bits(hash.access_bits());
   return copy;
-}
-
-uint64_t Keyspace::count_taken_as_due(const Entry& hash, std::string_view change) {
-  if (static_cast<CollectionChange>(change.front()) != CollectionChange::kTakeDue) return 0;
-  change.remove_prefix(1);
-  DueFields due;
-  return parse_due_fields(change, due) ? hash.count_due_fields(due) : 0;
 }
 
 }  // namespace kvorum::storage

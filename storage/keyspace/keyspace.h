@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/check.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/access_clock.h"
 #include "storage/keyspace/effect.h"
@@ -157,46 +158,19 @@ class Keyspace {
 
  private:
   friend class RelocationPass;
+  class Applier;
 
   // Tables that nobody holds any more, waiting to be freed in slices.
   struct Graveyard {
     std::vector<std::unique_ptr<Table>> tables;
   };
 
-  Table& database_table(int database) const;
+  [[gnu::always_inline]] Table& database_table(int database) const {
+    CHECK(static_cast<unsigned>(database) < kTableCount) << "database " << database;
+    return *databases_[static_cast<unsigned>(database)];
+  }
   HashPrefix hash_prefix(std::string_view key) const;
   std::shared_ptr<Table> make_table();
-  void apply_splice(const Effect& effect, Stamp stamp, Inverse& inverse);
-  bool apply_change(const Effect& effect, Stamp stamp, Inverse& inverse);
-  bool shrink(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp, Inverse& inverse);
-  // False: the change does not trim so much.
-  bool trim_a_clone(const Effect& effect, HashPrefix prefix, Entry*& entry, Stamp stamp,
-                    Inverse& inverse);
-  void change_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
-                       Inverse& inverse);
-  static uint64_t count_taken_as_due(const Entry& hash, std::string_view change);
-  void apply_set_expiry(const Effect& effect, Stamp stamp, Inverse& inverse);
-  void apply_rename(const Effect& effect, int to_database, std::string_view to_key, Stamp stamp,
-                    Inverse& inverse);
-  void apply_compound_change(const Effect& effect, Stamp stamp, Inverse& inverse);
-  // For a type of ValueForm::kBytes. True: no byte was left, and the key is gone.
-  bool apply_edit(const Effect& effect, Stamp stamp, Inverse& inverse);
-  // Calls `change` with the entry's large value and the Aside that is returned, and does all that
-  // has to be done around it.
-  template <class Change>
-  std::unique_ptr<Inverse::Aside> change_large(const Effect& effect, HashPrefix prefix,
-                                               Entry& entry, Stamp stamp, const Change& change);
-  void apply_copy(const Effect& effect, Stamp stamp, Inverse& inverse);
-  void apply_flush(int database, Inverse& inverse);
-  void splice_in_place(const Effect& effect, HashPrefix prefix, Entry& entry, Stamp stamp,
-                       Inverse& inverse);
-  // Puts `entry` into its table, in the place of one of the same key. If `gives_up_large`, that
-  // one's large value lives on in `entry`.
-  Entry* put(int database, HashPrefix prefix, EntryPtr entry, bool gives_up_large,
-             Inverse& inverse);
-  // Takes the key out, if present; if `large_holder` is set, its large value lives on there.
-  void take(int database, HashPrefix prefix, std::string_view key, Entry* large_holder,
-            Inverse& inverse);
   // Returns the entry that it has restored, if any.
   const Entry* undo_step(Inverse::Step& step);
 
