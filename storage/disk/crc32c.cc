@@ -4,7 +4,6 @@
 
 #include <array>
 
-#include "base/flatten.h"
 #include "base/long_work.h"
 
 namespace kvorum::storage {
@@ -33,7 +32,7 @@ constexpr auto kByteFactors = [] {
 
 }  // namespace
 
-KVORUM_FLATTEN uint32_t crc32c(std::string_view bytes, uint32_t before) {
+[[gnu::flatten]] uint32_t crc32c(std::string_view bytes, uint32_t before) {
   uint32_t crc = ~before;
   base::in_stretches(bytes, [&crc](std::string_view piece) {
     // ISA-L forgot the const; it only reads.

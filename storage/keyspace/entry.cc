@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/flatten.h"
 #include "storage/keyspace/entry_access.h"
 #include "storage/values/inline_rows.h"
 #include "storage/values/relocation.h"
@@ -81,7 +80,7 @@ void EntryAccess::set_large(Entry& entry, LargeValue* value) {
   std::memcpy(entry.bytes() + entry.large_offset(), &value, Entry::kPointerBytes);
 }
 
-KVORUM_FLATTEN EntryPtr EntryAccess::make(const Fields& fields, std::string_view value) {
+[[gnu::flatten]] EntryPtr EntryAccess::make(const Fields& fields, std::string_view value) {
   if (value.size() > kMaxInlineValueBytes) return make_large(fields, LargeString::create(value));
   EntryPtr entry = allocate(fields, false, value.size());
   if (!value.empty()) std::memcpy(value_bytes(*entry), value.data(), value.size());

@@ -3,7 +3,6 @@
 #include <array>
 #include <cstdint>
 
-#include "base/flatten.h"
 #include "base/long_work.h"
 
 namespace kvorum::storage {
@@ -53,7 +52,7 @@ std::string_view hash_tag(std::string_view key) {
   return close == std::string_view::npos ? std::string_view() : key.substr(0, close);
 }
 
-KVORUM_FLATTEN size_t hash_slot(std::string_view key) {
+[[gnu::flatten]] size_t hash_slot(std::string_view key) {
   if (const std::string_view tag = hash_tag(key); !tag.empty()) key = tag;
   return (key.size() > base::kStretchBytes ? crc16_of_long(key) : extend_crc16(0, key)) %
          kHashSlots;

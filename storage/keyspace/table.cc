@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/flatten.h"
 #include "base/long_work.h"
 #include "storage/keyspace/entry_access.h"
 
@@ -35,7 +34,7 @@ inline Table::Counted& Table::counted(const Entry& entry) {
 }
 
 // Flattened, as every SET passes through both: the calls cost as much as hashing a short value.
-KVORUM_FLATTEN uint64_t Table::count_in(const Entry& entry) {
+[[gnu::flatten]] uint64_t Table::count_in(const Entry& entry) {
   const auto [hash, size] = EntryAccess::measure(entry, hash_seed_);
   partitions_->value_sizes.add(entry.type(), size);
   if (!is_built_in(entry.type())) unpacked_bytes_ += unpacked_bytes_of(entry);
@@ -43,7 +42,7 @@ KVORUM_FLATTEN uint64_t Table::count_in(const Entry& entry) {
   return hash;
 }
 
-KVORUM_FLATTEN uint64_t Table::count_out(const Entry& entry) {
+[[gnu::flatten]] uint64_t Table::count_out(const Entry& entry) {
   // A freed entry's address may be reused, but count_in() has then overwritten its note.
   const Counted* known = entry.type() == ValueType::kString ? nullptr : &counted(entry);
   const auto [hash, size] = known != nullptr && known->entry == &entry

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/flatten.h"
 #include "base/long_work.h"
 #include "storage/disk/byte_order.h"
 #include "storage/values/allocation_size.h"
@@ -59,7 +58,7 @@ bool has_long_member(std::string_view rows) {
 
 // Of a run of a list, as if it were one. Here and in hash_rows() the hash function is inlined: each
 // change of a collection in its entry hashes all rows.
-KVORUM_FLATTEN RowsHash sum_of_run(std::string_view rows, uint64_t seed) {
+[[gnu::flatten]] RowsHash sum_of_run(std::string_view rows, uint64_t seed) {
   list_hash::Sum sum;
   for_each_row(rows, RowTail::kNothing,
                [&](std::string_view row) { sum.add(hash_row(row, seed)); });
@@ -148,7 +147,7 @@ Elements inline_elements(ValueType type, uint64_t seed, std::string_view rows) {
   return {order_of(type), row_tail(type), seed, rows};
 }
 
-KVORUM_FLATTEN RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows) {
+[[gnu::flatten]] RowsHash hash_rows(ValueType type, uint64_t seed, std::string_view rows) {
   if (type == ValueType::kList) return sum_of_run(rows, seed);
   RowsHash result;
   for_each_row(rows, row_tail(type), [&](std::string_view row) {

@@ -4,7 +4,6 @@
 #include <bit>
 
 #include "base/check.h"
-#include "base/flatten.h"
 #include "base/prefetch.h"
 #include "storage/values/digest.h"
 #include "storage/values/row_run.h"
@@ -243,7 +242,7 @@ Elements::Place Elements::leaf_for(uint64_t key, std::string_view name) const {
   return place;
 }
 
-KVORUM_FLATTEN Elements::Place Elements::find(std::string_view name) const {
+[[gnu::flatten]] Elements::Place Elements::find(std::string_view name) const {
   Place place = start();
   if (root_ != nullptr) {
     CHECK(order_ == Order::kHash) << "this tree is not searched by name";

@@ -3,12 +3,11 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/flatten.h"
 #include "storage/values/digest.h"
 
 namespace kvorum::storage {
 
-KVORUM_FLATTEN bool MemberSieve::next_batch(uint64_t most) {
+[[gnu::flatten]] bool MemberSieve::next_batch(uint64_t most) {
   uint64_t lowest = UINT64_MAX, highest = 0;
   size_t count = 0;
   for (; count < std::min<uint64_t>(most, kBatch) && !next_.at_end(); next_.next()) {
@@ -72,7 +71,7 @@ void MemberSieve::find_by_scan(const Elements& other) {
       return;
     }
   };
-  const auto scan = [&](std::string_view leaf) KVORUM_FLATTEN {
+  const auto scan = [&](std::string_view leaf) __attribute__((flatten)) {
     for (const char* at = leaf.begin(); at < leaf.end();) {
       // Whether a row is in the batch cannot be predicted, so candidates are picked without a
       // branch.

@@ -6,7 +6,6 @@
 #include <tuple>
 #include <vector>
 
-#include "base/flatten.h"
 #include "base/long_work.h"
 #include "storage/values/digest.h"
 
@@ -27,7 +26,7 @@ struct HashedRow {
 };
 
 // Returns nothing if the rows exceed kMostRowsToSort or 4 GiB.
-KVORUM_FLATTEN std::vector<HashedRow> hash_names(std::string_view rows, const Tree& tree) {
+[[gnu::flatten]] std::vector<HashedRow> hash_names(std::string_view rows, const Tree& tree) {
   if (rows.size() > UINT32_MAX) return {};
   std::vector<HashedRow> hashed;
   base::LongLoop loop;

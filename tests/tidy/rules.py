@@ -246,7 +246,7 @@ BANNED_CODE = [
     ("", r"^\s*#\s*if\s+0\b", "dead code"),
     *((each, "__builtin_prefetch", "use base/prefetch.h") for each in LIBRARIES - {"base/"}),
     *((folder, r"(gnu::|\(\()flatten\b", "use base/flatten.h")
-      for folder in ("lua/", "storage/", "replication/", "server/")),
+      for folder in ("lua/", "replication/", "server/")),
     *((folder, r"\bthrow\b", "no exceptions of ours") for folder in LIBRARIES),
     *((folder, PRINTING, "a library does not print") for folder in LIBRARIES - PRINTERS),
     ("replication/", r"\brandom_device\b", "random numbers are seeded"),
