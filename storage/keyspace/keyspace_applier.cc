@@ -32,11 +32,12 @@ class Keyspace::Applier {
   bool apply();
 
  private:
+  HashPrefix key_prefix() const { return keyspace_.prefix_of(effect_.key); }
   Entry* find_key(HashPrefix prefix) const {
     return keyspace_.database_table(effect_.database).find(prefix, effect_.key);
   }
   void apply_splice();
-  bool apply_change();
+  bool apply_change();  // true: the key is gone
   bool shrink(HashPrefix prefix, Entry& entry);
   // False: the change does not trim so much.
   bool trim_a_clone(HashPrefix prefix, Entry*& entry);
@@ -56,9 +57,9 @@ class Keyspace::Applier {
   void splice_in_place(HashPrefix prefix, Entry& entry);
   // Puts `entry` into its table, in the place of one of the same key. If `gives_up_large`, that
   // one's large value lives on in `entry`.
-  Entry* put(int database, HashPrefix prefix, EntryPtr entry, bool gives_up_large);
+  Entry* put(int database, HashPrefix prefix, EntryPtr entry, bool gives_up_large = false);
   // Takes the key out, if present; if `large_holder` is set, its large value lives on there.
-  void take(int database, HashPrefix prefix, std::string_view key, Entry* large_holder);
+  void take(HashPrefix prefix, Entry* large_holder = nullptr);
 
   Keyspace& keyspace_;
   const Effect& effect_;
@@ -81,14 +82,13 @@ Entry* Keyspace::Applier::put(int database, HashPrefix prefix, EntryPtr entry,
   return added;
 }
 
-void Keyspace::Applier::take(int database, HashPrefix prefix, std::string_view key,
-                             Entry* large_holder) {
-  Table& table = keyspace_.database_table(database);
-  EntryPtr old = table.remove(prefix, key);
+void Keyspace::Applier::take(HashPrefix prefix, Entry* large_holder) {
+  Table& table = keyspace_.database_table(effect_.database);
+  EntryPtr old = table.remove(prefix, effect_.key);
   if (old == nullptr) return;
   if (keyspace_.observer_ != nullptr) keyspace_.observer_->entry_changes(table, prefix, *old);
   if (large_holder != nullptr && EntryAccess::is_large(*old)) EntryAccess::drop_large(*old);
-  inverse_.add_removal(database, prefix, std::move(old), large_holder);
+  inverse_.add_removal(effect_.database, prefix, std::move(old), large_holder);
 }
 
 [[gnu::always_inline]] inline bool Keyspace::Applier::apply() {
@@ -99,7 +99,7 @@ void Keyspace::Applier::take(int database, HashPrefix prefix, std::string_view k
       EntryPtr entry = EntryAccess::make_of_type(
           {effect_.key, effect_.type, effect_.raw, effect_.expiry_ms, stamp_, &keyspace_.pool_},
           effect_.value, keyspace_.hash_seed_, keyspace_.dropped_);
-      put(effect_.database, keyspace_.prefix_of(effect_.key), std::move(entry), false);
+      put(effect_.database, key_prefix(), std::move(entry));
       return false;
     }
     case EffectKind::kSplice:
@@ -114,7 +114,7 @@ void Keyspace::Applier::take(int database, HashPrefix prefix, std::string_view k
       apply_set_expiry();
       return false;
     case EffectKind::kDelete:
-      take(effect_.database, keyspace_.prefix_of(effect_.key), effect_.key, nullptr);
+      take(key_prefix());
       return false;
     case EffectKind::kRename:
       apply_rename(effect_.database, effect_.other_key);
@@ -151,7 +151,7 @@ void Keyspace::Applier::take(int database, HashPrefix prefix, std::string_view k
 void Keyspace::Applier::apply_splice() {
   CHECK(effect_.offset <= effect_.length &&
         effect_.value.size() <= effect_.length - effect_.offset);
-  const HashPrefix prefix = keyspace_.prefix_of(effect_.key);
+  const HashPrefix prefix = key_prefix();
   Entry* entry = find_key(prefix);
   const bool in_place = entry != nullptr && entry->type() == ValueType::kString &&
                         EntryAccess::is_large(*entry) && effect_.length > kMaxInlineValueBytes;
@@ -164,7 +164,7 @@ void Keyspace::Applier::apply_splice() {
   EntryPtr spliced = EntryAccess::make_spliced(
       {effect_.key, ValueType::kString, true, expiry_ms, stamp_, &keyspace_.pool_},
       {old, effect_.offset, effect_.value, effect_.length});
-  put(effect_.database, prefix, std::move(spliced), false);
+  put(effect_.database, prefix, std::move(spliced));
 }
 
 template <class Change>
@@ -195,7 +195,7 @@ void Keyspace::Applier::splice_in_place(HashPrefix prefix, Entry& entry) {
 }
 
 bool Keyspace::Applier::apply_edit() {
-  const HashPrefix prefix = keyspace_.prefix_of(effect_.key);
+  const HashPrefix prefix = key_prefix();
   Entry* entry = find_key(prefix);
   if (entry == nullptr || entry->type() != effect_.type) return false;
   const Replacement edit = methods_of(effect_.type).replacement_of(effect_.value);
@@ -203,7 +203,7 @@ bool Keyspace::Applier::apply_edit() {
   if (edit.offset > old.size() || edit.removed > old.size() - edit.offset) return false;
   const size_t length = old.size() - edit.removed + edit.bytes.size();
   if (length == 0) {
-    take(effect_.database, prefix, effect_.key, nullptr);
+    take(prefix);
     return true;
   }
   // One that has shrunk much is made anew, to give its memory back.
@@ -212,8 +212,7 @@ bool Keyspace::Applier::apply_edit() {
     put(effect_.database, prefix,
         EntryAccess::make({effect_.key, effect_.type, entry->raw() || effect_.raw,
                            entry->expiry_ms(), stamp_, &keyspace_.pool_},
-                          replaced(old, edit)),
-        false);
+                          replaced(old, edit)));
     return false;
   }
   const auto replace = [&](LargeValue& value, Inverse::Aside& aside) {
@@ -235,13 +234,13 @@ bool Keyspace::Applier::apply_change() {
     apply_compound_change();
     return false;
   }
-  const HashPrefix prefix = keyspace_.prefix_of(effect_.key);
+  const HashPrefix prefix = key_prefix();
   Entry* entry = find_key(prefix);
   const bool known = entry != nullptr && entry->type() == effect_.type;
   const uint64_t due =
       known && entry->fields_expire() ? count_taken_as_due(*entry, effect_.value) : 0;
   if (due != 0 && due == entry->elements(keyspace_.hash_seed_).size()) {
-    take(effect_.database, prefix, effect_.key, nullptr);  // as quick as DEL
+    take(prefix);  // as quick as DEL
     return true;
   }
   keyspace_.due_fields_taken_ += due;
@@ -256,10 +255,10 @@ bool Keyspace::Applier::apply_change() {
       {effect_.key, effect_.type, raw, expiry_ms, stamp_, &keyspace_.pool_},
       known ? entry : nullptr, effect_.value, keyspace_.hash_seed_, keyspace_.dropped_);
   if (changed == nullptr) {
-    if (known) take(effect_.database, prefix, effect_.key, nullptr);
+    if (known) take(prefix);
     return known;
   }
-  put(effect_.database, prefix, std::move(changed), false);
+  put(effect_.database, prefix, std::move(changed));
   return false;
 }
 
@@ -274,7 +273,7 @@ bool Keyspace::Applier::trim_a_clone(HashPrefix prefix, Entry*& entry) {
   EntryPtr clone = EntryAccess::make_sharing(*entry, entry->key(), entry->expiry_ms(), stamp_);
   static_cast<CompoundValue&>(EntryAccess::writable_large(*clone)).change(effect_.value, nullptr);
   EntryAccess::restamp(*clone, stamp_, entry->raw() || effect_.raw);
-  entry = put(effect_.database, prefix, std::move(clone), false);
+  entry = put(effect_.database, prefix, std::move(clone));
   return true;
 }
 
@@ -291,7 +290,7 @@ void Keyspace::Applier::change_in_place(HashPrefix prefix, Entry& entry) {
 bool Keyspace::Applier::shrink(HashPrefix prefix, Entry& entry) {
   const auto& collection = static_cast<const Collection&>(*EntryAccess::large(entry));
   if (collection.size() == 0) {
-    take(effect_.database, prefix, effect_.key, nullptr);
+    take(prefix);
     return true;
   }
   if (collection.encoded_bytes() <= kMaxInlineRows / 2 && !collection.only_run().empty()) {
@@ -299,14 +298,13 @@ bool Keyspace::Applier::shrink(HashPrefix prefix, Entry& entry) {
     put(effect_.database, prefix,
         EntryAccess::make_of_type(
             {entry.key(), effect_.type, entry.raw(), entry.expiry_ms(), stamp_},
-            collection.only_run(), keyspace_.hash_seed_, keyspace_.dropped_),
-        false);
+            collection.only_run(), keyspace_.hash_seed_, keyspace_.dropped_));
   }
   return false;
 }
 
 void Keyspace::Applier::apply_set_expiry() {
-  const HashPrefix prefix = keyspace_.prefix_of(effect_.key);
+  const HashPrefix prefix = key_prefix();
   const Entry* entry = find_key(prefix);
   if (entry == nullptr) return;
   EntryPtr changed =
@@ -315,14 +313,14 @@ void Keyspace::Applier::apply_set_expiry() {
 }
 
 void Keyspace::Applier::apply_compound_change() {
-  const HashPrefix prefix = keyspace_.prefix_of(effect_.key);
+  const HashPrefix prefix = key_prefix();
   Entry* entry = find_key(prefix);
   if (entry == nullptr || entry->type() != effect_.type) {
     EntryPtr made = EntryAccess::make_of_type({effect_.key, effect_.type, effect_.raw, 0, stamp_},
                                               {}, keyspace_.hash_seed_, keyspace_.dropped_);
     if (made == nullptr) return;
     static_cast<CompoundValue*>(EntryAccess::large(*made))->change(effect_.value, nullptr);
-    put(effect_.database, prefix, std::move(made), false);
+    put(effect_.database, prefix, std::move(made));
     return;
   }
   if (effect_.event != CollectionEvent::kStreamTrim || !trim_a_clone(prefix, entry))
@@ -333,13 +331,13 @@ void Keyspace::Applier::apply_compound_change() {
 // its large value back before the new entry, which has it, is destroyed.
 void Keyspace::Applier::apply_rename(int to_database, std::string_view to_key) {
   if (to_database == effect_.database && to_key == effect_.key) return;
-  const HashPrefix prefix = keyspace_.prefix_of(effect_.key);
+  const HashPrefix prefix = key_prefix();
   const Entry* entry = find_key(prefix);
   if (entry == nullptr) return;
   EntryPtr renamed = EntryAccess::make_sharing(*entry, to_key, entry->expiry_ms(), stamp_);
-  Entry* holder = put(to_database, keyspace_.prefix_of(to_key), std::move(renamed), false);
+  Entry* holder = put(to_database, keyspace_.prefix_of(to_key), std::move(renamed));
   keyspace_.access_clock_.replaced(*entry, *holder);
-  take(effect_.database, prefix, effect_.key, holder);
+  take(prefix, holder);
 }
 
 void Keyspace::Applier::apply_copy() {
@@ -347,7 +345,7 @@ void Keyspace::Applier::apply_copy() {
   const Entry* entry = keyspace_.find(effect_.database, effect_.key);
   if (entry == nullptr) return;
   EntryPtr copy = EntryAccess::make_sharing(*entry, effect_.other_key, entry->expiry_ms(), stamp_);
-  put(effect_.other_database, keyspace_.prefix_of(effect_.other_key), std::move(copy), false);
+  put(effect_.other_database, keyspace_.prefix_of(effect_.other_key), std::move(copy));
 }
 
 void Keyspace::Applier::apply_flush(int database) {

@@ -74,7 +74,7 @@ class ConfigureTest(unittest.TestCase):
                       (self.build / "CMakeFiles/rules.ninja").read_text())
         self.assertIn("pool = compilers\n", (self.build / "build.ninja").read_text())
 
-    def test_functions_are_flattened_only_without_lto(self):
+    def test_kvorum_flatten_is_empty_with_lto(self):
         for profile, expected in (("", "__attribute__((flatten))"), ("generate", "")):
             result = self.configure("-DBUILD_TESTING=OFF", f"-DKVORUM_PROFILE={profile}")
             self.assertEqual(result.returncode, 0, result.stderr)
