@@ -17,8 +17,8 @@ case "$*" in *hiredis*) exit 1 ;; esac
 exec pkg-config "$@"
 """
 
-SMALL_MACHINE = """
-set(TOTAL_PHYSICAL_MEMORY 3900)
+IMITATED_MACHINE = """
+set(cgroup_root ${CMAKE_CURRENT_LIST_DIR}/cgroup)
 function(cmake_host_system_information RESULT variable QUERY name)
   set(${variable} ${${name}} PARENT_SCOPE)
 endfunction()
@@ -65,14 +65,26 @@ class ConfigureTest(unittest.TestCase):
         # scripts/run drops the options that scripts/test has set.
         self.expect_server_without_tests("libhiredis-dev", "-UBUILD_TESTING")
 
-    def test_a_machine_with_4_gib_runs_two_compilers(self):
+    def compilers(self, machine_mib, cgroup_file="memory.max", limit="max"):
         machine = self.build.with_name("machine.cmake")
-        machine.write_text(SMALL_MACHINE)
+        machine.write_text(f"set(TOTAL_PHYSICAL_MEMORY {machine_mib}){IMITATED_MACHINE}")
+        limit_file = self.build.with_name("cgroup") / cgroup_file
+        limit_file.parent.mkdir(parents=True, exist_ok=True)
+        limit_file.write_text(f"{limit}\n")
         result = self.configure("-DBUILD_TESTING=OFF", f"-DCMAKE_PROJECT_INCLUDE={machine}")
+        limit_file.unlink()
         self.assertEqual(result.returncode, 0, result.stderr)
-        self.assertIn("pool compilers\n  depth = 2\n",
-                      (self.build / "CMakeFiles/rules.ninja").read_text())
         self.assertIn("pool = compilers\n", (self.build / "build.ninja").read_text())
+        rules = (self.build / "CMakeFiles/rules.ninja").read_text()
+        return int(re.search(r"pool compilers\n  depth = (\d+)\n", rules)[1])
+
+    def test_a_machine_with_4_gib_runs_two_compilers(self):
+        self.assertEqual(self.compilers(3900), 2)
+        self.assertEqual(self.compilers(3900, "memory/memory.limit_in_bytes", 2**63 - 4096), 2)
+
+    def test_a_container_runs_the_compilers_that_its_limit_holds(self):
+        self.assertEqual(self.compilers(64000, "memory.max", 4 * 2**30), 2)
+        self.assertEqual(self.compilers(64000, "memory/memory.limit_in_bytes", 2**29), 1)
 
     def test_kvorum_flatten_is_empty_with_lto(self):
         for profile, expected in (("", "__attribute__((flatten))"), ("generate", "")):
