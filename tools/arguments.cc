@@ -8,6 +8,7 @@
 #include <functional>
 
 #include "base/text.h"
+#include "tools/client/server_flags.h"
 #include "tools/connection_string.h"
 #include "tools/help.h"
 

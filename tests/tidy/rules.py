@@ -166,7 +166,7 @@ PACKAGES = [
     (r"toml\+\+/", ["server/shell/", "tests/unit/shell/"]),
     (r"jemalloc/", ["server/shell/", "server/import/thread_memory.cc"]),
     (r"spdlog/", ["server/shell/logging/log_writer.cc"]),
-    (r"CLI/", ["tools/arguments.cc", "tools/client/",
+    (r"CLI/", ["tools/arguments.cc", "tools/client/server_flags.h",
                "tools/compare/options.", "tools/ctl/options."]),
     (r"nlohmann/", ["tools/json.", "server/shell/http/", "tests/unit/json/"]),
     (r"simdjson", ["storage/json/text.cc"]),

@@ -1,8 +1,5 @@
 #include "tools/client/server_options.h"
 
-#include <CLI/App.hpp>
-#include <CLI/Config.hpp>
-#include <CLI/Formatter.hpp>
 #include <cerrno>
 #include <cstdlib>
 #include <fstream>
@@ -24,16 +21,6 @@ std::vector<std::string> ServerOptions::login_command() const {
   if (!user.empty()) return {"AUTH", user, password};
   if (!password.empty()) return {"AUTH", password};
   return {"PING"};
-}
-
-void add_server_flags(CLI::App& app, ServerOptions& server) {
-  app.add_option(server.flag("user"), server.user);
-  app.add_option(server.flag("password-file"), server.password_file);
-  app.add_flag(server.flag("tls"), server.tls);
-  app.add_option(server.flag("cacert"), server.ca_file);
-  CLI::Option* const certificate = app.add_option(server.flag("cert"), server.certificate_file);
-  app.add_option(server.flag("key"), server.key_file)->needs(certificate);
-  app.add_option(server.flag("tls-name"), server.tls_name);
 }
 
 absl::Status split_address(ServerOptions& server) {

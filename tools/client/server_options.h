@@ -1,4 +1,4 @@
-// How a tool reaches a server and logs in, and the flags that say so. Any thread.
+// How a tool reaches a server and logs in. Any thread.
 #pragma once
 
 #include <string>
@@ -6,10 +6,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-
-namespace CLI {  // NOLINT(readability-identifier-naming): the library's
-class App;
-}
 
 namespace kvorum::client {
 
@@ -29,8 +25,6 @@ struct ServerOptions {
   [[nodiscard]] std::vector<std::string> login_command() const;
 };
 
-// `server` outlives `app`.
-void add_server_flags(CLI::App& app, ServerOptions& server);
 // Sets `host` and `port`.
 [[nodiscard]] absl::Status split_address(ServerOptions& server);
 // Splits the address, fills in what follows from other flags, and reads the password.

@@ -4,6 +4,8 @@
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
 
+#include "tools/client/server_flags.h"
+
 namespace kvorum::compare {
 
 const std::string_view kHelp =

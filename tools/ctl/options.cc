@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "base/text.h"
+#include "tools/client/server_flags.h"
 
 namespace kvorum::ctl {
 namespace {
