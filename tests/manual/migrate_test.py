@@ -3,6 +3,7 @@
 import re
 
 from fixture import ManualTest, as_operator, leader_of, of_page, wait_to_see
+from pages import Page
 
 OPEN = "--bind 0.0.0.0 --protected-mode no"
 REDIS = f"redis-server {OPEN} --repl-diskless-sync-delay 0"
@@ -73,6 +74,13 @@ class Migrate(ManualTest):
         server = self.start_new("redis.conf")
         self.wait_for_copy()
         self.assertNotIn("damaged", server.output())
+
+    def test_the_server_and_the_manual_name_the_same_files_to_remove(self):
+        self.new.run("redis-cli -h old --rdb /var/lib/redis/other.rdb")
+        self.new.write("redis.conf", "dir /var/lib/redis\n")
+        advice = re.search("data: remove (.*) from ", self.start_new("redis.conf").output())
+        command = Page("migrate/importing.md")["rm -f"]
+        self.assertEqual(re.split(", | and ", advice[1]), command.split()[2:])
 
     @of_page("migrate/comparing.md")
     def test_comparing(self, page):

@@ -142,8 +142,8 @@ void Handshake::note_other_cluster(const peer::Hello& ours, const peer::Hello& t
               base::concat("ALARM: there are two clusters with this cluster id: node ",
                            theirs.node.value(),
                            " of the other one takes this node for a member, so this one serves no "
-                           "clients. Start its nodes with empty directories to join the other "
-                           "one, or stop that"));
+                           "clients. To join the other cluster, restart this cluster's nodes with "
+                           "empty directories. If the other is obsolete, stop it instead"));
   }
   other_cluster_until_us_ = clock_.monotonic_us() + 3 * PeerLink::kMaxBackoffUs;
 }

@@ -330,8 +330,9 @@ void Persistence::report_deleted_files() {
   next_deleted_log_us_ = task_.clock.monotonic_us() + kWaitLogIntervalUs;
   task_.host.log(LogLevel::kError,
                  base::concat("ALARM: the files of ", directory_.path,
-                              " were deleted or moved: send BACKUP before this node "
-                              "stops, and start it on that backup"));
+                              " were deleted or moved: on a standalone node, stop the writers, "
+                              "send BACKUP, and restart on that backup. A cluster member can "
+                              "restart with an empty directory"));
 }
 
 bool Persistence::may_try_snapshot() const {

@@ -58,8 +58,9 @@ void follow_old_server(CommandContext& context, const std::string& address) {
   const auto refuse = [&](std::string_view why) {
     context.reply.error(base::concat(
         "ERR to go back, that server needs all writes of this cluster, but ", why,
-        ". Keep the pause, make it a replica of this cluster's leader, which replaces its data, "
-        "and repeat the steps of docs/migrate/migrating.md, Go back"));
+        ". Do not flush this cluster. Pause its writes again, make that server a replica of this "
+        "cluster's leader, which replaces that server's data, and continue at step 2 of "
+        "docs/migrate/migrating.md, Go back"));
   };
   const std::optional<std::string> info = source.way_back().ask(address);
   if (!info.has_value()) return ask_again();

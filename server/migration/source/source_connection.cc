@@ -13,7 +13,8 @@ namespace kvorum::server {
 namespace {
 
 constexpr std::string_view kIsOurReplica =
-    "it is a replica of this cluster. If a switch was cut short: REPLICAOF NO ONE";
+    "it is a replica of this cluster. Correct the address or, if a switch was interrupted, send "
+    "REPLICAOF NO ONE to this cluster";
 constexpr std::string_view kHowToStartOver =
     ". The data here is kept. To replace it with a new copy: REPLICAOF START OVER";
 
