@@ -2,7 +2,7 @@
 # cores.
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
 
-# A container sees its own control group as the root. Version 2 has "max" for no limit, and
+# A container usually sees its own control group as the root. Version 2 has "max" for no limit, and
 # version 1 a huge number.
 if(NOT DEFINED cgroup_root)
   set(cgroup_root /sys/fs/cgroup)
@@ -18,6 +18,7 @@ foreach(limit_file IN LISTS limit_files)
   endif()
 endforeach()
 
-math(EXPR compilers "1 + (${memory_mib} - 1024) / 2048")
+# At least one. A machine that is sold with 4 GiB has a little less, and still gets two.
+math(EXPR compilers "1 + (${memory_mib} - 1536) / 2048")
 set_property(GLOBAL PROPERTY JOB_POOLS compilers=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compilers)

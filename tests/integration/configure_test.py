@@ -83,7 +83,7 @@ class ConfigureTest(unittest.TestCase):
         self.assertEqual(self.compilers(3900, "memory/memory.limit_in_bytes", 2**63 - 4096), 2)
 
     def test_a_container_runs_the_compilers_that_its_limit_holds(self):
-        self.assertEqual(self.compilers(64000, "memory.max", 4 * 2**30), 2)
+        self.assertEqual(self.compilers(64000, "memory.max", 3 * 2**30), 1)
         self.assertEqual(self.compilers(64000, "memory/memory.limit_in_bytes", 2**29), 1)
 
     def test_kvorum_flatten_is_empty_with_lto(self):
