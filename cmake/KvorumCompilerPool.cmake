@@ -4,7 +4,7 @@ cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
 
 # A container usually sees its own control group as the root. Version 2 has "max" for no limit, and
 # version 1 a huge number.
-if(NOT DEFINED cgroup_root)
+if(NOT DEFINED cgroup_root) # the tests set it
   set(cgroup_root /sys/fs/cgroup)
 endif()
 file(GLOB limit_files ${cgroup_root}/memory.max ${cgroup_root}/memory/memory.limit_in_bytes)

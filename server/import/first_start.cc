@@ -231,9 +231,9 @@ void FirstStart::warn_of_other_names() {
         path,
         base::concat(
             "dbfilename, appenddirname and appendfilename name other files; "
-            "to import it after this start, stop the server, correct them, and discard kvorum's "
-            "data: remove identity, birth, has-users, settings-read, kvorum-claim, kvorum-dump, "
-            "end-*, snapshot-* and *.wal from ",
+            "to import it after this start, stop the server, correct these options, and discard "
+            "kvorum's data: remove identity, birth, has-users, settings-read, kvorum-claim, "
+            "kvorum-dump, end-*, snapshot-* and *.wal from ",
             data_dir_));
   }
 }

@@ -128,6 +128,7 @@ class Standalone(Servers):
         self.write(node)
         shutil.rmtree(self.root / node.name)
         node.wait_for_line("ALARM: the files of")
+        node.wait_for_line("stop the writers, send BACKUP")
         node.ask("BACKUP", str(self.root / saved.name))
         saved.start()
         self.assertEqual(self.keys(saved), 50)

@@ -143,7 +143,8 @@ void Handshake::note_other_cluster(const peer::Hello& ours, const peer::Hello& t
                            theirs.node.value(),
                            " of the other one takes this node for a member, so this one serves no "
                            "clients. To join the other cluster, restart this cluster's nodes with "
-                           "empty directories. If the other is obsolete, stop it instead"));
+                           "empty directories while the other is up. If the other is obsolete, "
+                           "stop it instead"));
   }
   other_cluster_until_us_ = clock_.monotonic_us() + 3 * PeerLink::kMaxBackoffUs;
 }

@@ -330,9 +330,9 @@ void Persistence::report_deleted_files() {
   next_deleted_log_us_ = task_.clock.monotonic_us() + kWaitLogIntervalUs;
   task_.host.log(LogLevel::kError,
                  base::concat("ALARM: the files of ", directory_.path,
-                              " were deleted or moved: on a standalone node, stop the writers, "
-                              "send BACKUP, and restart on that backup. A cluster member can "
-                              "restart with an empty directory"));
+                              " were deleted or moved: stop the writers, send BACKUP, and restart "
+                              "on that backup. If this is a cluster member and the others still "
+                              "have their files, restart it with an empty directory instead"));
 }
 
 bool Persistence::may_try_snapshot() const {
