@@ -160,14 +160,17 @@ ARROWS = {
     "redis-tests/": ["redis-tests/"],
 }
 
+# One for each tool, because CLI11 is slow to compile.
+CLI11_SOURCES = ["tools/arguments.cc", "tools/compare/options.cc", "tools/ctl/options.cc"]
+
 # Who may include the headers of a Debian package.
 PACKAGES = [
     (r"uv\.h$|uv/", ["server/shell/", "tests/unit/shell/"]),
     (r"toml\+\+/", ["server/shell/", "tests/unit/shell/"]),
     (r"jemalloc/", ["server/shell/", "server/import/thread_memory.cc"]),
     (r"spdlog/", ["server/shell/logging/log_writer.cc"]),
-    (r"CLI/", ["tools/arguments.cc", "tools/client/server_flags.h",
-               "tools/compare/options.", "tools/ctl/options."]),
+    (r"CLI/", CLI11_SOURCES + ["tools/client/server_flags.h"]),
+    (r"tools/client/server_flags\.h$", CLI11_SOURCES),
     (r"nlohmann/", ["tools/json.", "server/shell/http/", "tests/unit/json/"]),
     (r"simdjson", ["storage/json/text.cc"]),
     (r"cbor\.h$", ["storage/json/cbor.cc"]),

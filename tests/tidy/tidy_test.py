@@ -142,6 +142,11 @@ class Tidy(unittest.TestCase):
             with self.subTest(path=path, header=header):
                 self.expect_found({path: f"#include {header}\n"}, path, 1, "packages")
 
+    def test_only_one_source_of_a_tool_compiles_cli11(self):
+        flags = "tools/client/server_flags.h"
+        files = {flags: "#pragma once\n", "tools/ctl/a.cc": f'#include "{flags}"\n'}
+        self.expect_found(files, "tools/ctl/a.cc", 1, "packages")
+
     def test_headers_banned_from_a_folder(self):
         for path, header in [
             ("replication/a.cc", "thread"),
