@@ -227,14 +227,10 @@ void FirstStart::warn_of_other_names() {
     const bool of_redis = name.ends_with(".rdb") || name.ends_with(".aof") ||
                           name == options_.appenddirname || name == RedisFileNames().aof_directory;
     if (!of_redis) continue;
-    warn_unread(
-        path,
-        base::concat(
-            "dbfilename, appenddirname and appendfilename name other files; "
-            "to import it after this start, stop the server, correct these options, and discard "
-            "kvorum's data: remove identity, birth, has-users, settings-read, kvorum-claim, "
-            "kvorum-dump, end-*, snapshot-* and *.wal from ",
-            data_dir_));
+    warn_unread(path,
+                base::concat("dbfilename, appenddirname and appendfilename name other files; to "
+                             "import it, correct these options, and discard kvorum's data in ",
+                             data_dir_, " (docs/migrate/importing.md, Importing again)"));
   }
 }
 

@@ -75,12 +75,17 @@ class Migrate(ManualTest):
         self.wait_for_copy()
         self.assertNotIn("damaged", server.output())
 
-    def test_the_server_and_the_manual_name_the_same_files_to_remove(self):
+    def test_a_dump_of_another_name_is_imported_by_the_steps_that_the_warning_names(self):
         self.new.run("redis-cli -h old --rdb /var/lib/redis/other.rdb")
         self.new.write("redis.conf", "dir /var/lib/redis\n")
-        advice = re.search("data: remove (.*) from ", self.start_new("redis.conf").output())
-        command = Page("migrate/importing.md")["rm -f"]
-        self.assertEqual(re.split(", | and ", advice[1]), command.split()[2:])
+        server = self.start_new("redis.conf")
+        directory, page = re.search(r"data in (\S+) \(docs/(\S+), Importing again\)",
+                                    server.output()).groups()
+        server.stop()
+        self.new.run(f"cd {directory}\n" + Page(page)["rm -f"])
+        self.new.write("redis.conf", "dir /var/lib/redis\ndbfilename other.rdb\n")
+        self.start_new("redis.conf")
+        self.wait_for_copy()
 
     @of_page("migrate/comparing.md")
     def test_comparing(self, page):
