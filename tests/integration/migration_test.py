@@ -279,6 +279,7 @@ class Switch(MigrationTest):
         self.check_follows(follower, source)
         self.follow(source, follower)
         self.wait_for_trouble(cluster.leader(), "a replica of this cluster")
+        self.wait_for_trouble(cluster.leader(), "send REPLICAOF NO ONE to this cluster")
         with self.assertRaisesRegex(Refused, "^READONLY"):
             follower.ask("APPEND", "k", "w")
         follower.ask("REPLICAOF", "NO", "ONE")

@@ -223,6 +223,7 @@ class WayBack(MoveTest):
         self.assertNotIn("FLUSHALL", str(refusal.exception))
 
     def check_remedy(self, leader, old, count):
+        self.check_refused(leader, old, "Do not flush.* make that server a replica of this cluster")
         self.follow(old, leader)
         self.go_back(leader, old)
         self.check_follows(leader, old)

@@ -520,7 +520,9 @@ TEST_F(MembersTest, ASecondClusterRefusesClientsOnceItHearsTheFirst) {
   run_ms(20'000);
   for (const uint16_t id : {1, 2})
     EXPECT_THAT(say(node(id), {"GET", "k"}), StartsWith("-CLUSTERDOWN"));
-  EXPECT_THAT(node(1).host.log_lines, testing::Contains(HasSubstr("there are two clusters")));
+  EXPECT_THAT(node(1).host.log_lines,
+              testing::Contains(testing::ContainsRegex(
+                  "there are two clusters.* empty directories while the other is up")));
   EXPECT_EQ(say(node(3), {"GET", "k"}), "$1\r\nv\r\n");
   wipe_founders();
   ASSERT_TRUE(wait_for([&] { return settled(); }));
