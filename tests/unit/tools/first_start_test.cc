@@ -95,7 +95,7 @@ TEST_F(FirstStartTest, OptionsNameTheFilesAndTheirDirectory) {
   set("import-dir", "redis");
   ASSERT_TRUE(start().ok());
   EXPECT_THAT(host_->log_lines, ElementsAre(HasSubstr("not read: redis/6380.rdb")));
-  EXPECT_THAT(host_->log_lines, ElementsAre(HasSubstr("snapshot-* and *.wal from d")));
+  EXPECT_THAT(host_->log_lines, ElementsAre(HasSubstr("data in d (docs/migrate/importing.md")));
   set("dbfilename", "6380.rdb");
   EXPECT_EQ(imported(), "rdb");
 }
