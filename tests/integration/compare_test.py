@@ -201,10 +201,15 @@ class Findings(CompareTest):
         self.assertNotIn("\x1b", plain.stderr)
         ours, terminal = pty.openpty()
         self.addCleanup(os.close, ours)
-        self.addCleanup(os.close, terminal)
-        subprocess.run(command_line(source, copy), stdout=subprocess.DEVNULL, stderr=terminal,
-                       check=True)
-        self.assertRegex(os.read(ours, 65536), rb"\r\x1b\[\?7l\[[#-]+\] +\d+ %")
+        with open(terminal, "wb") as errors:
+            subprocess.run(command_line(source, copy), stdout=subprocess.DEVNULL, stderr=errors,
+                           check=True)
+        shown = b""
+        # The kernel passes output on with a delay, so read to the end, which is EIO.
+        with contextlib.suppress(OSError):
+            while piece := os.read(ours, 65536):
+                shown += piece
+        self.assertRegex(shown, rb"\r\x1b\[\?7l\[[#-]+\] +\d+ %")
 
 
 class UnderLoad(CompareTest):
