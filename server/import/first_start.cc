@@ -230,7 +230,8 @@ void FirstStart::warn_of_other_names() {
     warn_unread(path,
                 base::concat("dbfilename, appenddirname and appendfilename name other files; to "
                              "import it, correct these options, and discard kvorum's data in ",
-                             data_dir_, " (docs/migrate/importing.md, Importing again)"));
+                             data_dir_,
+                             " (docs/migrate/importing.md, Importing again). Keep Redis's files"));
   }
 }
 

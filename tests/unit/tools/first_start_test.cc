@@ -96,6 +96,7 @@ TEST_F(FirstStartTest, OptionsNameTheFilesAndTheirDirectory) {
   ASSERT_TRUE(start().ok());
   EXPECT_THAT(host_->log_lines, ElementsAre(HasSubstr("not read: redis/6380.rdb")));
   EXPECT_THAT(host_->log_lines, ElementsAre(HasSubstr("data in d (docs/migrate/importing.md")));
+  EXPECT_THAT(host_->log_lines, ElementsAre(HasSubstr("Keep Redis's files")));
   set("dbfilename", "6380.rdb");
   EXPECT_EQ(imported(), "rdb");
 }
