@@ -13,6 +13,8 @@ import traceback
 import redis
 from redis.cluster import RedisCluster
 
+IS_4_3 = redis.VERSION < (4, 4)
+
 
 def connect(options: argparse.Namespace) -> RedisCluster:
     login = {
@@ -28,10 +30,12 @@ def connect(options: argparse.Namespace) -> RedisCluster:
         port=options.port,
         **(login if options.tls else {}),
         read_from_replicas=True,
-        # Version 7.4 does not pause after a refused connection, so an election takes many attempts.
-        cluster_error_retry_attempts=5000 if redis.VERSION >= (7,) else 50,
+        # Only version 4.3 pauses after a refused connection. Later ones ignore even the backoff of
+        # a Retry there, so an election takes many attempts.
+        cluster_error_retry_attempts=50 if IS_4_3 else 5000,
         # Version 4.3 fails, with Redis too, when it asks a node for the slots that it has lost.
-        dynamic_startup_nodes=False,
+        # Versions 4.4 to 6 drop a startup node that fails, and need this option to get it back.
+        dynamic_startup_nodes=not IS_4_3,
     )
 
 
