@@ -47,11 +47,13 @@ SAFE_VALUES = {
     "shard-tls": ["no"],
     "source-tls": ["auto", "no"],
     "syslog-enabled": ["no"],
+    "restore-optional": ["no"],
+    "script-numbers": ["auto", "17-digits", "shortest"],
 }
 # The default of io-threads follows the cores. The lists are those of a machine with two.
 TWO_CORES = {**os.environ, "KVORUM_IO_THREADS": "1"}
-# Defaults that have changed on purpose, as docs/changelog.md says.
-NEW_DEFAULTS = {"default activedefrag": "yes"}
+# Defaults that have changed on purpose since the last release, as docs/changelog.md says.
+NEW_DEFAULTS: Dict[str, str] = {}
 # What the table in the manual describes only in words.
 MORE_VALUES = {
     "archive": ["archive"],

@@ -49,18 +49,25 @@ WAL_ARGUMENTS = [
     "export node-1 new.rdb --before 50 --match * --db 0",
     *(f"{command} node-1 --since 1 --until 500 --match * --db 0 --kind set,delete"
       for command in ("dump", "stats")),
+    *(f"{command} node-1 --before 50" for command in ("dump", "stats")),
+    "restore --from node-1 --to new --before 50",
+    *(f"{words} {point}" for point in ("--since 1", "--until 5", "--before 5")
+      for words in (f"verify {ARCHIVE}", "diff standalone/data standalone/data")),
     f"dump {ARCHIVE}",
     f"diff {ARCHIVE} {ARCHIVE}",
     *(f"{words}{history}" for history in ("", " --history {history}")
       for words in (f"verify {ARCHIVE}", f"stats {ARCHIVE}", f"restore --from {ARCHIVE} --to new",
                     f"export {ARCHIVE} new.rdb")),
+    *(f"{words} --history {{history}}"
+      for words in (f"dump {ARCHIVE}", f"diff {ARCHIVE} {ARCHIVE}")),
 ]
 LOGIN = ["--{0}user name", "--{0}password-file file", "--{0}tls", "--{0}cacert file",
          "--{0}cert file", "--{0}cert file --{0}key file", "--{0}tls-name name"]
 # Followed by --help, which these two programs obey only if they know the other flags.
 CLIENT_FLAGS = {
-    "kvorum-ctl": ["--option-dir .", "--leaving file", "--timeout 1",
-                   *(flag.format("") for flag in LOGIN)],
+    "kvorum-ctl": ["--option-dir .", "--leaving file", "--timeout 1", "--before-restarts",
+                   "--drop-keys", "--accept-empty-slots", "--source host:1", "--switch",
+                   *(flag.format(side) for flag in LOGIN for side in ("", "source-"))],
     "kvorum-compare": ["--match a*", "--patience 1", "--timeout 1",
                        *(flag.format(side) for flag in LOGIN for side in ("source-", "copy-"))],
 }
@@ -69,9 +76,11 @@ ACCEPTED = [
     *(f"{program} {flag} --help" for program, flags in CLIENT_FLAGS.items() for flag in flags),
     *(f"kvorum-wal recover {flag.format('')} --help"
       for flag in ("--replace", "--timeout 1", *LOGIN)),
+    "kvorum-wal recover --help",
     "kvorum-ctl ready {port}",
     *(f"kvorum-ctl {command} --timeout 0 1=127.0.0.1:{{port}}"
-      for command in ("members", "check", "join", "rebalance", "shrink")),
+      for command in ("members", "check", "join", "rebalance", "shrink", "remove", "replace")),
+    "kvorum-ctl move-in --timeout 0 --source 127.0.0.1:{port} 1=127.0.0.1:{port}",
     *(f"kvorum-server {flag}" for flag in ("--help", "-h", "--version", "-v")),
     *(f"kvorum-wal {flag}" for flag in ("--help", "-h", "--version", "help")),
     *(f"kvorum-wal {command} --help" for command in {words.split()[0] for words in WAL_ARGUMENTS}),
@@ -85,6 +94,7 @@ REFUSED = [
     "kvorum-compare",
     "kvorum-ctl no-such-command",
     "kvorum-ctl members",
+    "kvorum-ctl move-in 1=127.0.0.1:{port}",
     "kvorum-server --no-such-flag 1",
     "kvorum-server --port many",
     "kvorum-server --config missing.toml",
