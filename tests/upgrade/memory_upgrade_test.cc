@@ -1,5 +1,6 @@
-// An upgrade of nodes with memory-limit. The earlier build may hold its data twice, so data gets
-// its larger share only when no node can go back to that build.
+// An upgrade of nodes with memory-limit. A build of version 14 may hold its data twice, so data
+// gets its larger share only when no node can go back to that build. Later builds keep their share.
+#include <cstdint>
 #include <string>
 
 #include "tests/upgrade/upgrade_fixture.h"
@@ -24,12 +25,14 @@ class MemoryUpgradeTest : public UpgradeFixture {
 TEST_F(MemoryUpgradeTest, TheShareRisesWithTheFormatVersion) {
   flags_.insert(flags_.end(), {"--memory-limit", "1gb"});
   ASSERT_NO_FATAL_FAILURE(start_earlier());
+  const uint64_t version = cluster_->info_number(1, "quorum", "newest_version");
+  const long long earlier_mib = version <= 14 ? 396 : 633;
   for (int node = 1; node <= 3; ++node) {
-    expect_maxmemory_mib(396);
+    expect_maxmemory_mib(earlier_mib);
     ASSERT_NO_FATAL_FAILURE(replace(node, KVORUM_SERVER));
     ASSERT_NO_FATAL_FAILURE(make_leader(node));
   }
-  expect_maxmemory_mib(396);
+  expect_maxmemory_mib(earlier_mib);
   EXPECT_EQ(cluster_->ask(1, {"MEMBER", "UPGRADE"}), "OK");
   expect_maxmemory_mib(633);
 }
