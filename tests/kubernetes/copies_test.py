@@ -1,4 +1,4 @@
-"""Releases of chart 0.5.0 upgrade in place, and two copies in one release stay apart."""
+"""Releases of earlier charts upgrade in place, and two copies in one release stay apart."""
 
 import json
 import sys
@@ -6,7 +6,7 @@ import sys
 import image
 from fixture import KubernetesTest
 from namespace import wait_until
-from release import CHART, RELEASED_CHART, ROOT, image_values
+from release import CHART, ROOT, image_values, released_chart
 from writers import connect
 
 sys.path.append(str(ROOT / "tests/helm"))
@@ -16,10 +16,10 @@ from parent_chart import parent_chart  # noqa: E402
 class Copies(KubernetesTest):
     def test_released_chart_upgrades_with_its_values(self):
         values = {**self.release.values, "users": ["shop on >password ~* +@all"],
-                  "image": image_values(image.RELEASED_TAG),
+                  "image": image_values("0.5.0"),
                   "settings": {"maxmemory-policy": "volatile-lru"},
                   "podSecurityContext": {"runAsGroup": None}}
-        self.release.helm("install", RELEASED_CHART, "--values=-", "--wait",
+        self.release.helm("install", released_chart("0.5.0"), "--values=-", "--wait",
                           text_in=json.dumps(values))
         self.start_writers(password=self.release.password())
         context = self.namespace.nodes()["kvorum-1"]["spec"]["securityContext"]
@@ -38,10 +38,23 @@ class Copies(KubernetesTest):
         for pod in self.namespace.nodes().values():
             self.assertEqual(pod["spec"]["securityContext"], context)
 
+    def test_last_release_upgrades_chart_and_image_at_once(self):
+        values = {**self.release.values, "image": image_values("0.6.0")}
+        self.release.helm("install", released_chart("0.6.0"), "--values=-", "--wait",
+                          text_in=json.dumps(values))
+        self.start_writers(password=self.release.password())
+        self.assertEqual(self.running_releases(), {"0.6.0"})
+        with self.step("upgrade from chart and image 0.6.0"):
+            self.release.helm("upgrade", CHART, "--reuse-values", "--wait",
+                              f"--set=image.tag={image.TAGS[0]}")
+            self.wait_for_voters(3)
+        self.assertNotIn("0.6.0", self.running_releases())
+
     def test_released_subchart_upgrades_and_gets_a_second_copy(self):
         cache = {**self.release.values, "auth": {"password": "same"}}
         queue = {**cache, "nameOverride": "queue"}
-        self.release.helm("install", parent_chart(self, RELEASED_CHART, cache=cache), "--wait")
+        earlier = parent_chart(self, released_chart("0.5.0"), cache=cache)
+        self.release.helm("install", earlier, "--wait")
         self.start_writers(password="same")
         both = parent_chart(self, CHART, cache=cache, queue=queue)
         self.assertIn("finish its upgrade", self.release.helm("upgrade", both, check=False).stderr)
@@ -59,6 +72,9 @@ class Copies(KubernetesTest):
             self.assertEqual(self.pods_of(f"{name}-1"), {f"{name}-1"})
         address = self.namespace.service_address("kvorum-queue")
         self.assertEqual({connect(address, password="same").dbsize() for _ in range(50)}, {0})
+
+    def running_releases(self):
+        return {self.node(pod).info("server")["kvorum_version"] for pod in self.namespace.nodes()}
 
     def pods_of(self, service):
         found = self.namespace.get("endpointslices", "-l", f"kubernetes.io/service-name={service}")

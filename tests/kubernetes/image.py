@@ -10,7 +10,6 @@ from pathlib import Path
 REPOSITORY = "localhost/kvorum"
 # Two names of one image, so that a test can upgrade from the first to the second.
 TAGS = ["first", "second"]
-RELEASED_TAG = "0.5.0"
 PROGRAMS = ["kvorum-server", "kvorum-ctl", "kvorum-wal"]
 # As in packaging/container/Containerfile.
 CONFIG = {

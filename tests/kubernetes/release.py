@@ -9,8 +9,11 @@ from namespace import DEADLINE_SECONDS, run
 
 ROOT = Path(__file__).resolve().parents[2]
 CHART = ROOT / "packaging/helm/kvorum"
-# Chart 0.5.0, which `run` takes from the history.
-RELEASED_CHART = ROOT / "released/packaging/helm/kvorum"
+
+
+def released_chart(release):
+    """`run` takes it from the history."""
+    return ROOT / "released" / release / "packaging/helm/kvorum"
 
 
 def image_values(tag):
