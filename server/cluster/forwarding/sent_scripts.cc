@@ -47,7 +47,7 @@ void SentScripts::add_bodies(peer::Words& commands, bool transaction) {
     if (arguments.empty()) continue;
     const auto script = scripts_.find_cached(arguments[1]);
     if (!script) continue;
-    auto& sent = transaction && !script->logged ? in_transaction : serials_;
+    auto& sent = transaction ? in_transaction : serials_;
     if (!sent.insert(script->serial).second) continue;
     const bool writes = commands_.find(arguments[0])->flags & command_flag::kWrite;
     arguments[0] = writes ? "eval" : "eval_ro";

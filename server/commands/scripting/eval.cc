@@ -54,8 +54,10 @@ void run_cached_script(CommandContext& context, const CachedScript& script, size
                  ScriptRun(context, script.sha, script.flags), keys);
 }
 
-void run_script_body(CommandContext& context, std::string_view body, size_t keys) {
-  const absl::StatusOr<const CachedScript*> script = Scripts::of(context.node).cache().add(body);
+void run_script_body(CommandContext& context, std::string_view body, size_t keys,
+                     ScriptCache::Source source) {
+  const absl::StatusOr<const CachedScript*> script =
+      Scripts::of(context.node).cache().add(body, source);
   if (!script.ok()) return reply_script_error(context, script.status());
   run_cached_script(context, **script, keys);
 }
@@ -65,7 +67,8 @@ void run_script_body(CommandContext& context, std::string_view body, size_t keys
 // EVAL script numkeys [key ...] [arg ...]
 void eval_command(CommandContext& context) {
   size_t keys = 0;
-  if (read_script_key_count(context, keys)) run_script_body(context, context.arguments[1], keys);
+  if (read_script_key_count(context, keys))
+    run_script_body(context, context.arguments[1], keys, ScriptCache::Source::kEval);
 }
 
 // EVALSHA sha1 numkeys [key ...] [arg ...]
@@ -75,12 +78,14 @@ void evalsha_command(CommandContext& context) {
   size_t keys = 0;
   if (!read_script_key_count(context, keys)) return;
   ScriptCache& cache = Scripts::of(context.node).cache();
-  if (const CachedScript* script = cache.find(sha))
-    return run_cached_script(context, *script, keys);
-  context.keys.depend_on_system_key(storage::kScriptsKey);
+  const CachedScript* script = cache.find(sha);
+  // That the script exists, or does not, may rest on an uncommitted SCRIPT LOAD or FLUSH.
+  if (script == nullptr || script->only_loaded)
+    context.keys.depend_on_system_key(storage::kScriptsKey);
+  if (script != nullptr) return run_cached_script(context, *script, keys);
   const std::optional<std::string_view> body = cache.find_logged(sha);
   if (!body) return context.reply.error(kNoSuchScript);
-  run_script_body(context, *body, keys);
+  run_script_body(context, *body, keys, ScriptCache::Source::kLoad);
 }
 
 // FCALL function numkeys [key ...] [arg ...]

@@ -66,7 +66,8 @@ void script_kill_command(CommandContext& context) {
 // SCRIPT LOAD script
 void script_load_command(CommandContext& context) {
   ScriptCache& cache = Scripts::of(context.node).cache();
-  const absl::StatusOr<const CachedScript*> added = cache.add(context.arguments[2]);
+  const absl::StatusOr<const CachedScript*> added =
+      cache.add(context.arguments[2], ScriptCache::Source::kLoad);
   if (!added.ok()) return reply_script_error(context, added.status());
   const CachedScript& script = **added;
   context.keys.depend_on_system_key(storage::kScriptsKey);

@@ -1,6 +1,7 @@
 #include "server/commands/scripting/script_cache.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/long_work.h"
@@ -16,16 +17,19 @@ constexpr size_t kBytesPerScript = 512;
 
 }  // namespace
 
-const CachedScript* ScriptCache::use(const Index& index, std::string_view key) {
+CachedScript* ScriptCache::use(const Index& index, std::string_view key) {
   const auto row = index.find(key);
   if (row == index.end()) return nullptr;
   scripts_.splice(scripts_.begin(), scripts_, row->second);
   return &scripts_.front();
 }
 
-absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
+absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body, Source source) {
   follow_log();
-  if (const CachedScript* script = use(by_body_, body)) return script;
+  if (CachedScript* script = use(by_body_, body)) {
+    script->only_loaded &= source == Source::kLoad;
+    return script;
+  }
   const absl::StatusOr<ScriptFlags> flags = flags_of_script(body);
   if (!flags.ok()) return flags.status();
   std::string sha = sha1_hex(body);
@@ -36,17 +40,20 @@ absl::StatusOr<const CachedScript*> ScriptCache::add(std::string_view body) {
   // Compiled scripts must leave most of the interpreter's memory to the running one.
   const uint64_t limit = std::min(options_.script_cache_size, options_.script_memory_limit / 8);
   for (bytes_ += body.size() + kBytesPerScript; bytes_ > limit && !scripts_.empty();) {
-    const CachedScript& oldest = scripts_.back();
-    bytes_ -= oldest.body.size() + kBytesPerScript;
-    by_sha_.erase(oldest.sha);
-    by_body_.erase(oldest.body);
-    scripts_.pop_back();
+    remove(std::prev(scripts_.end()));
     ++statistics_.evicted_scripts;
   }
-  scripts_.push_front(
-      {std::move(sha), base::copy_of_long(body), ++newest_serial_, *flags, *std::move(function)});
+  scripts_.push_front({std::move(sha), base::copy_of_long(body), ++newest_serial_, *flags,
+                       *std::move(function), source == Source::kLoad});
   by_sha_[scripts_.front().sha] = by_body_[scripts_.front().body] = scripts_.begin();
   return &scripts_.front();
+}
+
+void ScriptCache::remove(Order::iterator script) {
+  bytes_ -= script->body.size() + kBytesPerScript;
+  by_sha_.erase(script->sha);
+  by_body_.erase(script->body);
+  scripts_.erase(script);
 }
 
 // A postponed command is prepared again at each tick. If its script takes seconds to fail, the node
@@ -114,6 +121,11 @@ void ScriptCache::follow_log() {
   const uint64_t logged = logged_flushes();
   if (logged > flushes_) clear();
   if (logged > flushes_ || clock_.patience_us() >= ahead_until_us_) flushes_ = logged;
+  if (std::exchange(undone_records_, log_.undone_records()) == log_.undone_records()) return;
+  for (auto next = scripts_.begin(); next != scripts_.end();) {
+    const auto script = next++;
+    if (script->only_loaded && !find_logged(script->sha).has_value()) remove(script);
+  }
 }
 
 void ScriptCache::clear() {

@@ -1,6 +1,6 @@
 // The compiled scripts of one node, up to script-cache-size. Those of SCRIPT LOAD are also in the
 // system database, and are compiled again when needed; those of EVAL are only here. A SHA-1 always
-// means the same script, so an entry is never wrong, whatever is undone. Belongs to the loop.
+// means the same script, so a wrong script never runs, whatever is undone. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -30,17 +30,24 @@ struct CachedScript {
   uint64_t serial;
   ScriptFlags flags;
   LuaReference function;
+  bool only_loaded = false;  // no EVAL has run it, so it goes if its SCRIPT LOAD is undone
 };
 
 // Pointers to scripts are valid until the next call that is not const.
 class ScriptCache {
  public:
-  ScriptCache(Host& host, const Options& options, const TurnClock& clock, KeyAccess& keys,
-              Statistics& statistics)
-      : host_(host), options_(options), clock_(clock), keys_(keys), statistics_(statistics) {}
+  ScriptCache(Host& host, const Options& options, const TurnClock& clock, const RecordLog& log,
+              KeyAccess& keys, Statistics& statistics)
+      : host_(host),
+        options_(options),
+        clock_(clock),
+        log_(log),
+        keys_(keys),
+        statistics_(statistics) {}
 
   // Compiles the script unless it is there.
-  absl::StatusOr<const CachedScript*> add(std::string_view body);
+  enum class Source : uint8_t { kEval, kLoad };
+  absl::StatusOr<const CachedScript*> add(std::string_view body, Source source = Source::kEval);
   // The scripts between two ticks share one time limit for compiling: a transaction may have many.
   void tick();
   // Null if it is not cached. The SHA-1 may be in upper case.
@@ -53,7 +60,8 @@ class ScriptCache {
   // SCRIPT FLUSH at a follower. Empties the cache now instead of when that record arrives: by then
   // the client may have sent new scripts.
   void flush_ahead();
-  // Empties the cache if such a record has arrived. add() and find() do that themselves.
+  // Empties the cache if such a record has arrived, and drops the scripts whose loading was undone.
+  // add() and find() do that themselves.
   void follow_log();
 
   // Null until the first script is added.
@@ -72,13 +80,15 @@ class ScriptCache {
   };
 
   absl::StatusOr<LuaReference> compile(const std::string& sha, std::string_view body);
-  const CachedScript* use(const Index& index, std::string_view key);
+  void remove(Order::iterator script);
+  CachedScript* use(const Index& index, std::string_view key);
   uint64_t logged_flushes() const;
   void clear();
 
   Host& host_;
   const Options& options_;
   const TurnClock& clock_;
+  const RecordLog& log_;
   KeyAccess& keys_;
   Statistics& statistics_;
   std::unique_ptr<ScriptMachine> machine_;
@@ -88,8 +98,9 @@ class ScriptCache {
   int64_t compiled_us_ = 0;
   std::map<std::string, Failure> failures_;  // of compiling, by SHA-1
   uint64_t newest_serial_ = 0;
-  uint64_t flushes_ = 0;        // how many SCRIPT FLUSHes the cache reflects
-  int64_t ahead_until_us_ = 0;  // a forwarded flush that is not in the log by then has failed
+  uint64_t undone_records_ = 0;  // how many the cache reflects
+  uint64_t flushes_ = 0;         // how many SCRIPT FLUSHes the cache reflects
+  int64_t ahead_until_us_ = 0;   // a forwarded flush that is not in the log by then has failed
 };
 
 }  // namespace kvorum::server

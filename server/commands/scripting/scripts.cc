@@ -15,7 +15,8 @@ std::unique_ptr<ScriptInterface> make_scripts(Node& node) {
 
 Scripts::Scripts(Node& node)
     : node_(node),
-      cache_(node.host(), node.options().values(), node.clock(), node.keys(), node.statistics()),
+      cache_(node.host(), node.options().values(), node.clock(), node.log(), node.keys(),
+             node.statistics()),
       libraries_(node.host(), node.options().values(), node.keys()) {}
 
 Scripts& Scripts::of(Node& node) { return static_cast<Scripts&>(node.scripts()); }
@@ -50,8 +51,8 @@ bool Scripts::delays_waiters() const {
 
 std::optional<Scripts::Cached> Scripts::find_cached(std::string_view sha) {
   const CachedScript* script = cache_.find(sha);
-  if (script == nullptr) return std::nullopt;
-  return Cached{script->body, script->serial, cache_.find_logged(sha).has_value()};
+  if (script == nullptr || cache_.find_logged(sha).has_value()) return std::nullopt;
+  return Cached{script->body, script->serial};
 }
 
 FixedRefusal Scripts::busy_error() const {

@@ -40,9 +40,9 @@ class ScriptInterface {
   struct Cached {
     std::string_view body;
     uint64_t serial;  // new each time that a script enters the cache
-    bool logged;      // SCRIPT LOAD has stored it in the system database
   };
-  // A script that this node has cached. The leader may lack it.
+  // A script that only this node's cache has, so that the leader may lack it. One of SCRIPT LOAD
+  // does not count: a leader lacks that only after a SCRIPT FLUSH, which sending it would undo.
   virtual std::optional<Cached> find_cached(std::string_view sha) = 0;
   // Called when this node forwards a SCRIPT FLUSH to the leader.
   virtual void flush_forwarded() = 0;
