@@ -334,6 +334,10 @@ class Replica {
   void set_lease_based_reads(bool lease_based);
   // The cluster's time of day at the last read_clocks().
   const ClusterTime& time() const { return time_; }
+  // The leader of `term` has seen this time of day. A follower whose time lags catches up.
+  void learn_time(storage::Term term, int64_t time_us) {
+    if (term == this->term() && !leading() && time_.known()) time_.remember(time_us);
+  }
   void announce_time(int64_t time_us) { time_.announce(time_us); }
   // How far the member's wall clock is ahead of the cluster's time; 0 if not known.
   int64_t clock_ahead_us(storage::NodeId member) const;

@@ -31,7 +31,7 @@ bool CleanStop::may_stop(bool patient) {
   const RemoteSessions& remote = forwarding_.remote_sessions();
   // What was taken for a client has to reach it. That is worth waiting as long as a write may take.
   const bool owes = gates_.any() || forwarding_.forwarder().anything_under_way() ||
-                    cluster_.message_sender().confirmed() != UINT64_MAX ||
+                    cluster_.message_sender().owes_messages() ||
                     std::any_of(cluster_.links().begin(), cluster_.links().end(),
                                 [&](const auto& row) { return remote.owes_replies(row.first); });
   const bool overdue = now_us - patient_us_ >= 1000 * options_.write_timeout_ms;

@@ -19,9 +19,11 @@
 #include "server/cluster/forwarding/route.h"
 #include "server/engine/access/access.h"
 #include "server/engine/flush_mode.h"
+#include "server/engine/gate_choice.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/request_ids.h"
@@ -111,6 +113,7 @@ class ClusterAdapter final : public ClusterOwner {
     if (!cluster_.started()) return cluster_.forming() || !admission_.has_peers();
     return cluster_.leader_watch().has_had_leader() || cluster_.outage() || cluster_.only_voter();
   }
+  void order_subscriptions(Session& session) override;
 
   size_t reachable_voters() const override { return cluster_.replica().reachable_voters(); }
   bool lease_covers(int64_t read_us) const override {
@@ -183,6 +186,7 @@ class ClusterAdapter final : public ClusterOwner {
   Placement run_ahead(Session& session, const Command& command, resp::Arguments arguments);
   Placement forward(Session& session, const Command& command, resp::Arguments arguments);
   void note_script_flushes(const Session& session, const Invocation& invocation);
+  void wait_for_earlier_pushes(Session& publisher, Lsn gate);
   void tick_tracking();
   void report_used_keys();
 
@@ -191,6 +195,7 @@ class ClusterAdapter final : public ClusterOwner {
   Admission admission_;
   CleanStop clean_stop_;
   SentinelWatch sentinel_watch_;
+  Lsn newest_message_gate_{0};
   // The heartbeat by which users are trusted, and when it was last the cluster's (monotonic).
   int64_t users_heartbeat_us_ = INT64_MAX, users_heartbeat_seen_us_ = 0;
 };
@@ -256,6 +261,17 @@ void ClusterAdapter::report_used_keys() {
   }
 }
 
+// The leader's own subscribers get the message behind those of uncommitted records, and behind
+// their keyspace events. So its place is after these records. `gate`: what the reply waits for
+// anyway.
+void ClusterAdapter::wait_for_earlier_pushes(Session& publisher, Lsn gate) {
+  const RecordLog& log = node_.log();
+  newest_message_gate_ = std::min(std::max(newest_message_gate_, gate), log.last().lsn);
+  const Lsn place = node_.publications().wants_events() ? log.last().lsn : newest_message_gate_;
+  if (place <= std::max(gate, log.commit().lsn) || !node_.pubsub().anyone()) return;
+  node_.gates().wait_for(publisher, {.lsn = place, .deadline_us = node_.gates().deadline_us()});
+}
+
 bool ClusterAdapter::fan_out(Session& publisher, std::string_view channel, std::string_view message,
                              Position record, uint32_t number) {
   const MessageId id = publisher.publisher.message_id;
@@ -266,11 +282,22 @@ bool ClusterAdapter::fan_out(Session& publisher, std::string_view channel, std::
     const Position place = number != 0        ? record
                            : cluster_.leads() ? node_.log().last()
                                               : Position();
+    if (cluster_.leads()) wait_for_earlier_pushes(publisher, record.lsn);
     const uint64_t awaited =
         cluster_.message_sender().add({channel, message, place, number, id}, record.lsn);
     if (awaited != 0) node_.gates().wait_for_message(publisher, awaited);
   }
   return cluster_.message_receiver().is_new(cluster_.identity().node, id);
+}
+
+void ClusterAdapter::order_subscriptions(Session& session) {
+  node_.pubsub().report_now();
+  if (!cluster_.started() || cluster_.links().empty()) return;
+  // The leader has chosen the receivers for its uncommitted records already.
+  if (cluster_.leads() && node_.log().last() > node_.log().commit())
+    node_.gates().wait_for(session, last_record_gate(node_));
+  if (const uint64_t marker = cluster_.message_sender().add_marker(); marker != 0)
+    node_.gates().wait_for_message(session, marker);
 }
 
 Placement ClusterAdapter::place(Session& session, const Command& command,
@@ -370,6 +397,9 @@ Placement ClusterAdapter::forward(Session& session, const Command& command,
   CHECK(session.proxy.client == nullptr) << "never forwarded twice";
   Forwarder& forwarder = forwarding_.forwarder();
   if (!forwarder.has_room(session)) return {Placement::Kind::kRetryLater};
+  // This node has to watch the same keys as the leader.
+  if ((command.flags & command_flag::kWatches) && !forwarder.knows_database(session))
+    return {Placement::Kind::kRetryLater};
   // Its messages from when this node led are not confirmed yet, and later ones must not overtake
   // them.
   if (session.publisher.has_published && session.output.gated())

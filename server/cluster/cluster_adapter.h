@@ -7,12 +7,9 @@
 
 namespace kvorum::server {
 
-class Forwarding;
 class Node;
 
 // For NodeParts.
 std::unique_ptr<ClusterInterface> make_cluster(Node& node);
-// Like cluster_of() (core/cluster_of.h). REQUIRES: the node was made with make_cluster().
-Forwarding& forwarding_of(Node& node);
 
 }  // namespace kvorum::server

@@ -1,5 +1,5 @@
 // Whether records tell the other nodes every keyspace event (engine/keys/effect_events.h). This
-// does not depend on notify-keyspace-events, which each node sets for itself. Belongs to the loop.
+// does not depend on notify-keyspace-events, which may differ between nodes. Belongs to the loop.
 #pragma once
 
 #include "server/engine/node.h"
@@ -22,7 +22,7 @@ namespace kvorum::server {
 [[nodiscard]] inline bool logs_empty_changes(const CommandContext& context) {
   Node& node = context.node;
   return logs_all_events(context) ||
-         ((node.transactions().watched_keys() > 0 || node.tracking().anyone()) &&
+         ((node.transactions().any_watch() || node.tracking().anyone()) &&
           node.cluster_status().version >= storage::kAllEventsVersion);
 }
 

@@ -92,7 +92,8 @@ constexpr HoldRule kHoldRules[] = {
     {Verdict::kHold,
      [](const Attempt& a) {
        return (a.cluster().transferring || a.cluster().being_removed) && !a.does(kChanges) &&
-              (a.does(kReadOnly) || (a.is(kExec) && !a.session.watches.keys().empty())) &&
+              (a.does(kReadOnly | kWatches | kCatchesUp) ||
+               (a.is(kExec) && !a.session.watches.empty())) &&
               !a.node.cluster_interface().quorum().lease_covers(a.node.clock().monotonic_us());
      }},
     {Verdict::kRun, [](const Attempt& a) { return !a.does(kChanges); }},

@@ -165,8 +165,9 @@ std::unique_ptr<RecordApplier> Node::make_applier() {
           [this] {
             if (shards_ != nullptr) shards_->keyspace_changed();
             access_->refresh();
-          }};
-  return std::make_unique<RecordApplier>(std::move(events));
+          },
+      .system_key_changed = [this] { shared_options_->refresh(); }};
+  return std::make_unique<RecordApplier>(std::move(events), *transactions_);
 }
 
 RecordLog::Events Node::log_events() {
@@ -281,6 +282,7 @@ void Node::drop_gates_above(Lsn kept, bool for_good) {
     // The log may already go on with records of a later term.
     session->last_write = log_.last().lsn == kept ? log_.last() : log_.commit();
   }
+  transactions_->cut_above(std::max(kept, log_.commit().lsn));
   if (for_good) {
     gates_->drop_above(kept);
   } else {
@@ -296,7 +298,7 @@ void Node::fail_gates() {
 
 void Node::leadership_lost() {
   gates_->leadership_lost(cluster_interface_->quorum().gate_view().reads_until_us);
-  transactions_->touch_all();
+  transactions_->undo_above(log_.commit().lsn);
   keys_.expiry().records_undone();
   waits_->records_undone();
   open_gates();
@@ -305,7 +307,7 @@ void Node::leadership_lost() {
 
 void Node::replace_keyspace(std::unique_ptr<storage::Keyspace> keyspace) {
   persistence_->release_keyspace(keys_.changes().replace(std::move(keyspace)));
-  transactions_->touch_all();
+  transactions_->lose_all();
   tracking_->invalidate_all();
 }
 
@@ -315,6 +317,7 @@ void Node::on_tail_lost(Position kept, const absl::Status& reason) {
       base::concat("disk full: records above lsn ", kept.lsn.value(),
                    " were undone, and writes are refused until there is room: ", reason.message()));
   last_probe_us_ = clock_.monotonic_us();
+  transactions_->undo_above(std::max(kept.lsn, log_.commit().lsn));
   keys_.expiry().records_undone();
   waits_->records_undone();
   key_waiters_->note_all();
@@ -338,6 +341,8 @@ void Node::refresh_clock() {
 }
 
 void Node::end_turn() {
+  // Subscribers need a new notify-keyspace-events at its place in the log, not a few records later.
+  applier_->follow_system_key(pubsub_->anyone() ? kOptionsKey : std::string_view());
   for (LoopParticipant* each : participants_) each->end_turn();
   cluster_interface_->end_turn();
   access_->logins().end_turn();

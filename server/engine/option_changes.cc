@@ -15,6 +15,7 @@
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/options/tls_options.h"
 #include "server/engine/options/without_meaning.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -111,7 +112,8 @@ bool would_protect(std::string_view name) {
 // Checks all names before any value, and returns the error. Leaves out the options that cannot be
 // changed, and that the client sets to the value that they have.
 std::string find_options(const OptionTable& table, resp::Arguments arguments, OptionScope scope,
-                         std::vector<NamedOption>& found, std::vector<std::string_view>& ignored) {
+                         uint32_t version, std::vector<NamedOption>& found,
+                         std::vector<std::string_view>& ignored) {
   const OptionValues fixed = fixed_values(table.values());
   std::vector<std::string> seen;
   for (size_t i = 2; i < arguments.size(); i += 2) {
@@ -119,7 +121,9 @@ std::string find_options(const OptionTable& table, resp::Arguments arguments, Op
     const CompoundOption* compound = compound_named(name);
     const Option* option = OptionTable::find(compound ? compound->first_option : name);
     if (name == "appendonly") option = nullptr;
-    if (scope == OptionScope::kOnlyShared && (option == nullptr || !is_shared(*option))) continue;
+    if (scope == OptionScope::kOnlyShared &&
+        (option == nullptr || !is_set_for_all(*option, version)))
+      continue;
     const auto fixed_value = fixed.find(name);
     if (option == nullptr && fixed_value == fixed.end()) {
       const auto others = directives_without_meaning();
@@ -154,10 +158,11 @@ absl::Status add_value(const Option& option, std::string_view text, OptionValues
   return absl::OkStatus();
 }
 
-absl::Status add_change(const NamedOption& named, OptionScope scope, OptionChanges& changes) {
+absl::Status add_change(const NamedOption& named, OptionScope scope, uint32_t version,
+                        OptionChanges& changes) {
   const Option& option = *named.option;
   if (const auto* compound = compound_named(named.name)) return compound->add(named.value, changes);
-  if (scope == OptionScope::kNode || !is_shared(option)) {
+  if (scope == OptionScope::kNode || !is_set_for_all(option, version)) {
     return add_value(option, named.value, changes.own);
   }
   if (!is_word(named.value, kOwnValue)) return add_value(option, named.value, changes.shared);
@@ -178,7 +183,7 @@ int64_t member_port(const Options& options) {
 
 // What a member may not do with its ports and certificates; returns the error.
 std::string check_member_sockets(const OptionTable& table, const std::vector<NamedOption>& found,
-                                 const OptionValues& own) {
+                                 const OptionValues& own, uint32_t version) {
   const Options& options = table.values();
   if (options.peers.empty() && options.cluster_id.empty()) return {};
   const auto of_sockets = [](const NamedOption& each) { return concerns_sockets(*each.option); };
@@ -195,7 +200,9 @@ std::string check_member_sockets(const OptionTable& table, const std::vector<Nam
   const auto changes_sockets = [&](const NamedOption& each) {
     return of_sockets(each) && (each.name != "port" || wanted.values().port != options.port);
   };
-  const auto of_cluster = [](const NamedOption& each) { return is_shared(*each.option); };
+  const auto of_cluster = [&](const NamedOption& each) {
+    return is_set_for_all(*each.option, version);
+  };
   if (std::ranges::any_of(found, changes_sockets) && std::ranges::any_of(found, of_cluster)) {
     return config_set_failure(
         first->name, "options of TLS and options of the whole cluster need separate commands");
@@ -261,20 +268,26 @@ bool is_shared(const Option& option) {
              std::end(kSharedOptions);
 }
 
+bool is_set_for_all(const Option& option, uint32_t version) {
+  return is_shared(option) ||
+         (option.name == "notify-keyspace-events" && version >= storage::kSharedEventsVersion);
+}
+
 bool concerns_sockets(const Option& option) {
   return option.name == "port" || option.section == "tls" || option.name == "region-tls" ||
          option.name == "shard-tls";
 }
 
 OptionChanges read_option_changes(const OptionTable& options, resp::Arguments arguments,
-                                  OptionScope scope) {
+                                  OptionScope scope, uint32_t version) {
   if (arguments.size() % 2 != 0) return {.error = std::string(kSyntaxError)};
   std::vector<NamedOption> found;
   OptionChanges changes;
-  std::string error = find_options(options, arguments, scope, found, changes.without_meaning);
+  std::string error =
+      find_options(options, arguments, scope, version, found, changes.without_meaning);
   if (!error.empty()) return {.error = std::move(error)};
   for (const NamedOption& named : found) {
-    absl::Status status = add_change(named, scope, changes);
+    absl::Status status = add_change(named, scope, version, changes);
     if (status.ok() && named.option->name == "maxmemory") {
       status = check_maxmemory(options.values(),
                                static_cast<uint64_t>(parse_bytes(named.value).value_or(0)));
@@ -296,7 +309,7 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
               "other nodes may still need the previous secret: give cluster-previous-secret too")};
     }
   }
-  error = check_member_sockets(options, found, changes.own);
+  error = check_member_sockets(options, found, changes.own, version);
   if (!error.empty()) return {.error = std::move(error)};
   return changes;
 }

@@ -39,6 +39,9 @@ inline constexpr std::string_view kOwnValue = "own";
 // True if CONFIG SET changes the option for the whole cluster, because it affects what a write or a
 // script does at the leader.
 [[nodiscard]] bool is_shared(const Option& option);
+// The same, in a cluster of this format version. Also true for notify-keyspace-events, which has to
+// reach the node of any subscriber. In files it stays each node's own.
+[[nodiscard]] bool is_set_for_all(const Option& option, uint32_t version);
 // True if a change needs Host::change_sockets().
 [[nodiscard]] bool concerns_sockets(const Option& option);
 
@@ -56,9 +59,10 @@ struct OptionChanges {
   std::string error = {};                              // the reply; then there are no changes
 };
 
-// `arguments`: the whole command. Changes nothing.
+// `arguments`: the whole command. `version`: see is_set_for_all(). Changes nothing.
 [[nodiscard]] OptionChanges read_option_changes(const OptionTable& options,
-                                                resp::Arguments arguments, OptionScope scope);
+                                                resp::Arguments arguments, OptionScope scope,
+                                                uint32_t version = 0);
 [[nodiscard]] std::string config_set_failure(std::string_view name, std::string_view reason);
 void warn_without_meaning(Host& host, const OptionChanges& changes);
 

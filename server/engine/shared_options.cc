@@ -52,7 +52,9 @@ std::string encode_options(const OptionValues& values) {
 // Null if this build does not know the name or the value: a later build may have written them.
 const Option* usable_option(std::string_view name, std::string_view value) {
   const Option* option = OptionTable::find(name);
-  if (option == nullptr || option->name != name || !is_shared(*option)) return nullptr;
+  if (option == nullptr || option->name != name ||
+      !is_set_for_all(*option, storage::kSharedEventsVersion))
+    return nullptr;
   return OptionTable().set(*option, value).ok() ? option : nullptr;
 }
 
@@ -60,14 +62,17 @@ bool is_standalone(Node& node) {
   return node.cluster_status().started && !node.cluster_interface().storage().has_peers();
 }
 
+// A new leader may not know yet that the version is committed, though the client's node does.
+uint32_t version_for(Node& node, const Session& session) {
+  return std::max(node.cluster_status().version, session.proxy.source_version);
+}
+
 // Such a command becomes a membership record, which can hold nothing else.
 bool sets_membership(Node& node, const Session& session, resp::Arguments arguments) {
   for (size_t i = 2; i < arguments.size(); i += 2) {
     if (!is_membership_option(base::lower(arguments[i]))) return false;
   }
-  // A new leader may not know yet that the version is committed.
-  const uint32_t version = std::max(node.cluster_status().version, session.proxy.source_version);
-  return version >= storage::kMembershipOptionsVersion && !is_standalone(node) &&
+  return version_for(node, session) >= storage::kMembershipOptionsVersion && !is_standalone(node) &&
          !session.multi.open && !session.inside.any();
 }
 
@@ -179,12 +184,17 @@ const Command& SharedOptions::row_for(const Session& session, resp::Arguments ar
       session.proxy.client != nullptr ? OptionScope::kOnlyShared : OptionScope::kBoth;
   // After a mistake there are no changes, so the client's own node answers with the error.
   if (!refusal_of(arguments).empty()) return row;
-  const OptionChanges changes = read_option_changes(node_.options(), arguments, scope);
+  const OptionChanges changes = read_changes(session, arguments, scope);
   // A follower sets its score after the leader's OK, which is too late to report a refusal.
   if (!is_logged(changes, arguments) || is_oom_score_refused(node_, changes.own)) return row;
   writing_row_ = row;
   writing_row_.flags = kWriting;
   return writing_row_;
+}
+
+OptionChanges SharedOptions::read_changes(const Session& session, resp::Arguments arguments,
+                                          OptionScope scope) const {
+  return read_option_changes(node_.options(), arguments, scope, version_for(node_, session));
 }
 
 std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
@@ -280,7 +290,8 @@ void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> comm
     if (command.size() < 2 || !is_word(command[0], "config") || !is_word(command[1], "set"))
       continue;
     const std::vector<std::string_view> words(command.begin(), command.end());
-    const OptionChanges changes = read_option_changes(node_.options(), words, OptionScope::kBoth);
+    const OptionChanges changes = read_option_changes(node_.options(), words, OptionScope::kBoth,
+                                                      node_.cluster_status().version);
     if (!is_logged(changes, words) || !refusal_of(words).empty()) continue;
     put_in_force(node_, changes.own);
     warn_without_meaning(node_.host(), changes);

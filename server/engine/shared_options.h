@@ -1,5 +1,5 @@
-// Options of the cluster. CONFIG SET of a shared option (is_shared()) is a write of one key in the
-// system database, and each node puts in force what its keyspace has there. So the values hold
+// Options of the cluster. CONFIG SET of a shared option (is_set_for_all()) is a write of one key in
+// the system database, and each node puts in force what its keyspace has there. So the values hold
 // whoever leads, and are undone, saved and restored with the keys. Belongs to the loop.
 #pragma once
 
@@ -28,6 +28,9 @@ class SharedOptions {
   // The row with which this CONFIG SET runs. If it changes options of the cluster, that is a copy
   // of the table's row with the flag kWrite; for those of the membership, also with kOfMembers.
   const Command& row_for(const Session& session, resp::Arguments arguments);
+  // read_option_changes() for a CONFIG SET of this session.
+  [[nodiscard]] OptionChanges read_changes(const Session& session, resp::Arguments arguments,
+                                           OptionScope scope) const;
   // The error if this CONFIG SET names an option that the leader's build may not know, or empty.
   // Such a leader would skip the name, and answer OK. Also if it changes an option that describes
   // the cluster where that is not possible, or to values that do not fit together.

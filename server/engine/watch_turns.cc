@@ -16,13 +16,14 @@ constexpr int64_t kWatchTurnUs = 10'000;
 // Neither a turn nor the wait for one lasts longer. Some client libraries give up after a second.
 constexpr int64_t kLongestWatchWaitUs = 500'000;
 
-bool has_turn_to_watch(Node& node, Session& watcher, std::string_view key) {
-  Watches::Turn& turn = watcher.watches.turn;
-  if (watcher.watches.keys()[turn.key].second != key) return false;
+bool has_turn_to_watch(Node& node, const Transactions::Watcher& watcher) {
+  if (watcher.set->owner == nullptr) return false;
+  Watches::Turn& turn = watcher.set->owner->watches.turn;
+  if (turn.key != watcher.number) return false;
   const int64_t now_us = node.clock().monotonic_us();
   if (turn.change <= node.log().commit().lsn)
     turn.ends_us = std::min(turn.ends_us, now_us + kWatchTurnUs);
-  return now_us < turn.ends_us && !watcher.watches.touched();
+  return now_us < turn.ends_us && !watcher.set->touched();
 }
 
 bool is_another_first(Node& node, const Session& session, std::string_view key) {
@@ -33,7 +34,7 @@ bool is_another_first(Node& node, const Session& session, std::string_view key) 
     if (node.clock().monotonic_us() < each->watches.turn.awaited_until_us) return true;
   }
   return std::ranges::any_of(transactions.watchers_of(session.database, key),
-                             [&](Session* each) { return has_turn_to_watch(node, *each, key); });
+                             [&](const auto& each) { return has_turn_to_watch(node, each); });
 }
 
 }  // namespace
@@ -41,8 +42,7 @@ bool is_another_first(Node& node, const Session& session, std::string_view key) 
 bool waits_for_turn_to_watch(Node& node, Session& session, const Command& command,
                              resp::Arguments arguments) {
   // Two clients that watch keys already could wait for each other.
-  if (!(command.flags & command_flag::kWatches) || session.multi.open ||
-      !session.watches.keys().empty()) {
+  if (!(command.flags & command_flag::kWatches) || session.multi.open || !session.watches.empty()) {
     return false;
   }
   Watches::Turn& turn = session.watches.turn;
@@ -79,7 +79,7 @@ void begin_turn_to_watch(Node& node, Session& session, storage::Lsn change) {
 // The next client is woken now, so that it finds this one's change uncommitted and gets the turn.
 void end_turn_to_watch(Node& node, const Session& session, std::span<const QueuedCommand> queued) {
   if (session.watches.turn.ends_us == 0) return;
-  const Watches::Key& key = session.watches.keys()[session.watches.turn.key];
+  const Watches::Key& key = session.watches.key(session.watches.turn.key);
   const auto may_change_key = [&](const QueuedCommand& each) {
     return !(each.command->flags & command_flag::kReadOnly) &&
            std::ranges::count(each.arguments, key.second) > 0;

@@ -37,6 +37,9 @@
 // |    | shards: their map and links |
 // | 15 | nodes tell each other of memory and snapshots; the log has the default of maxmemory |
 // |    | the archive is compressed, and has a folder for each hour |
+// | 16 | a forwarded WATCH is told its place; published messages are sent again after a reset |
+// |    | a read index has the time of day and the newest message |
+// |    | notify-keyspace-events is an option of the cluster |
 #pragma once
 
 #include <cstdint>
@@ -124,6 +127,12 @@ inline constexpr uint32_t kArchiveHoursVersion = 15;
 inline constexpr uint32_t kModuleTypesVersion = 15;
 // Since when scripts spell numbers in the shortest form, unless the data says otherwise.
 inline constexpr uint32_t kShortestNumbersVersion = 15;
+// Since when a leader tells a follower after which record its client's WATCH holds.
+inline constexpr uint32_t kWatchPlaceVersion = 16;
+// Since when notify-keyspace-events is an option of the cluster.
+inline constexpr uint32_t kSharedEventsVersion = 16;
+// Since when every node takes a CLIENT KILL that also names other nodes' clients.
+inline constexpr uint32_t kClientScopeVersion = 16;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

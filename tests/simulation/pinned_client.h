@@ -21,10 +21,8 @@ struct Deliveries {
   static constexpr char kJobDatabase[] = "6";
 
   DeliveryHistory history;
-  bool calm = false;    // there has been no fault but planned changes (planned_changes.h)
-  bool paused = false;  // no further pipelines are asked for
-  // When the last planned change was over; INT64_MAX while one is under way.
-  int64_t changed_us = 0;
+  bool calm = false;     // there has been no fault but planned changes (planned_changes.h)
+  bool paused = false;   // no further pipelines are asked for
   Endpoint removed = 0;  // by a planned change: its clients may be refused
 };
 

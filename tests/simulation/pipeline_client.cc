@@ -190,9 +190,8 @@ bool PipelineClient::fits(const Asked& asked, const resp::Reply& reply) {
 bool PipelineClient::fits_exec(const Asked& asked, const resp::Reply& reply) {
   if (reply.type == resp::Reply::Type::kNull) {
     cancel(asked);
-    // A WATCH is lost with the leader that has executed it, or with the connection to it.
-    const bool may_be_lost = !deliveries_.calm || deliveries_.removed == node_ ||
-                             asked.sent_us <= deliveries_.changed_us;
+    // A WATCH is lost if it fails, or if its node loads a snapshot. No planned change does that.
+    const bool may_be_lost = !deliveries_.calm || deliveries_.removed == node_;
     return asked.watched == Watched::kChanged ||
            (asked.watched == Watched::kUnchanged && may_be_lost);
   }

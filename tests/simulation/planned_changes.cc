@@ -29,10 +29,8 @@ void PlannedChanges::run() {
     clients.burst(8);
     simulation_.run_for(world_.random.between(0, 20 * world_.parameters.latency_us));
     if (!wait_for("the cluster is not whole", [this] { return whole(); })) return;
-    clients.deliveries().changed_us = INT64_MAX;
     make(change);
     if (!wait_for("the cluster is not whole again", [this] { return whole(); })) return;
-    clients.deliveries().changed_us = world_.now_us();
   }
   judge();
   clients.deliveries().calm = false;

@@ -63,7 +63,7 @@ TEST(ScenarioDeliveryTest, UnderFaultsRepliesAreExactAndNothingArrivesTwice) {
   }
 }
 
-TEST(ScenarioDeliveryTest, AWatchIsLostWithTheConnectionToItsLeader) {
+TEST(ScenarioDeliveryTest, AWatchSeesAChangeWhileItsNodeIsCutOff) {
   Scenario story(3);
   story.elect();
   const Endpoint leader = story.leader(), follower = story.follower();
@@ -159,7 +159,23 @@ TEST_F(ScenarioMessagesTest, APublishWhoseLeaderIsLostArrivesOnceAtEachNode) {
   story_.expect_recovery();
 }
 
-TEST_F(ScenarioMessagesTest, WhatIsLostWithALinkIsCounted) {
+TEST_F(ScenarioMessagesTest, WhatIsLostWithALinkIsSentAgain) {
+  subscribe(far_, heard_far_);
+  ScenarioClient publisher = story_.client(leader_);
+  network_of(story_).block(far_, leader_);
+  ASSERT_EQ(publisher.ask({"PUBLISH", "c", "first"}, 20), "silence");
+  network_of(story_).block(leader_, far_);
+  publisher.send({"PUBLISH", "c", "second"});
+  story_.run_ms(20);
+  network_of(story_).break_between(leader_, far_);
+  story_.reconnect();
+  story_.run_ms(1000);
+  EXPECT_THAT(heard_far_, testing::ElementsAre("[message c first]", "[message c second]"));
+  EXPECT_EQ(lost_by(leader_), 0u);
+  story_.expect_recovery();
+}
+
+TEST_F(ScenarioMessagesTest, WhatANodeMissesForTooLongIsCounted) {
   subscribe(far_, heard_far_);
   ScenarioClient publisher = story_.client(leader_);
   network_of(story_).block(leader_, far_);
@@ -168,6 +184,7 @@ TEST_F(ScenarioMessagesTest, WhatIsLostWithALinkIsCounted) {
   story_.reconnect();
   EXPECT_NE(publisher.answer(), "silence");
   EXPECT_EQ(publisher.ask({"PUBLISH", "c", "without a link"}), "0");
+  story_.run_ms(server::MessageSender::kKeptUs / 1000);
   EXPECT_EQ(lost_by(leader_), 2u);
   story_.expect_recovery();
 }

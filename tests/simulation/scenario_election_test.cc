@@ -257,7 +257,7 @@ TEST(ScenarioElectionTest, WritesGoOnWhileTheTargetOfAHandOverCannotCatchUp) {
 }
 
 // The client's node forwards WATCH to one leader and EXEC to the next one.
-TEST(ScenarioElectionTest, ExecAnswersNilIfTheLeaderChangedSinceWatch) {
+TEST(ScenarioElectionTest, ExecAnswersNilIfTheNextLeaderHasChangedTheKey) {
   Scenario story(3);
   story.elect();
   story.run_ms(300);
@@ -299,16 +299,19 @@ TEST(ScenarioElectionTest, ExecAnswersNilIfWatchIsAnsweredAfterBecomingLeader) {
         kSecondUs / 2);
   };
   network_of(story).block(old, asked);
-  EXPECT_EQ(client.ask({"WATCH", "key"}, 50), "silence");
+  client.send({"WATCH", "key"});
+  // The log cannot tell its outcome, so both answers are awaited from the old leader.
+  EXPECT_EQ(client.ask({"MEMBER", "UPGRADE"}, 50), "silence");
   ASSERT_TRUE(make_leader(between));
   EXPECT_EQ(story.client(between).ask({"SET", "key", "of another client"}), "OK");
   ASSERT_TRUE(make_leader(asked));
   story.reconnect();
-  EXPECT_EQ(client.ask({"MULTI"}), "OK") << "to WATCH";
-  EXPECT_EQ(client.ask({"SET", "key", "of this one"}), "OK") << "to MULTI";
-  EXPECT_EQ(client.ask({"EXEC"}), "QUEUED") << "to SET";
-  EXPECT_EQ(client.ask({"GET", "key"}), "nil") << "to EXEC";
-  EXPECT_EQ(client.ask({"PING"}), "of another client");
+  EXPECT_EQ(client.answer(), "OK");
+  EXPECT_EQ(client.answer(), "OK");
+  EXPECT_EQ(client.ask({"MULTI"}), "OK");
+  EXPECT_EQ(client.ask({"SET", "key", "of this one"}), "QUEUED");
+  EXPECT_EQ(client.ask({"EXEC"}), "nil");
+  EXPECT_EQ(client.ask({"GET", "key"}), "of another client");
   story.expect_recovery();
 }
 

@@ -66,7 +66,11 @@ TEST_F(ScenarioGapTest, TransactionsAndScriptsAreRepeated) {
       "OK;QUEUED;QUEUED;[11 12];13;OK;QUEUED;[13];");
 }
 
-TEST_F(ScenarioGapTest, ATransactionThatWatchesIsNotRepeated) {
+TEST_F(ScenarioGapTest, ATransactionIsRepeatedIfItsWatchHolds) {
+  EXPECT_EQ(replies_to("WATCH m;MULTI;INCR n;EXEC"), "OK;OK;QUEUED;[11];PONG;");
+}
+
+TEST_F(ScenarioGapTest, ATransactionIsRepeatedWithItsWatch) {
   EXPECT_EQ(replies_to("WATCH n;MULTI;SET n 1;EXEC", "GET n"), "OK;OK;QUEUED;nil;10;");
 }
 

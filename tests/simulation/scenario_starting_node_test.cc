@@ -50,6 +50,8 @@ TEST(ScenarioStartingNodeTest, AMessageFromBeforeItsStartDoesNotFollowLaterOnes)
   ScenarioClient subscriber = story.client(late);
   subscriber.send({"HELLO", "3"});
   subscriber.answer();
+  // So that it subscribes as soon as the leader is heard, and does not catch up first.
+  ASSERT_EQ(subscriber.ask({"CLIENT", "CONSISTENCY", "SESSION"}), "OK");
   subscriber.send({"SUBSCRIBE", "c"});
   // The leader sends the rest only when the node has answered to the first of these.
   const std::string value(40'000, 'v');

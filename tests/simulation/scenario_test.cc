@@ -82,7 +82,7 @@ TEST(ScenarioTest, AWipedNodeIsReadmittedAutomatically) {
   story.expect_recovery();
 }
 
-TEST(ScenarioTest, ExecAnswersNilIfTheLeaderChangedSinceWatch) {
+TEST(ScenarioTest, AWatchOutlivesItsLeader) {
   Scenario story(3);
   story.elect();
   ScenarioClient client = story.client(story.follower());
@@ -91,7 +91,7 @@ TEST(ScenarioTest, ExecAnswersNilIfTheLeaderChangedSinceWatch) {
   EXPECT_EQ(client.ask({"SET", "k", "v"}), "QUEUED");
   story.hand_over();
   story.wait_for_leader();
-  EXPECT_EQ(client.ask({"EXEC"}), "nil");
+  EXPECT_EQ(client.ask({"EXEC"}), "[OK]");
   story.expect_recovery();
 }
 

@@ -1,4 +1,5 @@
 // How long replies wait where syncs are slow, in virtual time.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -258,13 +259,17 @@ TEST_F(ScenarioWaitsTest, WatchersThatDoNotConflictDoNotTakeTurns) {
   std::vector others = {story.client(leader), story.client(leader), story.client(leader)};
   for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 200'000);
   EXPECT_EQ(writer.ask({"SET", "k", "v"}, 10), "silence");
-  EXPECT_EQ(first.ask({"WATCH", "quiet", "k"}, 10), "OK");
+  EXPECT_EQ(first.ask({"WATCH", "quiet", "k"}, 10), "silence");
   EXPECT_EQ(story.client(leader).ask({"WATCH", "quiet"}, 10), "OK");
   for (ScenarioClient& each : others) EXPECT_EQ(each.ask({"WATCH", "k"}, 10), "silence");
-  first.ask({"MULTI"});
-  first.ask({"INCR", "quiet"});
-  first.send({"EXEC"});
-  for (ScenarioClient& each : others) EXPECT_EQ(each.answer(10), "OK");
+  // Their replies wait for the commit in any case, but INFO shows who watches already.
+  const auto clients = [&] { return story.client(leader).ask({"INFO", "clients"}); };
+  EXPECT_THAT(clients(), testing::HasSubstr("watching_clients:2\r\n"));
+  first.send({"MULTI"});
+  first.send({"INCR", "quiet"});
+  EXPECT_EQ(first.ask({"EXEC"}, 10), "silence");
+  EXPECT_THAT(clients(), testing::HasSubstr("watching_clients:4\r\n"));
+  for (ScenarioClient& each : others) EXPECT_EQ(each.answer(), "OK");
   story.expect_recovery();
 }
 
@@ -273,9 +278,10 @@ TEST_F(ScenarioWaitsTest, AClientThatDoesNotUseItsTurnToWatchLosesIt) {
                  next = story.client(leader);
   for (int n = 0; n < 2; ++n) story.node(story.follower(n)).stick_disk(now_us() + 200'000);
   EXPECT_EQ(writer.ask({"SET", "k", "v"}, 20), "silence");
-  EXPECT_EQ(idle.ask({"WATCH", "k"}, 20), "OK");
+  EXPECT_EQ(idle.ask({"WATCH", "k"}, 20), "silence");
   EXPECT_EQ(next.ask({"WATCH", "k"}, 20), "silence");
-  EXPECT_EQ(writer.answer(), "OK");
+  EXPECT_EQ(idle.answer(), "OK");
+  EXPECT_EQ(next.answer(5), "silence");
   EXPECT_EQ(next.answer(30), "OK");
   story.expect_recovery();
 }

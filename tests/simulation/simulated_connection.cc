@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/engine/log/disk_writer.h"

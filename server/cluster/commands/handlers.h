@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -44,15 +45,30 @@ bool may_overwrite_file(CommandContext& context, bool of_users);
 // Where this node's files differ from the settings in force.
 void write_settings_section(Node& node, InfoLines& lines);
 
-// operator_commands.cc: the parts of other commands that concern other nodes. A pass_on function
-// returns false if the caller has to execute the command here; otherwise it handles the reply.
-// See ClusterPause.
+// client_commands.cc: the parts of CLIENT that concern other nodes. A pass_on function returns
+// false if the caller has to execute the command here; otherwise it handles the reply. In a
+// transaction no reply waits.
+// Both answer OK when the connected nodes have confirmed, or after an election timeout. A pause
+// then waits for the writes that were under way (commit_fences.h).
 void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us);
 void unpause_all_nodes(CommandContext& context);
+// Answers the number when the writes that are under way have been committed.
+void reply_after_fence(CommandContext& context, int64_t number);
+// The command runs for a client of another node.
+[[nodiscard]] bool serves_other_node(const CommandContext& context);
+// With `client-scope cluster`: CLIENT LIST or KILL has to ask the other nodes too.
+[[nodiscard]] bool covers_all_nodes(const CommandContext& context);
+// False, after an error reply, if the command is too long for that.
+[[nodiscard]] bool fits_other_nodes(CommandContext& context);
+// Answers CLIENT KILL when no write of the killed clients can appear any more.
+void finish_kill(CommandContext& context, int64_t killed_here, bool at_all_nodes);
+void list_clients_of_all_nodes(CommandContext& context, std::string lines_here);
 // The other member that assigned this client id (server/engine/options/client_ids.h); 0: none.
 [[nodiscard]] storage::NodeId member_with_client(Node& node, uint64_t id);
 // For CLIENT KILL and UNBLOCK. In a transaction, which cannot wait, the reply is 1.
 [[nodiscard]] bool pass_on_to_clients_node(CommandContext& context, uint64_t id);
+
+// operator_commands.cc: the same for other commands.
 // For SCRIPT KILL, FUNCTION KILL and FUNCTION STATS, if no script runs here.
 [[nodiscard]] bool pass_on_script_kill(CommandContext& context, bool function);
 [[nodiscard]] bool pass_on_to_busy_leader(CommandContext& context);

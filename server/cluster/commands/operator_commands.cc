@@ -1,12 +1,10 @@
-// The parts of CLIENT, SCRIPT, FUNCTION and SHUTDOWN that concern other nodes.
+// The parts of SCRIPT, FUNCTION and SHUTDOWN that concern other nodes.
 #include <algorithm>
 
-#include "base/text.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/remote_client.h"
 #include "server/engine/node.h"
-#include "server/engine/options/client_ids.h"
 
 namespace kvorum::server {
 
@@ -22,38 +20,6 @@ bool may_wait_for_node(CommandContext& context, NodeId node) {
 }
 
 }  // namespace
-
-void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us) {
-  cluster_of(context.node).pause().pause(context, mode, for_us);
-}
-
-void unpause_all_nodes(CommandContext& context) {
-  cluster_of(context.node).pause().unpause(context);
-}
-
-NodeId member_with_client(Node& node, uint64_t id) {
-  // A client from before a standalone node grew has an id that names no node.
-  if (node.sessions().contains(id)) return NodeId{0};
-  const NodeId other = other_node_of_client(node.options().values(), id);
-  Cluster& cluster = cluster_of(node);
-  // An older build numbers its clients 1, 2, 3, so the last digits of an id do not name that node.
-  const bool older =
-      cluster.ready_link(other) != nullptr && cluster.requests().link_to(other) == nullptr;
-  return cluster.links().contains(other) && !older ? other : NodeId{0};
-}
-
-bool pass_on_to_clients_node(CommandContext& context, uint64_t id) {
-  NodeRequests& requests = cluster_of(context.node).requests();
-  const NodeId member = member_with_client(context.node, id);
-  if (member == NodeId{0} || requests.serves(context.session)) return false;
-  if (requests.link_to(member) == nullptr) {
-    context.reply.error(base::concat("TRYAGAIN The client belongs to node ", member.value(),
-                                     ", which cannot be reached"));
-  } else if (requests.pass_on(context, member) && context.session.inside.any()) {
-    context.reply.integer(1);
-  }
-  return true;
-}
 
 bool pass_on_script_kill(CommandContext& context, bool function) {
   Cluster& cluster = cluster_of(context.node);

@@ -55,9 +55,11 @@ Cluster::Cluster(Node& node)
       handshake_(*this, links_, sessions_, member_links_, versions_, node.host(),
                  node.options().values(), clock_),
       leader_watch_(*this, sessions_, node.host(), clock_, log_),
-      read_index_(*this, node.options().values(), clock_, log_, node.gates(), node.waits(),
-                  node.tracking(), node.access().users(),
-                  [this](int64_t read_us) { return driver_.confirm_leadership(read_us); }),
+      read_index_(
+          *this, node.options().values(), clock_, log_, node.gates(), node.waits(), node.tracking(),
+          node.access().users(),
+          [this](int64_t read_us) { return driver_.confirm_leadership(read_us); },
+          [this](NodeId follower) { return message_sender_.newest_for(follower); }),
       shipper_(
           node.host(), node.options().values(), log_, node.statistics(),
           [this](NodeId peer) { return member_links_.member_link(peer); }, [this] { end_turn(); }),
@@ -73,14 +75,15 @@ Cluster::Cluster(Node& node)
       subscriber_reports_(
           std::make_unique<SubscriberReports>(*this, node.host(), clock_, node.pubsub())),
       message_sender_(*this, *subscriber_reports_, node.host(), node.options().values(), clock_,
-                      log_, node.waits(), node.statistics(), [&node] { node.open_gates(); }),
+                      log_, node.waits(), node.statistics(), handshake_.start_number(),
+                      [&node] { node.open_gates(); }),
       message_receiver_(*this, read_index_, clock_, log_, node.pubsub(), node.publications(),
-                        node.tracking(), node.access()),
+                        node.tracking(), node.access(), node.waits(), node.host()),
       busy_nodes_(*this, node.host(), read_index_),
       requests_(node, *this, busy_nodes_, handshake_.start_number()),
       secret_check_(*this, sessions_, requests_, node.host(), node.options().values(), clock_),
       silence_watch_(*this, requests_, clock_),
-      pause_(*this, requests_, node.options().values(), clock_, node.client_pause(), node.waits()),
+      pause_(*this, requests_, clock_, node.client_pause()),
       driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, *this),
       standings_(*this, driver_, node.options().values(), clock_),
       snapshot_turns_(*this, standings_, clock_),
@@ -299,7 +302,15 @@ void Cluster::tick_as_leader() {
 
 void Cluster::apply_committed() {
   if (snapshots_.keyspace_dropped()) return;
-  log_.apply_some(kAppliedPerTurn, [this] { return node_.persistence().writes_wait_for_memory(); });
+  const auto must_wait = [this] { return node_.persistence().writes_wait_for_memory(); };
+  // A held message comes after the keyspace events of its record, and before those of the next one.
+  const uint64_t end = log_.applied().lsn.value() + kAppliedPerTurn;
+  storage::Lsn until{0};
+  do {
+    until = message_receiver_.deliver_due();
+    if (log_.applied().lsn.value() >= end) return;
+    log_.apply_some(end - log_.applied().lsn.value(), must_wait, until);
+  } while (log_.applied().lsn == until);
 }
 
 void Cluster::end_turn() {
@@ -413,9 +424,9 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   standings_.link_ready(peer);
   orphan_offer_.link_ready(peer);
   file_edits_.peer_files().link_ready(peer);
+  message_sender_.link_ready(peer, hello.start);  // goes by the peer's last report
   subscriber_reports_->link_ready(peer);
-  message_sender_.link_ready(peer);
-  message_receiver_.link_ready(peer);
+  message_receiver_.link_ready(peer, hello.start);
   listener_->link_ready(peer);
   end_turn();
 }
@@ -453,7 +464,10 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
   // replaced.
   const bool newer_here = !keyspace_only && cut.lsn <= log_.applied().lsn;
   CHECK(newer_here == (keyspace == nullptr)) << "records were applied to a dropped keyspace";
-  if (cut.lsn > log_.applied().lsn) listener_->records_skipped();
+  if (cut.lsn > log_.applied().lsn) {
+    listener_->records_skipped();
+    message_receiver_.records_skipped();
+  }
   if (!newer_here) node_.replace_keyspace(std::move(keyspace));
   if (keyspace_only) {
     keyspace_check_.keyspace_replaced();

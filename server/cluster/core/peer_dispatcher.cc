@@ -106,6 +106,7 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
         if (!cluster_.started()) return;
         // While records are in flight, the leader tells its commit only with the next of them.
         if (!ack.refused) parts_.driver.replica().learn_commit(ack.term, ack.index);
+        if (ack.time_us != 0) parts_.driver.replica().learn_time(ack.term, ack.time_us);
         parts_.read_index.receive(session.peer, ack);
       },
       [&](const peer::Published& published) { parts_.message_receiver.receive(published); },

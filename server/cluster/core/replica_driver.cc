@@ -100,7 +100,7 @@ void ReplicaDriver::propose_sealed() {
     replica_->propose(proposed_);
   }
   // The next leader's messages would overtake those that are still on their way from here.
-  const bool sends_messages = message_sender_.confirmed() != UINT64_MAX;
+  const bool sends_messages = message_sender_.owes_messages();
   replica_->hold_transfer(sends_messages || node_.migration_status().delays_leaving);
 }
 
@@ -197,6 +197,8 @@ void ReplicaDriver::do_ready() {
       stop_leading();
     }
     do_log_changes(ready);
+    // Before the news of the commit, or the keyspace events of later records would overtake them.
+    if (ready.commit.has_value() && log_.leading()) message_sender_.send_until(ready.commit->lsn);
     for (const Message& message : ready.send_now) send(message);
     held_.insert(held_.end(), ready.send_after_save.begin(), ready.send_after_save.end());
     if (ready.commit.has_value()) log_.commit_to(*ready.commit);

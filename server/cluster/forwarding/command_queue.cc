@@ -59,11 +59,20 @@ bool CommandQueue::has_room() const {
 
 void CommandQueue::add(std::unique_ptr<ForwardedCommand> added) {
   ForwardedCommand& command = *commands_.emplace_back(std::move(added));
-  ++waiting_;
   command.inherits_database = database_pending_;
   if (command.extras != nullptr && command.extras->selects.has_value()) {
     database_pending_ |= *command.extras->selects != session_.database;
   }
+  count_added(command);
+}
+
+void CommandQueue::add_first(std::unique_ptr<ForwardedCommand> added) {
+  CHECK(sent_ == 0 && !front().inherits_database);
+  count_added(*commands_.emplace_front(std::move(added)));
+}
+
+void CommandQueue::count_added(ForwardedCommand& command) {
+  ++waiting_;
   command.bytes = memory_of(command);
   all_bytes_ += command.bytes;
   session_.forwarding.bytes += command.bytes;

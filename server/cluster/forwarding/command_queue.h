@@ -58,6 +58,8 @@ class CommandQueue {
   // True if the session may start another command, forwarded or local.
   bool has_room() const;
   void add(std::unique_ptr<ForwardedCommand> added);
+  // Adds a command of this node's making before all others. REQUIRES: none of them is sent.
+  void add_first(std::unique_ptr<ForwardedCommand> added);
   // Moves the reply just written from the session's output to after the newest forwarded command.
   void hold_reply();
   void hold_push(ForwardedCommand& after, std::string_view bytes);
@@ -65,6 +67,7 @@ class CommandQueue {
   // Call before MONITOR shows this forwarded command: first shows the local commands that precede
   // it. Also restores the client's spelling of an EXEC in `words`, which the leader does not know.
   void prepare_line(uint64_t stream, uint64_t sequence, std::string& words);
+  bool database_pending() const { return database_pending_; }
   // Call when a SELECT runs ahead: it overrides a SELECT inside a pending transaction.
   void database_selected() { database_pending_ = false; }
 
@@ -81,6 +84,7 @@ class CommandQueue {
   void clear();
 
  private:
+  void count_added(ForwardedCommand& command);
   void write_reply(ForwardedCommand& command);
   void finish_publish(ForwardedCommand& command);
   void pass_database_on(const ForwardedCommand& command);

@@ -27,7 +27,6 @@ namespace {
 using Watch = ForwardedCommand::Watch;
 
 constexpr int64_t kNeverUs = ForwardedCommand::kNever;
-constexpr uint64_t kFailedWatch = UINT64_MAX;  // no stream has this id
 
 constexpr std::string_view kLeaderCannotRollBack =
     "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
@@ -65,6 +64,7 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
       node_(node),
       cluster_(shared.cluster),
       shared_(shared),
+      watches_(node, of, queue, shared.pool),
       unanswered_(node, shared.cluster, shared.version, queue, trace_),
       writer_(node.cluster_status(), node.options().values(), node.monitors(),
               node.access().logins(), shared.links, SentScripts(node.commands(), node.scripts()),
@@ -86,7 +86,6 @@ void ForwardedClient::unwatch() {
     fill_as_unwatch(*command, node_, session);
     return take(std::move(command));
   }
-  watch_stream_ = 0;
   close_stream();
 }
 
@@ -170,6 +169,7 @@ bool ForwardedClient::begin_stream() {
   sequence_ = applied_sequence_ = 0;
   closed_ = false;
   trace_ = StreamTrace(term_);
+  watches_.stream_begins();
   writer_.begin_stream(leader_, term_);
   shared_.streams[stream_] = this;
   return true;
@@ -195,8 +195,13 @@ ForwardedClient::Next ForwardedClient::send_some() {
   const uint32_t version = shared_.links.version(leader_);
   size_t bytes = 0;
   for (size_t i = queue.first_waiting(); i < queue.size() && bytes < kBatchBytes && !closed_; ++i) {
+    if (queue[i].state != State::kWaiting) continue;
+    if (queue[i].watch == Watch::kEnds && waits_for_watches(i)) {
+      // The first command has nothing to wait for but this node's applying.
+      if (i == 0) return Next::kSoon;
+      break;
+    }
     const ForwardedCommand& command = queue[i];
-    if (command.state != State::kWaiting) continue;
     if (!may_send(i, version)) break;
     if (bytes == 0) writer_.expect(std::min(queue.waiting() * command.words.size(), kBatchBytes));
     bytes += 1 + command.words.size();
@@ -224,7 +229,7 @@ bool ForwardedClient::may_send(size_t index, uint32_t version) {
 bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
   ForwardedCommand& command = queue[index];
   if (!command.settings.transaction) return false;
-  if (command.watch == Watch::kEnds && watch_lost(index)) {
+  if (command.watch == Watch::kEnds && watches_.have_failed(command)) {
     if (command.may_have_published()) {
       answer_error(command, kLeaderLost);
     } else {
@@ -236,14 +241,13 @@ bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
   return command.state == State::kAnswered;
 }
 
-// True if one of its WATCH commands has failed, or was executed in an earlier stream.
-bool ForwardedClient::watch_lost(size_t exec) {
-  for (size_t i = exec; i-- > 0;) {
-    const ForwardedCommand& earlier = queue[i];
-    if (earlier.watch == Watch::kEnds) return false;
-    if (earlier.watch == Watch::kBegins && earlier.stream != stream_) return true;
-  }
-  return watch_stream_ != 0 && watch_stream_ != stream_;
+// True for an EXEC that cannot be decided yet. May put renewals before it, which are not waited
+// for.
+bool ForwardedClient::waits_for_watches(size_t index) {
+  if (watches_.can_decide(queue[index])) return false;
+  if (index > 0 || !watches_.renew()) return true;
+  for (size_t i = 0; queue[i].watch == Watch::kRenews; ++i) queue[i].deadline_us = deadline_us();
+  return false;
 }
 
 void ForwardedClient::send(size_t index) {
@@ -254,6 +258,7 @@ void ForwardedClient::send(size_t index) {
   command.sequence = ++sequence_;
   command.after_lost_write = fate_of(cluster_.replica(), last_write_of(session)) != Fate::kKept;
   if (command.at_most_once() && !unanswered_.shows_in_log(command)) trace_.doubt_through(sequence_);
+  if (command.watch != Watch::kNone) watches_.sending(command);
   queue.set_state(command, State::kSent);
   move_deadline(command);
   writer_.add(command, /*oldest=*/index == 0, trace_.oldest_unanswered());
@@ -358,7 +363,11 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
 
 void ForwardedClient::take_reply(ForwardedCommand& command, std::string_view reply) {
   if (command.runs_scripts && reply.starts_with("-NOSCRIPT")) writer_.forget_scripts();
-  if (command.watch == Watch::kBegins && reply.starts_with('-')) command.stream = kFailedWatch;
+  if (command.watch == Watch::kBegins || command.watch == Watch::kRenews) {
+    // A renewal that has to be tried again waits for the next tick.
+    refused_ |= command.watch == Watch::kRenews && reply.starts_with('-');
+    reply = watches_.answered(command, reply);
+  }
   queue.answer(command, reply);
 }
 
@@ -383,31 +392,18 @@ bool ForwardedClient::deliver() {
   while (plain < queue.size() && queue[plain].state == State::kAnswered) {
     const ForwardedCommand& next = queue[plain];
     if (waits_for_apply(next)) break;
-    if (next.only_answer() && next.watch == Watch::kNone) {
+    if (next.only_answer()) {
       ++plain;
       continue;
     }
     queue.deliver_answers(std::exchange(plain, 0));
-    if (next.watch != Watch::kNone) note_watch(next);
+    if (next.watch == Watch::kBegins) watches_.delivering(next);
     queue.deliver_front();
   }
   queue.deliver_answers(plain);
   if (queue.size() < before && queue.has_room()) node_.waits().wake(session);
   if (queue.sent() > 0 && std::exchange(queue.front().to_recall, false)) recall();
   return held_since_us_ == 0;
-}
-
-void ForwardedClient::note_watch(const ForwardedCommand& oldest) {
-  const auto is_watch = [](const ForwardedCommand& each) { return each.watch != Watch::kNone; };
-  if (oldest.watch == Watch::kEnds) {
-    watch_stream_ = 0;
-  } else if (has_error_code(oldest.answer, RefusalKind::kNoLeader) &&
-             !queue.any_from(1, is_watch)) {
-    // No leader got this WATCH, and the client sees the error before it sends its transaction.
-    session.forwarding.watches = watch_stream_ != 0;
-  } else if (watch_stream_ != oldest.stream) {
-    watch_stream_ = watch_stream_ == 0 ? oldest.stream : kFailedWatch;
-  }
 }
 
 // As in Redis, invalidations and keyspace events are on their way when the write that has caused

@@ -19,6 +19,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "server/cluster/forwarding/command_queue.h"
 #include "server/cluster/forwarding/forwarding_links.h"
+#include "server/cluster/forwarding/leader_watches.h"
 #include "server/cluster/forwarding/stream_trace.h"
 #include "server/cluster/forwarding/stream_writer.h"
 #include "server/cluster/forwarding/unanswered_commands.h"
@@ -103,7 +104,7 @@ class ForwardedClient {
   Next send_some();
   bool may_send(size_t index, uint32_t version);
   bool answer_unsent(size_t index, uint32_t version);
-  bool watch_lost(size_t exec);
+  bool waits_for_watches(size_t index);
   void send(size_t index);
   void send_again(ForwardedCommand& command);
   bool recall();
@@ -115,7 +116,6 @@ class ForwardedClient {
   void answer_nil(ForwardedCommand& command);
   bool deliver();
   ForwardedCommand* find_sent(uint64_t sequence);
-  void note_watch(const ForwardedCommand& oldest);
   bool waits_for_apply(const ForwardedCommand& command);
   void end_unblocked();
   bool wind_up();
@@ -132,7 +132,7 @@ class ForwardedClient {
   const ClusterView& cluster_;
   Shared& shared_;
   uint64_t newest_serial_ = 0;
-  uint64_t watch_stream_ = 0;  // in which the delivered WATCH was executed; 0: there is none
+  LeaderWatches watches_;
   bool input_ended_ = false;
   int64_t held_since_us_ = 0;  // since when the oldest reply awaits its record; 0: it does not
 

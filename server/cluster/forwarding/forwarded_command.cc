@@ -12,6 +12,7 @@
 #include "server/engine/session/transactions.h"
 #include "server/engine/users_to_load.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/keyspace/hash_slot.h"
 
 namespace kvorum::server {
 
@@ -78,10 +79,24 @@ void take_transaction(Node& node, Session& session, ForwardedCommand& forwarded)
     peer::append_words(std::exchange(queued.arguments, {}), forwarded.words);
     loop.step();
   }
-  if (std::exchange(session.forwarding.watches, false)) {
+  if (std::exchange(session.forwarding.watches, false) || !session.watches.empty()) {
     forwarded.watch = ForwardedCommand::Watch::kEnds;
+    extras.watches.set = session.watches.set();
   }
   node.transactions().discard(session);
+}
+
+// This node notes the changes of the keys from now on. The leader's answer tells which ones count.
+void take_watch(Node& node, Session& session, resp::Arguments keys, ForwardedCommand& forwarded) {
+  WatchSet& set = node.transactions().begin_watch(session);
+  base::LongLoop loop;
+  for (const std::string_view key : keys) {
+    set.add({session.database, std::string(key)});
+    loop.step_over(key.size());
+  }
+  forwarded.watch = ForwardedCommand::Watch::kBegins;
+  forwarded.more().watches = session.watches.newest();
+  session.forwarding.watches = true;
 }
 
 }  // namespace
@@ -112,11 +127,7 @@ void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session
     find_timeout(inner, arguments, forwarded);
     forwarded.first_leader_only = reads_from_end(command, arguments);
   }
-  if (command.flags & kWatches) {
-    forwarded.watch = ForwardedCommand::Watch::kBegins;
-    if (!std::exchange(session.forwarding.watches, true)) session.forwarding.watched_keys = 0;
-    session.forwarding.watched_keys += arguments.size() - 1;
-  }
+  if (command.flags & kWatches) take_watch(node, session, arguments.subspan(1), forwarded);
 }
 
 void fill_from_wait(ForwardedCommand& forwarded, Node& node, Session& session, Blocked wait,
@@ -149,6 +160,26 @@ void fill_as_unwatch(ForwardedCommand& forwarded, Node& node, const Session& ses
   forwarded.settings.transaction = false;
   peer::append_words(kUnwatchWords, forwarded.words);
   forwarded.watch = ForwardedCommand::Watch::kEnds;
+  forwarded.silent = true;
+}
+
+void fill_as_renewal(ForwardedCommand& forwarded, Node& node, const Session& session,
+                     const std::shared_ptr<WatchSet>& set, size_t begin) {
+  const int database = set->key(begin).first;
+  std::vector<std::string_view> words = {"watch"};
+  size_t end = begin;
+  const auto slot_of = [&](size_t number) {
+    return node.appears_as_redis_cluster() ? storage::hash_slot(set->key(number).second) : 0;
+  };
+  for (; end < set->size() && set->key(end).first == database && slot_of(end) == slot_of(begin);
+       ++end)
+    words.push_back(set->key(end).second);
+  take_settings(node, session, forwarded);
+  forwarded.settings.transaction = false;
+  forwarded.settings.database = static_cast<uint8_t>(database);
+  peer::append_words(words, forwarded.words);
+  forwarded.watch = ForwardedCommand::Watch::kRenews;
+  forwarded.more().watches = {set, begin, end};
   forwarded.silent = true;
 }
 

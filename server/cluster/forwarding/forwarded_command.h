@@ -40,6 +40,7 @@ struct ForwardedCommand {
   enum class Watch : uint8_t {
     kNone,
     kBegins,  // WATCH
+    kRenews,  // a WATCH of this node's making (leader_watches.h)
     kEnds,    // the EXEC or UNWATCH that follows one
   };
   // Rarely needed fields, allocated on demand.
@@ -52,6 +53,8 @@ struct ForwardedCommand {
     std::string pushes;                      // push messages to send after the reply
     std::string monitor_lines;               // of later commands that have run locally
     std::string attachment;                  // see ProxyState
+    WatchSpan watches;                       // of WATCH, and of an EXEC after one
+    int renewals = 0;                        // how often they were renewed for this EXEC
     // For blocking commands.
     TimeoutForm timeout = TimeoutForm::kNone;
     size_t timeout_index = 0;    // which argument says how long
@@ -127,6 +130,10 @@ void fill_from_wait(ForwardedCommand& forwarded, Node& node, Session& session, B
                     bool silent);
 // Ends a WATCH at the leader. The client gets no reply from it.
 void fill_as_unwatch(ForwardedCommand& forwarded, Node& node, const Session& session);
+// Watches the first keys from `begin` on that are in one database and hash slot. The client gets no
+// reply from it.
+void fill_as_renewal(ForwardedCommand& forwarded, Node& node, const Session& session,
+                     const std::shared_ptr<WatchSet>& set, size_t begin);
 
 // XREAD BLOCK with `$`, which stands for the stream's end when the command begins.
 bool reads_from_end(const Command& command, resp::Arguments arguments);

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/shut_down.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 
@@ -19,7 +20,8 @@ Forwarder::Forwarder(Node& node, const ClusterView& cluster, ReadIndex& read_ind
       shared_{.cluster = cluster,
               .read_index = read_index,
               .links = links,
-              .newest_id = node.host().random() >> 1} {}
+              .newest_id = node.host().random() >> 1},
+      fences_(cluster, links, node.clock(), node.log()) {}
 
 // REQUIRES: the session has forwarded something.
 ForwardedClient& Forwarder::client_of(const Session& session) {
@@ -92,9 +94,17 @@ void Forwarder::session_closed(Session& session) {
   clients_.erase(row);
 }
 
+std::shared_ptr<CommitFences::Fence> Forwarder::begin_fence() {
+  for (const auto& [id, client] : clients_) {
+    if (client->session.state() == SessionState::kClosed) client->close_stream();
+  }
+  return fences_.begin(++shared_.newest_id);
+}
+
 // --- What happens.
 
 void Forwarder::receive(NodeId from, const peer::Relay& relay) {
+  if (fences_.receive(relay)) return node_.waits().check();
   ForwardedClient* client = client_of_stream(relay.client);
   if (client == nullptr || client->leader() != from) return;  // given up long ago
   client->receive(relay);
@@ -185,6 +195,7 @@ void Forwarder::end_turn() {
 }
 
 void Forwarder::tick() {
+  own_.tick();
   shared_.hurries &= node_.shut_down().in_progress();  // SHUTDOWN ABORT
   if (node_.cluster_status().version > shared_.version) {
     shared_.version = node_.cluster_status().version;

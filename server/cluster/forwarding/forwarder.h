@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "server/cluster/forwarding/commit_fences.h"
 #include "server/cluster/forwarding/forwarded_client.h"
 #include "server/cluster/forwarding/own_commands.h"
 #include "server/engine/session/cluster_interface.h"
@@ -21,6 +22,10 @@ class Forwarder final : public ForwardedClients {
 
   // --- For dispatch. See ForwardedClients, ForwardedClient and CommandQueue.
   bool has_room(const Session& session);
+  // False while a forwarded transaction may still select another database.
+  bool knows_database(const Session& session) {
+    return session.forwarding.commands == 0 || !client_of(session).queue.database_pending();
+  }
   // Forwards the command. Its reply will be the session's next one. `again`: it has run here, and
   // was undone.
   void take(Session& session, const Command& command, resp::Arguments arguments,
@@ -42,6 +47,10 @@ class Forwarder final : public ForwardedClients {
   void repeat(Session& session) override { own_.repeat(session); }
   void input_ended(Session& session);
   void session_closed(Session& session);
+
+  // --- For CLIENT KILL and PAUSE. The fence follows the end of the streams of killed clients.
+  [[nodiscard]] std::shared_ptr<CommitFences::Fence> begin_fence();
+  CommitFences& fences() { return fences_; }
 
   // --- For routing.
   // The newest position that any client here has seen in a leader's reply.
@@ -81,6 +90,7 @@ class Forwarder final : public ForwardedClients {
   Node& node_;
   OwnCommands own_{node_, *this};
   ForwardedClient::Shared shared_;
+  CommitFences fences_;
   absl::btree_map<uint64_t, std::unique_ptr<ForwardedClient>> clients_;  // by session id
   ForwardedClient* last_used_ = nullptr;  // a pipeline asks for the same one many times
   std::vector<uint64_t> scheduled_;       // session ids: end_turn() looks at them

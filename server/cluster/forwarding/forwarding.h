@@ -74,4 +74,7 @@ class Forwarding final : public ClusterListener {
   RemoteSessions remote_sessions_;
 };
 
+// Like cluster_of() (core/cluster_of.h). REQUIRES: the node was made with make_cluster().
+Forwarding& forwarding_of(Node& node);
+
 }  // namespace kvorum::server

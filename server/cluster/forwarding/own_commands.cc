@@ -1,7 +1,6 @@
 #include "server/cluster/forwarding/own_commands.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 #include <vector>
 
@@ -12,6 +11,7 @@
 #include "server/engine/node.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/row_choice.h"
+#include "server/engine/session/transactions.h"
 
 namespace kvorum::server {
 
@@ -19,9 +19,9 @@ namespace {
 
 using namespace command_flag;
 
-// It acts only through the log, and leaves the session as it was.
+// It acts only through the log, and leaves the session as it was, but for its watches.
 bool can_be_repeated(const Command& command) {
-  constexpr uint64_t kActsOtherwise = kAdmin | kPubSub | kWatches | kSendsKeys | kCopiesAllData;
+  constexpr uint64_t kActsOtherwise = kAdmin | kPubSub | kSendsKeys | kCopiesAllData;
   return !(command.flags & kActsOtherwise) && is_about_data(command);
 }
 
@@ -34,31 +34,33 @@ bool has_fixed_reply(const Command& command) {
 
 void OwnCommands::note_transaction(const Session& session) {
   transaction_.clear();
+  repeats_transaction_ = false;
   const Multi& multi = session.multi;
   // Messages leave only when their record is committed.
   const auto fits = [](const QueuedCommand& each) {
     return can_be_repeated(*each.command) || publishes(*each.command) ||
            (each.command->flags & kNoEffect) != 0;
   };
-  const bool watches = !session.watches.keys().empty();
+  watches_ = session.watches.set();
   // Nil would be wrong if another attempt with that id has been executed.
-  if (watches && any_queued_has(session, kGivesRequestId)) return;
+  if (watches_ != nullptr && any_queued_has(session, kGivesRequestId)) return;
   if (!multi.open || multi.broken || multi.bytes > kMaxQueuedBytes ||
       !std::ranges::all_of(multi.queued, fits))
     return;
-  if (watches) return peer::append_words(std::array<std::string_view, 1>{"watch"}, transaction_);
+  repeats_transaction_ = true;
   for (const QueuedCommand& each : multi.queued) peer::append_words(each.arguments, transaction_);
 }
 
 void OwnCommands::keep(Session& session, const Command& command, resp::Arguments arguments) {
   if (has_fixed_reply(command)) return;
+  if (session.multi.open) return session.output.forget_commands();  // a misplaced WATCH
   OutputQueue& output = session.output;
   const bool is_exec = (command.flags & kExec) != 0;
   size_t bytes = output.kept_bytes() + (is_exec ? transaction_.size() : 0);
   for (const std::string_view argument : arguments) bytes += argument.size();
   const bool forwards = session.forwarding.commands != 0 || session.forwarding.watches;
   if (forwards || bytes > kMaxQueuedBytes ||
-      (is_exec ? transaction_.empty() : !can_be_repeated(command))) {
+      !(is_exec ? repeats_transaction_ : can_be_repeated(command))) {
     return output.forget_commands();
   }
   if (is_exec) {
@@ -68,11 +70,14 @@ void OwnCommands::keep(Session& session, const Command& command, resp::Arguments
   }
   peer::append_words(arguments, output.command_buffer());
   output.keep_command();
+  if (is_exec && watches_ != nullptr) output.keep_watches({std::move(watches_)});
+  if (command.flags & kWatches) output.keep_watches(session.watches.newest());
 }
 
 void OwnCommands::repeat(Session& session) {
   CHECK(session.forwarding.commands == 0 && session.waits_for == nullptr);
   Multi begun_since = std::exchange(session.multi, {});
+  std::shared_ptr<WatchSet> watched_now = session.watches.set();
   for (const OutputQueue::Repeated& each : session.output.take_repeated()) {
     if (each.is_push) {  // now, or later messages would overtake it
       node_.gates().push(session, each.output, {});
@@ -80,29 +85,35 @@ void OwnCommands::repeat(Session& session) {
       session.output.buffer() += each.output;
       seal_in_order(session);
     } else {
-      forward(session, each.command);
+      forward(session, each.command, each.watches);
     }
   }
+  switch_watches(session, std::move(watched_now));
   session.multi = std::move(begun_since);
 }
 
-void OwnCommands::forward(Session& session, std::string_view words) {
+// Gives the session the watches that it had at a repeated command. If it had others before that, an
+// UNWATCH or DISCARD has ended them, which is not among the kept commands.
+void OwnCommands::switch_watches(Session& session, std::shared_ptr<WatchSet> set) {
+  if (session.watches.set() != set) forwarder_.unwatch(session);
+  node_.transactions().replace_watches(session, std::move(set));
+}
+
+void OwnCommands::forward(Session& session, std::string_view words, const WatchSpan& watches) {
   std::vector<std::string_view> arguments;
   std::string error;
   while (true) {
     CHECK(peer::take_words(words, arguments));
     const Command* command = node_.commands().resolve(session, arguments, error);
     CHECK(command != nullptr);
-    if (command->flags & kWatches) {  // it held under this node's leadership only
-      session.writer().null_array();
-      return seal_in_order(session);
-    }
     if (words.empty()) {
+      if (command->flags & (kWatches | kExec)) switch_watches(session, watches.set);
+      if (command->flags & kWatches) watches.set->keep_first(watches.begin);  // it adds them again
+      session.multi.open = (command->flags & kExec) != 0;
       if (command->flags & kRowMayDiffer)
         command = &choose_row(node_, session, *command, arguments);
       return forwarder_.take(session, *command, arguments, /*again=*/true);
     }
-    session.multi.open = true;
     CHECK(session.multi.add(*command, arguments).empty());
   }
 }

@@ -3,6 +3,7 @@
 // along. Belongs to the loop.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -21,16 +22,20 @@ class OwnCommands {
   void note_transaction(const Session& session);
   void keep(Session& session, const Command& command, resp::Arguments arguments);
   void repeat(Session& session);
+  // Drops what was noted for an EXEC that did not have to be kept.
+  void tick() { watches_ = nullptr; }
 
  private:
-  void forward(Session& session, std::string_view words);
+  void switch_watches(Session& session, std::shared_ptr<WatchSet> set);
+  void forward(Session& session, std::string_view words, const WatchSpan& watches);
   void seal_in_order(Session& session);
 
   Node& node_;
   Forwarder& forwarder_;
-  // What is kept before the running EXEC: the queued commands, or only WATCH if it watches keys.
-  // Empty: it cannot be repeated.
-  std::string transaction_;
+  // Of the running EXEC.
+  bool repeats_transaction_ = false;  // it can be repeated
+  std::string transaction_;           // its queued commands
+  std::shared_ptr<WatchSet> watches_;
 };
 
 }  // namespace kvorum::server

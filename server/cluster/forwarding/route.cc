@@ -40,7 +40,7 @@ Route route_of_local_read(Node& node, Session& session) {
   const Consistency level = node.consistency_of(session);
   // Reads after WATCH must not show older data than WATCH has seen: EXEC would overwrite changes
   // that the client does not know.
-  if (level == Consistency::kPrefix && !session.forwarding.watches) return Route::kHere;
+  if (level == Consistency::kPrefix && session.watches.empty()) return Route::kHere;
   Cluster& cluster = cluster_of(node);
   // The only voter has all writes that were ever answered, unless its log is damaged.
   const bool indexed = level != Consistency::kLinearizable || cluster.leads_alone() ||
@@ -177,8 +177,7 @@ bool publishes_at_leader(Node& node, const Session& session, const Command& comm
 }
 
 bool runs_transaction(const Session& session, const Command& command) {
-  return (command.flags & kExec) && session.multi.open && !session.multi.broken &&
-         !session.watches.touched();
+  return (command.flags & kExec) && session.multi.open && !session.multi.broken;
 }
 
 // For a command that needs no leader. Behind forwarded commands it runs at once if its result
@@ -201,7 +200,7 @@ bool script_lacks_version(Node& node, const Session& session, const Command& com
 // REQUIRES: runs_transaction().
 Route route_of_exec(Node& node, Session& session, const Command& command,
                     resp::Arguments arguments) {
-  if (writes(session, command) || session.forwarding.watches ||
+  if (writes(session, command) || session.forwarding.watches || !session.watches.empty() ||
       script_lacks_version(node, session, command) || publishes_at_leader(node, session, command)) {
     return Route::kLeader;
   }
@@ -282,6 +281,41 @@ bool waits_for_current_options(Node& node, Session& session, const Command& comm
   return true;
 }
 
+// SUBSCRIBE, TIME and their like take their place as a read does: after every write that was
+// answered before. They also follow the messages that were published before. Unlike a read, they
+// run even if this node cannot catch up.
+bool waits_to_catch_up(Node& node, Session& session, const Command& command) {
+  if (!has_flag(session, command, kCatchesUp) || writes(session, command)) return false;
+  if (session.multi.open && !runs_inside_multi(command)) return false;  // only queued
+  if (command.name == "reset" && !session.subscriptions.any()) return false;
+  if (session.forwarding.commands != 0) {
+    session.reads.indexed_inputs = 0;  // they may publish after that index
+    return false;
+  }
+  Cluster& cluster = cluster_of(node);
+  ReadIndex& index = cluster.read_index();
+  const bool subscribes = has_flag(session, command, kWhileSubscribed);
+  // Only keyspace events need the records. For the rest the leader's answer is enough.
+  const bool needs_records = subscribes && node.publications().wants_events();
+  if (node.consistency_of(session) != Consistency::kLinearizable || cluster.only_voter() ||
+      cluster.outage() || cluster.removed() || cluster.busy_nodes().leader_is_busy() ||
+      !index.started() || (needs_records && node.log().disk().full())) {
+    return false;
+  }
+  const ReadState& reads = session.reads;
+  const bool answered = reads.wait.has_value() && reads.wait->index == ReadWait::Index::kConfirmed;
+  const bool indexed = index.ready(session) || (answered && !needs_records);
+  if (indexed &&
+      (!subscribes || reads.indexed_term != cluster.term() ||
+       cluster.message_receiver().has_delivered(cluster.leader(), reads.indexed_message))) {
+    return false;
+  }
+  if (read_waited_us(node, session) >= int64_t{1000} * node.options().values().write_timeout_ms)
+    return false;
+  if (!indexed) index.ask(session);
+  return true;
+}
+
 // The leader's build is older than this one: it would answer that there is no newer version.
 bool leader_is_older(Node& node) {
   const PeerLink* link = cluster_of(node).ready_link(cluster_of(node).leader());
@@ -336,8 +370,8 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
   const Cluster& cluster = cluster_of(node);
   const auto here = [&] { return route_here(session, command); };
   if (cluster.leads()) {
-    // This node has just become the leader. A WATCH that it has forwarded holds in its stream
-    // alone.
+    // This node has just become the leader. The forwarder has to end a WATCH that it has
+    // sent.
     const bool watches = (command.flags & kWatches) && !session.multi.open;
     return session.forwarding.watches && (watches || runs_transaction(session, command))
                ? Route::kLeader
@@ -351,6 +385,7 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
   }
   if (waits_for_answered_writes(node, forwarder, session, command)) return Route::kLater;
   if (waits_for_current_options(node, session, command)) return Route::kLater;
+  if (waits_to_catch_up(node, session, command)) return Route::kLater;
   const bool writing = writes(session, command);
   // MEMBER, SCRIPT and CONFIG SET may be sent to any node.
   if (writing && !changes_membership(command) && !of_scripts_or_options(session, command)) {

@@ -76,6 +76,8 @@ void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
     if (wait->round > round) return false;
     wait->index = ReadWait::Index::kConfirmed;
     wait->index_lsn = ack.index;
+    session->reads.indexed_message = ack.message;
+    session->reads.indexed_term = ack.term;
     confirmed_.push_back(session);
     return true;
   });
@@ -200,6 +202,7 @@ void ReadIndex::receive(Session& from, const peer::ReadIndex& message) {
     open_.erase(std::ranges::find(open_, from.peer, &Request::follower));  // it was given up
   }
   if (cluster_.replica().settled()) request.index = index();
+  if (cluster_.replica().time().known()) request.time_us = std::max<int64_t>(clock_.now_us(), 0);
   if (!cluster_.replica().lease_covers(request.read_us)) {
     request.read_us = confirm_leadership_(request.read_us);
   }
@@ -239,6 +242,10 @@ void ReadIndex::answer(const Request& request, bool refused) {
     peer::ReadIndexAck ack{request.term, request.sequence, request.index, refused};
     if (!refused && keeps_current_ && link->version() >= peer::ReadIndexAck::kUsersSince) {
       ack.users = users_.revision();
+    }
+    if (!refused && link->version() >= peer::ReadIndexAck::kTimeSince) {
+      ack.time_us = request.time_us;
+      ack.message = newest_message_(request.follower);
     }
     link->send(ack);
     cluster_.tell_commit();

@@ -31,10 +31,13 @@ class ReadIndex {
  public:
   // See ClusterInterface::confirm_leadership.
   using ConfirmLeadership = std::function<int64_t(int64_t read_us)>;
+  // See MessageSender::newest_for.
+  using NewestMessage = std::function<uint64_t(storage::NodeId follower)>;
 
   ReadIndex(const ClusterView& cluster, const Options& options, const TurnClock& clock,
             const RecordLog& log, const ReplyGates& gates, WaitingSessions& waits,
-            const Tracking& tracking, const Users& users, ConfirmLeadership confirm_leadership)
+            const Tracking& tracking, const Users& users, ConfirmLeadership confirm_leadership,
+            NewestMessage newest_message)
       : cluster_(cluster),
         options_(options),
         clock_(clock),
@@ -43,7 +46,8 @@ class ReadIndex {
         waits_(waits),
         tracking_(tracking),
         users_(users),
-        confirm_leadership_(std::move(confirm_leadership)) {}
+        confirm_leadership_(std::move(confirm_leadership)),
+        newest_message_(std::move(newest_message)) {}
 
   // `boot`: the data directory's counter of starts. With it, answers to requests of an earlier
   // process are recognised.
@@ -110,6 +114,7 @@ class ReadIndex {
     uint64_t sequence = 0;
     storage::Lsn index{0};  // what the follower has to apply; 0: not known before we are settled
     int64_t read_us = 0;    // leadership is to be confirmed for then
+    int64_t time_us = 0;    // the time of day when it came; 0: not known
   };
 
   // A request that this follower has sent.
@@ -132,6 +137,7 @@ class ReadIndex {
   const Tracking& tracking_;
   const Users& users_;
   const ConfirmLeadership confirm_leadership_;
+  const NewestMessage newest_message_;
 
   // Follower.
   std::vector<Session*> asking_;     // wait for an answer

@@ -1,30 +1,94 @@
 #include "server/cluster/pubsub/message_receiver.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/long_work.h"
+#include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/host/host.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 
 void MessageReceiver::receive(const Session& from, const peer::Messages& messages) {
-  const std::string_view rest =
-      held_.empty() ? deliver(from.peer, messages.bytes, may_wait(), clock_.monotonic_us())
-                    : messages.bytes;
+  std::string_view rest = resume(from.peer, messages);
+  const int64_t now_us = clock_.monotonic_us();
+  // A client that has subscribed since they were published may have had them at another node.
+  const int64_t waited_us = messages.resumption ? messages.resumption->waited_us : 0;
+  const int64_t subscribed_by_us = waited_us == 0 ? PubSub::kAnyTime : time_before(waited_us);
+  if (held_.empty()) rest = deliver(from.peer, rest, may_wait(), now_us, subscribed_by_us);
   if (held_.empty() && rest.empty()) {
-    received_[from.peer] = {from.id, messages.last, /*confirmed=*/false};
+    note_delivered(from.peer, from.id, messages);
     return confirm();
   }
-  const int64_t until_us = clock_.patience_us() + 2 * cluster_.heartbeat_us();
-  held_.push_back({from.peer,
-                   from.id,
-                   {messages.last, base::copy_of_long(rest)},
-                   0,
-                   cluster_.term(),
-                   until_us,
-                   clock_.monotonic_us()});
+  held_.push_back({.sender = from.peer,
+                   .session = from.id,
+                   .messages = {messages.last, base::copy_of_long(rest), messages.resumption},
+                   .term = cluster_.term(),
+                   .until_us = clock_.patience_us() + 2 * cluster_.heartbeat_us(),
+                   .came_us = now_us,
+                   .subscribed_by_us = subscribed_by_us});
+}
+
+std::string_view MessageReceiver::resume(storage::NodeId sender, const peer::Messages& messages) {
+  std::string_view rest = messages.bytes;
+  if (!messages.resumption) return rest;
+  const peer::Messages::Resumption& told = *messages.resumption;
+  Progress& progress = progress_of(sender, told.start);
+  if (told.lost > progress.accepted) {
+    disconnect_subscribers(time_before(told.lost_us),
+                           base::concat("messages that node ", sender.value(), " could not send"));
+  }
+  peer::PackedMessage repeated;
+  for (uint64_t number = told.first; number <= progress.accepted; ++number) {
+    if (!peer::take_message(rest, repeated)) break;
+  }
+  progress.accepted = std::max({progress.accepted, told.lost, messages.last});
+  return rest;
+}
+
+// A new process numbers its messages from 1 again.
+MessageReceiver::Progress& MessageReceiver::progress_of(storage::NodeId sender, uint64_t start) {
+  Progress& progress = progress_[sender];
+  if (progress.start != start) progress = {.start = start};
+  return progress;
+}
+
+// The latest time here at which something of this age can have happened. The sender's clock may run
+// a little faster than this one.
+int64_t MessageReceiver::time_before(int64_t age_us) const {
+  return clock_.monotonic_us() - (age_us - age_us / 100);
+}
+
+void MessageReceiver::records_skipped() {
+  if (!publications_.wants_events()) return;
+  disconnect_subscribers(PubSub::kAnyTime, "keyspace events, as this node has loaded a snapshot");
+}
+
+void MessageReceiver::disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed) {
+  const size_t closed = pubsub_.disconnect(subscribed_by_us);
+  if (closed == 0) return;
+  host_.log(LogLevel::kWarning,
+            base::concat(closed, " subscribers are disconnected: they may have missed ", missed));
+}
+
+void MessageReceiver::note_delivered(storage::NodeId sender, uint64_t session,
+                                     const peer::Messages& messages) {
+  if (session != 0) received_[sender] = {session, messages.last, /*confirmed=*/false};
+  Progress& progress = progress_[sender];
+  if (!messages.resumption || messages.resumption->start != progress.start) return;
+  progress.delivered = std::max(progress.delivered, messages.last);
+  if (std::exchange(sessions_wait_, false)) waits_.wake_all();
+}
+
+bool MessageReceiver::has_delivered(storage::NodeId sender, uint64_t number) {
+  const bool delivered = number <= progress_[sender].delivered;
+  sessions_wait_ |= !delivered;
+  return delivered;
 }
 
 // A record that is not applied yet may have withdrawn a subscriber's right long ago.
@@ -39,7 +103,7 @@ bool MessageReceiver::may_wait() const {
 }
 
 std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_view bytes,
-                                          bool patient, int64_t came_us) {
+                                          bool patient, int64_t came_us, int64_t subscribed_by_us) {
   std::string_view rest = bytes;
   bool dropped = false;
   for (peer::PackedMessage message; peer::take_message(rest, message); bytes = rest) {
@@ -49,24 +113,28 @@ std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_vi
       if (!cluster_.outage() && !cluster_.removed()) break;
       if (!std::exchange(dropped, true)) access_.drop_subscribers();
     }
-    if (is_new(sender, message.id)) recorded_.receive(message);
+    if (is_new(sender, message.id) && !recorded_.receive(message, subscribed_by_us)) {
+      disconnect_subscribers(subscribed_by_us, "messages of a former leader, which came too late");
+    }
   }
   return bytes;
 }
 
-void MessageReceiver::deliver_due() {
+storage::Lsn MessageReceiver::deliver_due() {
   for (; !held_.empty(); held_.pop_front()) {
     Held& oldest = held_.front();
     const bool patient =
         may_wait() && oldest.term == cluster_.term() && clock_.patience_us() < oldest.until_us;
     const std::string_view all = oldest.messages.bytes;
-    const size_t left =
-        deliver(oldest.sender, all.substr(oldest.delivered_bytes), patient, oldest.came_us).size();
+    const size_t left = deliver(oldest.sender, all.substr(oldest.delivered_bytes), patient,
+                                oldest.came_us, oldest.subscribed_by_us)
+                            .size();
     oldest.delivered_bytes = all.size() - left;
-    if (left > 0) return;
-    if (oldest.session == 0) continue;
-    received_[oldest.sender] = {oldest.session, oldest.messages.last, /*confirmed=*/false};
+    std::string_view rest = all.substr(oldest.delivered_bytes);
+    if (peer::PackedMessage next; peer::take_message(rest, next)) return next.record.lsn;
+    note_delivered(oldest.sender, oldest.session, oldest.messages);
   }
+  return storage::Lsn::max();
 }
 
 void MessageReceiver::end_turn() {
@@ -83,7 +151,9 @@ void MessageReceiver::confirm() {
 }
 
 void MessageReceiver::receive(const peer::Published& published) {
-  recorded_.receive({published.channel, published.message, published.record, published.number, {}});
+  std::ignore = recorded_.receive(
+      {published.channel, published.message, published.record, published.number, {}},
+      PubSub::kAnyTime);
 }
 
 bool MessageReceiver::is_new(storage::NodeId sender, const MessageId& id) {
@@ -116,7 +186,8 @@ bool MessageReceiver::is_new(storage::NodeId sender, const MessageId& id) {
   return true;
 }
 
-void MessageReceiver::link_ready(storage::NodeId peer) {
+void MessageReceiver::link_ready(storage::NodeId peer, uint64_t peer_start) {
+  progress_of(peer, peer_start);
   const auto row = received_.find(peer);
   if (row == received_.end()) return;
   cluster_.send_to(peer, peer::MessagesAck{row->second.last}, peer::Messages::kSince);

@@ -22,21 +22,26 @@
 namespace kvorum::server {
 
 class Access;
+class Host;
 class Session;
 class Tracking;
+class WaitingSessions;
 
 class MessageReceiver {
  public:
   MessageReceiver(const ClusterView& cluster, const ReadIndex& read_index, const TurnClock& clock,
                   const RecordLog& log, PubSub& pubsub, const Publications& publications,
-                  const Tracking& tracking, Access& access)
+                  const Tracking& tracking, Access& access, WaitingSessions& waits, Host& host)
       : cluster_(cluster),
         read_index_(read_index),
         clock_(clock),
         log_(log),
+        pubsub_(pubsub),
         publications_(publications),
         tracking_(tracking),
         access_(access),
+        waits_(waits),
+        host_(host),
         recorded_(cluster, clock, log, pubsub) {}
 
   void receive(const Session& from, const peer::Messages& messages);
@@ -44,12 +49,20 @@ class MessageReceiver {
   // Delivers and acknowledges held messages. A message is held so that it does not overtake the
   // keyspace events and invalidations of earlier log records.
   void end_turn();
+  // Delivers those that need not be held any more. Returns the record that the next one waits for,
+  // which is not applied yet; Lsn::max(): none does.
+  storage::Lsn deliver_due();
   // Records the id. Returns false for a duplicate.
   bool is_new(storage::NodeId sender, const MessageId& id);
+  // True if the sender's messages up to this number were delivered. If not, the postponed sessions
+  // are woken at the next delivery.
+  bool has_delivered(storage::NodeId sender, uint64_t number);
+  // Call when a snapshot replaces records whose keyspace events this node has not sent.
+  void records_skipped();
   RecordedMessages& recorded() { return recorded_; }
 
   // Resends the last acknowledgement, which may have been lost with the previous link.
-  void link_ready(storage::NodeId peer);
+  void link_ready(storage::NodeId peer, uint64_t peer_start);
   void peer_session_closed(const Session& session);
 
  private:
@@ -57,6 +70,11 @@ class MessageReceiver {
     uint64_t session = 0;  // on which the messages arrived
     uint64_t last = 0;     // number of the last delivered message
     bool confirmed = true;
+  };
+  // How far one process's messages have come, across its connections.
+  struct Progress {
+    uint64_t start = 0;  // its Hello::start
+    uint64_t accepted = 0, delivered = 0;
   };
   struct Held {
     storage::NodeId sender{0};
@@ -66,6 +84,7 @@ class MessageReceiver {
     storage::Term term{0};  // this node's, when they came
     int64_t until_us = 0;   // in TurnClock::patience_us()
     int64_t came_us = 0;    // monotonic
+    int64_t subscribed_by_us = 0;
   };
   // Messages of one publisher that one node has sent without a gap. Those of a former leader may
   // still come after the first ones of the next.
@@ -81,20 +100,30 @@ class MessageReceiver {
   // Returns the undelivered rest. Stops at a message whose record is not applied yet if `patient`,
   // or if that record may revoke a subscriber's permission (unless there is no leader to ask).
   std::string_view deliver(storage::NodeId sender, std::string_view bytes, bool patient,
-                           int64_t came_us);
-  void deliver_due();
+                           int64_t came_us, int64_t subscribed_by_us);
+  // Returns the messages that this node has not had yet, and deals with a gap before them.
+  std::string_view resume(storage::NodeId sender, const peer::Messages& messages);
+  Progress& progress_of(storage::NodeId sender, uint64_t start);
+  int64_t time_before(int64_t age_us) const;
+  void disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed);
+  void note_delivered(storage::NodeId sender, uint64_t session, const peer::Messages& messages);
   void confirm();
 
   const ClusterView& cluster_;
   const ReadIndex& read_index_;
   const TurnClock& clock_;
   const RecordLog& log_;
+  PubSub& pubsub_;
   const Publications& publications_;
   const Tracking& tracking_;
   Access& access_;
+  WaitingSessions& waits_;
+  Host& host_;
   RecordedMessages recorded_;
   std::map<storage::NodeId, Received> received_;
-  std::deque<Held> held_;  // unconfirmed, so the senders' windows limit them
+  std::map<storage::NodeId, Progress> progress_;
+  bool sessions_wait_ = false;  // for has_delivered()
+  std::deque<Held> held_;       // unconfirmed, so the senders' windows limit them
   // Two generations bound the memory: when `newer_` is full, it replaces `older_`.
   Runs newer_, older_;
 };

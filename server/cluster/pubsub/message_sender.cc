@@ -13,13 +13,26 @@ namespace kvorum::server {
 using storage::NodeId;
 
 uint64_t MessageSender::add(const peer::PackedMessage& message, storage::Lsn gate) {
-  for (const auto& [peer, link] : cluster_.links()) {
-    if (!receivers_.contains(peer)) count_lost(peer, 1);
-  }
-  if (receivers_.empty()) return 0;
-  Queued& added = queue_.emplace_back(Queued{gate, clock_.patience_us(), {}});
+  Queued added{gate, clock_.patience_us(), {}};
   peer::append_message(message, added.bytes);
-  bytes_ += sizeof(Queued) + added.bytes.size();
+  newest_message_ = newest() + 1;
+  return enqueue(std::move(added));
+}
+
+uint64_t MessageSender::add_marker() {
+  // One marker serves all subscriptions until it leaves.
+  if (newest_marker_ == newest() && newest_marker_ > released_) return replies_wait_ ? newest() : 0;
+  newest_marker_ = newest() + 1;
+  return enqueue({storage::Lsn{0}, clock_.patience_us(), {}});
+}
+
+uint64_t MessageSender::enqueue(Queued queued) {
+  for (const auto& [peer, link] : cluster_.links()) {
+    if (receivers_.contains(peer)) continue;
+    receivers_[peer] = {.sent = newest(), .confirmed = newest(), .progress_us = queued.added_us};
+  }
+  bytes_ += sizeof(Queued) + queued.bytes.size();
+  queue_.push_back(std::move(queued));
   const bool waits = std::any_of(receivers_.begin(), receivers_.end(),
                                  [&](const auto& row) { return awaited(row.first, row.second); });
   replies_wait_ |= waits;
@@ -34,15 +47,22 @@ void MessageSender::forget_above(storage::Lsn kept) {
   }
 }
 
-// A node that hangs is not waited for, or each PUBLISH would take an election timeout.
-bool MessageSender::awaited(NodeId peer, const Receiver& receiver) const {
+// A node that hangs, or whose link stays down, is not waited for. Otherwise each PUBLISH would take
+// an election timeout.
+bool MessageSender::is_confirming(const Receiver& receiver) const {
   if (!receiver.confirms || receiver.skipped_after != 0 || receiver.confirmed == newest()) {
     return false;
   }
   const int64_t silent_us =
       clock_.patience_us() -
       std::max(receiver.confirmed_us, queued(receiver.confirmed + 1).added_us);
-  return silent_us < cluster_.election_timeout_us() && subscribers_.has_subscribers(peer);
+  return silent_us < cluster_.election_timeout_us();
+}
+
+bool MessageSender::awaited(NodeId peer, const Receiver& receiver) const {
+  if (!is_confirming(receiver)) return false;
+  if (receiver.linked && receiver.confirmed < newest_marker_) return true;
+  return receiver.confirmed < newest_message_ && subscribers_.has_subscribers(peer);
 }
 
 uint64_t MessageSender::confirmed() const {
@@ -54,21 +74,53 @@ uint64_t MessageSender::confirmed() const {
   return everywhere;
 }
 
+bool MessageSender::owes_messages() const {
+  return std::ranges::any_of(receivers_, [&](const auto& row) {
+    const auto& [peer, receiver] = row;
+    return receiver.confirmed < newest_message_ && is_confirming(receiver) &&
+           (receiver.linked || subscribers_.has_subscribers(peer));
+  });
+}
+
+uint64_t MessageSender::newest_for(NodeId peer) const {
+  const auto row = receivers_.find(peer);
+  if (row == receivers_.end() || row->second.skipped_after != 0) return 0;
+  return row->second.confirmed < newest_message_ ? newest_message_ : 0;
+}
+
 // --- Links.
 
-void MessageSender::link_ready(NodeId peer) {
+void MessageSender::link_ready(NodeId peer, uint64_t peer_start) {
+  const uint32_t version = cluster_.ready_link(peer)->version();
+  const bool resumes = version >= peer::Messages::Resumption::kSince;
+  const auto [row, added] = receivers_.try_emplace(peer);
+  Receiver& receiver = row->second;
+  // The subscribers of a new process have missed nothing.
+  const bool restarted = receiver.start != 0 && receiver.start != peer_start;
+  if (!added && !restarted && !resumes)
+    count_lost(peer, count_messages(receiver.confirmed, newest()));
+  if (added || restarted || !resumes) receiver = {.confirmed = newest()};
   log_end_of_loss(peer);
-  receivers_[peer] = {.confirms = cluster_.ready_link(peer)->version() >= peer::Messages::kSince,
-                      .sent = newest(),
-                      .confirmed = newest(),
-                      .progress_us = clock_.patience_us()};
+  receiver.linked = true;
+  receiver.start = peer_start;
+  receiver.confirms = version >= peer::Messages::kSince;
+  receiver.resumes = resumes;
+  receiver.linked_after = newest();
+  receiver.sent = receiver.confirmed;
+  receiver.unconfirmed_bytes = receiver.skipped_after = 0;
+  receiver.confirmed_us = receiver.progress_us = clock_.patience_us();
+  receiver.must_tell_loss = receiver.lost != 0;
+  send(peer, receiver);  // before the peer hears of later commits
 }
 
 void MessageSender::link_lost(NodeId peer) {
   const auto row = receivers_.find(peer);
   if (row == receivers_.end()) return;
-  count_lost(peer, newest() - row->second.confirmed + row->second.in_doubt);
-  receivers_.erase(row);
+  Receiver& receiver = row->second;
+  count_lost(peer, std::exchange(receiver.in_doubt, 0));
+  receiver.linked = false;
+  receiver.sent = receiver.confirmed;
+  receiver.unconfirmed_bytes = 0;
 }
 
 void MessageSender::receive(NodeId from, const peer::MessagesAck& ack) {
@@ -77,6 +129,7 @@ void MessageSender::receive(NodeId from, const peer::MessagesAck& ack) {
   Receiver& receiver = row->second;
   if (receiver.skipped_after != 0 && ack.last >= receiver.skipped_after) {
     receiver.skipped_after = receiver.in_doubt = 0;
+    receiver.must_tell_loss = receiver.lost != 0;
     log_end_of_loss(from);
   }
   while (receiver.confirmed < ack.last) {
@@ -89,9 +142,9 @@ void MessageSender::receive(NodeId from, const peer::MessagesAck& ack) {
 
 // --- Sending.
 
-void MessageSender::end_turn() {
-  if (queue_.empty()) return;
-  const storage::Lsn commit = log_.commit().lsn;
+void MessageSender::send_until(storage::Lsn commit) {
+  const auto must_tell = [](const auto& row) { return row.second.must_tell_loss; };
+  if (queue_.empty() && std::ranges::none_of(receivers_, must_tell)) return;
   while (released_ < newest() && queued(released_ + 1).gate <= commit) ++released_;
   for (auto& [peer, receiver] : receivers_) send(peer, receiver);
   const bool was_backed_up = backed_up();
@@ -100,24 +153,51 @@ void MessageSender::end_turn() {
 }
 
 void MessageSender::send(NodeId peer, Receiver& receiver) {
-  PeerLink& link = *cluster_.ready_link(peer);
+  PeerLink* const link = receiver.linked ? cluster_.ready_link(peer) : nullptr;
   if (receiver.skipped_after != 0) {
-    if (receiver.confirms || link.full()) return skip(peer, receiver);
+    if (link == nullptr || receiver.confirms || link->full()) return skip(peer, receiver);
     receiver.skipped_after = 0;
     log_end_of_loss(peer);
   }
-  if (!receiver.confirms) return send_one_by_one(link, receiver);
+  const bool tells_loss = std::exchange(receiver.must_tell_loss, false) && receiver.resumes;
+  if (link == nullptr) return;
+  if (!receiver.confirms) return send_one_by_one(*link, receiver);
+  if (tells_loss) link->send_bulk(next_batch(receiver));
   while (receiver.sent < released_ && receiver.unconfirmed_bytes < kWindowBytes) {
-    peer::Messages batch;
-    do {
-      base::append_long(batch.bytes, queued(++receiver.sent).bytes);
-    } while (receiver.sent < released_ &&
-             batch.bytes.size() + queued(receiver.sent + 1).bytes.size() <= peer::kPartBytes);
-    batch.last = receiver.sent;
-    receiver.unconfirmed_bytes += batch.bytes.size();
-    receiver.progress_us = clock_.patience_us();
-    link.send_bulk(std::move(batch));
+    // Markers take none of the window, and follow reports that wait for room on the link.
+    if (receiver.sent >= newest_message_ && link->full()) break;
+    link->send_bulk(next_batch(receiver));
   }
+}
+
+// The messages of a batch have consecutive numbers. If they have waited for the link, they are also
+// of about the same age, by which the peer picks their receivers.
+peer::Messages MessageSender::next_batch(Receiver& receiver) {
+  constexpr int64_t kSameAgeUs = 1000;
+  const int64_t now_us = clock_.patience_us();
+  peer::Messages batch;
+  peer::Messages::Resumption more{.start = start_, .lost = receiver.lost};
+  if (more.lost != 0) more.lost_us = now_us - receiver.lost_added_us;
+  for (uint64_t next = 0; receiver.sent < released_; ++receiver.sent) {
+    const uint64_t number = receiver.sent + 1;
+    const Queued& each = queued(number);
+    if (each.bytes.empty()) continue;
+    if (next == 0) {
+      more.first = number;
+    } else if (number != next || batch.bytes.size() + each.bytes.size() > peer::kPartBytes ||
+               (more.first <= receiver.linked_after &&
+                each.added_us - queued(more.first).added_us > kSameAgeUs)) {
+      break;
+    }
+    next = number + 1;
+    more.waited_us = number <= receiver.linked_after ? now_us - each.added_us : 0;
+    base::append_long(batch.bytes, each.bytes);
+  }
+  batch.last = receiver.sent;
+  if (receiver.resumes) batch.resumption = more;
+  receiver.unconfirmed_bytes += batch.bytes.size();
+  receiver.progress_us = now_us;
+  return batch;
 }
 
 void MessageSender::send_one_by_one(PeerLink& link, Receiver& receiver) {
@@ -144,15 +224,25 @@ void MessageSender::trim() {
 
 // --- Giving up.
 
-// A node that takes nothing may hang for good. Without subscribers it is given up sooner.
-void MessageSender::tick() {
+// A node that takes nothing may hang for good. Publishers wait for it only if it has subscribers
+// and a link.
+bool MessageSender::must_give_up(NodeId peer, const Receiver& receiver) const {
   const int64_t now_us = clock_.patience_us();
+  if (!receiver.linked && receiver.confirmed < newest() &&
+      now_us - queued(receiver.confirmed + 1).added_us >= kKeptUs) {
+    return true;
+  }
+  const int64_t limit_us = receiver.linked && subscribers_.has_subscribers(peer)
+                               ? 1000 * options_.write_timeout_ms
+                               : cluster_.election_timeout_us();
+  return backed_up() && now_us - receiver.progress_us >= limit_us;
+}
+
+void MessageSender::tick() {
+  std::erase_if(receivers_, [&](const auto& row) { return !cluster_.links().contains(row.first); });
   for (auto& [peer, receiver] : receivers_) {
-    if (receiver.sent >= released_) receiver.progress_us = now_us;
-    const int64_t limit_ms = subscribers_.has_subscribers(peer)
-                                 ? options_.write_timeout_ms
-                                 : cluster_.election_timeout_us() / 1000;
-    if (!backed_up() || now_us - receiver.progress_us < 1000 * limit_ms) continue;
+    if (receiver.sent >= released_) receiver.progress_us = clock_.patience_us();
+    if (!must_give_up(peer, receiver)) continue;
     receiver.skipped_after = std::max<uint64_t>(receiver.sent, 1);
     skip(peer, receiver);
   }
@@ -164,19 +254,32 @@ void MessageSender::tick() {
 
 void MessageSender::skip(NodeId peer, Receiver& receiver) {
   const uint64_t through = std::max(receiver.sent, released_);
-  count_lost(peer, through - receiver.sent);
-  receiver.in_doubt += receiver.sent - receiver.confirmed;
+  count_lost(peer, count_messages(receiver.sent, through));
+  receiver.in_doubt += count_messages(receiver.confirmed, receiver.sent);
+  for (uint64_t number = through; number > receiver.confirmed; --number) {
+    if (queued(number).bytes.empty()) continue;
+    receiver.lost = number;
+    receiver.lost_added_us = queued(number).added_us;
+    break;
+  }
   receiver.sent = receiver.confirmed = through;
   receiver.unconfirmed_bytes = 0;
 }
 
 void MessageSender::give_up() {
   for (auto& [peer, receiver] : receivers_) {
-    count_lost(peer, newest() - receiver.confirmed + std::exchange(receiver.in_doubt, 0));
+    count_lost(peer,
+               count_messages(receiver.confirmed, newest()) + std::exchange(receiver.in_doubt, 0));
     receiver.sent = receiver.confirmed = newest();
     receiver.unconfirmed_bytes = 0;
   }
   trim();
+}
+
+uint64_t MessageSender::count_messages(uint64_t after, uint64_t through) const {
+  uint64_t count = 0;
+  while (after < through) count += queued(++after).bytes.empty() ? 0 : 1;
+  return count;
 }
 
 void MessageSender::count_lost(NodeId peer, uint64_t messages) {

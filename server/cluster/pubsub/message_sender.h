@@ -1,7 +1,8 @@
-// Sends Pub/Sub messages to all other nodes, in order. A slow link blocks publishers; messages are
-// dropped only if a link is down or stalled. A publisher's reply waits until the nodes with
-// subscribers have confirmed the message, so whatever is published after that reply, at any node,
-// arrives later. See docs/internals/replication.md, Published messages. Belongs to the loop.
+// Sends Pub/Sub messages to all other nodes, in order. A slow link blocks publishers. What a broken
+// link has lost is sent again; messages are dropped only if it stays down or stalled, and then the
+// node is told. A publisher's reply waits until the nodes with subscribers have confirmed the
+// message, so whatever is published after that reply, at any node, arrives later. See
+// docs/internals/replication.md, Published messages. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -32,11 +33,15 @@ class MessageSender {
   static constexpr size_t kBacklogBytes = size_t{8} << 20;
   // The limit of unconfirmed message bytes on one link. Log records do not count towards it.
   static constexpr size_t kWindowBytes = size_t{512} << 10;
+  // For how long a message is kept for a node whose link is down.
+  static constexpr int64_t kKeptUs = 60'000'000;
 
+  // `start`: this process's Hello::start.
   // `open_gates` releases waiting replies. It is called when confirmed() may have risen.
   MessageSender(const ClusterView& cluster, const SubscriberReports& subscribers, Host& host,
                 const Options& options, const TurnClock& clock, const RecordLog& log,
-                WaitingSessions& waits, Statistics& statistics, std::function<void()> open_gates)
+                WaitingSessions& waits, Statistics& statistics, uint64_t start,
+                std::function<void()> open_gates)
       : cluster_(cluster),
         subscribers_(subscribers),
         host_(host),
@@ -45,35 +50,50 @@ class MessageSender {
         log_(log),
         waits_(waits),
         statistics_(statistics),
+        start_(start),
         open_gates_(std::move(open_gates)) {}
 
   // Queues the message, to be sent in order once the log record `gate` is committed. Returns its
   // number if the publisher's reply has to wait for it (Gate::message), else 0.
   uint64_t add(const peer::PackedMessage& message, storage::Lsn gate);
+  // Queues an empty message that all linked nodes confirm, also those without subscribers. They
+  // have then read all that this node has sent before. Returns its number, or 0 if none is awaited.
+  uint64_t add_marker();
   // Drops the messages that wait for records above `kept`, which are gone or may never commit.
   void forget_above(storage::Lsn kept);
   // The highest message number confirmed by all nodes with subscribers, except those silent for an
   // election timeout. UINT64_MAX: nothing is awaited. For GateView::messages_confirmed.
   uint64_t confirmed() const;
+  // A node that is not silent has yet to confirm a message, if it is linked or has subscribers.
+  bool owes_messages() const;
+  // The number up to which the peer has to deliver, to have all messages so far; 0: it has.
+  uint64_t newest_for(storage::NodeId peer) const;
   bool backed_up() const { return bytes_ > kBacklogBytes; }
   // For shutdown: counts all unconfirmed messages as lost.
   void give_up();
 
   // Events of this node's outgoing link to the peer.
-  void link_ready(storage::NodeId peer);
+  void link_ready(storage::NodeId peer, uint64_t peer_start);
   void link_lost(storage::NodeId peer);
   void receive(storage::NodeId from, const peer::MessagesAck& ack);
-  void end_turn();
+  // Sends the messages that wait for no record after `commit`.
+  void send_until(storage::Lsn commit);
+  void end_turn() { send_until(log_.commit().lsn); }
   void tick();
 
  private:
   struct Queued {
     storage::Lsn gate{0};
     int64_t added_us = 0;  // TurnClock::patience_us()
-    std::string bytes;     // packed; empty: dropped by forget_above()
+    std::string bytes;     // packed; empty: a marker, or dropped by forget_above()
   };
-  // A peer whose link is up. Messages are numbered 1, 2, 3 … from the start of this process.
+  // A peer. Messages are numbered 1, 2, 3 … from the start of this process.
   struct Receiver {
+    bool linked = false;
+    uint64_t start = 0;    // its Hello::start; 0: not known yet
+    bool resumes = false;  // its build takes messages again after a reset
+    uint64_t linked_after =
+        0;                  // the messages up to this one were published before its link came up
     bool confirms = false;  // a build before version 8 does not: there, sent counts as confirmed
     uint64_t sent = 0, confirmed = 0;
     size_t unconfirmed_bytes = 0;
@@ -83,12 +103,21 @@ class MessageSender {
     // message number or, if it never confirms, until its link has room.
     uint64_t skipped_after = 0;
     uint64_t in_doubt = 0;  // while skipped: messages sent and not confirmed
+    uint64_t lost = 0;      // the newest message that was given up, or is in doubt
+    int64_t lost_added_us = 0;
+    bool must_tell_loss = false;
   };
 
   uint64_t newest() const { return before_queue_ + queue_.size(); }
   const Queued& queued(uint64_t number) const { return queue_[number - before_queue_ - 1]; }
+  // Returns the message's number if any node is awaited, else 0.
+  uint64_t enqueue(Queued queued);
+  uint64_t count_messages(uint64_t after, uint64_t through) const;
+  bool must_give_up(storage::NodeId peer, const Receiver& receiver) const;
+  bool is_confirming(const Receiver& receiver) const;
   bool awaited(storage::NodeId peer, const Receiver& receiver) const;
   void send(storage::NodeId peer, Receiver& receiver);
+  peer::Messages next_batch(Receiver& receiver);
   void send_one_by_one(PeerLink& link, Receiver& receiver);
   void skip(storage::NodeId peer, Receiver& receiver);
   void count_lost(storage::NodeId peer, uint64_t messages);
@@ -103,10 +132,12 @@ class MessageSender {
   const RecordLog& log_;
   WaitingSessions& waits_;
   Statistics& statistics_;
+  const uint64_t start_;
   const std::function<void()> open_gates_;
   std::deque<Queued> queue_;  // until all receivers have confirmed them
   uint64_t before_queue_ = 0;
   uint64_t released_ = 0;  // messages up to this number may be sent
+  uint64_t newest_message_ = 0, newest_marker_ = 0;
   size_t bytes_ = 0;
   bool replies_wait_ = false;
   std::map<storage::NodeId, Receiver> receivers_;

@@ -18,7 +18,7 @@ constexpr size_t kMaxAwaitedBytes = size_t{16} << 20;
 
 }  // namespace
 
-void RecordedMessages::receive(const peer::PackedMessage& message) {
+bool RecordedMessages::receive(const peer::PackedMessage& message, int64_t subscribed_by_us) {
   const Place place(message.record, message.number == 0 ? UINT32_MAX : message.number);
   if (message.record != storage::Position()) {
     received_us_ = clock_.patience_us();
@@ -32,7 +32,13 @@ void RecordedMessages::receive(const peer::PackedMessage& message) {
   while (!awaited_.empty() && awaited_.front().place < place) {
     if (!settle_oldest()) break;
   }
-  if (message.number == 0 || note_delivery(place)) pubsub_.deliver(message.channel, message.text);
+  if (message.number != 0 && !note_delivery(place)) return true;
+  const storage::Term term = message.record.term;
+  if (subscribed_by_us != PubSub::kAnyTime && term != storage::Term{0} && term < newest_term_)
+    return false;
+  newest_term_ = std::max(newest_term_, term);
+  pubsub_.deliver(message.channel, message.text, subscribed_by_us);
+  return true;
 }
 
 void RecordedMessages::command_applied(const storage::RecordView& record) {

@@ -25,8 +25,10 @@ class RecordedMessages {
                    PubSub& pubsub)
       : cluster_(cluster), clock_(clock), log_(log), pubsub_(pubsub) {}
 
-  // Delivers a message from another node, unless it was already delivered from the log.
-  void receive(const peer::PackedMessage& message);
+  // Delivers a message from another node, unless it was already delivered from the log. See
+  // PubSub::deliver. False: it is dropped, as it has waited for a link and a later leader's
+  // messages have overtaken it.
+  [[nodiscard]] bool receive(const peer::PackedMessage& message, int64_t subscribed_by_us);
   // Starts waiting for the leader's copies of the record's messages. The record may be uncommitted.
   void command_applied(const storage::RecordView& record);
   // Delivers the messages whose leader has been replaced, or is overdue with them.
@@ -66,7 +68,8 @@ class RecordedMessages {
   FirstLeader first_leader_;
   std::deque<Awaited> awaited_;  // in the order in which they were applied
   size_t awaited_bytes_ = 0;
-  int64_t received_us_ = 0;  // when a leader's message last came; TurnClock::patience_us()
+  storage::Term newest_term_{0};  // of the messages that have come
+  int64_t received_us_ = 0;       // when a leader's message last came; TurnClock::patience_us()
   // The newest messages that were delivered. There are gaps: after a broken connection,
   // later messages may come before this node has applied the records of the lost ones.
   absl::btree_set<Place> delivered_;

@@ -1,15 +1,10 @@
 #include "server/cluster/requests/cluster_pause.h"
 
 #include <algorithm>
-#include <memory>
-#include <utility>
-#include <vector>
-
-#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 
-void ClusterPause::pause(CommandContext& context, ClientPause::Mode mode, int64_t for_us) {
+NodeRequests::Calls ClusterPause::pause(ClientPause::Mode mode, int64_t for_us) {
   // The last pause ends a little later at the other nodes. It must not make this one stricter
   // there.
   if (pause_.mode(clock_.monotonic_us()) == ClientPause::Mode::kNone) {
@@ -17,13 +12,13 @@ void ClusterPause::pause(CommandContext& context, ClientPause::Mode mode, int64_
   }
   begun_ = next_stamp();
   hold(mode, for_us);
-  tell_and_reply(context);
+  return tell_all();
 }
 
-void ClusterPause::unpause(CommandContext& context) {
+NodeRequests::Calls ClusterPause::unpause() {
   ended_ = next_stamp();
   release();
-  tell_and_reply(context);
+  return tell_all();
 }
 
 void ClusterPause::receive(const Session& from, const peer::Pause& told) {
@@ -67,26 +62,14 @@ peer::Pause ClusterPause::message(uint64_t number) const {
           mode == ClientPause::Mode::kNone ? 0 : pause_.until_us() - now_us};
 }
 
-void ClusterPause::tell_and_reply(CommandContext& context) {
-  std::vector<std::shared_ptr<const NodeRequests::Call>> calls;
+NodeRequests::Calls ClusterPause::tell_all() {
+  NodeRequests::Calls calls;
   for (const auto& [peer, link] : cluster_.links()) {
     if (requests_.link_to(peer) == nullptr) continue;
     calls.push_back(requests_.expect_answer(peer));
     link->send(message(calls.back()->number));
   }
-  if (calls.empty() || context.session.inside.any()) return context.reply.ok();
-  const int64_t wait_ms =
-      cluster_.started() ? cluster_.election_timeout_us() / 1000 : options_.election_timeout_ms;
-  auto blocked = std::make_unique<Blocked>();
-  blocked->unblockable = false;
-  blocked->deadline_us = clock_.monotonic_us() + 1000 * wait_ms;
-  blocked->on_timeout = [](Session& session) { session.writer().ok(); };
-  blocked->try_finish = [calls = std::move(calls)](Session& session) {
-    const bool over = std::ranges::all_of(calls, [](const auto& call) { return call->over(); });
-    if (over) session.writer().ok();
-    return over;
-  };
-  waits_.block(context.session, std::move(blocked));
+  return calls;
 }
 
 }  // namespace kvorum::server

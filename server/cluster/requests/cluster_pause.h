@@ -10,29 +10,19 @@
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/host/turn_clock.h"
-#include "server/engine/options/options.h"
 #include "server/engine/session/client_pause.h"
-#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 
-class WaitingSessions;
-
 class ClusterPause {
  public:
-  ClusterPause(const ClusterView& cluster, NodeRequests& requests, const Options& options,
-               const TurnClock& clock, ClientPause& client_pause, WaitingSessions& waits)
-      : cluster_(cluster),
-        requests_(requests),
-        options_(options),
-        clock_(clock),
-        client_pause_(client_pause),
-        waits_(waits) {}
+  ClusterPause(const ClusterView& cluster, NodeRequests& requests, const TurnClock& clock,
+               ClientPause& client_pause)
+      : cluster_(cluster), requests_(requests), clock_(clock), client_pause_(client_pause) {}
 
-  // Both answer the running command with OK when the connected nodes have confirmed, or after an
-  // election timeout. In a transaction they answer at once.
-  void pause(CommandContext& context, ClientPause::Mode mode, int64_t for_us);
-  void unpause(CommandContext& context);
+  // Both return the confirmations that the connected nodes will send.
+  [[nodiscard]] NodeRequests::Calls pause(ClientPause::Mode mode, int64_t for_us);
+  [[nodiscard]] NodeRequests::Calls unpause();
 
   void receive(const Session& from, const peer::Pause& told);
   void link_ready(storage::NodeId peer) { tell(peer); }
@@ -43,14 +33,12 @@ class ClusterPause {
   void hold(ClientPause::Mode mode, int64_t for_us);
   void release();
   peer::Pause message(uint64_t number) const;
-  void tell_and_reply(CommandContext& context);
+  NodeRequests::Calls tell_all();
 
   const ClusterView& cluster_;
   NodeRequests& requests_;
-  const Options& options_;
   const TurnClock& clock_;
   ClientPause& client_pause_;
-  WaitingSessions& waits_;
   ClientPause pause_;  // client_pause_ also has DEBUG SLEEP, which is for one node
   int64_t begun_ = 0;  // stamp of the newest pause
   int64_t ended_ = 0;  // the pauses up to this stamp are over

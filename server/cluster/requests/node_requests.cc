@@ -18,21 +18,20 @@ using storage::NodeId;
 namespace {
 
 // They touch no keys, so they need nothing of Dispatch but their handler.
-constexpr std::string_view kRequestedCommands[] = {"client|kill",   "client|unblock", "failover",
-                                                   "function|kill", "function|stats", "replicaof",
-                                                   "script|kill"};
+constexpr std::string_view kRequestedCommands[] = {"client|kill", "client|list",   "client|unblock",
+                                                   "failover",    "function|kill", "function|stats",
+                                                   "replicaof",   "script|kill"};
 
-// A request has to be short: it overtakes the log, and a busy node does not put parts together.
-bool fits_request(resp::Arguments words) {
+}  // namespace
+
+// --- Asking.
+
+bool NodeRequests::fits(resp::Arguments words) {
   return words.size() <= peer::Request::kMaxWords &&
          std::all_of(words.begin(), words.end(), [](std::string_view word) {
            return word.size() <= peer::Request::kMaxWordBytes;
          });
 }
-
-}  // namespace
-
-// --- Asking.
 
 std::shared_ptr<const NodeRequests::Call> NodeRequests::expect_answer(NodeId from) {
   while (!calls_.empty() && calls_.begin()->second.expired()) calls_.erase(calls_.begin());
@@ -49,8 +48,16 @@ std::shared_ptr<const NodeRequests::Call> NodeRequests::ask(NodeId to, resp::Arg
   return call;
 }
 
+NodeRequests::Calls NodeRequests::ask_all(resp::Arguments words) {
+  Calls calls;
+  for (const auto& [peer, link] : cluster_.links()) {
+    if (link_to(peer) != nullptr) calls.push_back(ask(peer, words, resp::Protocol::kResp2));
+  }
+  return calls;
+}
+
 bool NodeRequests::pass_on(CommandContext& context, NodeId to, int64_t more_ms) {
-  if (!fits_request(context.arguments)) {
+  if (!fits(context.arguments)) {
     context.reply.error(
         base::concat("ERR the command is too long to be passed on to node ", to.value()));
     return false;
@@ -70,10 +77,7 @@ void NodeRequests::relay_answer(Session& client, const std::shared_ptr<const Cal
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   blocked->deadline_us = node_.clock().monotonic_us() + 1000 * wait_ms;
-  blocked->on_timeout = [to = call->to](Session& session) {
-    session.writer().error(base::concat("TIMEOUT The command was passed on to node ", to.value(),
-                                        ", which has not answered. It may have been executed."));
-  };
+  blocked->on_timeout = [to = call->to](Session& session) { reply_timeout(session, to); };
   blocked->try_finish = [call, write, give_up = blocked->on_timeout](Session& session) {
     if (call->reply.has_value()) {
       write(*call->reply, session);
@@ -83,6 +87,11 @@ void NodeRequests::relay_answer(Session& client, const std::shared_ptr<const Cal
     return call->over();
   };
   node_.waits().block(client, std::move(blocked));
+}
+
+void NodeRequests::reply_timeout(Session& client, NodeId silent) {
+  client.writer().error(base::concat("TIMEOUT The command was passed on to node ", silent.value(),
+                                     ", which has not answered. It may have been executed."));
 }
 
 void NodeRequests::receive(const Session& from, const peer::Answer& answer) {
@@ -125,7 +134,12 @@ void NodeRequests::serve(const Session& from, const peer::Request& request, bool
   if (session.waits()) return waiting_.push_back(std::move(guest));
   // The script is killed. Said before the answer, so that the client's next command is not refused.
   if (busy && node_.keys().refused()) busy_nodes_.script_ended();
-  answer(from.peer, request.number, std::string(session.output.unsealed()));
+  std::string reply(session.output.unsealed());
+  // A list of clients may be long. Only a node that is not busy can send it in parts.
+  PeerLink* link = link_to(from.peer);
+  if (link != nullptr && !busy && reply.size() > peer::kPartBytes)
+    return link->send_bulk(peer::Answer{request.number, std::move(reply)});
+  answer(from.peer, request.number, std::move(reply));
 }
 
 // The other node has withdrawn a secret (secret_check.h).

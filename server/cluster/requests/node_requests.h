@@ -31,6 +31,8 @@ class NodeRequests final : private SessionOwner {
     bool over() const { return reply.has_value() || lost; }
   };
 
+  using Calls = std::vector<std::shared_ptr<const Call>>;
+
   // `first_number` must differ across restarts, as an answer to an earlier process may still come.
   // Requests are executed by their commands' handlers, which need the whole node.
   NodeRequests(Node& node, const ClusterView& cluster, BusyNodes& busy_nodes, uint64_t first_number)
@@ -44,6 +46,10 @@ class NodeRequests final : private SessionOwner {
   // REQUIRES: link_to(to).
   [[nodiscard]] std::shared_ptr<const Call> ask(storage::NodeId to, resp::Arguments words,
                                                 resp::Protocol protocol);
+  // Asks every node with a link_to(), for replies in RESP2. REQUIRES: fits(words).
+  [[nodiscard]] Calls ask_all(resp::Arguments words);
+  // A request has to be short: it overtakes the log, and a busy node does not put parts together.
+  static bool fits(resp::Arguments words);
   // Registers a call without sending a request: the caller sends its own message with that number.
   [[nodiscard]] std::shared_ptr<const Call> expect_answer(storage::NodeId from);
   // Runs the current command at node `to` and relays the reply, or times out after write-timeout-ms
@@ -54,6 +60,7 @@ class NodeRequests final : private SessionOwner {
   using WriteReply = void (*)(const std::string& reply, Session& session);
   void relay_answer(Session& client, const std::shared_ptr<const Call>& call, int64_t wait_ms,
                     WriteReply write);
+  static void reply_timeout(Session& client, storage::NodeId silent);
   void receive(const Session& from, const peer::Answer& answer);
 
   // --- Answering.

@@ -41,9 +41,10 @@ void FileComparison::compare_options() {
   const bool member = node.cluster_interface().storage().has_peers();
   const auto leader = cluster.leads() ? files.end() : files.find(cluster.leader());
   for (const Option& option : OptionTable::options()) {
-    const bool logged = is_membership_option(option.name)
-                            ? member
-                            : node.shared_options().has_clusters_value(option.name);
+    const bool logged =
+        is_membership_option(option.name)
+            ? member
+            : is_shared(option) && node.shared_options().has_clusters_value(option.name);
     if (!logged && (!is_shared(option) || node.cluster_status().members == 1)) continue;
     const std::string usual = digest_of_setting(node.options().own_default(option));
     const auto or_default = [&](std::string_view digest) {

@@ -287,6 +287,16 @@ Message decode_messages(FieldReader& fields, const storage::Incarnation&) {
   for (PackedMessage message; take_message(rest, message);) {
   }
   if (!rest.empty()) fields.fail_bytes("messages", "whole messages", rest);
+  if (fields.left() == 0) return messages;
+  const auto age = [&](std::string_view field) {
+    return static_cast<int64_t>(fields.number<uint64_t>(field, INT64_MAX / 8));
+  };
+  Messages::Resumption& more = messages.resumption.emplace();
+  more.start = fields.number<uint64_t>("start");
+  more.first = fields.number<uint64_t>("first");
+  more.waited_us = age("waited");
+  more.lost = fields.number<uint64_t>("lost");
+  more.lost_us = age("age of the lost");
   return messages;
 }
 
@@ -377,6 +387,10 @@ Message decode_read_index_ack(FieldReader& fields, const storage::Incarnation&) 
   ack.index = fields.named<Lsn>("index");
   ack.refused = fields.flag("refused");
   if (fields.left() > 0) ack.users = fields.number<uint64_t>("users");
+  if (fields.left() > 0) {
+    ack.time_us = static_cast<int64_t>(fields.number<uint64_t>("time of day", INT64_MAX));
+    ack.message = fields.number<uint64_t>("message");
+  }
   return ack;
 }
 

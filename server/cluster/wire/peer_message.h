@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -225,7 +226,10 @@ struct ReadIndexAck {
   storage::Lsn index{0};  // everything answered before the request came is at or before it
   bool refused = false;   // not the leader, or not any more: ask the current one
   static constexpr uint32_t kUsersSince = 13;
-  uint64_t users = 0;  // the leader's Users::revision(); 0: not told
+  uint64_t users = 0;                         // the leader's Users::revision(); 0: not told
+  static constexpr uint32_t kTimeSince = 16;  // of these two
+  int64_t time_us = 0;                        // the time of day; 0: not told
+  uint64_t message = 0;  // number of the newest message that the follower is yet to confirm, or 0
 };
 
 // The follower's client is gone: forget its session.
@@ -252,6 +256,18 @@ struct Messages {
 
   uint64_t last = 0;  // number of the last of them
   std::string bytes;  // packed_messages.h
+
+  // What a receiver needs to take messages that are sent again after a reset.
+  struct Resumption {
+    static constexpr uint32_t kSince = 16;
+
+    uint64_t start = 0;     // the sender's Hello::start
+    uint64_t first = 0;     // number of the first message in `bytes`; the others follow by one
+    int64_t waited_us = 0;  // for the link, since the newest of them was published; 0: no wait
+    uint64_t lost = 0;      // number of the newest message that the sender has given up, or 0
+    int64_t lost_us = 0;    // how long ago that was published
+  };
+  std::optional<Resumption> resumption = {};
 };
 
 // The subscribers here have been given the messages up to this one.

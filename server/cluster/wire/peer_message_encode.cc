@@ -216,7 +216,10 @@ struct Encode {
                          replies.cut_off, replies.calls, replies.bytes);
   }
   std::string operator()(const Messages& messages) const {
-    return encode_fields(kMessages, messages.last, messages.bytes);
+    if (!messages.resumption) return encode_fields(kMessages, messages.last, messages.bytes);
+    const Messages::Resumption& more = *messages.resumption;
+    return encode_fields(kMessages, messages.last, messages.bytes, more.start, more.first,
+                         more.waited_us, more.lost, more.lost_us);
   }
   std::string operator()(const MessagesAck& ack) const {
     return encode_fields(kMessagesAck, ack.last);
@@ -236,8 +239,10 @@ struct Encode {
     return encode_fields(kReadIndex, request.term, request.sequence);
   }
   std::string operator()(const ReadIndexAck& ack) const {
+    const bool newest = ack.time_us != 0 || ack.message != 0;
     return encode_fields(kReadIndexAck, ack.term, ack.sequence, ack.index, ack.refused,
-                         field_if(ack.users != 0, ack.users));
+                         field_if(newest || ack.users != 0, ack.users),
+                         field_if(newest, ack.time_us), field_if(newest, ack.message));
   }
   std::string operator()(const Published& published) const {
     const bool recorded = published.number != 0;

@@ -212,6 +212,11 @@ bool ClientFilter::read(CommandContext& context, Use use) {
   return true;
 }
 
+bool ClientFilter::names_own_clients(const CommandContext& context) const {
+  return ids && std::ranges::all_of(
+                    *ids, [&](uint64_t id) { return context.node.sessions().contains(id); });
+}
+
 std::vector<Session*> ClientFilter::matching(const CommandContext& context) const {
   const Sessions& sessions = context.node.sessions();
   absl::flat_hash_set<uint64_t> excluded;

@@ -21,6 +21,8 @@ struct ClientFilter {
   [[nodiscard]] bool read(CommandContext& context, Use use);
   // With the ID filter, the sessions are returned in the order of the ids.
   [[nodiscard]] std::vector<Session*> matching(const CommandContext& context) const;
+  // It has ids, and all are of this node's clients.
+  [[nodiscard]] bool names_own_clients(const CommandContext& context) const;
 
   std::optional<std::vector<uint64_t>> ids;
   std::vector<uint64_t> excluded_ids;

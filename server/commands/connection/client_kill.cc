@@ -9,6 +9,7 @@
 #include "server/engine/node.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/session_kind.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 namespace {
@@ -23,9 +24,11 @@ void kill(CommandContext& context, Session& session) {
 
 // How many were killed.
 int64_t kill_matching(CommandContext& context, const ClientFilter& filter) {
-  // "All clients" are those that connected_clients counts.
-  const bool spares_peers =
-      !filter.ids && !filter.conditions.contains("type") && !filter.conditions.contains("addr");
+  // "All clients" are those that connected_clients counts. Another node means only those, unless it
+  // gives an id.
+  const bool may_mean_peers =
+      filter.conditions.contains("type") || filter.conditions.contains("addr");
+  const bool spares_peers = !filter.ids && (!may_mean_peers || serves_other_node(context));
   int64_t killed = 0;
   for (Session* session : filter.matching(context)) {
     // An id may be given twice.
@@ -40,6 +43,7 @@ int64_t kill_matching(CommandContext& context, const ClientFilter& filter) {
 
 // False if this node has to answer.
 bool pass_kill_on(CommandContext& context, const std::vector<uint64_t>& ids) {
+  if (serves_other_node(context)) return false;
   std::optional<uint64_t> first;
   base::LongLoop loop;
   for (const uint64_t id : ids) {
@@ -48,6 +52,10 @@ bool pass_kill_on(CommandContext& context, const std::vector<uint64_t>& ids) {
     if (member == storage::NodeId{0} && !context.node.sessions().contains(id)) continue;
     if (!first) first = id;
     if (member == member_with_client(context.node, *first)) continue;
+    // An older build would answer this error after the other nodes have killed their clients.
+    if (covers_all_nodes(context) &&
+        context.node.cluster_status().version >= storage::kClientScopeVersion)
+      return false;
     context.reply.error("ERR these clients belong to different nodes: send one command for each");
     return true;
   }
@@ -64,12 +72,13 @@ void client_kill_command(CommandContext& context) {
     filter.conditions["addr"] = [&](const Session& session) {
       return session.connection.address == context.arguments[2];
     };
-    if (kill_matching(context, filter) == 0) return context.reply.error("ERR No such client");
-    return context.reply.ok();
+  } else if (!filter.read(context, ClientFilter::Use::kKill) ||
+             (filter.ids && pass_kill_on(context, *filter.ids))) {
+    return;
   }
-  if (!filter.read(context, ClientFilter::Use::kKill)) return;
-  if (filter.ids && pass_kill_on(context, *filter.ids)) return;
-  context.reply.integer(kill_matching(context, filter));
+  const bool at_all_nodes = covers_all_nodes(context) && !filter.names_own_clients(context);
+  if (at_all_nodes && !fits_other_nodes(context)) return;
+  finish_kill(context, kill_matching(context, filter), at_all_nodes);
 }
 
 }  // namespace kvorum::server

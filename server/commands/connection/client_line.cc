@@ -79,7 +79,7 @@ std::string client_line(const Node& node, const Session& session) {
       " sub=", session.subscriptions.of(Subscription::kChannel).size(),
       " psub=", session.subscriptions.of(Subscription::kPattern).size(),
       " ssub=", session.subscriptions.of(Subscription::kShardChannel).size(), " multi=", multi,
-      " watch=", session.watched_keys(), " qbuf=", input_bytes, " qbuf-free=", free_bytes,
+      " watch=", session.watches.size(), " qbuf=", input_bytes, " qbuf-free=", free_bytes,
       " argv-mem=", session.connection.argument_bytes, " multi-mem=", session.multi.bytes,
       " rbs=0 rbp=0 obl=0 oll=", output_bytes == 0 ? 0 : 1, " omem=", output_bytes,
       " tot-mem=", total_bytes, " events=", output_bytes == 0 ? "r" : "rw", " cmd=",

@@ -203,8 +203,10 @@ void client_unblock_command(CommandContext& context) {
   }
   const bool waits = row != sessions.end() && row->second->state() == SessionState::kBlocked &&
                      row->second->waits_for->unblockable;
-  if (waits) context.node.waits().unblock(*row->second, with_error);
-  context.reply.integer(waits ? 1 : 0);
+  // The write that has ended its wait may not be committed yet.
+  if (!waits) return reply_after_fence(context, 0);
+  context.node.waits().unblock(*row->second, with_error);
+  context.reply.integer(1);
 }
 
 // CLIENT UNPAUSE

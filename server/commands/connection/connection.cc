@@ -203,8 +203,10 @@ void reset_command(CommandContext& context) {
   context.node.tracking().disable(session);
   context.node.transactions().discard(session);
   context.node.cluster_interface().forwarded().unwatch(session);
-  context.node.pubsub().forget(session);
-  context.node.pubsub().report_now();
+  if (session.subscriptions.any()) {
+    context.node.pubsub().forget(session);
+    context.node.cluster_interface().messages().order_subscriptions(session);
+  }
   session.database = 0;
   session.protocol = resp::Protocol::kResp2;
   session.reply_mode = ReplyMode::kOn;

@@ -122,7 +122,8 @@ constexpr Command kConnectionTable[] = {
     {"readwrite", 1, kLoading | kStale | kFast, kNoKeys, cluster_hint_command, "cluster", "3.0.0",
      "", "For clients of Redis Cluster; changes nothing", "", "connection"},
     {"reset", 1,
-     kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy | kRunsInMulti | kWhileSubscribed,
+     kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy | kRunsInMulti |
+         kWhileSubscribed | kCatchesUp,
      kNoKeys, reset_command, "connection", "6.2.0", "", "Make the connection as if it were new"},
 };
 

@@ -45,7 +45,7 @@ void subscribe(CommandContext& context, Subscription kind) {
     context.node.pubsub().subscribe(context.session, kind, name);
     confirm(context, kind, name);
   }
-  context.node.pubsub().report_now();
+  context.node.cluster_interface().messages().order_subscriptions(context.session);
 }
 
 void unsubscribe(CommandContext& context, Subscription kind) {
@@ -63,7 +63,7 @@ void unsubscribe(CommandContext& context, Subscription kind) {
     confirm(context, kind, name);
   }
   if (names.empty()) confirm(context, kind, std::nullopt);
-  context.node.pubsub().report_now();
+  context.node.cluster_interface().messages().order_subscriptions(context.session);
 }
 
 // The message is sent when what its publisher wrote before it, or in the same transaction, is

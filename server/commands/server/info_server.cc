@@ -127,7 +127,7 @@ void write_clients_section(Node& node, InfoLines& lines) {
     largest_output = std::max(largest_output, session->output.size());
     if (node.waits().counts_as_blocked(*session)) ++waiting;
     if (session->subscriptions.any()) ++subscribed;
-    if (session->watched_keys() > 0) ++watching;
+    if (!session->watches.empty()) ++watching;
     const Blocked* blocked = session->waits_for.get();
     if (blocked != nullptr && blocked->deadline_us != 0) ++with_deadline;
   }

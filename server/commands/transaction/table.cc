@@ -104,13 +104,21 @@ bool run_queued(CommandContext& context, const std::vector<QueuedCommand>& queue
 // with a field that has.
 bool watched_expired(CommandContext& context) {
   const Watches& watches = context.session.watches;
-  for (size_t i = 0; i < watches.keys().size(); ++i) {
+  for (size_t i = 0; i < watches.size(); ++i) {
     if (std::ranges::binary_search(watches.expired_before, i)) continue;
-    const auto& [database, key] = watches.keys()[i];
+    const auto& [database, key] = watches.key(i);
     const storage::Entry* entry = context.node.keyspace().find(database, key);
     if (entry != nullptr && context.keys.expiry().anything_due(*entry)) return true;
   }
   return false;
+}
+
+// Whether a watched key has changed is a read. Nil shows a record, which has to be committed first.
+// And if no key has changed here, a newer leader may know better.
+void depend_on_watches(CommandContext& context) {
+  context.keys.basis().reads = true;
+  const storage::Lsn change = context.session.watches.set()->first_change();
+  context.keys.depend_on(std::min(change, context.node.log().last().lsn));
 }
 
 // EXEC
@@ -122,8 +130,7 @@ void exec(CommandContext& context) {
   }
   const bool broken = session.multi.broken;
   const bool touched = session.watches.touched() || watched_expired(context);
-  // That no watched key has changed is a read: a newer leader may know better.
-  context.keys.basis().reads |= !broken && !touched && !session.watches.keys().empty();
+  if (!broken && !session.watches.empty()) depend_on_watches(context);
   const std::vector<QueuedCommand> queued = std::move(session.multi.queued);
   end_turn_to_watch(context.node, session, queued);
   context.node.transactions().discard(session);
@@ -166,14 +173,17 @@ void exec(CommandContext& context) {
 }
 
 // WATCH key [key ...]
+// Like a read, it waits for the last changes of its keys. The client may read them next at any
+// node, and EXEC would overwrite a change that it was not shown there.
 void watch(CommandContext& context) {
   if (context.session.multi.open) {
     context.reply.error("ERR WATCH inside MULTI is not allowed");
     return;
   }
-  storage::Lsn& dependency = context.keys.basis().dependency;
-  const storage::Lsn without_keys = dependency;
+  const storage::Lsn& dependency = context.keys.basis().dependency;
   Watches& watches = context.session.watches;
+  WatchSet& set = context.node.transactions().begin_watch(context.session);
+  const size_t first = set.size();
   const int database = context.session.database;
   base::LongLoop loop;
   for (std::string_view key : context.arguments.subspan(1)) {
@@ -183,17 +193,18 @@ void watch(CommandContext& context) {
     const bool stays_expired = context.node.loaded() &&
                                context.keys.lookup_whole(key, Lookup::kPeek) == nullptr &&
                                context.node.keyspace().find(database, key) != nullptr;
-    const size_t index = watches.keys().size();
-    context.node.transactions().watch(context.session, database, key);
-    if (watches.keys().size() == index) continue;
+    const size_t index = set.size();
+    set.add({database, std::string(key)});
+    if (set.size() == index) continue;
     if (stays_expired) watches.expired_before.push_back(index);
     if (dependency > std::max(before, watches.turn.change)) watches.turn.key = index;
   }
   begin_turn_to_watch(context.node, context.session, dependency);
-  // The reply shows nothing of the keys. But a follower's client goes on to read them at its own
-  // node, which learns from this reply how far it has to be for that.
-  if (context.session.proxy.client == nullptr) dependency = without_keys;
-  context.reply.ok();
+  const storage::Lsn since = std::max(dependency, context.node.log().commit().lsn);
+  set.place(first, set.size(), since, /*in_own_log=*/true);
+  context.keys.basis().reads = context.node.loaded();
+  if (!context.session.proxy.tells_watch_place) return context.reply.ok();
+  context.reply.integer(static_cast<int64_t>(since.value()));
 }
 
 // UNWATCH

@@ -16,6 +16,13 @@ class TurnClock {
   // of Unix time means this one. It may go back.
   int64_t now_ms() const { return command_time_us_ / 1000; }
   int64_t now_us() const { return command_time_us_; }
+  // For TIME in a cluster. A follower's time steps back when a heartbeat has taken longer than the
+  // one before it; clients then see it stand still. They do see a long step, which is real.
+  int64_t steady_now_us() {
+    constexpr int64_t kLongStepUs = 500'000;
+    if (now_us() > shown_us_ || now_us() < shown_us_ - kLongStepUs) shown_us_ = now_us();
+    return shown_us_;
+  }
   // A key or field has expired if its time is this one or before: now, except in a replay.
   int64_t due_ms() const { return replays_ ? 0 : now_ms(); }
   int64_t monotonic_us() const { return monotonic_us_; }
@@ -49,6 +56,7 @@ class TurnClock {
   int64_t monotonic_us_ = 0;
   int64_t offset_us_ = 0;  // time of day - monotonic, at the last read()
   int64_t command_time_us_ = 0;
+  int64_t shown_us_ = 0;
   int64_t turn_begin_us_ = 0;
   bool replays_ = false;
 };

@@ -65,7 +65,10 @@ void KeyAccess::refuse(std::string_view error) {
 }
 
 std::string_view KeyAccess::take_back() {
-  if (log_.record_open()) log_.abandon();
+  if (log_.record_open()) {
+    log_.abandon();
+    transactions_.undo_above(log_.last().lsn);
+  }
   publications_.discard();
   // It may have read its own changes, and their record will never be committed.
   running_.basis.dependency = std::min(running_.basis.dependency, log_.last().lsn);
@@ -77,19 +80,12 @@ bool KeyAccess::change_shared(const storage::SharedChange& change) {
   return changes_.regions()->change_shared(change);
 }
 
-void KeyAccess::begin_attempt() {
-  expiry_.begin_noting();
-  transactions_.begin_attempt();
-}
+void KeyAccess::begin_attempt() { expiry_.begin_noting(); }
 
-void KeyAccess::end_attempt() {
-  expiry_.end_noting();
-  transactions_.end_attempt();
-}
+void KeyAccess::end_attempt() { expiry_.end_noting(); }
 
 void KeyAccess::roll_back() {
   std::ignore = take_back();
-  transactions_.roll_back();
   ++statistics_.rollbacks;
 
   // The error reply may show that a key has expired, and the next leader, whose clock may be a

@@ -46,7 +46,9 @@ bool KeyChanges::apply_here(const Effect& effect) {
   if (listeners_.tracking.anyone()) [[unlikely]] {
     listeners_.tracking.leader_changes(effect, *keyspace_, running_.session);
   }
-  listeners_.transactions.touch(effect, *keyspace_);
+  if (listeners_.transactions.any_watch()) {
+    listeners_.transactions.touch(effect, *keyspace_, log_.next().lsn);
+  }
   listeners_.waiters.touch(effect);
   return log_.change(effect, static_cast<uint64_t>(clock_.now_ms()));
 }

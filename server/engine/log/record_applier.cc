@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
+#include "server/engine/session/transactions.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/shards/shard_map.h"
 
@@ -18,24 +19,32 @@ void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit
   }
   if (tell_records_) events_.applying_record(record);
   const bool committed = header.lsn <= commit;
-  if (!tell_effects_ || header.lsn <= told_effects_) {
+  const bool untold = header.lsn > told_effects_;
+  bool tells = tell_effects_ && untold;
+  const bool watched = transactions_.any_watch();
+  if (!tells && !watched &&
+      (followed_key_.empty() || record.payload.find(followed_key_) == std::string_view::npos)) {
     return committed ? keyspace.apply_committed(record.payload, header.stamp)
                      : keyspace.apply_record(record.payload, header.stamp, inverse);
   }
-  told_effects_ = header.lsn;
+  if (untold) told_effects_ = header.lsn;
   const Position gate = committed ? Position{} : Position{header.term, header.lsn};
   std::string_view payload = record.payload;
   Effect effect;
   bool changes_visibility = false;
   for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {
     CHECK(storage::decode_effect(payload, effect));
-    events_.applying(effect, header.unix_ms(), gate);
-    if (keyspace.apply(effect, header.stamp, inverse)) events_.emptied(effect, gate);
+    if (watched) transactions_.touch(effect, keyspace, header.lsn);
+    if (tells) events_.applying(effect, header.unix_ms(), gate);
+    if (keyspace.apply(effect, header.stamp, inverse) && tells) events_.emptied(effect, gate);
     if (committed) keyspace.commit_if_large(inverse);
-    changes_visibility |= effect.database == storage::kSystemDatabase &&
-                          (effect.key == storage::kUsersKey || effect.key == storage::kShardMapKey);
+    if (effect.database != storage::kSystemDatabase) continue;
+    changes_visibility |= effect.key == storage::kUsersKey || effect.key == storage::kShardMapKey;
+    if (effect.key != followed_key_) continue;
+    events_.system_key_changed();
+    tells = tell_effects_ && untold;
   }
-  if (changes_visibility) events_.visibility_changed();
+  if (tells && changes_visibility) events_.visibility_changed();
 }
 
 }  // namespace kvorum::server

@@ -11,11 +11,14 @@
 
 #include <algorithm>
 #include <functional>
+#include <string_view>
 #include <utility>
 
 #include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {
+
+class Transactions;
 
 class RecordApplier {
  public:
@@ -37,11 +40,17 @@ class RecordApplier {
     // Follows the last `applying` of a record that changed ACL users or the map of shards. These
     // decide who gets which notifications from later records.
     std::function<void()> visibility_changed;
+    // Follows each change of the key that follow_system_key() names.
+    std::function<void()> system_key_changed;
   };
 
-  explicit RecordApplier(Events events) : events_(std::move(events)) {}
+  // `transactions` learns which watched keys the records change.
+  RecordApplier(Events events, Transactions& transactions)
+      : events_(std::move(events)), transactions_(transactions) {}
 
   void tell_effects(bool tell) { tell_effects_ = tell; }
+  // A key of the system database, whose change may call tell_effects(). Empty: none.
+  void follow_system_key(std::string_view key) { followed_key_ = key; }
   void tell_records(bool tell) { tell_records_ = tell; }
   // Skips Events::applying for records up to `lsn`: this node has already reported their effects,
   // as leader.
@@ -56,6 +65,8 @@ class RecordApplier {
 
  private:
   const Events events_;
+  Transactions& transactions_;
+  std::string_view followed_key_;
   bool tell_effects_ = false, tell_records_ = false;
   storage::Lsn told_effects_{0};  // effects up to this record are not announced again
 };

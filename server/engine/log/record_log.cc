@@ -359,10 +359,10 @@ void RecordLog::forget_committed() {
   removals_.forget_until(commit_.lsn);
 }
 
-bool RecordLog::apply_some(size_t budget, absl::FunctionRef<bool()> must_wait) {
+bool RecordLog::apply_some(size_t budget, absl::FunctionRef<bool()> must_wait, Lsn until) {
   constexpr uint64_t kDueFieldsPerTurn = 2048;
   if (leading_) return false;
-  const Lsn end = std::min(commit_.lsn, recent_.last().lsn);
+  const Lsn end = std::min({commit_.lsn, recent_.last().lsn, until});
   if (end <= applied_.lsn) return false;
   const uint64_t most_fields = budget == SIZE_MAX ? UINT64_MAX : kDueFieldsPerTurn;
   recent_.for_each_group(applied_.lsn, end, [&](std::span<const RecordView> records) {

@@ -140,9 +140,10 @@ class RecordLog {
   // Applies committed records, about `budget` of them. True: there are more. A short record may
   // remove hundreds of due fields, so these have a limit for all calls in a turn of the loop,
   // unless `budget` is SIZE_MAX.
-  // `must_wait` is asked before every few records.
+  // `must_wait` is asked before every few records. None after `until` is applied.
   bool apply_some(
-      size_t budget, absl::FunctionRef<bool()> must_wait = [] { return false; });
+      size_t budget, absl::FunctionRef<bool()> must_wait = [] { return false; },
+      storage::Lsn until = storage::Lsn::max());
   void turn_ended() { due_fields_in_turn_ = 0; }
 
   storage::Position last() const { return last_; }

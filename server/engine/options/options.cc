@@ -241,6 +241,9 @@ std::vector<Row> cluster_rows() {
         "What a follower does with a write: forward it, answer -READONLY, or answer -REDIRECT to "
         "clients that support it."},
        &Options::follower_writes},
+      {{"cluster", "client-scope", "", kChoice, true, false, 0, 0, "node|cluster",
+        "Whose clients CLIENT LIST and CLIENT KILL cover. Choose cluster behind a load balancer."},
+       &Options::client_scope},
       {{"cluster", "read-consistency", "", kChoice, true, false, 0, 0,
         "linearizable|session|prefix", "Default read consistency of a new connection."},
        &Options::read_consistency},

@@ -70,6 +70,8 @@ class PubSub {
   // (monotonic).
   void deliver(std::string_view fanned_out, std::string_view message,
                int64_t subscribed_by_us = kAnyTime);
+  // Closes the sessions that had subscribed by then, so that they notice a gap. Returns how many.
+  size_t disconnect(int64_t subscribed_by_us);
 
   // The subscribers of the other nodes. Everything below is about this node alone.
   RemoteSubscribers& remote() { return remote_; }

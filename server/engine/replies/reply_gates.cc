@@ -60,6 +60,11 @@ void ReplyGates::list_if_gated(Session& session) {
   waiting_.push_back(&session);
 }
 
+void ReplyGates::wait_for(Session& session, const Gate& gate) {
+  session.output.wait_for(gate);
+  list_if_gated(session);
+}
+
 void ReplyGates::wait_for_message(Session& session, uint64_t message) {
   session.output.wait_for_message(message);
   list_if_gated(session);

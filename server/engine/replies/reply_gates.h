@@ -46,7 +46,9 @@ class ReplyGates {
   // The same without a gate, so that it is never dropped. If the session's command is running, it
   // follows the reply, even if that has not begun.
   void push_after_reply(Session& session, std::string_view bytes);
-  // The reply that is being written waits until the other nodes have this published message.
+  // The reply that is being written also waits for this gate, but never becomes an error for that.
+  void wait_for(Session& session, const Gate& gate);
+  // The same until the other nodes have this published message.
   void wait_for_message(Session& session, uint64_t message);
   // While a command writes its reply, pushes to its session wait for the end of that.
   void reply_begins(Session& session) { replying_ = &session; }

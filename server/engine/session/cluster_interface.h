@@ -129,6 +129,9 @@ class ClusterMessages {
   virtual bool messages_backed_up() const = 0;
   // False: this node has just started, and would miss what is published at the others.
   virtual bool receives_messages() const = 0;
+  // The running command has changed the session's subscriptions. Its reply waits until every node
+  // shows what came before that, and counts the subscribers anew.
+  virtual void order_subscriptions(Session& /*session*/) {}
 };
 
 // What a majority confirms. REQUIRES: the cluster has started.

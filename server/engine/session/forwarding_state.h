@@ -31,9 +31,8 @@ struct ForwardingState {
   // Commands that go to the leader and are not answered yet. While there are any, the session is
   // not blocked here, and the replies of later commands are held (ClusterInterface::hold_reply).
   uint32_t commands = 0;
-  bool watches = false;     // a WATCH was forwarded, so its EXEC has to be too
-  size_t watched_keys = 0;  // named by the WATCH commands, while `watches`
-  size_t bytes = 0;         // memory of the commands; at the leader: of the unexecuted ones
+  bool watches = false;  // a WATCH was forwarded, so its EXEC has to be too
+  size_t bytes = 0;      // memory of the commands; at the leader: of the unexecuted ones
   // Replies that are not in the output yet, as they have come in part or wait for a forwarded one.
   size_t held_output_bytes = 0;
   LeaderWait leader_wait;
@@ -48,6 +47,7 @@ struct ProxyState {
   CallReport* call_report = nullptr;            // set if the other node counts its commands
   const CommandNames* command_names = nullptr;  // the other node's rename-command settings
   std::string_view attachment;                  // of the command that runs (users_to_load.h)
+  bool tells_watch_place = false;               // WATCH answers with an lsn instead of OK
   // While Session::last_write equals this, the client's last write was lost with an earlier leader.
   std::optional<storage::Position> write_lost_at;
 };

@@ -63,10 +63,12 @@ void OutputQueue::seal(const std::optional<Gate>& gate, OutputKind kind) {
 }
 
 // An empty push: whatever follows waits behind it, and dropping it loses nothing.
+void OutputQueue::wait_for(const Gate& gate) {
+  marks_.emplace_back(gate, sealed_, OutputKind::kPush);
+}
+
 void OutputQueue::wait_for_message(uint64_t message) {
-  if (marks_.empty() || !marks_.back().gate || marks_.back().gate->message == 0) {
-    marks_.emplace_back(Gate(), sealed_, OutputKind::kPush);
-  }
+  if (marks_.empty() || !marks_.back().gate || marks_.back().gate->message == 0) wait_for(Gate());
   marks_.back().gate->message = message;
 }
 
@@ -187,6 +189,7 @@ void OutputQueue::keep_command() {
   CHECK(mark.command_bytes == 0 && mark.kind != OutputKind::kPush);
   mark.command_bytes = static_cast<uint32_t>(commands_.size() - kept_end_);
   kept_bytes_ += mark.command_bytes;
+  kept_total_ += mark.command_bytes;
   kept_end_ = commands_.size();
 }
 
@@ -198,6 +201,9 @@ void OutputQueue::forget_commands() {
 }
 
 void OutputQueue::drop_passed_commands() {
+  while (!kept_watches_.empty() && kept_watches_.front().end <= kept_total_ - kept_bytes_) {
+    kept_watches_.pop_front();
+  }
   if (kept_bytes_ == 0) {
     kept_in_doubt_ = must_repeat_ = false;
     base::clear_for_reuse(commands_, kReusedCommandBytes);
@@ -238,6 +244,10 @@ std::vector<OutputQueue::Repeated> OutputQueue::take_repeated() {
     each.is_push = mark.kind == OutputKind::kPush;
     if (each.command.empty()) each.output = buffer_.substr(begin, mark.end - begin);
     kept_bytes_ -= mark.command_bytes;
+    if (!kept_watches_.empty() && kept_watches_.front().end == kept_total_ - kept_bytes_) {
+      each.watches = std::move(kept_watches_.front().span);
+      kept_watches_.pop_front();
+    }
     begin = mark.end;
   }
   drop_passed_commands();

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/ring.h"
+#include "server/engine/session/watch_set.h"
 #include "storage/disk/types.h"
 #include "storage/values/large_value.h"
 
@@ -84,7 +85,9 @@ class OutputQueue {
   // once. REQUIRES: it is exactly one reply or one push, unless there is no gate.
   void seal(const std::optional<Gate>& gate, OutputKind kind);
 
-  // What is sealed from now on also waits for this Gate::message. That wait never makes an error.
+  // What is sealed from now on also waits for this gate. That wait never makes an error.
+  void wait_for(const Gate& gate);
+  // The same for this Gate::message.
   void wait_for_message(uint64_t message);
 
   // Opens every gate that may open. True if bytes became sendable.
@@ -125,6 +128,8 @@ class OutputQueue {
   // Append the command of the last reply here, and call keep_command(). REQUIRES: gated().
   std::string& command_buffer() { return commands_; }
   void keep_command();
+  // The command that was kept last is a WATCH, or an EXEC after one.
+  void keep_watches(WatchSpan span) { kept_watches_.emplace_back(kept_total_, std::move(span)); }
   size_t kept_bytes() const { return kept_bytes_; }
   // They ran in a leadership that has ended. No new command may overtake them.
   bool kept_are_in_doubt() const { return kept_in_doubt_; }
@@ -136,6 +141,7 @@ class OutputQueue {
     std::string command;  // empty: the output stays
     std::string output;
     bool is_push = false;
+    WatchSpan watches;
   };
   // Removes all that waits. REQUIRES: must_repeat().
   std::vector<Repeated> take_repeated();
@@ -181,6 +187,10 @@ class OutputQueue {
     std::string_view unsent;
     storage::LargeValue::Reference owner;
   };
+  struct KeptWatches {
+    uint64_t end;  // of their command, counted like kept_total_
+    WatchSpan span;
+  };
   bool may_pass_undone(const GateView& view);
   void drop_passed_commands();
   size_t pass_shared(size_t bytes);
@@ -194,9 +204,11 @@ class OutputQueue {
   base::Ring<Mark> marks_;
   base::Ring<Shared> shared_;
   size_t shared_bytes_ = 0, unsealed_shared_bytes_ = 0;
-  std::string commands_;   // ends with those of marks_
-  size_t kept_bytes_ = 0;  // the sum of Mark::command_bytes
-  size_t kept_end_ = 0;    // in commands_
+  std::string commands_;     // ends with those of marks_
+  size_t kept_bytes_ = 0;    // the sum of Mark::command_bytes
+  size_t kept_end_ = 0;      // in commands_
+  uint64_t kept_total_ = 0;  // bytes of all commands that were ever kept
+  base::Ring<KeptWatches> kept_watches_;
   bool kept_in_doubt_ = false, must_repeat_ = false;
   bool revoked_ = false;
   bool watched_replaced_ = false;

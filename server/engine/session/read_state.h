@@ -37,6 +37,9 @@ struct ReadState {
   std::optional<ReadWait> wait;
   // Reads that arrived up to this ConnectionFacts::inputs need no new read index.
   uint64_t indexed_inputs = 0;
+  // The newest message that the leader had published at that index, and that leader's term.
+  uint64_t indexed_message = 0;
+  storage::Term indexed_term{0};
 };
 
 }  // namespace kvorum::server

@@ -148,11 +148,6 @@ class Session {
            forwarding.leader_wait.kind != LeaderWait::Kind::kNone;
   }
 
-  // Here or at the leader.
-  size_t watched_keys() const {
-    return watches.keys().size() + (forwarding.watches ? forwarding.watched_keys : 0);
-  }
-
   // --- The features.
   Nesting inside;
   bool has_request_id = false;  // ONCE is running, and will store the reply

@@ -1,6 +1,7 @@
 #include "server/engine/session/transactions.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/long_work.h"
 #include "server/engine/session/session.h"
@@ -11,28 +12,24 @@ namespace kvorum::server {
 using storage::Effect;
 using storage::EffectKind;
 
-void Transactions::watch(Session& session, int database, std::string_view key) {
-  WatchedKey watched{database, std::string(key)};
-  std::vector<Session*>& watchers = watchers_[watched];
-  if (std::find(watchers.begin(), watchers.end(), &session) != watchers.end()) return;
-  watchers.push_back(&session);
-  session.watches.keys_.push_back(std::move(watched));
+WatchSet& Transactions::begin_watch(Session& session) {
+  Watches& watches = session.watches;
+  if (watches.set_ == nullptr) {
+    watches.set_ = std::make_shared<WatchSet>(*this);
+    watches.set_->owner = &session;
+  }
+  watches.newest_begin_ = watches.size();
+  return *watches.set_;
 }
 
-void Transactions::unwatch(Session& session) {
-  base::LongLoop loop;
-  for (const WatchedKey& key : session.watches.keys_) {
-    loop.step();
-    const auto row = watchers_.find(key);
-    std::erase(row->second, &session);
-    if (row->second.empty()) watchers_.erase(row);
-  }
-  session.watches.keys_.clear();
-  session.watches.touched_ = false;
+void Transactions::replace_watches(Session& session, std::shared_ptr<WatchSet> set) {
+  Watches& watches = session.watches;
+  if (watches.set_ != nullptr) watches.set_->owner = nullptr;
+  if (set != nullptr) set->owner = &session;
+  watches.set_ = std::move(set);
   leave_queue(session);
-  session.watches.turn = {};
-  session.watches.expired_before.clear();
-  if (touched_in_attempt_.has_value()) std::erase(*touched_in_attempt_, &session);
+  watches.turn = {};
+  watches.expired_before.clear();
 }
 
 void Transactions::discard(Session& session) {
@@ -40,31 +37,30 @@ void Transactions::discard(Session& session) {
   unwatch(session);
 }
 
-void Transactions::mark(Session& session) {
-  if (std::exchange(session.watches.touched_, true)) return;
-  if (touched_in_attempt_.has_value()) touched_in_attempt_->push_back(&session);
+bool Transactions::list(const WatchedKey& key, Watcher watcher) {
+  std::vector<Watcher>& watchers = watchers_[key];
+  if (std::ranges::count(watchers, watcher.set, &Watcher::set) > 0) return false;
+  watchers.push_back(watcher);
+  return true;
 }
 
-void Transactions::roll_back() {
-  for (Session* session : *touched_in_attempt_) session->watches.touched_ = false;
+void Transactions::unlist(const WatchedKey& key, const WatchSet& set) {
+  const auto row = watchers_.find(key);
+  std::erase_if(row->second, [&](const Watcher& each) { return each.set == &set; });
+  if (row->second.empty()) watchers_.erase(row);
 }
 
-template <class Predicate>
-void Transactions::touch_where(const Predicate& changes) {
-  for (const auto& [key, sessions] : watchers_) {
-    if (!changes(key)) continue;
-    for (Session* session : sessions) mark(*session);
-  }
-}
-
-void Transactions::touch_all() {
-  touch_where([](const WatchedKey&) { return true; });
-}
-
-std::span<Session* const> Transactions::watchers_of(int database, std::string_view key) const {
+std::span<const Transactions::Watcher> Transactions::watchers_of(int database,
+                                                                 std::string_view key) const {
   const auto row = watchers_.find(WatchedKey{database, std::string(key)});
   if (row == watchers_.end()) return {};
   return row->second;
+}
+
+size_t Transactions::watched_keys() const {
+  const auto of_session = [](const Watcher& each) { return each.set->owner != nullptr; };
+  return static_cast<size_t>(std::ranges::count_if(
+      watchers_, [&](const auto& row) { return std::ranges::any_of(row.second, of_session); }));
 }
 
 std::span<Session* const> Transactions::queue_at(int database, std::string_view key) const {
@@ -86,11 +82,38 @@ void Transactions::leave_queue(Session& session) {
   key.reset();
 }
 
-void Transactions::touch_key(int database, std::string_view key) {
-  for (Session* session : watchers_of(database, key)) mark(*session);
+// --- Changes.
+
+template <class Visit>
+void Transactions::for_each_watcher(const Visit& visit) {
+  base::LongLoop loop;
+  for (const auto& [key, watchers] : watchers_) {
+    loop.step();
+    for (const Watcher& each : watchers) visit(each);
+  }
 }
 
-void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& keyspace) {
+void Transactions::undo_above(storage::Lsn kept) {
+  if (newest_change_ <= kept) return;
+  newest_change_ = kept;
+  for_each_watcher([&](const Watcher& each) { each.set->undo_above(each.number, kept); });
+}
+
+void Transactions::cut_above(storage::Lsn kept) {
+  for_each_watcher([&](const Watcher& each) { each.set->cut_above(each.number, kept); });
+}
+
+void Transactions::lose_all() {
+  for_each_watcher([](const Watcher& each) { each.set->lose(); });
+}
+
+void Transactions::note_change(std::span<const Watcher> watchers, storage::Lsn record) {
+  if (!watchers.empty()) newest_change_ = std::max(newest_change_, record);
+  for (const Watcher& each : watchers) each.set->note_change(each.number, record);
+}
+
+void Transactions::touch(const Effect& effect, const storage::Keyspace& keyspace,
+                         storage::Lsn record) {
   // As in Redis, WATCH sees a stream's entries, not its groups and counters.
   if (effect.kind == EffectKind::kChange && effect.type == storage::ValueType::kStream) {
     using enum storage::CollectionEvent;
@@ -101,19 +124,23 @@ void Transactions::touch_watched(const Effect& effect, const storage::Keyspace& 
   // A shared database logs the delete of a key that it lacks.
   if (effect.kind == EffectKind::kDelete && keyspace.find(effect.database, effect.key) == nullptr)
     return;
-  storage::for_each_changed_key(
-      effect, [&](int database, std::string_view key) { touch_key(database, key); });
+  storage::for_each_changed_key(effect, [&](int database, std::string_view key) {
+    note_change(watchers_of(database, key), record);
+  });
   const uint32_t replaced = storage::replaced_databases(effect);
   if (replaced == 0) return;
   // A flush changes a watched key if it exists, a swap if it exists on either side.
-  touch_where([&](const WatchedKey& key) {
+  const auto changes = [&](const WatchedKey& key) {
     const auto exists_in = [&](int database) {
       return keyspace.find(database, key.second) != nullptr;
     };
     if (!(replaced >> key.first & 1)) return false;
     if (effect.kind == EffectKind::kFlush) return exists_in(key.first);
     return exists_in(effect.database) || exists_in(effect.other_database);
-  });
+  };
+  for (const auto& [key, watchers] : watchers_) {
+    if (changes(key)) note_change(watchers, record);
+  }
 }
 
 }  // namespace kvorum::server

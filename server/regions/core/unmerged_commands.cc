@@ -39,7 +39,8 @@ bool meets_unmerged_key_in(int database, Node& node, const Merger& merger, const
 }
 
 bool transaction_meets_unmerged_key(Node& node, const Merger& merger, const Session& session) {
-  for (const auto& [database, key] : session.watches.keys()) {
+  for (size_t i = 0; i < session.watches.size(); ++i) {
+    const auto& [database, key] = session.watches.key(i);
     if (merger.is_unmerged(static_cast<uint8_t>(database), key)) return true;
   }
   int database = session.database;

@@ -52,7 +52,7 @@ void end_shard_subscriptions(Node& node, Session& session, const storage::SlotSe
 
 // The keys may now change elsewhere, which no watcher or cache here would learn.
 void tell_clients_of_loss(Node& node) {
-  node.transactions().touch_all();
+  node.transactions().lose_all();
   node.tracking().invalidate_all();
   if (node.log().leading()) node.dispatch().blocked().refuse_if_keys_moved();
 }

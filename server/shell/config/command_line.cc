@@ -101,12 +101,17 @@ absl::Status check_together(const OptionTable& options) {
 
 // The chart may run an older image, which would refuse the flag but ignores a variable.
 absl::Status read_environment(OptionTable& options) {
-  constexpr char kVariable[] = "KVORUM_MEMBERS_FOLLOW_PEERS";
-  const char* const given = std::getenv(kVariable);
-  if (given == nullptr || *given == '\0') return absl::OkStatus();
-  const absl::Status status = options.set(*OptionTable::find("members-follow-peers"), given);
-  if (status.ok()) return status;
-  return absl::InvalidArgumentError(base::concat(kVariable, ": ", status.message()));
+  constexpr std::pair<const char*, std::string_view> kVariables[] = {
+      {"KVORUM_CLIENT_SCOPE", "client-scope"},
+      {"KVORUM_MEMBERS_FOLLOW_PEERS", "members-follow-peers"}};
+  for (const auto& [variable, option] : kVariables) {
+    const char* const given = std::getenv(variable);
+    if (given == nullptr || *given == '\0') continue;
+    const absl::Status status = options.set(*OptionTable::find(option), given);
+    if (!status.ok())
+      return absl::InvalidArgumentError(base::concat(variable, ": ", status.message()));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/engine/busy_dispatch.h"

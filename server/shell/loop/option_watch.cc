@@ -78,7 +78,8 @@ void OptionWatch::apply_changed_files(const absl::StatusOr<OptionValues>& files)
 }
 
 std::string OptionWatch::apply(const Option& option, const OptionValues& files) {
-  if (!option.changeable || is_shared(option) || is_membership_option(option.name)) {
+  if (!option.changeable || is_shared(option) || is_membership_option(option.name) ||
+      node_.shared_options().has_clusters_value(option.name)) {
     return "it takes a restart";
   }
   const std::string name(option.name), previous = previous_secret_of(option);

@@ -78,5 +78,23 @@ TEST(RegionOwnExpiryTest, AStepOfTheClockPutsItsOwnExpiriesInDoubt) {
   EXPECT_THAT(story.ask(kA, "SET lock 2 NX", 3), StartsWith("-TRYAGAIN"));
 }
 
+// The key is only hidden while another region may have renewed it, so no record tells of the
+// change.
+TEST(RegionWatchTest, AKeyThatExpiredUnderAWatchFailsExecAfterAFailover) {
+  RegionScenario story({1, 3});
+  story.form();
+  story.isolate(kB);
+  RegionClient client = story.client(kB);
+  EXPECT_EQ(client.ask("SET lock mine PX 150"), "OK");
+  EXPECT_EQ(client.ask("WATCH lock"), "OK");
+  EXPECT_EQ(client.ask("GET lock"), "mine");
+  story.run_ms(200);
+  story.fail_over(kB);
+  EXPECT_EQ(client.ask("MULTI"), "OK");
+  EXPECT_EQ(client.ask("INCR work"), "QUEUED");
+  EXPECT_EQ(client.ask("EXEC"), "nil");
+  story.expect_agreement();
+}
+
 }  // namespace
 }  // namespace kvorum::simulation

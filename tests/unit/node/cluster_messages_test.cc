@@ -127,8 +127,11 @@ TEST_F(ClusterMessagesTest, ANodeThatTakesNothingIsGivenUpAndItsLossCounted) {
   held.clear();
   run_ms(500);
   EXPECT_EQ(listener.take().size() / message(std::string(1 << 20, 'a')).size() + lost(), 20u);
+  EXPECT_TRUE(listener.closed());
+  EXPECT_TRUE(has_logged(*third, "1 subscribers are disconnected: they may have missed messages"));
+  TestClient& again = subscriber(*third);
   say(*leads, {"PUBLISH", "c", "again"});
-  EXPECT_EQ(listener.take(), message("again"));
+  EXPECT_EQ(again.take(), message("again"));
 }
 
 TEST_F(ClusterMessagesTest, WhatWasUnderWayToANodeThatWasGivenUpIsLostWithItsLink) {
@@ -144,7 +147,56 @@ TEST_F(ClusterMessagesTest, WhatWasUnderWayToANodeThatWasGivenUpIsLostWithItsLin
   EXPECT_EQ(lost(), 20u);
 }
 
-TEST_F(ClusterMessagesTest, WhatIsLostWithALinkIsCountedIfTheNodeHadSubscribers) {
+TEST_F(ClusterMessagesTest, WhatALinkHasLostIsSentAgainAndArrivesOnce) {
+  start_three();
+  TestClient& listener = subscriber(*third);
+  held = {{third->id, leads->id}};
+  send(*leads, {{"PUBLISH", "c", "unconfirmed"}});
+  run_ms(10);
+  held = {{leads->id, third->id}, {third->id, leads->id}};
+  send(*leads, {{"PUBLISH", "c", "under way"}});
+  run_ms(10);
+  separate(leads->id, third->id);
+  say(*leads, {"PUBLISH", "c", "later"});
+  TestClient& newcomer = subscriber(*third);
+  heal();
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  say(*leads, {"PUBLISH", "c", "last"});
+  EXPECT_EQ(listener.take(),
+            message("unconfirmed") + message("under way") + message("later") + message("last"));
+  EXPECT_EQ(newcomer.take(), message("last"));
+  EXPECT_EQ(lost(), 0u);
+}
+
+TEST_F(ClusterMessagesTest, MessagesThatTheNextLeadersHaveOvertakenAreNotSentOutOfOrder) {
+  start_three();
+  TestClient& listener = subscriber(*third);
+  separate(leads->id, third->id);
+  say(*leads, {"PUBLISH", "c", "first"});
+  ASSERT_TRUE(cluster_of(*leads->node).transfer(asked->id));
+  ASSERT_TRUE(wait_for([&] { return leader() == asked; }));
+  say(*asked, {"PUBLISH", "c", "second"});
+  heal();
+  ASSERT_TRUE(wait_for([&] { return listener.closed(); }));
+  EXPECT_EQ(listener.take(), message("second"));
+}
+
+TEST_F(ClusterMessagesTest, SubscribersAreDisconnectedIfTheirNodeWasAwayForTooLong) {
+  start_three();
+  TestClient& listener = subscriber(*third);
+  separate(leads->id, third->id);
+  say(*leads, {"PUBLISH", "c", "given up"});
+  run_ms(MessageSender::kKeptUs / 1000, 50);
+  EXPECT_EQ(lost(), 1u);
+  TestClient& newcomer = subscriber(*third);
+  heal();
+  ASSERT_TRUE(wait_for([&] { return listener.closed(); }));
+  EXPECT_EQ(listener.take(), "");
+  EXPECT_FALSE(newcomer.closed());
+}
+
+TEST_F(ClusterMessagesTest, WhatAnOlderBuildLosesWithALinkIsCountedIfItHadSubscribers) {
+  builds = {{1, 15}, {2, 15}, {3, 15}};
   start_three();
   subscriber(*third);
   held = {{leads->id, third->id}};
@@ -152,12 +204,13 @@ TEST_F(ClusterMessagesTest, WhatIsLostWithALinkIsCountedIfTheNodeHadSubscribers)
   run_ms(10);
   separate(leads->id, third->id);
   say(*leads, {"PUBLISH", "c", "later"});
-  EXPECT_EQ(lost(), 2u);
   heal();
   ASSERT_TRUE(wait_for([&] { return has_logged(*leads, "it may have missed 2"); }));
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   separate(leads->id, asked->id);
   say(*leads, {"PUBLISH", "c", "nobody there"});
+  heal();
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
   EXPECT_THAT(say(*leads, {"INFO", "stats"}), testing::HasSubstr("pubsub_messages_lost:2\r\n"));
 }
 
@@ -215,6 +268,7 @@ TEST_F(ClusterMessagesTest, AnExecThatMayHavePublishedIsNotAnsweredNil) {
   for (const Words& words : std::vector<Words>{{"MULTI"}, {"PUBLISH", "c", "m"}, {"EXEC"}})
     publisher.send(words);
   run_ms(20);
+  say(*leads, {"SET", "k", "1"});
   kill(*leads);
   held.clear();
   EXPECT_THAT(all_replies(publisher), testing::HasSubstr("QUEUED\r\n-TIMEOUT"));

@@ -1,5 +1,4 @@
 // A pipeline through a follower stays a pipeline, and answers as it would at the leader.
-#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "tests/unit/node/three_nodes.h"
 
@@ -87,12 +86,13 @@ TEST_F(ClusterPipelineTest, ItGoesOnWhenItsNodeBecomesTheLeader) {
   }
 }
 
-TEST_F(ClusterPipelineTest, AWatchIsLostWithItsLeaderButALaterOneHolds) {
+TEST_F(ClusterPipelineTest, AWatchAtTheLastLeaderGuardsOnlyTheFirstExec) {
   start_three();
   TestClient& client = connect(*asked);
   ask(client, {"WATCH", "n"});
   ASSERT_TRUE(cluster_of(*leads->node).transfer(third->id));
   ASSERT_TRUE(wait_for([&] { return settled() && leader() == third; }));
+  say(*third, {"SET", "n", "0"});
   for (int i = 0; i < 2; ++i) {
     for (const Words& words :
          std::vector<Words>{{"WATCH", "m"}, {"MULTI"}, {"INCR", "n"}, {"EXEC"}}) {

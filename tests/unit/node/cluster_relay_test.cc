@@ -1,5 +1,4 @@
 // Forwarding when one connection of the two fails, and transactions that change their session.
-#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "tests/unit/node/cluster_fixture.h"

@@ -1,5 +1,4 @@
 // A forwarded client is the same client at both nodes: for their limits, and for their operators.
-#include "server/cluster/cluster_adapter.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/engine/stats/slow_log.h"
 #include "tests/unit/node/three_nodes.h"

@@ -84,16 +84,20 @@ TEST_F(ClusterSubscribersTest, AnEmulatedRedisClusterCountsPerNode) {
   EXPECT_EQ(ask(client, {"PUBLISH", "c", "m"}), ":1\r\n");
 }
 
-TEST_F(ClusterSubscribersTest, TheReportLeavesBeforeTheReply) {
+TEST_F(ClusterSubscribersTest, TheReportArrivesBeforeTheReply) {
   start_three();
   TestClient& client = connect(*there_);
   for (const char* end : {"UNSUBSCRIBE", "RESET"}) {
-    at_once(client, {"SUBSCRIBE", "c"});
-    deliver(*there_);
-    EXPECT_EQ(count(*here_), 1);
-    at_once(client, {end});
-    deliver(*there_);
-    EXPECT_EQ(count(*here_), 0) << end;
+    for (const bool subscribes : {true, false}) {
+      held.push_back({there_->id, here_->id});
+      client.send(subscribes ? std::vector<std::string>{"SUBSCRIBE", "c"}
+                             : std::vector<std::string>{end});
+      run_ms(20);
+      EXPECT_EQ(client.take(), "") << end;
+      heal();
+      ASSERT_TRUE(wait_for([&] { return !client.take().empty(); }));
+      EXPECT_EQ(count(*here_), subscribes ? 1 : 0) << end;
+    }
   }
 }
 
@@ -215,7 +219,9 @@ TEST_F(ClusterSubscribersTest, AVeryLongNameIsCountedOnlyAtItsOwnNode) {
 TEST_F(ClusterSubscribersTest, AnOlderBuildIsSentNoReports) {
   builds[3] = peer::Subscribers::kSince - 1;
   start_three();
-  at_once(connect(*members[0]), {"SUBSCRIBE", "c"});
+  TestClient& client = connect(*members[0]);
+  ask(client, {"CLIENT", "CONSISTENCY", "SESSION"});  // so that SUBSCRIBE runs at once
+  at_once(client, {"SUBSCRIBE", "c"});
   EXPECT_EQ(members[0]->host.unsent[NodeId{3}], "");
   run_ms(5);
   EXPECT_EQ(count(*members[1]), 1);

@@ -88,11 +88,11 @@ TEST_F(ClusterWaitingTest, ANewLeaderFindsItsClientsCommandInWhatWasNotCommitted
   EXPECT_EQ(say({"LLEN", "q"}), ":1\r\n");
 }
 
-TEST_F(ClusterWaitingTest, TransactionsAreSentAgainUnlessTheyWatch) {
+TEST_F(ClusterWaitingTest, TransactionsAreSentAgain) {
   for (const bool at_next_leader : {false, true}) {
     members.empty() ? start_three() : find_roles();
-    say({"DEL", "n"});
-    TestClient& watching = begin(*asked_, {{"WATCH", "n"}, {"MULTI"}, {"INCR", "n"}});
+    say({"DEL", "n", "w"});
+    TestClient& watching = begin(*asked_, {{"WATCH", "w"}, {"MULTI"}, {"INCR", "w"}});
     TestClient& plain = begin(*asked_, {{"MULTI"}, {"INCR", "n"}});
     TestClient& publishing = begin(*asked_, {{"MULTI"}, {"DEL", "no"}, {"PUBLISH", "c", "m"}});
     held = {{asked_->id, old_->id}, {old_->id, (at_next_leader ? third_ : asked_)->id}};
@@ -103,7 +103,7 @@ TEST_F(ClusterWaitingTest, TransactionsAreSentAgainUnlessTheyWatch) {
     begin(*old_, {{"SET", "decides", "the election"}});
     kill_leader();
     ASSERT_EQ(leader() == asked_, at_next_leader);
-    EXPECT_EQ(watching.take(), "*-1\r\n");
+    EXPECT_EQ(watching.take(), "*1\r\n:1\r\n");
     EXPECT_EQ(plain.take(), "*1\r\n:1\r\n");
     EXPECT_EQ(publishing.take(), "*2\r\n:0\r\n:0\r\n");
     open(*old_);

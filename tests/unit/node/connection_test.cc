@@ -108,7 +108,7 @@ TEST_F(ConnectionCommands, ResetForgetsEverything) {
   EXPECT_FALSE(session.subscriptions.any());
   EXPECT_FALSE(session.is_monitor());
   EXPECT_FALSE(session.multi.open);
-  EXPECT_TRUE(session.watches.keys().empty());
+  EXPECT_TRUE(session.watches.empty());
   EXPECT_FALSE(node->monitors().anyone());
   EXPECT_EQ(run({"PUBLISH", "news", "x"}), ":0\r\n");
 }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <fstream>
 #include <string>
 #include <vector>
@@ -39,6 +40,18 @@ TEST(CommandLineTest, FlagsWinOverTheFileWhereverTheyStand) {
   EXPECT_EQ(options.values().port, 7000);
   EXPECT_EQ(options.values().maxclients, 5);
   std::remove(path.c_str());
+}
+
+TEST(CommandLineTest, TheEnvironmentSetsTheClientScopeUnlessAFlagDoes) {
+  OptionTable from_variable, from_flag;
+  ::setenv("KVORUM_CLIENT_SCOPE", "cluster", 1);
+  EXPECT_TRUE(read({}, from_variable).ok());
+  EXPECT_TRUE(read({"--client-scope", "node"}, from_flag).ok());
+  ::setenv("KVORUM_CLIENT_SCOPE", "all", 1);
+  EXPECT_TRUE(error_of({}).starts_with("KVORUM_CLIENT_SCOPE: "));
+  ::unsetenv("KVORUM_CLIENT_SCOPE");
+  EXPECT_EQ(from_variable.values().client_scope, "cluster");
+  EXPECT_EQ(from_flag.values().client_scope, "node");
 }
 
 TEST(CommandLineTest, NoFileIsLeftOutSilently) {

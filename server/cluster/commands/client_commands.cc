@@ -1,0 +1,199 @@
+// The parts of CLIENT KILL, LIST, PAUSE and UNBLOCK that concern other nodes.
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/text.h"
+#include "server/cluster/commands/handlers.h"
+#include "server/cluster/core/cluster_of.h"
+#include "server/cluster/forwarding/forwarding.h"
+#include "server/engine/node.h"
+#include "server/engine/options/client_ids.h"
+#include "server/engine/replies/waiting_sessions.h"
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+namespace {
+
+using Calls = NodeRequests::Calls;
+
+// A reply that waits for other nodes.
+struct LateReply {
+  Calls calls = {};
+  int64_t calls_ms = 0;  // how long their answers are awaited
+  bool fenced = false;   // afterwards it waits for a CommitFences::Fence
+  std::function<void(const Calls&, Session&)> write;
+};
+
+int64_t election_timeout_ms(Node& node) {
+  const Cluster& cluster = cluster_of(node);
+  return cluster.started() ? cluster.election_timeout_us() / 1000
+                           : node.options().values().election_timeout_ms;
+}
+
+// An operator's command has to work without a leader too. A node alone shows a write as soon as it
+// has executed it, so it needs no fence.
+bool can_fence(Node& node) {
+  Cluster& cluster = cluster_of(node);
+  return cluster.started() && node.cluster_status().members > 1 && !cluster.outage() &&
+         !cluster.removed() && cluster.version() >= peer::Recall::kSince &&
+         !cluster.busy_nodes().leader_is_busy();
+}
+
+// A transaction cannot wait, and a client that has killed itself is not waited for.
+void reply_late(CommandContext& context, LateReply late) {
+  Node& node = context.node;
+  if (context.session.inside.any() || context.session.closing())
+    return late.write({}, context.session);
+  const int64_t calls_until_us = node.clock().monotonic_us() + 1000 * late.calls_ms;
+  const int64_t until_us = node.clock().patience_us() +
+                           1000 * (late.calls_ms + node.options().values().write_timeout_ms);
+  std::shared_ptr<CommitFences::Fence> fence;
+  if (late.fenced && can_fence(node)) fence = forwarding_of(node).forwarder().begin_fence();
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->try_finish = [&node, late = std::move(late), fence, calls_until_us,
+                         until_us](Session& session) {
+    const bool answered = std::ranges::all_of(late.calls, &NodeRequests::Call::over);
+    if (!answered && node.clock().monotonic_us() < calls_until_us) return false;
+    if (fence != nullptr && can_fence(node) && node.clock().patience_us() < until_us) {
+      if (!forwarding_of(node).forwarder().fences().has_passed(*fence)) return false;
+      session.reads.see(node.log().commit());
+    }
+    late.write(late.calls, session);
+    return true;
+  };
+  if (!blocked->try_finish(context.session))
+    node.waits().block(context.session, std::move(blocked));
+}
+
+void write_ok(const Calls&, Session& session) { session.writer().ok(); }
+
+// Adds the clients that the other nodes have killed. False: one of them has failed, and the client
+// has got the error.
+bool count_killed(const Calls& calls, Session& session, int64_t& killed) {
+  for (const auto& call : calls) {
+    if (!call->reply.has_value()) {
+      NodeRequests::reply_timeout(session, call->to);
+      return false;
+    }
+    const std::string_view reply = *call->reply;
+    if (!reply.starts_with(':')) {
+      session.output.buffer() += reply;
+      return false;
+    }
+    killed += base::parse_integer<int64_t>(reply.substr(1, reply.size() - 3)).value_or(0);
+  }
+  return true;
+}
+
+}  // namespace
+
+void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us) {
+  reply_late(context, {cluster_of(context.node).pause().pause(mode, for_us),
+                       election_timeout_ms(context.node), /*fenced=*/true, write_ok});
+}
+
+void unpause_all_nodes(CommandContext& context) {
+  reply_late(context, {cluster_of(context.node).pause().unpause(),
+                       election_timeout_ms(context.node), /*fenced=*/false, write_ok});
+}
+
+void reply_after_fence(CommandContext& context, int64_t number) {
+  const auto write = [number](const Calls&, Session& session) { session.writer().integer(number); };
+  reply_late(context, {.fenced = true, .write = write});
+}
+
+// --- The clients of all nodes.
+
+bool serves_other_node(const CommandContext& context) {
+  return cluster_of(context.node).requests().serves(context.session);
+}
+
+bool covers_all_nodes(const CommandContext& context) {
+  return context.node.options().values().client_scope == "cluster" &&
+         !context.session.inside.any() && !serves_other_node(context);
+}
+
+bool fits_other_nodes(CommandContext& context) {
+  if (NodeRequests::fits(context.arguments)) return true;
+  context.reply.error("ERR the command is too long to be passed on to the other nodes");
+  return false;
+}
+
+void finish_kill(CommandContext& context, int64_t killed_here, bool at_all_nodes) {
+  // The old form names an address, and answers OK or an error instead of a number.
+  const bool old_form = context.arguments.size() == 3;
+  LateReply late{.fenced = killed_here > 0 || !old_form, .write = {}};
+  NodeId unreached = storage::kNobody;
+  if (at_all_nodes) {
+    for (const auto& [peer, link] : cluster_of(context.node).links()) {
+      if (!link->ready()) unreached = peer;
+    }
+    const std::string_view by_address[] = {"client", "kill", "addr", context.arguments[2]};
+    late.calls =
+        cluster_of(context.node).requests().ask_all(old_form ? by_address : context.arguments);
+    late.calls_ms = context.node.options().values().write_timeout_ms;
+  }
+  late.write = [killed_here, old_form, unreached](const Calls& calls, Session& session) {
+    int64_t killed = killed_here;
+    if (!count_killed(calls, session, killed)) return;
+    if (killed == 0 && unreached != storage::kNobody) {
+      return session.writer().error(
+          base::concat("TRYAGAIN No client matches at the nodes that answer, but node ",
+                       unreached.value(), " cannot be reached"));
+    }
+    if (!old_form) return session.writer().integer(killed);
+    if (killed == 0) return session.writer().error("ERR No such client");
+    session.writer().ok();
+  };
+  reply_late(context, std::move(late));
+}
+
+void list_clients_of_all_nodes(CommandContext& context, std::string lines_here) {
+  const auto write = [lines_here = std::move(lines_here)](const Calls& calls, Session& session) {
+    std::string lines = lines_here;
+    for (const auto& call : calls) {
+      // A node that is silent, busy or too old to answer is left out, like one that is down.
+      if (!call->reply.has_value() || !call->reply->starts_with('$')) continue;
+      const std::string_view text =
+          std::string_view(*call->reply).substr(0, call->reply->size() - 2);
+      lines += text.substr(text.find('\n') + 1);
+    }
+    session.writer().verbatim("txt", lines);
+  };
+  reply_late(context, {cluster_of(context.node).requests().ask_all(context.arguments),
+                       election_timeout_ms(context.node), /*fenced=*/false, write});
+}
+
+// --- The client that an id names.
+
+NodeId member_with_client(Node& node, uint64_t id) {
+  // A client from before a standalone node grew has an id that names no node.
+  if (node.sessions().contains(id)) return NodeId{0};
+  const NodeId other = other_node_of_client(node.options().values(), id);
+  Cluster& cluster = cluster_of(node);
+  // An older build numbers its clients 1, 2, 3, so the last digits of an id do not name that node.
+  const bool older =
+      cluster.ready_link(other) != nullptr && cluster.requests().link_to(other) == nullptr;
+  return cluster.links().contains(other) && !older ? other : NodeId{0};
+}
+
+bool pass_on_to_clients_node(CommandContext& context, uint64_t id) {
+  NodeRequests& requests = cluster_of(context.node).requests();
+  const NodeId member = member_with_client(context.node, id);
+  if (member == NodeId{0} || requests.serves(context.session)) return false;
+  if (requests.link_to(member) == nullptr) {
+    context.reply.error(base::concat("TRYAGAIN The client belongs to node ", member.value(),
+                                     ", which cannot be reached"));
+  } else if (requests.pass_on(context, member) && context.session.inside.any()) {
+    context.reply.integer(1);
+  }
+  return true;
+}
+
+}  // namespace kvorum::server
