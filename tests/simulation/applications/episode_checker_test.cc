@@ -1,0 +1,224 @@
+// Episodes that the checker must accept, and ones that it must reject for the right reason.
+#include "tests/simulation/applications/episode_checker.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace kvorum::simulation::applications {
+namespace {
+
+using End = ConnectionHistory::End;
+
+// Each test writes an episode down. Times are those at which a call was sent and answered.
+class EpisodeCheckerTest : public testing::Test {
+ protected:
+  Call& call(size_t connection, int64_t from, int64_t to, Words words, std::string reply) {
+    return episode_.calls.emplace_back(Call{
+        .request = {connection, {std::move(words)}},
+        .sent_us = from,
+        .answered_us = to,
+        .outcome = to == kNeverUs ? Call::Outcome::kUnknown : Call::Outcome::kAnswered,
+        .reply = std::move(reply),
+        .pushes_before = episode_.connections[connection].pushes.size(),
+    });
+  }
+  void exec(size_t connection, int64_t from, int64_t to, std::vector<Words> commands,
+            std::string reply) {
+    call(connection, from, to, {}, std::move(reply)).request = {connection, std::move(commands),
+                                                                true};
+  }
+  void push(size_t connection, int64_t at, std::string text, std::string channel = "c") {
+    episode_.connections[connection].pushes.push_back({std::move(channel), std::move(text), at});
+  }
+  void end(size_t connection, End how) { episode_.connections[connection].end = how; }
+  Call& last() { return episode_.calls.back(); }
+
+  void expect_accepted(const Rules& ignored = {}) {
+    const Finding finding = check_episode(episode_, ignored);
+    EXPECT_EQ(finding.violation, "") << describe(episode_, 0);
+    EXPECT_FALSE(finding.undecided);
+  }
+  void expect_rejected(const std::string& reason, const Rules& ignored = {}) {
+    const std::string violation = check_episode(episode_, ignored).violation;
+    EXPECT_TRUE(violation.starts_with(reason)) << violation << describe(episode_, 0);
+  }
+
+ private:
+  Episode episode_{.connections = std::vector<ConnectionHistory>(4), .calls = {}};
+};
+
+TEST_F(EpisodeCheckerTest, ReadMayMissAWriteOnlyWhileTheyOverlap) {
+  call(0, 0, 10, {"SET", "k", "1"}, "OK");
+  call(1, 5, 20, {"GET", "k"}, "nil");
+  expect_accepted();
+  last().sent_us = 11;
+  expect_rejected("no order");
+}
+
+TEST_F(EpisodeCheckerTest, PipelineRunsInOrder) {
+  call(0, 0, 10, {"INCR", "k"}, "1");
+  call(0, 0, 10, {"EXISTS", "k"}, "0");
+  expect_rejected("no order");
+}
+
+TEST_F(EpisodeCheckerTest, UnknownWriteMayHappenLateOrNeverAndRefusedOneNever) {
+  call(1, 5, 6, {"GET", "k"}, "nil");
+  call(0, 0, kNeverUs, {"INCR", "k"}, "");
+  expect_accepted();
+  call(1, 7, 8, {"GET", "k"}, "1");
+  expect_accepted();
+  call(2, 9, 10, {"INCR", "k"}, "-TRYAGAIN").outcome = Call::Outcome::kRefused;
+  call(1, 11, 12, {"GET", "k"}, "2");
+  expect_rejected("no order");
+}
+
+TEST_F(EpisodeCheckerTest, ExecFailsIfAWriteCameBetweenWatchAndExec) {
+  call(0, 0, 50, {"SET", "k", "1"}, "OK");
+  call(1, 10, 11, {"WATCH", "k"}, "OK");
+  call(2, 12, 13, {"GET", "k"}, "nil");
+  exec(1, 60, 70, {{"SET", "k", "1"}}, "nil");
+  expect_accepted();
+  last().reply = "[OK]";
+  expect_rejected("EXEC runs");
+}
+
+TEST_F(EpisodeCheckerTest, ExecRunsIfNoWatchedKeyWasTouched) {
+  call(0, 0, 1, {"WATCH", "k"}, "OK");
+  call(1, 2, 3, {"DEL", "k"}, "0");
+  exec(0, 4, 5, {{"INCR", "k"}, {"GET", "k"}}, "[1 1]");
+  expect_accepted();
+  last().reply = "nil";
+  expect_rejected("EXEC answers nil");
+}
+
+TEST_F(EpisodeCheckerTest, LoserOfAWatchSeesTheWinnersValue) {
+  call(0, 0, 1, {"WATCH", "k"}, "OK");
+  call(1, 2, 50, {"SET", "k", "7"}, "OK");
+  exec(0, 4, 5, {{"SET", "k", "1"}}, "nil");
+  call(0, 6, 7, {"GET", "k"}, "7");
+  expect_accepted();
+  last().reply = "nil";
+  expect_rejected("EXEC answers nil");
+}
+
+TEST_F(EpisodeCheckerTest, WaiterGetsTheValueOrTheMessage) {
+  exec(0, 0, 50, {{"SET", "k", "1"}, {"PUBLISH", "c", "m"}}, "[OK 0]");
+  call(1, 10, 11, {"SUBSCRIBE", "c"}, "[subscribe c 1]");
+  call(2, 12, 13, {"GET", "k"}, "nil");
+  expect_rejected("a message is missing");
+  push(1, 90, "m");
+  expect_accepted();
+}
+
+TEST_F(EpisodeCheckerTest, MessageArrivesBeforeTheConfirmationOfUnsubscribe) {
+  call(0, 0, 1, {"SUBSCRIBE", "c"}, "[subscribe c 1]");
+  call(1, 2, 3, {"PUBLISH", "c", "m"}, "1");
+  push(0, 5, "m");
+  call(0, 4, 5, {"UNSUBSCRIBE", "c"}, "[unsubscribe c 0]");
+  expect_accepted();
+  last().pushes_before = 0;
+  expect_rejected("a message is missing");
+}
+
+TEST_F(EpisodeCheckerTest, SubscribersGetMessagesInOneOrderAndOnce) {
+  call(0, 0, 1, {"SUBSCRIBE", "c"}, "[subscribe c 1]");
+  call(1, 0, 1, {"SUBSCRIBE", "c"}, "[subscribe c 1]");
+  call(2, 2, 9, {"PUBLISH", "c", "x"}, "2");
+  call(3, 2, 9, {"PUBLISH", "c", "y"}, "2");
+  push(0, 5, "x");
+  push(0, 6, "y");
+  push(1, 5, "y");
+  push(1, 6, "x");
+  expect_rejected("a message is missing");
+  expect_accepted({Rule::kMessages});
+  push(1, 7, "x");
+  expect_rejected("a message arrives twice", {Rule::kMessages});
+}
+
+TEST_F(EpisodeCheckerTest, EventOfAnEarlierWriteIsNotDelivered) {
+  call(0, 0, 1, {"SET", "k", "1"}, "OK");
+  call(1, 2, 3, {"SUBSCRIBE", "__keyspace@0__:k"}, "[subscribe __keyspace@0__:k 1]");
+  expect_accepted();
+  push(1, 4, "set", "__keyspace@0__:k");
+  expect_rejected("a keyspace event");
+}
+
+TEST_F(EpisodeCheckerTest, ReadAfterAnEventSeesItsWrite) {
+  call(1, 0, 1, {"SUBSCRIBE", "__keyspace@0__:k"}, "[subscribe __keyspace@0__:k 1]");
+  call(0, 2, 50, {"SET", "k", "1"}, "OK");
+  push(1, 10, "set", "__keyspace@0__:k");
+  call(2, 9, 12, {"GET", "k"}, "nil");
+  expect_accepted();
+  last().sent_us = 11;
+  expect_rejected("a keyspace event");
+}
+
+TEST_F(EpisodeCheckerTest, CountOfPublishIsExactUnlessSubscribersChange) {
+  call(0, 0, 5, {"SUBSCRIBE", "c"}, "[subscribe c 1]");
+  push(0, 8, "m");
+  call(1, 4, 9, {"PUBLISH", "c", "m"}, "0");
+  expect_accepted();
+  last().sent_us = 6;
+  expect_rejected("PUBLISH answers");
+}
+
+TEST_F(EpisodeCheckerTest, KilledWorkerTakesNoLaterJob) {
+  call(0, 0, kNeverUs, {"BLPOP", "l", "1"}, "");
+  end(0, End::kClosedByServer);
+  call(1, 5, 6, {"CLIENT", "KILL", "ID", "0"}, "1");
+  call(2, 7, 8, {"RPUSH", "l", "job"}, "1");
+  call(2, 9, 10, {"LRANGE", "l", "0", "-1"}, "[job]");
+  expect_accepted();
+  last().reply = "[]";
+  expect_rejected("a connection acts");
+}
+
+TEST_F(EpisodeCheckerTest, OnlyAKillOrAFaultEndsAConnection) {
+  end(0, End::kLost);
+  expect_accepted();
+  end(0, End::kClosedByServer);
+  expect_rejected("a connection acts");
+}
+
+TEST_F(EpisodeCheckerTest, BlockedClientDoesNotTimeOutBesideAJob) {
+  call(1, 10, 20, {"RPUSH", "l", "job"}, "1");
+  call(0, 0, 1'000'000, {"BLPOP", "l", "1"}, "[l job]");
+  expect_accepted();
+  last().reply = "nil";
+  expect_rejected("no order");
+}
+
+TEST_F(EpisodeCheckerTest, KeysStayTheSameDuringAPause) {
+  call(0, 0, 50, {"INCR", "k"}, "1");
+  call(1, 1, 2, {"CLIENT", "PAUSE", "1000", "WRITE"}, "OK");
+  call(1, 3, 4, {"GET", "k"}, "nil");
+  call(1, 10, 11, {"CLIENT", "UNPAUSE"}, "OK");
+  expect_accepted();
+  call(2, 5, 6, {"GET", "k"}, "1");
+  expect_rejected("a write takes effect");
+}
+
+TEST_F(EpisodeCheckerTest, FlushedScriptIsGoneForEveryConnection) {
+  call(0, 0, 1, {"SCRIPT", "LOAD", kIncrementScript}, kIncrementSha);
+  call(1, 2, 3, {"EVALSHA", kIncrementSha, "1", "k"}, "1");
+  call(0, 4, 5, {"SCRIPT", "FLUSH"}, "OK");
+  call(1, 6, 7, {"SCRIPT", "EXISTS", kIncrementSha}, "[0]");
+  expect_accepted();
+  last().reply = "[1]";
+  expect_rejected("the script cache");
+}
+
+TEST_F(EpisodeCheckerTest, TimeDoesNotGoBack) {
+  call(0, 0, 5, {"EVAL", kTimeScript, "0"}, "[101 5]");
+  call(1, 4, 9, {"TIME"}, "[100 999999]");
+  expect_accepted();
+  last().sent_us = 6;
+  expect_rejected("TIME goes back");
+  expect_accepted({Rule::kTime});
+}
+
+}  // namespace
+}  // namespace kvorum::simulation::applications

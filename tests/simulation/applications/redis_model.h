@@ -1,0 +1,90 @@
+// One Redis that executes the calls of an episode one at a time, and says whether each reply and
+// each push is the one that the episode has recorded. It shares no code with the server.
+//
+// BLPOP is one step: it pops, or finds the list empty. A client cannot tell when its wait began, so
+// a model with a queue of waiters would accept the same episodes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "tests/simulation/applications/episode.h"
+
+namespace kvorum::simulation::applications {
+
+// The rules that a check can leave out. Replies about keys are always checked.
+enum class Rule : uint8_t {
+  kPublishCount,
+  kTime,
+  kScriptCache,
+  kNilOnlyIfTouched,
+  kPause,
+  kKill,
+  kNilIfTouched,
+  kMessages,
+  kEvents,
+};
+using Rules = std::set<Rule>;
+
+// A value: a search copies it to try a call. The episode and the rules must outlive it.
+class RedisModel {
+ public:
+  RedisModel(const Episode& episode, const Rules& ignored);
+
+  // False if one Redis could not have done this now; the model is then of no further use.
+  [[nodiscard]] bool execute(const Call& call);
+  // The call has not been executed: it was refused, or its outcome is unknown.
+  void skip(const Call& call);
+
+  // When the earliest push arrived that no call has caused yet.
+  int64_t next_push_us() const;
+  // Every push has a cause, and so has every connection that the server closed.
+  bool explains_the_rest() const;
+  // Equal for two models of one episode if they behave alike from now on.
+  std::string fingerprint() const;
+
+ private:
+  struct Client {
+    std::set<std::string> watched, channels;
+    bool touched = false;
+    bool watch_failed = false;  // EXEC may answer nil
+    bool killed = false;
+    size_t next_push = 0;  // index into the pushes that it has received
+  };
+
+  void execute_transaction(const Call& call);
+  // These return the reply, in which "*" stands for any one word.
+  std::string run(const Call& call, const Words& words);
+  std::string read(const Words& words);
+  std::string write(const Call& call, const Words& words);
+  std::string pop(const Words& words);
+  std::string run_script_command(const Call& call, const Words& words);
+  std::string run_client_command(const Call& call, const Words& words);
+  std::string change_subscription(const Call& call, const Words& words);
+  std::string publish(const Call& call, const Words& words);
+  std::string tell_time(const Call& call);
+
+  void require(Rule rule, bool holds) { fits_ = fits_ && (holds || ignored_->contains(rule)); }
+  void require_no_pause(const Call& call);
+  void changed(const std::string& key, const std::string& event);
+  size_t deliver(const std::string& channel, const std::string& text);
+  bool checks_channel(const std::string& channel) const;
+  void skip_unchecked_pushes(size_t connection);
+  bool count_is_certain(const Call& publish, const std::string& channel) const;
+
+  const Episode* episode_;
+  const Rules* ignored_;
+  std::map<std::string, int64_t> numbers_;
+  std::map<std::string, std::vector<std::string>> lists_;
+  std::vector<Client> clients_;
+  bool script_cached_ = false;
+  int64_t paused_until_us_ = 0;  // by the episode's clock
+  int64_t time_us_ = 0;          // the latest that TIME has answered
+  bool fits_ = true;
+};
+
+}  // namespace kvorum::simulation::applications
