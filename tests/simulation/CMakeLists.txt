@@ -22,7 +22,8 @@ if(KVORUM_FUZZ)
   return()
 endif()
 
-kvorum_program(kvorum_simulator simulator_main.cc kvorum_shard_simulation)
+kvorum_program(kvorum_simulator simulator_main.cc kvorum_application_simulation
+               kvorum_shard_simulation)
 
 add_executable(simulation_test ${simulation_tests})
 target_compile_options(simulation_test PRIVATE -O0) # they spend their time in the library
@@ -54,5 +55,6 @@ set_tests_properties(
   simulate_script_test PROPERTIES LABELS simulation TIMEOUT ${timeout_s} ENVIRONMENT
                                   KVORUM_SIMULATOR=$<TARGET_FILE:kvorum_simulator>)
 
+add_subdirectory(applications)
 add_subdirectory(regions)
 add_subdirectory(shards)

@@ -21,7 +21,7 @@ struct CampaignOptions {
   bool stop_at_failure = true;
   uint64_t memory_limit_mib = 2048;  // a seed that passes it ends the process
   // The kind of world, and the simulator's flag that chooses it.
-  Result (*simulate)(uint64_t seed, bool print) = simulation::simulate;
+  std::function<Result(uint64_t seed, bool print)> simulate = simulation::simulate;
   std::string flag;
 };
 

@@ -1,9 +1,12 @@
 // Runs seeds of the cluster simulator; docs/internals/testing.md says what that proves.
 //
-//   kvorum_simulator [--regions | --shards] [--first SEED] [--seeds N] [--seed SEED] [--seconds S]
-//                    [--memory-mib N] [--trace | --print] [--quiet] [--keep-going]
+//   kvorum_simulator [--regions | --shards | --applications[=NAME,...]] [--first SEED] [--seeds N]
+//                    [--seed SEED] [--seconds S] [--memory-mib N] [--trace | --print] [--quiet]
+//                    [--keep-going]
 //
-// With --regions or --shards each seed is a world of several clusters. --seed runs that one alone.
+// With --regions or --shards each seed is a world of several clusters. With --applications its
+// clients have several connections; names choose a pattern, a fault or a placement for all seeds.
+// --seed runs that one alone.
 // Prints a line for every failed seed, with the command that replays it, then a summary. Exit code
 // 0 only if every seed passed and, of 200 or more, every kind of fault has struck.
 #include <cstdio>
@@ -11,6 +14,7 @@
 #include <cstring>
 #include <string>
 
+#include "tests/simulation/applications/application_simulation.h"
 #include "tests/simulation/campaign.h"
 #include "tests/simulation/regions/region_simulation.h"
 #include "tests/simulation/shards/shard_simulation.h"
@@ -19,12 +23,25 @@ namespace {
 
 using kvorum::simulation::CampaignOptions;
 using kvorum::simulation::CampaignResult;
+using kvorum::simulation::applications::Focus;
 
 struct Arguments {
   CampaignOptions campaign;
   bool quiet = false;
   bool valid = true;
 };
+
+// False if the flag has an unknown name after its "=".
+bool choose_applications(const std::string& flag, CampaignOptions& campaign) {
+  const size_t equals = flag.find('=');
+  const auto focus = Focus::parse(equals == std::string::npos ? "" : flag.substr(equals + 1));
+  if (!focus.has_value()) return false;
+  campaign.simulate = [focus](uint64_t seed, bool print) {
+    return kvorum::simulation::applications::simulate_applications(seed, print, *focus);
+  };
+  campaign.flag = flag;
+  return true;
+}
 
 Arguments parse(int count, char** values) {
   Arguments arguments;
@@ -40,6 +57,8 @@ Arguments parse(int count, char** values) {
     } else if (name == "--shards") {
       arguments.campaign.simulate = kvorum::simulation::simulate_shards;
       arguments.campaign.flag = name;
+    } else if (name == "--applications" || name.starts_with("--applications=")) {
+      if (!choose_applications(name, arguments.campaign)) arguments.valid = false;
     } else if (name == "--seed" && has_value) {
       arguments.campaign.first = std::strtoull(values[++i], nullptr, 10);
       arguments.campaign.seeds = 1;
@@ -90,9 +109,11 @@ int main(int count, char** values) {
   const Arguments arguments = parse(count, values);
   if (!arguments.valid) {
     std::fprintf(stderr,
-                 "usage: kvorum_simulator [--regions | --shards] [--first SEED] [--seeds N] "
+                 "usage: kvorum_simulator [--regions | --shards | --applications[=NAME,...]] "
+                 "[--first SEED] [--seeds N] "
                  "[--seed SEED] [--seconds S] [--memory-mib N] [--trace | --print] [--quiet] "
-                 "[--keep-going]\n");
+                 "[--keep-going]\nNames for --applications:\n%s\n",
+                 Focus::choices().c_str());
     return 2;
   }
   kvorum::simulation::announce_seed_on_abort();
