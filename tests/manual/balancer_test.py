@@ -34,9 +34,18 @@ class Balancer(ManualTest):
             client = self.front.start(f"{CLIENT} blpop {name} 0")
             node = wait_for("the client at another node", lambda: next((
                 node for node in nodes if node not in clients
-                and "cmd=blpop" in node.send("CLIENT LIST TYPE normal")), None))
+                and "cmd=blpop" in node.send(f"CLIENT LIST LADDR {node.address}:6379 TYPE normal")
+            ), None))
             clients[node] = client, name
         return clients
+
+    def expect_one_node_to_reach_all_clients(self, nodes):
+        self.wait_for_passed_checks(nodes)
+        clients = self.block_a_client_at_each(nodes)
+        self.assertEqual(nodes[0].send("CLIENT LIST").count("cmd=blpop"), len(nodes))
+        self.assertEqual(nodes[0].send("CLIENT KILL USER shop"), f"(integer) {len(nodes)}")
+        for client, _ in clients.values():
+            self.assertNotEqual(client.process.wait(60), 0)
 
     def expect_loss_costs_only_its_clients(self, nodes, lose):
         self.wait_for_passed_checks(nodes)
@@ -53,10 +62,12 @@ class Balancer(ManualTest):
 
     @of_page("operate/checklist.md")
     def test_checklist(self, page):
-        nodes = self.production_cluster('metrics.bind = ["*"]', more_hosts="10.0.0.4", timing="")
+        settings = 'metrics.bind = ["*"]\n' + page["client-scope"]
+        nodes = self.production_cluster(settings, more_hosts="10.0.0.4", timing="")
         self.assertEqual([nodes[0].option(name) for name in ("fsync", "write-quorum")],
                          ["always", "majority"])
         self.start_balancer(page["listen kvorum"], nodes)
+        self.expect_one_node_to_reach_all_clients(nodes)
         lost = self.expect_loss_costs_only_its_clients(nodes, lambda node: node.set_cable("down"))
         lost.service.stop(signal.SIGKILL)
         lost.set_cable("up")
