@@ -441,6 +441,15 @@ class UsualValues(unittest.TestCase):
             variables = Rendered({"settings": {"rename-command": renamed}}).server["env"]
             self.assertEqual("FOLLOW_PEERS" in str(variables), follows, renamed)
 
+    def test_client_scope_is_a_default_that_an_older_image_ignores(self):
+        default = {"name": "KVORUM_CLIENT_SCOPE", "value": "cluster"}
+        for chart in map(Rendered, ({}, SHARDED, {"settings": {"rename-command": ["CONFIG", ""]}})):
+            self.assertIn(default, chart.server["env"])
+            self.assertNotIn("client-scope", json.dumps(chart.objects))
+
+    def test_settings_override_client_scope(self):
+        self.assertIn("--client-scope=node", Rendered({"settings": {"client-scope": "node"}}).flags)
+
     def test_no_password(self):
         chart = Rendered({"auth": {"enabled": False}})
         self.assertIn("--protected-mode=no", chart.flags)

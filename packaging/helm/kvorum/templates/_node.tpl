@@ -44,6 +44,8 @@ spec:
         # Not a flag, which an image of 0.5.0 would refuse.
         - {name: KVORUM_MEMBERS_FOLLOW_PEERS, value: "yes"}
         {{- end }}
+        # The Service spreads the clients over all nodes. Not a flag, which an image of 0.6.0 would refuse.
+        - {name: KVORUM_CLIENT_SCOPE, value: cluster}
         {{- if $resources.limits.memory }}
         - name: MEMORY_LIMIT
           valueFrom:
