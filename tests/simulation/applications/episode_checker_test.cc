@@ -176,6 +176,17 @@ TEST_F(EpisodeCheckerTest, KilledWorkerTakesNoLaterJob) {
   expect_rejected("a connection acts");
 }
 
+TEST_F(EpisodeCheckerTest, KillThatFindsNobodyDoesNotStopALostWrite) {
+  call(0, 0, kNeverUs, {"INCR", "k"}, "");
+  end(0, End::kLost);
+  call(2, 7, 8, {"GET", "k"}, "nil");
+  call(2, 9, 10, {"GET", "k"}, "1");
+  call(1, 5, 6, {"CLIENT", "KILL", "ID", "0"}, "0");
+  expect_accepted();
+  last().reply = "1";
+  expect_rejected("a connection acts");
+}
+
 TEST_F(EpisodeCheckerTest, OnlyAKillOrAFaultEndsAConnection) {
   end(0, End::kLost);
   expect_accepted();

@@ -188,6 +188,8 @@ std::string RedisModel::run_client_command(const Call& call, const Words& words)
     Client& victim = clients_[index];
     const bool was_alive = !victim.killed;
     const ConnectionHistory::End end = episode_->connections[index].end;
+    // A lost connection is not found, and its last write may still be on its way.
+    if (end == ConnectionHistory::End::kLost && call.reply == "0") return "0";
     victim.killed = true;
     require(Rule::kKill, end != ConnectionHistory::End::kOpen);
     if (ignored_->contains(Rule::kKill)) return "*";
