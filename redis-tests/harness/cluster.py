@@ -12,6 +12,7 @@ import time
 from pathlib import Path
 from typing import Any, Callable, List, Optional, Set
 
+from harness.network import Network
 from harness.processes import spawn
 from harness.servers import START_TIMEOUT_S, STOP_TIMEOUT_S, Endpoint, ServerFailure
 
@@ -39,14 +40,27 @@ def eventually(condition: Callable[[], bool], what: str, timeout_s: float) -> No
         time.sleep(0.02)
 
 
-class StartedCluster:
-    """Nodes are counted from 0. `login` has the fields of Endpoint that the nodes require."""
+def source_address(node: int) -> str:
+    """By which a Network knows the node."""
+    return f"127.0.1.{node + 1}"
 
-    def __init__(self, command_template: str, **login: Any) -> None:
+
+class StartedCluster:
+    """Nodes are counted from 0. `login` has the fields of Endpoint that the nodes require.
+    With a `network`, the nodes reach each other through it, and clients reach them directly."""
+
+    def __init__(
+        self, command_template: str, network: Optional[Network] = None, **login: Any
+    ) -> None:
+        self._network = network
         self._template = command_template
         self._directory = Path(tempfile.mkdtemp(prefix="redis-tests-cluster-"))
         self._processes: List[Optional[subprocess.Popen]] = [None] * NODES
         self.endpoints = [Endpoint("127.0.0.1", port, **login) for port in lasting_ports()]
+        self._peer_ports = [
+            network.open_port(source_address(node), endpoint.port) if network else endpoint.port
+            for node, endpoint in enumerate(self.endpoints)
+        ]
         try:
             for node in range(NODES):
                 self._launch(node)
@@ -58,8 +72,7 @@ class StartedCluster:
 
     def _launch(self, node: int) -> None:
         peers = ",".join(
-            f"{number}=127.0.0.1:{endpoint.port}"
-            for number, endpoint in enumerate(self.endpoints, start=1)
+            f"{number}=127.0.0.1:{port}" for number, port in enumerate(self._peer_ports, start=1)
         )
         words = [
             word.replace("{port}", str(self.endpoints[node].port)).replace(
@@ -68,6 +81,8 @@ class StartedCluster:
             for word in shlex.split(self._template)
         ]
         words += ["--id", str(node + 1), "--cluster-id", "redis-tests", "--peers", peers]
+        if self._network:
+            words += ["--bind-source-addr", source_address(node)]
         with open(self._directory / f"log-{node}", "ab") as log:
             self._processes[node] = spawn(
                 words, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT
@@ -90,10 +105,18 @@ class StartedCluster:
         return b"leader_id:" in quorum and b"leader_id:0\r" not in quorum
 
     def wait_until_in_order(self, node: int) -> None:
-        eventually(
-            lambda: self.in_order(node), f"node {node} is not in order\n{self.log_tail()}",
-            START_TIMEOUT_S,
-        )
+        def in_order() -> bool:
+            self._check_alive(node)
+            return self.in_order(node)
+
+        eventually(in_order, f"node {node} is not in order\n{self.log_tail()}", START_TIMEOUT_S)
+
+    def _check_alive(self, node: int) -> None:
+        process = self._processes[node]
+        if process is not None and process.poll() is not None:
+            raise ServerFailure(
+                f"node {node} exited with code {process.returncode}\n{self.log_tail()}"
+            )
 
     def stop(self, node: int) -> None:
         """SIGTERM; anything but a clean end is a failure."""
@@ -130,12 +153,11 @@ class StartedCluster:
 
     def make_leader(self, node: int) -> None:
         """FAILOVER is refused until the node has caught up."""
-        target = self.endpoints[node]
 
         def leads() -> bool:
             leader = self.leader()
             if leader != node:
-                self.ask(leader, "FAILOVER", "TO", target.host, str(target.port))
+                self.ask(leader, "FAILOVER", "TO", "127.0.0.1", str(self._peer_ports[node]))
             return leader == node
 
         eventually(leads, f"node {node} does not become the leader", START_TIMEOUT_S)
@@ -168,11 +190,8 @@ class StartedCluster:
     def check_leads(self, leader: int) -> None:
         """For tests that are meant to go through a follower: an election would hide that they
         did not."""
-        for node, process in enumerate(self._processes):
-            if process is not None and process.poll() is not None:
-                raise ServerFailure(
-                    f"node {node} exited with code {process.returncode}\n{self.log_tail()}"
-                )
+        for node in range(NODES):
+            self._check_alive(node)
         if self.leader() != leader:
             raise ServerFailure(f"node {leader} is no longer the leader\n{self.log_tail()}")
 
@@ -183,10 +202,10 @@ class StartedCluster:
             text += "\n".join([path.name, *tail, ""])
         return text
 
-    def end(self) -> None:
+    def end(self, how: signal.Signals = signal.SIGTERM) -> None:
         running = [process for process in self._processes if process is not None]
         for process in running:
-            process.terminate()
+            process.send_signal(how)
         for process in running:
             try:
                 process.wait(STOP_TIMEOUT_S)

@@ -11,9 +11,9 @@ import tempfile
 from pathlib import Path
 from typing import Any, Optional
 
+from harness.network import HOST, Network
 from harness.regions import Node, as_map, wait_for
 from harness.servers import free_port
-from shards.network import HOST, Network
 
 # No election but those that the tests cause, even on a busy machine.
 ELECTION_TIMEOUT_MS = 1500
