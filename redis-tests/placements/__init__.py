@@ -1,0 +1,1 @@
+"""Patterns that coordinate several connections, with each connection at each node."""
