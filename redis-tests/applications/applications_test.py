@@ -1,4 +1,4 @@
-"""All applications side by side: on one node, on a follower, and while leaders are killed."""
+"""All applications side by side: on one node, on a follower, and while leaders change."""
 
 import contextlib
 import re
@@ -9,16 +9,17 @@ from pathlib import Path
 from typing import Callable, List, Sequence
 
 from applications import promises_test
-from applications.catalog import APPLICATIONS, Application, applications_with
+from applications.catalog import APPLICATIONS, Application, applications_with, arq
 from applications.running import Running
 from clients.client_programs import install_node_packages
-from clients.versions import OLDER, Versions
+from clients.versions import ARQ_IS_MISSING, OLDER, Versions, python_with_arq
 from harness.cluster import NODES, StartedCluster
 from harness.report import Report
 from harness.servers import Endpoint, ServerFailure, StartedServer
 
 # For each kill: whether the writes in flight have reached the followers' logs.
 KILLS = (True, False, True, True)
+HAND_OVERS = 2 * NODES
 STEPS = 30  # in all, where no node is killed
 TIMEOUT_S = 120.0
 
@@ -33,8 +34,9 @@ class Trial(contextlib.ExitStack):
 
     def start(self, nodes: Sequence[Endpoint], own_nodes_die: bool = False) -> None:
         folder = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="redis-tests-")))
+        places = {each.name: place for place, each in enumerate(APPLICATIONS)}
         for application in self._applications:
-            first = [each.name for each in APPLICATIONS].index(application.name)
+            first = places.get(application.name, 0)
             pair = [nodes[index % len(nodes)] for index in (first, first + 1)]
             self.running.append(Running(application, pair, folder, own_nodes_die))
             self.callback(self.running[-1].end)
@@ -142,9 +144,47 @@ def while_own_nodes_die(trial: Trial, server_command: str) -> None:
     trial.finish()
 
 
+def while_leaders_hand_over(trial: Trial, server_command: str) -> None:
+    """Each node of an application is in turn the old leader, the next leader, and neither."""
+    cluster = start_cluster(trial, server_command)
+    trial.start(cluster.endpoints)
+    for _ in range(HAND_OVERS):
+        trial.wait_for_progress()
+        cluster.make_leader((cluster.leader() + 1) % NODES)
+    trial.wait_for_progress()
+    trial.finish()
+
+
+def run_trial(
+    report: Report, prefix: str, applications: Sequence[Application], play: Callable[[Trial], None]
+) -> None:
+    with Trial(applications) as trial:
+        problem = report.problem_of(partial(play, trial))
+        for each in trial.running:
+            name = f"{prefix}{each.application.name} ({each.ledger()})"
+            report.add(name, each.problem or problem)
+        for never_started in applications[len(trial.running):]:
+            report.add(prefix + never_started.name, problem)
+
+
+def run_arq(report: Report, server_command: str) -> None:
+    settings = {"one-node": on_one_node}
+    if "kvorum-server" in server_command:
+        settings |= {"hand-over": while_leaders_hand_over, "leader-dies": while_leaders_die}
+    for setting, play in settings.items():
+        prefix = f"applications/{setting}/"
+        if not report.wants(f"{prefix}arq"):
+            continue
+        if python := python_with_arq():
+            run_trial(report, prefix, [arq(python)], partial(play, server_command=server_command))
+        else:
+            report.skip([f"{prefix}arq"], ARQ_IS_MISSING)
+
+
 def run(report: Report, server_command: str, versions: Versions) -> None:
     if versions == OLDER:
         report.run("harness/promises", promises_test.check)
+        run_arq(report, server_command)
     settings = {"one-node": on_one_node}
     if "kvorum-server" in server_command:
         settings |= {
@@ -159,10 +199,4 @@ def run(report: Report, server_command: str, versions: Versions) -> None:
             continue
         if problem := install_node_packages():
             raise ServerFailure(problem)
-        with Trial(wanted) as trial:
-            problem = report.problem_of(partial(play, trial, server_command))
-            for each in trial.running:
-                name = f"{prefix}{each.application.name} ({each.ledger()})"
-                report.add(name, each.problem or problem)
-            for never_started in wanted[len(trial.running):]:
-                report.add(prefix + never_started.name, problem)
+        run_trial(report, prefix, wanted, partial(play, server_command=server_command))

@@ -65,6 +65,12 @@ APPLICATIONS = [
 ]
 
 
+def arq(python: str) -> Application:
+    """Not among APPLICATIONS, as it needs an interpreter of its own and may be missing."""
+    program = f"{python} -B arq_jobs.py"
+    return Application("arq", program, delivers=True, worker=f"{program} work")
+
+
 def applications_with(versions: Versions) -> List[Application]:
     return [
         each._replace(

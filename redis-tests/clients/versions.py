@@ -3,10 +3,13 @@
 import os
 import shutil
 import subprocess
+from pathlib import Path
 from typing import Dict, List, NamedTuple, Optional
 
 DEBIAN_PYTHON = "/usr/bin/python3"
 PYTHON_CHECK = "import celery, redis, rq; assert redis.VERSION >= (7, 4)"
+ARQ_FOLDER = Path(__file__).resolve().parents[2] / "build" / "arq" / "bin"
+ARQ_IS_MISSING = "no python3 with arq; scripts/install-dependencies gets one if micromamba is there"
 
 
 class Versions(NamedTuple):
@@ -31,13 +34,24 @@ class Versions(NamedTuple):
 OLDER = Versions()
 
 
+def find_python(check: str, *more_folders: str) -> Optional[str]:
+    """The first python3, in KVORUM_PEERS and then in `more_folders`, that can run `check`."""
+    for folder in (*os.environ.get("KVORUM_PEERS", "").split(":"), *more_folders):
+        if python := shutil.which("python3", path=folder):
+            result = subprocess.run([python, "-c", check], capture_output=True, check=False)
+            if result.returncode == 0:
+                return os.path.abspath(python)
+    return None
+
+
+def python_with_arq() -> Optional[str]:
+    return find_python("import arq", str(ARQ_FOLDER), os.path.dirname(DEBIAN_PYTHON))
+
+
 def newest_python() -> Versions:
     versions = Versions("newest-python/", DEBIAN_PYTHON)
-    for folder in os.environ.get("KVORUM_PEERS", "").split(":"):
-        if python := shutil.which("python3", path=folder):
-            check = subprocess.run([python, "-c", PYTHON_CHECK], capture_output=True, check=False)
-            if check.returncode == 0:
-                return versions._replace(replacement=os.path.abspath(python))
+    if python := find_python(PYTHON_CHECK):
+        return versions._replace(replacement=python)
     return versions._replace(
         missing="no python3 with redis-py 7.4 or later, Celery and RQ in KVORUM_PEERS"
     )
