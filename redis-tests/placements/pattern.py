@@ -43,6 +43,8 @@ class Pattern(NamedTuple):
     exclusive: bool = False
     # False if redis-server 7.0 lacks a command of it.
     has_control: bool = True
+    # Any other delay than the usual one needs a cluster of its own.
+    sync_delay_ms: int = SYNC_DELAY_MS
 
 
 def let_write_travel() -> None:

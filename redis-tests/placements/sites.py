@@ -22,9 +22,14 @@ Sites = dict[str, Endpoint]
 
 
 class SlowCluster(contextlib.ExitStack):
-    def __init__(self, server_command: str, election_ms: int = PATIENT_ELECTION_MS) -> None:
+    def __init__(
+        self,
+        server_command: str,
+        election_ms: int = PATIENT_ELECTION_MS,
+        sync_delay_ms: int = SYNC_DELAY_MS,
+    ) -> None:
         super().__init__()
-        slow_disk = f"env KVORUM_FAIL_POINTS=wal.sync:times:always=delay-{SYNC_DELAY_MS}"
+        slow_disk = f"env KVORUM_FAIL_POINTS=wal.sync:times:always=delay-{sync_delay_ms}"
         try:
             self.network = self.enter_context(contextlib.closing(Network()))
             self.nodes = StartedCluster(

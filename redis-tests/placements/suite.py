@@ -2,7 +2,7 @@
 
 import contextlib
 from functools import partial
-from typing import Optional
+from typing import Iterator, Optional
 
 from harness.report import Report, Test
 from placements import (
@@ -16,8 +16,8 @@ from placements import (
     supervision,
 )
 from placements.disturbances import DISTURBANCES
-from placements.pattern import play_everywhere
-from placements.sites import SlowCluster, call_each, one_redis
+from placements.pattern import Pattern, play_everywhere
+from placements.sites import SYNC_DELAY_MS, Sites, SlowCluster, call_each, one_redis
 
 FULL_RUN_FACTOR = 5
 CONTROL_ROUNDS = 2
@@ -36,24 +36,42 @@ PATTERNS = {
 }
 
 
+def shares_cluster(pattern: Pattern) -> bool:
+    return pattern.sync_delay_ms == SYNC_DELAY_MS
+
+
 def with_control(control: Test, test: Test) -> Optional[str]:
     if problem := control():
         return f"the test is wrong, as it fails on one Redis:\n{problem}"
     return test()
 
 
-def run_patterns(report: Report, server_command: str, factor: int) -> None:
-    """They share one cluster."""
-    if not report.wants_any(PATTERNS):
-        return
-    with contextlib.ExitStack() as cleanup:
-        redis = cleanup.enter_context(one_redis())
-        nodes = cleanup.enter_context(SlowCluster(server_command)).sites()
+def check_pattern(pattern: Pattern, redis: Sites, nodes: Sites, factor: int) -> Optional[str]:
+    test = partial(play_everywhere, pattern, nodes, pattern.rounds * factor)
+    control = partial(play_everywhere, pattern, redis, CONTROL_ROUNDS)
+    return with_control(control, test) if pattern.has_control else test()
+
+
+@contextlib.contextmanager
+def redis_and_nodes(server_command: str, sync_delay_ms: int) -> Iterator[tuple[Sites, Sites]]:
+    with one_redis() as redis, SlowCluster(server_command, sync_delay_ms=sync_delay_ms) as cluster:
+        nodes = cluster.sites()
         call_each([*redis.values(), *nodes.values()], *subscriptions.EVENTS_ON)
-        for name, pattern in PATTERNS.items():
-            test = partial(play_everywhere, pattern, nodes, pattern.rounds * factor)
-            control = partial(play_everywhere, pattern, redis, CONTROL_ROUNDS)
-            report.run(name, partial(with_control, control, test) if pattern.has_control else test)
+        yield redis, nodes
+
+
+def run_on_shared_cluster(report: Report, server_command: str, factor: int) -> None:
+    patterns = {name: each for name, each in PATTERNS.items() if shares_cluster(each)}
+    if not report.wants_any(patterns):
+        return
+    with redis_and_nodes(server_command, SYNC_DELAY_MS) as sites:
+        for name, pattern in patterns.items():
+            report.run(name, partial(check_pattern, pattern, *sites, factor))
+
+
+def check_on_own_cluster(pattern: Pattern, server_command: str, factor: int) -> Optional[str]:
+    with redis_and_nodes(server_command, pattern.sync_delay_ms) as sites:
+        return check_pattern(pattern, *sites, factor)
 
 
 def tests_with_own_cluster(server_command: str, factor: int) -> dict[str, Test]:
@@ -66,6 +84,9 @@ def tests_with_own_cluster(server_command: str, factor: int) -> dict[str, Test]:
         for name, disturbance in DISTURBANCES.items()
         for trial in (lasting_watches.held, lasting_watches.busy)
     }
+    for name, pattern in PATTERNS.items():
+        if not shares_cluster(pattern):
+            tests[name] = partial(check_on_own_cluster, pattern, server_command, factor)
     tests["placements/messages/link-reset"] = partial(
         with_control,
         lasting_messages.on_redis,
@@ -77,5 +98,5 @@ def tests_with_own_cluster(server_command: str, factor: int) -> dict[str, Test]:
 
 def run(report: Report, server_command: str, quick: bool) -> None:
     factor = 1 if quick else FULL_RUN_FACTOR
-    run_patterns(report, server_command, factor)
+    run_on_shared_cluster(report, server_command, factor)
     report.run_side_by_side(tests_with_own_cluster(server_command, factor))

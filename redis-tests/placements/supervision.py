@@ -4,7 +4,9 @@ import time
 
 from cluster.probes import expect
 from placements.pattern import Pattern, Round, let_write_travel
-from placements.sites import FAR_S
+
+# Longer than a pause takes to reach all nodes.
+PAUSE_SYNC_DELAY_MS = 40
 
 
 def kill_with_write_in_flight(each: Round) -> None:
@@ -28,7 +30,7 @@ def pause_with_writes_in_flight(each: Round) -> None:
     try:
         supervisor.call("CLIENT", "PAUSE", 3_600_000, "WRITE")
         first = supervisor.call("GET", each.key)
-        time.sleep(4 * FAR_S)  # gives a write that has escaped the pause time to show
+        time.sleep(2 * PAUSE_SYNC_DELAY_MS / 1000)  # lets a write that is in flight commit
         second = supervisor.call("GET", each.key)
     finally:
         each.connect("supervisor").call("CLIENT", "UNPAUSE")
@@ -63,7 +65,7 @@ def unblocked_worker_gets_no_job(each: Round) -> None:
 PATTERNS = {
     "kill-with-write-in-flight": Pattern(kill_with_write_in_flight, "writer supervisor reader"),
     "pause-with-writes-in-flight": Pattern(
-        pause_with_writes_in_flight, "supervisor", rounds=4, exclusive=True
+        pause_with_writes_in_flight, "supervisor", exclusive=True, sync_delay_ms=PAUSE_SYNC_DELAY_MS
     ),
     "killed-worker": Pattern(killed_worker_gets_no_job, "worker supervisor producer"),
     "unblocked-worker": Pattern(unblocked_worker_gets_no_job, "worker supervisor producer"),
