@@ -30,7 +30,8 @@ endif()
 kvorum_precompile(
   simulator_headers -O1
   HEADERS ${node_headers}
-  FOR kvorum_region_simulation kvorum_shard_simulation kvorum_simulation kvorum_simulator)
+  FOR kvorum_application_simulation kvorum_region_simulation kvorum_shard_simulation
+      kvorum_simulation kvorum_simulator)
 kvorum_precompile(
   test_headers -O0
   DEFINE _FILE_OFFSET_BITS=64 # which hiredis gives some of them
@@ -40,8 +41,8 @@ kvorum_precompile(
 kvorum_precompile(
   node_test_headers -O0
   HEADERS ${node_headers} gmock/gmock.h
-  FOR engine_test node_test region_simulation_test region_storage_test region_transport_test
-      shard_simulation_test simulation_test)
+  FOR application_simulation_test engine_test node_test region_simulation_test region_storage_test
+      region_transport_test shard_simulation_test simulation_test)
 foreach(name IN ITEMS test_headers node_test_headers)
   target_link_libraries(${name} PRIVATE GTest::gmock) # for its definitions
 endforeach()

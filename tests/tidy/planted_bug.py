@@ -3,6 +3,7 @@
     Bug: what is wrong
     Rule: the rule of the documents that it breaks
     Caught by: seeds (how many it took) | seeds of regions (…) | seeds of shards (…) |
+               seeds of applications=NAMES (…) |
                scenario NAME of simulation_test, region_simulation_test or shard_simulation_test
 
     @@
