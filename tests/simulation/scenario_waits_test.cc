@@ -280,8 +280,9 @@ TEST_F(ScenarioWaitsTest, AClientThatDoesNotUseItsTurnToWatchLosesIt) {
   EXPECT_EQ(writer.ask({"SET", "k", "v"}, 20), "silence");
   EXPECT_EQ(idle.ask({"WATCH", "k"}, 20), "silence");
   EXPECT_EQ(next.ask({"WATCH", "k"}, 20), "silence");
+  EXPECT_THAT(story.client(leader).ask({"INFO", "clients"}),
+              testing::HasSubstr("watching_clients:1\r\n"));
   EXPECT_EQ(idle.answer(), "OK");
-  EXPECT_EQ(next.answer(5), "silence");
   EXPECT_EQ(next.answer(30), "OK");
   story.expect_recovery();
 }
