@@ -118,8 +118,8 @@ TEST_F(ClusterClientTest, WatchThroughAFollowerSeesWritesOfOthers) {
   EXPECT_EQ(at_leader_->ask({"GET", "key"}), "ours");
 }
 
-// The new leader did not see what happened between WATCH and EXEC.
-TEST_F(ClusterClientTest, ExecAnswersNilIfTheLeaderChangedSinceWatch) {
+// The client's own node knows that nothing happened between WATCH and EXEC.
+TEST_F(ClusterClientTest, AWatchOutlivesItsLeader) {
   ASSERT_NO_FATAL_FAILURE(start());
   EXPECT_EQ(at_follower_->ask({"SET", "key", "1"}), "OK");
   EXPECT_EQ(at_follower_->ask({"WATCH", "key"}), "OK");
@@ -129,8 +129,8 @@ TEST_F(ClusterClientTest, ExecAnswersNilIfTheLeaderChangedSinceWatch) {
   ASSERT_NE(cluster_->wait_for_leader(), 0) << cluster_->logs();
   const std::optional<Reply> reply = at_follower_->command({"EXEC"});
   ASSERT_TRUE(reply.has_value());
-  EXPECT_TRUE(reply->is_nil()) << reply->text;
-  EXPECT_EQ(at_follower_->ask({"GET", "key"}), "1");
+  EXPECT_FALSE(reply->is_nil());
+  EXPECT_EQ(at_follower_->ask({"GET", "key"}), "2");
 }
 
 TEST_F(ClusterClientTest, AClientOfAFollowerKeepsItsConnectionThroughAFailover) {

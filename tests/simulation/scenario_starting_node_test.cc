@@ -57,16 +57,17 @@ TEST(ScenarioStartingNodeTest, AMessageFromBeforeItsStartDoesNotFollowLaterOnes)
   const std::string value(40'000, 'v');
   for (int i = 0; i < 5; ++i) ASSERT_EQ(publisher.ask({"SET", "k", value}), "OK");
 
-  // One message is published during the handshake and one when the leader is heard. The records
-  // come slowly.
+  // One message is published during the handshake and one when the client has subscribed. The
+  // records come slowly.
   int step = 0;
   network_of(story).watch([&](Endpoint from, Endpoint to, std::string_view bytes) {
+    if (step == 1 && from == late && bytes.find("SUBSCRIBERS") != std::string_view::npos) {
+      publisher.send({"PUBLISH", "c", "after"});
+      ++step;
+    }
     if (from != leader || to != late) return;
     if (step == 0) {
       publisher.send({"EVAL", std::string(kCountAndPublish), "0", "before"});
-      ++step;
-    } else if (step == 1 && bytes.find("APPEND") != std::string_view::npos) {
-      publisher.send({"PUBLISH", "c", "after"});
       ++step;
     } else if (step == 2 && bytes.find("MESSAGES") != std::string_view::npos) {
       ++step;

@@ -71,14 +71,19 @@ void unsubscribe(CommandContext& context, Subscription kind) {
 void publish(CommandContext& context, Subscription kind) {
   Node& node = context.node;
   const std::string_view channel = context.arguments[1], message = context.arguments[2];
+  Session& session = context.session;
   size_t receivers = 0;
-  const bool has_id = context.session.activity.last_command->flags & command_flag::kGivesRequestId;
-  if (context.session.inside.any() || has_id) {
+  const bool has_id = session.activity.last_command->flags & command_flag::kGivesRequestId;
+  // The message is dropped if that record is undone. For a forwarded client the record may be a
+  // stranger's, so only this reply can tell of the loss.
+  const bool may_be_dropped =
+      session.proxy.client != nullptr && session.last_write.lsn > node.log().commit().lsn;
+  if (may_be_dropped) context.keys.depend_on(session.last_write.lsn);
+  if (session.inside.any() || has_id || may_be_dropped) {
     receivers = node.pubsub().receivers(kind, channel);
     node.publications().add(kind, std::string(channel), message);
   } else {
-    receivers =
-        node.pubsub().publish(context.session, kind, channel, message, context.session.last_write);
+    receivers = node.pubsub().publish(session, kind, channel, message, session.last_write);
   }
   if (counts_remote_subscribers(context)) {
     receivers += node.pubsub().remote().receivers(kind, channel);

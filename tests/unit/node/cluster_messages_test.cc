@@ -274,6 +274,17 @@ TEST_F(ClusterMessagesTest, AnExecThatMayHavePublishedIsNotAnsweredNil) {
   EXPECT_THAT(all_replies(publisher), testing::HasSubstr("QUEUED\r\n-TIMEOUT"));
 }
 
+TEST_F(ClusterMessagesTest, AForwardedPublishIsNotAnsweredWhileItsMessageMayBeDropped) {
+  start_three();
+  asked->disk_stuck = third->disk_stuck = true;
+  send(*leads, {{"SET", "k", "uncommitted"}});
+  TestClient& publisher = send(*asked, {{"PUBLISH", "c", "m"}});
+  run_ms(50);
+  EXPECT_EQ(publisher.take(), "");
+  asked->disk_stuck = third->disk_stuck = false;
+  EXPECT_EQ(all_replies(publisher), ":0\r\n");
+}
+
 TEST_F(ClusterMessagesTest, WithoutALeaderANodeSendsItsOwn) {
   start_three();
   TestClient& listener = subscriber(*asked);

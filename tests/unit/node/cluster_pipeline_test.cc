@@ -35,7 +35,14 @@ class ClusterPipelineTest : public ThreeNodes {
          {"SELECT", "99"},
          {"GET", "n"},
          {"SELECT", "0"}},
-        {{"WATCH", "n"}, {"INCR", "n"}, {"MULTI"}, {"SELECT", "1"}, {"EXEC"}, {"INCR", "n"}},
+        // Without the last SELECT, the next WATCH would have to wait to learn its database.
+        {{"WATCH", "n"},
+         {"INCR", "n"},
+         {"MULTI"},
+         {"SELECT", "1"},
+         {"EXEC"},
+         {"INCR", "n"},
+         {"SELECT", "0"}},
     };
     return *kMixes;
   }
