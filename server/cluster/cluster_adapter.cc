@@ -261,9 +261,9 @@ void ClusterAdapter::report_used_keys() {
   }
 }
 
-// The leader's own subscribers get the message behind those of uncommitted records, and behind
-// their keyspace events. So its place is after these records. `gate`: what the reply waits for
-// anyway.
+// At the leader, subscribers get this message only after the messages and events of earlier
+// uncommitted records. So PUBLISH is not answered before those records commit. `gate`: the record
+// that its reply waits for anyway.
 void ClusterAdapter::wait_for_earlier_pushes(Session& publisher, Lsn gate) {
   const RecordLog& log = node_.log();
   newest_message_gate_ = std::min(std::max(newest_message_gate_, gate), log.last().lsn);

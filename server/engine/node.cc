@@ -166,7 +166,7 @@ std::unique_ptr<RecordApplier> Node::make_applier() {
             if (shards_ != nullptr) shards_->keyspace_changed();
             access_->refresh();
           },
-      .system_key_changed = [this] { shared_options_->refresh(); }};
+      .options_changed = [this] { shared_options_->refresh(); }};
   return std::make_unique<RecordApplier>(std::move(events), *transactions_);
 }
 
@@ -342,7 +342,7 @@ void Node::refresh_clock() {
 
 void Node::end_turn() {
   // Subscribers need a new notify-keyspace-events at its place in the log, not a few records later.
-  applier_->follow_system_key(pubsub_->anyone() ? kOptionsKey : std::string_view());
+  applier_->tell_option_changes(pubsub_->anyone());
   for (LoopParticipant* each : participants_) each->end_turn();
   cluster_interface_->end_turn();
   access_->logins().end_turn();

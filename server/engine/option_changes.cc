@@ -122,7 +122,7 @@ std::string find_options(const OptionTable& table, resp::Arguments arguments, Op
     const Option* option = OptionTable::find(compound ? compound->first_option : name);
     if (name == "appendonly") option = nullptr;
     if (scope == OptionScope::kOnlyShared &&
-        (option == nullptr || !is_set_for_all(*option, version)))
+        (option == nullptr || !config_set_reaches_all_nodes(*option, version)))
       continue;
     const auto fixed_value = fixed.find(name);
     if (option == nullptr && fixed_value == fixed.end()) {
@@ -162,7 +162,7 @@ absl::Status add_change(const NamedOption& named, OptionScope scope, uint32_t ve
                         OptionChanges& changes) {
   const Option& option = *named.option;
   if (const auto* compound = compound_named(named.name)) return compound->add(named.value, changes);
-  if (scope == OptionScope::kNode || !is_set_for_all(option, version)) {
+  if (scope == OptionScope::kNode || !config_set_reaches_all_nodes(option, version)) {
     return add_value(option, named.value, changes.own);
   }
   if (!is_word(named.value, kOwnValue)) return add_value(option, named.value, changes.shared);
@@ -201,7 +201,7 @@ std::string check_member_sockets(const OptionTable& table, const std::vector<Nam
     return of_sockets(each) && (each.name != "port" || wanted.values().port != options.port);
   };
   const auto of_cluster = [&](const NamedOption& each) {
-    return is_set_for_all(*each.option, version);
+    return config_set_reaches_all_nodes(*each.option, version);
   };
   if (std::ranges::any_of(found, changes_sockets) && std::ranges::any_of(found, of_cluster)) {
     return config_set_failure(
@@ -268,7 +268,7 @@ bool is_shared(const Option& option) {
              std::end(kSharedOptions);
 }
 
-bool is_set_for_all(const Option& option, uint32_t version) {
+bool config_set_reaches_all_nodes(const Option& option, uint32_t version) {
   return is_shared(option) ||
          (option.name == "notify-keyspace-events" && version >= storage::kSharedEventsVersion);
 }

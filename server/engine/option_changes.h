@@ -36,12 +36,12 @@ inline constexpr std::string_view kOwnValue = "own";
                                              OptionValues& values,
                                              std::vector<std::string_view>& ignored);
 
-// True if CONFIG SET changes the option for the whole cluster, because it affects what a write or a
-// script does at the leader.
+// True if all nodes must have the same value, because it affects what a write or a script does at
+// the leader.
 [[nodiscard]] bool is_shared(const Option& option);
-// The same, in a cluster of this format version. Also true for notify-keyspace-events, which has to
-// reach the node of any subscriber. In files it stays each node's own.
-[[nodiscard]] bool is_set_for_all(const Option& option, uint32_t version);
+// True for shared options and, from format version 16 on, for notify-keyspace-events, which has to
+// reach the node of any subscriber. In files that one stays each node's own.
+[[nodiscard]] bool config_set_reaches_all_nodes(const Option& option, uint32_t version);
 // True if a change needs Host::change_sockets().
 [[nodiscard]] bool concerns_sockets(const Option& option);
 
@@ -59,7 +59,8 @@ struct OptionChanges {
   std::string error = {};                              // the reply; then there are no changes
 };
 
-// `arguments`: the whole command. `version`: see is_set_for_all(). Changes nothing.
+// `arguments`: the whole command. `version`: see config_set_reaches_all_nodes(); with 0 only
+// shared options count as the cluster's. Changes nothing.
 [[nodiscard]] OptionChanges read_option_changes(const OptionTable& options,
                                                 resp::Arguments arguments, OptionScope scope,
                                                 uint32_t version = 0);

@@ -53,7 +53,7 @@ std::string encode_options(const OptionValues& values) {
 const Option* usable_option(std::string_view name, std::string_view value) {
   const Option* option = OptionTable::find(name);
   if (option == nullptr || option->name != name ||
-      !is_set_for_all(*option, storage::kSharedEventsVersion))
+      !config_set_reaches_all_nodes(*option, storage::kSharedEventsVersion))
     return nullptr;
   return OptionTable().set(*option, value).ok() ? option : nullptr;
 }

@@ -1,6 +1,7 @@
-// Options of the cluster. CONFIG SET of a shared option (is_set_for_all()) is a write of one key in
-// the system database, and each node puts in force what its keyspace has there. So the values hold
-// whoever leads, and are undone, saved and restored with the keys. Belongs to the loop.
+// Options of the cluster. CONFIG SET of a shared option (config_set_reaches_all_nodes()) is a write
+// of one key in the system database, and each node puts in force what its keyspace has there. So
+// the values hold whoever leads, and are undone, saved and restored with the keys. Belongs to the
+// loop.
 #pragma once
 
 #include <cstdint>
@@ -12,14 +13,11 @@
 
 #include "resp/parser.h"
 #include "server/engine/option_changes.h"
+#include "server/engine/options/options_key.h"
 #include "server/engine/session/command.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
-
-// A string in the system database: a line "name value" for each option. Part of the formats on
-// disk.
-inline constexpr std::string_view kOptionsKey = "options";
 
 class SharedOptions {
  public:

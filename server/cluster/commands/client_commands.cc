@@ -1,12 +1,12 @@
 // The parts of CLIENT KILL, LIST, PAUSE and UNBLOCK that concern other nodes.
 #include <algorithm>
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
+#include "server/cluster/commands/late_reply.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
 #include "server/engine/node.h"
@@ -21,54 +21,10 @@ namespace {
 
 using Calls = NodeRequests::Calls;
 
-// A reply that waits for other nodes.
-struct LateReply {
-  Calls calls = {};
-  int64_t calls_ms = 0;  // how long their answers are awaited
-  bool fenced = false;   // afterwards it waits for a CommitFences::Fence
-  std::function<void(const Calls&, Session&)> write;
-};
-
 int64_t election_timeout_ms(Node& node) {
   const Cluster& cluster = cluster_of(node);
   return cluster.started() ? cluster.election_timeout_us() / 1000
                            : node.options().values().election_timeout_ms;
-}
-
-// An operator's command has to work without a leader too. A node alone shows a write as soon as it
-// has executed it, so it needs no fence.
-bool can_fence(Node& node) {
-  Cluster& cluster = cluster_of(node);
-  return cluster.started() && node.cluster_status().members > 1 && !cluster.outage() &&
-         !cluster.removed() && cluster.version() >= peer::Recall::kSince &&
-         !cluster.busy_nodes().leader_is_busy();
-}
-
-// A transaction cannot wait, and a client that has killed itself is not waited for.
-void reply_late(CommandContext& context, LateReply late) {
-  Node& node = context.node;
-  if (context.session.inside.any() || context.session.closing())
-    return late.write({}, context.session);
-  const int64_t calls_until_us = node.clock().monotonic_us() + 1000 * late.calls_ms;
-  const int64_t until_us = node.clock().patience_us() +
-                           1000 * (late.calls_ms + node.options().values().write_timeout_ms);
-  std::shared_ptr<CommitFences::Fence> fence;
-  if (late.fenced && can_fence(node)) fence = forwarding_of(node).forwarder().begin_fence();
-  auto blocked = std::make_unique<Blocked>();
-  blocked->unblockable = false;
-  blocked->try_finish = [&node, late = std::move(late), fence, calls_until_us,
-                         until_us](Session& session) {
-    const bool answered = std::ranges::all_of(late.calls, &NodeRequests::Call::over);
-    if (!answered && node.clock().monotonic_us() < calls_until_us) return false;
-    if (fence != nullptr && can_fence(node) && node.clock().patience_us() < until_us) {
-      if (!forwarding_of(node).forwarder().fences().has_passed(*fence)) return false;
-      session.reads.see(node.log().commit());
-    }
-    late.write(late.calls, session);
-    return true;
-  };
-  if (!blocked->try_finish(context.session))
-    node.waits().block(context.session, std::move(blocked));
 }
 
 void write_ok(const Calls&, Session& session) { session.writer().ok(); }
@@ -105,7 +61,7 @@ void unpause_all_nodes(CommandContext& context) {
 
 void reply_after_fence(CommandContext& context, int64_t number) {
   const auto write = [number](const Calls&, Session& session) { session.writer().integer(number); };
-  reply_late(context, {.fenced = true, .write = write});
+  reply_late(context, {.fenced = true, .write_reply = write});
 }
 
 // --- The clients of all nodes.
@@ -128,7 +84,8 @@ bool fits_other_nodes(CommandContext& context) {
 void finish_kill(CommandContext& context, int64_t killed_here, bool at_all_nodes) {
   // The old form names an address, and answers OK or an error instead of a number.
   const bool old_form = context.arguments.size() == 3;
-  LateReply late{.fenced = killed_here > 0 || !old_form, .write = {}};
+  // Its error promises nothing, so it need not wait for a fence.
+  LateReply late{.fenced = killed_here > 0 || !old_form, .write_reply = {}};
   NodeId unreached = storage::kNobody;
   if (at_all_nodes) {
     for (const auto& [peer, link] : cluster_of(context.node).links()) {
@@ -137,9 +94,9 @@ void finish_kill(CommandContext& context, int64_t killed_here, bool at_all_nodes
     const std::string_view by_address[] = {"client", "kill", "addr", context.arguments[2]};
     late.calls =
         cluster_of(context.node).requests().ask_all(old_form ? by_address : context.arguments);
-    late.calls_ms = context.node.options().values().write_timeout_ms;
+    late.answer_timeout_ms = context.node.options().values().write_timeout_ms;
   }
-  late.write = [killed_here, old_form, unreached](const Calls& calls, Session& session) {
+  late.write_reply = [killed_here, old_form, unreached](const Calls& calls, Session& session) {
     int64_t killed = killed_here;
     if (!count_killed(calls, session, killed)) return;
     if (killed == 0 && unreached != storage::kNobody) {

@@ -59,7 +59,7 @@ Cluster::Cluster(Node& node)
           *this, node.options().values(), clock_, log_, node.gates(), node.waits(), node.tracking(),
           node.access().users(),
           [this](int64_t read_us) { return driver_.confirm_leadership(read_us); },
-          [this](NodeId follower) { return message_sender_.newest_for(follower); }),
+          [this](NodeId follower) { return message_sender_.last_unconfirmed_by(follower); }),
       shipper_(
           node.host(), node.options().values(), log_, node.statistics(),
           [this](NodeId peer) { return member_links_.member_link(peer); }, [this] { end_turn(); }),
@@ -304,13 +304,14 @@ void Cluster::apply_committed() {
   if (snapshots_.keyspace_dropped()) return;
   const auto must_wait = [this] { return node_.persistence().writes_wait_for_memory(); };
   // A held message comes after the keyspace events of its record, and before those of the next one.
-  const uint64_t end = log_.applied().lsn.value() + kAppliedPerTurn;
-  storage::Lsn until{0};
+  // So apply up to that record, deliver the message, and repeat until a record is not reached.
+  const uint64_t budget_end = log_.applied().lsn.value() + kAppliedPerTurn;
+  storage::Lsn next_message{0};
   do {
-    until = message_receiver_.deliver_due();
-    if (log_.applied().lsn.value() >= end) return;
-    log_.apply_some(end - log_.applied().lsn.value(), must_wait, until);
-  } while (log_.applied().lsn == until);
+    next_message = message_receiver_.deliver_due();
+    if (log_.applied().lsn.value() >= budget_end) return;
+    log_.apply_some(budget_end - log_.applied().lsn.value(), must_wait, next_message);
+  } while (log_.applied().lsn == next_message);
 }
 
 void Cluster::end_turn() {
@@ -424,7 +425,8 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   standings_.link_ready(peer);
   orphan_offer_.link_ready(peer);
   file_edits_.peer_files().link_ready(peer);
-  message_sender_.link_ready(peer, hello.start);  // goes by the peer's last report
+  // First, as it needs to know whether the peer had subscribers, which the next call may forget.
+  message_sender_.link_ready(peer, hello.start);
   subscriber_reports_->link_ready(peer);
   message_receiver_.link_ready(peer, hello.start);
   listener_->link_ready(peer);

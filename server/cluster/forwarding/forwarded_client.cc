@@ -196,10 +196,10 @@ ForwardedClient::Next ForwardedClient::send_some() {
   size_t bytes = 0;
   for (size_t i = queue.first_waiting(); i < queue.size() && bytes < kBatchBytes && !closed_; ++i) {
     if (queue[i].state != State::kWaiting) continue;
-    if (queue[i].watch == Watch::kEnds && waits_for_watches(i)) {
-      // The first command has nothing to wait for but this node's applying.
-      if (i == 0) return Next::kSoon;
-      break;
+    if (queue[i].watch == Watch::kEnds && !watches_.can_decide(queue[i])) {
+      if (i > 0) break;                               // earlier commands go first
+      if (!put_renewals_first()) return Next::kSoon;  // it waits for records to be applied
+      // queue[0] is the first renewal now.
     }
     const ForwardedCommand& command = queue[i];
     if (!may_send(i, version)) break;
@@ -229,7 +229,7 @@ bool ForwardedClient::may_send(size_t index, uint32_t version) {
 bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
   ForwardedCommand& command = queue[index];
   if (!command.settings.transaction) return false;
-  if (command.watch == Watch::kEnds && watches_.have_failed(command)) {
+  if (command.watch == Watch::kEnds && watches_.must_answer_nil(command)) {
     if (command.may_have_published()) {
       answer_error(command, kLeaderLost);
     } else {
@@ -241,13 +241,11 @@ bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
   return command.state == State::kAnswered;
 }
 
-// True for an EXEC that cannot be decided yet. May put renewals before it, which are not waited
-// for.
-bool ForwardedClient::waits_for_watches(size_t index) {
-  if (watches_.can_decide(queue[index])) return false;
-  if (index > 0 || !watches_.renew()) return true;
+// False if the leader already watches all keys of the EXEC at the front of the queue.
+bool ForwardedClient::put_renewals_first() {
+  if (!watches_.renew()) return false;
   for (size_t i = 0; queue[i].watch == Watch::kRenews; ++i) queue[i].deadline_us = deadline_us();
-  return false;
+  return true;
 }
 
 void ForwardedClient::send(size_t index) {

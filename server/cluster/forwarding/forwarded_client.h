@@ -104,7 +104,7 @@ class ForwardedClient {
   Next send_some();
   bool may_send(size_t index, uint32_t version);
   bool answer_unsent(size_t index, uint32_t version);
-  bool waits_for_watches(size_t index);
+  bool put_renewals_first();
   void send(size_t index);
   void send_again(ForwardedCommand& command);
   bool recall();

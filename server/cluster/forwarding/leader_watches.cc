@@ -25,15 +25,15 @@ std::string_view LeaderWatches::answered(const ForwardedCommand& watch, std::str
   if (reply.starts_with('-')) {
     keys_at_leader_ = 0;
     // delivering() decides about a WATCH that has found no leader.
-    const bool may_pass = has_error_code(reply, RefusalKind::kNoLeader) ||
-                          (renews && has_error_code(reply, RefusalKind::kTryAgain));
-    if (!may_pass) span.set->lose();
+    const bool can_retry = has_error_code(reply, RefusalKind::kNoLeader) ||
+                           (renews && has_error_code(reply, RefusalKind::kTryAgain));
+    if (!can_retry) span.set->lose();
     return reply;
   }
   // An older leader answers OK. Then every change counts that this node has noted.
   const std::string_view number = reply.substr(1, reply.find('\r') - 1);
   const storage::Lsn since{base::parse_integer<uint64_t>(number).value_or(0)};
-  span.set->place(span.begin, span.end, since, /*in_own_log=*/false);
+  span.set->set_start(span.begin, span.end, since, /*may_be_cut=*/false);
   return "+OK\r\n";
 }
 
@@ -49,18 +49,19 @@ void LeaderWatches::delivering(const ForwardedCommand& watch) {
   session_.forwarding.watches = span.begin > 0;
 }
 
-// The leader has watched all keys from their WATCH on.
+// True if the leader has watched every key without a gap since the client's WATCH.
 bool LeaderWatches::leader_alone_decides(const ForwardedCommand& exec) const {
   const WatchSet* set = exec.extras == nullptr ? nullptr : exec.extras->watches.set.get();
   return set == nullptr || (keys_at_leader_ >= set->size() && exec.extras->renewals == 0);
 }
 
-bool LeaderWatches::have_failed(const ForwardedCommand& exec) const {
+bool LeaderWatches::must_answer_nil(const ForwardedCommand& exec) const {
   if (leader_alone_decides(exec)) return false;
   constexpr int kMostRenewals = 16;  // a leader may answer each of them with -TRYAGAIN
   const WatchSet& set = *exec.extras->watches.set;
   if (set.lost() || exec.extras->renewals > kMostRenewals) return true;
-  // An uncommitted change is this node's own, as the leader. Then the renewal has seen it.
+  // Only a committed change counts here. An uncommitted one means that this node leads, and then
+  // the renewal waits for its commit.
   const storage::Lsn change = set.first_change();
   if (change != storage::Lsn{0} && change <= node_.log().commit().lsn) return true;
   if (!is_renewed(exec)) return false;
@@ -88,7 +89,7 @@ bool LeaderWatches::any_stays_expired(const WatchSet& set) const {
 }
 
 bool LeaderWatches::can_decide(const ForwardedCommand& exec) const {
-  return leader_alone_decides(exec) || have_failed(exec) ||
+  return leader_alone_decides(exec) || must_answer_nil(exec) ||
          (is_renewed(exec) && has_applied_renewal());
 }
 

@@ -28,7 +28,7 @@ class LeaderWatches {
   // False: it needs a renewal, or this node has not applied all records before that yet.
   bool can_decide(const ForwardedCommand& exec) const;
   // True if it has to be answered nil here. REQUIRES: can_decide().
-  bool have_failed(const ForwardedCommand& exec) const;
+  bool must_answer_nil(const ForwardedCommand& exec) const;
   // Puts renewals before it. False: the leader has all keys already. REQUIRES: it is the oldest.
   bool renew();
 

@@ -245,6 +245,7 @@ bool waits_for_answered_writes(Node& node, Forwarder& forwarder, Session& sessio
                                const Command& command) {
   const bool shows = has_flag(session, command, kShowsOptions);
   if (shows && node.shared_options().behind()) return true;
+  // This also covers connections that are not linearizable, which waits_to_catch_up() skips.
   if (!shows && !changes_what_is_pushed(command)) return false;
   Cluster& cluster = cluster_of(node);
   const storage::Position applied = node.log().applied();
@@ -281,6 +282,13 @@ bool waits_for_current_options(Node& node, Session& session, const Command& comm
   return true;
 }
 
+bool can_catch_up(Node& node, bool needs_records) {
+  Cluster& cluster = cluster_of(node);
+  return !cluster.only_voter() && !cluster.outage() && !cluster.removed() &&
+         !cluster.busy_nodes().leader_is_busy() && cluster.read_index().started() &&
+         !(needs_records && node.log().disk().full());
+}
+
 // SUBSCRIBE, TIME and their like take their place as a read does: after every write that was
 // answered before. They also follow the messages that were published before. Unlike a read, they
 // run even if this node cannot catch up.
@@ -297,9 +305,8 @@ bool waits_to_catch_up(Node& node, Session& session, const Command& command) {
   const bool subscribes = has_flag(session, command, kWhileSubscribed);
   // Only keyspace events need the records. For the rest the leader's answer is enough.
   const bool needs_records = subscribes && node.publications().wants_events();
-  if (node.consistency_of(session) != Consistency::kLinearizable || cluster.only_voter() ||
-      cluster.outage() || cluster.removed() || cluster.busy_nodes().leader_is_busy() ||
-      !index.started() || (needs_records && node.log().disk().full())) {
+  if (node.consistency_of(session) != Consistency::kLinearizable ||
+      !can_catch_up(node, needs_records)) {
     return false;
   }
   const ReadState& reads = session.reads;

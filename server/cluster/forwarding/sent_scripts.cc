@@ -35,7 +35,7 @@ std::string_view SentScripts::body_for(std::string_view words) {
   if (!peer::take_words(words, all)) return {};
   const auto arguments = evalsha_in(commands_, std::span(all), /*transaction=*/false);
   if (arguments.empty()) return {};
-  const auto script = scripts_.find_cached(arguments[1]);
+  const auto script = scripts_.find_unlogged(arguments[1]);
   return script && serials_.insert(script->serial).second ? script->body : std::string_view();
 }
 
@@ -45,7 +45,7 @@ void SentScripts::add_bodies(peer::Words& commands, bool transaction) {
   for (std::vector<std::string>& all : commands) {
     const auto arguments = evalsha_in(commands_, std::span(all), transaction);
     if (arguments.empty()) continue;
-    const auto script = scripts_.find_cached(arguments[1]);
+    const auto script = scripts_.find_unlogged(arguments[1]);
     if (!script) continue;
     auto& sent = transaction ? in_transaction : serials_;
     if (!sent.insert(script->serial).second) continue;

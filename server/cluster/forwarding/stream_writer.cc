@@ -24,7 +24,7 @@ void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t ol
   if (version_ < peer::Commands::kSince)
     return send_to_old_build(command, packed, oldest_unanswered);
   packed.after_lost_write = command.after_lost_write && version_ >= storage::kLostWriteVersion;
-  packed.wants_watch_place =
+  packed.watch_returns_lsn =
       command.watch == ForwardedCommand::Watch::kBegins && version_ >= storage::kWatchPlaceVersion;
   packed.settings.own_quorum &= version_ >= storage::kMembershipOptionsVersion;
   packed.reports_keys = tracked != nullptr && tracked->runs_scripts && !tracked->leader_is_older;

@@ -31,7 +31,7 @@ class ReadIndex {
  public:
   // See ClusterInterface::confirm_leadership.
   using ConfirmLeadership = std::function<int64_t(int64_t read_us)>;
-  // See MessageSender::newest_for.
+  // See MessageSender::last_unconfirmed_by.
   using NewestMessage = std::function<uint64_t(storage::NodeId follower)>;
 
   ReadIndex(const ClusterView& cluster, const Options& options, const TurnClock& clock,

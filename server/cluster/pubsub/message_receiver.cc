@@ -40,7 +40,7 @@ std::string_view MessageReceiver::resume(storage::NodeId sender, const peer::Mes
   const peer::Messages::Resumption& told = *messages.resumption;
   Progress& progress = progress_of(sender, told.start);
   if (told.lost > progress.accepted) {
-    disconnect_subscribers(time_before(told.lost_us),
+    disconnect_subscribers(time_before(told.lost_age_us),
                            base::concat("messages that node ", sender.value(), " could not send"));
   }
   peer::PackedMessage repeated;

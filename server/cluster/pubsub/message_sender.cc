@@ -82,7 +82,7 @@ bool MessageSender::owes_messages() const {
   });
 }
 
-uint64_t MessageSender::newest_for(NodeId peer) const {
+uint64_t MessageSender::last_unconfirmed_by(NodeId peer) const {
   const auto row = receivers_.find(peer);
   if (row == receivers_.end() || row->second.skipped_after != 0) return 0;
   return row->second.confirmed < newest_message_ ? newest_message_ : 0;
@@ -109,7 +109,7 @@ void MessageSender::link_ready(NodeId peer, uint64_t peer_start) {
   receiver.sent = receiver.confirmed;
   receiver.unconfirmed_bytes = receiver.skipped_after = 0;
   receiver.confirmed_us = receiver.progress_us = clock_.patience_us();
-  receiver.must_tell_loss = receiver.lost != 0;
+  receiver.must_tell_loss = receiver.newest_lost != 0;
   send(peer, receiver);  // before the peer hears of later commits
 }
 
@@ -129,7 +129,7 @@ void MessageSender::receive(NodeId from, const peer::MessagesAck& ack) {
   Receiver& receiver = row->second;
   if (receiver.skipped_after != 0 && ack.last >= receiver.skipped_after) {
     receiver.skipped_after = receiver.in_doubt = 0;
-    receiver.must_tell_loss = receiver.lost != 0;
+    receiver.must_tell_loss = receiver.newest_lost != 0;
     log_end_of_loss(from);
   }
   while (receiver.confirmed < ack.last) {
@@ -176,25 +176,25 @@ peer::Messages MessageSender::next_batch(Receiver& receiver) {
   constexpr int64_t kSameAgeUs = 1000;
   const int64_t now_us = clock_.patience_us();
   peer::Messages batch;
-  peer::Messages::Resumption more{.start = start_, .lost = receiver.lost};
-  if (more.lost != 0) more.lost_us = now_us - receiver.lost_added_us;
+  peer::Messages::Resumption resumption{.start = start_, .lost = receiver.newest_lost};
+  if (resumption.lost != 0) resumption.lost_age_us = now_us - receiver.lost_added_us;
   for (uint64_t next = 0; receiver.sent < released_; ++receiver.sent) {
     const uint64_t number = receiver.sent + 1;
     const Queued& each = queued(number);
     if (each.bytes.empty()) continue;
     if (next == 0) {
-      more.first = number;
+      resumption.first = number;
     } else if (number != next || batch.bytes.size() + each.bytes.size() > peer::kPartBytes ||
-               (more.first <= receiver.linked_after &&
-                each.added_us - queued(more.first).added_us > kSameAgeUs)) {
+               (resumption.first <= receiver.linked_after &&
+                each.added_us - queued(resumption.first).added_us > kSameAgeUs)) {
       break;
     }
     next = number + 1;
-    more.waited_us = number <= receiver.linked_after ? now_us - each.added_us : 0;
+    resumption.waited_us = number <= receiver.linked_after ? now_us - each.added_us : 0;
     base::append_long(batch.bytes, each.bytes);
   }
   batch.last = receiver.sent;
-  if (receiver.resumes) batch.resumption = more;
+  if (receiver.resumes) batch.resumption = resumption;
   receiver.unconfirmed_bytes += batch.bytes.size();
   receiver.progress_us = now_us;
   return batch;
@@ -258,7 +258,7 @@ void MessageSender::skip(NodeId peer, Receiver& receiver) {
   receiver.in_doubt += count_messages(receiver.confirmed, receiver.sent);
   for (uint64_t number = through; number > receiver.confirmed; --number) {
     if (queued(number).bytes.empty()) continue;
-    receiver.lost = number;
+    receiver.newest_lost = number;
     receiver.lost_added_us = queued(number).added_us;
     break;
   }

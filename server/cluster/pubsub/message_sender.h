@@ -64,10 +64,11 @@ class MessageSender {
   // The highest message number confirmed by all nodes with subscribers, except those silent for an
   // election timeout. UINT64_MAX: nothing is awaited. For GateView::messages_confirmed.
   uint64_t confirmed() const;
-  // A node that is not silent has yet to confirm a message, if it is linked or has subscribers.
+  // True if a responsive node has yet to confirm a message, markers aside. A node with neither a
+  // link nor subscribers does not count.
   bool owes_messages() const;
-  // The number up to which the peer has to deliver, to have all messages so far; 0: it has.
-  uint64_t newest_for(storage::NodeId peer) const;
+  // The number of the last message, markers aside, if the peer has not confirmed it; else 0.
+  uint64_t last_unconfirmed_by(storage::NodeId peer) const;
   bool backed_up() const { return bytes_ > kBacklogBytes; }
   // For shutdown: counts all unconfirmed messages as lost.
   void give_up();
@@ -92,8 +93,8 @@ class MessageSender {
     bool linked = false;
     uint64_t start = 0;    // its Hello::start; 0: not known yet
     bool resumes = false;  // its build takes messages again after a reset
-    uint64_t linked_after =
-        0;                  // the messages up to this one were published before its link came up
+    // The messages up to this one were published before its link came up.
+    uint64_t linked_after = 0;
     bool confirms = false;  // a build before version 8 does not: there, sent counts as confirmed
     uint64_t sent = 0, confirmed = 0;
     size_t unconfirmed_bytes = 0;
@@ -102,10 +103,10 @@ class MessageSender {
     // Not 0: the peer has blocked publishers for too long. It is skipped until it confirms this
     // message number or, if it never confirms, until its link has room.
     uint64_t skipped_after = 0;
-    uint64_t in_doubt = 0;  // while skipped: messages sent and not confirmed
-    uint64_t lost = 0;      // the newest message that was given up, or is in doubt
+    uint64_t in_doubt = 0;     // while skipped: messages sent and not confirmed
+    uint64_t newest_lost = 0;  // the newest message that was given up, or is in doubt
     int64_t lost_added_us = 0;
-    bool must_tell_loss = false;
+    bool must_tell_loss = false;  // send a batch, even an empty one, that names `newest_lost`
   };
 
   uint64_t newest() const { return before_queue_ + queue_.size(); }
@@ -136,8 +137,8 @@ class MessageSender {
   const std::function<void()> open_gates_;
   std::deque<Queued> queue_;  // until all receivers have confirmed them
   uint64_t before_queue_ = 0;
-  uint64_t released_ = 0;  // messages up to this number may be sent
-  uint64_t newest_message_ = 0, newest_marker_ = 0;
+  uint64_t released_ = 0;                            // messages up to this number may be sent
+  uint64_t newest_message_ = 0, newest_marker_ = 0;  // newest() is the greater of the two
   size_t bytes_ = 0;
   bool replies_wait_ = false;
   std::map<storage::NodeId, Receiver> receivers_;

@@ -291,12 +291,12 @@ Message decode_messages(FieldReader& fields, const storage::Incarnation&) {
   const auto age = [&](std::string_view field) {
     return static_cast<int64_t>(fields.number<uint64_t>(field, INT64_MAX / 8));
   };
-  Messages::Resumption& more = messages.resumption.emplace();
-  more.start = fields.number<uint64_t>("start");
-  more.first = fields.number<uint64_t>("first");
-  more.waited_us = age("waited");
-  more.lost = fields.number<uint64_t>("lost");
-  more.lost_us = age("age of the lost");
+  Messages::Resumption& resumption = messages.resumption.emplace();
+  resumption.start = fields.number<uint64_t>("start");
+  resumption.first = fields.number<uint64_t>("first");
+  resumption.waited_us = age("waited");
+  resumption.lost = fields.number<uint64_t>("lost");
+  resumption.lost_age_us = age("age of the lost");
   return messages;
 }
 

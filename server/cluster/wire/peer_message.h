@@ -227,7 +227,7 @@ struct ReadIndexAck {
   bool refused = false;   // not the leader, or not any more: ask the current one
   static constexpr uint32_t kUsersSince = 13;
   uint64_t users = 0;                         // the leader's Users::revision(); 0: not told
-  static constexpr uint32_t kTimeSince = 16;  // of these two
+  static constexpr uint32_t kTimeSince = 16;  // of time_us and message
   int64_t time_us = 0;                        // the time of day; 0: not told
   uint64_t message = 0;  // number of the newest message that the follower is yet to confirm, or 0
 };
@@ -261,11 +261,11 @@ struct Messages {
   struct Resumption {
     static constexpr uint32_t kSince = 16;
 
-    uint64_t start = 0;     // the sender's Hello::start
-    uint64_t first = 0;     // number of the first message in `bytes`; the others follow by one
-    int64_t waited_us = 0;  // for the link, since the newest of them was published; 0: no wait
-    uint64_t lost = 0;      // number of the newest message that the sender has given up, or 0
-    int64_t lost_us = 0;    // how long ago that was published
+    uint64_t start = 0;       // the sender's Hello::start
+    uint64_t first = 0;       // number of the first message in `bytes`; the others follow by one
+    int64_t waited_us = 0;    // how long the last of them has waited for the link; 0: it has not
+    uint64_t lost = 0;        // number of the newest message that the sender has given up, or 0
+    int64_t lost_age_us = 0;  // how long ago that was published
   };
   std::optional<Resumption> resumption = {};
 };

@@ -217,9 +217,10 @@ struct Encode {
   }
   std::string operator()(const Messages& messages) const {
     if (!messages.resumption) return encode_fields(kMessages, messages.last, messages.bytes);
-    const Messages::Resumption& more = *messages.resumption;
-    return encode_fields(kMessages, messages.last, messages.bytes, more.start, more.first,
-                         more.waited_us, more.lost, more.lost_us);
+    const Messages::Resumption& resumption = *messages.resumption;
+    return encode_fields(kMessages, messages.last, messages.bytes, resumption.start,
+                         resumption.first, resumption.waited_us, resumption.lost,
+                         resumption.lost_age_us);
   }
   std::string operator()(const MessagesAck& ack) const {
     return encode_fields(kMessagesAck, ack.last);
@@ -239,10 +240,10 @@ struct Encode {
     return encode_fields(kReadIndex, request.term, request.sequence);
   }
   std::string operator()(const ReadIndexAck& ack) const {
-    const bool newest = ack.time_us != 0 || ack.message != 0;
+    const bool tells_time = ack.time_us != 0 || ack.message != 0;
     return encode_fields(kReadIndexAck, ack.term, ack.sequence, ack.index, ack.refused,
-                         field_if(newest || ack.users != 0, ack.users),
-                         field_if(newest, ack.time_us), field_if(newest, ack.message));
+                         field_if(tells_time || ack.users != 0, ack.users),
+                         field_if(tells_time, ack.time_us), field_if(tells_time, ack.message));
   }
   std::string operator()(const Published& published) const {
     const bool recorded = published.number != 0;

@@ -24,8 +24,8 @@ void kill(CommandContext& context, Session& session) {
 
 // How many were killed.
 int64_t kill_matching(CommandContext& context, const ClientFilter& filter) {
-  // "All clients" are those that connected_clients counts. Another node means only those, unless it
-  // gives an id.
+  // Links between nodes are spared unless the filter names an ID, a TYPE or an ADDR. A kill that
+  // another node has passed on reaches them only by ID.
   const bool may_mean_peers =
       filter.conditions.contains("type") || filter.conditions.contains("addr");
   const bool spares_peers = !filter.ids && (!may_mean_peers || serves_other_node(context));
@@ -52,7 +52,8 @@ bool pass_kill_on(CommandContext& context, const std::vector<uint64_t>& ids) {
     if (member == storage::NodeId{0} && !context.node.sessions().contains(id)) continue;
     if (!first) first = id;
     if (member == member_with_client(context.node, *first)) continue;
-    // An older build would answer this error after the other nodes have killed their clients.
+    // With client-scope cluster all nodes get the command. Not before version 16: an older node
+    // would refuse it after the others had killed their clients.
     if (covers_all_nodes(context) &&
         context.node.cluster_status().version >= storage::kClientScopeVersion)
       return false;

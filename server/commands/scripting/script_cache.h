@@ -45,8 +45,8 @@ class ScriptCache {
         keys_(keys),
         statistics_(statistics) {}
 
-  // Compiles the script unless it is there.
   enum class Source : uint8_t { kEval, kLoad };
+  // Compiles the script unless it is there.
   absl::StatusOr<const CachedScript*> add(std::string_view body, Source source = Source::kEval);
   // The scripts between two ticks share one time limit for compiling: a transaction may have many.
   void tick();

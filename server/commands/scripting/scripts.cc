@@ -49,7 +49,7 @@ bool Scripts::delays_waiters() const {
   return pace_.input_unread() && node_.waits().key_waiters().any_filled();
 }
 
-std::optional<Scripts::Cached> Scripts::find_cached(std::string_view sha) {
+std::optional<Scripts::Cached> Scripts::find_unlogged(std::string_view sha) {
   const CachedScript* script = cache_.find(sha);
   if (script == nullptr || cache_.find_logged(sha).has_value()) return std::nullopt;
   return Cached{script->body, script->serial};

@@ -34,7 +34,7 @@ class Scripts final : public ScriptInterface {
   // Waiters come first, or a series of long scripts would starve them.
   bool delays_scripts() const override { return pace_.tick_due() || delays_waiters(); }
   bool delays_waiters() const override;
-  std::optional<Cached> find_cached(std::string_view sha) override;
+  std::optional<Cached> find_unlogged(std::string_view sha) override;
   void flush_forwarded() override { cache_.flush_ahead(); }
   FixedRefusal busy_error() const override;
   void kill() override;

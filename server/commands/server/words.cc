@@ -23,7 +23,7 @@ void lolwut_command(CommandContext& context) {
 void time_command(CommandContext& context) {
   TurnClock& clock = context.node.clock();
   const bool alone = context.node.cluster_status().members <= 1;
-  const int64_t now_us = alone ? clock.now_us() : clock.steady_now_us();
+  const int64_t now_us = alone ? clock.now_us() : clock.time_for_clients_us();
   context.reply.array(2);
   context.reply.bulk_integer(now_us / 1'000'000);
   context.reply.bulk_integer(now_us % 1'000'000);

@@ -201,9 +201,9 @@ void watch(CommandContext& context) {
   }
   begin_turn_to_watch(context.node, context.session, dependency);
   const storage::Lsn since = std::max(dependency, context.node.log().commit().lsn);
-  set.place(first, set.size(), since, /*in_own_log=*/true);
+  set.set_start(first, set.size(), since, /*may_be_cut=*/true);
   context.keys.basis().reads = context.node.loaded();
-  if (!context.session.proxy.tells_watch_place) return context.reply.ok();
+  if (!context.session.proxy.watch_returns_lsn) return context.reply.ok();
   context.reply.integer(static_cast<int64_t>(since.value()));
 }
 

@@ -16,9 +16,10 @@ class TurnClock {
   // of Unix time means this one. It may go back.
   int64_t now_ms() const { return command_time_us_ / 1000; }
   int64_t now_us() const { return command_time_us_; }
-  // For TIME in a cluster. A follower's time steps back when a heartbeat has taken longer than the
-  // one before it; clients then see it stand still. They do see a long step, which is real.
-  int64_t steady_now_us() {
+  // The time of day for TIME in a cluster. A late heartbeat can move a follower's time back a
+  // little; this then repeats its last value. A long step back is a real change of the clocks, as
+  // in replication/cluster_time.cc, and is shown.
+  int64_t time_for_clients_us() {
     constexpr int64_t kLongStepUs = 500'000;
     if (now_us() > shown_us_ || now_us() < shown_us_ - kLongStepUs) shown_us_ = now_us();
     return shown_us_;

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
+#include "server/engine/options/options_key.h"
 #include "server/engine/session/transactions.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/shards/shard_map.h"
@@ -22,8 +23,10 @@ void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit
   const bool untold = header.lsn > told_effects_;
   bool tells = tell_effects_ && untold;
   const bool watched = transactions_.any_watch();
-  if (!tells && !watched &&
-      (followed_key_.empty() || record.payload.find(followed_key_) == std::string_view::npos)) {
+  // Searching is cheaper than decoding, and a false match only takes the slower path.
+  const bool may_set_options =
+      tell_option_changes_ && record.payload.find(kOptionsKey) != std::string_view::npos;
+  if (!tells && !watched && !may_set_options) {
     return committed ? keyspace.apply_committed(record.payload, header.stamp)
                      : keyspace.apply_record(record.payload, header.stamp, inverse);
   }
@@ -40,8 +43,9 @@ void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit
     if (committed) keyspace.commit_if_large(inverse);
     if (effect.database != storage::kSystemDatabase) continue;
     changes_visibility |= effect.key == storage::kUsersKey || effect.key == storage::kShardMapKey;
-    if (effect.key != followed_key_) continue;
-    events_.system_key_changed();
+    if (!may_set_options || effect.key != kOptionsKey) continue;
+    events_.options_changed();
+    // They may have turned keyspace events on or off for the rest of this record.
     tells = tell_effects_ && untold;
   }
   if (tells && changes_visibility) events_.visibility_changed();

@@ -40,8 +40,8 @@ class RecordApplier {
     // Follows the last `applying` of a record that changed ACL users or the map of shards. These
     // decide who gets which notifications from later records.
     std::function<void()> visibility_changed;
-    // Follows each change of the key that follow_system_key() names.
-    std::function<void()> system_key_changed;
+    // Follows each change of the cluster's options, if tell_option_changes() has asked for it.
+    std::function<void()> options_changed;
   };
 
   // `transactions` learns which watched keys the records change.
@@ -49,8 +49,7 @@ class RecordApplier {
       : events_(std::move(events)), transactions_(transactions) {}
 
   void tell_effects(bool tell) { tell_effects_ = tell; }
-  // A key of the system database, whose change may call tell_effects(). Empty: none.
-  void follow_system_key(std::string_view key) { followed_key_ = key; }
+  void tell_option_changes(bool tell) { tell_option_changes_ = tell; }
   void tell_records(bool tell) { tell_records_ = tell; }
   // Skips Events::applying for records up to `lsn`: this node has already reported their effects,
   // as leader.
@@ -66,7 +65,7 @@ class RecordApplier {
  private:
   const Events events_;
   Transactions& transactions_;
-  std::string_view followed_key_;
+  bool tell_option_changes_ = false;
   bool tell_effects_ = false, tell_records_ = false;
   storage::Lsn told_effects_{0};  // effects up to this record are not announced again
 };

@@ -86,7 +86,7 @@ inline constexpr uint64_t kMeetsAnyKey = 1ul << 50;    // shows keys that it doe
 inline constexpr uint64_t kCopiesAllData = 1ul << 51;  // to a file, a replica or a consumer
 inline constexpr uint64_t kSendsKeys = 1ul << 52;      // to another server
 inline constexpr uint64_t kOtherDatabase = 1ul << 53;  // may name a database to write
-inline constexpr uint64_t kCatchesUp = 1ul << 54;  // a follower runs it as of the leader's present
+inline constexpr uint64_t kCatchesUp = 1ul << 54;      // a follower first asks for a read index
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.

@@ -47,7 +47,7 @@ struct ProxyState {
   CallReport* call_report = nullptr;            // set if the other node counts its commands
   const CommandNames* command_names = nullptr;  // the other node's rename-command settings
   std::string_view attachment;                  // of the command that runs (users_to_load.h)
-  bool tells_watch_place = false;               // WATCH answers with an lsn instead of OK
+  bool watch_returns_lsn = false;               // WATCH answers with an lsn instead of OK
   // While Session::last_write equals this, the client's last write was lost with an earlier leader.
   std::optional<storage::Position> write_lost_at;
 };

@@ -41,9 +41,9 @@ class ScriptInterface {
     std::string_view body;
     uint64_t serial;  // new each time that a script enters the cache
   };
-  // A script that only this node's cache has, so that the leader may lack it. One of SCRIPT LOAD
-  // does not count: a leader lacks that only after a SCRIPT FLUSH, which sending it would undo.
-  virtual std::optional<Cached> find_cached(std::string_view sha) = 0;
+  // A script that EVAL has cached only here, so the leader may lack it. Logged scripts are left
+  // out: sending one again would undo a SCRIPT FLUSH.
+  virtual std::optional<Cached> find_unlogged(std::string_view sha) = 0;
   // Called when this node forwards a SCRIPT FLUSH to the leader.
   virtual void flush_forwarded() = 0;
 

@@ -20,12 +20,12 @@ void WatchSet::keep_first(size_t count) {
   }
 }
 
-void WatchSet::place(size_t begin, size_t end, Lsn since, bool in_own_log) {
+void WatchSet::set_start(size_t begin, size_t end, Lsn since, bool may_be_cut) {
   for (size_t i = begin; i < std::min(end, size()); ++i) {
     Watched& each = watched_[i];
-    if (std::exchange(each.placed, true)) continue;
+    if (std::exchange(each.start_known, true)) continue;
     each.since = since;
-    each.since_in_own_log = in_own_log;
+    each.since_may_be_cut = may_be_cut;
     if (each.last_change <= since) {
       each.first_change = each.last_change = Lsn{0};
     } else {
@@ -37,7 +37,7 @@ void WatchSet::place(size_t begin, size_t end, Lsn since, bool in_own_log) {
 Lsn WatchSet::first_change() const {
   Lsn first{0};
   for (const Watched& each : watched_) {
-    if (!each.placed || each.first_change == Lsn{0}) continue;
+    if (!each.start_known || each.first_change == Lsn{0}) continue;
     if (first == Lsn{0} || each.first_change < first) first = each.first_change;
   }
   return first;
@@ -59,7 +59,7 @@ void WatchSet::undo_above(size_t number, Lsn kept) {
 // Another leader's records take the place of those that were cut off, and all of them count.
 void WatchSet::cut_above(size_t number, Lsn kept) {
   Watched& watched = watched_[number];
-  if (watched.since_in_own_log) watched.since = std::min(watched.since, kept);
+  if (watched.since_may_be_cut) watched.since = std::min(watched.since, kept);
 }
 
 }  // namespace kvorum::server

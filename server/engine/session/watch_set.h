@@ -20,7 +20,7 @@ class WatchSet {
  public:
   using Key = std::pair<int, std::string>;  // database, key
 
-  // `index` tells the set of changes, and outlives it.
+  // `index` reports changes to this set, and must outlive it.
   explicit WatchSet(Transactions& index) : index_(index) {}
   ~WatchSet() { keep_first(0); }
   WatchSet(const WatchSet&) = delete;
@@ -29,13 +29,13 @@ class WatchSet {
   size_t size() const { return watched_.size(); }
   const Key& key(size_t number) const { return watched_[number].key; }
 
-  // Does nothing if the set has the key. Changes count once the key's place is known.
+  // Does nothing if the set has the key. Changes count once set_start() has been called for it.
   void add(Key key);
   // Forgets the keys that were added after the first `count`.
   void keep_first(size_t count);
   // The keys from `begin` to before `end` are watched for changes by records after `since`.
-  // `in_own_log`: that record may be uncommitted, and so may be cut off this node's log.
-  void place(size_t begin, size_t end, storage::Lsn since, bool in_own_log);
+  // `may_be_cut`: that record may be uncommitted, and so may be cut off this node's log.
+  void set_start(size_t begin, size_t end, storage::Lsn since, bool may_be_cut);
 
   // The first record that has changed a watched key; 0: none has.
   storage::Lsn first_change() const;
@@ -51,8 +51,8 @@ class WatchSet {
 
   struct Watched {
     Key key;
-    bool placed = false;  // false: the leader has not answered the WATCH yet
-    bool since_in_own_log = false;
+    bool start_known = false;  // false: the leader has not answered the WATCH yet
+    bool since_may_be_cut = false;
     storage::Lsn since{0};
     storage::Lsn first_change{0}, last_change{0};  // after `since`; 0: none
   };

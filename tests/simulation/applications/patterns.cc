@@ -181,11 +181,15 @@ class Planner {
   }
 
   // --- Triggers.
+  // Within two commits of the start.
   Trigger soon() { return {{}, false, timing_.between(0, 2 * commit_us_)}; }
+  // Within two commits of the step's reply.
   Trigger later(size_t step) { return {step, false, timing_.between(0, 2 * commit_us_)}; }
+  // Mostly as soon as the step is answered.
   Trigger after(size_t step) {
     return {step, false, timing_.one_in(5) ? timing_.between(0, commit_us_) : 0};
   }
+  // The same, or pipelined behind the step.
   Trigger behind(size_t step) { return timing_.one_in(3) ? Trigger{step, true, 0} : after(step); }
 
   // --- Commands. Each value is new, so a reply shows which write it has seen.

@@ -55,8 +55,7 @@ bool RedisModel::execute(const Call& call) {
 void RedisModel::skip(const Call& call) {
   Client& client = clients_[call.request.connection];
   if (call.request.transaction) {
-    client.watched.clear();
-    client.touched = client.watch_failed = false;
+    client.unwatch();
   } else if (call.request.commands.front()[0] == "WATCH") {
     client.watch_failed = true;
   }
@@ -71,8 +70,7 @@ void RedisModel::execute_transaction(const Call& call) {
   } else {
     require(Rule::kNilIfTouched, !client.touched);
   }
-  client.watched.clear();
-  client.touched = client.watch_failed = false;
+  client.unwatch();
   if (aborted) return;
   std::vector<std::string> replies;
   for (const Words& words : call.request.commands) replies.push_back(run(call, words));
@@ -93,8 +91,7 @@ std::string RedisModel::run(const Call& call, const Words& words) {
     return "OK";
   }
   if (name == "UNWATCH") {
-    client.watched.clear();
-    client.touched = client.watch_failed = false;
+    client.unwatch();
     return "OK";
   }
   return write(call, words);

@@ -54,6 +54,11 @@ class RedisModel {
     bool watch_failed = false;  // EXEC may answer nil
     bool killed = false;
     size_t next_push = 0;  // index into the pushes that it has received
+
+    void unwatch() {
+      watched.clear();
+      touched = watch_failed = false;
+    }
   };
 
   void execute_transaction(const Call& call);

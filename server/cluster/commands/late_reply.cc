@@ -1,0 +1,54 @@
+#include "server/cluster/commands/late_reply.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "server/cluster/core/cluster_of.h"
+#include "server/cluster/forwarding/forwarding.h"
+#include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// An operator's command has to work without a leader too. A standalone node shows a write as soon
+// as it has executed it, so it needs no fence.
+bool can_fence(Node& node) {
+  Cluster& cluster = cluster_of(node);
+  return cluster.started() && node.cluster_status().members > 1 && !cluster.outage() &&
+         !cluster.removed() && cluster.version() >= peer::Recall::kSince &&
+         !cluster.busy_nodes().leader_is_busy();
+}
+
+}  // namespace
+
+void reply_late(CommandContext& context, LateReply late) {
+  Node& node = context.node;
+  if (context.session.inside.any() || context.session.closing())
+    return late.write_reply({}, context.session);
+  const int64_t answer_deadline_us = node.clock().monotonic_us() + 1000 * late.answer_timeout_ms;
+  const int64_t fence_deadline_us =
+      node.clock().patience_us() +
+      1000 * (late.answer_timeout_ms + node.options().values().write_timeout_ms);
+  std::shared_ptr<CommitFences::Fence> fence;
+  if (late.fenced && can_fence(node)) fence = forwarding_of(node).forwarder().begin_fence();
+  auto blocked = std::make_unique<Blocked>();
+  blocked->unblockable = false;
+  blocked->try_finish = [&node, late = std::move(late), fence, answer_deadline_us,
+                         fence_deadline_us](Session& session) {
+    const bool answered = std::ranges::all_of(late.calls, &NodeRequests::Call::over);
+    if (!answered && node.clock().monotonic_us() < answer_deadline_us) return false;
+    if (fence != nullptr && can_fence(node) && node.clock().patience_us() < fence_deadline_us) {
+      if (!forwarding_of(node).forwarder().fences().has_passed(*fence)) return false;
+      session.reads.see(node.log().commit());
+    }
+    late.write_reply(late.calls, session);
+    return true;
+  };
+  if (!blocked->try_finish(context.session))
+    node.waits().block(context.session, std::move(blocked));
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,23 @@
+// A reply that waits for other nodes: for their answers, and then for a commit. Belongs to the
+// loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "server/cluster/requests/node_requests.h"
+#include "server/engine/session/command.h"
+
+namespace kvorum::server {
+
+struct LateReply {
+  NodeRequests::Calls calls = {};
+  int64_t answer_timeout_ms = 0;
+  bool fenced = false;  // after the answers it waits for a CommitFences::Fence
+  std::function<void(const NodeRequests::Calls&, Session&)> write_reply;
+};
+
+// Answers at once in a transaction, which cannot wait, and to a client that has killed itself.
+void reply_late(CommandContext& context, LateReply late);
+
+}  // namespace kvorum::server
