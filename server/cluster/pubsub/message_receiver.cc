@@ -141,6 +141,8 @@ void MessageReceiver::end_turn() {
   deliver_due();
   confirm();
   recorded_.end_turn();
+  if (const std::optional<int64_t> published_us = recorded_.take_missed_us())
+    disconnect_subscribers(*published_us, "messages of writes that were committed too late");
 }
 
 void MessageReceiver::confirm() {

@@ -95,11 +95,12 @@ void MessageSender::link_ready(NodeId peer, uint64_t peer_start) {
   const bool resumes = version >= peer::Messages::Resumption::kSince;
   const auto [row, added] = receivers_.try_emplace(peer);
   Receiver& receiver = row->second;
-  // The subscribers of a new process have missed nothing.
+  // Even a new process may have subscribers, from a time when it was cut off. It knows which
+  // messages are theirs, unless its build is older.
   const bool restarted = receiver.start != 0 && receiver.start != peer_start;
   if (!added && !restarted && !resumes)
     count_lost(peer, count_messages(receiver.confirmed, newest()));
-  if (added || restarted || !resumes) receiver = {.confirmed = newest()};
+  if (added || !resumes) receiver = {.confirmed = newest()};
   log_end_of_loss(peer);
   receiver.linked = true;
   receiver.start = peer_start;

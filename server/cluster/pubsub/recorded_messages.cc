@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "server/cluster/pubsub/message_sender.h"
 #include "server/engine/replies/pubsub.h"
 #include "storage/log/record_output.h"
 
@@ -12,8 +13,6 @@ namespace kvorum::server {
 namespace {
 
 constexpr size_t kRememberedMessages = 65'536;
-// In election timeouts. A node that catches up must not flood its subscribers with old messages.
-constexpr int64_t kMaxMessageAge = 20;
 constexpr size_t kMaxAwaitedBytes = size_t{16} << 20;
 
 }  // namespace
@@ -46,20 +45,23 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
   std::string_view messages = storage::output_of(record).messages;
   // If this node made the record, it queued the messages for its subscribers at that time.
   if (messages.empty() || header.stamp.origin == cluster_.identity().node) return;
-  const int64_t timeout_ms = cluster_.election_timeout_us() / 1000;
   const auto now_ms = static_cast<uint64_t>(clock_.now_ms());
   const auto age_ms = static_cast<int64_t>(now_ms - std::min(now_ms, header.unix_ms()));
-  if (age_ms > kMaxMessageAge * timeout_ms) return;
 
   uint32_t number = 0;
   while (const auto message = storage::take_message(messages)) {
     const Place place({header.term, header.lsn}, ++number);
     if (delivered(place)) continue;
-    if (awaited_bytes_ > kMaxAwaitedBytes) return;
     int64_t published_us = clock_.monotonic_us() - 1000 * age_ms;
     if (place < first_leader_.first_message) {
       published_us = std::min(published_us, first_leader_.unheard_us);
     }
+    // A node that catches up must not flood its subscribers with old messages.
+    if (1000 * age_ms > MessageSender::kKeptUs) {
+      missed_us_ = std::max(missed_us_.value_or(published_us), published_us);
+      return;
+    }
+    if (awaited_bytes_ > kMaxAwaitedBytes) return;
     awaited_.push_back({place, std::string(message->channel), std::string(message->text),
                         published_us, clock_.patience_us()});
     awaited_bytes_ += awaited_.back().bytes();

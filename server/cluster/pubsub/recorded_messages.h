@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -33,6 +34,8 @@ class RecordedMessages {
   void command_applied(const storage::RecordView& record);
   // Delivers the messages whose leader has been replaced, or is overdue with them.
   void end_turn();
+  // When the newest message was published that was too old to be delivered, since the last call.
+  std::optional<int64_t> take_missed_us() { return std::exchange(missed_us_, std::nullopt); }
   // Call when an incoming peer connection closes: messages may have been lost.
   void connection_closed();
 
@@ -68,8 +71,9 @@ class RecordedMessages {
   FirstLeader first_leader_;
   std::deque<Awaited> awaited_;  // in the order in which they were applied
   size_t awaited_bytes_ = 0;
-  storage::Term newest_term_{0};  // of the messages that have come
-  int64_t received_us_ = 0;       // when a leader's message last came; TurnClock::patience_us()
+  std::optional<int64_t> missed_us_;  // monotonic
+  storage::Term newest_term_{0};      // of the messages that have come
+  int64_t received_us_ = 0;           // when a leader's message last came; TurnClock::patience_us()
   // The newest messages that were delivered. There are gaps: after a broken connection,
   // later messages may come before this node has applied the records of the lost ones.
   absl::btree_set<Place> delivered_;

@@ -7,6 +7,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/cluster/commands/handlers.h"
 #include "server/commands/connection/client_line.h"
 #include "server/engine/access/access.h"
 #include "server/engine/arguments.h"
@@ -213,8 +214,9 @@ bool ClientFilter::read(CommandContext& context, Use use) {
 }
 
 bool ClientFilter::names_own_clients(const CommandContext& context) const {
-  return ids && std::ranges::all_of(
-                    *ids, [&](uint64_t id) { return context.node.sessions().contains(id); });
+  return ids && std::ranges::all_of(*ids, [&](uint64_t id) {
+           return member_with_client(context.node, id) == storage::NodeId{0};
+         });
 }
 
 std::vector<Session*> ClientFilter::matching(const CommandContext& context) const {

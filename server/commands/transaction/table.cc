@@ -200,7 +200,9 @@ void watch(CommandContext& context) {
     if (dependency > std::max(before, watches.turn.change)) watches.turn.key = index;
   }
   begin_turn_to_watch(context.node, context.session, dependency);
-  const storage::Lsn since = std::max(dependency, context.node.log().commit().lsn);
+  const RecordLog& log = context.node.log();
+  const storage::Lsn since =
+      log.record_open() ? log.next().lsn : std::max(dependency, log.commit().lsn);
   set.set_start(first, set.size(), since, /*may_be_cut=*/true);
   context.keys.basis().reads = context.node.loaded();
   if (!context.session.proxy.watch_returns_lsn) return context.reply.ok();

@@ -172,15 +172,24 @@ void ReplyGates::leadership_lost(int64_t reads_until_us) {
   }
 }
 
+void ReplyGates::give_up(Session& session, int64_t patience_us) {
+  if (!session.output.expire(patience_us, kTimeoutErrors) || !session.subscriptions.any()) return;
+  // The message would not come again if its write is committed after all.
+  session.close_now();
+  host_.log(LogLevel::kWarning,
+            base::concat("subscriber id=", session.id, " addr=", session.connection.address,
+                         " is disconnected: it misses messages of writes with an unknown outcome"));
+}
+
 void ReplyGates::fail_all() {
-  for (Session* session : waiting_) session->output.expire(INT64_MAX, kTimeoutErrors);
+  for (Session* session : waiting_) give_up(*session, INT64_MAX);
 }
 
 bool ReplyGates::expire() {
   bool expired = false;
   for (Session* session : waiting_) {
     if (session->output.deadline_us() > clock_.patience_us()) continue;
-    session->output.expire(clock_.patience_us(), kTimeoutErrors);
+    give_up(*session, clock_.patience_us());
     expired = true;
   }
   return expired;

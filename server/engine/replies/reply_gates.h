@@ -93,6 +93,8 @@ class ReplyGates {
 
  private:
   void list_if_gated(Session& session);
+  // Ends the waits whose deadline is this time or earlier.
+  void give_up(Session& session, int64_t patience_us);
   [[gnu::cold]] void close_over_limit(Session& session, uint64_t limit);
 
   Host& host_;

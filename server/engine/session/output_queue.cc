@@ -171,10 +171,17 @@ void OutputQueue::drop_reads(int64_t reads_until_us, const Errors& errors) {
   });
 }
 
-void OutputQueue::expire(int64_t patience_us, const Errors& errors) {
+bool OutputQueue::expire(int64_t patience_us, const Errors& errors) {
   forget_commands();  // they may build on what fails now
+  bool drops_push = false;
+  for (size_t i = 0, begin = open_; i < marks_.size(); begin = marks_[i++].end) {
+    const Mark& mark = marks_[i];
+    drops_push |= mark.kind == OutputKind::kPush && mark.end > begin && mark.gate &&
+                  mark.gate->deadline_us <= patience_us;
+  }
   replace_if(errors, /*revokes=*/false,
              [&](const Gate& gate, OutputKind) { return gate.deadline_us <= patience_us; });
+  return drops_push;
 }
 
 bool OutputQueue::has_revocable() const {

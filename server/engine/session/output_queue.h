@@ -110,8 +110,9 @@ class OutputQueue {
   // Leadership is lost: reads that wait for its confirmation beyond `reads_until_us` become errors,
   // unless the commit of a later write can still confirm them.
   void drop_reads(int64_t reads_until_us, const Errors& errors);
-  // Gates whose deadline has passed become errors: the outcome of a write is then unknown.
-  void expire(int64_t patience_us, const Errors& errors);
+  // Gates whose deadline has passed become errors: the outcome of a write is then unknown. True: a
+  // push was dropped, although its record may still be committed.
+  bool expire(int64_t patience_us, const Errors& errors);
 
   // The reply that was sealed last vanishes, instead of becoming an error, if a change of leader
   // undoes it or leaves it unconfirmed: its command can be executed again. For one reply at a time.

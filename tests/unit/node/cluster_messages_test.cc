@@ -285,6 +285,46 @@ TEST_F(ClusterMessagesTest, AForwardedPublishIsNotAnsweredWhileItsMessageMayBeDr
   EXPECT_EQ(all_replies(publisher), ":0\r\n");
 }
 
+TEST_F(ClusterMessagesTest, NobodyMissesUnnoticedWhatIsCommittedAfterAnOutage) {
+  start_three();
+  for (const int outage_ms : {10'000, 70'000}) {
+    Member& old = *leader();
+    Member& other = follower();
+    TestClient &at_leader = subscriber(old), &at_follower = subscriber(other);
+    for (Member* member : alive()) member->disk_stuck = member != &old;
+    send(old, {{"MULTI"}, {"INCR", "n"}, {"PUBLISH", "c", "m"}, {"EXEC"}});
+    run_ms(5);
+    isolate(old);
+    isolate(other);
+    run_ms(outage_ms, 50);
+    for (Member* member : alive()) member->disk_stuck = false;
+    heal();
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    ASSERT_EQ(say(old, {"GETDEL", "n"}), "$1\r\n1\r\n");
+    run_ms(1000, 10);
+    EXPECT_TRUE(at_leader.closed());
+    EXPECT_EQ(at_follower.closed(), outage_ms > 60'000);
+    EXPECT_EQ(at_follower.take(), outage_ms > 60'000 ? "" : message("m"));
+  }
+}
+
+TEST_F(ClusterMessagesTest, ANodeThatHasRestartedWhileCutOffGetsWhatItsSubscribersMissed) {
+  start_three();
+  isolate(*third);
+  kill(*third);
+  say(*leads, {"PUBLISH", "c", "before"});
+  open(*third);
+  TestClient& listener = send(*third, {{"SUBSCRIBE", "c"}});
+  ASSERT_TRUE(wait_for([&] { return !listener.take().empty(); }));
+  run_ms(10);
+  say(*leads, {"PUBLISH", "c", "one"});
+  heal();
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  say(*leads, {"PUBLISH", "c", "two"});
+  run_ms(50);
+  EXPECT_EQ(listener.take(), message("one") + message("two"));
+}
+
 TEST_F(ClusterMessagesTest, WithoutALeaderANodeSendsItsOwn) {
   start_three();
   TestClient& listener = subscriber(*asked);

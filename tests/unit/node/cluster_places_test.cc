@@ -255,6 +255,8 @@ TEST_F(ClusterPlacesTest, ASilentNodeIsLeftOutOfTheListAndFailsAKill) {
   EXPECT_THAT(say(*asked, {"CLIENT", "KILL", "NAME", "worker"}), testing::StartsWith("-TIMEOUT"));
   separate(asked->id, third->id);
   EXPECT_THAT(say(*asked, {"CLIENT", "KILL", "NAME", "worker"}), testing::StartsWith("-TRYAGAIN"));
+  const uint64_t gone = connect(*asked).session().id + 1'000'000'000;
+  EXPECT_EQ(say(*asked, {"CLIENT", "KILL", "ID", std::to_string(gone)}), ":0\r\n") << "its own";
 }
 
 }  // namespace

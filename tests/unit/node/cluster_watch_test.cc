@@ -132,6 +132,19 @@ TEST_F(ClusterWatchTest, AChangeBeforeWatchDoesNotCountAtALaggingNode) {
 }
 
 // Both replies arrive together, and reflect the write that came after them.
+TEST_F(ClusterWatchTest, TheDeletionOfAKeyThatHadExpiredBeforeWatchDoesNotCount) {
+  start_three();
+  say(*leads, {"SET", "k", "1", "PX", "20"});
+  say(*leads, {"CLIENT", "PAUSE", "10000", "WRITE"});  // so that it stays until WATCH
+  run_ms(50);
+  ASSERT_NE(leads->node->keyspace().find(0, "k"), nullptr);
+  TestClient& client = watcher(*asked, "k");
+  ASSERT_EQ(leads->node->keyspace().find(0, "k"), nullptr);
+  say(*leads, {"CLIENT", "UNPAUSE"});
+  hand_over(*third);
+  EXPECT_EQ(transact(client), kRan);
+}
+
 TEST_F(ClusterWatchTest, AChangeAfterAPipelinedReadCounts) {
   for (const uint32_t version : {15u, 16u}) {
     builds = {{1, version}, {2, version}, {3, version}};
