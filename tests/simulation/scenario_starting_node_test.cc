@@ -36,9 +36,12 @@ TEST(ScenarioStartingNodeTest, ANodeThatStillLoadsTakesAMessage) {
 }
 
 // A follower's time lags by the delay of heartbeats, so an old record can seem to have been made
-// after the subscription.
+// after the subscription. A leader of version 16 would send the old message, with its age.
 TEST(ScenarioStartingNodeTest, AMessageFromBeforeItsStartDoesNotFollowLaterOnes) {
-  Scenario story(3, [](Parameters& parameters) { parameters.snapshot_wal_bytes = 8 << 20; });
+  Scenario story(3, [](Parameters& parameters) {
+    parameters.snapshot_wal_bytes = 8 << 20;
+    parameters.first_build = 15;
+  });
   story.elect();
   const Endpoint leader = story.leader(), late = story.follower();
   ScenarioClient publisher = story.client(leader);
@@ -57,22 +60,17 @@ TEST(ScenarioStartingNodeTest, AMessageFromBeforeItsStartDoesNotFollowLaterOnes)
   const std::string value(40'000, 'v');
   for (int i = 0; i < 5; ++i) ASSERT_EQ(publisher.ask({"SET", "k", value}), "OK");
 
-  // One message is published during the handshake and one when the client has subscribed. The
-  // records come slowly.
+  // One message is published during the handshake and one when the client has subscribed. From then
+  // on the link is slow, so a late heartbeat comes before the rest of the records.
   int step = 0;
   network_of(story).watch([&](Endpoint from, Endpoint to, std::string_view bytes) {
-    if (step == 1 && from == late && bytes.find("SUBSCRIBERS") != std::string_view::npos) {
-      publisher.send({"PUBLISH", "c", "after"});
-      ++step;
-    }
-    if (from != leader || to != late) return;
-    if (step == 0) {
+    if (step == 0 && from == leader && to == late) {
       publisher.send({"EVAL", std::string(kCountAndPublish), "0", "before"});
       ++step;
-    } else if (step == 2 && bytes.find("MESSAGES") != std::string_view::npos) {
+    } else if (step == 1 && from == late && bytes.find("SUBSCRIBERS") != std::string_view::npos) {
+      publisher.send({"PUBLISH", "c", "after"});
+      network_of(story).slow_down(late, 300'000);
       ++step;
-    } else if (step == 3) {
-      network_of(story).slow_down(late, 400'000);
     }
   });
   std::vector<std::string> heard;

@@ -165,16 +165,16 @@ TEST_F(ClusterRecordedOutputTest, AClientThatSubscribesLaterGetsNoMessageFromThe
   EXPECT_EQ(late.take(), "");
 }
 
-TEST_F(ClusterRecordedOutputTest, ANodeThatCatchesUpDeliversOnlyRecentMessages) {
+TEST_F(ClusterRecordedOutputTest, ANodeThatCatchesUpDeliversWhatALostLeaderWouldHaveSentAgain) {
   TestClient& listener = subscriber(*asked_);
   isolate(*asked_);
   publish_in_a_record("a");
-  run_ms(20 * cluster_of(*old_->node).membership().election_timeout_ms);
+  run_ms(10'000, 10);
   publish_in_a_record("b");
   kill(*old_);  // or it would send both again
   heal();
   run_ms(3000);
-  EXPECT_EQ(listener.take(), message("b"));
+  EXPECT_EQ(listener.take(), message("a") + message("b"));
 }
 
 TEST_F(ClusterRecordedOutputTest, ANodeThatCatchesUpKeepsAbout16MiBOfMessages) {
