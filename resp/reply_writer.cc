@@ -106,12 +106,19 @@ void ReplyWriter::error(std::string_view text) {
   }
 }
 
-void ReplyWriter::integer(int64_t value) { append_number_line(out_, ':', value); }
+bool ReplyWriter::ask_limit(size_t bytes) {
+  if (last_bytes_ != 0) last_bytes_ = limit_->raise(out_.size() + bytes);
+  return last_bytes_ != 0;
+}
+
+void ReplyWriter::integer(int64_t value) {
+  if (has_room(0)) append_number_line(out_, ':', value);
+}
 
 void ReplyWriter::begin_bulk(size_t bytes) { append_number_line(out_, '$', bytes); }
 
 void ReplyWriter::bulk(std::string_view bytes) {
-  if (!has_room(0)) return;
+  if (!has_room(bytes.size())) return;
   char reply[kLineBytes + kSmallBulkBytes + 2];
   char* const data = reply + kLineBytes;
   const char* const begin = write_number_line(data, '$', bytes.size());
@@ -135,6 +142,7 @@ void ReplyWriter::bulk_integer(int64_t value) {
 }
 
 void ReplyWriter::null() {
+  if (!has_room(0)) return;
   if (protocol_ == Protocol::kResp2) {
     out_.append("$-1\r\n", 5);
   } else {
@@ -180,7 +188,7 @@ void ReplyWriter::real(double value) {
 void ReplyWriter::printed_real(std::string_view text) {
   if (protocol_ == Protocol::kResp2) {
     bulk(text);
-  } else {
+  } else if (has_room(0)) {
     append_line(out_, ',', text);
   }
 }
@@ -203,22 +211,24 @@ void ReplyWriter::big_number(std::string_view digits) {
   }
 }
 
-void ReplyWriter::array(size_t elements) { append_number_line(out_, '*', elements); }
+void ReplyWriter::array(size_t elements) {
+  if (has_room(0)) append_number_line(out_, '*', elements);
+}
 
 void ReplyWriter::map(size_t pairs) {
   if (protocol_ == Protocol::kResp2) {
     array(2 * pairs);
-  } else {
+  } else if (has_room(0)) {
     append_number_line(out_, '%', pairs);
   }
 }
 
 void ReplyWriter::set(size_t elements) {
-  append_number_line(out_, protocol_ == Protocol::kResp2 ? '*' : '~', elements);
+  if (has_room(0)) append_number_line(out_, protocol_ == Protocol::kResp2 ? '*' : '~', elements);
 }
 
 void ReplyWriter::push(size_t elements) {
-  append_number_line(out_, protocol_ == Protocol::kResp2 ? '*' : '>', elements);
+  if (has_room(0)) append_number_line(out_, protocol_ == Protocol::kResp2 ? '*' : '>', elements);
 }
 
 // Writes the header of an empty aggregate, which end_aggregate() replaces. With up to nine elements

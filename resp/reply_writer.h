@@ -20,6 +20,16 @@ enum class Protocol : uint8_t { kResp2 = 2, kResp3 = 3 };
 inline constexpr size_t kRealBytes = 32;
 [[nodiscard]] std::string_view print_real(double value, std::array<char, kRealBytes>& buffer);
 
+// Decides how long a reply may become.
+class ReplyLimit {
+ public:
+  // The buffer is about to become so long. Returns the length at which to ask again; 0: it may not.
+  virtual size_t raise(size_t buffer_bytes) = 0;
+
+ protected:
+  ~ReplyLimit() = default;
+};
+
 class ReplyWriter {
  public:
   // `out` outlives the writer.
@@ -27,10 +37,13 @@ class ReplyWriter {
 
   Protocol protocol() const { return protocol_; }
 
-  // Bulk strings are left out once the buffer is longer than this. The caller has to drop such a
-  // reply.
-  void stop_after(size_t buffer_bytes) { last_bytes_ = buffer_bytes; }
-  bool has_room(size_t bytes) const { return out_.size() + bytes <= last_bytes_; }
+  // Asks `limit` before the buffer gets longer than this. Once it has said no, strings, numbers and
+  // arrays are left out, and the caller has to drop the reply.
+  void ask_after(size_t buffer_bytes, ReplyLimit* limit) {
+    last_bytes_ = buffer_bytes;
+    limit_ = limit;
+  }
+  bool has_room(size_t bytes) { return out_.size() + bytes <= last_bytes_ || ask_limit(bytes); }
 
   // The most common reply. In a large batch of files GCC would not inline the append by itself.
   [[gnu::flatten]] void ok() { out_.append("+OK\r\n", 5); }
@@ -73,12 +86,14 @@ class ReplyWriter {
   void end_map(size_t mark, size_t pairs);
 
  private:
+  [[gnu::cold]] bool ask_limit(size_t bytes);
   size_t begin_aggregate();
   void end_aggregate(size_t mark, char type, size_t count);
 
   std::string& out_;
   Protocol protocol_;
   size_t last_bytes_ = SIZE_MAX;
+  ReplyLimit* limit_ = nullptr;
 };
 
 }  // namespace kvorum::resp

@@ -30,7 +30,23 @@ bool refuse_too_large(CommandContext& context, uint64_t value_bytes, uint64_t re
   constexpr uint64_t kMaxValueBytes = uint64_t{3} << 30;
   if (value_bytes > kMaxValueBytes) context.keys.refuse("ERR the value would be larger than 3 GiB");
   if (record_bytes > context.keys.room_in_record()) context.keys.refuse(kRecordTooLong);
-  return context.keys.refused();
+  // For the record, the value and the undo.
+  return context.keys.refused() ||
+         (record_bytes > base::kStretchBytes / 4 && !context.keys.has_room(3 * record_bytes));
+}
+
+bool refuse_long_removal(CommandContext& context, uint64_t record_bytes) {
+  if (record_bytes > context.keys.room_for_removal()) context.keys.refuse(kRecordTooLong);
+  // The undo takes the place of what goes.
+  return context.keys.refused() ||
+         (record_bytes > base::kStretchBytes / 4 && !context.keys.has_room(record_bytes));
+}
+
+bool must_log_range(const CommandContext& context, uint64_t bytes) {
+  const uint32_t version = context.node.cluster_status().version;
+  // Other regions may have other elements there, so a shared database needs the names.
+  return bytes > context.keys.room_in_record() / 4 && !context.keys.shared() &&
+         context.node.region_status().version_of_all(version) >= storage::kRangeChangesVersion;
 }
 
 Elements elements_of(const CommandContext& context, const Entry* entry, ValueType type) {
@@ -96,10 +112,31 @@ void CollectionEdit::put(const Row& row, bool added) {
 
 void CollectionEdit::take(std::string_view name) {
   if (change_.empty()) storage::begin_take(change_);
-  // make() will refuse it. The names of a whole range could take as much memory as the data.
-  if (change_.size() > base::kStretchBytes && change_.size() > context_.keys.room_in_record())
-    return;
+  // The names of a whole range could take as much memory as the data.
+  if (change_.size() > base::kStretchBytes && refuse_long_removal(context_, change_.size())) return;
   storage::append_row({.name = name}, storage::RowTail::kNothing, change_);
+}
+
+void CollectionEdit::take_range(uint64_t rank, uint64_t count) {
+  const Elements members = elements_of(context_, entry_, type_);
+  const auto visit_names = [&](const auto& visit) {
+    base::LongLoop loop;
+    auto place = members.at_rank(rank);
+    for (uint64_t i = 0; i < count; ++i, place.next(), loop.step()) visit(place.row().name);
+  };
+  if (count != 0 && must_log_range(context_, entry_->value_bytes())) {
+    uint64_t bytes = 0;
+    visit_names([&bytes](std::string_view name) { bytes += 1 + name.size(); });
+    if (must_log_range(context_, bytes)) {
+      change_ = storage::encode_taken_range(rank, count);
+      return;
+    }
+  }
+  visit_names([this](std::string_view name) { take(name); });
+}
+
+void CollectionEdit::take_equal(const storage::EqualElements& equal) {
+  change_ = storage::encode_equal_elements(equal);
 }
 
 void CollectionEdit::expire(std::string_view name, storage::ExpiryMs expiry_ms) {
@@ -128,9 +165,12 @@ void CollectionEdit::make(storage::CollectionEvent event) {
   if (context_.keys.shared()) [[unlikely]]
     return make_shared(event, ChangeKind::kElements);
   // A collection that is at the limit can still shrink.
-  const bool takes = change_.front() == static_cast<char>(storage::CollectionChange::kTake);
+  const bool takes = storage::only_takes(change_);
   const uint64_t bytes = entry_ == nullptr || takes ? 0 : entry_->value_bytes();
-  if (refuse_too_large(context_, bytes + expiry_bytes_ + change_.size(), change_.size())) return;
+  if (takes ? refuse_long_removal(context_, change_.size())
+            : refuse_too_large(context_, bytes + expiry_bytes_ + change_.size(), change_.size())) {
+    return;
+  }
   const bool outgrown = outgrows();
   if (!takes && drops_signs_of_zeros(context_, type_, outgrown)) {
     storage::clear_signs_of_zeros(change_, 1);  // behind the kind of the change
@@ -249,7 +289,7 @@ void scan_elements(CommandContext& context, ValueType type) {
   base::LongLoop loop;
   const auto visit = [&](const Row& row) {
     loop.step_over(row.name.size());
-    if (options.matches(row.name)) found.push_back(row);
+    if (options.matches(row.name)) context.keys.append(found, row);
   };
   uint64_t next = 0;
   // A set can become small while it is scanned. Then its cursor goes on, and repeats nothing.

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "server/engine/arguments.h"
@@ -14,6 +13,7 @@
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/shared_change.h"
 #include "storage/values/collection.h"
+#include "storage/values/range_changes.h"
 
 namespace kvorum::server {
 
@@ -46,10 +46,15 @@ namespace kvorum::server {
 int64_t for_each_named(const storage::ElementsByName& elements, resp::Arguments names, bool present,
                        absl::FunctionRef<void(std::string_view)> visit);
 
-// A value has to fit into a block of a snapshot, and a change into the record. True: the command is
-// refused.
+// A value has to fit into a block of a snapshot, and a change into the record and the memory. True:
+// the command is refused.
 [[nodiscard]] bool refuse_too_large(CommandContext& context, uint64_t value_bytes,
                                     uint64_t record_bytes);
+// The same for a change that only removes.
+[[nodiscard]] bool refuse_long_removal(CommandContext& context, uint64_t record_bytes);
+// True if a removal that would take so many bytes to name has to be logged as a range
+// (range_changes.h). Shorter ones keep their names, which consumers of CHANGES can use.
+[[nodiscard]] bool must_log_range(const CommandContext& context, uint64_t bytes);
 
 // Redis has one encoding for small collections and one for the others; OBJECT ENCODING shows which.
 // This notes what is added to a collection, and says whether it is too large for the first.
@@ -82,6 +87,9 @@ class CollectionEdit {
   // An element of a hash, a set or a sorted set. `added`: there is none with its name yet.
   void put(const storage::Row& row, bool added);
   void take(std::string_view name);
+  // Each of these is a whole edit. Of a sorted set, `count` members go from `rank` on.
+  void take_range(uint64_t rank, uint64_t count);
+  void take_equal(const storage::EqualElements& equal);
   // A field of a hash gets an expiry, the same for all of this edit; 0: none.
   void expire(std::string_view name, storage::ExpiryMs expiry_ms);
   // In a list: `removed` elements go from `rank` on, and what push() adds comes there.
@@ -151,10 +159,10 @@ void remove_named(CommandContext& context, storage::ValueType type, storage::Col
 // answered at once, whatever the count.
 void scan_elements(CommandContext& context, storage::ValueType type);
 
-// `count` ranks below `size` that all differ: each choice is as likely as any other.
-// REQUIRES: count <= size.
-[[nodiscard]] std::vector<uint64_t> random_ranks(CommandContext& context, uint64_t size,
-                                                 uint64_t count);
+// Calls `visit` with `count` ranks below `size` that all differ: each choice is as likely as any
+// other. Ends early if the reply or the memory has no room. REQUIRES: count <= size.
+void visit_random_ranks(CommandContext& context, uint64_t size, uint64_t count,
+                        absl::FunctionRef<void(uint64_t)> visit);
 
 // HRANDFIELD, SRANDMEMBER and ZRANDMEMBER key [count [with_word]]; an empty word: there is none.
 void reply_random_elements(CommandContext& context, storage::ValueType type,

@@ -13,10 +13,11 @@ class LongReply {
   explicit LongReply(CommandContext& context) : context_(context) {}
 
   // Call it before each element; it also keeps the node alive. False: the reply has passed
-  // max-reply-bytes and the command is refused (KeyAccess::refuse), so the handler should return.
+  // a limit and the command is refused (KeyAccess::refuse), so the handler should return.
   [[nodiscard]] bool make_room() {
     loop_.step();
-    return context_.session.output.buffer().size() <= base::kStretchBytes || grow();
+    return context_.reply.has_room(0) &&
+           (context_.session.output.buffer().size() <= base::kStretchBytes || grow());
   }
 
  private:

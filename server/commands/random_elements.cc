@@ -1,7 +1,6 @@
 // Random elements of a collection: some that differ, or as many as are asked for.
 #include <climits>
 #include <unordered_set>
-#include <vector>
 
 #include "base/long_work.h"
 #include "base/random_numbers.h"
@@ -53,31 +52,29 @@ bool read_count(CommandContext& context, std::string_view with_word, int64_t& co
 
 }  // namespace
 
-std::vector<uint64_t> random_ranks(CommandContext& context, uint64_t size, uint64_t count) {
+void visit_random_ranks(CommandContext& context, uint64_t size, uint64_t count,
+                        absl::FunctionRef<void(uint64_t)> visit) {
   base::RandomNumbers random(context.node.host().random());
-  std::vector<uint64_t> ranks;
-  ranks.reserve(count);
   base::LongLoop loop;
   if (count > size / 16) {
     // Each rank is taken with the chance that leaves as many as are still wanted. They come in
     // order, so that their elements are found in memory one behind the other.
-    for (uint64_t rank = 0; ranks.size() < count; ++rank, loop.step()) {
-      if (random.below(size - rank) < count - ranks.size()) ranks.push_back(rank);
+    for (uint64_t rank = 0; count > 0 && context.reply.has_room(0); ++rank, loop.step()) {
+      if (random.below(size - rank) >= count) continue;
+      visit(rank);
+      --count;
     }
-    return ranks;
+    return;
   }
-  if (count == 1) {
-    ranks.push_back(random.below(size));
-    return ranks;
-  }
+  if (count == 1) return visit(random.below(size));
   // Floyd's algorithm, which takes time for those that are chosen only.
   std::unordered_set<uint64_t> chosen;
-  for (uint64_t last = size - count; last < size; ++last, loop.step()) {
-    const uint64_t rank = random.below(last + 1);
-    ranks.push_back(chosen.insert(rank).second ? rank : last);
-    chosen.insert(ranks.back());
+  for (uint64_t last = size - count; last < size && context.keys.has_room(0); ++last, loop.step()) {
+    const uint64_t drawn = random.below(last + 1);
+    const uint64_t rank = chosen.contains(drawn) ? last : drawn;
+    chosen.insert(rank);
+    visit(rank);
   }
-  return ranks;
 }
 
 void reply_random_elements(CommandContext& context, ValueType type, std::string_view with_word) {
@@ -99,13 +96,9 @@ void reply_random_elements(CommandContext& context, ValueType type, std::string_
   const uint64_t replies = size == 0 ? 0 : repeated ? wanted : std::min(wanted, size);
   const bool flat = with && context.reply.protocol() == resp::Protocol::kResp2;
   context.reply.array(flat ? 2 * replies : replies);
-  base::LongLoop loop;
   if (!repeated && replies > 0 && replies < size) {
-    for (const uint64_t rank : random_ranks(context, size, replies)) {
-      reply_element(context, elements, rank, with);
-      loop.step();
-    }
-    return;
+    return visit_random_ranks(context, size, replies,
+                              [&](uint64_t rank) { reply_element(context, elements, rank, with); });
   }
   base::RandomNumbers random(context.node.host().random());
   LongReply reply(context);

@@ -9,7 +9,9 @@ namespace kvorum::server {
 namespace {
 
 size_t bytes_without_input(const Session& session) {
-  return session.multi.bytes + session.forwarding.bytes + session.unsent_output_bytes();
+  return session.multi.bytes + session.forwarding.bytes + session.unsent_output_bytes() +
+         bytes_of_listed_names(session.watches.size() + session.subscriptions.size(),
+                               session.watches.name_bytes() + session.subscriptions.name_bytes());
 }
 
 }  // namespace

@@ -14,7 +14,13 @@ namespace kvorum::server {
 // maxmemory-clients in bytes; 0: no limit.
 uint64_t limit_of_client_buffers(const Options& options);
 
-// Bytes of the session's input buffer, queued transaction, forwarded commands and unsent replies.
+// About what so many watched keys or subscriptions take, in the client's table and in the index.
+inline size_t bytes_of_listed_names(size_t names, size_t name_bytes) {
+  return 256 * names + 2 * name_bytes;
+}
+
+// Bytes of the session's input buffer, queued transaction, forwarded commands, unsent replies,
+// watches and subscriptions.
 size_t buffer_bytes_of(const Session& session);
 
 // Sums of buffer_bytes_of(), by who is at the other end.

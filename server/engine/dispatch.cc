@@ -10,6 +10,7 @@
 #include "server/engine/command_record.h"
 #include "server/engine/current_users.h"
 #include "server/engine/gate_choice.h"
+#include "server/engine/growing_reply.h"
 #include "server/engine/holds.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/expiry_piles.h"
@@ -34,7 +35,6 @@
 #include "server/engine/transaction_undo.h"
 #include "server/engine/uncommitted_settings.h"
 #include "server/engine/watch_turns.h"
-#include "server/engine/working_memory.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
 
@@ -146,14 +146,6 @@ void take_back(CommandContext& context, size_t reply_begin) {
     node.monitors().send();
 }
 
-// Each replaced entry stays until the whole transaction or script is committed. Asking the
-// allocator takes time, so it is done only after each few percent of memory-limit.
-bool has_room_for_undo(Node& node, size_t replaced_bytes_before) {
-  const uint64_t step = node.options().values().memory_limit / 40;
-  return step == 0 || node.log().open_replaced_bytes() / step <= replaced_bytes_before / step ||
-         WorkingMemory(node).take(step);
-}
-
 }  // namespace
 
 Dispatch::Dispatch(Node& node)
@@ -169,8 +161,10 @@ void Dispatch::options_changed() {
   options_ask_for_regions_ = !options.region_name.empty() || !options.region_join.empty() ||
                              options.region_read_quorum != "1" ||
                              options.region_write_quorum != "1";
-  const uint64_t of_clients = options.memory_limit == 0 ? 0 : limit_of_client_buffers(options);
-  longest_reply_bytes_ = of_clients == 0 ? 0 : std::max(of_clients, options.max_reply_bytes);
+  const uint64_t of_clients = limit_of_client_buffers(options);
+  longest_reply_bytes_ = options.memory_limit == 0 ? 0
+                         : of_clients == 0         ? options.memory_limit
+                                                   : std::max(of_clients, options.max_reply_bytes);
 }
 
 inline bool Dispatch::expects_regions(const Session& session) const {
@@ -383,6 +377,7 @@ void Dispatch::call(CommandContext& context) {
   } else {
     call_with_limited_reply(context);
   }
+  context.keys.check_changes();
   if (context.keys.refused() && !session.inside.any()) take_back(context, reply_begin);
   ReplyBasis& basis = node_.keys().basis();
   if (command.flags & command_flag::kKeyspaceWide) depend_on_all_it_shows(node_, command);
@@ -406,10 +401,14 @@ void Dispatch::call(CommandContext& context) {
 void Dispatch::call_with_limited_reply(CommandContext& context) {
   OutputQueue& output = context.session.output;
   const size_t begin = output.buffer().size();
-  if (!context.session.settings.no_evict && !replays_source(node_))
-    context.reply.stop_after(begin + longest_reply_bytes_);
+  const bool has_limit = !context.session.settings.no_evict && !replays_source(node_);
+  GrowingReply limit(context.keys, output.buffer(),
+                     has_limit ? begin + longest_reply_bytes_ : SIZE_MAX);
+  context.reply.ask_after(begin + GrowingReply::kShortBytes, &limit);
   context.command.handler(context);
-  if (context.reply.has_room(0)) return;
+  const bool is_whole = context.reply.has_room(0);
+  context.reply.ask_after(SIZE_MAX, nullptr);
+  if (is_whole) return;
   output.drop_from(begin);
   context.reply.error(kReplyTooLong);
   context.keys.refuse(kReplyTooLong);
@@ -431,9 +430,9 @@ void Dispatch::call_inside(CommandContext& context) {
     context.reply.error(refusal.text());
     return context.keys.refuse(refusal.text());
   }
-  const size_t before = node_.log().open_replaced_bytes();
+  context.keys.check_heap();
+  if (context.keys.refused()) return context.reply.error(kNoRoomToWork);
   call(context);
-  if (!has_room_for_undo(node_, before)) context.keys.refuse(kNoRoomToWork);
 }
 
 void Dispatch::call_if_allowed(CommandContext& context) {

@@ -73,8 +73,10 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
                                                })),
       tracking_(std::make_unique<Tracking>(options.values(), clock_, sessions_, log_, *gates_,
                                            *waits_, cluster_handle_)),
-      keys_(log_, clock_, {*transactions_, *key_waiters_, *tracking_, publications_}, statistics_,
-            client_pause_, [this] { return cluster_status().only_voter; }),
+      keys_(
+          log_, clock_, {*transactions_, *key_waiters_, *tracking_, publications_}, statistics_,
+          client_pause_, [this] { return cluster_status().only_voter; },
+          MemoryGuard(host, options.values())),
       monitors_(std::make_unique<Monitors>(host, options.values(), log_, *gates_)),
       slow_log_(std::make_unique<SlowLog>(options.values())),
       latency_(options.values()),

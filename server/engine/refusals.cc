@@ -3,6 +3,7 @@
 #include "base/flatten.h"
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/gate_choice.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/log/disk_writer.h"
@@ -67,6 +68,15 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
   return a.node.cluster_interface().send_away(a.session, a.command, a.arguments);
 }
 
+// Watches and subscriptions count as a client's buffers. This command alone would exceed their
+// limit many times before its client is closed.
+[[gnu::noinline]] bool lists_too_many_names(Attempt a) {
+  if (a.options().memory_limit == 0) return false;
+  if (!a.is(kWatches) && (!a.is(kPubSub) || a.command.name.ends_with("unsubscribe"))) return false;
+  const uint64_t limit = limit_of_client_buffers(a.options());
+  return limit != 0 && bytes_of_listed_names(a.arguments.size(), 0) > limit;
+}
+
 struct RefusalRule {
   bool (*applies)(const Attempt&);
   FixedRefusal refusal;
@@ -81,6 +91,9 @@ constexpr RefusalRule kRefusals[] = {
               needs_memory(a.node, a.session, {a.command, a.arguments});
      },
      kOutOfMemory},
+
+    {[](const Attempt& a) { return a.arguments.size() > 1024 && lists_too_many_names(a); },
+     {.reason = kNoRoomToWork}},
 
     // A script may turn out to only read: it asks write_refusal() itself.
     {[](const Attempt& a) {

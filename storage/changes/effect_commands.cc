@@ -1,5 +1,6 @@
 #include "storage/changes/effect_commands.h"
 
+#include <algorithm>
 #include <cmath>
 #include <tuple>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "storage/keyspace/script_keys.h"
 #include "storage/values/collection.h"
 #include "storage/values/field_expiry.h"
+#include "storage/values/range_changes.h"
 #include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
@@ -196,7 +198,25 @@ void EffectCommands::add_change(const Effect& effect) {
       return add_field_expiry(effect.key, expiry_ms, change);
     case CollectionChange::kTakeDue:
       return add_due_fields(effect.key, change);
+    case CollectionChange::kTakeRange:
+      return add_taken_range(effect.key, change);
+    case CollectionChange::kTakeEqual:
+      return add_taken_equal(effect.key, change);
+    case CollectionChange::kPutEqual:
+      break;  // no record has it
   }
+}
+
+void EffectCommands::add_taken_range(std::string_view key, std::string_view change) {
+  const auto [rank, removed] = take_exchanged_range(change, INT64_MAX);
+  out_.send({"ZREMRANGEBYRANK", key, out_.text(rank), out_.text(rank + removed - 1)});
+}
+
+void EffectCommands::add_taken_equal(std::string_view key, std::string_view change) {
+  EqualElements equal;
+  std::ignore = parse_equal_elements(change, equal);
+  const auto count = static_cast<int64_t>(std::min<uint64_t>(equal.count, INT64_MAX));
+  out_.send({"LREM", key, out_.text(equal.from_end ? -count : count), equal.element});
 }
 
 bool EffectCommands::may_be_merged(uint8_t database) {

@@ -37,6 +37,8 @@ class EffectCommands {
   void add_exchanges_as_script(const Effect& effect, std::string_view change);
   void add_delete(std::string_view key);
   void add_due_fields(std::string_view key, std::string_view change);
+  void add_taken_range(std::string_view key, std::string_view change);
+  void add_taken_equal(std::string_view key, std::string_view change);
   void add_rows(const Effect& effect, std::string_view rows);
   void add_negative_zeros(std::string_view key, std::string_view rows);
   void add_names(std::string_view command, std::string_view key, std::string_view names);

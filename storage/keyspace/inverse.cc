@@ -7,7 +7,6 @@ namespace kvorum::storage {
 Inverse::Inverse(Inverse&& other) noexcept
     : steps_(std::move(other.steps_)),
       memory_bytes_(std::exchange(other.memory_bytes_, 0)),
-      replaced_bytes_(std::exchange(other.replaced_bytes_, 0)),
       marks_(std::exchange(other.marks_, 0)) {
   other.steps_.clear();
 }
@@ -16,7 +15,6 @@ Inverse& Inverse::operator=(Inverse&& other) noexcept {
   steps_ = std::move(other.steps_);
   other.steps_.clear();
   memory_bytes_ = std::exchange(other.memory_bytes_, 0);
-  replaced_bytes_ = std::exchange(other.replaced_bytes_, 0);
   marks_ = std::exchange(other.marks_, 0);
   return *this;
 }

@@ -31,9 +31,6 @@ class Inverse {
   // Memory that only this keeps alive, flushed tables not included: for the limit on uncommitted
   // bytes.
   [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
-  // Of the entries that have a successor. The change of a short value makes a whole new entry, so a
-  // short record can take much more memory than it frees.
-  [[nodiscard]] size_t replaced_bytes() const { return replaced_bytes_; }
 
  private:
   friend class Keyspace;
@@ -53,7 +50,8 @@ class Inverse {
     Stamp stamp;
     bool raw = false;
     LargeString::Undo splice;
-    std::string change;  // CompoundValue::undo()
+    std::string change;          // CompoundValue::undo()
+    LargeValue::Reference rows;  // if set, `change` is a kTakeRange of these
     std::shared_ptr<Table> table;
   };
   struct Step {
@@ -81,10 +79,7 @@ class Inverse {
 
   void add_replacement(int database, HashPrefix prefix, EntryPtr old_entry, Entry* entry) {
     const StepKind kind = old_entry == nullptr ? StepKind::kInsert : StepKind::kReplace;
-    if (old_entry != nullptr) {
-      memory_bytes_ += old_entry->memory_bytes();
-      replaced_bytes_ += old_entry->allocated_bytes() + sizeof(Step);
-    }
+    if (old_entry != nullptr) memory_bytes_ += old_entry->memory_bytes();
     add(kind, database, prefix, std::move(old_entry), entry);
   }
   void add_removal(int database, HashPrefix prefix, EntryPtr old_entry, Entry* large_holder) {
@@ -117,7 +112,7 @@ class Inverse {
   }
 
   absl::InlinedVector<Step, 1> steps_;
-  size_t memory_bytes_ = 0, replaced_bytes_ = 0;
+  size_t memory_bytes_ = 0;
   uint32_t marks_ = 0;  // that the record added to the tombstones
 };
 

@@ -151,7 +151,7 @@ void Keyspace::take_back(Inverse&& inverse) {
     }
   }
   if (tombstones_ != nullptr) tombstones_->undo(inverse.marks_);
-  inverse.memory_bytes_ = inverse.replaced_bytes_ = 0;
+  inverse.memory_bytes_ = 0;
   inverse.marks_ = 0;
 }
 
@@ -188,6 +188,9 @@ const Entry* Keyspace::undo_step(Inverse::Step& step) {
         static_cast<LargeString&>(value).splice(splice.offset, splice.bytes, splice.length);
       } else if (step.kind == Inverse::StepKind::kEdit) {
         static_cast<LargeString&>(value).replace({splice.offset, splice.length, splice.bytes});
+      } else if (step.aside->rows != nullptr) {
+        static_cast<Collection&>(value).put_range_back(
+            static_cast<const Collection&>(*step.aside->rows), step.aside->change);
       } else {
         static_cast<CompoundValue&>(value).undo(step.aside->change);
       }
@@ -221,6 +224,8 @@ size_t Keyspace::expires(int database) const { return database_table(database).e
 int64_t Keyspace::average_ttl_ms(int database, int64_t now_ms) const {
   return database_table(database).expiries().average_ttl_ms(now_ms);
 }
+
+size_t Keyspace::table_bytes(int database) const { return database_table(database).memory_bytes(); }
 
 size_t Keyspace::live_bytes() const {
   size_t bytes = 0;

@@ -42,6 +42,7 @@ class Keyspace::Applier {
   // False: the change does not trim so much.
   bool trim_a_clone(HashPrefix prefix, Entry*& entry);
   void change_in_place(HashPrefix prefix, Entry& entry);
+  bool take_range(HashPrefix prefix, Entry& entry);  // true: the key is gone
   void apply_set_expiry();
   void apply_rename(int to_database, std::string_view to_key);
   void apply_compound_change();
@@ -245,6 +246,8 @@ bool Keyspace::Applier::apply_change() {
   }
   keyspace_.due_fields_taken_ += due;
   if (known && EntryAccess::is_large(*entry)) {
+    if (effect_.value.front() == static_cast<char>(CollectionChange::kTakeRange))
+      return take_range(prefix, *entry);
     if (effect_.type != ValueType::kList || !trim_a_clone(prefix, entry))
       change_in_place(prefix, *entry);
     return shrink(prefix, *entry);
@@ -284,6 +287,27 @@ void Keyspace::Applier::change_in_place(HashPrefix prefix, Entry& entry) {
     static_cast<CompoundValue&>(value).change(effect_.value, &aside.change);
   };
   inverse_.add_change(effect_.database, prefix, &entry, change_large(prefix, entry, change));
+}
+
+// Unlike a list, a sorted set is not cloned: the members lie all over its index by name, which
+// would be copied whole. Only the rows are kept, and they lie together.
+bool Keyspace::Applier::take_range(HashPrefix prefix, Entry& entry) {
+  const uint64_t size = EntryAccess::large(entry)->size();
+  std::string_view range = effect_.value.substr(1);
+  if (take_exchanged_range(range, size).removed == size) {
+    take(prefix);  // as quick as DEL
+    return true;
+  }
+  const auto change = [&](LargeValue& value, Inverse::Aside& aside) {
+    auto& members = static_cast<Collection&>(value);
+    const uint64_t bytes = members.encoded_bytes();
+    aside.rows = LargeValue::Reference(members.share_rows().release());
+    aside.change = effect_.value;
+    members.change(effect_.value, nullptr);
+    inverse_.memory_bytes_ += bytes - members.encoded_bytes();
+  };
+  inverse_.add_change(effect_.database, prefix, &entry, change_large(prefix, entry, change));
+  return shrink(prefix, entry);
 }
 
 // A large collection that has become small moves into its entry. True: it was empty, and is gone.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -11,6 +12,7 @@
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
 #include "storage/values/list_hash.h"
+#include "storage/values/range_changes.h"
 #include "storage/values/relocation.h"
 #include "storage/values/tree_builder.h"
 #include "storage/values/type_methods.h"
@@ -102,6 +104,15 @@ bool is_change(ValueType type, std::string_view change) {
   if (!is_collection(type) || change.empty()) return false;
   const auto kind = static_cast<CollectionChange>(change.front());
   change.remove_prefix(1);
+  if (kind == CollectionChange::kTakeRange) {
+    uint64_t number = 0;
+    return type == ValueType::kSortedSet && take_varint(change, number) &&
+           take_varint(change, number) && number != 0 && change.empty();
+  }
+  if (kind == CollectionChange::kTakeEqual) {
+    EqualElements equal;
+    return type == ValueType::kList && parse_equal_elements(change, equal);
+  }
   if (kind == CollectionChange::kTakeDue) {
     DueFields due;
     if (type != ValueType::kHash || !parse_due_fields(change, due)) return false;
@@ -127,6 +138,15 @@ bool is_change(ValueType type, std::string_view change) {
     if (!take_row(change, tail, row)) return false;
   }
   return true;
+}
+
+bool only_takes(std::string_view change) {
+  const auto kind = static_cast<CollectionChange>(change.front());
+  if (kind != CollectionChange::kExchange)
+    return kind != CollectionChange::kPut && kind != CollectionChange::kExpire;
+  change.remove_prefix(1);
+  std::ignore = take_exchanged_range(change, 0);
+  return change.empty();
 }
 
 bool is_value(ValueType type, std::string_view bytes) {
@@ -400,6 +420,12 @@ void Collection::change(std::string_view change, std::string* undo) {
       return expire(change, undo);
     case CollectionChange::kTakeDue:
       return take_due(change, undo);
+    case CollectionChange::kTakeRange:
+      return take_range(change, undo);
+    case CollectionChange::kTakeEqual:
+      return take_equal(change, undo);
+    case CollectionChange::kPutEqual:
+      return put_equal(change);
   }
   CHECK(false) << "change of a collection: " << static_cast<int>(kind);
 }

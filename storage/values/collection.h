@@ -33,6 +33,10 @@ enum class CollectionChange : uint8_t {
   // Of hashes, since version 5 (field_expiry.h).
   kExpire = 4,   // an expiry, and the names of the fields that get it
   kTakeDue = 5,  // DueFields, which go
+  // Since version 16 (range_changes.h).
+  kTakeRange = 6,   // rank, number of members that go (sorted set)
+  kTakeEqual = 7,   // EqualElements, which go (list)
+  kPutEqual = 255,  // takes that back, and is never logged
 };
 
 // Each of these begins a change; rows are appended behind it (append_row, row_tail).
@@ -52,6 +56,8 @@ struct ExchangedRange {
 [[nodiscard]] RowTail row_tail(ValueType type);
 // False if the bytes are no change of such a value.
 [[nodiscard]] bool is_change(ValueType type, std::string_view change);
+// True if it adds and alters no row. REQUIRES: is_change() of a collection.
+[[nodiscard]] bool only_takes(std::string_view change);
 // False if the bytes are no value of the type, as a set and a snapshot have it.
 [[nodiscard]] bool is_value(ValueType type, std::string_view bytes);
 // False if the bytes are not one row or more of a collection.
@@ -101,6 +107,11 @@ class Collection final : public CompoundValue {
   [[nodiscard]] uint64_t count_trimmed(std::string_view change) const override;
   void add_rows(std::string_view rows) override;
 
+  // An undo of kTakeRange that copies no row. Before the change, share_rows() keeps them, without
+  // the indexes: its result is good for put_range_back() only.
+  [[nodiscard]] Reference share_rows() const;
+  void put_range_back(const Collection& before, std::string_view change);
+
  private:
   Collection(ValueType type, uint64_t seed, Dropped dropped);
   Collection(const Collection& other);
@@ -113,6 +124,9 @@ class Collection final : public CompoundValue {
   void exchange(std::string_view change, std::string* undo);
   void expire(std::string_view change, std::string* undo);
   void take_due(std::string_view change, std::string* undo);
+  void take_range(std::string_view change, std::string* undo);
+  void take_equal(std::string_view change, std::string* undo);
+  void put_equal(std::string_view change);
   [[nodiscard]] bool is_expiring_field(std::string_view row) const {
     return row_expires(row) && type_ == ValueType::kHash;
   }

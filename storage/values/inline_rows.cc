@@ -22,6 +22,7 @@ bool InlineRows::change(std::string_view change) {
     return true;
   }
   const bool puts = kind == CollectionChange::kPut;
+  if (!puts && kind != CollectionChange::kTake) return false;
   const RowTail tail = puts ? row_tail(type_) : RowTail::kNothing;
   for (Row row; !change.empty();) {
     const auto bytes = static_cast<size_t>(load_row(change.data(), tail, row) - change.data());

@@ -223,6 +223,19 @@ class Changes(ThreeLimits):
 
 
 class WholeKeys(ContainerTest):
+    def test_a_transaction_cannot_fill_the_nodes_or_their_next_start(self):
+        self.make_nodes(3, "--memory-limit", f"{LIMIT_MB}mb")
+        self.run_first(3)
+        for node in self.nodes:
+            with contextlib.closing(node.endpoint.connect()) as connection:
+                connection.command("MULTI")
+                for day in range(24):
+                    connection.command("SETBIT", f"day:{day}", "50000000", "1")
+                self.assertRegex(connection.command("EXEC").body, b"OOM .* memory-limit")
+        self.assertEqual([node.ask("DBSIZE") for node in self.nodes], [0] * 3)
+        if not SANITIZED:
+            self.assertLess(max(map(peak_mb, self.nodes)), LIMIT_MB)
+
     def test_reading_or_trimming_all_data_does_not_double_it(self):
         self.make_nodes(1, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "70mb")
         self.run_first(1)
@@ -230,13 +243,15 @@ class WholeKeys(ContainerTest):
         for add, refused, trim in (
                 ("'XADD', 'k', '*', 'f', v", ["XRANGE k - +", "DUMP k"], "XTRIM k MAXLEN 10"),
                 ("'RPUSH', 'k', v", ["LRANGE k 0 -1"], "LTRIM k 0 9"),
-                ("'ZADD', 'k', i, i .. v", ["ZRANGE k 0 -1", "ZREMRANGEBYRANK k 1 -1"], "DEL k"),
+                ("'ZADD', 'k', i, i .. v", ["ZRANGE k 0 -1", "ZPOPMIN k 60000"],
+                 "ZREMRANGEBYRANK k 1 -1"),
+                ("'SADD', 'k', i .. v", ["SPOP k 60000"], "DEL k"),
                 ("'SET', i .. v, 1", ["KEYS *"], "FLUSHALL")):
             for first in range(0, 60_000, 1000):
                 node.ask("EVAL", f"local v = string.rep('v', 950) "
                          f"for i = {first}, {first + 999} do redis.call({add}) end", 0)
             for command in refused:
-                with self.assertRaisesRegex(Refused, "max-(reply|record)-bytes"):
+                with self.assertRaisesRegex(Refused, "max-reply-bytes|memory-limit"):
                     node.ask(*command.split())
             node.ask(*trim.split())
             node.ask("FLUSHALL")

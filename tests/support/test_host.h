@@ -24,10 +24,12 @@ namespace kvorum::server {
 // Reports what the test says.
 struct TestAllocator final : Allocator {
   HeapUse use() override { return heap; }
+  int64_t taken_bytes() override { return taken += taken_per_look; }
   bool worth_moving(const void*) override { return wants_moves; }
   void bypass_cache(bool) override {}
 
   HeapUse heap;
+  int64_t taken = 0, taken_per_look = 0;
   bool wants_moves = true;
 };
 

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "server/engine/arguments.h"
+#include "server/engine/node.h"
 #include "server/engine/refusals.h"
-#include "server/engine/working_memory.h"
 #include "storage/values/type_methods.h"
 
 namespace kvorum::server {
@@ -19,8 +19,7 @@ const storage::Filter* apply_to_filter(CommandContext& context, storage::EffectK
                                .key = context.arguments[1],
                                .value = value};
   const uint64_t bytes = methods_of(effect.type).compound->reserved_bytes(effect);
-  if (bytes != 0 && !has_room_for_value(context.node, bytes)) context.keys.refuse(kNoRoomToWork);
-  if (context.keys.refused()) return nullptr;
+  if (context.keys.refused() || !context.keys.has_room(bytes)) return nullptr;
   context.keys.change_collection(effect);
   if (context.keys.refused()) return nullptr;
   return filter_of(context.keys.keyspace().find(effect.database, effect.key));

@@ -9,7 +9,6 @@
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
-#include "server/engine/working_memory.h"
 
 namespace kvorum::server {
 
@@ -83,13 +82,6 @@ void count_found_keys(CommandContext& context, Found found) {
   context.reply.integer(count);
 }
 
-// A copy shares its value only until the next start, which loads it twice. A cache evicts before.
-bool has_room_for_copy(Node& node, uint64_t bytes, const Entry* replaced) {
-  bytes -= std::min<uint64_t>(bytes, replaced == nullptr ? 0 : replaced->memory_bytes());
-  return bytes == 0 || node.options().values().maxmemory_policy.starts_with("allkeys") ||
-         has_room_for_value(node, bytes);
-}
-
 }  // namespace
 
 // DEL key [key ...]
@@ -146,12 +138,10 @@ void copy_command(CommandContext& context) {
   const Entry* source = node.keys().lookup(from, Lookup::kRead);
   const HeldType type = held_type(source);
   if (!type) return context.reply.integer(0);
-  const uint64_t bytes = source->memory_bytes();
   if (!node.keys().check_expiry_is_known(options.database, to)) return;
   const Entry* target = node.keys().lookup_in(options.database, to, Lookup::kWrite);
   const HeldType before = held_type(target);
   if (before && !options.replace) return context.reply.integer(0);
-  if (!has_room_for_copy(node, bytes, target)) return context.reply.error(kNoRoomToWork);
   node.keys().change(Effect{.kind = EffectKind::kCopy,
                             .database = static_cast<uint8_t>(database),
                             .other_database = static_cast<uint8_t>(options.database),

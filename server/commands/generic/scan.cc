@@ -22,10 +22,17 @@ namespace {
 
 constexpr int kMaxTriesWhereTheyStay = 100;
 
+void note_expired(CommandContext& context, const Entry& entry, std::vector<std::string>& expired) {
+  if (context.keys.has_room(0)) context.keys.append(expired, std::string(entry.key()));
+}
+
 // Deletes expired keys that a scan has found. Call it after the scan, during which the keyspace
 // must not change.
 void delete_expired(CommandContext& context, const std::vector<std::string>& keys) {
-  for (const std::string& key : keys) context.keys.lookup(key, Lookup::kPeek);
+  for (const std::string& key : keys) {
+    if (!context.keys.has_room(0)) return;
+    context.keys.lookup(key, Lookup::kPeek);
+  }
 }
 
 bool is_hidden(const CommandContext& context, const Entry& entry) {
@@ -51,19 +58,21 @@ const Entry* draw_visible_entry(const CommandContext& context) {
 void scan_and_reply(CommandContext& context, uint64_t cursor, const ScanOptions& options,
                     absl::FunctionRef<bool(std::string_view key)> is_wanted,
                     absl::FunctionRef<std::string(uint64_t)> cursor_text) {
-  std::vector<std::string> expired, found;
+  std::vector<std::string> expired;
+  std::vector<std::string_view> found;
   const uint64_t next = context.node.keyspace().scan(
       context.session.database, cursor, static_cast<size_t>(options.count),
       [&](const Entry& entry) {
         if (!options.matches(entry.key()) || is_hidden(context, entry) || !is_wanted(entry.key()))
           return;
         if (!options.any_type && !is_word(options.type, type_name(entry.type()))) return;
-        (context.keys.expiry().gone(entry) ? expired : found).emplace_back(entry.key());
+        if (context.keys.expiry().gone(entry)) return note_expired(context, entry, expired);
+        context.keys.append(found, entry.key());
       });
   context.reply.array(2);
   context.reply.bulk(cursor_text(next));
   context.reply.array(found.size());
-  for (const std::string& key : found) context.reply.bulk(key);
+  for (const std::string_view key : found) context.reply.bulk(key);
   delete_expired(context, expired);
 }
 
@@ -84,10 +93,7 @@ void keys_command(CommandContext& context) {
   const size_t mark = context.reply.begin_array();
   context.node.keyspace().for_each(context.session.database, [&](const Entry& entry) {
     if ((!everything && !glob_matches(pattern, entry.key())) || is_hidden(context, entry)) return;
-    if (context.keys.expiry().gone(entry)) {
-      expired.emplace_back(entry.key());
-      return;
-    }
+    if (context.keys.expiry().gone(entry)) return note_expired(context, entry, expired);
     context.reply.bulk(entry.key());
     ++count;
   });

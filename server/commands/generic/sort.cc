@@ -17,7 +17,6 @@
 #include "server/engine/node.h"
 #include "server/engine/replayed_command.h"
 #include "server/engine/session/session.h"
-#include "server/engine/working_memory.h"
 
 namespace kvorum::server {
 
@@ -208,7 +207,7 @@ std::vector<Sorted> load_elements(const Elements& elements, uint64_t rank, uint6
   return found;
 }
 
-// Those that LIMIT leaves, in their order. False: the error has been answered.
+// Those that LIMIT leaves, in their order. False: it has failed or is refused.
 bool select_elements(CommandContext& context, SortOptions& options, const Entry* entry,
                      std::vector<Sorted>& selected) {
   const ValueType type = entry == nullptr ? ValueType::kList : entry->type();
@@ -226,13 +225,13 @@ bool select_elements(CommandContext& context, SortOptions& options, const Entry*
     options.as_text = true;
     options.by.reset();
   } else if (keeps_order) {
+    if (!context.keys.has_room(count * sizeof(Sorted))) return false;
     const bool reversed = options.descending && type != ValueType::kSet;
     selected = load_elements(elements, reversed ? size - begin - count : begin, count);
     if (reversed) std::reverse(selected.begin(), selected.end());
     return true;
   }
-  if (!WorkingMemory(context.node).take(size * sizeof(Sorted)))
-    return fail_with(context, kNoRoomToWork);
+  if (!context.keys.has_room(size * sizeof(Sorted))) return false;
   selected = load_elements(elements, 0, size);
   if (!weigh(context, options, selected)) {
     return fail_with(context, "ERR One or more scores can't be converted into double");

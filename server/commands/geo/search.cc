@@ -11,7 +11,6 @@
 #include "server/commands/partial_sort.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/working_memory.h"
 
 namespace kvorum::server {
 
@@ -29,7 +28,7 @@ struct GeoMatch {
 using GeoMatches = std::vector<GeoMatch>;
 
 GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query, bool replays,
-                         WorkingMemory& memory) {
+                         KeyAccess& keys) {
   GeoMatches matches;
   const ShapeFilter filter(query.shape);
   base::LongLoop loop;
@@ -41,7 +40,8 @@ GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query
       loop.step(1 + query.shape.corners.size() / 64);
       const std::optional<double> distance = filter.distance_inside_m(point_of_score(row.score));
       if (!distance.has_value()) continue;
-      if (!memory.append(matches, {row.name, row.score, *distance, matches.size()})) return {};
+      if (!keys.append(matches, GeoMatch{row.name, row.score, *distance, matches.size()}))
+        return {};
       if (query.any && matches.size() == query.count) return matches;
     }
   }
@@ -97,10 +97,9 @@ void search_shape(CommandContext& context, GeoSyntax syntax) {
   GeoQuery query;
   if (!read_geo_query(context, syntax, entry, query)) return;
   const bool replays = context.node.clock().replays();
-  WorkingMemory memory(context.node);
-  GeoMatches matches =
-      find_in_shape(elements_of(context, entry, ValueType::kSortedSet), query, replays, memory);
-  if (memory.exhausted()) return context.reply.error(kNoRoomToWork);
+  GeoMatches matches = find_in_shape(elements_of(context, entry, ValueType::kSortedSet), query,
+                                     replays, context.keys);
+  if (context.keys.refused()) return;
   if (query.order != GeoQuery::Order::kAsFound) {
     replays ? sort_replayed_by_distance(matches, query) : sort_by_distance(matches, query);
   }

@@ -40,7 +40,7 @@ bool check_text_size(CommandContext& context, uint64_t bytes, uint64_t more) {
   if (bytes + more > context.node.options().values().max_reply_bytes &&
       !replays_source(context.node))
     return fail_with(context, kReplyTooLong);
-  return check_working_memory(context, bytes + 2 * more);  // the output gets a copy
+  return context.keys.has_room(bytes + 2 * more);  // the output gets a copy
 }
 
 // Appends the matches as an array. False after an error reply.

@@ -1,6 +1,6 @@
 #include "server/commands/json/target.h"
 
-#include "server/engine/working_memory.h"
+#include "server/engine/node.h"
 #include "storage/json/quoting.h"
 
 namespace kvorum::server::documents {
@@ -22,12 +22,8 @@ bool check_argument_count(CommandContext& context, size_t most) {
   return false;
 }
 
-bool check_working_memory(CommandContext& context, uint64_t bytes) {
-  return WorkingMemory(context.node).take(bytes) || fail_with(context, kNoRoomToWork);
-}
-
 json::MayAllocate working_memory_of(CommandContext& context) {
-  return [&node = context.node](size_t bytes) { return WorkingMemory(node).take(bytes); };
+  return [&keys = context.keys](size_t bytes) { return keys.has_room(bytes); };
 }
 
 bool match_path(CommandContext& context, std::string_view document, const json::Path& path,
@@ -43,8 +39,7 @@ std::string_view path_argument(const CommandContext& context, size_t index) {
 bool read_value(CommandContext& context, std::string_view text, std::string& value,
                 const json::TextOptions& options) {
   // For a padded copy, the result, and the parser's index of a text with short tokens.
-  if (text.size() <= json::kMaxTextBytes && !check_working_memory(context, 4 * text.size()))
-    return false;
+  if (text.size() <= json::kMaxTextBytes && !context.keys.has_room(4 * text.size())) return false;
   return take_result(context, json::normalize(text, options), value);
 }
 

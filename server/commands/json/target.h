@@ -30,7 +30,6 @@ bool fail_with_status(CommandContext& context, const absl::Status& error);
 bool fail_at_path(CommandContext& context, std::string_view path,
                   std::string_view complaint = "does not exist");
 [[nodiscard]] bool check_argument_count(CommandContext& context, size_t most);
-[[nodiscard]] bool check_working_memory(CommandContext& context, uint64_t bytes);
 [[nodiscard]] json::MayAllocate working_memory_of(CommandContext& context);
 [[nodiscard]] bool match_path(CommandContext& context, std::string_view document,
                               const json::Path& path, json::Matches& matches);

@@ -27,7 +27,7 @@ class Update {
   [[nodiscard]] bool prepare(std::string_view path, json::Kind kind, const Change& change) {
     if (!find_target(context_, path, Lookup::kWrite, target_)) return false;
     if (target_.entry == nullptr) return fail_with(context_, kNoDocument);
-    if (!check_working_memory(context_, target_.matches.size() * sizeof(results_[0]))) return false;
+    if (!context_.keys.has_room(target_.matches.size() * sizeof(results_[0]))) return false;
     results_.resize(target_.matches.size());
     json::Editor editor(target_.text, working_memory_of(context_));
     base::LongLoop loop;

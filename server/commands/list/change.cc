@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/commands/collections.h"
@@ -24,11 +25,23 @@ namespace {
 constexpr size_t kMaxRepeatedBytes = size_t{1} << 20;
 constexpr size_t kChangeOverheadBytes = 128;
 
-// What LREM takes away: neighbours make one range, and the ranges are in the order of the list.
+size_t most_changes(std::string_view key) {
+  return 2 + kMaxRepeatedBytes / (key.size() + kChangeOverheadBytes);
+}
+
+// What LREM takes away.
+struct EqualRanges {
+  uint64_t elements = 0;
+  // Neighbours make one range, and the ranges are in the order of the list.
+  std::vector<ListRange> ranges;
+  bool has_all = true;  // false: there are more ranges than were wanted
+};
+
 // `count`: at most so many, from the end of the list if it is negative; 0: all.
-std::vector<ListRange> find_equal(const Elements& elements, int64_t count,
-                                  std::string_view wanted) {
-  std::vector<ListRange> found;
+EqualRanges find_equal(CommandContext& context, const Elements& elements, int64_t count,
+                       std::string_view wanted, size_t most_ranges = SIZE_MAX) {
+  EqualRanges result;
+  std::vector<ListRange>& found = result.ranges;
   const ListEnd from = count < 0 ? ListEnd::kRight : ListEnd::kLeft;
   auto left = static_cast<uint64_t>(count);
   if (count < 0) left = uint64_t{0} - left;
@@ -36,24 +49,27 @@ std::vector<ListRange> find_equal(const Elements& elements, int64_t count,
   visit_range(elements, {0, elements.size()}, from, [&](uint64_t rank, std::string_view element) {
     loop.step_over(wanted.size());
     if (element != wanted) return true;
+    ++result.elements;
     if (!found.empty() && found.back().end() == rank) {
       ++found.back().count;
     } else if (!found.empty() && found.back().first == rank + 1) {
       found.back() = {rank, found.back().count + 1};
-    } else {
-      found.push_back({rank, 1});
+    } else if (found.size() == most_ranges) {
+      result.has_all = false;
+    } else if (!context.keys.append(found, ListRange{rank, 1})) {
+      return false;
     }
     return --left != 0;  // if it began at 0, this does not end the search
   });
   if (from == ListEnd::kRight) std::reverse(found.begin(), found.end());
-  return found;
+  return result;
 }
 
 // Ranges with no more elements between them than this are taken away by one change, which puts
 // back what was between them. It logs more than a change for each range. But every change repeats
 // the key and has an inverse of its own, so there must not be too many.
 uint64_t joined_distance(const std::vector<ListRange>& ranges, std::string_view key) {
-  const size_t most = 2 + kMaxRepeatedBytes / (key.size() + kChangeOverheadBytes);
+  const size_t most = most_changes(key);
   if (ranges.size() <= most) return 0;
   std::vector<uint64_t> distances;
   distances.reserve(ranges.size() - 1);
@@ -70,7 +86,7 @@ void remove_ranges(CommandContext& context, const Entry* entry, std::vector<List
                    CollectionEvent event) {
   const std::string_view key = context.arguments[1];
   const uint64_t distance = joined_distance(ranges, key);
-  while (!ranges.empty()) {
+  while (!ranges.empty() && !context.keys.refused()) {
     size_t first = ranges.size() - 1;
     while (first > 0 && ranges[first].first - ranges[first - 1].end() <= distance) --first;
     const Elements elements = elements_of(context, entry, ValueType::kList);
@@ -134,7 +150,8 @@ void linsert_command(CommandContext& context) {
   if (refuse_other_type(context, entry, ValueType::kList)) return;
   if (entry == nullptr) return context.reply.integer(0);
   const Elements elements = elements_of(context, entry, ValueType::kList);
-  const std::vector<ListRange> pivot = find_equal(elements, 1, context.arguments[3]);
+  const std::vector<ListRange> pivot =
+      find_equal(context, elements, 1, context.arguments[3]).ranges;
   if (pivot.empty()) return context.reply.integer(-1);
   const uint64_t size = elements.size() + 1;
   CollectionEdit edit(context, key, entry, ValueType::kList);
@@ -150,18 +167,27 @@ void lrem_command(CommandContext& context) {
   if (!read_integer(context, context.arguments[2], count)) return;
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kWrite);
   if (refuse_other_type(context, entry, ValueType::kList)) return;
-  const std::vector<ListRange> found =
-      find_equal(elements_of(context, entry, ValueType::kList), count, context.arguments[3]);
-  int64_t removed = 0;
-  for (const ListRange& range : found) removed += static_cast<int64_t>(range.count);
-  if (!found.empty() && context.keys.shared()) {
-    remove_shared_values(context, context.arguments[1], entry, found,
+  if (entry == nullptr) return context.reply.integer(0);
+  const std::string_view key = context.arguments[1], element = context.arguments[3];
+  const Elements elements = elements_of(context, entry, ValueType::kList);
+  // With too many ranges, remove_ranges() would log what lies between them.
+  const bool is_long =
+      must_log_range(context, entry->value_bytes() + elements.size() * sizeof(ListRange));
+  EqualRanges found =
+      find_equal(context, elements, count, element, is_long ? most_changes(key) : SIZE_MAX);
+  if (context.keys.refused()) return;
+  if (!found.has_all) {
+    CollectionEdit edit(context, key, entry, ValueType::kList);
+    edit.take_equal({found.elements, /*from_end=*/count < 0, element});
+    edit.make(CollectionEvent::kListRemove);
+  } else if (found.elements != 0 && context.keys.shared()) {
+    remove_shared_values(context, key, entry, found.ranges,
                          count < 0 ? ListEnd::kRight : ListEnd::kLeft,
                          CollectionEvent::kListRemove);
   } else {
-    remove_ranges(context, entry, found, CollectionEvent::kListRemove);
+    remove_ranges(context, entry, std::move(found.ranges), CollectionEvent::kListRemove);
   }
-  context.reply.integer(removed);
+  context.reply.integer(static_cast<int64_t>(found.elements));
 }
 
 // LTRIM key start stop

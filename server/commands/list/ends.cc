@@ -10,7 +10,7 @@
 #include "server/commands/list/handlers.h"
 #include "server/commands/pop_arguments.h"
 #include "server/engine/arguments.h"
-#include "server/engine/working_memory.h"
+#include "server/engine/node.h"
 
 namespace kvorum::server {
 
@@ -271,19 +271,14 @@ void lmovem_command(CommandContext& context) {
   const ListEnd first_pushed = !amount.keeps_order ? move.from
                                : to_left           ? ListEnd::kRight
                                                    : ListEnd::kLeft;
-  WorkingMemory memory(context.node);
   std::vector<std::string> copies;
   uint64_t bytes = 0;
   visit_range(elements, range_at(move.from, elements.size(), std::min(wanted, elements.size())),
               first_pushed, [&](uint64_t, std::string_view element) {
                 bytes += 1 + element.size();
-                if (refuse_too_large(context, 0, bytes) ||
-                    !memory.take(3 * sizeof(std::string) + element.size()))
-                  return false;
-                copies.push_back(base::copy_of_long(element));
-                return true;
+                return !refuse_too_large(context, 0, bytes) &&
+                       context.keys.append(copies, base::copy_of_long(element));
               });
-  if (memory.exhausted()) return context.reply.error(kNoRoomToWork);
   if (context.keys.refused()) return;
   move_elements(context, move, std::vector<std::string_view>(copies.begin(), copies.end()));
   context.reply.array(copies.size());

@@ -5,6 +5,7 @@
 
 #include "base/long_work.h"
 #include "server/commands/pubsub/handlers.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/reply_gates.h"
@@ -38,6 +39,12 @@ void confirm(CommandContext& context, Subscription kind, std::optional<std::stri
   }
 }
 
+// The error that replaces a reply without room cannot take the change back.
+void finish_change(CommandContext& context) {
+  context.node.cluster_interface().messages().order_subscriptions(context.session);
+  if (!context.reply.has_room(0)) context.session.close_when_sent();
+}
+
 void subscribe(CommandContext& context, Subscription kind) {
   base::LongLoop loop;
   for (const std::string_view name : context.arguments.subspan(1)) {
@@ -45,7 +52,9 @@ void subscribe(CommandContext& context, Subscription kind) {
     context.node.pubsub().subscribe(context.session, kind, name);
     confirm(context, kind, name);
   }
-  context.node.cluster_interface().messages().order_subscriptions(context.session);
+  finish_change(context);
+  context.node.gates().output_grew(context.session,
+                                   bytes_of_listed_names(context.arguments.size() - 1, 0));
 }
 
 void unsubscribe(CommandContext& context, Subscription kind) {
@@ -63,7 +72,7 @@ void unsubscribe(CommandContext& context, Subscription kind) {
     confirm(context, kind, name);
   }
   if (names.empty()) confirm(context, kind, std::nullopt);
-  context.node.cluster_interface().messages().order_subscriptions(context.session);
+  finish_change(context);
 }
 
 // The message is sent when what its publisher wrote before it, or in the same transaction, is

@@ -199,6 +199,7 @@ bool ScriptRun::may_continue() {
     host.serve_while_busy(context_.session);
     usage_.served_ms = elapsed_ms();
   }
+  context_.keys.check_heap();
   // Otherwise the script's next command would be charged with the time spent in Lua.
   context_.node.clock().command_ended(host.monotonic_us());
   return !stopped();

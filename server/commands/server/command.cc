@@ -94,6 +94,7 @@ void command_info_command(CommandContext& context) {
   }
   context.reply.array(context.arguments.size() - 2);
   for (const std::string_view name : context.arguments.subspan(2)) {
+    if (!context.reply.has_room(0)) return;
     const Command* command = command_asked_for(context, name);
     if (command == nullptr) {
       context.reply.null();

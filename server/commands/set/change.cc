@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <string_view>
 
-#include "base/long_work.h"
 #include "server/commands/collections.h"
 #include "server/commands/pop_arguments.h"
 #include "server/commands/set/handlers.h"
@@ -71,14 +70,12 @@ void spop_command(CommandContext& context) {
   if (!one) context.reply.set(popped);
   // The log has the names: the other nodes would choose others.
   CollectionEdit edit(context, arguments[1], entry, ValueType::kSet);
-  base::LongLoop loop;
-  for (const uint64_t rank : random_ranks(context, size, popped)) {
+  visit_random_ranks(context, size, popped, [&](uint64_t rank) {
     const std::string_view name = members.at_rank(rank).row().name;
     context.reply.bulk(name);
     edit.take(name);
-    loop.step();
-  }
-  edit.make(CollectionEvent::kSetPop);
+  });
+  if (context.reply.has_room(0)) edit.make(CollectionEvent::kSetPop);
 }
 
 }  // namespace kvorum::server

@@ -11,7 +11,6 @@
 #include "server/commands/set/handlers.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
-#include "server/engine/working_memory.h"
 #include "storage/values/member_sieve.h"
 #include "storage/values/tree.h"
 
@@ -30,13 +29,13 @@ class NamedSets {
  public:
   using Visit = absl::FunctionRef<void(std::string_view)>;
 
-  explicit NamedSets(CommandContext& context) : context_(context), memory_(context.node) {}
+  explicit NamedSets(CommandContext& context) : context_(context) {}
 
   // A key that is not there is an empty set. False, with the error answered, if one has another
   // type.
   bool read(resp::Arguments keys);
 
-  // These call `visit` for each member of the result, once.
+  // These call `visit` for each member of the result, once, unless the command is refused.
   void intersect(Visit visit);
   void unite(Visit visit);
   void subtract(Visit visit);  // from the first set all others
@@ -46,8 +45,6 @@ class NamedSets {
     (this->*operation)([this](std::string_view) { wanted_ -= wanted_ != 0 ? 1 : 0; });
     return limit - wanted_;
   }
-  // If it is exhausted, the members that were visited are not the result.
-  WorkingMemory& memory() { return memory_; }
 
  private:
   struct Set {
@@ -62,7 +59,7 @@ class NamedSets {
     if (!place.at_end()) return false;
     row_.clear();
     storage::append_row({.name = name}, storage::RowTail::kNothing, row_);
-    if (!memory_.take(2 * row_.size())) return false;  // leaves are at least half full
+    if (!context_.keys.has_room(0)) return false;
     members.insert(place, row_);
     return true;
   }
@@ -72,7 +69,6 @@ class NamedSets {
   }
 
   CommandContext& context_;
-  WorkingMemory memory_;
   std::vector<Set> sets_;
   uint64_t wanted_ = UINT64_MAX;  // further members
   std::string row_;
@@ -153,8 +149,8 @@ void reply_set(CommandContext& context, SetOperation operation) {
   NamedSets sets(context);
   if (!sets.read(context.arguments.subspan(1))) return;
   std::vector<std::string_view> members;
-  (sets.*operation)([&](std::string_view name) { sets.memory().append(members, name); });
-  if (sets.memory().exhausted()) return context.reply.error(kNoRoomToWork);
+  (sets.*operation)([&](std::string_view name) { context.keys.append(members, name); });
+  if (context.keys.refused()) return;
   context.reply.set(members.size());
   base::LongLoop loop;
   for (const std::string_view name : members) {
@@ -168,7 +164,7 @@ void store_set(CommandContext& context, SetOperation operation, CollectionEvent 
   if (!sets.read(context.arguments.subspan(2))) return;
   NewCollection result(context, ValueType::kSet);
   (sets.*operation)([&result](std::string_view name) { result.add({.name = name}); });
-  if (sets.memory().exhausted()) return context.reply.error(kNoRoomToWork);
+  if (context.keys.refused()) return;
   result.store(context.arguments[1], event);
   context.reply.integer(static_cast<int64_t>(result.size()));
 }
@@ -199,9 +195,7 @@ void count_set(CommandContext& context, SetOperation operation) {
   NamedSets sets(context);
   if (!sets.read(arguments.subspan(2, keys))) return;
   const uint64_t most = limit == 0 ? UINT64_MAX : static_cast<uint64_t>(limit);
-  const uint64_t found = sets.count(operation, most);
-  if (sets.memory().exhausted()) return context.reply.error(kNoRoomToWork);
-  context.reply.integer(static_cast<int64_t>(found));
+  context.reply.integer(static_cast<int64_t>(sets.count(operation, most)));
 }
 
 }  // namespace

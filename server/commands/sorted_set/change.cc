@@ -179,8 +179,7 @@ void remove_span(CommandContext& context, RangeBy by, CollectionEvent event) {
   if (!check_source_limits(context, members, limits)) return;
   const RankSpan span = find_span(members, limits);
   CollectionEdit edit(context, context.arguments[1], entry, ValueType::kSortedSet);
-  visit_span(members, span, /*reverse=*/false,
-             [&edit](const storage::Row& member) { edit.take(member.name); });
+  edit.take_range(span.first, span.size());
   edit.make(event);
   context.reply.integer(static_cast<int64_t>(span.size()));
 }

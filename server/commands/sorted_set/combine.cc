@@ -14,7 +14,7 @@
 #include "server/commands/sorted_set/handlers.h"
 #include "server/commands/sorted_set/member_reply.h"
 #include "server/engine/arguments.h"
-#include "server/engine/working_memory.h"
+#include "server/engine/node.h"
 
 namespace kvorum::server {
 
@@ -40,7 +40,7 @@ struct Source {
 };
 
 struct Combination {
-  mutable WorkingMemory memory;  // if it is exhausted, there is no result
+  KeyAccess& keys;  // if the command is refused, there is no result
   Operation operation = Operation::kUnion;
   bool store = false;
   bool count_only = false;  // ZINTERCARD
@@ -197,7 +197,7 @@ uint64_t total_size(std::span<const Source> sources) {
 }
 
 bool reserve_members(const Combination& combination, uint64_t count, Members& members) {
-  if (!combination.memory.take(count * sizeof(ScoredName))) return false;
+  if (!combination.keys.has_room(count * sizeof(ScoredName))) return false;
   members.reserve(count);
   return true;
 }
@@ -213,10 +213,10 @@ class UnitedSources {
     for (auto& table : tables_) {
       table.reserve(largest / tables_.size());
       combination.loop.step(table.capacity());
-      if (!combination.memory.take(bytes_of(table))) return;
+      if (!combination.keys.has_room(0)) return;
     }
     for (const Source& source : sources) {
-      if (combination.memory.exhausted()) return;
+      if (combination.keys.refused()) return;
       visit_members(combination, source, [&](const Row& member) {
         const double score = number_or_zero(source.weight * source.score_of(member));
         Table& table = tables_[table_of(member.name)];
@@ -224,8 +224,7 @@ class UnitedSources {
         const auto [known, is_new] = table.try_emplace(member.name, score);
         if (!is_new) known->second = aggregate_scores(combination.aggregate, known->second, score);
         size_ += is_new ? 1 : 0;
-        // Count capacity, not members: the tables fill evenly, so all double at about one time.
-        return table.capacity() == slots || combination.memory.take(bytes_of(table));
+        return table.capacity() == slots || combination.keys.has_room(0);
       });
     }
   }
@@ -250,9 +249,6 @@ class UnitedSources {
   static constexpr uint64_t kMembersPerTable = 4096;
   static constexpr uint64_t kMaxTables = 65536;
 
-  static uint64_t bytes_of(const Table& table) {
-    return table.capacity() * sizeof(Table::value_type);
-  }
   [[nodiscard]] size_t table_of(std::string_view name) const {
     return tables_.size() == 1 ? 0 : std::hash<std::string_view>()(name) % tables_.size();
   }
@@ -327,11 +323,11 @@ Members combine(const Combination& combination) {
 // --- Commands.
 
 void reply_combination(CommandContext& context, Operation operation) {
-  Combination combination{.memory = WorkingMemory(context.node), .operation = operation};
+  Combination combination{.keys = context.keys, .operation = operation};
   if (!read_combination(context, combination)) return;
   const MemberForm form = combination.with_scores ? form_with_scores(context) : MemberForm::kAlone;
   const Members members = combine(combination);
-  if (combination.memory.exhausted()) return context.reply.error(kNoRoomToWork);
+  if (context.keys.refused()) return;
   begin_members(context, members.size(), form);
   for (const ScoredName& member : members) {
     reply_member(context, member.row(), form);
@@ -340,15 +336,14 @@ void reply_combination(CommandContext& context, Operation operation) {
 }
 
 void store_combination(CommandContext& context, Operation operation, CollectionEvent event) {
-  Combination combination{
-      .memory = WorkingMemory(context.node), .operation = operation, .store = true};
+  Combination combination{.keys = context.keys, .operation = operation, .store = true};
   if (!read_combination(context, combination)) return;
   NewCollection result(context, ValueType::kSortedSet);
   for (const ScoredName& member : combine(combination)) {
     result.add(member.row());
     combination.loop.step();
   }
-  if (combination.memory.exhausted()) return context.reply.error(kNoRoomToWork);
+  if (context.keys.refused()) return;
   result.store(context.arguments[1], event);
   context.reply.integer(static_cast<int64_t>(result.size()));
 }
@@ -386,9 +381,8 @@ void zdiffstore_command(CommandContext& context) {
 
 // ZINTERCARD numkeys key [key ...] [LIMIT limit]
 void zintercard_command(CommandContext& context) {
-  Combination combination{.memory = WorkingMemory(context.node),
-                          .operation = Operation::kIntersection,
-                          .count_only = true};
+  Combination combination{
+      .keys = context.keys, .operation = Operation::kIntersection, .count_only = true};
   if (!read_combination(context, combination)) return;
   uint64_t count = 0;
   visit_members(combination, combination.sources[0], [&](const Row& member) {

@@ -7,6 +7,7 @@
 #include "server/commands/collections.h"
 #include "server/commands/pop_arguments.h"
 #include "server/commands/sorted_set/handlers.h"
+#include "server/commands/sorted_set/rank_span.h"
 #include "server/engine/arguments.h"
 
 namespace kvorum::server {
@@ -32,19 +33,13 @@ void pop_from(CommandContext& context, std::string_view key, const Entry& entry,
   }
   if (!request.with_key || !flat) begin_members(context, count, request.form);
 
+  const RankSpan span = request.highest ? RankSpan{size - count, size} : RankSpan{0, count};
+  visit_span(members, span, /*reverse=*/request.highest,
+             [&](const Row& member) { reply_member(context, member, request.form); });
+  if (!context.reply.has_room(0)) return;
+
   CollectionEdit edit(context, key, &entry, ValueType::kSortedSet);
-  base::LongLoop loop;
-  const auto pop = [&](const Row& member) {
-    reply_member(context, member, request.form);
-    edit.take(member.name);
-    loop.step();
-  };
-  if (request.highest) {
-    members.visit_backwards(size, count, pop);
-  } else {
-    auto place = members.begin();
-    for (uint64_t i = 0; i < count; ++i, place.next()) pop(place.row());
-  }
+  edit.take_range(span.first, count);
   edit.make(request.highest ? CollectionEvent::kSortedSetPopMax
                             : CollectionEvent::kSortedSetPopMin);
 }

@@ -57,7 +57,8 @@ void StreamEdit::show_high_count(const StreamGroup& group) {
 bool StreamEdit::fits() const {
   // Groups have to be able to work off a stream that takes no more entries.
   constexpr uint64_t kMoreForGroups = uint64_t{512} << 20;
-  uint64_t bytes = grows_ && stream_ != nullptr ? stream_->encoded_bytes() : 0;
+  if (!grows_) return !refuse_long_removal(context_, change_.size());
+  uint64_t bytes = stream_ != nullptr ? stream_->encoded_bytes() : 0;
   if (!adds_entry_) bytes -= std::min(bytes, kMoreForGroups);
   return !refuse_too_large(context_, bytes + change_.size(), change_.size());
 }

@@ -81,7 +81,8 @@ std::vector<ClaimableEntry> find_claimable(const CommandContext& context,
   for (const StreamPending& pending : stream.pending_by_age(request.group)) {
     const auto idle = static_cast<uint64_t>(idle_ms(context, pending.delivered_ms));
     if (found.size() == most || idle < *request.claim_idle_ms) break;
-    if (const auto entry = stream.find_entry(pending.id)) found.push_back({pending, *entry});
+    const auto entry = stream.find_entry(pending.id);
+    if (entry && !context.keys.append(found, ClaimableEntry{pending, *entry})) return {};
   }
   return found;
 }

@@ -9,8 +9,10 @@
 #include "server/cluster/commands/sentinel_handlers.h"
 #include "server/commands/long_reply.h"
 #include "server/commands/transaction/once.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/keys/rollback.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command.h"
 #include "server/engine/session/command_traits.h"
@@ -204,6 +206,7 @@ void watch(CommandContext& context) {
   const storage::Lsn since =
       log.record_open() ? log.next().lsn : std::max(dependency, log.commit().lsn);
   set.set_start(first, set.size(), since, /*may_be_cut=*/true);
+  context.node.gates().output_grew(context.session, bytes_of_listed_names(set.size() - first, 0));
   context.keys.basis().reads = context.node.loaded();
   if (!context.session.proxy.watch_returns_lsn) return context.reply.ok();
   context.reply.integer(static_cast<int64_t>(since.value()));

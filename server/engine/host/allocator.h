@@ -20,8 +20,10 @@ class Allocator {
  public:
   virtual ~Allocator() = default;
 
-  // May be a few milliseconds old.
+  // May be a few milliseconds old, unless this thread has taken or freed much since.
   virtual HeapUse use() = 0;
+  // What the calling thread has allocated, less what it has freed. Costs next to nothing.
+  virtual int64_t taken_bytes() = 0;
   // Whether replacing the block by a copy helps to empty a page. See storage::Relocation.
   virtual bool worth_moving(const void* block) = 0;
   // Turn it on while blocks move. A cache would give each copy the place that the last one has

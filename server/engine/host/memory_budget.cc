@@ -16,8 +16,8 @@ MemoryBudget::MemoryBudget(Host& host, const Options& options)
   to_bytes_ = std::max(marks.full_bytes, from_bytes_ + marks.full_bytes / 50);
 }
 
-bool MemoryBudget::has_room(uint64_t bytes, Host& host, const Options& options) {
-  if (!is_notable(bytes, options) || host.allocator() == nullptr) return true;
+bool MemoryBudget::heap_has_room(uint64_t bytes, Host& host, const Options& options) {
+  if (host.allocator() == nullptr) return true;
   // The pages that an earlier command has just freed still count against the limit.
   host.release_free_memory(/*may_wait=*/false);
   return host.allocator()->use().active_bytes + bytes <= heap_marks(options).full_bytes;

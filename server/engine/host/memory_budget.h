@@ -15,9 +15,12 @@ class MemoryBudget {
   // For a job that begins now.
   MemoryBudget(Host& host, const Options& options);
 
-  // Whether freeing so much is worth delaying clients.
+  // More than this is worth delaying clients for, to free it or to look whether it fits.
+  [[nodiscard]] static uint64_t notable_bytes(const Options& options) {
+    return options.memory_limit / 50;
+  }
   [[nodiscard]] static bool is_notable(uint64_t bytes, const Options& options) {
-    return options.memory_limit != 0 && bytes > options.memory_limit / 50;
+    return options.memory_limit != 0 && bytes > notable_bytes(options);
   }
 
   // 0 while the node is far from its limit, and 1 when the budget is spent.
@@ -25,8 +28,8 @@ class MemoryBudget {
   // For how long the job should hold the loop in this turn, to be finished before the budget is
   // spent. This slows the clients down by as much as is needed. `done`: from 0 to 1.
   [[nodiscard]] int64_t catch_up_us(double done) const;
-  // Whether a command may take so much more while it runs.
-  [[nodiscard]] static bool has_room(uint64_t bytes, Host& host, const Options& options);
+  // Whether the heap may grow by so much. Takes a while. REQUIRES: there is a memory-limit.
+  [[nodiscard]] static bool heap_has_room(uint64_t bytes, Host& host, const Options& options);
 
  private:
   Allocator* allocator_;  // null: there is no budget

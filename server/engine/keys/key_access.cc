@@ -15,11 +15,14 @@ namespace kvorum::server {
 using storage::Entry;
 
 KeyAccess::KeyAccess(RecordLog& log, const TurnClock& clock, ChangeListeners listeners,
-                     Statistics& statistics, const ClientPause& pause, Expiry::Alone alone)
+                     Statistics& statistics, const ClientPause& pause, Expiry::Alone alone,
+                     MemoryGuard memory)
     : log_(log),
+      clock_(clock),
       transactions_(listeners.transactions),
       publications_(listeners.publications),
       statistics_(statistics),
+      memory_(memory),
       changes_(log, clock, running_, listeners),
       expiry_(changes_, running_, log, clock, publications_, statistics, pause, std::move(alone)) {}
 
@@ -59,9 +62,33 @@ bool KeyAccess::check_expiry_is_known(int database, std::string_view key) {
   return false;
 }
 
+void KeyAccess::guarded_change(const storage::Effect& effect, bool notifies) {
+  using enum storage::EffectKind;
+  constexpr uint64_t kChangesPerCheck = 256;
+  // These only shift or drop whole values.
+  const bool measured =
+      effect.kind != kFlush && effect.kind != kSwapDatabases && effect.kind != kMove;
+  const int database = effect.kind == kCopy ? effect.other_database : effect.database;
+  const auto bytes = [&] {
+    return measured ? static_cast<int64_t>(keyspace().table_bytes(database)) : 0;
+  };
+  const int64_t before = bytes();
+  if (notifies) {
+    changes_.apply_to_collection(effect);
+  } else {
+    changes_.apply(effect);
+  }
+  memory_.note_change(effect, bytes() - before);
+  if (memory_.changes() % kChangesPerCheck == 0) check_heap();
+}
+
+uint64_t KeyAccess::room_for_removal() const {
+  const uint64_t most = memory_.active() && memory_.only_removes() ? kMaxTransactionBytes : 0;
+  return std::max(room_in_record(), most - std::min(most, log_.open_bytes()));
+}
+
 void KeyAccess::refuse(std::string_view error) {
-  refusal_ = error;
-  refused_ = true;
+  if (!std::exchange(refused_, true)) refusal_ = error;
 }
 
 std::string_view KeyAccess::take_back() {
@@ -70,6 +97,7 @@ std::string_view KeyAccess::take_back() {
     transactions_.undo_above(log_.last().lsn);
   }
   publications_.discard();
+  memory_.forget_changes();
   // It may have read its own changes, and their record will never be committed.
   running_.basis.dependency = std::min(running_.basis.dependency, log_.last().lsn);
   return std::exchange(refused_, false) ? std::string_view(refusal_) : kRecordTooLong;
@@ -77,7 +105,13 @@ std::string_view KeyAccess::take_back() {
 
 bool KeyAccess::change_shared(const storage::SharedChange& change) {
   running_.basis.changed = true;
-  return changes_.regions()->change_shared(change);
+  const auto bytes = [&] {
+    return static_cast<int64_t>(keyspace().table_bytes(change.effect.database));
+  };
+  const int64_t before = bytes();
+  const bool result = changes_.regions()->change_shared(change);
+  if (memory_.active()) memory_.note_change(change.effect, bytes() - before);
+  return result;
 }
 
 void KeyAccess::begin_attempt() { expiry_.begin_noting(); }

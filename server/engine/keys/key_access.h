@@ -7,9 +7,12 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "server/engine/keys/expiry.h"
 #include "server/engine/keys/key_changes.h"
+#include "server/engine/keys/memory_guard.h"
 #include "server/engine/keys/running_command.h"
 #include "server/engine/session/session.h"
 #include "storage/keyspace/effect.h"
@@ -22,6 +25,8 @@ class KeyUsage;
 
 inline constexpr std::string_view kRecordTooLong =
     "ERR the changes would be larger than max-record-bytes";
+inline constexpr std::string_view kNoRoomToWork =
+    "OOM the command needs more memory than is left of memory-limit";
 
 enum class Lookup : uint8_t {
   kRead,   // GET-like: counts and notifies a miss, counts a hit, touches the access time
@@ -32,7 +37,8 @@ enum class Lookup : uint8_t {
 class KeyAccess {
  public:
   KeyAccess(RecordLog& log, const TurnClock& clock, ChangeListeners listeners,
-            Statistics& statistics, const ClientPause& pause, Expiry::Alone alone);
+            Statistics& statistics, const ClientPause& pause, Expiry::Alone alone,
+            MemoryGuard memory);
 
   storage::Keyspace& keyspace() { return changes_.keyspace(); }
   const storage::Keyspace& keyspace() const { return changes_.keyspace(); }
@@ -78,11 +84,13 @@ class KeyAccess {
   // Applies the effect now and adds it to the record of the command or transaction being executed.
   void change(const storage::Effect& effect) {
     running_.basis.changed = true;
+    if (memory_.active()) return guarded_change(effect, /*notifies=*/false);
     changes_.apply(effect);
   }
   // See KeyChanges::apply_to_collection.
   void change_collection(const storage::Effect& effect) {
     running_.basis.changed = true;
+    if (memory_.active()) return guarded_change(effect, /*notifies=*/true);
     changes_.apply_to_collection(effect);
   }
   [[nodiscard]] const RegionStatus& regions() const { return changes_.regions().status; }
@@ -94,11 +102,29 @@ class KeyAccess {
   // How much a value may have that is not in the command as it came, such as a compressed one: its
   // record, with the rest of the transaction, must not become too long.
   [[nodiscard]] uint64_t room_in_record() const { return changes_.room_in_record(); }
+  // The same for a change that only removes. With memory-limit, a record of nothing but such
+  // changes may be as long as the members can hold.
+  [[nodiscard]] uint64_t room_for_removal() const;
+  // Call it before taking much memory at once, and with 0 now and then while taking it in small
+  // pieces. False: memory-limit leaves no room, and the command is refused.
+  [[nodiscard]] bool has_room(uint64_t bytes) {
+    return !memory_.active() || (!refused_ && refuse_unless(memory_.has_room(bytes)));
+  }
+  // Appends the element, unless the vector has no room to grow.
+  template <typename Element>
+  bool append(std::vector<Element>& elements, Element element) {
+    if (elements.size() == elements.capacity() && !has_room(2 * elements.size() * sizeof(Element)))
+      return false;
+    elements.push_back(std::move(element));
+    return true;
+  }
   // The running command has met a limit. All that it has changed is taken back when it returns,
-  // with the rest of its transaction, and the reply becomes this error.
+  // with the rest of its transaction, and the reply becomes this error, or an earlier one.
   void refuse(std::string_view error);
   // True after refuse(), or if the record has become too long. Further work is in vain.
-  [[nodiscard]] bool refused() const { return refused_ || changes_.record_too_long(); }
+  [[nodiscard]] bool refused() const {
+    return refused_ || (changes_.record_too_long() && room_for_removal() == 0);
+  }
   // Keyspace notification: see Publications.
   void notify(char event_class, std::string_view event, std::string_view key, int database) {
     publications_.notify(event_class, event, key, database);
@@ -125,7 +151,20 @@ class KeyAccess {
   void end_attempt();
 
   // --- For Dispatch.
-  void command_begins(const Session& session) { running_ = {&session, {}}; }
+  void command_begins(const Session& session) {
+    running_ = {&session, {}};
+    memory_.command_begins(clock_.replays());
+  }
+  // After each command, also inside a transaction or script: refuses it if a member could not hold
+  // the changes so far.
+  void check_changes() {
+    if (memory_.active() && memory_.changes() != 0)
+      refuse_unless(memory_.fits_members(keyspace(), log_.open_bytes()));
+  }
+  // Between the steps of long work: refuses it if this node's heap is full.
+  void check_heap() {
+    if (memory_.active()) refuse_unless(memory_.may_go_on(log_.open_bytes()));
+  }
   void command_ended() { running_.session = nullptr; }
   ReplyBasis& basis() { return running_.basis; }
   // Undoes the changes of the command or transaction, and drops its events. Returns its error,
@@ -133,7 +172,14 @@ class KeyAccess {
   [[nodiscard]] std::string_view take_back();
 
  private:
+  bool refuse_unless(bool has_room) {
+    if (!has_room && !refused()) refuse(kNoRoomToWork);
+    return has_room;
+  }
+  void guarded_change(const storage::Effect& effect, bool notifies);
+
   RecordLog& log_;
+  const TurnClock& clock_;
   Transactions& transactions_;
   Publications& publications_;
   Statistics& statistics_;
@@ -142,6 +188,7 @@ class KeyAccess {
   bool refused_ = false;
   std::string refusal_;
   RunningCommand running_;
+  MemoryGuard memory_;
   KeyChanges changes_;
   Expiry expiry_;
 };

@@ -96,10 +96,6 @@ class RecordLog {
   bool record_open() const { return open_; }
   // Of the open record; 0: none is.
   size_t open_bytes() const { return builder_.size(); }
-  // Inverse::replaced_bytes() of the open record; 0: none is open.
-  size_t open_replaced_bytes() const {
-    return open_ ? uncommitted_.back().inverse.replaced_bytes() : 0;
-  }
   RecordBuilder& builder() { return builder_; }
   // Closes the open record and queues it; its position. REQUIRES: record_open().
   storage::Position seal(storage::RecordSource source = {},

@@ -32,8 +32,15 @@ bool Monitors::shows(const Session& session) const {
 
 void Monitors::feed(const Session& session, resp::Arguments arguments) {
   std::string quoted;
+  // Quoting can make a line four times as long as its command, and each monitor gets a copy.
+  size_t room = options_.memory_limit == 0 ? SIZE_MAX : options_.memory_limit / 200;
   for (const std::string_view argument : redact(arguments)) {
     quoted += ' ';
+    if (argument.size() >= room) {
+      quoted += "\"... (too long for memory-limit)\"";
+      break;
+    }
+    room -= argument.size() + 1;
     append_quoted(quoted, argument);
   }
   if (anyone()) add_line(session, session.database, session.inside.script, quoted);

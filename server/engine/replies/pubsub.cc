@@ -20,6 +20,7 @@ constexpr std::string_view kPlain = "c", kShard = "s";
 
 bool PubSub::subscribe(Session& session, Subscription kind, std::string_view name) {
   if (!session.subscriptions.change(kind).emplace(name).second) return false;
+  session.subscriptions.name_bytes_ += name.size();
   const size_t count = with_table(*this, kind, [&](auto& table) {
     Listeners& listeners = table[std::string(name)];
     listeners.emplace(session.id, Listener{&session, session.activity.last_interaction_us});
@@ -31,6 +32,7 @@ bool PubSub::subscribe(Session& session, Subscription kind, std::string_view nam
 
 bool PubSub::unsubscribe(Session& session, Subscription kind, std::string_view name) {
   if (session.subscriptions.change(kind).erase(std::string(name)) == 0) return false;
+  session.subscriptions.name_bytes_ -= name.size();
   remove(session, kind, name);
   return true;
 }
@@ -44,6 +46,7 @@ void PubSub::forget(Session& session) {
     }
     session.subscriptions.change(kind).clear();
   }
+  session.subscriptions.name_bytes_ = 0;
 }
 
 void PubSub::remove(const Session& session, Subscription kind, std::string_view name) {

@@ -24,12 +24,15 @@ class Subscriptions {
 
   const Names& of(Subscription kind) const { return names_[static_cast<size_t>(kind)]; }
   bool any() const { return !names_[0].empty() || !names_[1].empty() || !names_[2].empty(); }
+  size_t size() const { return names_[0].size() + names_[1].size() + names_[2].size(); }
+  size_t name_bytes() const { return name_bytes_; }
 
  private:
   friend class PubSub;
   Names& change(Subscription kind) { return names_[static_cast<size_t>(kind)]; }
 
   std::array<Names, 3> names_;
+  size_t name_bytes_ = 0;
 };
 
 }  // namespace kvorum::server

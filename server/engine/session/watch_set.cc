@@ -10,12 +10,15 @@ namespace kvorum::server {
 using storage::Lsn;
 
 void WatchSet::add(Key key) {
-  if (index_.list(key, {this, size()})) watched_.push_back({.key = std::move(key)});
+  if (!index_.list(key, {this, size()})) return;
+  name_bytes_ += key.second.size();
+  watched_.push_back({.key = std::move(key)});
 }
 
 void WatchSet::keep_first(size_t count) {
   for (base::LongLoop loop; size() > count; watched_.pop_back()) {
     loop.step();
+    name_bytes_ -= watched_.back().key.second.size();
     index_.unlist(watched_.back().key, *this);
   }
 }

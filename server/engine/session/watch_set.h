@@ -27,6 +27,7 @@ class WatchSet {
   WatchSet& operator=(const WatchSet&) = delete;
 
   size_t size() const { return watched_.size(); }
+  size_t name_bytes() const { return name_bytes_; }
   const Key& key(size_t number) const { return watched_[number].key; }
 
   // Does nothing if the set has the key. Changes count once set_start() has been called for it.
@@ -63,6 +64,7 @@ class WatchSet {
 
   Transactions& index_;
   std::vector<Watched> watched_;
+  size_t name_bytes_ = 0;
   bool lost_ = false;
 };
 

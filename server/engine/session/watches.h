@@ -19,6 +19,7 @@ class Watches {
   // Null before the first WATCH. An EXEC that may go to another leader keeps the set alive.
   const std::shared_ptr<WatchSet>& set() const { return set_; }
   size_t size() const { return set_ == nullptr ? 0 : set_->size(); }
+  size_t name_bytes() const { return set_ == nullptr ? 0 : set_->name_bytes(); }
   bool empty() const { return size() == 0; }
   const Key& key(size_t number) const { return set_->key(number); }
   bool touched() const { return set_ != nullptr && set_->touched(); }  // EXEC answers nil

@@ -8,9 +8,9 @@
 #include "resp/request.h"
 #include "server/engine/arguments.h"
 #include "server/engine/gate_choice.h"
+#include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "server/engine/working_memory.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
 #include "storage/rdb/dump_payload.h"
@@ -61,7 +61,7 @@ bool has_room_to_migrate(CommandContext& context, const MigrateOptions& options)
     if (const storage::Entry* entry = context.keys.keyspace().find(context.session.database, key))
       bytes += entry->memory_bytes();
   }
-  return WorkingMemory(context.node).take(2 * bytes);
+  return context.keys.has_room(2 * bytes);
 }
 
 void add_restores(CommandContext& context, const MigrateOptions& options,
@@ -100,7 +100,7 @@ void migrate_command(CommandContext& context) {
   if (context.session.inside.any()) {
     return context.reply.error("ERR MIGRATE cannot wait for its target in a transaction or script");
   }
-  if (!has_room_to_migrate(context, options)) return context.reply.error(kNoRoomToWork);
+  if (!has_room_to_migrate(context, options)) return;
   add_restores(context, options, order);
   if (order.keys.empty()) return context.reply.simple_string("NOKEY");
   const std::optional<std::string> address = join_address(arguments[1], arguments[2]);

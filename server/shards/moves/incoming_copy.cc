@@ -30,7 +30,10 @@ bool leaves_room(uint64_t bytes, uint64_t limit) {
 // A cache evicts only after a part has arrived, so the heap has to hold both for a moment.
 std::optional<MoveFailure> lack_of_heap(const ShardContext& context, uint64_t bytes) {
   const TaskContext& task = context.task;
-  if (MemoryBudget::has_room(bytes, task.host, task.options)) return std::nullopt;
+  if (!MemoryBudget::is_notable(bytes, task.options) ||
+      MemoryBudget::heap_has_room(bytes, task.host, task.options)) {
+    return std::nullopt;
+  }
   // Waiting frees what a snapshot or a reply holds, but no data.
   const bool is_final = context.eviction.used_bytes() + bytes > heap_marks(task.options).full_bytes;
   return MoveFailure{"the receiver has no room within memory-limit", is_final};

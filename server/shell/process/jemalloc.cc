@@ -4,6 +4,7 @@
 
 #include <array>
 #include <chrono>
+#include <cstdlib>
 #include <string>
 #include <thread>
 
@@ -35,6 +36,15 @@ uint64_t allocator_figure(const char* name) {
   return mallctl(name, &value, &size, nullptr, 0) == 0 ? value : 0;
 }
 
+// Stands still in a jemalloc without statistics.
+const uint64_t* thread_counter(const char* name) {
+  static constexpr uint64_t kNone = 0;
+  const uint64_t* counter = &kNone;
+  size_t size = sizeof(counter);
+  mallctl(name, static_cast<void*>(&counter), &size, nullptr, 0);
+  return counter;
+}
+
 // The answer to experimental.utilization.query. A *slab* is a run of pages with blocks of one size,
 // and a *bin* is all slabs of that size. A block of 16 KiB or more counts as a full slab.
 struct SlabUse {
@@ -54,12 +64,20 @@ class Jemalloc final : public Allocator {
 
   HeapUse use() override {
     const auto now = std::chrono::steady_clock::now();
-    if (now - measured_ >= std::chrono::milliseconds(5)) {
+    const int64_t taken = taken_bytes();
+    if (now - measured_ >= std::chrono::milliseconds(5) || std::abs(taken - taken_) >= 1 << 20) {
       measured_ = now;
+      taken_ = taken;
       refresh_allocator_figures();
       use_ = {allocator_figure("stats.allocated"), allocator_figure("stats.active")};
     }
     return use_;
+  }
+
+  int64_t taken_bytes() override {
+    thread_local const uint64_t* const allocated = thread_counter("thread.allocatedp");
+    thread_local const uint64_t* const freed = thread_counter("thread.deallocatedp");
+    return static_cast<int64_t>(*allocated - *freed);
   }
 
   // jemalloc fills its oldest slab first. So a block never moves back, and moving comes to an end.
@@ -90,6 +108,7 @@ class Jemalloc final : public Allocator {
   bool has_query_ = false;
   bool had_cache_ = true;  // before the last call of bypass_cache()
   HeapUse use_;
+  int64_t taken_ = 0;  // when use_ was measured
   std::chrono::steady_clock::time_point measured_;
 };
 

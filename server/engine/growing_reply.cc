@@ -1,0 +1,20 @@
+#include "server/engine/growing_reply.h"
+
+#include <algorithm>
+
+#include "base/long_work.h"
+
+namespace kvorum::server {
+
+// A buffer that grows is held twice for a moment. So it grows only here, after asking.
+size_t GrowingReply::raise(size_t buffer_bytes) {
+  constexpr size_t kSpareBytes = 4096;  // for what is appended without asking
+  if (buffer_bytes > last_bytes_) return 0;
+  if (buffer_bytes + kSpareBytes > buffer_.capacity()) {
+    if (!keys_.has_room(buffer_bytes)) return 0;
+    base::reserve_long(buffer_, buffer_bytes + kSpareBytes - buffer_.size());
+  }
+  return std::min(last_bytes_, buffer_.capacity() - kSpareBytes);
+}
+
+}  // namespace kvorum::server

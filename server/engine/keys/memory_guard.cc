@@ -1,0 +1,90 @@
+#include "server/engine/keys/memory_guard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/engine/host/allocator.h"
+#include "server/engine/host/memory_budget.h"
+#include "server/engine/keys/request_id_usage.h"
+#include "server/engine/options/memory_limit.h"
+#include "storage/keyspace/script_keys.h"
+#include "storage/values/collection.h"
+
+namespace kvorum::server {
+
+namespace {
+
+using storage::Effect;
+using storage::EffectKind;
+
+// Only its own type can read the change of a stream or a document, so there the memory decides.
+bool is_removal(const Effect& effect, int64_t growth) {
+  if (effect.kind == EffectKind::kDelete || effect.kind == EffectKind::kFlush) return true;
+  if (effect.kind != EffectKind::kChange) return false;
+  return is_built_in(effect.type) ? storage::only_takes(effect.value) : growth <= 0;
+}
+
+// A member that is too small for maxmemory is ignored: it must not stop the others' writes.
+uint64_t usable_at_smallest(const Options& options) {
+  const uint64_t own = usable_memory(options), smallest = options.smallest_member.usable_bytes;
+  if (smallest == 0 || options.maxmemory > smallest) return own;
+  return own == 0 ? smallest : std::min(own, smallest);
+}
+
+}  // namespace
+
+bool MemoryGuard::has_room(uint64_t bytes) {
+  Allocator* const allocator = options_.memory_limit == 0 ? nullptr : host_.allocator();
+  if (allocator == nullptr) return true;
+  const int64_t taken = allocator->taken_bytes();
+  // Looking at the heap takes time, and a command that takes little must work in a full one too.
+  const auto step = static_cast<int64_t>(MemoryBudget::notable_bytes(options_));
+  if (!std::exchange(running_.knows_room, true)) running_.room_until = taken + step;
+  const int64_t wanted = taken + static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 2));
+  if (wanted <= running_.room_until) return true;
+  if (!MemoryBudget::heap_has_room(bytes, host_, options_)) return false;
+  running_.room_until = wanted + step;
+  return true;
+}
+
+bool MemoryGuard::may_go_on(uint64_t record_bytes) {
+  constexpr uint64_t kUndoStepBytes = 40;
+  return has_room(std::max(record_bytes, changes() * kUndoStepBytes));
+}
+
+// Options and users have to change at a full node too, and request ids have a limit of their own.
+// A copy shares its value until the next start, and a cache has evicted enough by then.
+bool MemoryGuard::counts_as_data(const Effect& effect) const {
+  if (effect.database == storage::kSystemDatabase)
+    return effect.key == storage::kScriptsKey || effect.key == storage::kFunctionsKey;
+  return effect.kind != EffectKind::kCopy || !options_.maxmemory_policy.starts_with("allkeys");
+}
+
+void MemoryGuard::note_change(const Effect& effect, int64_t growth) {
+  Running::Changes& changes = running_.changes;
+  ++changes.count;
+  if (!counts_as_data(effect)) return;
+  if (is_removal(effect, growth)) {
+    growth = std::min<int64_t>(growth, 0);  // even a leaf that shrinks may be divided
+  } else {
+    changes.any_writes = true;
+  }
+  changes.growth += growth;
+  if (growth > 0) unchecked_growth_ += static_cast<uint64_t>(growth);
+}
+
+bool MemoryGuard::measure_data(const storage::Keyspace& keyspace, uint64_t record_bytes) {
+  const uint64_t usable = usable_at_smallest(options_);
+  if (usable == 0) return true;
+  const HeapMarks marks = heap_marks(usable);
+  const uint64_t most = std::max(marks.tight_bytes, options_.maxmemory) + usable / 50;
+  const uint64_t data = keyspace.kept_bytes() - request_id_bytes(keyspace);
+  // Other regions, and other leaders, add data that is not noted here. So allow only a little.
+  allowed_growth_ = std::min(most - std::min(most, data), usable / 200);
+  unchecked_growth_ = 0;
+  if (data > most && running_.changes.growth > 0) return false;
+  // A follower holds a record twice: as it has come, and for its log.
+  return std::min(data, most) + 2 * record_bytes <= most + marks.full_bytes - marks.tight_bytes;
+}
+
+}  // namespace kvorum::server

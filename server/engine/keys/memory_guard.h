@@ -1,0 +1,74 @@
+// Keeps the running command, transaction or script within memory-limit. It goes by what was really
+// taken, whatever the command's flags say: the heap of this node while the work runs, and the data
+// and the record, which every member has to hold. docs/internals/architecture.md, Memory. Belongs
+// to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "server/engine/host/host.h"
+#include "server/engine/options/options.h"
+#include "storage/keyspace/effect.h"
+#include "storage/keyspace/keyspace.h"
+
+namespace kvorum::server {
+
+class MemoryGuard {
+ public:
+  MemoryGuard(Host& host, const Options& options) : host_(host), options_(options) {}
+
+  // What a source or a file has run must have the same effect here, so a replay is not judged.
+  void command_begins(bool replays) {
+    active_ = (options_.memory_limit | options_.smallest_member.usable_bytes) != 0 && !replays;
+    if (active_) running_ = {};
+  }
+  // False: no member has a memory-limit. The functions below REQUIRE: active().
+  [[nodiscard]] bool active() const { return active_; }
+
+  // --- The heap.
+  // Whether it has room for what the command has taken so far, and for so much more.
+  [[nodiscard]] bool has_room(uint64_t bytes);
+  // The same for a command that goes on. Its record and its undo may have to move to grow.
+  [[nodiscard]] bool may_go_on(uint64_t record_bytes);
+
+  // --- The record.
+  // The effect has changed the memory of its table by `growth`.
+  void note_change(const storage::Effect& effect, int64_t growth);
+  // The changes so far are undone, and the command goes on.
+  void forget_changes() { running_.changes = {}; }
+  [[nodiscard]] uint64_t changes() const { return running_.changes.count; }
+  [[nodiscard]] bool only_removes() const { return !running_.changes.any_writes; }
+  // Whether the smallest member can hold the data as it is now, and the record.
+  [[nodiscard]] bool fits_members(const storage::Keyspace& keyspace, uint64_t record_bytes) {
+    // No member is so small that it matters.
+    constexpr uint64_t kShortRecordBytes = 1 << 20;
+    if (unchecked_growth_ <= allowed_growth_ && record_bytes < kShortRecordBytes) return true;
+    return measure_data(keyspace, record_bytes);
+  }
+
+ private:
+  struct Running {
+    struct Changes {
+      uint64_t count = 0;
+      int64_t growth = 0;
+      bool any_writes = false;  // other than removals
+    } changes;
+    // Allocator::taken_bytes() up to which the heap is known to have room.
+    int64_t room_until = 0;
+    bool knows_room = false;
+  };
+
+  [[nodiscard]] bool counts_as_data(const storage::Effect& effect) const;
+  [[nodiscard]] bool measure_data(const storage::Keyspace& keyspace, uint64_t record_bytes);
+
+  Host& host_;
+  const Options& options_;
+  bool active_ = false;
+  Running running_;
+  // Adding up all tables would cost each write too much. So the data is measured again only when
+  // it has grown by what the last measurement allowed.
+  uint64_t unchecked_growth_ = 0, allowed_growth_ = 0;
+};
+
+}  // namespace kvorum::server

@@ -1,0 +1,98 @@
+// Removals that are logged without their elements agree with those that name them: in the data,
+// after an undo, after a restart, and in the commands of the change stream.
+#include "base/random_numbers.h"
+#include "storage/changes/effect_commands.h"
+#include "tests/unit/node/scripted_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+class LongRemovalTest : public ScriptedFixture,
+                        public testing::WithParamInterface<uint64_t>,
+                        public storage::ChangeSink {
+ protected:
+  using Line = std::vector<std::string>;
+
+  void add(const storage::Change& change) override {
+    commands_.emplace_back(change.command.begin(), change.command.end());
+  }
+  static Line with_key(Line line, const std::string& key) {
+    line[1] = key;
+    return line;
+  }
+  // Removes from a copy by names, and from the key `k` in a record that has no room for names.
+  void compare(const Line& removal, const Line& read) {
+    const storage::Digest before = node->keyspace().digest();
+    const std::string contents = run(read);
+    node->keys().changes().set_max_record_bytes(200);
+    run({"CLIENT", "ROLLBACK", "ON"});
+    for (const Line& line : {Line{"MULTI"}, removal, Line{"INCRBY", "n", "x"}}) run(line);
+    ASSERT_TRUE(run({"EXEC"}).starts_with("-EXECABORT Transaction rolled back"));
+    ASSERT_EQ(node->keyspace().digest(), before);
+    ASSERT_EQ(run(read), contents);
+
+    run({"COPY", "k", "named", "REPLACE"});
+    run({"COPY", "k", "replayed", "REPLACE"});
+    node->log().show_sealed_effects([this](std::string_view effects) {
+      for (storage::Effect effect; storage::decode_effect(effects, effect);)
+        storage::EffectCommands(*this).add(effect);
+    });
+    const std::string reply = run(removal);
+    node->log().show_sealed_effects(nullptr);
+    node->keys().changes().set_max_record_bytes(kMaxTransactionBytes);
+    EXPECT_EQ(run(with_key(removal, "named")), reply);
+    for (const Line& line : std::exchange(commands_, {})) run(with_key(line, "replayed"));
+    const std::string expected = run(with_key(read, "named"));
+    EXPECT_EQ(run(read), expected) << removal[0];
+    EXPECT_EQ(run(with_key(read, "replayed")), expected) << removal[0];
+  }
+  void expect_restart_to_keep_all() {
+    const storage::Digest digest = node->keyspace().digest();
+    restart();
+    EXPECT_EQ(node->keyspace().digest(), digest);
+  }
+  std::string number_below(uint64_t bound) { return std::to_string(random_.below(bound)); }
+
+  base::RandomNumbers random_{GetParam()};
+  std::vector<Line> commands_;
+};
+
+TEST_P(LongRemovalTest, RangesOfSortedSets) {
+  for (int round = 0; round < 30; ++round) {
+    run({"DEL", "k"});
+    // In its entry, in one leaf or in many; with short members and long ones.
+    const uint64_t size = 1 + random_.below(uint64_t{4} << random_.below(9));
+    const uint64_t longest = 1 + random_.below(100);
+    Line add = {"ZADD", "k"};
+    for (uint64_t i = 0; i < size; ++i) {
+      add.push_back(number_below(size));
+      add.push_back(base::concat(i, std::string(random_.below(longest), 'm')));
+    }
+    run(add);
+    const Line removals[] = {
+        {"ZREMRANGEBYRANK", "k", number_below(size / 2 + 1), number_below(size)},
+        {"ZREMRANGEBYSCORE", "k", "-inf", number_below(2 * size)},
+        {"ZPOPMIN", "k", number_below(2 * size)},
+        {"ZPOPMAX", "k", number_below(size)}};
+    compare(removals[random_.below(4)], {"ZRANGE", "k", "0", "-1", "WITHSCORES"});
+    for (size_t i = 3; i < add.size(); i += 2)
+      ASSERT_EQ(run({"ZRANK", "k", add[i]}), run({"ZRANK", "named", add[i]}));
+  }
+  expect_restart_to_keep_all();
+}
+
+TEST_P(LongRemovalTest, EqualElementsOfLists) {
+  for (const char* count : {"0", "16000", "-16000"}) {
+    run({"DEL", "k"});
+    Line push = {"RPUSH", "k"};
+    for (int i = 0; i < 60'000; ++i) push.push_back(random_.below(3) == 0 ? "" : number_below(3));
+    run(push);
+    compare({"LREM", "k", count, count[0] == '0' ? "1" : ""}, {"LRANGE", "k", "0", "-1"});
+  }
+  expect_restart_to_keep_all();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, LongRemovalTest, testing::Range<uint64_t>(1, 4));
+
+}  // namespace
+}  // namespace kvorum::server

@@ -1,0 +1,131 @@
+// With memory-limit, a command is judged by what it has taken, and removing always works.
+#include <gmock/gmock.h>
+
+#include "tests/unit/node/scripted_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+class MemoryGuardTest : public ScriptedFixture {
+ protected:
+  static constexpr char kNoRoom[] = "OOM the command needs more memory than is left";
+
+  // Of 64 MiB, data may take 82 %.
+  MemoryGuardTest() {
+    set_option("memory-limit", "96mb");
+    set_option("maxmemory", "25mb");
+    set_option("max-record-bytes", "1mb");
+  }
+  std::string transact(int times,
+                       const std::function<std::vector<std::string>(std::string)>& make) {
+    run({"MULTI"});
+    for (int i = 0; i < times; ++i) run(make(std::to_string(i)));
+    return run({"EXEC"});
+  }
+  std::string set_bits(int keys) {
+    return transact(keys, [](const std::string& key) {
+      return std::vector<std::string>{"SETBIT", key, "8000000", "1"};
+    });
+  }
+  void fill_heap() { host.memory.heap = {58 << 20, 58 << 20}; }
+};
+
+TEST_F(MemoryGuardTest, ATransactionMayPassMaxmemoryButNotTheLimit) {
+  EXPECT_THAT(set_bits(60), HasSubstr(kNoRoom));
+  check("DBSIZE -> :0");
+  EXPECT_THAT(set_bits(45), StartsWith("*45"));
+  EXPECT_THAT(ask("SET k v"), StartsWith("-OOM command not allowed"));
+}
+
+TEST_F(MemoryGuardTest, AScriptThatHasWrittenIsUndoneAtTheLimit) {
+  EXPECT_THAT(run({"EVAL", "for i = 1, 99 do pcall(redis.call, 'SETBIT', i, 8e6, 1) end", "0"}),
+              HasSubstr(kNoRoom));
+  check("DBSIZE -> :0");
+}
+
+TEST_F(MemoryGuardTest, WithoutALimitOnlyMaxmemoryCounts) {
+  set_option("memory-limit", "0");
+  EXPECT_THAT(set_bits(60), StartsWith("*60"));
+}
+
+TEST_F(MemoryGuardTest, TheSmallestMemberDecidesUnlessItIsTooSmallForMaxmemory) {
+  set_option("memory-limit", "0");
+  options.set_smallest_member({storage::NodeId{2}, 32 << 20});
+  EXPECT_THAT(set_bits(30), HasSubstr(kNoRoom));
+  options.set_smallest_member({storage::NodeId{2}, 24 << 20});
+  EXPECT_THAT(set_bits(30), StartsWith("*30"));
+}
+
+TEST_F(MemoryGuardTest, ACommandThatRedisAllowsAtAFullNodeStopsAtTheLimit) {
+  run({"EVAL", "for i = 1, 20000 do redis.call('XADD', 's', i, 'f', 1) end", "0"});
+  run({"XGROUP", "CREATE", "s", "g", "0"});
+  ASSERT_THAT(set_bits(48), StartsWith("*48"));
+  const std::vector<std::string> read = {
+      "XREADGROUP", "GROUP", "g", std::string(1000, 'c'), "COUNT", "100", "STREAMS", "s", ">"};
+  int reads = 0;
+  while (run(read).starts_with("*1")) ++reads;
+  EXPECT_GT(reads, 0);
+  EXPECT_THAT(run(read), HasSubstr(kNoRoom));
+  EXPECT_LT(node->keyspace().kept_bytes(), 53u << 20);
+  EXPECT_THAT(ask("XPENDING s g"), StartsWith(base::concat("*4 :", 100 * reads, " ")));
+  check(R"(
+    CONFIG SET maxmemory 26mb -> +OK
+    XACK s g 1 2 3 -> :3
+    XGROUP DESTROY s g -> :1
+    ONCE id DEL 0 -> :1)");
+}
+
+TEST_F(MemoryGuardTest, LongWorkEndsWhenTheHeapIsFull) {
+  fill_heap();
+  host.memory.taken_per_look = 100'000;
+  const auto append = [](const std::string& text) {
+    return std::vector<std::string>{"APPEND", "k", text};
+  };
+  EXPECT_THAT(transact(5, append), StartsWith("*5")) << "little is not looked at";
+  EXPECT_THAT(transact(100, append), HasSubstr(kNoRoom));
+  check("GET k -> 01234");
+}
+
+TEST_F(MemoryGuardTest, WhatACommandCollectsAndAnswersCounts) {
+  set_option("max-record-bytes", "8mb");
+  run({"EVAL", "for i = 1, 100000 do redis.call('SADD', 's', 'member of a set:' .. i) end", "0"});
+  fill_heap();
+  for (const char* command : {"SSCAN s 0 COUNT 100000", "SUNION s s", "SORT s BY nosort",
+                              "SRANDMEMBER s -1000000", "SPOP s 100000", "SUNIONSTORE d s"}) {
+    EXPECT_THAT(ask(command), HasSubstr(kNoRoom)) << command;
+  }
+  check("SCARD s -> :100000\nDBSIZE -> :1");
+  EXPECT_THAT(ask("SSCAN s 0 COUNT 100"), StartsWith("*2"));
+}
+
+TEST_F(MemoryGuardTest, ARecordThatOnlyRemovesMayBeLongerThanOthers) {
+  std::vector<std::string> remove = {"DEL"};
+  for (int i = 0; i < 2000; ++i) {
+    remove.push_back(base::concat(i, std::string(1000, 'k')));
+    run({"SET", remove.back(), "v"});
+  }
+  run({"MULTI"});
+  run({"SET", "k", "v"});
+  run(remove);
+  EXPECT_THAT(run({"EXEC"}), HasSubstr("max-record-bytes"));
+  EXPECT_EQ(run(remove), ":2000\r\n");
+}
+
+TEST_F(MemoryGuardTest, WatchesAndSubscriptionsCountAsBuffersOfTheirClient) {
+  set_option("maxmemory-clients", "1mb");
+  for (const char* name : {"WATCH", "SUBSCRIBE", "PSUBSCRIBE"}) {
+    Session& session = connect();
+    std::vector<std::string> all = {name};
+    for (int i = 0; i < 5000; ++i) all.push_back(std::to_string(i));
+    EXPECT_THAT(run(session, all), HasSubstr(kNoRoom));
+    int taken = 0;
+    for (; taken < 5000 && !session.closing(); ++taken) run(session, {name, std::to_string(taken)});
+    EXPECT_THAT(taken, testing::AllOf(testing::Gt(3000), testing::Lt(5000))) << name;
+  }
+}
+
+}  // namespace
+}  // namespace kvorum::server
