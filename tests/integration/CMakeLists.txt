@@ -93,7 +93,10 @@ list(TRANSFORM source_tests REPLACE "^source" "source_test" OUTPUT_VARIABLE sour
 set(operating_tests operating.Withdrawal operating.LogFlood operating.ErrorCodes operating.Rules
                     operating.Alpn operating.HugePages operating.Signals operating.SlowSyncs
                     operating.Packets operating.AtAnyNode directives.Honoured)
+set(memory_forms_tests Keys Strings Lists Sets Hashes SortedSets Streams JsonAndBloom Node)
+list(TRANSFORM memory_forms_tests PREPEND "memory_forms.")
 foreach(test IN ITEMS ${operating_tests} shards.FullReceiver
+                      ${memory_forms_tests} memory_forms.Coverage
                       compare.Findings compare.UnderLoad compare.Mistakes changes.LargeValues
                       changes.LateConsumer link_timeouts.Outage
                       sentinel_move.Answers sentinel_move.WayBack sentinel_move.Libraries
@@ -132,6 +135,7 @@ endforeach()
 set_tests_properties(migration.Moves PROPERTIES TIMEOUT 1800)
 set_tests_properties(link_timeouts.Outage memory_limit.Drift memory_limit.GrowingValues
                      shards.FullReceiver PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(${memory_forms_tests} PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 3600)
 set_tests_properties(archive_s3.S3 PROPERTIES SKIP_RETURN_CODE 77 TIMEOUT 900)
 
 add_test(NAME equal_copy.more_seeds COMMAND ${Python3_EXECUTABLE} -B

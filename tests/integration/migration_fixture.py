@@ -24,10 +24,10 @@ from differential.random_sorted_sets import SortedSetMaker  # noqa: E402
 from differential.random_streams import StreamMaker  # noqa: E402
 from harness.regions import Node, Refused, Regions, as_map, value_of, wait_for  # noqa: E402
 from harness.resp import encode_command  # noqa: E402
-from harness.servers import free_port  # noqa: E402
+from harness.servers import ServerFailure, free_port  # noqa: E402
 
-__all__ = ["ROOT", "Node", "Refused", "as_map", "encode_command", "free_port", "value_of",
-           "wait_for"]
+__all__ = ["ROOT", "Node", "Refused", "ServerFailure", "as_map", "encode_command", "free_port",
+           "value_of", "wait_for"]
 
 PEER = os.environ.get("KVORUM_PEER", "redis-server")
 SEED = int(os.environ.get("KVORUM_TEST_SEED", "1"))
