@@ -38,6 +38,7 @@ std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments k
                                       storage::ValueType type, int64_t deadline_us,
                                       NilInMulti reply) {
   Session& session = context.session;
+  context.keys.check_changes();  // a later refusal would not end the wait
   if (session.inside.any() || context.node.waits().gives_up(session) || context.keys.refused()) {
     if (session.inside.any() && reply == NilInMulti::kNull) {
       context.reply.null();

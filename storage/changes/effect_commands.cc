@@ -274,6 +274,7 @@ void EffectCommands::add_exchanges_as_script(const Effect& effect, std::string_v
     Effect next;
     if ((event != CollectionEvent::kNone && !merged) || !decode_effect(rest, next) ||
         next.kind != EffectKind::kChange || next.type != ValueType::kList ||
+        next.value.front() != static_cast<char>(CollectionChange::kExchange) ||
         next.database != effect.database || next.key != effect.key) {
       break;
     }

@@ -83,7 +83,12 @@ void complete_transaction(Node& node, Session& session, const std::vector<KeptCo
     arguments.assign(each.queued.arguments.begin(), each.queued.arguments.end());
     CommandContext context{node,      node.keys(),     session, *each.queued.command,
                            arguments, session.writer()};
+    const size_t reply_begin = session.output.buffer().size();
     node.dispatch().call_if_allowed(context);
+    if (!node.keys().refused()) continue;
+    // The leader has run the others, so only this command can fail.
+    session.output.drop_from(reply_begin);
+    session.writer().error(node.keys().take_back());
   }
   base::append_long(session.output.buffer(), reply.substr(begin));
   session.inside.transaction = false;

@@ -36,8 +36,12 @@ void once_command(CommandContext& context) {
   request.add(*wrapped);
   if (request.answer_retry()) return;
   CommandContext inner{context.node,     context.keys,       session,
-                       wrapped->command, wrapped->arguments, session.writer()};
-  request.execute([&] { inner.command.handler(inner); });
+                       wrapped->command, wrapped->arguments, context.reply};
+  request.execute([&] {
+    inner.command.handler(inner);
+    // A reply that is not whole must not be stored.
+    if (!inner.reply.has_room(1)) context.keys.refuse(kReplyTooLong);
+  });
 
   if (Blocked* wait = session.waits_for.get()) {  // it runs again with its id
     wait->command = &context.command;

@@ -79,7 +79,7 @@ void KeyAccess::guarded_change(const storage::Effect& effect, bool notifies) {
     changes_.apply(effect);
   }
   memory_.note_change(effect, bytes() - before);
-  if (memory_.changes() % kChangesPerCheck == 0) check_heap();
+  if (memory_.changes() % kChangesPerCheck == 0 && running_.session != nullptr) check_heap();
 }
 
 uint64_t KeyAccess::room_for_removal() const {

@@ -63,14 +63,12 @@ bool MemoryGuard::counts_as_data(const Effect& effect) const {
 void MemoryGuard::note_change(const Effect& effect, int64_t growth) {
   Running::Changes& changes = running_.changes;
   ++changes.count;
-  if (!counts_as_data(effect)) return;
-  if (is_removal(effect, growth)) {
-    growth = std::min<int64_t>(growth, 0);  // even a leaf that shrinks may be divided
-  } else {
-    changes.any_writes = true;
-  }
+  // A removal never counts as growth, though even a leaf that shrinks may be divided.
+  if (!counts_as_data(effect) || is_removal(effect, growth)) return;
+  changes.any_writes = true;
+  if (growth <= 0) return;
   changes.growth += growth;
-  if (growth > 0) unchecked_growth_ += static_cast<uint64_t>(growth);
+  unchecked_growth_ += static_cast<uint64_t>(growth);
 }
 
 bool MemoryGuard::measure_data(const storage::Keyspace& keyspace, uint64_t record_bytes) {

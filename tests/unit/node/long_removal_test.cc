@@ -2,6 +2,8 @@
 // after an undo, after a restart, and in the commands of the change stream.
 #include "base/random_numbers.h"
 #include "storage/changes/effect_commands.h"
+#include "storage/values/collection.h"
+#include "storage/values/range_changes.h"
 #include "tests/unit/node/scripted_fixture.h"
 
 namespace kvorum::server {
@@ -90,6 +92,28 @@ TEST_P(LongRemovalTest, EqualElementsOfLists) {
     compare({"LREM", "k", count, count[0] == '0' ? "1" : ""}, {"LRANGE", "k", "0", "-1"});
   }
   expect_restart_to_keep_all();
+}
+
+TEST(LongRemovalCommandsTest, AReplicaOfARegionGetsLremAfterAnotherChangeOfTheList) {
+  struct Replica final : storage::ChangeSink {
+    void add(const storage::Change& change) override { names.emplace_back(change.command[0]); }
+    bool is_server() const override { return true; }
+    std::vector<std::string> names;
+  } replica;
+  std::string pop, payload;
+  storage::begin_exchange(100, 1, pop);
+  for (const std::string& change : {pop, storage::encode_equal_elements({5, false, "x"})}) {
+    storage::encode_effect({.kind = storage::EffectKind::kChange,
+                            .type = storage::ValueType::kList,
+                            .key = "l",
+                            .value = change},
+                           payload);
+  }
+  storage::RecordView record;
+  record.header.kind = storage::RecordKind::kEffects;
+  record.payload = payload;
+  ASSERT_TRUE(storage::EffectCommands(replica, /*shared=*/1).add(record));
+  EXPECT_EQ(replica.names, (std::vector<std::string>{"EVAL", "LREM"}));
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, LongRemovalTest, testing::Range<uint64_t>(1, 4));

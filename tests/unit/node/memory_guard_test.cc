@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/unit/node/scripted_fixture.h"
+#include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {
 namespace {
@@ -70,6 +71,14 @@ TEST_F(MemoryGuardTest, ACommandThatRedisAllowsAtAFullNodeStopsAtTheLimit) {
   EXPECT_GT(reads, 0);
   EXPECT_THAT(run(read), HasSubstr(kNoRoom));
   EXPECT_LT(node->keyspace().kept_bytes(), 53u << 20);
+  std::string reply;
+  for (int i = 0; !reply.starts_with('-'); ++i) {
+    run({"XGROUP", "SETID", "s", "g", "$"});
+    Session& waiter = connect();
+    reply = run(waiter, {"XREADGROUP", "GROUP", "g", base::concat(i, std::string(4000, 'c')),
+                         "BLOCK", "0", "STREAMS", "s", ">"});
+    ASSERT_EQ(waiter.waits(), reply.empty()) << "a refused command does not wait";
+  }
   EXPECT_THAT(ask("XPENDING s g"), StartsWith(base::concat("*4 :", 100 * reads, " ")));
   check(R"(
     CONFIG SET maxmemory 26mb -> +OK
@@ -101,6 +110,18 @@ TEST_F(MemoryGuardTest, WhatACommandCollectsAndAnswersCounts) {
   EXPECT_THAT(ask("SSCAN s 0 COUNT 100"), StartsWith("*2"));
 }
 
+TEST_F(MemoryGuardTest, AReplyOfOneValueThatIsTooLongBecomesAnError) {
+  set_option("max-record-bytes", "8mb");
+  run({"RPUSH", "l", std::string(2 << 20, 'v')});
+  set_option("max-reply-bytes", "1mb");
+  set_option("maxmemory-clients", "1mb");
+  const std::vector<std::string> commands[] = {
+      {"LPOP", "l"}, {"ONCE", "id", "LPOP", "l"}, {"EVAL", "return #redis.call('LPOP', 'l')", "0"}};
+  for (const auto& command : commands)
+    EXPECT_THAT(run(connect(), command), HasSubstr("max-reply-bytes")) << command[0];
+  check("LLEN l -> :1");
+}
+
 TEST_F(MemoryGuardTest, ARecordThatOnlyRemovesMayBeLongerThanOthers) {
   std::vector<std::string> remove = {"DEL"};
   for (int i = 0; i < 2000; ++i) {
@@ -125,6 +146,17 @@ TEST_F(MemoryGuardTest, WatchesAndSubscriptionsCountAsBuffersOfTheirClient) {
     for (; taken < 5000 && !session.closing(); ++taken) run(session, {name, std::to_string(taken)});
     EXPECT_THAT(taken, testing::AllOf(testing::Gt(3000), testing::Lt(5000))) << name;
   }
+}
+
+using FollowerMemoryTest = ThreeNodes;
+
+TEST_F(FollowerMemoryTest, ARefusalInTheFollowersPartOfATransactionHitsNoOtherCommand) {
+  start_three({{"memory-limit", "96mb"}, {"max-reply-bytes", "1mb"}, {"maxmemory-clients", "1mb"}});
+  Words info = {"COMMAND", "INFO"};
+  info.resize(10'000, "set");
+  EXPECT_THAT(all_replies(send(*asked, {{"MULTI"}, {"SET", "k", "v"}, info, {"EXEC"}})),
+              HasSubstr("*2\r\n+OK\r\n-ERR the reply would be larger"));
+  EXPECT_EQ(say(*asked, {"GET", "k"}), "$1\r\nv\r\n");
 }
 
 }  // namespace
