@@ -108,7 +108,12 @@ class ClusterAdapter final : public ClusterOwner {
 
   bool fan_out(Session& publisher, std::string_view channel, std::string_view message,
                Position record, uint32_t number) override;
-  bool messages_backed_up() const override { return cluster_.message_sender().backed_up(); }
+  // A new leader first has to commit the records of the last one, whose messages come before its
+  // own.
+  bool messages_backed_up() const override {
+    return cluster_.message_sender().backed_up() ||
+           (cluster_.leads() && !cluster_.only_voter() && !cluster_.replica().settled());
+  }
   bool receives_messages() const override {
     if (!cluster_.started()) return cluster_.forming() || !admission_.has_peers();
     return cluster_.leader_watch().has_had_leader() || cluster_.outage() || cluster_.only_voter();

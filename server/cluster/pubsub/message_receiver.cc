@@ -121,6 +121,7 @@ std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_vi
 }
 
 storage::Lsn MessageReceiver::deliver_due() {
+  if (log_.leading()) recorded_.end_turn();  // before this leader publishes anything itself
   for (; !held_.empty(); held_.pop_front()) {
     Held& oldest = held_.front();
     const bool patient =

@@ -37,9 +37,10 @@ bool MemoryGuard::has_room(uint64_t bytes) {
   Allocator* const allocator = options_.memory_limit == 0 ? nullptr : host_.allocator();
   if (allocator == nullptr) return true;
   const int64_t taken = allocator->taken_bytes();
-  // Looking at the heap takes time, and a command that takes little must work in a full one too.
+  // Looking at the heap takes time. And a snapshot or a slot move may fill it, while usual
+  // transactions and scripts have to go on.
   const auto step = static_cast<int64_t>(MemoryBudget::notable_bytes(options_));
-  if (!std::exchange(running_.knows_room, true)) running_.room_until = taken + step;
+  if (!std::exchange(running_.knows_room, true)) running_.room_until = taken + 2 * step;
   const int64_t wanted = taken + static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 2));
   if (wanted <= running_.room_until) return true;
   if (!MemoryBudget::heap_has_room(bytes, host_, options_)) return false;

@@ -99,14 +99,14 @@ TEST_F(MemoryGuardTest, LongWorkEndsWhenTheHeapIsFull) {
 }
 
 TEST_F(MemoryGuardTest, WhatACommandCollectsAndAnswersCounts) {
-  set_option("max-record-bytes", "8mb");
-  run({"EVAL", "for i = 1, 100000 do redis.call('SADD', 's', 'member of a set:' .. i) end", "0"});
+  set_option("max-record-bytes", "16mb");
+  run({"EVAL", "for i = 1, 200000 do redis.call('SADD', 's', 'member of a set:' .. i) end", "0"});
   fill_heap();
-  for (const char* command : {"SSCAN s 0 COUNT 100000", "SUNION s s", "SORT s BY nosort",
-                              "SRANDMEMBER s -1000000", "SPOP s 100000", "SUNIONSTORE d s"}) {
+  for (const char* command : {"SSCAN s 0 COUNT 200000", "SUNION s s", "SORT s BY nosort",
+                              "SRANDMEMBER s -1000000", "SPOP s 200000", "SUNIONSTORE d s"}) {
     EXPECT_THAT(ask(command), HasSubstr(kNoRoom)) << command;
   }
-  check("SCARD s -> :100000\nDBSIZE -> :1");
+  check("SCARD s -> :200000\nDBSIZE -> :1");
   EXPECT_THAT(ask("SSCAN s 0 COUNT 100"), StartsWith("*2"));
 }
 
