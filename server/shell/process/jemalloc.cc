@@ -75,8 +75,8 @@ class Jemalloc final : public Allocator {
   }
 
   int64_t taken_bytes() override {
-    thread_local const uint64_t* const allocated = thread_counter("thread.allocatedp");
-    thread_local const uint64_t* const freed = thread_counter("thread.deallocatedp");
+    thread_local const uint64_t* allocated = thread_counter("thread.allocatedp");
+    thread_local const uint64_t* freed = thread_counter("thread.deallocatedp");
     return static_cast<int64_t>(*allocated - *freed);
   }
 
