@@ -103,7 +103,7 @@ class Keyspace {
   size_t kept_bytes() const;
   // Only the tables of the clients' databases, with their entries.
   size_t live_bytes() const;
-  // One of them.
+  // The table of one database, with its entries.
   size_t table_bytes(int database) const;
   // A snapshot is not much longer than this.
   size_t snapshot_limit_bytes() const;

@@ -1,4 +1,4 @@
-// Their bytes, and what they do to a Collection.
+// The bytes of the changes in range_changes.h, and what they do to a Collection.
 #include "storage/values/range_changes.h"
 
 #include <algorithm>

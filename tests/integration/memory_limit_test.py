@@ -233,8 +233,12 @@ class WholeKeys(ContainerTest):
                     connection.command("SETBIT", f"day:{day}", "50000000", "1")
                 self.assertRegex(connection.command("EXEC").body, b"OOM .* memory-limit")
         self.assertEqual([node.ask("DBSIZE") for node in self.nodes], [0] * 3)
+        peaks = list(map(peak_mb, self.nodes))
+        self.nodes[2].stop()
+        self.run_first(3)
+        self.assertEqual(wait_for(lambda: [self.nodes[2].ask("DBSIZE")], "it serves again"), [0])
         if not SANITIZED:
-            self.assertLess(max(map(peak_mb, self.nodes)), LIMIT_MB)
+            self.assertLess(max(*peaks, peak_mb(self.nodes[2])), LIMIT_MB)
 
     def test_reading_or_trimming_all_data_does_not_double_it(self):
         self.make_nodes(1, "--memory-limit", f"{LIMIT_MB}mb", "--maxmemory", "70mb")

@@ -84,7 +84,7 @@ bool fits_other_nodes(CommandContext& context) {
 void finish_kill(CommandContext& context, int64_t killed_here, bool at_all_nodes) {
   // The old form names an address, and answers OK or an error instead of a number.
   const bool old_form = context.arguments.size() == 3;
-  // Its error promises nothing, so it need not wait for a fence.
+  // That error says that nobody was killed, so it needs no fence.
   LateReply late{.fenced = killed_here > 0 || !old_form, .write_reply = {}};
   NodeId unreached = storage::kNobody;
   if (at_all_nodes) {

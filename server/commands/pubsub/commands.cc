@@ -39,7 +39,8 @@ void confirm(CommandContext& context, Subscription kind, std::optional<std::stri
   }
 }
 
-// The error that replaces a reply without room cannot take the change back.
+// A reply without room becomes an error, although the subscriptions have changed. So the client
+// is closed.
 void finish_change(CommandContext& context) {
   context.node.cluster_interface().messages().order_subscriptions(context.session);
   if (!context.reply.has_room(0)) context.session.close_when_sent();
@@ -83,8 +84,8 @@ void publish(CommandContext& context, Subscription kind) {
   Session& session = context.session;
   size_t receivers = 0;
   const bool has_id = session.activity.last_command->flags & command_flag::kGivesRequestId;
-  // The message is dropped if that record is undone. For a forwarded client the record may be a
-  // stranger's, so only this reply can tell of the loss.
+  // The message is dropped if that record is undone. For a forwarded client the record may be
+  // another client's, so only this reply can tell of the loss.
   const bool may_be_dropped =
       session.proxy.client != nullptr && session.last_write.lsn > node.log().commit().lsn;
   if (may_be_dropped) context.keys.depend_on(session.last_write.lsn);

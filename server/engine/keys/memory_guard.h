@@ -29,7 +29,7 @@ class MemoryGuard {
   // --- The heap.
   // Whether it has room for what the command has taken so far, and for so much more.
   [[nodiscard]] bool has_room(uint64_t bytes);
-  // The same for a command that goes on. Its record and its undo may have to move to grow.
+  // The same between two steps of a command, with room to reallocate its record or its undo.
   [[nodiscard]] bool may_go_on(uint64_t record_bytes);
 
   // --- The record.
@@ -41,7 +41,7 @@ class MemoryGuard {
   [[nodiscard]] bool only_removes() const { return !running_.changes.any_writes; }
   // Whether the smallest member can hold the data as it is now, and the record.
   [[nodiscard]] bool fits_members(const storage::Keyspace& keyspace, uint64_t record_bytes) {
-    // No member is so small that it matters.
+    // Even the smallest member can hold such a record.
     constexpr uint64_t kShortRecordBytes = 1 << 20;
     if (unchecked_growth_ <= allowed_growth_ && record_bytes < kShortRecordBytes) return true;
     return measure_data(keyspace, record_bytes);

@@ -125,7 +125,7 @@ class ClusterMessages {
   // PubSub::publish.
   virtual bool fan_out(Session& publisher, std::string_view channel, std::string_view message,
                        storage::Position record, uint32_t number) = 0;
-  // So many wait for a slow link that publishers have to wait too.
+  // Publishers have to wait: for a slow link, or until a new leader has delivered earlier messages.
   virtual bool messages_backed_up() const = 0;
   // False: this node has just started, and would miss what is published at the others.
   virtual bool receives_messages() const = 0;

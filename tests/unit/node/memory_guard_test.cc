@@ -148,6 +148,24 @@ TEST_F(MemoryGuardTest, WatchesAndSubscriptionsCountAsBuffersOfTheirClient) {
   }
 }
 
+TEST_F(MemoryGuardTest, AClientIsClosedIfItsChangeOfSubscriptionsCannotBeConfirmed) {
+  set_option("max-reply-bytes", "1mb");
+  set_option("maxmemory-clients", "1mb");
+  std::vector<std::string> unsubscribe(50'000, "channel");
+  unsubscribe[0] = "UNSUBSCRIBE";
+  Session& session = connect();
+  EXPECT_THAT(run(session, unsubscribe), StartsWith("-ERR the reply would be larger"));
+  EXPECT_TRUE(session.closing());
+}
+
+TEST_F(MemoryGuardTest, MonitorCutsALongCommandOff) {
+  Session& monitor = connect();
+  run(monitor, {"MONITOR"});
+  run({"EXISTS", "short", std::string(1 << 20, 'k')});
+  EXPECT_THAT(take(monitor),
+              testing::EndsWith("\"short\" \"... (too long for memory-limit)\"\r\n"));
+}
+
 using FollowerMemoryTest = ThreeNodes;
 
 TEST_F(FollowerMemoryTest, ARefusalInTheFollowersPartOfATransactionHitsNoOtherCommand) {
