@@ -17,6 +17,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "replication/cannot_elect.h"
@@ -329,14 +330,18 @@ class Replica {
   int64_t reads_until_us() const;
   // The lease covers a read at this clock reading: no other node has to be asked.
   bool lease_covers(int64_t read_us) const { return has_lease() && reads_until_us() >= read_us; }
+  // A majority has answered within the length of a lease, whether or not reads rely on one.
+  bool hears_majority() const { return majority_acked_us() >= now_us_ - lease_length_us(); }
   // Leases are unsafe where this node's clock may stand still while the others' go on, as in a
   // virtual machine that is suspended. Without them reads depend on no clock.
   void set_lease_based_reads(bool lease_based);
   // The cluster's time of day at the last read_clocks().
   const ClusterTime& time() const { return time_; }
-  // The leader of `term` has seen this time of day. A follower whose time lags catches up.
+  // The leader of `term` has seen this time of day. A follower whose time lags catches up. One that
+  // still has the time of an earlier leader may also be ahead.
   void learn_time(storage::Term term, int64_t time_us) {
-    if (term == this->term() && !leading() && time_.known()) time_.remember(time_us);
+    if (term != this->term() || leading() || !time_.known()) return;
+    std::exchange(term_of_time_, term) == term ? time_.remember(time_us) : time_.follow(time_us);
   }
   void announce_time(int64_t time_us) { time_.announce(time_us); }
   // How far the member's wall clock is ahead of the cluster's time; 0 if not known.
@@ -474,6 +479,7 @@ class Replica {
   // The newest of our clock readings that a majority has sent back; this node itself counts as now.
   int64_t majority_acked_us() const { return newest_of_majority(&Progress::acked_sent_us); }
   bool has_lease() const { return lease_based_reads_ && !timeout_now_sent_; }
+  int64_t lease_length_us() const { return election_timeout_us() * 8 / 10; }
   int64_t lease_us() const;
   void note_transfer(storage::NodeId to);
   void continue_transfer();
@@ -486,6 +492,7 @@ class Replica {
   const int64_t commit_news_delay_us_;
   bool learner_;
   bool lease_based_reads_;
+  storage::Term term_of_time_{0};  // of the leader whose time of day this node has taken last
   bool may_campaign_ = true;
   std::map<storage::NodeId, uint32_t> priorities_;
   std::map<storage::NodeId, TransferBackoff> backoffs_;

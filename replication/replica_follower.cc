@@ -86,7 +86,9 @@ void Replica::follow(const Message& message) {
   restart_election_timer();
   // Only a heartbeat sets the time: appends with records may have been on their way for long.
   const bool prompt = message.records.empty() && message.sent_us != 0;
-  if (prompt && message.wall_us != 0) time_.follow(message.wall_us);
+  if (!prompt || message.wall_us == 0) return;
+  time_.follow(message.wall_us);
+  term_of_time_ = term();
 }
 
 // Skips records that the log has, cuts the log at the first conflict, appends the rest. False if

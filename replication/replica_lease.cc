@@ -49,7 +49,7 @@ int64_t Replica::newest_of_majority(int64_t Progress::*clock, storage::Position 
 int64_t Replica::lease_us() const {
   const int64_t promised_us =
       newest_of_majority(&Progress::acked_sent_us, {term(), timeout_changed_at_});
-  return std::max(majority_acked_us(), promised_us + election_timeout_us() * 8 / 10);
+  return std::max(majority_acked_us(), promised_us + lease_length_us());
 }
 
 int64_t Replica::reads_until_us() const {

@@ -109,10 +109,11 @@ class ClusterAdapter final : public ClusterOwner {
   bool fan_out(Session& publisher, std::string_view channel, std::string_view message,
                Position record, uint32_t number) override;
   // A new leader first has to commit the records of the last one, whose messages come before its
-  // own.
+  // own. One that is cut off may have a successor already.
   bool messages_backed_up() const override {
-    return cluster_.message_sender().backed_up() ||
-           (cluster_.leads() && !cluster_.only_voter() && !cluster_.replica().settled());
+    if (cluster_.message_sender().backed_up()) return true;
+    if (!cluster_.leads() || cluster_.only_voter()) return false;
+    return !cluster_.replica().settled() || !cluster_.replica().hears_majority();
   }
   bool receives_messages() const override {
     if (!cluster_.started()) return cluster_.forming() || !admission_.has_peers();

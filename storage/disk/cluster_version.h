@@ -128,7 +128,7 @@ inline constexpr uint32_t kModuleTypesVersion = 15;
 // Since when scripts spell numbers in the shortest form, unless the data says otherwise.
 inline constexpr uint32_t kShortestNumbersVersion = 15;
 // Since when a leader tells a follower after which record its client's WATCH holds.
-inline constexpr uint32_t kWatchPlaceVersion = 16;
+inline constexpr uint32_t kWatchLsnVersion = 16;
 // Since when notify-keyspace-events is an option of the cluster.
 inline constexpr uint32_t kSharedEventsVersion = 16;
 // Since when every node takes a CLIENT KILL that also names other nodes' clients.

@@ -50,8 +50,10 @@ bool count_killed(const Calls& calls, Session& session, int64_t& killed) {
 }  // namespace
 
 void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us) {
-  reply_late(context, {cluster_of(context.node).pause().pause(mode, for_us),
-                       election_timeout_ms(context.node), /*fenced=*/true, write_ok});
+  ClusterPause& pause = cluster_of(context.node).pause();
+  reply_late(context,
+             {pause.pause(mode, for_us), election_timeout_ms(context.node), /*fenced=*/true,
+              write_ok, [&pause](Calls& calls) { return pause.has_reached_majority(calls); }});
 }
 
 void unpause_all_nodes(CommandContext& context) {

@@ -37,10 +37,11 @@ void reply_late(CommandContext& context, LateReply late) {
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   blocked->try_finish = [&node, late = std::move(late), fence, answer_deadline_us,
-                         fence_deadline_us](Session& session) {
+                         fence_deadline_us](Session& session) mutable {
     const bool answered = std::ranges::all_of(late.calls, &NodeRequests::Call::over);
     if (!answered && node.clock().monotonic_us() < answer_deadline_us) return false;
     if (fence != nullptr && can_fence(node) && node.clock().patience_us() < fence_deadline_us) {
+      if (late.has_enough_answers && !late.has_enough_answers(late.calls)) return false;
       if (!forwarding_of(node).forwarder().fences().has_passed(*fence)) return false;
       session.reads.see(node.log().commit());
     }

@@ -15,6 +15,8 @@ struct LateReply {
   int64_t answer_timeout_ms = 0;
   bool fenced = false;  // after the answers it waits for a CommitFences::Fence
   std::function<void(const NodeRequests::Calls&, Session&)> write_reply;
+  // If set, the fence begins when this returns true. It may add calls.
+  std::function<bool(NodeRequests::Calls&)> has_enough_answers = {};
 };
 
 // Answers at once in a transaction, which cannot wait, and to a client that has killed itself.

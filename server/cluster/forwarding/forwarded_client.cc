@@ -196,6 +196,11 @@ ForwardedClient::Next ForwardedClient::send_some() {
   size_t bytes = 0;
   for (size_t i = queue.first_waiting(); i < queue.size() && bytes < kBatchBytes && !closed_; ++i) {
     if (queue[i].state != State::kWaiting) continue;
+    if (watches_.would_meet_ended_watches(queue[i])) {
+      closed_ = true;
+      ++bytes;  // so that it comes again
+      break;
+    }
     if (queue[i].watch == Watch::kEnds && !watches_.can_decide(queue[i])) {
       if (i > 0) break;                               // earlier commands go first
       if (!put_renewals_first()) return Next::kSoon;  // it waits for records to be applied

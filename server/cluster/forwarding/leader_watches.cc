@@ -11,10 +11,17 @@
 
 namespace kvorum::server {
 
+bool LeaderWatches::would_meet_ended_watches(const ForwardedCommand& command) const {
+  if (keys_at_leader_ == 0) return false;
+  const WatchSet* set = command.extras == nullptr ? nullptr : command.extras->watches.set.get();
+  return set == nullptr ? command.settings.transaction : set != set_at_leader_.lock().get();
+}
+
 void LeaderWatches::sending(const ForwardedCommand& command) {
   if (command.watch == ForwardedCommand::Watch::kEnds) {
     keys_at_leader_ = 0;
   } else if (const WatchSpan& span = command.extras->watches; span.begin <= keys_at_leader_) {
+    set_at_leader_ = span.set;
     keys_at_leader_ = std::max(keys_at_leader_, span.end);
   }
 }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <string_view>
 
 #include "server/cluster/forwarding/command_queue.h"
@@ -17,6 +18,9 @@ class LeaderWatches {
       : node_(node), session_(session), queue_(queue), pool_(pool) {}
 
   void stream_begins() { keys_at_leader_ = 0; }
+  // True if the command needs a new stream: the leader still watches the keys of an earlier
+  // transaction, which this node has answered itself.
+  bool would_meet_ended_watches(const ForwardedCommand& command) const;
   // For each command that has a ForwardedCommand::Watch.
   void sending(const ForwardedCommand& command);
   // For a WATCH or a renewal. Returns the reply for the client.
@@ -42,7 +46,8 @@ class LeaderWatches {
   Session& session_;
   CommandQueue& queue_;
   CommandPool& pool_;
-  size_t keys_at_leader_ = 0;  // the leader watches so many of the first keys of the set
+  std::weak_ptr<WatchSet> set_at_leader_;
+  size_t keys_at_leader_ = 0;  // the leader watches so many of the first keys of that set
 };
 
 }  // namespace kvorum::server

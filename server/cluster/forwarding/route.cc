@@ -323,6 +323,15 @@ bool waits_to_catch_up(Node& node, Session& session, const Command& command) {
   return true;
 }
 
+// Only the leader knows which writes lie before the present time.
+bool tells_time_at_leader(Node& node, const Session& session, const Command& command) {
+  const Cluster& cluster = cluster_of(node);
+  return (command.flags & (kCatchesUp | kWhileSubscribed)) == kCatchesUp && !session.multi.open &&
+         node.consistency_of(session) == Consistency::kLinearizable &&
+         can_catch_up(node, /*needs_records=*/false) &&
+         cluster.ready_link(cluster.leader()) != nullptr;
+}
+
 // The leader's build is older than this one: it would answer that there is no newer version.
 bool leader_is_older(Node& node) {
   const PeerLink* link = cluster_of(node).ready_link(cluster_of(node).leader());
@@ -392,6 +401,7 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
   }
   if (waits_for_answered_writes(node, forwarder, session, command)) return Route::kLater;
   if (waits_for_current_options(node, session, command)) return Route::kLater;
+  if (tells_time_at_leader(node, session, command)) return Route::kLeader;
   if (waits_to_catch_up(node, session, command)) return Route::kLater;
   const bool writing = writes(session, command);
   // MEMBER, SCRIPT and CONFIG SET may be sent to any node.

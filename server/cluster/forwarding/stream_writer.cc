@@ -25,7 +25,7 @@ void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t ol
     return send_to_old_build(command, packed, oldest_unanswered);
   packed.after_lost_write = command.after_lost_write && version_ >= storage::kLostWriteVersion;
   packed.watch_returns_lsn =
-      command.watch == ForwardedCommand::Watch::kBegins && version_ >= storage::kWatchPlaceVersion;
+      command.watch == ForwardedCommand::Watch::kBegins && version_ >= storage::kWatchLsnVersion;
   packed.settings.own_quorum &= version_ >= storage::kMembershipOptionsVersion;
   packed.reports_keys = tracked != nullptr && tracked->runs_scripts && !tracked->leader_is_older;
   if (command.extras != nullptr && version_ >= storage::kUsersVersion) {

@@ -48,20 +48,21 @@ void MessageSender::forget_above(storage::Lsn kept) {
 }
 
 // A node that hangs, or whose link stays down, is not waited for. Otherwise each PUBLISH would take
-// an election timeout.
+// an election timeout. Its silence does not count while this node is the one that is cut off.
 bool MessageSender::is_confirming(const Receiver& receiver) const {
   if (!receiver.confirms || receiver.skipped_after != 0 || receiver.confirmed == newest()) {
     return false;
   }
   const int64_t silent_us =
       clock_.patience_us() -
-      std::max(receiver.confirmed_us, queued(receiver.confirmed + 1).added_us);
+      std::max({receiver.confirmed_us, queued(receiver.confirmed + 1).added_us, cut_off_until_us_});
   return silent_us < cluster_.election_timeout_us();
 }
 
 bool MessageSender::awaited(NodeId peer, const Receiver& receiver) const {
   if (!is_confirming(receiver)) return false;
-  if (receiver.linked && receiver.confirmed < newest_marker_) return true;
+  const bool may_publish = receiver.linked || peer == cluster_.leader();
+  if (may_publish && receiver.confirmed < newest_marker_) return true;
   return receiver.confirmed < newest_message_ && subscribers_.has_subscribers(peer);
 }
 
@@ -146,7 +147,9 @@ void MessageSender::receive(NodeId from, const peer::MessagesAck& ack) {
 void MessageSender::send_until(storage::Lsn commit) {
   const auto must_tell = [](const auto& row) { return row.second.must_tell_loss; };
   if (queue_.empty() && std::ranges::none_of(receivers_, must_tell)) return;
-  while (released_ < newest() && queued(released_ + 1).gate <= commit) ++released_;
+  // Nobody has had a message while it waited for its record, so its age begins now.
+  for (; released_ < newest() && queued(released_ + 1).gate <= commit; ++released_)
+    queue_[released_ - before_queue_].added_us = clock_.patience_us();
   for (auto& [peer, receiver] : receivers_) send(peer, receiver);
   const bool was_backed_up = backed_up();
   trim();
@@ -239,7 +242,17 @@ bool MessageSender::must_give_up(NodeId peer, const Receiver& receiver) const {
   return backed_up() && now_us - receiver.progress_us >= limit_us;
 }
 
+void MessageSender::note_whether_cut_off() {
+  if (cluster_.outage() || cluster_.ready_link(cluster_.leader()) != nullptr) {
+    is_cut_off_ = false;
+  } else if (cluster_.leads()) {
+    is_cut_off_ = cluster_.replica().settled() && !cluster_.replica().hears_majority();
+  }
+  if (is_cut_off_) cut_off_until_us_ = clock_.patience_us();
+}
+
 void MessageSender::tick() {
+  note_whether_cut_off();
   std::erase_if(receivers_, [&](const auto& row) { return !cluster_.links().contains(row.first); });
   for (auto& [peer, receiver] : receivers_) {
     if (receiver.sent >= released_) receiver.progress_us = clock_.patience_us();

@@ -56,8 +56,9 @@ class MessageSender {
   // Queues the message, to be sent in order once the log record `gate` is committed. Returns its
   // number if the publisher's reply has to wait for it (Gate::message), else 0.
   uint64_t add(const peer::PackedMessage& message, storage::Lsn gate);
-  // Queues an empty message that all linked nodes confirm, also those without subscribers. They
-  // have then read all that this node has sent before. Returns its number, or 0 if none is awaited.
+  // Queues an empty message that the leader and all linked nodes confirm, also without subscribers.
+  // They have then read all that this node has sent before. Returns its number, or 0 if none is
+  // awaited.
   uint64_t add_marker();
   // Drops the messages that wait for records above `kept`, which are gone or may never commit.
   void forget_above(storage::Lsn kept);
@@ -114,6 +115,7 @@ class MessageSender {
   // Returns the message's number if any node is awaited, else 0.
   uint64_t enqueue(Queued queued);
   uint64_t count_messages(uint64_t after, uint64_t through) const;
+  void note_whether_cut_off();
   bool must_give_up(storage::NodeId peer, const Receiver& receiver) const;
   bool is_confirming(const Receiver& receiver) const;
   bool awaited(storage::NodeId peer, const Receiver& receiver) const;
@@ -141,6 +143,9 @@ class MessageSender {
   uint64_t newest_message_ = 0, newest_marker_ = 0;  // newest() is the greater of the two
   size_t bytes_ = 0;
   bool replies_wait_ = false;
+  // As a leader, this node has lost its majority, and it has found no other leader yet.
+  bool is_cut_off_ = false;
+  int64_t cut_off_until_us_ = 0;
   std::map<storage::NodeId, Receiver> receivers_;
   std::map<storage::NodeId, uint64_t> lost_;  // since the peer last got messages
 };

@@ -1,6 +1,8 @@
 #include "server/cluster/requests/cluster_pause.h"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 namespace kvorum::server {
 
@@ -19,6 +21,19 @@ NodeRequests::Calls ClusterPause::unpause() {
   ended_ = next_stamp();
   release();
   return tell_all();
+}
+
+bool ClusterPause::has_reached_majority(NodeRequests::Calls& calls) {
+  if (cluster_.version() < peer::Request::kSince) return true;  // some cannot confirm
+  const std::vector<storage::NodeId> voters = cluster_.membership().voters();
+  const auto confirmed = std::ranges::count_if(voters, [&](storage::NodeId voter) {
+    const auto call = std::ranges::find(calls, voter, &NodeRequests::Call::to);
+    return voter == cluster_.identity().node || (call != calls.end() && (*call)->reply.has_value());
+  });
+  if (confirmed > std::ssize(voters) / 2) return true;
+  std::erase_if(calls, [](const auto& call) { return call->lost; });
+  calls = tell_all(std::move(calls));
+  return false;
 }
 
 void ClusterPause::receive(const Session& from, const peer::Pause& told) {
@@ -62,10 +77,10 @@ peer::Pause ClusterPause::message(uint64_t number) const {
           mode == ClientPause::Mode::kNone ? 0 : pause_.until_us() - now_us};
 }
 
-NodeRequests::Calls ClusterPause::tell_all() {
-  NodeRequests::Calls calls;
+NodeRequests::Calls ClusterPause::tell_all(NodeRequests::Calls calls) {
   for (const auto& [peer, link] : cluster_.links()) {
-    if (requests_.link_to(peer) == nullptr) continue;
+    const bool is_told = std::ranges::count(calls, peer, &NodeRequests::Call::to) != 0;
+    if (is_told || requests_.link_to(peer) == nullptr) continue;
     calls.push_back(requests_.expect_answer(peer));
     link->send(message(calls.back()->number));
   }

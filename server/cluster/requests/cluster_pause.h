@@ -23,6 +23,9 @@ class ClusterPause {
   // Both return the confirmations that the connected nodes will send.
   [[nodiscard]] NodeRequests::Calls pause(ClientPause::Mode mode, int64_t for_us);
   [[nodiscard]] NodeRequests::Calls unpause();
+  // True if most voters have confirmed, so that every later leader hears of the pause. If not, adds
+  // the calls of nodes that have connected since.
+  [[nodiscard]] bool has_reached_majority(NodeRequests::Calls& calls);
 
   void receive(const Session& from, const peer::Pause& told);
   void link_ready(storage::NodeId peer) { tell(peer); }
@@ -33,7 +36,8 @@ class ClusterPause {
   void hold(ClientPause::Mode mode, int64_t for_us);
   void release();
   peer::Pause message(uint64_t number) const;
-  NodeRequests::Calls tell_all();
+  // Adds a call for each connected node that has none.
+  NodeRequests::Calls tell_all(NodeRequests::Calls calls = {});
 
   const ClusterView& cluster_;
   NodeRequests& requests_;

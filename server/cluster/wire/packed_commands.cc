@@ -31,7 +31,7 @@ enum CommandBit : uint64_t {
   kHasAttachment = 1 << 11,
   kAfterLostWrite = 1 << 12,
   kOwnQuorum = 1 << 13,
-  kWantsWatchPlace = 1 << 14,
+  kWatchReturnsLsn = 1 << 14,
   kOptionalFields = kHasSerial | kHasWaited | kHasDescription | kHasScript | kHasAttachment,
   kAllCommandBits = (1 << 15) - 1,
 };
@@ -64,7 +64,7 @@ uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
   command.keeps_database = (bits & kKeepsDatabase) != 0;
   command.records_reply = (bits & kRecordsReply) != 0;
   command.after_lost_write = (bits & kAfterLostWrite) != 0;
-  command.watch_returns_lsn = (bits & kWantsWatchPlace) != 0;
+  command.watch_returns_lsn = (bits & kWatchReturnsLsn) != 0;
   command.counted = (bits & kWasCounted) != 0;
   command.reports_keys = (bits & kReportsKeys) != 0;
   command.serial = command.waited_us = 0;
@@ -210,7 +210,7 @@ void append_command(const PackedCommand& command, std::string& out) {
       bit_if(!command.script.empty(), kHasScript) | bit_if(command.reports_keys, kReportsKeys) |
       bit_if(!command.attachment.empty(), kHasAttachment) |
       bit_if(command.after_lost_write, kAfterLostWrite) | bit_if(settings.own_quorum, kOwnQuorum) |
-      bit_if(command.watch_returns_lsn, kWantsWatchPlace);
+      bit_if(command.watch_returns_lsn, kWatchReturnsLsn);
   char head[4 * storage::kMaxVarintBytes];
   char* end = store_varint(head, bits);
   end = store_varint(end, settings.database);

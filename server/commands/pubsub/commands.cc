@@ -84,10 +84,8 @@ void publish(CommandContext& context, Subscription kind) {
   Session& session = context.session;
   size_t receivers = 0;
   const bool has_id = session.activity.last_command->flags & command_flag::kGivesRequestId;
-  // The message is dropped if that record is undone. For a forwarded client the record may be
-  // another client's, so only this reply can tell of the loss.
-  const bool may_be_dropped =
-      session.proxy.client != nullptr && session.last_write.lsn > node.log().commit().lsn;
+  // The message is dropped if that record is undone, and then this reply has to tell of the loss.
+  const bool may_be_dropped = session.last_write.lsn > node.log().commit().lsn;
   if (may_be_dropped) context.keys.depend_on(session.last_write.lsn);
   if (session.inside.any() || has_id || may_be_dropped) {
     receivers = node.pubsub().receivers(kind, channel);

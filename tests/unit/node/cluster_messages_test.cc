@@ -285,6 +285,72 @@ TEST_F(ClusterMessagesTest, AForwardedPublishIsNotAnsweredWhileItsMessageMayBeDr
   EXPECT_EQ(all_replies(publisher), ":0\r\n");
 }
 
+TEST_F(ClusterMessagesTest, APublishBehindAnUndoneWriteIsNotAnsweredAsDone) {
+  start_three();
+  held = {{leads->id, asked->id}, {leads->id, third->id}};
+  TestClient& publisher = send(*leads, {{"SET", "k", "undone"}, {"PUBLISH", "c", "dropped"}});
+  run_ms(5);
+  isolate(*leads);
+  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  heal();
+  EXPECT_THAT(all_replies(publisher), testing::HasSubstr("\r\n-TIMEOUT"));
+}
+
+TEST_F(ClusterMessagesTest, ALeaderThatIsCutOffAnswersNoPublishUntilItIsBack) {
+  for (const int cut_off_for_ms : {0, 260}) {
+    start_three();
+    TestClient& listener = subscriber(*third);
+    isolate(*leads);
+    run_ms(cut_off_for_ms);
+    TestClient& publisher = send(*leads, {{"PUBLISH", "c", "m"}});
+    run_ms(450 - cut_off_for_ms);
+    EXPECT_EQ(publisher.take(), "");
+    heal();
+    EXPECT_THAT(all_replies(publisher), testing::StartsWith(":"));
+    EXPECT_EQ(listener.take(), message("m"));
+    for (Member* member : alive()) kill(*member);
+    members.clear();
+  }
+}
+
+TEST_F(ClusterMessagesTest, AMessageThatHasWaitedForItsRecordReachesLaterSubscribers) {
+  start_three();
+  held = {{asked->id, leads->id}, {third->id, leads->id}};
+  TestClient& publisher = send(*leads, {{"SET", "k", "1"}, {"PUBLISH", "c", "m"}});
+  run_ms(5);
+  isolate(*leads);
+  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  TestClient& listener = subscriber(*leader());
+  heal();
+  EXPECT_THAT(all_replies(publisher), testing::StartsWith("+OK\r\n:"));
+  run_ms(100);
+  EXPECT_EQ(listener.take(), message("m"));
+}
+
+TEST_F(ClusterMessagesTest, ANewLeaderPublishesAfterTheMessagesOfEarlierRecords) {
+  start_three();
+  TestClient &at_next = subscriber(*asked), &at_other = subscriber(*third);
+  held = {{asked->id, leads->id}, {third->id, leads->id}};
+  send(*leads, {{"MULTI"}, {"INCR", "n"}, {"PUBLISH", "c", "first"}, {"EXEC"}});
+  run_ms(5);
+  kill(*leads);
+  Member* next = nullptr;
+  // One turn at a time, to meet the new leader before its first commit.
+  for (int turn = 0; turn < 10'000 && next == nullptr; ++turn) {
+    for (Member* member : alive()) {
+      member->host.monotonic_now_us += 1000;
+      member->node->tick();
+      if (cluster_of(*member->node).leads()) next = member;
+    }
+    if (next == nullptr) pump();
+  }
+  ASSERT_NE(next, nullptr);
+  ASSERT_FALSE(cluster_of(*next->node).replica().settled());
+  all_replies(send(*next, {{"PUBLISH", "c", "second"}}));
+  for (TestClient* listener : {&at_next, &at_other})
+    EXPECT_EQ(listener->take(), message("first") + message("second"));
+}
+
 TEST_F(ClusterMessagesTest, NobodyMissesUnnoticedWhatIsCommittedAfterAnOutage) {
   start_three();
   for (const int outage_ms : {10'000, 70'000}) {

@@ -140,6 +140,19 @@ TEST_F(ClusterPlacesTest, KillAndPauseAnswerWhenTheWritesUnderWayAreCommitted) {
   }
 }
 
+TEST_F(ClusterPlacesTest, APauseAtALeaderThatIsCutOffIsAnsweredWhenItStopsTheOthers) {
+  start_three();
+  isolate(*leads);
+  TestClient& supervisor = send(*leads, {{"CLIENT", "PAUSE", "9000", "WRITE"}});
+  run_ms(450);
+  EXPECT_EQ(supervisor.take(), "");
+  heal();
+  EXPECT_EQ(all_replies(supervisor), "+OK\r\n");
+  TestClient& writer = send(*third, {{"INCR", "n"}});
+  run_ms(1000);
+  EXPECT_EQ(writer.take(), "");
+}
+
 TEST_F(ClusterPlacesTest, AKilledWorkerGetsNoJob) {
   start_three();
   TestClient& worker = send(*asked, {{"BLPOP", "jobs", "0"}});
@@ -176,6 +189,34 @@ TEST_F(ClusterPlacesTest, TimeAtAFollowerIsNotBeforeTheLeaders) {
       newest_us = told_us;
     }
   }
+}
+
+TEST_F(ClusterPlacesTest, TimeIsToldWhenEveryNodeShowsTheWritesBeforeIt) {
+  start_three();
+  for (Member* member : {leads, asked}) {
+    stall_followers(true);
+    send(*leads, {{"INCR", "n"}});
+    TestClient& client = send(*member, {{"TIME"}});
+    run_ms(50);
+    EXPECT_EQ(client.take(), "");
+    stall_followers(false);
+    EXPECT_THAT(all_replies(client), testing::StartsWith("*2\r\n"));
+  }
+}
+
+TEST_F(ClusterPlacesTest, TimeAtAFormerLeaderIsNotAheadOfTheNewLeaders) {
+  start_three();
+  held = {{leads->id, asked->id}, {leads->id, third->id}};
+  run_ms(100);  // so the time of both followers lags
+  held.clear();
+  pump();
+  isolate(*leads);
+  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  heal();
+  // In a transaction it is told by the node itself.
+  const std::string replies = all_replies(send(*leads, {{"MULTI"}, {"TIME"}, {"EXEC"}}));
+  const int64_t at_former_us = time_us(replies.substr(replies.find("*2")));
+  EXPECT_GE(time_us(send(*leader(), {{"TIME"}}).take()), at_former_us);
 }
 
 // --- Behind one address.

@@ -94,6 +94,24 @@ TEST_F(ClusterWatchTest, ExecRunsAfterAHandOverUnlessAKeyWasTouched) {
   }
 }
 
+// The renewal is sent again after EXEC has been answered here.
+TEST_F(ClusterWatchTest, ARenewalThatComesLateAbortsNoLaterTransaction) {
+  start_three();
+  TestClient& client = watcher(*asked, "k");
+  cut(asked->id, leads->id);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  held = {{asked->id, leads->id}};
+  send_transaction(client);
+  run_ms(5);
+  say(*leads, {"SET", "k", "1"});
+  run_ms(20);
+  cut(asked->id, leads->id);
+  held.clear();
+  EXPECT_EQ(all_replies(client), kAborted);
+  say(*leads, {"SET", "k", "2"});
+  EXPECT_EQ(transact(client), kRan);
+}
+
 TEST_F(ClusterWatchTest, KeysOfSeveralCommandsAndDatabasesAreWatchedAtTheNextLeader) {
   start_three();
   for (const char* touched : {"none", "0", "1"}) {
