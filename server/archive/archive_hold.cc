@@ -4,6 +4,7 @@
 
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/session/cluster_interface.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 
@@ -17,7 +18,8 @@ void ArchiveHold::tick(storage::Lsn archived) {
   constexpr int64_t kFallbackHoldUs = 600'000'000;
   const Sample now{task_.clock.monotonic_us(), task_.log.commit().lsn};
   if (archived != storage::Lsn{0}) first_ = archived;
-  task_.cluster->storage().announce_archive_hold(first_);
+  task_.cluster->storage().announce_archive_hold(
+      first_, std::max(task_.log.wal().oldest_lsn(), lacked_.next()));
   const std::optional<storage::Lsn> told = task_.cluster->storage().leaders_archive_hold();
   if (told != storage::Lsn{0}) {
     first_ = told.value_or(first_);

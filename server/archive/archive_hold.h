@@ -3,6 +3,7 @@
 // keeps. Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -17,6 +18,8 @@ class ArchiveHold {
   // `archived`: the record at which the archive goes on, if this node leads and knows it. With 0,
   // a leader's hold stays where it is.
   void tick(storage::Lsn archived);
+  // This node has failed to upload the record. So no leader should hand over to it for that.
+  void note_lack_of(storage::Lsn record) { lacked_ = std::max(lacked_, record); }
 
  private:
   struct Sample {
@@ -27,6 +30,7 @@ class ArchiveHold {
   TaskContext& task_;
   // The newest archived record. It stays, as it proves that the archive ends in this log.
   storage::Lsn first_{1};
+  storage::Lsn lacked_{0};
   LogPin pin_;
   std::optional<Sample> untold_since_;  // while the leader does not say what it keeps
 };

@@ -51,7 +51,9 @@ Archiver::Archiver(TaskContext& task, Persistence& persistence, const ShutDown& 
 
 bool Archiver::tick() {
   constexpr int64_t kTickUs = 50'000;
-  if (!is_active() || now_us() < tick_us_) return false;
+  if (!is_active()) return false;
+  note_upload_files();
+  if (now_us() < tick_us_) return false;
   tick_us_ = now_us() + kTickUs;
   if (!stopping()) stopping_since_us_.reset();     // a stop can be aborted
   if (!std::exchange(removed_downloads_, true)) {  // which a crash has left
@@ -118,15 +120,23 @@ void Archiver::follow_leadership() {
   log_.next_us = bulk_.next_us = 0;
 }
 
+// Writes wait for these files to go, but not for a job that hangs in the kernel.
+void Archiver::note_upload_files() {
+  constexpr int64_t kLongestEndUs = 3 * kSecondUs;
+  if (now_us() - bulk_.interrupted_us.value_or(now_us()) >= kLongestEndUs)
+    return persistence_.note_upload({});
+  persistence_.note_upload({bulk_.snapshot, bulk_.jobs->copy_bytes() != 0});
+}
+
 // Log is given up when the room for others is gone, so the copy has to go before that.
 void Archiver::release_snapshot_copy() {
   const uint64_t bytes = bulk_.jobs->copy_bytes();
   if (bytes == 0) return;
   const bool is_due = lead_.has_value() && lead_->due_snapshot.has_value();
-  const bool disk_is_short = persistence_.room_for_others() < bytes;
+  const bool disk_is_short = persistence_.room_for_others() < bytes || persistence_.writes_wait();
   if (!disk_is_short && (bulk_.busy || (is_due && !stopping()))) return;
   if (disk_is_short && is_due) lead_->due_snapshot->may_compress = false;
-  if (bulk_.busy) return bulk_.interrupt();  // an open file keeps its space
+  if (bulk_.busy) return bulk_.interrupt(now_us());  // an open file keeps its space
   bulk_.busy = true;
   task_.host.run(
       bulk_.lane, [&jobs = *bulk_.jobs] { jobs.remove_copy(); }, [this] { bulk_.finish_job(); });
@@ -136,13 +146,16 @@ void Archiver::release_snapshot_copy() {
 // when little room is left, or a small disk with a slow store would never archive a snapshot.
 void Archiver::release_retired_snapshot() {
   const PublishedSnapshot* newest = persistence_.newest_snapshot();
-  const bool retired =
-      bulk_.snapshot.has_value() && newest != nullptr && newest->lsn > *bulk_.snapshot;
-  if (retired && persistence_.room_for_others() < newest->bytes / 8) bulk_.interrupt();
+  if (!bulk_.snapshot.has_value() || newest == nullptr || newest->lsn <= *bulk_.snapshot) return;
+  if (persistence_.room_for_others() < newest->bytes / 8 || persistence_.writes_wait())
+    bulk_.interrupt(now_us());
 }
 
 void Archiver::start_log_job() {
-  if (stopping() && log_.outcome.ok()) log_.next_us = 0;
+  // A small disk cannot keep the log of a whole interval.
+  const bool is_pressed = archive().takes_log() && !lead_->lacks_log_since_us.has_value() &&
+                          persistence_.crowds_disk(archive().covered());
+  if ((stopping() || is_pressed) && log_.outcome.ok()) log_.next_us = 0;
   if (!is_free(log_)) return;
   if (archive().is(Phase::kSurveying)) survey();
   if (archive().takes_log()) upload_log();
@@ -193,15 +206,15 @@ void Archiver::close() {
 
 // --- Jobs.
 
-void Archiver::Worker::interrupt() {
-  interrupted = true;
+void Archiver::Worker::interrupt(int64_t now_us) {
+  interrupted_us = interrupted_us.value_or(now_us);
   jobs->cancel();
 }
 
 void Archiver::Worker::finish_job() {
   busy = false;
   snapshot.reset();
-  if (std::exchange(interrupted, false)) jobs->resume();
+  if (std::exchange(interrupted_us, {})) jobs->resume();
 }
 
 // `work` gets the worker's ArchiveJobs on its thread, and returns a StatusOr. `done` gets that on
@@ -214,7 +227,7 @@ void Archiver::run(Worker& worker, Work work, Done done, bool sets_outcome) {
       worker.lane, [&jobs = *worker.jobs, work = std::move(work), result] { *result = work(jobs); },
       [this, &worker, number = leaderships_, done = std::move(done), result, sets_outcome] {
         // An interrupted job may find its file gone. If the store failed too, the retry shows it.
-        const bool interrupted = worker.interrupted && !result->ok();
+        const bool interrupted = worker.interrupted_us.has_value() && !result->ok();
         worker.finish_job();
         if (!lead_.has_value() || leaderships_ != number) return;
         if (sets_outcome && !interrupted) note_outcome(worker, result->status());
@@ -283,8 +296,10 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   const auto own = std::ranges::find_if(found.earlier, is_own);
   constexpr std::string_view kReason = "this node's log does not go back that far";
   if (own == found.earlier.end()) {
-    if (!found.earlier.empty() && !lead_->gap_logged)
+    if (!found.earlier.empty() && !lead_->gap_logged) {
+      if (leaves_log_to_another(found.earlier.front().tip.lsn)) return;
       log_gap(found.earlier.front().tip.lsn, kReason);
+    }
     return archive().need_chain(now_us());
   }
   if (own->tip == archive().tip()) return archive().need_chain(now_us());
@@ -293,7 +308,19 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   if (own->tip.lsn.next() != oldest) note_gap(kReason);
 }
 
+// True while a voter that still has the log is taking over, so that the archive gets no gap.
+bool Archiver::leaves_log_to_another(Lsn after) {
+  constexpr int64_t kPatienceUs = 30 * kSecondUs;  // that voter may be restarting
+  hold_.note_lack_of(after.next());
+  if (!lead_->lacks_log_since_us.has_value()) lead_->lacks_log_since_us = now_us();
+  if (stopping() || now_us() - *lead_->lacks_log_since_us >= kPatienceUs) return false;
+  log_.next_us = now_us() + kSecondUs;
+  return task_.cluster->storage().hand_over_to_archive(after.next());
+}
+
 void Archiver::log_gap(Lsn after, std::string_view reason) {
+  lead_->lacks_log_since_us.reset();
+  log_.next_us = 0;
   lead_->gap_logged = true;
   task_.host.log(LogLevel::kError,
                  base::concat("ALARM: the archive has a gap after lsn ", after.value(),
@@ -301,6 +328,7 @@ void Archiver::log_gap(Lsn after, std::string_view reason) {
 }
 
 void Archiver::note_gap(std::string_view reason) {
+  if (leaves_log_to_another(archive().tip().lsn)) return;
   log_gap(archive().tip().lsn, reason);
   archive().need_chain(now_us());
   lead_->due_snapshot.reset();

@@ -39,13 +39,13 @@ class Archiver final : public LoopParticipant {
     int64_t longest_pause_us;  // after failures
     std::unique_ptr<ArchiveJobs> jobs = {};
     bool busy = false;
-    bool interrupted = false;           // its job was cancelled, which is no failure of the store
-    int64_t next_us = 0, pause_us = 0;  // monotonic, like the times below
-    std::optional<storage::Lsn> snapshot = {};  // the one that its job uploads
-    absl::Status outcome = {};                  // of its last job
+    std::optional<int64_t> interrupted_us = {};  // its job was cancelled: no failure of the store
+    int64_t next_us = 0, pause_us = 0;           // monotonic, like the times below
+    std::optional<storage::Lsn> snapshot = {};   // the one that its job uploads
+    absl::Status outcome = {};                   // of its last job
     int64_t failing_since_us = 0;
 
-    void interrupt();
+    void interrupt(int64_t now_us);
     void finish_job();
   };
   using Phase = ArchiveState::Phase;
@@ -69,6 +69,7 @@ class Archiver final : public LoopParticipant {
     std::optional<int64_t> idle_since_us = {};   // while idle records wait for a write
     std::optional<DueSnapshot> due_snapshot = {};
     std::optional<NewChain> new_chain = {};
+    std::optional<int64_t> lacks_log_since_us = {};  // while another voter may take over for that
     int64_t next_empty_hold_us = 0;
     // Set when the node has ceased to lead, and still uploads at least up to here.
     std::optional<storage::Lsn> last_commit = {};
@@ -87,6 +88,7 @@ class Archiver final : public LoopParticipant {
   [[nodiscard]] bool has_to_finish() const;
   void follow_leadership();
   [[nodiscard]] storage::Lsn advance_hold();
+  void note_upload_files();
   void release_snapshot_copy();
   void release_retired_snapshot();
   void start_log_job();
@@ -97,6 +99,7 @@ class Archiver final : public LoopParticipant {
   void survey();
   void survey_again();
   void take_survey(const ArchiveSurvey& found, storage::Lsn oldest);
+  [[nodiscard]] bool leaves_log_to_another(storage::Lsn after);
   void log_gap(storage::Lsn after, std::string_view reason);
   void note_gap(std::string_view reason);
   void upload_log();

@@ -35,8 +35,11 @@ class Admission final : public ClusterStorage {
   bool has_snapshot_turn(uint64_t data_bytes) override {
     return cluster_.snapshot_turns().ask(data_bytes);
   }
-  void announce_archive_hold(storage::Lsn first) override {
-    cluster_.standings().announce_archive_hold(first);
+  void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) override {
+    cluster_.standings().announce_archive_hold(first, archives_from);
+  }
+  bool hand_over_to_archive(storage::Lsn record) override {
+    return cluster_.succession().hand_over_to_archive(record);
   }
   std::optional<storage::Lsn> leaders_archive_hold() const override {
     return cluster_.standings().leaders_archive_hold();

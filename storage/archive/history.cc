@@ -15,11 +15,12 @@ namespace {
 // The chain that a snapshot of `later` names, or else the newest that ended before `later` began.
 // Chains without a snapshot come last, so that they hide none that can be restored.
 const ArchiveChain* chain_before(const ArchiveFolder& folder, const ArchiveChain& later) {
+  const RecordMark& named = later.objects.front()->to;
   const ArchiveChain* newest = nullptr;
   for (const ArchiveChain& chain : folder.chains()) {
     if (!chain.tip.may_precede(later.start())) continue;
-    if (chain.is_first_attempt_at(later)) return &chain;
-    if (chain.tip == later.objects.front()->to && !chain.spans.empty()) return &chain;
+    if (named != RecordMark() && chain.is_first_attempt_at(later)) return &chain;
+    if (chain.tip == named && !chain.spans.empty()) return &chain;
     if (newest == nullptr || (newest->spans.empty() && !chain.spans.empty())) newest = &chain;
   }
   return newest;

@@ -5,10 +5,13 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <algorithm>
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "base/random_numbers.h"
 #include "tests/integration/cluster_process.h"
 #include "tests/integration/server_process.h"
 
@@ -74,6 +77,27 @@ TEST_F(SmallDiskTest, ThreeNodesWriteManyTimesTheirVolumes) {
   std::string difference;
   EXPECT_TRUE(cluster.wait_until_equal(difference)) << difference << cluster.logs();
   EXPECT_EQ(cluster.info(1, "persistence", "aof_last_write_status"), "ok");
+}
+
+// An upload keeps its snapshot open, and so on the disk, after the node has removed it.
+TEST_F(SmallDiskTest, ASlowArchiveMakesNoWriteFail) {
+  constexpr int kValueBytes = 100'000, kKeys = kVolumeMB * 1'048'576.0 / 2.8 / kValueBytes;
+  const TemporaryDirectory store;
+  ServerProcess server({"--archive", ":local:" + store.path(), "--archive-interval", "1"});
+  if (!mount(server)) return;
+  server.place({.launcher = {}, .environment = {{"RCLONE_BWLIMIT", "300k"}}});
+  ASSERT_TRUE(server.start()) << server.log() << server.error();
+  std::string noise(kValueBytes + 20 * kKeys, '\0');  // so that compression gains nothing
+  base::RandomNumbers random(1);
+  const std::unique_ptr<Client> client = server.connect();
+  for (int i = 0; i < 20 * kKeys; ++i) {
+    if (i < kKeys)
+      std::ranges::generate(noise, [&] { return static_cast<char>(random.below(256)); });
+    ASSERT_EQ(client->ask({"SET", std::to_string(i % kKeys), noise.substr(i, kValueBytes)}), "OK")
+        << i << server.log();
+    if (i != kKeys) continue;
+    ASSERT_TRUE(eventually([&] { return !std::filesystem::is_empty(store.path()); }));
+  }
 }
 
 // Once with spare segments and snapshots to use, once so soon after its birth that it has none.

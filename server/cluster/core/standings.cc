@@ -26,6 +26,8 @@ void Standings::link_ready(NodeId peer) const {
     told.archive_hold = storage::Lsn{0};
     told.declared = 0;
   }
+  if (cluster_.link_since(peer, peer::Standing::kArchivesFromSince) == nullptr)
+    told.archives_from = storage::Lsn{0};
   cluster_.send_to(peer, told, peer::Standing::kSince);
 }
 
@@ -35,6 +37,7 @@ void Standings::tick() {
   now.declared = own_.declared;
   now.snapshot = own_.snapshot;
   now.archive_hold = own_.archive_hold;
+  now.archives_from = own_.archives_from;
   if (now.priority != own_.priority) chosen_term_ = storage::Term{0};
   replication::Replica& replica = driver_.replica();
   replica.set_priority(replica.id(), now.priority);
@@ -66,9 +69,17 @@ void Standings::set_snapshot(peer::Standing::Snapshot state) {
   if (std::exchange(own_.snapshot, state) != state) announce();
 }
 
-void Standings::announce_archive_hold(storage::Lsn first) {
-  if (cluster_.leader() != cluster_.identity().node) return;
-  if (std::exchange(own_.archive_hold, first) != first) announce();
+void Standings::announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) {
+  bool changed = std::exchange(own_.archives_from, archives_from) != archives_from;
+  if (cluster_.leader() == cluster_.identity().node)
+    changed |= std::exchange(own_.archive_hold, first) != first;
+  if (changed) announce();
+}
+
+bool Standings::can_archive(NodeId member, storage::Lsn record) const {
+  const auto other = others_.find(member);
+  return other != others_.end() && other->second.archives_from != storage::Lsn{0} &&
+         other->second.archives_from <= record;
 }
 
 std::optional<storage::Lsn> Standings::leaders_archive_hold() const {

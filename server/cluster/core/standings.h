@@ -42,8 +42,10 @@ class Standings {
   void set_declared(uint64_t digest);  // see declared_members.h
   void set_snapshot(peer::Standing::Snapshot state);
   // See ClusterStorage for these two.
-  void announce_archive_hold(storage::Lsn first);
+  void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from);
   std::optional<storage::Lsn> leaders_archive_hold() const;
+  // Whether another member has said that it could upload the log from this record on.
+  bool can_archive(storage::NodeId member, storage::Lsn record) const;
   // As last heard, also from nodes that are gone.
   const std::map<storage::NodeId, peer::Standing>& others() const { return others_; }
 

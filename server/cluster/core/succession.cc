@@ -136,6 +136,30 @@ void Succession::hand_over_if_log_lacks(Lsn backlog_from) {
   }
 }
 
+bool Succession::hand_over_to_archive(Lsn record) {
+  std::vector<NodeId> able = cluster_.membership().voters();
+  std::erase_if(able, [&](NodeId id) {
+    return !standings_.can_archive(id, record) || cluster_.replica().priority(id) == 0;
+  });
+  driver_.advance_time();
+  if (!cluster_.leads() || handing_over() || cluster_.replica().transferring())
+    return !able.empty();
+  driver_.propose_sealed();
+  for (const NodeId to : able) {
+    const int64_t now_us = clock_.monotonic_us();
+    if (!hand_over_.begin(driver_.replica(), {.to = to}, excluded_targets(), now_us).ok()) continue;
+    standings_.choose_next_leader();
+    host_.log(LogLevel::kWarning,
+              base::concat("the archive needs the log from lsn ", record.value(),
+                           ", which this node no longer has: handing leadership over to node ",
+                           to.value()));
+    driver_.do_ready();
+    driver_.update_status();
+    break;
+  }
+  return !able.empty();
+}
+
 void Succession::hand_over_if_another_is_preferred() {
   Replica& replica = driver_.replica();
   const int64_t now_us = clock_.monotonic_us();

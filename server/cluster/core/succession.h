@@ -1,6 +1,6 @@
 // When and to whom a leader hands its leadership over: for FAILOVER, before a stop, because its
-// disk is full or slow, because it lacks a region's backlog, or for replica-priority. Belongs to
-// the loop.
+// disk is full or slow, because it lacks log for a region or the archive, or for replica-priority.
+// Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -51,6 +51,8 @@ class Succession {
   // catch up. It is unknown which voter has that record, so each is tried in turn, at growing
   // intervals. REQUIRES: this node leads.
   void hand_over_if_log_lacks(storage::Lsn backlog_from);
+  // See ClusterStorage.
+  bool hand_over_to_archive(storage::Lsn record);
   // Hands leadership to a voter with a better replica-priority that has kept up for a while.
   // REQUIRES: this node leads.
   void hand_over_if_another_is_preferred();

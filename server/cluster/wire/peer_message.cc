@@ -129,6 +129,7 @@ Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
     standing.archive_hold = fields.named<Lsn>("archive hold");
   }
   if (fields.left() > 0) standing.declared = fields.number<uint64_t>("declared members");
+  if (fields.left() > 0) standing.archives_from = fields.named<Lsn>("archives from");
   return standing;
 }
 

@@ -106,6 +106,8 @@ struct Standing {
   Snapshot snapshot = Snapshot::kNone;                          // not sent if kNone
   storage::Lsn archive_hold{0};  // since kSnapshotSince; see archive_hold.h
   uint64_t declared = 0;         // likewise, and not sent if 0; see declared_members.h
+  static constexpr uint32_t kArchivesFromSince = 16;
+  storage::Lsn archives_from{0};  // the oldest record that the sender could upload; not sent if 0
   bool operator==(const Standing&) const = default;
 };
 

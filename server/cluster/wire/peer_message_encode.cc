@@ -168,10 +168,11 @@ struct Encode {
   }
   std::string operator()(const Sync& sync) const { return encode_fields(kSync, sync.through); }
   std::string operator()(const Standing& standing) const {
-    const bool declares = standing.declared != 0;
+    const bool archives = standing.archives_from != storage::Lsn{0};
+    const bool declares = archives || standing.declared != 0;
     const bool has_more = declares || standing.snapshot != Standing::Snapshot::kNone ||
                           standing.archive_hold != storage::Lsn{0};
-    FieldWriter out(kStanding, (declares ? 8 : has_more ? 7 : 4) + standing.silent.size());
+    FieldWriter out(kStanding, (has_more ? 7 + declares + archives : 4) + standing.silent.size());
     out.number(standing.priority)
         .number(standing.chosen_term.value())
         .number(standing.silent.size());
@@ -183,6 +184,7 @@ struct Encode {
       out.number(standing.archive_hold.value());
     }
     if (declares) out.number(standing.declared);
+    if (archives) out.number(standing.archives_from.value());
     return out.take();
   }
   std::string operator()(const Leaderless& report) const {

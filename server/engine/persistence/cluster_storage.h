@@ -59,9 +59,12 @@ class ClusterStorage {
   // For a snapshot that can wait: true if it may begin now, as no other member writes one. Ask at
   // each tick until then. `data_bytes` tells how long that may take.
   virtual bool has_snapshot_turn(uint64_t data_bytes) = 0;
-  // Tells the others the first record that this node keeps for its archive. Does nothing unless it
-  // leads.
-  virtual void announce_archive_hold(storage::Lsn first) = 0;
+  // Tells the others the oldest record that this node could upload to its archive. A leader also
+  // tells them the `first` that they should keep.
+  virtual void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) = 0;
+  // For a leader that lacks a record which the archive needs. True if another voter has it: then
+  // that one is asked to lead, if it can now.
+  virtual bool hand_over_to_archive(storage::Lsn record) = 0;
   // What the leader has announced; 0: it has no archive, or its build does not tell. nullopt: there
   // is no leader.
   virtual std::optional<storage::Lsn> leaders_archive_hold() const = 0;

@@ -298,6 +298,10 @@ bool Persistence::begin_what_is_due() {
 
 bool Persistence::writes_large_file() const { return writes_snapshot() || dump_->in_progress(); }
 
+bool Persistence::crowds_disk(storage::Lsn after) const {
+  return task_.log.wal().bytes_since(after) > room_.plan().snapshot_at / 4;
+}
+
 bool Persistence::must_wait_for_room(uint64_t bytes) {
   if (writes_wait_for_memory()) return true;
   // A follower that catches up could fill a small disk before its room is first measured, and would
@@ -341,7 +345,7 @@ bool Persistence::may_try_snapshot() const {
 
 Persistence::Due Persistence::snapshot_due() const {
   if (changes_since_snapshot() == 0 || !may_try_snapshot()) return Due::kNo;
-  if (writes_need_snapshot_) return Due::kNow;
+  if (writes_need_snapshot_) return upload_takes_room() ? Due::kNo : Due::kNow;
   return schedule_.due(changes_since_snapshot(), snapshot_may_free_room());
 }
 

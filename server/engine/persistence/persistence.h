@@ -136,6 +136,14 @@ class Persistence {
   bool loads_source() const;
   // Bytes on the log's disk that the log can spare.
   uint64_t room_for_others() const { return room_.room_for_others(); }
+  // True if the log after this record is so long that the disk may soon have no room for it.
+  bool crowds_disk(storage::Lsn after) const;
+  // What an upload keeps on this disk, and gives up as soon as writes_wait().
+  struct UploadFiles {
+    std::optional<storage::Lsn> snapshot = {};
+    bool has_copy = false;
+  };
+  void note_upload(UploadFiles files) { upload_ = files; }
   // True if the disk has little room left for a record of `bytes`, and a snapshot will free some:
   // writes have to wait for that. If none is being taken, one is due now. Also true while a
   // snapshot keeps more alive than memory-limit has room for.
@@ -200,11 +208,17 @@ class Persistence {
   // that waits for the log does not count: if writes waited for it, the log would not go on.
   bool freeing_room() const {
     const bool writing = taker_.in_progress() && !taker_.waits_for_log();
-    return writing || retention_.retiring() || (snapshot_requested_ && backup_.writing());
+    return writing || retention_.retiring() || (snapshot_requested_ && backup_.writing()) ||
+           upload_takes_room();
+  }
+  // An open file keeps its room after it is removed.
+  bool upload_takes_room() const {
+    return upload_.has_copy || (upload_.snapshot && *upload_.snapshot < retention_.newest_lsn());
   }
   uint64_t changes_since_snapshot() const;
 
   const TaskContext& task_;
+  UploadFiles upload_;
   const Events events_;
   storage::DataDirectory directory_;
   uint64_t sector_bytes_ = 0;

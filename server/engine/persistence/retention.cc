@@ -153,8 +153,12 @@ uint64_t Retention::add_excess(uint64_t excess, size_t& first, Lsn& first_lsn) c
   while (freed < excess) {
     const Lsn behind = snapshots_[first].lsn.next();
     if (first_lsn < behind) {
-      freed += bytes_between(first_lsn, std::min(behind, kept.first_lsn));
-      first_lsn = behind;
+      Lsn end = behind;  // a pin gives way only if the log before it is not enough
+      task_.log.pins().for_each([&](Lsn pin) {
+        if (first_lsn <= pin && pin < end) end = pin.next();
+      });
+      freed += bytes_between(first_lsn, std::min(end, kept.first_lsn));
+      first_lsn = end;
     } else if (first + 1 < snapshots_.size()) {
       if (!kept.keeps(first)) freed += snapshots_[first].bytes;
       ++first;

@@ -138,6 +138,15 @@ TEST_F(CatalogTest, TheLateUploadOfADeposedLeaderIsNoSecondHistory) {
   EXPECT_FALSE(find_continuations(folder)[0].needs_snapshot);
 }
 
+// Neither of the two later snapshots names a chain.
+TEST_F(CatalogTest, AFirstSnapshotThatWasSentTwiceAndALaterGapAreOneHistory) {
+  for (const uint64_t cut : {2, 20}) {
+    leader_.end = 0;
+    leader_.put_snapshot(cut);
+  }
+  EXPECT_EQ(spans_of(store_.folder()), "2-2 5-10 20-20");
+}
+
 TEST_F(CatalogTest, CopiesThatWriteAtTheSameTimeAreTwoHistories) {
   leader_.put_log(10, 30);
   ModelLeader copy = leader_;

@@ -237,6 +237,39 @@ TEST_F(ClusterArchive, ADeadStoreRaisesTheAlarmAndGivesUpItsLogBeforeAWriteIsRef
   expect_whole(/*spans=*/1);
 }
 
+TEST_F(ClusterArchive, ASmallDiskUploadsBeforeTheIntervalEnds) {
+  begin({{"segment-size", "64kb"}, {"archive-interval", "3600"}});
+  for (Member* member : alive())
+    member->host.disk.set_capacity(member->host.disk.used_bytes() + (4 << 20));
+  write();
+  wait_until_current();
+  TestClient& writer = connect(*leads);
+  for (int i = 0; i < 600; ++i, run_ms(20))
+    ASSERT_EQ(ask(writer, {"SET", "1", std::string(30'000, 'w')}), "+OK\r\n") << i;
+  EXPECT_GT(figures().lsn, 500u);
+  EXPECT_EQ(leader(), leads);
+  expect_whole();
+}
+
+TEST_F(ClusterArchive, ALeaderThatHasGivenUpLogHandsOverToAVoterThatHasIt) {
+  begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
+  write();
+  wait_until_current();
+  const uint64_t archived = figures().lsn;
+  bucket.draw_fault = [] { return Fault::kRefused; };
+  for (Member* member : {leads, asked})
+    member->host.disk.set_capacity(member->host.disk.used_bytes() + (4 << 20));
+  TestClient& writer = connect(*leads);
+  for (int i = 0; i < 300; ++i, run_ms(100))
+    ASSERT_EQ(ask(writer, {"SET", "1", std::string(30'000, 'w')}), "+OK\r\n") << i;
+  ASSERT_GT(leads->node->log().wal().oldest_lsn().value(), archived + 100);
+  bucket.draw_fault = [] { return Fault::kNone; };
+  wait_until_current(30'000);
+  EXPECT_EQ(leader(), third);
+  for (Member* member : alive()) EXPECT_FALSE(has_logged(*member, "the archive has a gap"));
+  expect_whole();
+}
+
 TEST_F(ClusterArchive, PruningKeepsThePromisedMomentsWhenTheClocksJump) {
   begin({{"archive-keep-for", "20"}, {"archive-interval", "1"}});
   std::vector<storage::Lsn> lsns;
