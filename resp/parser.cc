@@ -131,6 +131,9 @@ void Parser::discard_input() {
 // Forgets the current command, which ends at position_.
 inline void Parser::drop_command() {
   buffer_.consume(position_);
+  // A few bytes behind a long command must not keep its memory while they wait for its reply.
+  if (position_ > QueryBuffer::kFreelyReservedBytes && buffer_.size() > 0) [[unlikely]]
+    buffer_.reserve(/*at_least=*/0, /*pending=*/0, limits_.max_query_bytes);
   dropped_bytes_ += position_;
   position_ = 0;
   command_ = {};

@@ -43,7 +43,7 @@ class ReplyWriter {
     last_bytes_ = buffer_bytes;
     limit_ = limit;
   }
-  bool has_room(size_t bytes) { return out_.size() + bytes <= last_bytes_ || ask_limit(bytes); }
+  bool has_room(size_t bytes) { return out_.size() + bytes < last_bytes_ || ask_limit(bytes); }
 
   // The most common reply. In a large batch of files GCC would not inline the append by itself.
   [[gnu::flatten]] void ok() { out_.append("+OK\r\n", 5); }

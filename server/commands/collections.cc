@@ -9,6 +9,7 @@
 #include "base/long_work.h"
 #include "server/commands/scan_options.h"
 #include "server/commands/shared_writes.h"
+#include "server/commands/sorted_set/rank_span.h"
 #include "server/commands/string_changes.h"
 #include "server/commands/value_names.h"
 #include "server/engine/arguments.h"
@@ -119,20 +120,18 @@ void CollectionEdit::take(std::string_view name) {
 
 void CollectionEdit::take_range(uint64_t rank, uint64_t count) {
   const Elements members = elements_of(context_, entry_, type_);
-  const auto visit_names = [&](const auto& visit) {
-    base::LongLoop loop;
-    auto place = members.at_rank(rank);
-    for (uint64_t i = 0; i < count; ++i, place.next(), loop.step()) visit(place.row().name);
+  const auto visit = [&](const auto& each) {
+    visit_span(members, {rank, rank + count}, /*reverse=*/false, each);
   };
   if (count != 0 && must_log_range(context_, entry_->value_bytes())) {
     uint64_t bytes = 0;
-    visit_names([&bytes](std::string_view name) { bytes += 1 + name.size(); });
+    visit([&bytes](const storage::Row& member) { bytes += 1 + member.name.size(); });
     if (must_log_range(context_, bytes)) {
       change_ = storage::encode_taken_range(rank, count);
       return;
     }
   }
-  visit_names([this](std::string_view name) { take(name); });
+  visit([this](const storage::Row& member) { take(member.name); });
 }
 
 void CollectionEdit::take_equal(const storage::EqualElements& equal) {

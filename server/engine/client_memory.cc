@@ -10,6 +10,7 @@ namespace {
 
 size_t bytes_without_input(const Session& session) {
   return session.multi.bytes + session.forwarding.bytes + session.unsent_output_bytes() +
+         session.name.size() + session.library_name.size() + session.library_version.size() +
          bytes_of_listed_names(session.watches.size() + session.subscriptions.size(),
                                session.watches.name_bytes() + session.subscriptions.name_bytes());
 }

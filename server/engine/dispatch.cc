@@ -406,7 +406,7 @@ void Dispatch::call_with_limited_reply(CommandContext& context) {
                      has_limit ? begin + longest_reply_bytes_ : SIZE_MAX);
   context.reply.ask_after(begin + GrowingReply::kShortBytes, &limit);
   context.command.handler(context);
-  const bool is_whole = context.reply.has_room(0) && !limit.has_refused();
+  const bool is_whole = context.reply.has_room(0);
   context.reply.ask_after(SIZE_MAX, nullptr);
   if (is_whole) return;
   output.drop_from(begin);

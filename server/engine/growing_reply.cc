@@ -10,8 +10,7 @@ namespace kvorum::server {
 size_t GrowingReply::raise(size_t buffer_bytes) {
   constexpr size_t kSpareBytes = 4096;  // for what is appended without asking
   const bool moves = buffer_bytes + kSpareBytes > buffer_.capacity();
-  has_refused_ |= buffer_bytes > last_bytes_ || (moves && !keys_.has_room(buffer_bytes));
-  if (has_refused_) return 0;
+  if (buffer_bytes > last_bytes_ || (moves && !keys_.has_room(buffer_bytes))) return 0;
   if (moves) base::reserve_long(buffer_, buffer_bytes + kSpareBytes - buffer_.size());
   return std::min(last_bytes_, buffer_.capacity() - kSpareBytes);
 }

@@ -19,13 +19,11 @@ class GrowingReply final : public resp::ReplyLimit {
       : keys_(keys), buffer_(buffer), last_bytes_(last_bytes) {}
 
   size_t raise(size_t buffer_bytes) override;
-  [[nodiscard]] bool has_refused() const { return has_refused_; }
 
  private:
   KeyAccess& keys_;
   std::string& buffer_;
   const size_t last_bytes_;
-  bool has_refused_ = false;
 };
 
 }  // namespace kvorum::server

@@ -10,6 +10,7 @@
 #include "storage/values/collection.h"
 #include "storage/values/field_expiry.h"
 #include "storage/values/range_changes.h"
+#include "storage/values/row_runs.h"
 #include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
@@ -106,9 +107,8 @@ void EffectCommands::add(const Effect& effect, std::string_view event) {
   const bool of_key = kind != kFlush && kind != kSwapDatabases;
   if (!carries && effect.database >= kDatabaseCount && effect.database != kAllDatabases) return;
   if (!carries && of_key && !sink_.wants(effect.database, effect.key)) return;
-  out_.change = {.database = effect.database,
-                 .key = of_key ? std::optional(effect.key) : std::nullopt,
-                 .event = event.empty() ? event_of_effect(effect) : event};
+  begin_change(effect, event);
+  if (!of_key) out_.change.key.reset();
   if (carries) return add_rename_move_or_copy(effect);
   if (kind == kSet) return add_whole_value(effect);
   if (kind == kSplice) return add_splice(effect);
@@ -132,18 +132,38 @@ void EffectCommands::add_delete(std::string_view key) {
   out_.send({out_.for_server() ? "UNLINK" : "DEL", key});
 }
 
+base::Steps EffectCommands::add_in_steps(const Effect& set, ByteRange value,
+                                         std::string_view event) {
+  begin_change(set, event);
+  return add_compound_value(set, value);
+}
+
+void EffectCommands::begin_change(const Effect& effect, std::string_view event) {
+  out_.change = {.database = effect.database,
+                 .key = effect.key,
+                 .event = event.empty() ? event_of_effect(effect) : event};
+}
+
 void EffectCommands::add_whole_value(const Effect& effect) {
   if (effect.type == ValueType::kString) {
     if (effect.expiry_ms == 0) return out_.send({"SET", effect.key, effect.value});
     return out_.send({"SET", effect.key, effect.value, "PXAT", out_.text(effect.expiry_ms)});
   }
-  add_delete(effect.key);
-  if (!is_built_in(effect.type)) {
-    methods_of(effect.type).add_value_commands(effect.key, effect.value, out_);
+  ByteSource source(effect.value);
+  base::Steps steps = add_compound_value(effect, ByteRange(source, 0, effect.value.size()));
+  for (base::LongLoop loop; steps.advance();) loop.step();
+}
+
+base::Steps EffectCommands::add_compound_value(Effect set, ByteRange value) {
+  add_delete(set.key);
+  if (!is_built_in(set.type)) {
+    co_await methods_of(set.type).add_value_commands(set.key, value, out_);
   } else {
-    add_rows(effect, effect.value);
+    RowRuns runs(set.type, value);
+    for (std::string_view rows; !(rows = runs.next()).empty(); co_await std::suspend_always())
+      add_rows(set, rows);
   }
-  if (effect.expiry_ms != 0) out_.send({"PEXPIREAT", effect.key, out_.text(effect.expiry_ms)});
+  if (set.expiry_ms != 0) out_.send({"PEXPIREAT", set.key, out_.text(set.expiry_ms)});
 }
 
 // The log names the key that has the value, and not the value.

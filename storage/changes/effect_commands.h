@@ -7,8 +7,10 @@
 #include <optional>
 #include <string_view>
 
+#include "base/steps.h"
 #include "storage/changes/change.h"
 #include "storage/changes/command_builder.h"
+#include "storage/disk/byte_range.h"
 #include "storage/keyspace/effect.h"
 #include "storage/log/record.h"
 
@@ -24,9 +26,14 @@ class EffectCommands {
   [[nodiscard]] bool add(const RecordView& record);
   // A non-empty `event` overrides the effect's event name.
   void add(const Effect& effect, std::string_view event = {});
+  // The same for a kSet of a client's key that is no string, with pauses. `value` stands for the
+  // effect's. This object, the key and the event outlive the steps.
+  base::Steps add_in_steps(const Effect& set, ByteRange value, std::string_view event);
 
  private:
+  void begin_change(const Effect& effect, std::string_view event);
   void add_whole_value(const Effect& effect);
+  base::Steps add_compound_value(Effect set, ByteRange value);
   void add_rename_move_or_copy(const Effect& effect);
   void add_splice(const Effect& effect);
   void add_change(const Effect& effect);

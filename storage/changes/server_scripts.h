@@ -89,6 +89,13 @@ if type(done) == 'table' and #redis.call('XRANGE', key, id, id) > 0 then
   redis.call('XCLAIM', key, group, '', 0, id, 'TIME', 0, 'RETRYCOUNT', ARGV[3], 'FORCE', 'JUSTID')
 end)";
 
+// group first last: acknowledges the pending entries from `first` to `last`.
+inline constexpr std::string_view kAcknowledgeRangeScript = R"(local key, group = KEYS[1], ARGV[1]
+repeat
+  local ids = redis.call('XPENDING', key, group, ARGV[2], ARGV[3], 1000)
+  for i, pending in ipairs(ids) do ids[i] = pending[1] end
+until #ids == 0 or redis.call('XACK', key, group, unpack(ids)) == 0)";
+
 // min-id last-id id [id ...]: removes the entries that XTRIM ACKED has removed, from a stream whose
 // highest deleted ID is 0-0. XDEL raises that, and XSETID can only bring it back to 0-1.
 inline constexpr std::string_view kTrimAcknowledgedScript = R"(local key, left = KEYS[1], 0

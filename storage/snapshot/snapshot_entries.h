@@ -40,11 +40,13 @@ class SnapshotEntries {
   [[nodiscard]] absl::StatusOr<bool> next(EncodedEntry& entry) {
     EntryRanges ranges;
     absl::StatusOr<bool> more = next(ranges, SIZE_MAX);
-    if (!more.value_or(false)) return more;
-    std::string_view bytes = taken_.view();
-    if (take_entry(bytes, entry)) return true;
-    taken_.malformed();
+    if (!more.value_or(false) || read_whole(entry)) return more;
     return status();
+  }
+  // Reads the entry that next() has returned last into memory, and checks it. False: see status().
+  [[nodiscard]] bool read_whole(EncodedEntry& entry) {
+    std::string_view bytes = taken_.view();
+    return take_entry(bytes, entry) || taken_.malformed();
   }
   // The database of the entry that next() has returned last.
   [[nodiscard]] uint8_t database() const { return block_.database; }

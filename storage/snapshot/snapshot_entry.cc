@@ -4,7 +4,7 @@
 #include "storage/disk/byte_order.h"
 #include "storage/disk/sized_bytes.h"
 #include "storage/values/collection.h"
-#include "storage/values/row_ranges.h"
+#include "storage/values/row_runs.h"
 #include "storage/values/type_methods.h"
 
 namespace kvorum::storage {
@@ -37,26 +37,6 @@ bool take_entry_head(std::string_view& bytes, EntryAccess::Fields& fields, uint3
     if (!take_little_endian(bytes, fields.expiry_ms) || fields.expiry_ms == 0) return false;
   }
   return key_bytes != kLongKey || (take_little_endian(bytes, key_bytes) && key_bytes >= kLongKey);
-}
-
-// Reads in pieces: a ByteSource keeps its last reads, so one long read would be in memory twice.
-void append_range(ByteRange range, std::string& out) {
-  out.reserve(out.size() + range.size());
-  while (!range.empty()) out += range.take(ByteSource::kPageBytes).view();
-}
-
-// Takes whole rows from the front, about two pages of them. None if the source fails.
-ByteRange take_some_rows(ByteRange& rows, ValueType type) {
-  const ByteRange all = rows;
-  for (RowRanges row; !rows.empty() && all.size() - rows.size() < 2 * ByteSource::kPageBytes;) {
-    if (!take_row(rows, row_tail(type), row)) return {};
-  }
-  return all.before(rows);
-}
-
-bool are_later_rows(ValueType type, std::string_view rows) {
-  if (is_built_in(type)) return are_rows(type, rows);
-  return !rows.empty() && methods_of(type).compound->are_later_rows(rows);
 }
 
 RowsHash hash_some_rows(ValueType type, uint64_t seed, std::string_view rows) {
@@ -151,15 +131,8 @@ bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer) {
 }
 
 void EncodedEntry::visit_more_rows(absl::FunctionRef<void(std::string_view)> visit) const {
-  std::string rows;
-  for (ByteRange rest = more_rows; !rest.empty(); rows.clear()) {
-    append_range(take_some_rows(rest, fields.type), rows);
-    if (!are_later_rows(fields.type, rows)) {
-      rest.malformed();
-      return;
-    }
-    visit(rows);
-  }
+  RowRuns runs(fields.type, more_rows, /*are_later=*/true);
+  for (std::string_view rows; !(rows = runs.next()).empty();) visit(rows);
 }
 
 uint64_t EncodedEntry::hash(uint64_t hash_seed) const {

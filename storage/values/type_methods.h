@@ -68,8 +68,8 @@ struct TypeMethods {
   RdbType (*rdb_type)(ByteRange value, bool for_valkey);
   base::Steps (*write_rdb)(ByteRange value, bool for_valkey, std::string& out);
 
-  // Redis commands that make the value at a key that does not exist, or make the change.
-  void (*add_value_commands)(std::string_view key, std::string_view value, CommandBuilder& out);
+  // Redis commands that make the value at a key that does not exist, with pauses; or the change.
+  base::Steps (*add_value_commands)(std::string_view key, ByteRange value, CommandBuilder& out);
   void (*add_change_commands)(const Effect& effect, CommandBuilder& out);
   // The value of a set or a change, in a short line for people.
   std::string (*describe)(const Effect& effect);

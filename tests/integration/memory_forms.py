@@ -389,8 +389,9 @@ each(function(name)
 end)""", [
     form("XINFO GROUPS k", times=2),
     form("XINFO STREAM k FULL", times=2),
-    removal("XDELEX k DELREF IDS 1 1"),
-    removal("XTRIM k MAXLEN 0 DELREF"),
+    # These name every group in their record, so they may be refused.
+    form("XDELEX k DELREF IDS 1 1"),
+    form("XTRIM k MAXLEN 0 DELREF"),
 ], 50, ONE_ENTRY)
 
 PRODUCERS = DataSet("producers", """
@@ -428,7 +429,8 @@ DOCUMENTS = DataSet("json", BALLAST, [
     form("JSON.ARRAPPEND arrays $[*]", Many("1", most=5000)),
     form("JSON.ARRINSERT few $ 0", SHORTEST, times=3),
     removal("JSON.ARRTRIM k $ 1 -2"),
-    removal("JSON.CLEAR k $[*]", times=2),
+    form("JSON.CLEAR k $[*]", times=2),  # it writes a zero for each number
+    removal("JSON.CLEAR k $", times=2),
     removal("JSON.DEL k $[*]", times=2),
     removal("JSON.FORGET object $.*", times=2),
 ], setup=(
@@ -441,7 +443,7 @@ DOCUMENTS = DataSet("json", BALLAST, [
 
 FILTERS = DataSet("bloom", BALLAST, [
     *WHOLE_KEY,
-    form("BF.RESERVE new{i} 0.01 400000000"),
+    form("BF.RESERVE new{i} 0.01 300000000"),
     form("BF.RESERVE new{i} 0.01 4000000", times=24),
     form("BF.INSERT new{i} CAPACITY 20000000 ITEMS v", times=24),
     form("BF.INSERT new{i} CAPACITY 1000 EXPANSION 32768 ITEMS", Many("{n}", most=2000)),
@@ -530,7 +532,8 @@ NODE = DataSet("node", BALLAST, [
     form("ACL SETUSER u{index}", times=3000, lingers=True),
     *(form(text, before=LONG_USER, times=24, lingers=True, steady=True)
       for text in ("ACL LIST", "ACL GETUSER user")),
-    form("ACL USERS", before=[("ACL SETUSER", Long())], times=24, lingers=True, steady=True),
+    form("ACL USERS", before=[(f"ACL SETUSER {number:01024}",) for number in range(300)], times=400,
+         lingers=True, steady=True),
     form("ACL DELUSER", SHORTEST),
     form("ACL DRYRUN default MGET", SHORTEST),
     form("COMMAND", times=900),

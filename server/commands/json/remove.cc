@@ -1,4 +1,6 @@
 // Commands that remove or empty the values at a path.
+#include <algorithm>
+
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
 #include "server/engine/replayed_command.h"
@@ -6,13 +8,18 @@
 namespace kvorum::server::documents {
 namespace {
 
-// For "key [path]". A match inside another does not count.
+// A match inside another does not count.
 bool find_outermost(CommandContext& context, Target& target) {
-  if (!check_argument_count(context, 3) ||
-      !find_target(context, path_argument(context), Lookup::kWrite, target))
-    return false;
+  if (!match_path(context, target.text, target.path, target.matches)) return false;
   target.matches = json::outermost(std::move(target.matches));
   return true;
+}
+
+// Whether the path means all children of some values, none of which is inside another.
+bool means_all_children(const json::Path& path) {
+  if (path.is_root() || std::ranges::any_of(path.steps, &json::Step::descends)) return false;
+  const std::vector<json::Selector>& last = path.steps.back().selectors;
+  return last.size() == 1 && last[0].type == json::Selector::kAll;
 }
 
 std::string_view cleared(std::string_view value) {
@@ -22,35 +29,61 @@ std::string_view cleared(std::string_view value) {
   return kind == json::Kind::kNumber && json::to_double(value) != 0 ? "0" : value;
 }
 
+// Returns how many children the matches had.
+int64_t remove_children(const Target& target, json::Editor& editor) {
+  int64_t count = 0;
+  base::LongLoop loop;
+  for (const json::Match& match : target.matches) {
+    loop.step();
+    const std::string_view value = match.in(target.text), empty = cleared(value);
+    if (empty == value || json::kind_of(value) == json::Kind::kNumber) continue;
+    count += static_cast<int64_t>(json::count_children(value));
+    editor.replace(match, empty);
+  }
+  return count;
+}
+
 }  // namespace
 
 // JSON.DEL and JSON.FORGET key [path]
 void json_del_command(CommandContext& context) {
   Target target;
+  if (!check_argument_count(context, 3) ||
+      !read_target(context, path_argument(context), Lookup::kWrite, target))
+    return;
+  if (target.entry == nullptr) return context.reply.integer(0);
+  const bool of_root = target.path.is_root();
+  // A list of millions of children might not fit into a full node, so their parents are emptied.
+  const bool of_children = means_all_children(target.path);
+  if (of_children) target.path.steps.pop_back();
   if (!find_outermost(context, target)) return;
-  if (target.matches.empty()) return context.reply.integer(0);
+  json::Editor editor(target.text, working_memory_of(context));
+  const int64_t count = of_children ? remove_children(target, editor) : std::ssize(target.matches);
+  if (count == 0) return context.reply.integer(0);
   std::optional<json::Edit> edit;
-  if (!target.path.is_root()) {
-    json::Editor editor(target.text, working_memory_of(context));
-    editor.remove(target.matches);
+  if (!of_root) {
+    if (!of_children) editor.remove(target.matches);
     if (!take_result(context, editor.finish(), edit)) return;
   }
   const std::string_view key = context.arguments[1];
   // Valkey keeps a root that has become empty.
-  if (target.path.is_root() || (edit->replaces_root() && json::is_empty_container(edit->bytes) &&
-                                !replays_valkey(context.node))) {
+  if (of_root || (edit->replaces_root() && json::is_empty_container(edit->bytes) &&
+                  !replays_valkey(context.node))) {
     delete_document(context, key, *target.entry);
   } else {
     store_edit(context, key, target.entry, *edit, storage::DocumentEvent::kDel);
   }
-  context.reply.integer(std::ssize(target.matches));
+  context.reply.integer(count);
 }
 
 // JSON.CLEAR key [path]
 void json_clear_command(CommandContext& context) {
   Target target;
-  if (!find_outermost(context, target)) return;
+  if (!check_argument_count(context, 3) ||
+      !read_target(context, path_argument(context), Lookup::kWrite, target))
+    return;
   if (target.entry == nullptr) return context.reply.error(kNoDocument);
+  if (!find_outermost(context, target)) return;
   json::Editor editor(target.text, working_memory_of(context));
   int64_t count = 0;
   base::LongLoop loop;

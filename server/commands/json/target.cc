@@ -49,14 +49,19 @@ bool find_document(CommandContext& context, std::string_view key, Lookup mode,
   return !refuse_other_type(context, entry, storage::ValueType::kDocument);
 }
 
-bool find_target(CommandContext& context, std::string_view path, Lookup mode, Target& target,
+bool read_target(CommandContext& context, std::string_view path, Lookup mode, Target& target,
                  size_t key_index) {
   target.path_text = path;
   if (!take_result(context, json::parse_path(path), target.path)) return false;
   if (!find_document(context, context.arguments[key_index], mode, target.entry)) return false;
-  if (target.entry == nullptr) return true;
-  target.text = target.entry->string();
-  return match_path(context, target.text, target.path, target.matches);
+  if (target.entry != nullptr) target.text = target.entry->string();
+  return true;
+}
+
+bool find_target(CommandContext& context, std::string_view path, Lookup mode, Target& target,
+                 size_t key_index) {
+  return read_target(context, path, mode, target, key_index) &&
+         (target.entry == nullptr || match_path(context, target.text, target.path, target.matches));
 }
 
 std::string_view kind_name(json::Kind kind) {

@@ -48,9 +48,12 @@ template <class Value>
 [[nodiscard]] bool read_value(CommandContext& context, std::string_view text, std::string& value,
                               const json::TextOptions& options = {});
 
-// A missing key is no error for these two.
+// A missing key is no error for these three.
 [[nodiscard]] bool find_document(CommandContext& context, std::string_view key, Lookup mode,
                                  const storage::Entry*& entry);
+// Leaves the matches empty.
+[[nodiscard]] bool read_target(CommandContext& context, std::string_view path, Lookup mode,
+                               Target& target, size_t key_index = 1);
 [[nodiscard]] bool find_target(CommandContext& context, std::string_view path, Lookup mode,
                                Target& target, size_t key_index = 1);
 

@@ -78,6 +78,7 @@ void command_docs_command(CommandContext& context) {
   const size_t mark = context.reply.begin_map();
   size_t pairs = 0;
   for (const std::string_view name : context.arguments.subspan(2)) {
+    if (!context.reply.has_room(0)) break;
     const Command* command = command_asked_for(context, name);
     if (command == nullptr) continue;
     write_command_documentation(context.reply, *command);

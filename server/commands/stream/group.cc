@@ -4,6 +4,7 @@
 #include "server/commands/stream/access.h"
 #include "server/commands/stream/consumers.h"
 #include "server/commands/stream/handlers.h"
+#include "server/commands/stream/removal.h"
 #include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
@@ -130,6 +131,7 @@ void xgroup_createconsumer_command(CommandContext& context) {
 
 // XGROUP DELCONSUMER key group consumer
 void xgroup_delconsumer_command(CommandContext& context) {
+  namespace name = storage::stream_name;
   const std::string_view group = context.arguments[3];
   const std::string_view consumer = context.arguments[4];
   const Stream* stream = nullptr;
@@ -138,8 +140,13 @@ void xgroup_delconsumer_command(CommandContext& context) {
   StreamEdit edit(context, context.arguments[2], stream);
   const auto owned = stream->pending_of(group, consumer);
   context.reply.integer(static_cast<int64_t>(owned.size()));
-  for (const StreamPending& each : owned) edit.take(storage::stream_name::pending(group, each.id));
-  edit.take(storage::stream_name::consumer(group, consumer));
+  if (must_log_pending_as_range(context, group, owned.size())) {
+    edit.take_range(name::owned(group, consumer, {}),
+                    name::owned(group, consumer, storage::kMaxStreamId));
+  } else {
+    for (const StreamPending& each : owned) edit.take(name::pending(group, each.id));
+  }
+  edit.take(name::consumer(group, consumer));
   edit.make(CollectionEvent::kStreamDeleteConsumer);
 }
 

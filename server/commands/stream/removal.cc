@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/container/btree_set.h"
+#include "server/commands/collections.h"
 
 namespace kvorum::server {
 
@@ -29,8 +30,12 @@ void visit_pending(const Stream& stream, StreamId first, StreamId last,
 
 // If the open node goes, the last one left is open again.
 void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
-                        storage::StreamHead head, StreamEdit& edit) {
+                        storage::StreamHead head, StreamEdit& edit, uint64_t gone_nodes) {
   const auto nodes = stream.nodes();
+  if (gone_nodes > 0) {
+    edit.take_range(storage::stream_name::node({}),
+                    storage::stream_name::node(nodes.at(gone_nodes - 1).first));
+  }
   const StreamId open = head.open_node.first;
   absl::btree_set<uint64_t> emptied;
   auto id = ids.begin();
@@ -47,11 +52,51 @@ void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
   }
   if (id != ids.end() && stream.entries(open).size() == static_cast<uint64_t>(ids.end() - id)) {
     uint64_t left = nodes.size();
-    while (left > 0 && emptied.contains(left - 1)) --left;
+    while (left > gone_nodes && emptied.contains(left - 1)) --left;
+    if (left == gone_nodes) left = 0;
     head.open_node = left == 0 ? storage::StreamNode() : nodes.at(left - 1);
     if (left > 0) edit.take(storage::stream_name::node(head.open_node.first));
   }
   edit.put(head);
+}
+
+bool must_log_pending_as_range(const CommandContext& context, std::string_view group,
+                               uint64_t count) {
+  constexpr uint64_t kStepBytes = 14;  // besides the group's name
+  return must_log_range(context, count * (group.size() + kStepBytes));
+}
+
+// As in Redis, an entry that was deleted earlier stays pending. It ends a range.
+void take_references(const CommandContext& context, const Stream& stream, StreamId last,
+                     StreamEdit& edit) {
+  using storage::stream_name::pending;
+  base::LongLoop loop;
+  uint64_t count = 0;
+  for (const StreamGroup& group : stream.groups()) {
+    const auto all = stream.pending(group.name, {}, last);
+    count += all.size();
+    const bool as_ranges = must_log_pending_as_range(context, group.name, count);
+    std::optional<StreamId> first;
+    StreamId newest;
+    const auto end_range = [&] {
+      if (first.has_value())
+        edit.take_range(pending(group.name, *first), pending(group.name, newest));
+      first.reset();
+    };
+    for (const StreamPending& each : all) {
+      loop.step(4);
+      if (!stream.find_entry(each.id)) {
+        end_range();
+      } else if (as_ranges) {
+        first = first.value_or(each.id);
+        newest = each.id;
+      } else {
+        edit.take(pending(group.name, each.id));
+      }
+    }
+    end_range();
+    loop.step();
+  }
 }
 
 }  // namespace kvorum::server

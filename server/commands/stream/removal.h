@@ -26,8 +26,16 @@ void visit_pending(const Stream& stream, StreamId first, StreamId last,
                    absl::FunctionRef<void(const StreamPending&)> visit);
 
 // Removes the stream nodes that lose their last entry, and stores `head`. If the open (newest) node
-// is removed, the last remaining one is reopened. `ids`: the removed entries, sorted.
+// is removed, the last remaining one is reopened. `ids`: the removed entries, sorted. The first
+// `gone_nodes` go too, and their entries are not among the `ids`.
 void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
-                        storage::StreamHead head, StreamEdit& edit);
+                        storage::StreamHead head, StreamEdit& edit, uint64_t gone_nodes = 0);
+
+// See must_log_range().
+[[nodiscard]] bool must_log_pending_as_range(const CommandContext& context, std::string_view group,
+                                             uint64_t count);
+// Takes the pending entries of all groups whose entries are in the stream, up to `last`.
+void take_references(const CommandContext& context, const Stream& stream, StreamId last,
+                     StreamEdit& edit);
 
 }  // namespace kvorum::server

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
 #include "server/commands/stream/handlers.h"
 #include "server/engine/node.h"
 
@@ -106,6 +106,7 @@ class TrimByReferences {
         limit_(trim_limit(context, trim)),
         last_(trim.references == References::kRespect ? delivered_to_all(stream)
                                                       : storage::kMaxStreamId),
+        context_(context),
         edit_(context, context.arguments[1], &stream) {}
 
   uint64_t run() {
@@ -128,13 +129,21 @@ class TrimByReferences {
       loop_.step(4 + entries.size() + stream_.groups().size());
       if (!trim_node(i < nodes.size() ? nodes.at(i) : open, entries)) break;
       if (!edit_.fits()) return 0;
+      // A long trim must not list its entries.
+      if (kept_ == 0 && i < nodes.size() && gone_.size() == entries.size()) {
+        in_gone_nodes_ += gone_.size();
+        gone_.clear();
+        gone_nodes_ = i + 1;
+      }
       first = std::max(first, next);
     }
-    if (gone_.empty()) return 0;
+    if (gone() == 0) return 0;
+    if (trim_.references == References::kDelete)
+      take_references(context_, stream_, last_gone_, edit_);
     end_run();
-    take_emptied_nodes(stream_, gone_, stream_.head(), edit_);
+    take_emptied_nodes(stream_, gone_, stream_.head(), edit_, gone_nodes_);
     edit_.make(storage::CollectionEvent::kStreamTrim);
-    return gone_.size();
+    return gone();
   }
 
  private:
@@ -168,37 +177,37 @@ class TrimByReferences {
     return at;
   }
 
+  uint64_t gone() const { return in_gone_nodes_ + gone_.size(); }
+
   // How many more entries MAXLEN wants to go.
   uint64_t excess() const {
-    const uint64_t length = stream_.length() - gone_.size();
+    const uint64_t length = stream_.length() - gone();
     return length - std::min(length, static_cast<uint64_t>(trim_.max_length));
   }
 
   // False: the trim ends here.
   bool trim_node(const StreamNode& node, const storage::StreamRange<StreamEntry>& entries) {
     if (entries.empty()) return true;
-    if (gone_.size() + entries.size() > limit_) return false;
+    if (gone() + entries.size() > limit_) return false;
     const bool by_id = trim_.by == StreamTrim::By::kId;
     const bool whole = by_id ? node.last < trim_.min_id : entries.size() <= excess();
     const auto ends_at = [&](StreamId id) {
       return id > last_ || (by_id ? id >= trim_.min_id : excess() == 0);
     };
     if (ends_at(entries.front().id)) return false;
-    absl::btree_multimap<StreamId, std::string_view> groups;  // in which an entry is pending
-    visit_pending(stream_, entries.front().id, entries.back().id,
-                  [&](const StreamPending& each) { groups.emplace(each.id, each.group); });
+    absl::btree_set<StreamId> stay;
+    if (trim_.references == References::kRespect) {
+      visit_pending(stream_, entries.front().id, entries.back().id,
+                    [&](const StreamPending& each) { stay.insert(each.id); });
+    }
     for (const StreamEntry& entry : entries) {
       if (ends_at(entry.id)) return false;
-      const auto [begin, end] = groups.equal_range(entry.id);
-      if (begin != end && trim_.references == References::kRespect) {
+      if (stay.contains(entry.id)) {
         end_run();
         ++kept_;
         continue;
       }
-      for (auto each = begin; each != end; ++each) {
-        edit_.take(storage::stream_name::pending(each->second, entry.id));
-      }
-      gone_.push_back(entry.id);
+      last_gone_ = gone_.emplace_back(entry.id);
     }
     return whole;
   }
@@ -207,8 +216,8 @@ class TrimByReferences {
   // for a range of them.
   void end_run() {
     using storage::stream_name::entry;
-    if (kept_ == 0 && !gone_.empty()) {
-      edit_.take_range(entry({}), entry(gone_.back()));
+    if (kept_ == 0 && gone() != 0) {
+      edit_.take_range(entry({}), entry(last_gone_));
     } else {
       for (size_t i = taken_; i < gone_.size(); ++i) edit_.take(entry(gone_[i]));
     }
@@ -219,10 +228,13 @@ class TrimByReferences {
   const StreamTrim& trim_;
   const uint64_t limit_;
   const StreamId last_;  // that may go
+  const CommandContext& context_;
   StreamEdit edit_;
-  std::vector<StreamId> gone_;
-  size_t taken_ = 0;   // so many of them are in the edit
-  uint64_t kept_ = 0;  // entries that were looked at, and are pending
+  uint64_t gone_nodes_ = 0, in_gone_nodes_ = 0;  // whole ones at the front, and their entries
+  StreamId last_gone_;
+  std::vector<StreamId> gone_;  // the other entries
+  size_t taken_ = 0;            // so many of them are in the edit
+  uint64_t kept_ = 0;           // entries that were looked at, and are pending
   base::LongLoop loop_;
 };
 

@@ -40,7 +40,7 @@ void once_command(CommandContext& context) {
   request.execute([&] {
     inner.command.handler(inner);
     // A reply that is not whole must not be stored.
-    if (!inner.reply.has_room(1)) context.keys.refuse(kReplyTooLong);
+    if (!inner.reply.has_room(0)) context.keys.refuse(kReplyTooLong);
   });
 
   if (Blocked* wait = session.waits_for.get()) {  // it runs again with its id

@@ -62,23 +62,27 @@ bool KeyAccess::check_expiry_is_known(int database, std::string_view key) {
   return false;
 }
 
-void KeyAccess::guarded_change(const storage::Effect& effect, bool notifies) {
+namespace {
+
+// The memory of the table that the effect changes. 0 if it only shifts or drops whole values.
+int64_t bytes_changed_by(const storage::Keyspace& keyspace, const storage::Effect& effect) {
   using enum storage::EffectKind;
-  constexpr uint64_t kChangesPerCheck = 256;
-  // These only shift or drop whole values.
-  const bool measured =
-      effect.kind != kFlush && effect.kind != kSwapDatabases && effect.kind != kMove;
+  if (effect.kind == kFlush || effect.kind == kSwapDatabases || effect.kind == kMove) return 0;
   const int database = effect.kind == kCopy ? effect.other_database : effect.database;
-  const auto bytes = [&] {
-    return measured ? static_cast<int64_t>(keyspace().table_bytes(database)) : 0;
-  };
-  const int64_t before = bytes();
+  return static_cast<int64_t>(keyspace.table_bytes(database));
+}
+
+}  // namespace
+
+void KeyAccess::guarded_change(const storage::Effect& effect, bool notifies) {
+  constexpr uint64_t kChangesPerCheck = 256;
+  const int64_t before = bytes_changed_by(keyspace(), effect);
   if (notifies) {
     changes_.apply_to_collection(effect);
   } else {
     changes_.apply(effect);
   }
-  memory_.note_change(effect, bytes() - before);
+  memory_.note_change(effect, bytes_changed_by(keyspace(), effect) - before);
   if (memory_.changes() % kChangesPerCheck == 0 && running_.session != nullptr) check_heap();
 }
 
@@ -105,12 +109,10 @@ std::string_view KeyAccess::take_back() {
 
 bool KeyAccess::change_shared(const storage::SharedChange& change) {
   running_.basis.changed = true;
-  const auto bytes = [&] {
-    return static_cast<int64_t>(keyspace().table_bytes(change.effect.database));
-  };
-  const int64_t before = bytes();
+  if (!memory_.active()) return changes_.regions()->change_shared(change);
+  const int64_t before = bytes_changed_by(keyspace(), change.effect);
   const bool result = changes_.regions()->change_shared(change);
-  if (memory_.active()) memory_.note_change(change.effect, bytes() - before);
+  memory_.note_change(change.effect, bytes_changed_by(keyspace(), change.effect) - before);
   return result;
 }
 

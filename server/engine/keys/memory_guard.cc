@@ -43,7 +43,10 @@ bool MemoryGuard::has_room(uint64_t bytes) {
   if (!std::exchange(running_.knows_room, true)) running_.room_until = taken + 2 * step;
   const int64_t wanted = taken + static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 2));
   if (wanted <= running_.room_until) return true;
-  if (!MemoryBudget::heap_has_room(bytes, host_, options_)) return false;
+  // What is kept back above the heap's last mark is there for the work that frees memory.
+  const uint64_t extra_bytes =
+      changes() != 0 && only_removes() ? usable_memory(options_) * 8 / 100 : 0;
+  if (!MemoryBudget::heap_has_room(bytes, host_, options_, extra_bytes)) return false;
   running_.room_until = wanted + step;
   return true;
 }
@@ -68,7 +71,7 @@ void MemoryGuard::note_change(const Effect& effect, int64_t growth) {
   if (!counts_as_data(effect) || is_removal(effect, growth)) return;
   changes.any_writes = true;
   if (growth <= 0) return;
-  changes.growth += growth;
+  changes.any_grows = true;
   unchecked_growth_ += static_cast<uint64_t>(growth);
 }
 
@@ -81,7 +84,7 @@ bool MemoryGuard::measure_data(const storage::Keyspace& keyspace, uint64_t recor
   // Other regions, and other leaders, add data that is not noted here. So allow only a little.
   allowed_growth_ = std::min(most - std::min(most, data), usable / 200);
   unchecked_growth_ = 0;
-  if (data > most && running_.changes.growth > 0) return false;
+  if (data > most && running_.changes.any_grows) return false;
   // A follower holds a record twice: as it has come, and for its log.
   return std::min(data, most) + 2 * record_bytes <= most + marks.full_bytes - marks.tight_bytes;
 }

@@ -51,8 +51,8 @@ class MemoryGuard {
   struct Running {
     struct Changes {
       uint64_t count = 0;
-      int64_t growth = 0;
       bool any_writes = false;  // other than removals
+      bool any_grows = false;
     } changes;
     // Allocator::taken_bytes() up to which the heap is known to have room.
     int64_t room_until = 0;

@@ -64,6 +64,12 @@ std::string invalidation_message(resp::Protocol protocol, std::span<const std::s
   return bytes;
 }
 
+// Very long names count as several keys, so that the table's limit bounds memory too.
+size_t counted_keys(size_t keys, size_t name_bytes) {
+  constexpr size_t kNameBytesPerKey = 256;
+  return std::max(keys, name_bytes / kNameBytesPerKey);
+}
+
 }  // namespace
 
 Tracking::Tracking(const Options& options, const TurnClock& clock, const Sessions& sessions,
@@ -137,8 +143,16 @@ void Tracking::command_ran(const CommandContext& context) {
   // CACHING when it first ran.
   if (reads(command) && !is_script(command) && !client->settings.broadcast &&
       (caches_next_reply(client->settings) || waits_.tries_again(session))) {
-    for_each_key(command, context.arguments,
-                 [&](std::string_view key) { table_.add(key, session.id); });
+    size_t keys = 0, name_bytes = 0;
+    for_each_key(command, context.arguments, [&](std::string_view key) {
+      ++keys;
+      name_bytes += key.size();
+    });
+    client->has_read_too_many |= !table_can_take(keys, name_bytes);
+    if (!client->has_read_too_many) {
+      for_each_key(command, context.arguments,
+                   [&](std::string_view key) { table_.add(key, session.id); });
+    }
   }
   const bool outermost = &command == session.activity.last_command;
   if (outermost) command_ended(*client, command);
@@ -165,6 +179,10 @@ std::unique_ptr<ForwardedRead> Tracking::command_forwarded(const Session& sessio
       add_keys_read(*each.command, each.arguments, read);
     }
   }
+  size_t name_bytes = 0;
+  for (const std::string& key : read.keys) name_bytes += key.size();
+  read.has_too_many = !client->settings.broadcast && !table_can_take(read.keys.size(), name_bytes);
+  if (read.has_too_many) read.keys = std::vector<std::string>();
   // From now on, not from the reply: this node may apply a later change before that arrives.
   base::LongLoop loop;
   for (const std::string& key : read.keys) {
@@ -174,7 +192,7 @@ std::unique_ptr<ForwardedRead> Tracking::command_forwarded(const Session& sessio
   }
   if (read.runs_scripts && recent_ == nullptr) recent_ = std::make_unique<RecentChanges>();
   if (!again) command_ended(*client, command);
-  if (read.keys.empty() && !read.runs_scripts) return nullptr;
+  if (read.keys.empty() && !read.runs_scripts && !read.has_too_many) return nullptr;
   return std::make_unique<ForwardedRead>(std::move(read));
 }
 
@@ -185,6 +203,7 @@ void Tracking::leader_has_read(const Session& session) {
 void Tracking::reply_relayed(const Session& session, const ForwardedRead& read) {
   Client* client = find(session.id);
   if (client == nullptr) return;
+  if (read.has_too_many) send(*client, {});
   if (read.runs_scripts) track_keys_of_scripts(*client, read);
   base::LongLoop loop;
   for (const std::string_view key : read.keys) {
@@ -232,17 +251,22 @@ void Tracking::command_ended(Client& client, const Command& command) {
   const size_t quorum =
       session.settings.write_quorum.value_or(cluster.write_quorum).needed(cluster.voters);
   client.answered_early |= cluster.started && quorum <= cluster.voters / 2;
+  if (std::exchange(client.has_read_too_many, false)) send(client, {});
   limit_table();
+}
+
+// The table is cut to its limit after each command. Until then it may pass it, but only a little.
+bool Tracking::table_can_take(size_t keys, size_t name_bytes) const {
+  constexpr size_t kMostExtraKeys = 5000;
+  const auto limit = static_cast<size_t>(options_.tracking_table_max_keys);
+  const size_t wanted = counted_keys(table_.keys() + keys, table_.name_bytes() + name_bytes);
+  return limit == 0 || wanted <= limit + std::max(kMostExtraKeys, limit / 4);
 }
 
 void Tracking::limit_table() {
   const auto limit = static_cast<size_t>(options_.tracking_table_max_keys);
-  // Very long names count as several keys, so that the limit bounds memory too.
-  constexpr size_t kNameBytesPerKey = 256;
-  const auto counted = [&] {
-    return std::max(table_.keys(), table_.name_bytes() / kNameBytesPerKey);
-  };
-  for (base::LongLoop loop; limit != 0 && counted() > limit; loop.step()) {
+  for (base::LongLoop loop; limit != 0 && counted_keys(table_.keys(), table_.name_bytes()) > limit;
+       loop.step()) {
     invalidate(table_.next_victim(), /*author=*/0);
   }
 }

@@ -51,6 +51,7 @@ struct ForwardedRead {
   std::optional<std::vector<std::string>> keys_of_scripts = {};  // once the leader has told them
   bool leader_is_older = false;  // it tells none, so the keys that the scripts declare count
   std::vector<std::string> declared_keys = {};
+  bool has_too_many = false;  // `keys` is empty, and all keys are invalidated after the reply
 };
 
 class Tracking {
@@ -113,7 +114,8 @@ class Tracking {
   struct Client {
     Session* session = nullptr;
     TrackingSettings settings;
-    bool answered_early = false;  // it has used a write quorum below a majority
+    bool answered_early = false;     // it has used a write quorum below a majority
+    bool has_read_too_many = false;  // its running command; they are not in the table
     std::map<std::string, Awaited, std::less<>> awaited;
     uint64_t last_flush = 0;  // number of the last invalidation of all keys
     uint64_t last_read = 0;   // number of the last leader_has_read()
@@ -128,6 +130,7 @@ class Tracking {
 
   Client* find(uint64_t id);
   void command_ended(Client& client, const Command& command);
+  bool table_can_take(size_t keys, size_t name_bytes) const;
   void limit_table();
   void track_keys_of_scripts(Client& client, const ForwardedRead& read);
 

@@ -66,28 +66,42 @@ void ChangePartWriter::add_effect(const storage::Effect& effect, std::string_vie
   }
   finish_part();
   if (is_string) {
-    add_long_string(effect, event);
+    storage::ByteSource source(effect.value);
+    base::Steps steps = add_long_string(effect, {source, 0, effect.value.size()}, event);
+    while (steps.advance()) continue;
   } else {
     storage::EffectCommands(*this, shared_).add(effect, event);
   }
   finish_part();
 }
 
+base::Steps ChangePartWriter::add_long_value(storage::Effect set, storage::ByteRange value,
+                                             std::string_view event) {
+  finish_part();
+  if (set.type == storage::ValueType::kString) {
+    co_await add_long_string(set, value, event);
+  } else {
+    storage::EffectCommands commands(*this, shared_);
+    co_await commands.add_in_steps(set, value, event);
+  }
+  finish_part();
+}
+
 // The expiry comes last: SETRANGE would make a key anew that had expired in the consumer's copy.
-void ChangePartWriter::add_long_string(const storage::Effect& effect, std::string_view event) {
+base::Steps ChangePartWriter::add_long_string(storage::Effect effect, storage::ByteRange value,
+                                              std::string_view event) {
   using enum storage::EffectKind;
   if (event.empty()) event = storage::event_name(effect);
   if (event.empty() && effect.kind == kSet) event = "set";
   storage::EffectCommands commands(*this, shared_);
   storage::Effect piece = effect;
   piece.expiry_ms = 0;
-  for (size_t at = 0; at < effect.value.size(); at += kChangePartBytes) {
-    piece.value = effect.value.substr(at, kChangePartBytes);
-    piece.offset = effect.offset + at;
+  for (; !value.empty(); piece.offset += kChangePartBytes, co_await std::suspend_always()) {
+    piece.value = value.take(kChangePartBytes).view();
     commands.add(piece, event);
     piece.kind = kSplice;
   }
-  if (effect.kind != kSet || effect.expiry_ms == 0) return;
+  if (effect.kind != kSet || effect.expiry_ms == 0) co_return;
   commands.add({.kind = kSetExpiry,
                 .database = effect.database,
                 .key = effect.key,

@@ -10,7 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/steps.h"
 #include "storage/changes/change.h"
+#include "storage/disk/byte_range.h"
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::server {
@@ -26,6 +28,9 @@ class ChangePartWriter final : private storage::ChangeSink {
 
   // `event` overrides the effect's event. For effects that stay encoded, the reader must apply it.
   void add_effect(const storage::Effect& effect, std::string_view event = {});
+  // The same for a kSet whose `value` is too long to be read at once. The commands pause now and
+  // then. The key and the event outlive the steps.
+  base::Steps add_long_value(storage::Effect set, storage::ByteRange value, std::string_view event);
   // Finishes the open part. Afterwards there is at least one part.
   void end();
   [[nodiscard]] bool has_parts() const { return !parts_.empty(); }
@@ -35,7 +40,8 @@ class ChangePartWriter final : private storage::ChangeSink {
   void add(const storage::Change& change) override;
   [[nodiscard]] bool is_server() const override { return for_server_; }
   void add_command(const storage::Change& change);
-  void add_long_string(const storage::Effect& effect, std::string_view event);
+  base::Steps add_long_string(storage::Effect effect, storage::ByteRange value,
+                              std::string_view event);
   void finish_part();
 
   const uint32_t shared_;

@@ -31,21 +31,45 @@ class SnapshotEffects final : public PartMaker {
 
   absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
     absl::StatusOr<bool> more = true;
-    storage::EncodedEntry entry;
-    while (!writer_.has_parts() && (more = entries_.next(entry)).value_or(false)) {
-      const bool functions = entries_.database() == storage::kSystemDatabase &&
-                             entry.fields.key == storage::kFunctionsKey;
-      if (entries_.database() >= storage::kDatabaseCount && !functions) continue;
-      writer_.add_effect(entry.as_set(entries_.database()), kSnapshotEvent);
+    for (int steps = 0; steps < kMostSteps && !writer_.has_parts() && more.value_or(false);
+         ++steps) {
+      if (!adding_.advance()) more = add_next();
     }
+    if (absl::Status status = entries_.status(); !status.ok()) return status;
     if (!more.value_or(false)) writer_.end();
     parts = writer_.take_parts();
     return more;
   }
 
  private:
+  static constexpr int kMostSteps = 20'000;
+  static constexpr size_t kLongRowsBytes = size_t{256} << 10;
+
+  absl::StatusOr<bool> add_next() {
+    storage::EntryRanges ranges;
+    absl::StatusOr<bool> more = entries_.next(ranges, /*most_bytes=*/size_t{1} << 20);
+    if (!more.value_or(false)) return more;
+    const uint8_t database = entries_.database();
+    const bool of_client = database < storage::kDatabaseCount;
+    const bool is_string = ranges.type == storage::ValueType::kString;
+    if (of_client && ranges.value.size() > (is_string ? kLargeValueBytes : kLongRowsBytes)) {
+      key_ = ranges.key.view();
+      adding_ = writer_.add_long_value(
+          {.database = database, .type = ranges.type, .key = key_, .expiry_ms = ranges.expiry_ms},
+          ranges.value, kSnapshotEvent);
+    } else if (of_client || (database == storage::kSystemDatabase &&
+                             ranges.key.view() == storage::kFunctionsKey)) {
+      storage::EncodedEntry entry;
+      if (!entries_.read_whole(entry)) return entries_.status();
+      writer_.add_effect(entry.as_set(database), kSnapshotEvent);
+    }
+    return true;
+  }
+
   storage::SnapshotEntries entries_;
   ChangePartWriter writer_;
+  std::string key_;
+  base::Steps adding_;  // the rest of the long value of `key_`
 };
 
 }  // namespace

@@ -74,8 +74,9 @@ base::Steps write_rdb_document(ByteRange text, bool /*for_valkey*/, std::string&
   append_rdb_length(rdb_module::kEnd, out);
 }
 
-void add_whole_document(std::string_view key, std::string_view text, CommandBuilder& out) {
-  out.send({"JSON.SET", key, "$", text});
+base::Steps add_whole_document(std::string_view key, ByteRange text, CommandBuilder& out) {
+  out.send({"JSON.SET", key, "$", text.view()});
+  return {};
 }
 
 void add_document_edit(const Effect& effect, CommandBuilder& out) {

@@ -8,6 +8,7 @@
 #include "storage/types/filter/rdb_filter.h"
 #include "storage/types/quoted_bytes.h"
 #include "storage/types/type_rows.h"
+#include "storage/values/row_runs.h"
 
 namespace kvorum::storage {
 namespace {
@@ -49,10 +50,14 @@ uint64_t bytes_of_new_bitmaps(const Effect& effect) {
   return kind == FilterChange::kAddLayer && take_filter_layer(rest, layer) ? layer.bytes : 0;
 }
 
-void add_whole_filter(std::string_view key, std::string_view rows, CommandBuilder& out) {
-  out.send({"BF.LOADCHUNK", key, "1", encode_filter_header(*take_header_row(rows))});
-  for (FilterBlock block; take_block_row(rows, block);) {
-    if (!block.is_zero()) out.send({"BF.LOADCHUNK", key, out.text(block.cursor()), block.bytes});
+base::Steps add_whole_filter(std::string_view key, ByteRange value, CommandBuilder& out) {
+  RowRuns runs(ValueType::kFilter, value);
+  for (std::string_view rows; !(rows = runs.next()).empty(); co_await std::suspend_always()) {
+    if (const std::optional<FilterHeader> header = take_header_row(rows))
+      out.send({"BF.LOADCHUNK", key, "1", encode_filter_header(*header)});
+    for (FilterBlock block; take_block_row(rows, block);) {
+      if (!block.is_zero()) out.send({"BF.LOADCHUNK", key, out.text(block.cursor()), block.bytes});
+    }
   }
 }
 

@@ -244,8 +244,14 @@ uint64_t Stream::count_trimmed(std::string_view change) const {
   StreamStep step;
   for (base::LongLoop loop; !change.empty(); loop.step()) {
     CHECK(take_stream_step(change, step));
-    if (step.kind == StreamStep::Kind::kTakeRange && part_of(step.row.name) == StreamPart::kEntry)
+    if (step.kind != StreamStep::Kind::kTakeRange) continue;
+    if (part_of(step.row.name) == StreamPart::kEntry) {
       count += entries_.count_between(step.row.name, step.last_name);
+      continue;
+    }
+    const Tree& rows = tree(part_of(step.row.name));
+    const uint64_t begin = rows.rank_of(rows.lower_bound(step.row.name));
+    count += std::max(begin, rows.rank_of(rows.lower_bound(step.last_name))) - begin;
   }
   return count;
 }
@@ -320,7 +326,19 @@ void Stream::take_entries(std::string_view first, std::string_view last, std::st
   });
 }
 
+void Stream::take_owned(std::string_view first, std::string_view last, std::string* undo) {
+  for (base::LongLoop loop;; loop.step(4)) {
+    const Elements::Place place = tree(StreamPart::kOwned).lower_bound(first);
+    StreamPending pending;
+    if (place.at_end() || place.row().name > last || !parse_stream_row(place.row(), pending))
+      return;
+    const std::string name = stream_name::pending(pending.group, pending.id);
+    take(name, name, undo);
+  }
+}
+
 void Stream::take(std::string_view first, std::string_view last, std::string* undo) {
+  if (part_of(first) == StreamPart::kOwned) return take_owned(first, last, undo);
   if (part_of(first) == StreamPart::kEntry) return take_entries(first, last, undo);
   Tree& rows = tree(part_of(first));
   const Elements::Place begin = rows.lower_bound(first);

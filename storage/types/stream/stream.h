@@ -115,6 +115,7 @@ class Stream final : public CompoundValue {
   void put_head(const Row& row, std::string_view bytes, std::string* undo);
   void put_entry(const Row& row, std::string_view bytes, std::string* undo);
   void take_entries(std::string_view first, std::string_view last, std::string* undo);
+  void take_owned(std::string_view first, std::string_view last, std::string* undo);
   void take(std::string_view first, std::string_view last, std::string* undo);
   // These keep the hash, the sizes and the indexes up to date.
   void row_added(const Row& row, std::string_view bytes);

@@ -8,7 +8,7 @@ namespace {
 
 bool take_removable_name(std::string_view& change, Row& row) {
   return take_row(change, RowTail::kNothing, row) && row.expiry_ms == 0 && !row.name.empty() &&
-         part_of(row.name) > StreamPart::kHead && !is_index(part_of(row.name));
+         part_of(row.name) > StreamPart::kHead && part_of(row.name) <= StreamPart::kOwned;
 }
 
 }  // namespace
@@ -37,7 +37,7 @@ bool take_stream_step(std::string_view& change, StreamStep& step) {
     case StreamStep::Kind::kTake:
       if (!take_removable_name(change, step.row)) return false;
       step.last_name = step.row.name;
-      return true;
+      return !is_index(part_of(step.row.name));
     case StreamStep::Kind::kTakeRange: {
       Row last;
       if (!take_removable_name(change, step.row) || !take_removable_name(change, last))

@@ -22,7 +22,8 @@ struct StreamStep {
   std::string_view last_name;  // of both kinds of take
 };
 
-// Each appends one step. The head cannot be taken.
+// Each appends one step. The head cannot be taken. Of the indexes only a range of kOwned can, which
+// takes those pending entries, and needs kRangeChangesVersion.
 template <typename Part>
 void append_put_step(const Part& part, std::string& change) {
   change += static_cast<char>(StreamStep::Kind::kPut);

@@ -1,14 +1,16 @@
 #include "storage/types/stream/stream_commands.h"
 
 #include <algorithm>
-#include <iterator>
+#include <deque>
 #include <optional>
-#include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "base/long_work.h"
 #include "storage/types/stream/stream.h"
 #include "storage/types/stream/stream_change.h"
+#include "storage/values/row_runs.h"
 
 namespace kvorum::storage {
 
@@ -20,6 +22,10 @@ constexpr StreamId kLowestDeletedId = {0, 1};
 // REQUIRES: id != kMaxStreamId.
 StreamId id_after(StreamId id) {
   return id.sequence == UINT64_MAX ? StreamId{id.ms + 1, 0} : StreamId{id.ms, id.sequence + 1};
+}
+
+bool has_high_count(const StreamGroup& group, const StreamHead& head) {
+  return static_cast<int64_t>(group.entries_read) > static_cast<int64_t>(head.entries_added);
 }
 
 // The commands for the parts of one stream.
@@ -72,16 +78,17 @@ class StreamCommands {
   }
   // Redis 8 cuts ENTRIESREAD to the number of entries ever added, so that is raised for a moment.
   void put_high_count(const StreamGroup& group, const StreamHead& head) {
-    if (static_cast<int64_t>(group.entries_read) <= static_cast<int64_t>(head.entries_added)) {
-      return;
-    }
+    if (!has_high_count(group, head)) return;
     put(StreamHead{.last_id = head.last_id, .entries_added = group.entries_read});
     put(group, /*is_new=*/false);
     put(head);
   }
   void trim_up_to(StreamId last) {
-    if (last == kMaxStreamId) return out_.send({"XTRIM", key_, "MAXLEN", "0"});
-    out_.send({"XTRIM", key_, "MINID", out_.text(id_after(last))});
+    out_.begin({"XTRIM", key_});
+    last == kMaxStreamId ? out_.add_all({"MAXLEN", "0"})
+                         : out_.add_all({"MINID", out_.text(id_after(last))});
+    if (trims_references_) out_.add("DELREF");
+    out_.send();
   }
   void put_stand_in(StreamId id) { out_.send({"XADD", key_, out_.text(id), "x", "y"}); }
   void take_stand_in(StreamId id) { out_.send({"XDEL", key_, out_.text(id)}); }
@@ -99,6 +106,7 @@ class StreamCommands {
     if (parse_stream_row(row, part)) put(part);
   }
   void take_entries(const StreamStep& step, CollectionEvent event);
+  void take_references(const StreamStep& range);
   void delete_trimmed();
 
   const std::string_view key_;
@@ -109,6 +117,7 @@ class StreamCommands {
   // See xnack_command(). GCC 12 takes an optional here for uninitialised.
   bool has_missing_ = false;
   StreamId missing_;
+  bool trims_references_ = false;
   std::vector<StreamId> trimmed_;  // behind entries that stay
 };
 
@@ -136,11 +145,15 @@ void StreamCommands::put(const Row& row, CollectionEvent event) {
   }
 }
 
-// Ranges of consumers and of pending entries go with their group.
+// Ranges of consumers and of pending entries go with their group, their consumer or a trim.
 void StreamCommands::take(const StreamStep& step, CollectionEvent event) {
   const StreamPart part = part_of(step.row.name);
   if (part == StreamPart::kEntry) return take_entries(step, event);
-  if (step.kind == StreamStep::Kind::kTakeRange) return;
+  if (step.kind == StreamStep::Kind::kTakeRange) {
+    if (part == StreamPart::kPending && event == CollectionEvent::kStreamTrim)
+      take_references(step);
+    return;
+  }
   StreamConsumer consumer;
   StreamPending pending;
   if (part == StreamPart::kGroup) {
@@ -150,6 +163,16 @@ void StreamCommands::take(const StreamStep& step, CollectionEvent event) {
   } else if (part == StreamPart::kPending && parse_pending_name(step.row.name, pending)) {
     out_.send({"XACK", key_, pending.group, out_.text(pending.id)});
   }
+}
+
+void StreamCommands::take_references(const StreamStep& range) {
+  StreamPending first, last;
+  if (!parse_pending_name(range.row.name, first) || !parse_pending_name(range.last_name, last))
+    return;
+  trims_references_ = !out_.for_server();
+  if (trims_references_) return;
+  out_.send({"EVAL", kAcknowledgeRangeScript, "1", key_, first.group, out_.text(first.id),
+             out_.text(last.id)});
 }
 
 void StreamCommands::take_entries(const StreamStep& step, CollectionEvent event) {
@@ -193,71 +216,207 @@ void StreamCommands::delete_trimmed() {
   put(*head_);
 }
 
-// Takes the stand-ins away again, and sets the counters.
-void finish_whole_stream(const Stream& stream, const std::set<StreamId>& gone,
-                         StreamCommands& commands) {
-  StreamHead head = stream.head();
-  const auto between =
-      stream.length() == 0 ? gone.end() : gone.upper_bound(stream.entries().front().id);
-  if (between != gone.begin()) commands.trim_up_to(*std::prev(between));
-  base::LongLoop loop;
-  for (auto id = between; id != gone.end(); ++id, loop.step()) commands.take_stand_in(*id);
-  if (between != gone.end()) {
-    head.max_deleted_id = std::max(head.max_deleted_id, kLowestDeletedId);
-    // XSETID refuses a last ID below the highest deleted one that the server has before it.
-    if (*gone.rbegin() > head.last_id) {
-      commands.put(StreamHead{kMaxStreamId, head.max_deleted_id, head.entries_added});
+// The parts of a stream, in the order of their rows' names.
+class StreamParts {
+ public:
+  explicit StreamParts(ByteRange rows) : runs_(ValueType::kStream, rows) {}
+
+  // False at the end. The row is valid until the next call.
+  bool next(Row& row) {
+    if (run_.empty()) run_ = runs_.next();
+    return take_row(run_, RowTail::kValue, row);
+  }
+  // False if the next row is not of that kind.
+  template <typename Part>
+  bool take(StreamPart kind, Part& part) {
+    if (run_.empty()) run_ = runs_.next();
+    std::string_view rest = run_;
+    Row row;
+    if (!take_row(rest, RowTail::kValue, row) || part_of(row.name) != kind) return false;
+    run_ = rest;
+    return parse_stream_row(row, part);
+  }
+
+ private:
+  RowRuns runs_;
+  std::string_view run_;
+};
+
+// Reads the rows twice. It keeps only the IDs that pending entries and tokens name.
+class WholeStream {
+ public:
+  WholeStream(std::string_view key, ByteRange rows, CommandBuilder& out)
+      : rows_(rows), parts_(rows), for_server_(out.for_server()), commands_(key, out) {}
+
+  base::Steps add() {
+    co_await survey();
+    if (!parts_.take(StreamPart::kHead, head_)) co_return;
+    co_await add_entries();
+    for (StreamNode node; parts_.take(StreamPart::kNode, node);) co_await Pause();
+    // Redis 8 would cut the groups' counts to the entries that it has been given.
+    if (head_.entries_added > length_ && has_groups_) {
+      commands_.put(
+          StreamHead{.last_id = std::max(head_.last_id, gone_.empty() ? StreamId() : gone_.back()),
+                     .entries_added = std::max(head_.entries_added, length_ + gone_.size())});
+    }
+    co_await add_groups();
+    co_await add_pending();
+    if (StreamIdempotence state; parts_.take(StreamPart::kIdempotence, state)) commands_.put(state);
+    co_await add_tokens();
+    co_await finish();
+  }
+
+ private:
+  using Pause = std::suspend_always;
+
+  base::Steps survey() {
+    StreamParts parts(rows_);
+    size_t distinct = 0;
+    const auto drop_repeats = [&] {
+      std::ranges::sort(named_);
+      named_.erase(std::unique(named_.begin(), named_.end()), named_.end());
+      distinct = named_.size();
+    };
+    for (Row row; parts.next(row); co_await Pause()) {
+      const StreamPart part = part_of(row.name);
+      has_groups_ |= part == StreamPart::kGroup;
+      if (StreamPending pending; part == StreamPart::kPending && parse_stream_row(row, pending))
+        named_.push_back(pending.id);
+      if (StreamToken token;
+          part == StreamPart::kToken && for_server_ && parse_stream_row(row, token))
+        named_.push_back(token.id);
+      if (named_.size() > 2 * distinct) drop_repeats();
+    }
+    drop_repeats();
+  }
+
+  // Only an entry that is there can be made pending or get a token, so those that are gone come
+  // back for a while.
+  base::Steps add_entries() {
+    for (bool more = true; more; co_await Pause()) {
+      StreamEntry entry;
+      more = parts_.take(StreamPart::kEntry, entry);
+      for (; !named_.empty() && (!more || named_.front() <= entry.id); named_.pop_front()) {
+        if (more && named_.front() == entry.id) continue;
+        commands_.put_stand_in(gone_.emplace_back(named_.front()));
+        co_await Pause();
+      }
+      if (!more) break;
+      if (length_++ == 0) gone_before_first_ = gone_.size();
+      commands_.put(entry);
+    }
+    if (length_ == 0) gone_before_first_ = gone_.size();
+    if (length_ == 0 && gone_.empty()) commands_.make_empty();
+  }
+
+  base::Steps add_groups() {
+    for (StreamGroup group; parts_.take(StreamPart::kGroup, group); co_await Pause()) {
+      commands_.put(group, /*is_new=*/true);
+      if (has_high_count(group, head_)) read_too_much_.emplace_back(group.name, group);
+    }
+    for (StreamConsumer each; parts_.take(StreamPart::kConsumer, each); co_await Pause())
+      commands_.put(each);
+  }
+
+  // A group's released entries come last, in their order.
+  base::Steps add_pending() {
+    struct Released {
+      uint64_t place;
+      StreamId id;
+      uint64_t deliveries;
+    };
+    std::deque<Released> released;
+    std::string group;
+    for (bool more = true; more; co_await Pause()) {
+      StreamPending pending;
+      more = parts_.take(StreamPart::kPending, pending);
+      if (!more || pending.group != group) {
+        std::ranges::sort(released, {},
+                          [](const auto& each) { return std::pair(each.place, each.id); });
+        for (; !released.empty(); released.pop_front(), co_await Pause()) {
+          const auto [place, id, deliveries] = released.front();
+          commands_.put(
+              StreamPending{.group = group, .id = id, .deliveries = deliveries, .released = place});
+        }
+        group = pending.group;
+      }
+      if (more && pending.released == 0) commands_.put(pending);
+      if (pending.released != 0)
+        released.push_back({pending.released, pending.id, pending.deliveries});
     }
   }
-  commands.put(head);
-  for (const StreamGroup& group : stream.groups()) commands.put_high_count(group, head);
+
+  // A producer's oldest token has to come first, as it is the first to be dropped.
+  base::Steps add_tokens() {
+    std::vector<std::pair<StreamId, std::string>> tokens;
+    std::string producer;
+    for (bool more = true; more; co_await Pause()) {
+      StreamToken token;
+      more = parts_.take(StreamPart::kToken, token);
+      if (!more || token.producer != producer) {
+        std::ranges::sort(tokens);
+        for (const auto& [id, text] : tokens) commands_.put(StreamToken{producer, text, id});
+        tokens.clear();
+        producer = token.producer;
+      }
+      if (more) tokens.emplace_back(token.id, token.token);
+    }
+  }
+
+  // Takes the stand-ins away again, and sets the counters.
+  base::Steps finish() {
+    if (gone_before_first_ != 0) commands_.trim_up_to(gone_[gone_before_first_ - 1]);
+    for (size_t i = gone_before_first_; i < gone_.size(); ++i, co_await Pause())
+      commands_.take_stand_in(gone_[i]);
+    if (gone_before_first_ != gone_.size()) {
+      head_.max_deleted_id = std::max(head_.max_deleted_id, kLowestDeletedId);
+      // XSETID refuses a last ID below the highest deleted one that the server has before it.
+      if (gone_.back() > head_.last_id)
+        commands_.put(StreamHead{kMaxStreamId, head_.max_deleted_id, head_.entries_added});
+    }
+    commands_.put(head_);
+    for (auto& [name, group] : read_too_much_) {
+      group.name = name;
+      commands_.put_high_count(group, head_);
+      co_await Pause();
+    }
+  }
+
+  const ByteRange rows_;
+  StreamParts parts_;
+  const bool for_server_;
+  StreamCommands commands_;
+  StreamHead head_;
+  bool has_groups_ = false;
+  uint64_t length_ = 0;
+  std::deque<StreamId> named_, gone_;  // ascending; the second have a stand-in
+  size_t gone_before_first_ = 0;
+  std::deque<std::pair<std::string, StreamGroup>> read_too_much_;  // by name
+};
+
+bool are_in_order(std::string_view rows) {
+  std::string_view last;
+  Row row;
+  for (base::LongLoop loop; take_row(rows, RowTail::kValue, row); loop.step()) {
+    if (row.name <= std::exchange(last, row.name)) return false;
+  }
+  return true;
+}
+
+base::Steps add_in_order(std::string_view key, ByteRange rows, CommandBuilder& out) {
+  std::string sorted;
+  if (rows.in_memory() && !are_in_order(rows.view())) {
+    Stream::create(/*seed=*/0, rows.view())->visit_encoded([&](auto piece) { sorted += piece; });
+  }
+  ByteSource source(sorted);
+  WholeStream stream(key, sorted.empty() ? rows : ByteRange(source, 0, sorted.size()), out);
+  co_await stream.add();
 }
 
 }  // namespace
 
-void add_whole_stream(std::string_view key, std::string_view rows, CommandBuilder& out) {
-  const Stream::Reference stream = Stream::create(/*seed=*/0, rows);
-  StreamCommands commands(key, out);
-  base::LongLoop loop;
-  const auto put_all = [&](const auto& parts) {
-    for (const auto& part : parts) {
-      commands.put(part);
-      loop.step();
-    }
-  };
-  // Only an entry that is there can be made pending or get a token, so those that are gone come
-  // back for a while.
-  std::set<StreamId> gone;
-  for (const StreamGroup& group : stream->groups()) {
-    for (const StreamPending& pending : stream->pending(group.name)) gone.insert(pending.id);
-  }
-  if (out.for_server()) {
-    for (const StreamToken& token : stream->tokens()) gone.insert(token.id);
-  }
-  auto next = gone.begin();
-  for (const StreamEntry& entry : stream->entries()) {
-    for (; next != gone.end() && *next < entry.id; ++next) commands.put_stand_in(*next);
-    if (next != gone.end() && *next == entry.id) next = gone.erase(next);
-    commands.put(entry);
-    loop.step();
-  }
-  for (; next != gone.end(); ++next) commands.put_stand_in(*next);
-  if (stream->length() == 0 && gone.empty()) commands.make_empty();
-  // Redis 8 would cut the groups' counts to the entries that it has been given.
-  if (stream->head().entries_added > stream->length() && !stream->groups().empty()) {
-    const StreamHead& head = stream->head();
-    commands.put(
-        StreamHead{.last_id = std::max(head.last_id, gone.empty() ? StreamId() : *gone.rbegin()),
-                   .entries_added = std::max(head.entries_added, stream->length() + gone.size())});
-  }
-  for (const StreamGroup& group : stream->groups()) {
-    commands.put(group, /*is_new=*/true);
-    put_all(stream->consumers(group.name));
-    put_all(stream->pending_by_age(group.name));  // which has the released ones in their order
-  }
-  if (const auto idempotence = stream->idempotence()) commands.put(*idempotence);
-  put_all(stream->tokens());
-  finish_whole_stream(*stream, gone, commands);
+base::Steps add_whole_stream(std::string_view key, ByteRange rows, CommandBuilder& out) {
+  return add_in_order(key, rows, out);
 }
 
 void add_stream_change(const Effect& effect, CommandBuilder& out) {

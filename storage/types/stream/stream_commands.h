@@ -5,13 +5,16 @@
 
 #include <string_view>
 
+#include "base/steps.h"
 #include "storage/changes/command_builder.h"
+#include "storage/disk/byte_range.h"
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::storage {
 
-// For a key that does not exist. REQUIRES: are_stream_rows().
-void add_whole_stream(std::string_view key, std::string_view rows, CommandBuilder& out);
+// For a key that does not exist. Rows from a file have to be in the order of their names, as in a
+// snapshot. REQUIRES: are_stream_rows(), if they are in memory.
+base::Steps add_whole_stream(std::string_view key, ByteRange rows, CommandBuilder& out);
 // REQUIRES: is_stream_change(effect.value).
 void add_stream_change(const Effect& effect, CommandBuilder& out);
 

@@ -18,15 +18,16 @@ class LongRemovalTest : public ScriptedFixture,
   void add(const storage::Change& change) override {
     commands_.emplace_back(change.command.begin(), change.command.end());
   }
+  bool is_server() const override { return for_server_; }
   static Line with_key(Line line, const std::string& key) {
-    line[1] = key;
+    *std::ranges::find(line, "k") = key;
     return line;
   }
   // Removes from a copy by names, and from the key `k` in a record that has no room for names.
   void compare(const Line& removal, const Line& read) {
     const storage::Digest before = node->keyspace().digest();
     const std::string contents = run(read);
-    node->keys().changes().set_max_record_bytes(200);
+    node->keys().changes().set_max_record_bytes(record_bytes_);
     run({"CLIENT", "ROLLBACK", "ON"});
     for (const Line& line : {Line{"MULTI"}, removal, Line{"INCRBY", "n", "x"}}) run(line);
     ASSERT_TRUE(run({"EXEC"}).starts_with("-EXECABORT Transaction rolled back"));
@@ -57,6 +58,8 @@ class LongRemovalTest : public ScriptedFixture,
 
   base::RandomNumbers random_{GetParam()};
   std::vector<Line> commands_;
+  bool for_server_ = false;
+  size_t record_bytes_ = 200;
 };
 
 TEST_P(LongRemovalTest, RangesOfSortedSets) {
@@ -90,6 +93,27 @@ TEST_P(LongRemovalTest, EqualElementsOfLists) {
     for (int i = 0; i < 60'000; ++i) push.push_back(random_.below(3) == 0 ? "" : number_below(3));
     run(push);
     compare({"LREM", "k", count, count[0] == '0' ? "1" : ""}, {"LRANGE", "k", "0", "-1"});
+  }
+  expect_restart_to_keep_all();
+}
+
+TEST_P(LongRemovalTest, PendingEntriesOfStreams) {
+  record_bytes_ = 800;
+  for (int round = 0; round < 24; ++round) {
+    for_server_ = round % 2 == 0;
+    run({"DEL", "k"});
+    const uint64_t size = 1 + random_.below(600);
+    for (const char* group : {"g", "h"}) run({"XGROUP", "CREATE", "k", group, "0", "MKSTREAM"});
+    for (uint64_t id = 1; id <= size; ++id) {
+      run({"XADD", "k", std::to_string(id), "f", "v"});
+      run({"XREADGROUP", "GROUP", "g", number_below(2), "STREAMS", "k", ">"});
+    }
+    run({"XREADGROUP", "GROUP", "h", "0", "COUNT", number_below(size), "STREAMS", "k", ">"});
+    for (int i = 0; i < 2; ++i) run({"XDEL", "k", number_below(size)});  // these stay pending
+    const Line removals[] = {{"XGROUP", "DELCONSUMER", "k", "g", "0"},
+                             {"XTRIM", "k", "MAXLEN", number_below(size / 3 + 1), "DELREF"},
+                             {"XTRIM", "k", "MINID", number_below(2 * size), "DELREF"}};
+    compare(removals[round % 3], {"XINFO", "STREAM", "k", "FULL", "COUNT", "0"});
   }
   expect_restart_to_keep_all();
 }

@@ -1,6 +1,7 @@
 // With memory-limit, a command is judged by what it has taken, and removing always works.
 #include <gmock/gmock.h>
 
+#include "server/engine/client_memory.h"
 #include "tests/unit/node/scripted_fixture.h"
 #include "tests/unit/node/three_nodes.h"
 
@@ -146,6 +147,12 @@ TEST_F(MemoryGuardTest, WatchesAndSubscriptionsCountAsBuffersOfTheirClient) {
     for (; taken < 5000 && !session.closing(); ++taken) run(session, {name, std::to_string(taken)});
     EXPECT_THAT(taken, testing::AllOf(testing::Gt(3000), testing::Lt(5000))) << name;
   }
+}
+
+TEST_F(MemoryGuardTest, ANameCountsAsABufferOfItsClient) {
+  Session& named = connect();
+  run(named, {"CLIENT", "SETNAME", std::string(100'000, 'n')});
+  EXPECT_GE(buffer_bytes_of(named), 100'000u);
 }
 
 TEST_F(MemoryGuardTest, AClientIsClosedIfItsChangeOfSubscriptionsCannotBeConfirmed) {

@@ -130,6 +130,17 @@ TEST_F(TrackingAlone, KeysBeyondTheLimitAreInvalidatedInTurn) {
   EXPECT_EQ(take(reader), invalidation_of({"c"}));
 }
 
+TEST_F(TrackingAlone, AReadOfFarTooManyKeysInvalidatesAllAndFillsNoTable) {
+  set_option("tracking-table-max-keys", "2");
+  std::vector<std::string> words = {"EXISTS"};
+  for (int i = 0; i < 6000; ++i) words.push_back(std::to_string(i));
+  Session& reader = tracker();
+  EXPECT_EQ(run(reader, words), base::concat(":0\r\n", kInvalidateAll));
+  EXPECT_EQ(node->tracking().table().keys(), 0u);
+  EXPECT_EQ(run(reader, {"EXISTS", "a"}), ":0\r\n");
+  EXPECT_EQ(node->tracking().table().keys(), 1u);
+}
+
 TEST_F(TrackingAlone, ALongNameCountsAsSeveralKeys) {
   set_option("tracking-table-max-keys", "2");
   const std::string name(1000, 'k');

@@ -145,6 +145,15 @@ TEST(ParserLimits, InputThatIsNotTakenOutIsBounded) {
   EXPECT_FALSE(parser.reserve(1).empty());
 }
 
+TEST(ParserLimits, ACommandBehindALongOneDoesNotKeepItsMemory) {
+  Parser parser;
+  put(parser, encode_request({"DEL", std::string(4 * kMebibyte, 'k')}) + encode_request({"PING"}));
+  ASSERT_EQ(parser.next(), Parser::Result::kCommand);
+  ASSERT_EQ(parser.next(), Parser::Result::kCommand);
+  EXPECT_EQ(parser.arguments()[0], "PING");
+  EXPECT_LE(parser.held_bytes(), 64 * kKibibyte);
+}
+
 TEST(ParserLimits, AnAnnouncedCountReservesNothing) {
   Parser parser;
   put(parser, "*1000000\r\n$1\r\na\r\n");
