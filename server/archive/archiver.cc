@@ -282,6 +282,7 @@ void Archiver::survey_again() {
 void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   lead_->has_history = found.has_history;
   if (found.own.has_value()) {
+    lead_->lacks_log_since_us.reset();
     lead_->due_snapshot.reset();
     return archive().continue_at(*found.own, now_us());
   }
@@ -372,6 +373,7 @@ void Archiver::upload_log() {
 }
 
 void Archiver::take_progress(const LogProgress& progress, Lsn wanted) {
+  lead_->lacks_log_since_us.reset();
   archive().log_read(progress.last);
   lead_->needs_check |= progress.needs_check;
   // Only an upload of all waiting writes begins an interval.

@@ -265,10 +265,11 @@ bool Keyspace::Applier::apply_change() {
   return false;
 }
 
+constexpr uint64_t kLongUndoBytes = 2 << 20;
+
 // A short record can trim most of a node's data, and its undo would copy all of that. A clone
 // shares the tree instead, and the old entry is the inverse.
 bool Keyspace::Applier::trim_a_clone(HashPrefix prefix, Entry*& entry) {
-  constexpr uint64_t kLongUndoBytes = 2 << 20;
   const auto& value = static_cast<const CompoundValue&>(*EntryAccess::large(*entry));
   const uint64_t bytes = value.encoded_bytes();
   const uint64_t trimmed = bytes < kLongUndoBytes ? 0 : value.count_trimmed(effect_.value);
@@ -285,6 +286,8 @@ void Keyspace::Applier::change_in_place(HashPrefix prefix, Entry& entry) {
     if (effect_.raw && effect_.type == ValueType::kHash)
       static_cast<Collection&>(value).set_outgrown(true);
     static_cast<CompoundValue&>(value).change(effect_.value, &aside.change);
+    // It takes the place of what was removed, and must not take twice that.
+    if (aside.change.capacity() > kLongUndoBytes) aside.change.shrink_to_fit();
   };
   inverse_.add_change(effect_.database, prefix, &entry, change_large(prefix, entry, change));
 }
@@ -347,8 +350,10 @@ void Keyspace::Applier::apply_compound_change() {
     put(effect_.database, prefix, std::move(made));
     return;
   }
-  if (effect_.event != CollectionEvent::kStreamTrim || !trim_a_clone(prefix, entry))
-    change_in_place(prefix, *entry);
+  // The rows that these remove lie together, so a clone copies few leaves.
+  const bool takes_ranges = effect_.event == CollectionEvent::kStreamTrim ||
+                            effect_.event == CollectionEvent::kStreamDestroyGroup;
+  if (!takes_ranges || !trim_a_clone(prefix, entry)) change_in_place(prefix, *entry);
 }
 
 // Puts the new key in before taking the old one out. Undo goes in reverse order: the old entry gets

@@ -22,8 +22,8 @@ class RowRuns {
   RowRuns(ValueType type, ByteRange rows, bool are_later = false)
       : type_(type), rest_(rows), are_later_(are_later) {}
 
-  // Valid until the next call. Empty at the end, or if the source fails, as a malformed row makes
-  // it. Rows in memory are one run.
+  // Valid until the next call. Empty at the end or on failure. A malformed row fails the source.
+  // Rows in memory are one run.
   [[nodiscard]] std::string_view next();
 
  private:

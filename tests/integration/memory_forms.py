@@ -334,6 +334,8 @@ STREAMS = tiny_and_long("stream", ADD_ENTRIES, [
     removal("XDEL k", IDS),
     removal("XTRIM k MAXLEN 1"),
     removal("XTRIM k MINID 9000000000 ACKED", before=[("XGROUP SETID k g $",)], times=2),
+    form("XTRIM k MAXLEN 0 ACKED", times=2,
+         before=[("XREADGROUP GROUP g stuck COUNT 1 STREAMS k >",), ("XGROUP SETID k g $",)]),
 ], tiny=[
     form("XADD k MAXLEN 1 * f v"),
     form("XADD k IDMP p{index} token * f v"),
@@ -367,7 +369,8 @@ redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', 'k', '>')""", [
     form("XGROUP SETID k g 0", steady=True),
     form("XADD k DELREF MAXLEN 1 * f v"),
     removal("XACK k g", IDS, times=100),
-    removal("XDELEX k DELREF IDS", COUNTED_IDS, times=100),
+    removal("XDELEX k DELREF IDS", COUNTED_IDS, times=10),
+    form("XDELEX k DELREF IDS", COUNTED_IDS, times=100),  # its record may have no room
     removal("XGROUP DESTROY k g"),
     removal("XGROUP DELCONSUMER k g c"),
 ], setup=(("XGROUP CREATE k g 0 MKSTREAM",),))

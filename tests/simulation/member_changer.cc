@@ -21,7 +21,7 @@ MemberChanger::MemberChanger(World& world, std::vector<std::unique_ptr<Simulated
 
 bool MemberChanger::begin() {
   if (!idle() || stopped_) return false;
-  if (random_.one_in(3) && promote()) return true;
+  if (random_.below(3) < 2 && promote()) return true;  // few seeds have a learner
   const bool adds = random_.one_in(2);
   return adds ? add() || remove() : remove() || add();
 }

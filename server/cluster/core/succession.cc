@@ -141,7 +141,7 @@ bool Succession::hand_over_to_archive(Lsn record) {
   std::erase_if(able, [&](NodeId id) {
     return !standings_.can_archive(id, record) || cluster_.replica().priority(id) == 0;
   });
-  driver_.advance_time();
+  driver_.advance_time();  // as in hand_over(): this is not called from the cluster's tick
   if (!cluster_.leads() || handing_over() || cluster_.replica().transferring())
     return !able.empty();
   driver_.propose_sealed();

@@ -198,8 +198,8 @@ ForwardedClient::Next ForwardedClient::send_some() {
     if (queue[i].state != State::kWaiting) continue;
     if (watches_.would_meet_ended_watches(queue[i])) {
       closed_ = true;
-      ++bytes;  // so that it comes again
-      break;
+      writer_.flush();
+      return Next::kMore;  // in a new stream
     }
     if (queue[i].watch == Watch::kEnds && !watches_.can_decide(queue[i])) {
       if (i > 0) break;                               // earlier commands go first

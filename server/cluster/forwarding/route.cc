@@ -326,7 +326,7 @@ bool waits_to_catch_up(Node& node, Session& session, const Command& command) {
 // Only the leader knows which writes lie before the present time.
 bool tells_time_at_leader(Node& node, const Session& session, const Command& command) {
   const Cluster& cluster = cluster_of(node);
-  return (command.flags & (kCatchesUp | kWhileSubscribed)) == kCatchesUp && !session.multi.open &&
+  return (command.flags & kCatchesUp) && command.name == "time" && !session.multi.open &&
          node.consistency_of(session) == Consistency::kLinearizable &&
          can_catch_up(node, /*needs_records=*/false) &&
          cluster.ready_link(cluster.leader()) != nullptr;

@@ -15,9 +15,10 @@ bool find_outermost(CommandContext& context, Target& target) {
   return true;
 }
 
-// Whether the path means all children of some values, none of which is inside another.
+// Whether the path means all children of some values, none of which is inside another. REQUIRES: it
+// is not the root.
 bool means_all_children(const json::Path& path) {
-  if (path.is_root() || std::ranges::any_of(path.steps, &json::Step::descends)) return false;
+  if (std::ranges::any_of(path.steps, &json::Step::descends)) return false;
   const std::vector<json::Selector>& last = path.steps.back().selectors;
   return last.size() == 1 && last[0].type == json::Selector::kAll;
 }
@@ -29,16 +30,36 @@ std::string_view cleared(std::string_view value) {
   return kind == json::Kind::kNumber && json::to_double(value) != 0 ? "0" : value;
 }
 
-// Returns how many children the matches had.
-int64_t remove_children(const Target& target, json::Editor& editor) {
+// For "key [path]".
+bool read_key_and_path(CommandContext& context, Target& target) {
+  return check_argument_count(context, 3) &&
+         read_target(context, path_argument(context), Lookup::kWrite, target);
+}
+
+// Both return how many values they have removed; nothing after an error.
+std::optional<int64_t> remove_matches(CommandContext& context, Target& target,
+                                      json::Editor& editor) {
+  if (!find_outermost(context, target)) return std::nullopt;
+  if (!target.matches.empty()) editor.remove(target.matches);
+  return std::ssize(target.matches);
+}
+
+// A list of millions of children might not fit into a full node, so their parents are emptied.
+std::optional<int64_t> remove_all_children(CommandContext& context, Target& target,
+                                           json::Editor& editor) {
+  target.path.steps.pop_back();
+  if (!find_outermost(context, target)) return std::nullopt;
   int64_t count = 0;
   base::LongLoop loop;
   for (const json::Match& match : target.matches) {
     loop.step();
-    const std::string_view value = match.in(target.text), empty = cleared(value);
-    if (empty == value || json::kind_of(value) == json::Kind::kNumber) continue;
+    const std::string_view value = match.in(target.text);
+    const json::Kind kind = json::kind_of(value);
+    if ((kind != json::Kind::kArray && kind != json::Kind::kObject) ||
+        json::is_empty_container(value))
+      continue;
     count += static_cast<int64_t>(json::count_children(value));
-    editor.replace(match, empty);
+    editor.replace(match, cleared(value));
   }
   return count;
 }
@@ -48,40 +69,34 @@ int64_t remove_children(const Target& target, json::Editor& editor) {
 // JSON.DEL and JSON.FORGET key [path]
 void json_del_command(CommandContext& context) {
   Target target;
-  if (!check_argument_count(context, 3) ||
-      !read_target(context, path_argument(context), Lookup::kWrite, target))
-    return;
+  if (!read_key_and_path(context, target)) return;
   if (target.entry == nullptr) return context.reply.integer(0);
-  const bool of_root = target.path.is_root();
-  // A list of millions of children might not fit into a full node, so their parents are emptied.
-  const bool of_children = means_all_children(target.path);
-  if (of_children) target.path.steps.pop_back();
-  if (!find_outermost(context, target)) return;
-  json::Editor editor(target.text, working_memory_of(context));
-  const int64_t count = of_children ? remove_children(target, editor) : std::ssize(target.matches);
-  if (count == 0) return context.reply.integer(0);
-  std::optional<json::Edit> edit;
-  if (!of_root) {
-    if (!of_children) editor.remove(target.matches);
-    if (!take_result(context, editor.finish(), edit)) return;
-  }
   const std::string_view key = context.arguments[1];
+  if (target.path.is_root()) {
+    delete_document(context, key, *target.entry);
+    return context.reply.integer(1);
+  }
+  json::Editor editor(target.text, working_memory_of(context));
+  const std::optional<int64_t> count = means_all_children(target.path)
+                                           ? remove_all_children(context, target, editor)
+                                           : remove_matches(context, target, editor);
+  std::optional<json::Edit> edit;
+  if (!count.has_value() || !take_result(context, editor.finish(), edit)) return;
+  if (!edit.has_value()) return context.reply.integer(0);
   // Valkey keeps a root that has become empty.
-  if (of_root || (edit->replaces_root() && json::is_empty_container(edit->bytes) &&
-                  !replays_valkey(context.node))) {
+  if (edit->replaces_root() && json::is_empty_container(edit->bytes) &&
+      !replays_valkey(context.node)) {
     delete_document(context, key, *target.entry);
   } else {
     store_edit(context, key, target.entry, *edit, storage::DocumentEvent::kDel);
   }
-  context.reply.integer(count);
+  context.reply.integer(*count);
 }
 
 // JSON.CLEAR key [path]
 void json_clear_command(CommandContext& context) {
   Target target;
-  if (!check_argument_count(context, 3) ||
-      !read_target(context, path_argument(context), Lookup::kWrite, target))
-    return;
+  if (!read_key_and_path(context, target)) return;
   if (target.entry == nullptr) return context.reply.error(kNoDocument);
   if (!find_outermost(context, target)) return;
   json::Editor editor(target.text, working_memory_of(context));

@@ -31,7 +31,7 @@ void visit_pending(const Stream& stream, StreamId first, StreamId last,
 void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
                         storage::StreamHead head, StreamEdit& edit, uint64_t gone_nodes = 0);
 
-// See must_log_range().
+// True if naming `count` pending entries would make the record too long: see must_log_range().
 [[nodiscard]] bool must_log_pending_as_range(const CommandContext& context, std::string_view group,
                                              uint64_t count);
 // Takes the pending entries of all groups whose entries are in the stream, up to `last`.

@@ -128,22 +128,23 @@ class TrimByReferences {
       }
       loop_.step(4 + entries.size() + stream_.groups().size());
       if (!trim_node(i < nodes.size() ? nodes.at(i) : open, entries)) break;
+      if (kept_ != 0) end_run();  // so that the list cannot grow beyond what the record takes
       if (!edit_.fits()) return 0;
-      // A long trim must not list its entries.
-      if (kept_ == 0 && i < nodes.size() && gone_.size() == entries.size()) {
-        in_gone_nodes_ += gone_.size();
-        gone_.clear();
-        gone_nodes_ = i + 1;
+      // The IDs of a long trim might not fit into a full node, so whole nodes are only counted.
+      if (kept_ == 0 && i < nodes.size() && listed_.size() == entries.size()) {
+        front_entries_ += listed_.size();
+        listed_.clear();
+        front_nodes_ = i + 1;
       }
       first = std::max(first, next);
     }
-    if (gone() == 0) return 0;
+    if (removed() == 0) return 0;
     if (trim_.references == References::kDelete)
-      take_references(context_, stream_, last_gone_, edit_);
+      take_references(context_, stream_, last_removed_, edit_);
     end_run();
-    take_emptied_nodes(stream_, gone_, stream_.head(), edit_, gone_nodes_);
+    take_emptied_nodes(stream_, listed_, stream_.head(), edit_, front_nodes_);
     edit_.make(storage::CollectionEvent::kStreamTrim);
-    return gone();
+    return removed();
   }
 
  private:
@@ -177,18 +178,18 @@ class TrimByReferences {
     return at;
   }
 
-  uint64_t gone() const { return in_gone_nodes_ + gone_.size(); }
+  uint64_t removed() const { return front_entries_ + listed_.size(); }
 
   // How many more entries MAXLEN wants to go.
   uint64_t excess() const {
-    const uint64_t length = stream_.length() - gone();
+    const uint64_t length = stream_.length() - removed();
     return length - std::min(length, static_cast<uint64_t>(trim_.max_length));
   }
 
   // False: the trim ends here.
   bool trim_node(const StreamNode& node, const storage::StreamRange<StreamEntry>& entries) {
     if (entries.empty()) return true;
-    if (gone() + entries.size() > limit_) return false;
+    if (removed() + entries.size() > limit_) return false;
     const bool by_id = trim_.by == StreamTrim::By::kId;
     const bool whole = by_id ? node.last < trim_.min_id : entries.size() <= excess();
     const auto ends_at = [&](StreamId id) {
@@ -207,7 +208,7 @@ class TrimByReferences {
         ++kept_;
         continue;
       }
-      last_gone_ = gone_.emplace_back(entry.id);
+      last_removed_ = listed_.emplace_back(entry.id);
     }
     return whole;
   }
@@ -216,12 +217,12 @@ class TrimByReferences {
   // for a range of them.
   void end_run() {
     using storage::stream_name::entry;
-    if (kept_ == 0 && gone() != 0) {
-      edit_.take_range(entry({}), entry(last_gone_));
+    if (kept_ == 0 && removed() != 0) {
+      edit_.take_range(entry({}), entry(last_removed_));
     } else {
-      for (size_t i = taken_; i < gone_.size(); ++i) edit_.take(entry(gone_[i]));
+      for (size_t i = taken_; i < listed_.size(); ++i) edit_.take(entry(listed_[i]));
     }
-    taken_ = gone_.size();
+    taken_ = listed_.size();
   }
 
   const Stream& stream_;
@@ -230,11 +231,11 @@ class TrimByReferences {
   const StreamId last_;  // that may go
   const CommandContext& context_;
   StreamEdit edit_;
-  uint64_t gone_nodes_ = 0, in_gone_nodes_ = 0;  // whole ones at the front, and their entries
-  StreamId last_gone_;
-  std::vector<StreamId> gone_;  // the other entries
-  size_t taken_ = 0;            // so many of them are in the edit
-  uint64_t kept_ = 0;           // entries that were looked at, and are pending
+  uint64_t front_nodes_ = 0, front_entries_ = 0;  // whole ones at the front, and their entries
+  StreamId last_removed_;
+  std::vector<StreamId> listed_;  // the other entries
+  size_t taken_ = 0;              // so many of them are in the edit
+  uint64_t kept_ = 0;             // entries that were looked at, and are pending
   base::LongLoop loop_;
 };
 

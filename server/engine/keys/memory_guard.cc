@@ -43,9 +43,11 @@ bool MemoryGuard::has_room(uint64_t bytes) {
   if (!std::exchange(running_.knows_room, true)) running_.room_until = taken + 2 * step;
   const int64_t wanted = taken + static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 2));
   if (wanted <= running_.room_until) return true;
-  // What is kept back above the heap's last mark is there for the work that frees memory.
+  // Work that has only removed so far may use most of the reserve above HeapMarks::full_bytes, or a
+  // full node could not be emptied. Before its first change, nobody knows what it will do.
+  constexpr uint64_t kReservePercent = 8;
   const uint64_t extra_bytes =
-      changes() != 0 && only_removes() ? usable_memory(options_) * 8 / 100 : 0;
+      changes() != 0 && only_removes() ? usable_memory(options_) * kReservePercent / 100 : 0;
   if (!MemoryBudget::heap_has_room(bytes, host_, options_, extra_bytes)) return false;
   running_.room_until = wanted + step;
   return true;

@@ -149,10 +149,10 @@ void Tracking::command_ran(const CommandContext& context) {
       name_bytes += key.size();
     });
     client->has_read_too_many |= !table_can_take(keys, name_bytes);
-    if (!client->has_read_too_many) {
-      for_each_key(command, context.arguments,
-                   [&](std::string_view key) { table_.add(key, session.id); });
-    }
+    for_each_key(command, context.arguments, [&](std::string_view key) {
+      client->has_read_too_many |= !table_can_take(table_.keys(), table_.name_bytes());
+      if (!client->has_read_too_many) table_.add(key, session.id);
+    });
   }
   const bool outermost = &command == session.activity.last_command;
   if (outermost) command_ended(*client, command);
@@ -259,13 +259,20 @@ void Tracking::command_ended(Client& client, const Command& command) {
 bool Tracking::table_can_take(size_t keys, size_t name_bytes) const {
   constexpr size_t kMostExtraKeys = 5000;
   const auto limit = static_cast<size_t>(options_.tracking_table_max_keys);
-  const size_t wanted = counted_keys(table_.keys() + keys, table_.name_bytes() + name_bytes);
-  return limit == 0 || wanted <= limit + std::max(kMostExtraKeys, limit / 4);
+  return limit == 0 ||
+         counted_keys(keys, name_bytes) <= limit + std::max(kMostExtraKeys, limit / 4);
 }
 
 void Tracking::limit_table() {
   const auto limit = static_cast<size_t>(options_.tracking_table_max_keys);
-  for (base::LongLoop loop; limit != 0 && counted_keys(table_.keys(), table_.name_bytes()) > limit;
+  // A key that many clients have read takes several times the memory that is planned for one.
+  constexpr size_t kReadersPerKey = 16;
+  const auto has_too_many_readers = [&] {
+    return options_.memory_limit != 0 && table_.items() / kReadersPerKey > limit;
+  };
+  for (base::LongLoop loop;
+       limit != 0 &&
+       (has_too_many_readers() || counted_keys(table_.keys(), table_.name_bytes()) > limit);
        loop.step()) {
     invalidate(table_.next_victim(), /*author=*/0);
   }

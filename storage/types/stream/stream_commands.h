@@ -1,6 +1,7 @@
 // Generates the commands that recreate a stream, or a change to one, in Redis 7.0 and later. Redis
 // 8 features need scripts (ChangeSink::is_server). Without scripts, idempotent IDs are left out,
-// and an entry released by XNACK goes to a consumer with an empty name.
+// an entry released by XNACK goes to a consumer with an empty name, and a large trim keeps its
+// DELREF.
 #pragma once
 
 #include <string_view>

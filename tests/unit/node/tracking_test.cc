@@ -141,6 +141,23 @@ TEST_F(TrackingAlone, AReadOfFarTooManyKeysInvalidatesAllAndFillsNoTable) {
   EXPECT_EQ(node->tracking().table().keys(), 1u);
 }
 
+TEST_F(TrackingAlone, KeysThatAreReadAgainTakeNoMoreRoom) {
+  set_option("tracking-table-max-keys", "6000");
+  std::vector<std::string> words = {"EXISTS"};
+  for (int i = 0; i < 6000; ++i) words.push_back(std::to_string(i));
+  Session& reader = tracker();
+  for (int round = 0; round < 2; ++round) EXPECT_EQ(run(reader, words), ":0\r\n");
+}
+
+TEST_F(TrackingAlone, WithAMemoryLimitManyReadersCountAsSeveralKeys) {
+  set_option("memory-limit", "128mb");
+  set_option("tracking-table-max-keys", "2");
+  for (int i = 0; i < 100; ++i) {
+    run(tracker(), {"EXISTS", "a", "b"});
+    ASSERT_LT(node->tracking().table().items(), 48u);
+  }
+}
+
 TEST_F(TrackingAlone, ALongNameCountsAsSeveralKeys) {
   set_option("tracking-table-max-keys", "2");
   const std::string name(1000, 'k');
