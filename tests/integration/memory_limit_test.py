@@ -392,9 +392,11 @@ class Copies(ContainerTest):
         self.expect_no_room("JSON.SET", "few", "$[*]", text)
         self.expect_no_room("JSON.MERGE", "few", "$[*]", text)
         node.ask("JSON.SET", "many", "$", f"[{'1,' * 3_000_000}1]")
-        for name, *value in (("SET", 2), ("NUMINCRBY", 1), ("CLEAR",), ("DEL",), ("TYPE",)):
+        for name, *value in (("SET", 2), ("NUMINCRBY", 1), ("CLEAR",), ("TYPE",)):
             self.expect_no_room(f"JSON.{name}", "many", "$[*]", *value)
+        self.expect_no_room("JSON.DEL", "many", "$[1:]")
         self.assertEqual(node.ask("JSON.GET", "many", "$[-1]"), b"[1]")
+        self.assertEqual(node.ask("JSON.DEL", "many", "$[*]"), 3_000_001)
         self.assertLess(peak_mb(node), LIMIT_MB)
 
     def test_unions_need_room_for_their_members(self):

@@ -79,17 +79,15 @@ TEST_F(ScenarioRepliesTest, LostDeleteCausesNoKeymiss) {
 }
 
 // The others may have elected a leader by now, which may have changed the key.
+// Without leases, as a leader whose lease has ended lets publishers wait.
 TEST_F(ScenarioRepliesTest, WatchedExecNeedsConfirmedLeadership) {
+  commit({"CONFIG", "SET", "lease-based-reads", "no"});
+  story.run_ms(200);
   ScenarioClient subscriber = subscriber_at(story, leader, "c"), client = story.client(leader);
   EXPECT_EQ(client.ask({"WATCH", "k"}), "OK");
   client.ask({"MULTI"});
   client.ask({"PUBLISH", "c", "m"});
   story.cut_off(leader);
-  const auto lease_ended = [&] {
-    return !replica_of(story, leader)
-                .lease_covers(story.node(leader).node()->clock().monotonic_us());
-  };
-  ASSERT_TRUE(step_until(story, lease_ended, kSecondUs));
   client.send({"EXEC"});
   replace_leader();
   EXPECT_THAT(client.answer(), StartsWith("-TIMEOUT"));
