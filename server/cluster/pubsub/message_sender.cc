@@ -1,6 +1,7 @@
 #include "server/cluster/pubsub/message_sender.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "base/long_work.h"
@@ -13,7 +14,7 @@ namespace kvorum::server {
 using storage::NodeId;
 
 uint64_t MessageSender::add(const peer::PackedMessage& message, storage::Lsn gate) {
-  Queued added{gate, clock_.patience_us(), {}};
+  Queued added{gate > log_.commit().lsn ? gate : storage::Lsn{0}, clock_.patience_us(), {}};
   peer::append_message(message, added.bytes);
   newest_message_ = newest() + 1;
   return enqueue(std::move(added));
@@ -147,9 +148,11 @@ void MessageSender::receive(NodeId from, const peer::MessagesAck& ack) {
 void MessageSender::send_until(storage::Lsn commit) {
   const auto must_tell = [](const auto& row) { return row.second.must_tell_loss; };
   if (queue_.empty() && std::ranges::none_of(receivers_, must_tell)) return;
-  // Nobody has had a message while it waited for its record, so its age begins now.
-  for (; released_ < newest() && queued(released_ + 1).gate <= commit; ++released_)
-    queue_[released_ - before_queue_].added_us = clock_.patience_us();
+  for (; released_ < newest() && queued(released_ + 1).gate <= commit; ++released_) {
+    Queued& each = queue_[released_ - before_queue_];
+    // Its publisher has waited for the same record, so it is published only now.
+    if (each.gate != storage::Lsn{0}) each.added_us = clock_.patience_us();
+  }
   for (auto& [peer, receiver] : receivers_) send(peer, receiver);
   const bool was_backed_up = backed_up();
   trim();
@@ -190,7 +193,7 @@ peer::Messages MessageSender::next_batch(Receiver& receiver) {
       resumption.first = number;
     } else if (number != next || batch.bytes.size() + each.bytes.size() > peer::kPartBytes ||
                (resumption.first <= receiver.linked_after &&
-                each.added_us - queued(resumption.first).added_us > kSameAgeUs)) {
+                std::abs(each.added_us - queued(resumption.first).added_us) > kSameAgeUs)) {
       break;
     }
     next = number + 1;
