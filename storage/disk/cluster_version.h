@@ -133,7 +133,8 @@ inline constexpr uint32_t kWatchLsnVersion = 16;
 inline constexpr uint32_t kSharedEventsVersion = 16;
 // Since when every node takes a CLIENT KILL that also names other nodes' clients.
 inline constexpr uint32_t kClientScopeVersion = 16;
-// Since when a record can remove a range of a sorted set, or equal elements of a list, unnamed.
+// Since when a record can remove a range of a sorted set, equal elements of a list, or pending
+// entries of a stream, without naming them.
 inline constexpr uint32_t kRangeChangesVersion = 16;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;

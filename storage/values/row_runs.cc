@@ -22,7 +22,7 @@ ByteRange take_some_rows(ByteRange& rows, ValueType type) {
 }
 
 std::string_view RowRuns::next() {
-  if (rest_.in_memory()) return std::exchange(rest_, {}).view();
+  if (rest_.empty() || (rest_.in_memory() && !are_later_)) return std::exchange(rest_, {}).view();
   run_.clear();
   append_range(take_some_rows(rest_, type_), run_);
   const bool is_first = !std::exchange(are_later_, true);

@@ -79,7 +79,7 @@ TEST_F(ScenarioRepliesTest, LostDeleteCausesNoKeymiss) {
 }
 
 // The others may have elected a leader by now, which may have changed the key.
-// Without leases, as a leader whose lease has ended lets publishers wait.
+// Leases are off: a leader whose lease had ended would not run this EXEC at all.
 TEST_F(ScenarioRepliesTest, WatchedExecNeedsConfirmedLeadership) {
   commit({"CONFIG", "SET", "lease-based-reads", "no"});
   story.run_ms(200);

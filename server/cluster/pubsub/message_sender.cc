@@ -62,8 +62,9 @@ bool MessageSender::is_confirming(const Receiver& receiver) const {
 
 bool MessageSender::awaited(NodeId peer, const Receiver& receiver) const {
   if (!is_confirming(receiver)) return false;
-  const bool may_publish = receiver.linked || peer == cluster_.leader();
-  if (may_publish && receiver.confirmed < newest_marker_) return true;
+  // The leader counts the receivers of every PUBLISH, so it is awaited even without a link.
+  const bool needs_marker = receiver.linked || peer == cluster_.leader();
+  if (needs_marker && receiver.confirmed < newest_marker_) return true;
   return receiver.confirmed < newest_message_ && subscribers_.has_subscribers(peer);
 }
 

@@ -23,8 +23,8 @@ class ClusterPause {
   // Both return the confirmations that the connected nodes will send.
   [[nodiscard]] NodeRequests::Calls pause(ClientPause::Mode mode, int64_t for_us);
   [[nodiscard]] NodeRequests::Calls unpause();
-  // True if most voters have confirmed, so that every later leader hears of the pause. If not, adds
-  // the calls of nodes that have connected since.
+  // True if a majority of the voters has confirmed, so that every later leader hears of the pause.
+  // If not, adds the calls of nodes that have connected since.
   [[nodiscard]] bool has_reached_majority(NodeRequests::Calls& calls);
 
   void receive(const Session& from, const peer::Pause& told);

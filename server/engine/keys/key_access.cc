@@ -65,7 +65,7 @@ bool KeyAccess::check_expiry_is_known(int database, std::string_view key) {
 namespace {
 
 // The memory of the table that the effect changes. 0 if it only shifts or drops whole values.
-int64_t bytes_changed_by(const storage::Keyspace& keyspace, const storage::Effect& effect) {
+int64_t bytes_of_table(const storage::Keyspace& keyspace, const storage::Effect& effect) {
   using enum storage::EffectKind;
   if (effect.kind == kFlush || effect.kind == kSwapDatabases || effect.kind == kMove) return 0;
   const int database = effect.kind == kCopy ? effect.other_database : effect.database;
@@ -76,13 +76,13 @@ int64_t bytes_changed_by(const storage::Keyspace& keyspace, const storage::Effec
 
 void KeyAccess::guarded_change(const storage::Effect& effect, bool notifies) {
   constexpr uint64_t kChangesPerCheck = 256;
-  const int64_t before = bytes_changed_by(keyspace(), effect);
+  const int64_t before = bytes_of_table(keyspace(), effect);
   if (notifies) {
     changes_.apply_to_collection(effect);
   } else {
     changes_.apply(effect);
   }
-  memory_.note_change(effect, bytes_changed_by(keyspace(), effect) - before);
+  memory_.note_change(effect, bytes_of_table(keyspace(), effect) - before);
   if (memory_.changes() % kChangesPerCheck == 0 && running_.session != nullptr) check_heap();
 }
 
@@ -110,9 +110,9 @@ std::string_view KeyAccess::take_back() {
 bool KeyAccess::change_shared(const storage::SharedChange& change) {
   running_.basis.changed = true;
   if (!memory_.active()) return changes_.regions()->change_shared(change);
-  const int64_t before = bytes_changed_by(keyspace(), change.effect);
+  const int64_t before = bytes_of_table(keyspace(), change.effect);
   const bool result = changes_.regions()->change_shared(change);
-  memory_.note_change(change.effect, bytes_changed_by(keyspace(), change.effect) - before);
+  memory_.note_change(change.effect, bytes_of_table(keyspace(), change.effect) - before);
   return result;
 }
 

@@ -115,7 +115,7 @@ class Tracking {
     Session* session = nullptr;
     TrackingSettings settings;
     bool answered_early = false;     // it has used a write quorum below a majority
-    bool has_read_too_many = false;  // its running command; they are not in the table
+    bool has_read_too_many = false;  // the running command: invalidate all after its reply
     std::map<std::string, Awaited, std::less<>> awaited;
     uint64_t last_flush = 0;  // number of the last invalidation of all keys
     uint64_t last_read = 0;   // number of the last leader_has_read()

@@ -52,7 +52,9 @@ class SnapshotEffects final : public PartMaker {
     const uint8_t database = entries_.database();
     const bool of_client = database < storage::kDatabaseCount;
     const bool is_string = ranges.type == storage::ValueType::kString;
-    if (of_client && ranges.value.size() > (is_string ? kLargeValueBytes : kLongRowsBytes)) {
+    const bool is_long = ranges.value.size() > (is_string ? kLargeValueBytes : kLongRowsBytes);
+    // A value in memory takes the other way, on which it is checked.
+    if (of_client && is_long && !ranges.value.in_memory()) {
       key_ = ranges.key.view();
       adding_ = writer_.add_long_value(
           {.database = database, .type = ranges.type, .key = key_, .expiry_ms = ranges.expiry_ms},

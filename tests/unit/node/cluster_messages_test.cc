@@ -327,6 +327,34 @@ TEST_F(ClusterMessagesTest, AMessageThatHasWaitedForItsRecordReachesLaterSubscri
   EXPECT_EQ(listener.take(), message("m"));
 }
 
+TEST_F(ClusterMessagesTest, ALeaderThatIsCutOffHoldsAPublishEvenIfItKnowsNoSubscriber) {
+  start_three();
+  isolate(*leads);
+  ASSERT_TRUE(wait_for([&] { return !cluster_of(*leads->node).replica().hears_majority(); }));
+  ASSERT_TRUE(cluster_of(*leads->node).leads());
+  TestClient& publisher = send(*leads, {{"PUBLISH", "c", "m"}});
+  EXPECT_EQ(publisher.take(), "");
+  heal();
+  EXPECT_EQ(all_replies(publisher), ":0\r\n");
+}
+
+TEST_F(ClusterMessagesTest, AnAnsweredMessageBehindAWaitingOneReachesNoLaterSubscriber) {
+  start_three();
+  held = {{asked->id, leads->id}, {third->id, leads->id}};
+  send(*leads, {{"SET", "k", "1"}, {"PUBLISH", "other", "waits"}});
+  run_ms(5);
+  isolate(*leads);
+  ASSERT_EQ(send(*leads, {{"PUBLISH", "c", "m"}}).take(), ":0\r\n");
+  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  TestClient& listener = subscriber(*leader());
+  heal();
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  ASSERT_EQ(say(*leads, {"GET", "k"}), "$1\r\n1\r\n");
+  run_ms(100);
+  EXPECT_EQ(listener.take(), "");
+  EXPECT_FALSE(listener.closed());
+}
+
 TEST_F(ClusterMessagesTest, ANewLeaderPublishesAfterTheMessagesOfEarlierRecords) {
   start_three();
   TestClient &at_next = subscriber(*asked), &at_other = subscriber(*third);

@@ -102,6 +102,18 @@ TEST_F(ClusterPlacesTest, ASubscriptionIsConfirmedWhenEveryNodeCountsIt) {
   EXPECT_EQ(send(*third, {{"PUBSUB", "NUMSUB", "c"}}).take(), "*2\r\n$1\r\nc\r\n:1\r\n");
 }
 
+TEST_F(ClusterPlacesTest, ASubscriptionWaitsForTheLeaderEvenWithoutALink) {
+  start_three();
+  TestClient& client = connect(*asked);
+  ask(client, {"CLIENT", "CONSISTENCY", "prefix"});  // so that it waits for no read index
+  separate(asked->id, leads->id);
+  client.send({"SUBSCRIBE", "c"});
+  run_ms(100);
+  EXPECT_EQ(client.take(), "");
+  heal();
+  EXPECT_EQ(all_replies(client), confirmation("subscribe", "c", 1));
+}
+
 TEST_F(ClusterPlacesTest, ANodeThatHangsDelaysOnlyOneSubscription) {
   start_three();
   held = {{leads->id, third->id}};
@@ -179,12 +191,15 @@ TEST_F(ClusterPlacesTest, TimeAtAFollowerIsNotBeforeTheLeaders) {
     pump();
   };
   int64_t newest_us = 0;
-  for (int round = 0; round < 5; ++round) {
+  // A plain TIME is forwarded. In a transaction the follower tells its own time.
+  const std::vector<Words> plain = {{"TIME"}}, transaction = {{"MULTI"}, {"TIME"}, {"EXEC"}};
+  for (int round = 0; round < 10; ++round) {
     set_back();
     for (Member* member : {leads, asked}) {
-      TestClient& client = send(*member, {{"TIME"}});
+      TestClient& client = send(*member, round < 5 ? plain : transaction);
       for (int turn = 0; turn < 10; ++turn) pump();  // no time passes
-      const int64_t told_us = time_us(client.take());
+      const std::string replies = client.take();
+      const int64_t told_us = time_us(replies.substr(replies.find("*2")));
       EXPECT_GE(told_us, newest_us);
       newest_us = told_us;
     }
