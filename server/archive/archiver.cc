@@ -185,6 +185,8 @@ bool Archiver::may_stop(StopStage stage) {
   const bool store_works = log_.outcome.ok() && !surveys;
   const bool waits_longer = store_works && now_us() - *stopping_since_us_ < kWorkingStoreUs;
   if (stage == StopStage::kNow || (stage == StopStage::kOverdue && !waits_longer)) return true;
+  // Without the log, this node can add nothing.
+  if (lead_.has_value() && lead_->lacks_log_since_us.has_value()) return !log_.busy;
   if (lead_.has_value()) start_log_job();
   if (log_.busy) return false;
   if (!lead_.has_value() || !log_.outcome.ok()) return true;
@@ -314,9 +316,9 @@ bool Archiver::leaves_log_to_another(Lsn after) {
   constexpr int64_t kPatienceUs = 30 * kSecondUs;  // that voter may be restarting
   hold_.note_lack_of(after.next());
   if (!lead_->lacks_log_since_us.has_value()) lead_->lacks_log_since_us = now_us();
-  if (stopping() || now_us() - *lead_->lacks_log_since_us >= kPatienceUs) return false;
+  if (now_us() - *lead_->lacks_log_since_us >= kPatienceUs) return false;
   log_.next_us = now_us() + kSecondUs;
-  return task_.cluster->storage().hand_over_to_archive(after.next());
+  return task_.cluster->storage().hand_over_for_archive(after.next());
 }
 
 void Archiver::log_gap(Lsn after, std::string_view reason) {

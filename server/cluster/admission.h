@@ -38,8 +38,8 @@ class Admission final : public ClusterStorage {
   void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) override {
     cluster_.standings().announce_archive_hold(first, archives_from);
   }
-  bool hand_over_to_archive(storage::Lsn record) override {
-    return cluster_.succession().hand_over_to_archive(record);
+  bool hand_over_for_archive(storage::Lsn record) override {
+    return cluster_.succession().hand_over_for_archive(record);
   }
   std::optional<storage::Lsn> leaders_archive_hold() const override {
     return cluster_.standings().leaders_archive_hold();

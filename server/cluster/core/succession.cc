@@ -122,21 +122,19 @@ void Succession::hand_over_if_log_lacks(Lsn backlog_from) {
   if (handing_over() || cluster_.replica().transferring() || hand_over_.pausing(now_us)) return;
   std::vector<NodeId> others = cluster_.membership().voters();
   std::erase(others, cluster_.identity().node);
-  for (size_t i = 0; i < others.size(); ++i) {
-    const NodeId to = others[(tries_for_backlog_ + i) % others.size()];
-    if (!hand_over_.begin(driver_.replica(), {.to = to}, excluded_targets(), now_us).ok()) continue;
-    standings_.choose_next_leader();
-    next_try_for_backlog_us_ =
-        now_us + (kFirstIntervalUs << std::min(tries_for_backlog_++, kMaxDoublings));
-    host_.log(LogLevel::kWarning,
-              base::concat("other regions may need the log from lsn ", backlog_from.value(),
-                           ", and this node's begins at ", log_.wal().oldest_lsn().value(),
-                           ": handing leadership over to node ", to.value()));
-    return;
-  }
+  if (others.empty()) return;
+  std::ranges::rotate(others, others.begin() + tries_for_backlog_ % others.size());
+  const std::optional<NodeId> to = hand_over_to_one_of(others);
+  if (!to.has_value()) return;
+  host_.log(LogLevel::kWarning,
+            base::concat("other regions may need the log from lsn ", backlog_from.value(),
+                         ", and this node's begins at ", log_.wal().oldest_lsn().value(),
+                         ": handing leadership over to node ", to->value()));
+  next_try_for_backlog_us_ =
+      now_us + (kFirstIntervalUs << std::min(tries_for_backlog_++, kMaxDoublings));
 }
 
-bool Succession::hand_over_to_archive(Lsn record) {
+bool Succession::hand_over_for_archive(Lsn record) {
   std::vector<NodeId> able = cluster_.membership().voters();
   std::erase_if(able, [&](NodeId id) {
     return !standings_.can_archive(id, record) || cluster_.replica().priority(id) == 0;
@@ -145,19 +143,25 @@ bool Succession::hand_over_to_archive(Lsn record) {
   if (!cluster_.leads() || handing_over() || cluster_.replica().transferring())
     return !able.empty();
   driver_.propose_sealed();
-  for (const NodeId to : able) {
-    const int64_t now_us = clock_.monotonic_us();
-    if (!hand_over_.begin(driver_.replica(), {.to = to}, excluded_targets(), now_us).ok()) continue;
-    standings_.choose_next_leader();
+  if (const std::optional<NodeId> to = hand_over_to_one_of(able)) {
     host_.log(LogLevel::kWarning,
               base::concat("the archive needs the log from lsn ", record.value(),
                            ", which this node no longer has: handing leadership over to node ",
-                           to.value()));
+                           to->value()));
     driver_.do_ready();
     driver_.update_status();
-    break;
   }
   return !able.empty();
+}
+
+std::optional<NodeId> Succession::hand_over_to_one_of(const std::vector<NodeId>& voters) {
+  const int64_t now_us = clock_.monotonic_us();
+  for (const NodeId to : voters) {
+    if (!hand_over_.begin(driver_.replica(), {.to = to}, excluded_targets(), now_us).ok()) continue;
+    standings_.choose_next_leader();
+    return to;
+  }
+  return std::nullopt;
 }
 
 void Succession::hand_over_if_another_is_preferred() {

@@ -52,12 +52,14 @@ class Succession {
   // intervals. REQUIRES: this node leads.
   void hand_over_if_log_lacks(storage::Lsn backlog_from);
   // See ClusterStorage.
-  bool hand_over_to_archive(storage::Lsn record);
+  bool hand_over_for_archive(storage::Lsn record);
   // Hands leadership to a voter with a better replica-priority that has kept up for a while.
   // REQUIRES: this node leads.
   void hand_over_if_another_is_preferred();
 
  private:
+  // Tries them in turn. Nullopt: none can take over now.
+  std::optional<storage::NodeId> hand_over_to_one_of(const std::vector<storage::NodeId>& voters);
   // For a hand-over that can wait: snapshot receivers, and targets of recently failed transfers.
   HandOver::Excluded excluded_targets() const;
 

@@ -64,7 +64,7 @@ class ClusterStorage {
   virtual void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) = 0;
   // For a leader that lacks a record which the archive needs. True if another voter has it: then
   // that one is asked to lead, if it can now.
-  virtual bool hand_over_to_archive(storage::Lsn record) = 0;
+  virtual bool hand_over_for_archive(storage::Lsn record) = 0;
   // What the leader has announced; 0: it has no archive, or its build does not tell. nullopt: there
   // is no leader.
   virtual std::optional<storage::Lsn> leaders_archive_hold() const = 0;

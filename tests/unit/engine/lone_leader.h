@@ -97,7 +97,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage, privat
   uint32_t version() const override { return storage::newest_version(); }
   bool has_snapshot_turn(uint64_t) override { return true; }
   void announce_archive_hold(storage::Lsn, storage::Lsn) override {}
-  bool hand_over_to_archive(storage::Lsn) override { return false; }
+  bool hand_over_for_archive(storage::Lsn) override { return false; }
   std::optional<storage::Lsn> leaders_archive_hold() const override { return std::nullopt; }
   std::vector<storage::Lsn> follower_positions() const override { return {}; }
   Supplement backup_supplement() const override {

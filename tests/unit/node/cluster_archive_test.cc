@@ -251,23 +251,40 @@ TEST_F(ClusterArchive, ASmallDiskUploadsBeforeTheIntervalEnds) {
   expect_whole();
 }
 
-TEST_F(ClusterArchive, ALeaderThatHasGivenUpLogHandsOverToAVoterThatHasIt) {
-  begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
-  write();
-  wait_until_current();
-  const uint64_t archived = figures().lsn;
-  bucket.draw_fault = [] { return Fault::kRefused; };
-  for (Member* member : {leads, asked})
-    member->host.disk.set_capacity(member->host.disk.used_bytes() + (4 << 20));
-  TestClient& writer = connect(*leads);
-  for (int i = 0; i < 300; ++i, run_ms(100))
-    ASSERT_EQ(ask(writer, {"SET", "1", std::string(30'000, 'w')}), "+OK\r\n") << i;
-  ASSERT_GT(leads->node->log().wal().oldest_lsn().value(), archived + 100);
-  bucket.draw_fault = [] { return Fault::kNone; };
-  wait_until_current(30'000);
-  EXPECT_EQ(leader(), third);
-  for (Member* member : alive()) EXPECT_FALSE(has_logged(*member, "the archive has a gap"));
-  expect_whole();
+// While the store was down, all but `third` have given up log that it lacks.
+class ClusterArchiveWithOneWholeLog : public ClusterArchive {
+ protected:
+  void SetUp() override {
+    ClusterArchive::SetUp();
+    begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
+    write();
+    wait_until_current();
+    const uint64_t archived = figures().lsn;
+    bucket.draw_fault = [] { return Fault::kRefused; };
+    for (Member* member : {leads, asked})
+      member->host.disk.set_capacity(member->host.disk.used_bytes() + (4 << 20));
+    TestClient& writer = connect(*leads);
+    for (int i = 0; i < 300; ++i, run_ms(100))
+      ASSERT_EQ(ask(writer, {"SET", "1", std::string(30'000, 'w')}), "+OK\r\n") << i;
+    ASSERT_GT(leads->node->log().wal().oldest_lsn().value(), archived + 100);
+    bucket.draw_fault = [] { return Fault::kNone; };
+  }
+  void expect_no_gap() {
+    wait_until_current(30'000);
+    EXPECT_EQ(leader(), third);
+    for (Member* member : {leads, asked, third})
+      EXPECT_FALSE(has_logged(*member, "the archive has a gap"));
+    expect_whole();
+  }
+};
+
+TEST_F(ClusterArchiveWithOneWholeLog, TheLeaderHandsOverToTheVoterThatHasIt) { expect_no_gap(); }
+
+TEST_F(ClusterArchiveWithOneWholeLog, ALeaderThatStopsLeavesTheArchiveToThatVoter) {
+  send(*leads, {{"SHUTDOWN"}});
+  ASSERT_TRUE(wait_for([&] { return leads->host.exit_code == 0; }, 25'000));
+  ASSERT_TRUE(wait_for([&] { return leader() == third; }, 30'000));
+  expect_no_gap();
 }
 
 TEST_F(ClusterArchive, PruningKeepsThePromisedMomentsWhenTheClocksJump) {
