@@ -87,7 +87,9 @@ char* write_shortest(double value, char* begin, char* limit) {
 
 }  // namespace
 
-void ReplyWriter::simple_string(std::string_view text) { append_line(out_, '+', text); }
+void ReplyWriter::simple_string(std::string_view text) {
+  if (has_room(0)) append_line(out_, '+', text);
+}
 
 void ReplyWriter::error(std::string_view text) {
   constexpr std::string_view kLineEnds = "\r\n";
@@ -151,6 +153,7 @@ void ReplyWriter::null() {
 }
 
 void ReplyWriter::null_array() {
+  if (!has_room(0)) return;
   if (protocol_ == Protocol::kResp2) {
     out_.append("*-1\r\n", 5);
   } else {
@@ -159,6 +162,7 @@ void ReplyWriter::null_array() {
 }
 
 void ReplyWriter::boolean(bool value) {
+  if (!has_room(0)) return;
   if (protocol_ == Protocol::kResp2) {
     out_.append(value ? ":1\r\n" : ":0\r\n", 4);
   } else {
@@ -199,6 +203,7 @@ void ReplyWriter::verbatim(std::string_view format, std::string_view text) {
     bulk(text);
     return;
   }
+  if (!has_room(text.size())) return;
   append_number_line(out_, '=', format.size() + 1 + text.size());
   out_.append(format).append(":", 1).append(text).append("\r\n", 2);
 }
@@ -206,7 +211,7 @@ void ReplyWriter::verbatim(std::string_view format, std::string_view text) {
 void ReplyWriter::big_number(std::string_view digits) {
   if (protocol_ == Protocol::kResp2) {
     bulk(digits);
-  } else {
+  } else if (has_room(digits.size())) {
     append_line(out_, '(', digits);
   }
 }
@@ -235,7 +240,7 @@ void ReplyWriter::push(size_t elements) {
 // it is as long.
 size_t ReplyWriter::begin_aggregate() {
   const size_t mark = out_.size();
-  out_.append("*0\r\n", 4);
+  if (has_room(0)) out_.append("*0\r\n", 4);
   return mark;
 }
 
@@ -250,6 +255,7 @@ void ReplyWriter::end_map(size_t mark, size_t pairs) {
 }
 
 void ReplyWriter::end_aggregate(size_t mark, char type, size_t count) {
+  if (last_bytes_ == 0) return;  // the reply is dropped
   CHECK(mark + 4 <= out_.size());
   char header[kLineBytes];
   const char* const begin = write_number_line(std::end(header), type, count);

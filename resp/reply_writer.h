@@ -37,8 +37,8 @@ class ReplyWriter {
 
   Protocol protocol() const { return protocol_; }
 
-  // Asks `limit` before the buffer gets longer than this. Once it has said no, strings, numbers and
-  // arrays are left out, and the caller has to drop the reply.
+  // Asks `limit` before the buffer gets longer than this. Once it has said no, all but errors and
+  // OK is left out, and the caller has to drop the reply.
   void ask_after(size_t buffer_bytes, ReplyLimit* limit) {
     last_bytes_ = buffer_bytes;
     limit_ = limit;

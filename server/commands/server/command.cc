@@ -78,7 +78,7 @@ void command_docs_command(CommandContext& context) {
   const size_t mark = context.reply.begin_map();
   size_t pairs = 0;
   for (const std::string_view name : context.arguments.subspan(2)) {
-    if (!context.reply.has_room(0)) break;
+    if (!context.reply.has_room(0)) break;  // saves the time
     const Command* command = command_asked_for(context, name);
     if (command == nullptr) continue;
     write_command_documentation(context.reply, *command);
@@ -95,7 +95,6 @@ void command_info_command(CommandContext& context) {
   }
   context.reply.array(context.arguments.size() - 2);
   for (const std::string_view name : context.arguments.subspan(2)) {
-    if (!context.reply.has_room(0)) return;
     const Command* command = command_asked_for(context, name);
     if (command == nullptr) {
       context.reply.null();
