@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "server/engine/host/memory_budget.h"
+#include "server/engine/options/memory_limit.h"
 #include "server/engine/session/session_kind.h"
 
 namespace kvorum::server {
@@ -48,7 +50,12 @@ SessionBuffers sum_buffers(const Sessions& sessions) {
 
 void ClientEviction::evict() {
   const uint64_t limit = limit_of_client_buffers(options_);
-  if (limit != 0) evict_down_to(limit, buffer_bytes_of);
+  if (limit == 0) return;
+  // The limits of data, clients and other buffers add up to more than there is.
+  if (!MemoryBudget::is_notable(evict_down_to(limit, buffer_bytes_of), options_)) return;
+  const uint64_t reserve = usable_memory(options_) - heap_marks(options_).full_bytes;
+  if (!MemoryBudget::heap_has_room(0, host_, options_, reserve))
+    evict_down_to(MemoryBudget::notable_bytes(options_), buffer_bytes_of);
 }
 
 uint64_t ClientEviction::evict_for_output() {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "server/engine/host/host.h"
 #include "server/engine/options/options.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session.h"
@@ -36,11 +37,16 @@ SessionBuffers sum_buffers(const Sessions& sessions);
 // are never closed; other nodes do not count.
 class ClientEviction {
  public:
-  ClientEviction(const Options& options, const Sessions& sessions, const ClusterHandle& cluster,
-                 Statistics& statistics)
-      : options_(options), sessions_(sessions), cluster_(cluster), statistics_(statistics) {}
+  ClientEviction(Host& host, const Options& options, const Sessions& sessions,
+                 const ClusterHandle& cluster, Statistics& statistics)
+      : host_(host),
+        options_(options),
+        sessions_(sessions),
+        cluster_(cluster),
+        statistics_(statistics) {}
 
-  // Counts all buffers. REQUIRES: the host has just updated the input figures.
+  // Counts all buffers. If the heap has used up all usable memory, clients keep less than their
+  // limit. REQUIRES: the host has just updated the input figures.
   void evict();
   // For use between two commands: leaves out the input buffers. Returns by how many bytes the
   // buffers may grow until the next call.
@@ -49,6 +55,7 @@ class ClientEviction {
  private:
   uint64_t evict_down_to(uint64_t limit, size_t (*bytes_of)(const Session&));
 
+  Host& host_;
   const Options& options_;
   const Sessions& sessions_;
   const ClusterHandle& cluster_;

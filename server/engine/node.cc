@@ -90,7 +90,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       defragmenter_(std::make_unique<Defragmenter>(*tasks_, latency_)),
       commands_(parts.find_command),
       dispatch_(*this),
-      client_eviction_(std::make_unique<ClientEviction>(options.values(), sessions_,
+      client_eviction_(std::make_unique<ClientEviction>(host, options.values(), sessions_,
                                                         cluster_handle_, statistics_)),
       access_(std::make_unique<Access>(
           *tasks_,

@@ -155,6 +155,21 @@ TEST_F(MemoryGuardTest, ANameCountsAsABufferOfItsClient) {
   EXPECT_GE(buffer_bytes_of(named), 100'000u);
 }
 
+TEST_F(MemoryGuardTest, ClientsKeepLessThanTheirLimitWhenAllMemoryIsInUse) {
+  set_option("maxmemory-clients", "8mb");
+  Session& large = connect();
+  Session& small = connect();
+  run(large, {"CLIENT", "SETNAME", std::string(3 << 20, 'n')});
+  run(small, {"CLIENT", "SETNAME", std::string(1 << 20, 'n')});
+  host.memory.heap = {63 << 20, 63 << 20};
+  node->client_eviction().evict();
+  EXPECT_NE(large.state(), SessionState::kClosed);
+  host.memory.heap = {65 << 20, 65 << 20};
+  node->client_eviction().evict();
+  EXPECT_EQ(large.state(), SessionState::kClosed);
+  EXPECT_NE(small.state(), SessionState::kClosed);
+}
+
 TEST_F(MemoryGuardTest, AClientIsClosedIfItsChangeOfSubscriptionsCannotBeConfirmed) {
   set_option("max-reply-bytes", "1mb");
   set_option("maxmemory-clients", "1mb");
