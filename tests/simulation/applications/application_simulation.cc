@@ -57,8 +57,11 @@ Parameters draw_parameters(uint64_t seed, const Focus& focus, Random& random) {
 }
 
 // The promises that do not hold under a fault (docs/develop/pubsub-caching.md).
-Rules rules_suspended_by(std::string_view fault) {
+Rules rules_suspended_by(std::string_view fault, bool has_new_term) {
   if (fault == kKilledLeader) return {Rule::kPublishCount, Rule::kMessages, Rule::kTime};
+  // Nobody can know whether the former leader still lives, so the next cannot wait for its
+  // messages.
+  if (fault == kLinkReset && has_new_term) return {Rule::kPublishCount, Rule::kMessageOrder};
   if (fault == kLinkReset) return {Rule::kPublishCount};
   return {};
 }
@@ -159,6 +162,7 @@ class ApplicationRun {
     Plan plan = draw_plan(pattern, std::to_string(number), commit_us_, random_);
     Application application(world_), operator_client(world_);
     const Endpoint leader = simulation_.leader()->id();
+    const storage::Term term = leaders_term();
     for (size_t i = 0; i < plan.connections; ++i) {
       connect(application, focus_.placement == kAtLeader ? leader : any_node());
     }
@@ -174,8 +178,9 @@ class ApplicationRun {
     const bool answered = simulation_.run_until(idle, kPatienceUs) &&
                           read_at_end(application, plan.final_reads, fault);
     if (world_.verdict.failed()) return;
-    const std::string violation =
-        answered ? judge(application.episode(), fault) : "a command is not answered";
+    const std::string violation = answered
+                                      ? judge(application.episode(), fault, leaders_term() != term)
+                                      : "a command is not answered";
     ++result_.met[pattern];
     ++result_.met[fault];
     if (!violation.empty()) {
@@ -228,13 +233,18 @@ class ApplicationRun {
     return simulation_.run_until(idle, kPatienceUs);
   }
 
-  std::string judge(const Episode& episode, std::string_view fault) {
+  storage::Term leaders_term() {
+    SimulatedNode* leader = simulation_.leader();
+    return leader == nullptr ? storage::Term{0} : cluster_of(*leader->node()).term();
+  }
+
+  std::string judge(const Episode& episode, std::string_view fault, bool has_new_term) {
     result_.operations += episode.calls.size();
     for (const Call& call : episode.calls) {
       const bool failed = call.outcome != Call::Outcome::kAnswered && !call.reply.empty();
       if (failed && fault == kNoFault) return "an error without a fault";
     }
-    const Finding finding = check_episode(episode, rules_suspended_by(fault));
+    const Finding finding = check_episode(episode, rules_suspended_by(fault, has_new_term));
     result_.undecided += finding.undecided;
     return finding.violation;
   }

@@ -22,7 +22,8 @@ constexpr std::pair<Rule, const char*> kViolations[] = {
     {Rule::kPause, "a write takes effect during CLIENT PAUSE"},
     {Rule::kKill, "a connection acts after CLIENT KILL, or is closed without it"},
     {Rule::kNilIfTouched, "EXEC runs although a watched key was touched"},
-    {Rule::kMessages, "a message is missing, extra or out of order"},
+    {Rule::kMessageOrder, "messages arrive out of order"},
+    {Rule::kMessages, "a message is missing or extra"},
     {Rule::kEvents, "a keyspace event is missing, extra or out of order"},
 };
 

@@ -132,9 +132,13 @@ TEST_F(EpisodeCheckerTest, SubscribersGetMessagesInOneOrderAndOnce) {
   push(0, 6, "y");
   push(1, 5, "y");
   push(1, 6, "x");
-  expect_rejected("a message is missing");
+  expect_rejected("messages arrive out of order");
+  expect_accepted({Rule::kMessageOrder});
+  call(2, 10, 11, {"PUBLISH", "c", "z"}, "2");
+  push(0, 11, "z");
+  expect_rejected("a message is missing", {Rule::kMessageOrder});
   expect_accepted({Rule::kMessages});
-  push(1, 7, "x");
+  push(1, 12, "x");
   expect_rejected("a message arrives twice", {Rule::kMessages});
 }
 

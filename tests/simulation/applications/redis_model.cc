@@ -39,7 +39,10 @@ std::string array_of(const std::vector<std::string>& elements) {
 
 RedisModel::RedisModel(const Episode& episode, const Rules& ignored)
     : episode_(&episode), ignored_(&ignored), clients_(episode.connections.size()) {
-  for (size_t i = 0; i < clients_.size(); ++i) skip_unchecked_pushes(i);
+  for (size_t i = 0; i < clients_.size(); ++i) {
+    for (const Push& push : episode.connections[i].pushes)
+      clients_[i].explained.push_back(!checks_channel(push.channel));
+  }
 }
 
 bool RedisModel::execute(const Call& call) {
@@ -217,8 +220,10 @@ std::string RedisModel::change_subscription(const Call& call, const Words& words
   if (changes && call.outcome == Call::Outcome::kAnswered && checks_channel(channel)) {
     // The confirmation separates the channel's earlier pushes from its later ones.
     const std::vector<Push>& pushes = episode_->connections[call.request.connection].pushes;
-    const auto [from, to] = std::minmax(client.next_push, call.pushes_before);
-    for (size_t i = from; i < to; ++i) fits_ = fits_ && pushes[i].channel != channel;
+    for (size_t i = 0; i < pushes.size(); ++i) {
+      if (pushes[i].channel == channel)
+        fits_ = fits_ && client.explained[i] == (i < call.pushes_before);
+    }
   }
   return array_of(
       {subscribes ? "subscribe" : "unsubscribe", channel, std::to_string(client.channels.size())});
@@ -246,19 +251,9 @@ bool RedisModel::count_is_certain(const Call& publish, const std::string& channe
 size_t RedisModel::deliver(const std::string& channel, const std::string& text) {
   size_t receivers = 0;
   for (size_t i = 0; i < clients_.size(); ++i) {
-    Client& client = clients_[i];
-    if (!client.channels.contains(channel)) continue;
+    if (!clients_[i].channels.contains(channel)) continue;
     ++receivers;
-    if (!checks_channel(channel)) continue;
-    const ConnectionHistory& history = episode_->connections[i];
-    if (client.next_push == history.pushes.size()) {
-      // A connection that ends loses what was still on its way.
-      fits_ = fits_ && history.end != ConnectionHistory::End::kOpen;
-      continue;
-    }
-    const Push& push = history.pushes[client.next_push++];
-    fits_ = fits_ && push.channel == channel && push.text == text;
-    skip_unchecked_pushes(i);
+    if (checks_channel(channel)) fits_ = fits_ && explain_push(i, channel, text);
   }
   return receivers;
 }
@@ -267,10 +262,22 @@ bool RedisModel::checks_channel(const std::string& channel) const {
   return !ignored_->contains(channel.starts_with(kEventPrefix) ? Rule::kEvents : Rule::kMessages);
 }
 
-void RedisModel::skip_unchecked_pushes(size_t connection) {
-  const std::vector<Push>& pushes = episode_->connections[connection].pushes;
-  size_t& next = clients_[connection].next_push;
-  while (next < pushes.size() && !checks_channel(pushes[next].channel)) ++next;
+// It has to be the next push, or the next that has its place in the order.
+bool RedisModel::explain_push(size_t connection, const std::string& channel,
+                              const std::string& text) {
+  const auto has_place = [&](const std::string& each) {
+    return each.starts_with(kEventPrefix) || !ignored_->contains(Rule::kMessageOrder);
+  };
+  const ConnectionHistory& history = episode_->connections[connection];
+  std::vector<bool>& explained = clients_[connection].explained;
+  for (size_t i = 0; i < explained.size(); ++i) {
+    if (explained[i]) continue;
+    const Push& push = history.pushes[i];
+    if (push.channel == channel && push.text == text) return explained[i] = true;
+    if (has_place(push.channel) && has_place(channel)) return false;
+  }
+  // A connection that ends loses what was still on its way.
+  return history.end != ConnectionHistory::End::kOpen;
 }
 
 // --- For the search.
@@ -279,8 +286,9 @@ int64_t RedisModel::next_push_us() const {
   int64_t earliest_us = kNeverUs;
   for (size_t i = 0; i < clients_.size(); ++i) {
     const std::vector<Push>& pushes = episode_->connections[i].pushes;
-    if (clients_[i].next_push == pushes.size()) continue;
-    earliest_us = std::min(earliest_us, pushes[clients_[i].next_push].arrived_us);
+    for (size_t at = 0; at < pushes.size(); ++at) {
+      if (!clients_[i].explained[at]) earliest_us = std::min(earliest_us, pushes[at].arrived_us);
+    }
   }
   return earliest_us;
 }
@@ -298,8 +306,9 @@ std::string RedisModel::fingerprint() const {
   for (const auto& [key, number] : numbers_) text += base::concat(" ", key, "=", number);
   for (const auto& [key, list] : lists_) text += base::concat(" ", key, array_of(list));
   for (const Client& client : clients_) {
-    text += base::concat("|", client.next_push, client.touched ? "t" : "",
-                         client.watch_failed ? "f" : "", client.killed ? "k" : "");
+    for (const bool each : client.explained) text += each ? '1' : '0';
+    text += base::concat("|", client.touched ? "t" : "", client.watch_failed ? "f" : "",
+                         client.killed ? "k" : "");
     for (const std::string& key : client.watched) text += base::concat(" w", key);
     for (const std::string& channel : client.channels) text += base::concat(" c", channel);
   }

@@ -25,6 +25,7 @@ enum class Rule : uint8_t {
   kPause,
   kKill,
   kNilIfTouched,
+  kMessageOrder,
   kMessages,
   kEvents,
 };
@@ -53,7 +54,7 @@ class RedisModel {
     bool touched = false;
     bool watch_failed = false;  // EXEC may answer nil
     bool killed = false;
-    size_t next_push = 0;  // index into the pushes that it has received
+    std::vector<bool> explained;  // for each push that it has received: a call has caused it
 
     void unwatch() {
       watched.clear();
@@ -78,7 +79,7 @@ class RedisModel {
   void changed(const std::string& key, const std::string& event);
   size_t deliver(const std::string& channel, const std::string& text);
   bool checks_channel(const std::string& channel) const;
-  void skip_unchecked_pushes(size_t connection);
+  bool explain_push(size_t connection, const std::string& channel, const std::string& text);
   bool count_is_certain(const Call& publish, const std::string& channel) const;
 
   const Episode* episode_;
