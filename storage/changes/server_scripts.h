@@ -103,4 +103,16 @@ redis.pcall('XTRIM', key, 'MINID', ARGV[1], 'ACKED')
 for i = 3, #ARGV do left = left + redis.call('XDEL', key, ARGV[i]) end
 if left > 0 then redis.call('XSETID', key, ARGV[2], 'MAXDELETEDID', '0-1') end)";
 
+// min-id last-id max-deleted-id first last [first last ...]: the same for ranges of entries.
+inline constexpr std::string_view kTrimRangesScript = R"(local key, left = KEYS[1], 0
+redis.pcall('XTRIM', key, 'MINID', ARGV[1], 'ACKED')
+for i = 4, #ARGV, 2 do
+  repeat
+    local ids = redis.call('XRANGE', key, ARGV[i], ARGV[i + 1], 'COUNT', 100)
+    for n, entry in ipairs(ids) do ids[n] = entry[1] end
+    if #ids > 0 then left = left + redis.call('XDEL', key, unpack(ids)) end
+  until #ids < 100
+end
+if left > 0 then redis.call('XSETID', key, ARGV[2], 'MAXDELETEDID', ARGV[3]) end)";
+
 }  // namespace kvorum::storage

@@ -159,6 +159,17 @@ class ForServer(CaseTest):
             self.apply(changes, copy)
             self.check_equal(copy, node)
 
+    def test_a_long_trim_behind_a_pending_entry_is_equal(self):
+        node, copy = self.node("--max-record-bytes", "1mb"), self.peer()
+        self.run_all(node, *stream_with_pending_entries("s"), ["XACK", "s", "g", "2-0"],
+                     *(["XADD", "s", f"{n}-0", "f", n] for n in range(6, 20_000)),
+                     ["XDEL", "s", "7-0"], ["XGROUP", "SETID", "s", "g", "19000-0"],
+                     ["XTRIM", "s", "MAXLEN", 0, "ACKED"])
+        changes, _ = read_on(node, "OLDEST", *FOR_SERVER)
+        self.assertEqual(changes[-1][5][-4:], [b"2-0", b"2-0", b"5-0", b"19000-0"])
+        self.apply(changes, copy)
+        self.check_equal(copy, node)
+
     def test_grace_moves_the_expiries_of_fields_and_no_other_word_of_a_script(self):
         node, copy = self.node(), self.node()
         self.run_all(node, ["HSETEX", "h", "PXAT", FUTURE_MS, "FIELDS", 1, "f", "v"],

@@ -334,8 +334,8 @@ STREAMS = tiny_and_long("stream", ADD_ENTRIES, [
     removal("XDEL k", IDS),
     removal("XTRIM k MAXLEN 1"),
     removal("XTRIM k MINID 9000000000 ACKED", before=[("XGROUP SETID k g $",)], times=2),
-    form("XTRIM k MAXLEN 0 ACKED", times=2,
-         before=[("XREADGROUP GROUP g stuck COUNT 1 STREAMS k >",), ("XGROUP SETID k g $",)]),
+    removal("XTRIM k MAXLEN 0 ACKED", times=2,
+            before=[("XREADGROUP GROUP g stuck COUNT 1 STREAMS k >",), ("XGROUP SETID k g $",)]),
 ], tiny=[
     form("XADD k MAXLEN 1 * f v"),
     form("XADD k IDMP p{index} token * f v"),

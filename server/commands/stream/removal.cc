@@ -28,14 +28,14 @@ void visit_pending(const Stream& stream, StreamId first, StreamId last,
   }
 }
 
-// If the open node goes, the last one left is open again.
+void reopen_node(const Stream& stream, uint64_t left, storage::StreamHead& head, StreamEdit& edit) {
+  head.open_node = left == 0 ? storage::StreamNode() : stream.nodes().at(left - 1);
+  if (left > 0) edit.take(storage::stream_name::node(head.open_node.first));
+}
+
 void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
-                        storage::StreamHead head, StreamEdit& edit, uint64_t gone_nodes) {
+                        storage::StreamHead head, StreamEdit& edit) {
   const auto nodes = stream.nodes();
-  if (gone_nodes > 0) {
-    edit.take_range(storage::stream_name::node({}),
-                    storage::stream_name::node(nodes.at(gone_nodes - 1).first));
-  }
   const StreamId open = head.open_node.first;
   absl::btree_set<uint64_t> emptied;
   auto id = ids.begin();
@@ -52,10 +52,8 @@ void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
   }
   if (id != ids.end() && stream.entries(open).size() == static_cast<uint64_t>(ids.end() - id)) {
     uint64_t left = nodes.size();
-    while (left > gone_nodes && emptied.contains(left - 1)) --left;
-    if (left == gone_nodes) left = 0;
-    head.open_node = left == 0 ? storage::StreamNode() : nodes.at(left - 1);
-    if (left > 0) edit.take(storage::stream_name::node(head.open_node.first));
+    while (left > 0 && emptied.contains(left - 1)) --left;
+    reopen_node(stream, left, head, edit);
   }
   edit.put(head);
 }

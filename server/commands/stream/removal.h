@@ -25,11 +25,13 @@ enum class References : uint8_t {
 void visit_pending(const Stream& stream, StreamId first, StreamId last,
                    absl::FunctionRef<void(const StreamPending&)> visit);
 
-// Removes the stream nodes that lose their last entry, and stores `head`. If the open (newest) node
-// is removed, the last remaining one is reopened. `ids`: the removed entries, sorted. The first
-// `gone_nodes` go too, and their entries are not among the `ids`.
+// The open (newest) node has lost its last entry, and so have all behind the first `left` nodes.
+// The last of those becomes the open one.
+void reopen_node(const Stream& stream, uint64_t left, storage::StreamHead& head, StreamEdit& edit);
+// Removes the stream nodes that lose their last entry, and stores `head`. `ids`: the removed
+// entries, sorted.
 void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
-                        storage::StreamHead head, StreamEdit& edit, uint64_t gone_nodes = 0);
+                        storage::StreamHead head, StreamEdit& edit);
 
 // True if naming `count` pending entries would make the record too long: see must_log_range().
 [[nodiscard]] bool must_log_pending_as_range(const CommandContext& context, std::string_view group,

@@ -1,9 +1,9 @@
 #include "server/commands/stream/trim.h"
 
 #include <algorithm>
-#include <vector>
 
 #include "absl/container/btree_set.h"
+#include "server/commands/collections.h"
 #include "server/commands/stream/handlers.h"
 #include "server/engine/node.h"
 
@@ -67,6 +67,12 @@ bool first_node_exceeds(const Stream& stream, uint64_t excess) {
          stream.entries().at(node.entries - 1).id == node.last;
 }
 
+void take_nodes(const Stream& stream, uint64_t begin, uint64_t end, StreamEdit& edit) {
+  if (begin == end) return;
+  edit.take_range(storage::stream_name::node(stream.nodes().at(begin).first),
+                  storage::stream_name::node(stream.nodes().at(end - 1).first));
+}
+
 // Takes the nodes that lie within the first `excess` entries. Returns how many entries they have.
 uint64_t trim_nodes(const Stream& stream, const StreamTrim& trim, uint64_t excess,
                     StreamEdit& edit) {
@@ -83,10 +89,7 @@ uint64_t trim_nodes(const Stream& stream, const StreamTrim& trim, uint64_t exces
     if (!goes(nodes.at(gone), end)) break;
     entries = end;
   }
-  if (gone > 0) {
-    edit.take_range(storage::stream_name::node({}),
-                    storage::stream_name::node(nodes.at(gone - 1).first));
-  }
+  take_nodes(stream, 0, gone, edit);
   if (gone < nodes.size() || head.open_node.entries == 0 ||
       !goes(head.open_node, stream.length())) {
     return entries;
@@ -116,8 +119,13 @@ class TrimByReferences {
     for (uint64_t i = 0; i <= nodes.size(); ++i) {
       if (limit_ != UINT64_MAX && kept_ >= kKeptBeforeSkipping) {
         if (kept_ >= std::max(limit_, kLeastLimitOfKept)) break;
-        end_run();
-        i = skip_pending_nodes(i);
+        const uint64_t next = skip_pending_nodes(i);
+        if (next != i) {
+          end_run();
+          keep_nodes(i, next);
+          has_skipped_ = true;
+        }
+        i = next;
         first = std::max(first, i < nodes.size() ? nodes.at(i).first : open.first);
       }
       const StreamId next = i + 1 < nodes.size() ? nodes.at(i + 1).first : open.first;
@@ -127,24 +135,27 @@ class TrimByReferences {
             entries.first(entries.size() - std::min(entries.size(), stream_.entries(next).size()));
       }
       loop_.step(4 + entries.size() + stream_.groups().size());
-      if (!trim_node(i < nodes.size() ? nodes.at(i) : open, entries)) break;
-      if (kept_ != 0) end_run();  // so that the list cannot grow beyond what the record takes
+      const uint64_t removed_before = removed_;
+      const bool goes_on = trim_node(i < nodes.size() ? nodes.at(i) : open, entries);
       if (!edit_.fits()) return 0;
-      // The IDs of a long trim might not fit into a full node, so whole nodes are only counted.
-      if (kept_ == 0 && i < nodes.size() && listed_.size() == entries.size()) {
-        front_entries_ += listed_.size();
-        listed_.clear();
-        front_nodes_ = i + 1;
+      if (!entries.empty() && removed_ - removed_before == entries.size()) {
+        emptied_until_ = i + 1;
+      } else {
+        keep_nodes(i, i + 1);
       }
+      if (!goes_on) break;
       first = std::max(first, next);
     }
-    if (removed() == 0) return 0;
+    if (removed_ == 0) return 0;
     if (trim_.references == References::kDelete)
-      take_references(context_, stream_, last_removed_, edit_);
+      take_references(context_, stream_, run_.last, edit_);
     end_run();
-    take_emptied_nodes(stream_, listed_, stream_.head(), edit_, front_nodes_);
+    take_nodes(stream_, emptied_from_, std::min<uint64_t>(emptied_until_, nodes.size()), edit_);
+    storage::StreamHead head = stream_.head();
+    if (emptied_until_ > nodes.size()) reopen_node(stream_, emptied_from_, head, edit_);
+    edit_.put(head);
     edit_.make(storage::CollectionEvent::kStreamTrim);
-    return removed();
+    return removed_;
   }
 
  private:
@@ -178,18 +189,22 @@ class TrimByReferences {
     return at;
   }
 
-  uint64_t removed() const { return front_entries_ + listed_.size(); }
+  // The nodes from `begin` to `end` stay, which ends a row of emptied ones.
+  void keep_nodes(uint64_t begin, uint64_t end) {
+    take_nodes(stream_, emptied_from_, begin, edit_);
+    emptied_from_ = emptied_until_ = std::min<uint64_t>(end, stream_.nodes().size());
+  }
 
   // How many more entries MAXLEN wants to go.
   uint64_t excess() const {
-    const uint64_t length = stream_.length() - removed();
+    const uint64_t length = stream_.length() - removed_;
     return length - std::min(length, static_cast<uint64_t>(trim_.max_length));
   }
 
   // False: the trim ends here.
   bool trim_node(const StreamNode& node, const storage::StreamRange<StreamEntry>& entries) {
     if (entries.empty()) return true;
-    if (removed() + entries.size() > limit_) return false;
+    if (removed_ + entries.size() > limit_) return false;
     const bool by_id = trim_.by == StreamTrim::By::kId;
     const bool whole = by_id ? node.last < trim_.min_id : entries.size() <= excess();
     const auto ends_at = [&](StreamId id) {
@@ -208,34 +223,45 @@ class TrimByReferences {
         ++kept_;
         continue;
       }
-      last_removed_ = listed_.emplace_back(entry.id);
+      if (run_.entries++ == 0) run_.first = entry.id;
+      run_.last = entry.id;
+      ++removed_;
     }
     return whole;
   }
 
-  // Entries at the front go in one step. Others are named, as the log's readers have no command
-  // for a range of them.
   void end_run() {
     using storage::stream_name::entry;
-    if (kept_ == 0 && removed() != 0) {
-      edit_.take_range(entry({}), entry(last_removed_));
-    } else {
-      for (size_t i = taken_; i < listed_.size(); ++i) edit_.take(entry(listed_[i]));
+    constexpr uint64_t kStepBytes = 19;
+    const Run run = std::exchange(run_, {});
+    if (run.entries == 0) return;
+    if (kept_ == 0) return edit_.take_range(entry({}), entry(run.last));
+    // A range behind an entry that stays reaches the log's readers as XTRIM ACKED, which would also
+    // remove what this trim has skipped.
+    if (run.entries > 1 && !has_skipped_ && must_log_range(context_, removed_ * kStepBytes))
+      return edit_.take_range(entry(run.first), entry(run.last));
+    if (refuse_long_removal(context_, run.entries * kStepBytes)) return;
+    for (const StreamEntry& each : stream_.entries(run.first, run.last)) {
+      edit_.take(entry(each.id));
+      loop_.step();
     }
-    taken_ = listed_.size();
   }
 
   const Stream& stream_;
   const StreamTrim& trim_;
   const uint64_t limit_;
   const StreamId last_;  // that may go
-  const CommandContext& context_;
+  CommandContext& context_;
   StreamEdit edit_;
-  uint64_t front_nodes_ = 0, front_entries_ = 0;  // whole ones at the front, and their entries
-  StreamId last_removed_;
-  std::vector<StreamId> listed_;  // the other entries
-  size_t taken_ = 0;              // so many of them are in the edit
-  uint64_t kept_ = 0;             // entries that were looked at, and are pending
+  uint64_t removed_ = 0;
+  uint64_t kept_ = 0;  // entries that were looked at, and are pending
+  bool has_skipped_ = false;
+  // Neighbouring entries and nodes that go, and are not in the edit yet.
+  struct Run {
+    StreamId first, last;
+    uint64_t entries = 0;
+  } run_;
+  uint64_t emptied_from_ = 0, emptied_until_ = 0;  // the open node counts as the last
   base::LongLoop loop_;
 };
 

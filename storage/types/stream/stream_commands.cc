@@ -64,13 +64,15 @@ void StreamCommands::acknowledge_range(const StreamStep& range) {
 void StreamCommands::take_entries(const StreamStep& step, CollectionEvent event) {
   StreamId first, last;
   if (!parse_entry_name(step.row.name, first) || !parse_entry_name(step.last_name, last)) return;
-  if (first != last) {
-    first == StreamId() ? trim_up_to(last) : out_.send();  // the second only before version 12
+  if (first != last && first == StreamId()) {
+    trim_up_to(last, trims_references_ ? "DELREF" : "");
+  } else if (event == CollectionEvent::kStreamTrim) {
+    trimmed_.emplace_back(first, last);
+  } else if (first != last) {
+    out_.send();  // only before version 12
   } else if (event == CollectionEvent::kNone) {
     has_missing_ = true;
     missing_ = first;
-  } else if (event == CollectionEvent::kStreamTrim) {
-    trimmed_.push_back(first);
   } else {
     out_.send({"XDEL", key_, out_.text(first)});
   }
@@ -81,19 +83,41 @@ void StreamCommands::finish() {
   if (group_.has_value() && head_.has_value()) put_high_count(*group_, *head_);
 }
 
+// Up to the last range, the trim has removed all that was acknowledged.
+void StreamCommands::delete_ranges(std::span<const IdRange> ranges) {
+  const StreamId last = ranges.back().second;
+  if (!out_.for_server() || !head_.has_value()) return trim_up_to(last, "ACKED");
+  out_.begin({"EVAL", kTrimRangesScript, "1", key_,
+              out_.text(last == kMaxStreamId ? last : id_after(last)), out_.text(head_->last_id),
+              out_.text(std::max(head_->max_deleted_id, kLowestDeletedId))});
+  base::LongLoop loop;
+  for (const IdRange& each : ranges) {
+    out_.add_all({out_.text(each.first), out_.text(each.second)});
+    loop.step();
+  }
+  out_.send();
+}
+
 // Unlike XDEL, a trim leaves the highest deleted ID as it is.
 void StreamCommands::delete_trimmed() {
   base::LongLoop loop;
+  const auto is_range = [](const auto& each) { return each.first != each.second; };
+  const auto after_ranges = std::find_if(trimmed_.rbegin(), trimmed_.rend(), is_range).base();
+  if (after_ranges != trimmed_.begin()) {
+    delete_ranges({trimmed_.begin(), after_ranges});
+    trimmed_.erase(trimmed_.begin(), after_ranges);
+    if (trimmed_.empty()) return;
+  }
   if (head_.has_value() && head_->max_deleted_id == StreamId() && out_.for_server()) {
-    out_.begin({"EVAL", kTrimAcknowledgedScript, "1", key_, out_.text(id_after(trimmed_.back())),
-                out_.text(head_->last_id)});
-    for (const StreamId id : trimmed_) {
+    out_.begin({"EVAL", kTrimAcknowledgedScript, "1", key_,
+                out_.text(id_after(trimmed_.back().first)), out_.text(head_->last_id)});
+    for (const auto& [id, last] : trimmed_) {
       out_.add(out_.text(id));
       loop.step();
     }
     return out_.send();
   }
-  for (const StreamId id : trimmed_) {
+  for (const auto& [id, last] : trimmed_) {
     out_.send({"XDEL", key_, out_.text(id)});
     loop.step();
   }

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "storage/changes/command_builder.h"
@@ -77,14 +79,14 @@ class StreamCommands {
     put(group, /*is_new=*/false);
     put(head);
   }
-  void trim_up_to(StreamId last) {
+  void trim_up_to(StreamId last, std::string_view references = "") {
     out_.begin({"XTRIM", key_});
     if (last == kMaxStreamId) {
       out_.add_all({"MAXLEN", "0"});
     } else {
       out_.add_all({"MINID", out_.text(id_after(last))});
     }
-    if (trims_references_) out_.add("DELREF");
+    if (!references.empty()) out_.add(references);
     out_.send();
   }
   void put_stand_in(StreamId id) { out_.send({"XADD", key_, out_.text(id), "x", "y"}); }
@@ -97,6 +99,8 @@ class StreamCommands {
   void finish();
 
  private:
+  using IdRange = std::pair<StreamId, StreamId>;
+
   template <typename Part>
   void put_parsed(const Row& row) {
     Part part;
@@ -104,6 +108,7 @@ class StreamCommands {
   }
   void take_entries(const StreamStep& step, CollectionEvent event);
   void acknowledge_range(const StreamStep& range);
+  void delete_ranges(std::span<const IdRange> ranges);
   void delete_trimmed();
 
   const std::string_view key_;
@@ -115,7 +120,7 @@ class StreamCommands {
   bool has_missing_ = false;
   StreamId missing_;
   bool trims_references_ = false;
-  std::vector<StreamId> trimmed_;  // behind entries that stay
+  std::vector<IdRange> trimmed_;  // behind entries that stay
 };
 
 }  // namespace kvorum::storage

@@ -118,6 +118,25 @@ TEST_P(LongRemovalTest, PendingEntriesOfStreams) {
   expect_restart_to_keep_all();
 }
 
+TEST_P(LongRemovalTest, AcknowledgedEntriesBehindPendingOnes) {
+  record_bytes_ = 800;
+  for (int round = 0; round < 40; ++round) {
+    for_server_ = round % 2 == 0;
+    run({"DEL", "k"});
+    run({"CONFIG", "SET", "stream-node-max-entries", std::to_string(1 + random_.below(100))});
+    const uint64_t size = 1 + random_.below(600);
+    for (uint64_t id = 1; id <= size; ++id) run({"XADD", "k", std::to_string(id), "f", "v"});
+    run({"XGROUP", "CREATE", "k", "g", round % 4 < 2 ? "$" : number_below(size)});
+    for (int i = 0; i < 3; ++i) run({"XCLAIM", "k", "g", "c", "0", number_below(size), "FORCE"});
+    // Only a server's script can keep the highest deleted ID at 0-0.
+    if (round % 8 < 4 || !for_server_) run({"XDEL", "k", std::to_string(1 + random_.below(size))});
+    const Line removals[] = {{"XTRIM", "k", "MAXLEN", number_below(size / 3 + 1), "ACKED"},
+                             {"XTRIM", "k", "MINID", number_below(2 * size), "ACKED"}};
+    compare(removals[random_.below(2)], {"XINFO", "STREAM", "k", "FULL", "COUNT", "0"});
+  }
+  expect_restart_to_keep_all();
+}
+
 TEST(LongRemovalCommandsTest, AReplicaOfARegionGetsLremAfterAnotherChangeOfTheList) {
   struct Replica final : storage::ChangeSink {
     void add(const storage::Change& change) override { names.emplace_back(change.command[0]); }
