@@ -34,12 +34,27 @@ bool read_deadline(CommandContext& context, std::string_view text, int64_t& dead
   return true;
 }
 
+namespace {
+
+// A key is kept as an argument, as a key, and in KeyWaiters.
+size_t bytes_of_wait(resp::Arguments arguments, resp::Arguments keys) {
+  constexpr size_t kBytesPerKey = 384;
+  size_t bytes = 0;
+  for (const std::string_view argument : arguments) bytes += sizeof(std::string) + argument.size();
+  for (const std::string_view key : keys) bytes += kBytesPerKey + 2 * key.size();
+  return bytes;
+}
+
+}  // namespace
+
 std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments keys,
                                       storage::ValueType type, int64_t deadline_us,
                                       NilInMulti reply) {
   Session& session = context.session;
   context.keys.check_changes();  // a later refusal would not end the wait
-  if (session.inside.any() || context.node.waits().gives_up(session) || context.keys.refused()) {
+  const size_t bytes = bytes_of_wait(context.arguments, keys);
+  if (session.inside.any() || context.node.waits().gives_up(session) || context.keys.refused() ||
+      !context.keys.has_room(bytes)) {
     if (session.inside.any() && reply == NilInMulti::kNull) {
       context.reply.null();
     } else {
@@ -51,6 +66,7 @@ std::unique_ptr<Blocked> prepare_wait(CommandContext& context, resp::Arguments k
   blocked->deadline_us = deadline_us;
   blocked->on_timeout = reply_timeout;
   blocked->type = type;
+  blocked->bytes = bytes;
   blocked->command = &context.command;
   blocked->arguments.reserve(context.arguments.size());
   blocked->keys.reserve(keys.size());

@@ -39,14 +39,23 @@ bool refuse_too_large(CommandContext& context, uint64_t value_bytes, uint64_t re
 bool refuse_long_removal(CommandContext& context, uint64_t record_bytes) {
   if (record_bytes > context.keys.room_for_removal()) context.keys.refuse(kRecordTooLong);
   // The undo takes the place of what goes.
-  return context.keys.refused() ||
-         (record_bytes > base::kStretchBytes / 4 && !context.keys.has_room(record_bytes));
+  return context.keys.refused() || (record_bytes > base::kStretchBytes / 4 &&
+                                    !context.keys.has_room(record_bytes, /*to_remove=*/true));
+}
+
+bool refuse_long_undo(CommandContext& context, const storage::CompoundValue& value,
+                      std::string_view change, bool to_remove) {
+  if (!context.keys.guards_memory()) return false;
+  // A leaf of the tree gives no memory back before about half of its rows have gone.
+  const uint64_t bytes = std::min(value.long_undo_bytes(change), value.encoded_bytes() / 2);
+  return bytes != 0 && !context.keys.has_room(bytes, to_remove);
 }
 
 bool must_log_range(const CommandContext& context, uint64_t bytes) {
   const uint32_t version = context.node.cluster_status().version;
   // Other regions may have other elements there, so a shared database needs the names.
-  return bytes > context.keys.room_in_record() / 4 && !context.keys.shared() &&
+  const uint64_t open = context.node.log().open_bytes();
+  return open + bytes > (open + context.keys.room_in_record()) / 4 && !context.keys.shared() &&
          context.node.region_status().version_of_all(version) >= storage::kRangeChangesVersion;
 }
 
@@ -111,6 +120,13 @@ void CollectionEdit::put(const Row& row, bool added) {
   limits_.add(row, type_);
 }
 
+void CollectionEdit::expect_names(resp::Arguments names) {
+  constexpr size_t kLengthBytes = 4;
+  size_t bytes = 1;
+  for (const std::string_view name : names) bytes += kLengthBytes + name.size();
+  change_.reserve(bytes);
+}
+
 void CollectionEdit::take(std::string_view name) {
   if (change_.empty()) storage::begin_take(change_);
   // The names of a whole range could take as much memory as the data.
@@ -168,6 +184,10 @@ void CollectionEdit::make(storage::CollectionEvent event) {
   const uint64_t bytes = entry_ == nullptr || takes ? 0 : entry_->value_bytes();
   if (takes ? refuse_long_removal(context_, change_.size())
             : refuse_too_large(context_, bytes + expiry_bytes_ + change_.size(), change_.size())) {
+    return;
+  }
+  if (entry_ != nullptr && entry_->value_bytes() >= storage::Collection::kLongUndoBytes &&
+      refuse_long_undo(context_, entry_->as<storage::Collection>(), change_, takes)) {
     return;
   }
   const bool outgrown = outgrows();
@@ -270,6 +290,7 @@ void remove_named(CommandContext& context, ValueType type, storage::CollectionEv
   const resp::Arguments names = context.arguments.subspan(2);
   const auto elements = elements_by_name(context, entry, type);
   CollectionEdit edit(context, context.arguments[1], entry, type);
+  if (names.size() > 1) edit.expect_names(names);
   const int64_t removed = for_each_named(elements, names, /*present=*/true,
                                          [&edit](std::string_view name) { edit.take(name); });
   edit.make_naming(event, names);

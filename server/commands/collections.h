@@ -52,6 +52,9 @@ int64_t for_each_named(const storage::ElementsByName& elements, resp::Arguments 
                                     uint64_t record_bytes);
 // The same for a change that only removes.
 [[nodiscard]] bool refuse_long_removal(CommandContext& context, uint64_t record_bytes);
+// The same for the undo of a change: a few names can remove or replace very long rows.
+[[nodiscard]] bool refuse_long_undo(CommandContext& context, const storage::CompoundValue& value,
+                                    std::string_view change, bool to_remove);
 // True if a removal that would take so many bytes to name has to be logged as a range
 // (range_changes.h). Shorter ones keep their names, which consumers of CHANGES can use.
 [[nodiscard]] bool must_log_range(const CommandContext& context, uint64_t bytes);
@@ -87,6 +90,8 @@ class CollectionEdit {
   // An element of a hash, a set or a sorted set. `added`: there is none with its name yet.
   void put(const storage::Row& row, bool added);
   void take(std::string_view name);
+  // Saves the memory that a change takes while it grows.
+  void expect_names(resp::Arguments names);
   // Each of these is a whole edit. Of a sorted set, `count` members go from `rank` on.
   void take_range(uint64_t rank, uint64_t count);
   void take_equal(const storage::EqualElements& equal);

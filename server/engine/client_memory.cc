@@ -11,8 +11,9 @@ namespace kvorum::server {
 namespace {
 
 size_t bytes_without_input(const Session& session) {
-  return session.multi.bytes + session.forwarding.bytes + session.unsent_output_bytes() +
-         session.name.size() + session.library_name.size() + session.library_version.size() +
+  return (session.waits_for == nullptr ? 0 : session.waits_for->bytes) + session.multi.bytes +
+         session.forwarding.bytes + session.unsent_output_bytes() + session.name.size() +
+         session.library_name.size() + session.library_version.size() +
          bytes_of_listed_names(session.watches.size() + session.subscriptions.size(),
                                session.watches.name_bytes() + session.subscriptions.name_bytes());
 }

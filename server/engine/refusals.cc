@@ -68,13 +68,16 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
   return a.node.cluster_interface().send_away(a.session, a.command, a.arguments);
 }
 
-// Watches and subscriptions count as a client's buffers. This command alone would exceed their
+// Watches and subscriptions count as a client's buffers. This command could exceed their
 // limit many times before its client is closed.
 [[gnu::noinline]] bool lists_too_many_names(Attempt a) {
   if (a.options().memory_limit == 0) return false;
   if (!a.is(kWatches) && (!a.is(kPubSub) || a.command.name.ends_with("unsubscribe"))) return false;
   const uint64_t limit = limit_of_client_buffers(a.options());
-  return limit != 0 && bytes_of_listed_names(a.arguments.size(), 0) > limit;
+  size_t name_bytes =
+      a.is(kWatches) ? a.session.watches.name_bytes() : a.session.subscriptions.name_bytes();
+  for (const std::string_view name : a.arguments) name_bytes += name.size();
+  return limit != 0 && bytes_of_listed_names(a.arguments.size(), name_bytes) > limit;
 }
 
 struct RefusalRule {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/build.h"
+#include "base/freed_pages.h"
 #include "base/standard_error.h"
 #include "base/text.h"
 #include "server/engine/options/memory_limit.h"
@@ -146,6 +147,7 @@ int main(int count, char** values) {
   }
   if (const auto delay_ms = kvorum::server::allocator_delay_ms(options.values())) {
     kvorum::server::set_allocator_delay(*delay_ms);
+    kvorum::base::set_page_release([] { kvorum::server::purge_allocator(/*may_wait=*/false); });
   }
   kvorum::server::Service service(options.values());
   if (const std::optional<int> exit_code = service.daemonize()) return *exit_code;

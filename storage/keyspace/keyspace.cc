@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/freed_pages.h"
 #include "base/long_work.h"
 #include "storage/keyspace/entry_access.h"
 #include "storage/keyspace/script_keys.h"
@@ -113,6 +114,9 @@ void Keyspace::apply_record(std::string_view payload, Stamp stamp, Inverse& inve
 }
 
 void Keyspace::apply_committed(std::string_view payload, Stamp stamp) {
+  // Such records can come faster than the allocator gives back the pages of their copies.
+  constexpr size_t kLongRecordBytes = 4 << 20;
+  if (payload.size() >= kLongRecordBytes) base::release_freed_pages();
   Inverse inverse;
   Effect effect;
   for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {

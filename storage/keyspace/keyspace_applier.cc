@@ -21,6 +21,19 @@ uint64_t count_taken_as_due(const Entry& hash, std::string_view change) {
   return parse_due_fields(change, due) ? hash.count_due_fields(due) : 0;
 }
 
+constexpr uint64_t kLongUndoBytes = CompoundValue::kLongUndoBytes;
+
+// A long undo takes the place of what was removed. It must not take twice that, not even while it
+// grows.
+void change_with_tight_undo(CompoundValue& value, std::string_view change, std::string& undo) {
+  constexpr size_t kSlackBytes = 64 << 10;
+  if (const uint64_t bytes = value.long_undo_bytes(change); bytes != 0)
+    undo.reserve(undo.size() + bytes + kSlackBytes);
+  value.change(change, &undo);
+  if (undo.capacity() > kLongUndoBytes && undo.capacity() > undo.size() + undo.size() / 4)
+    undo.shrink_to_fit();
+}
+
 }  // namespace
 
 // Lives for one call of Keyspace::apply().
@@ -265,8 +278,6 @@ bool Keyspace::Applier::apply_change() {
   return false;
 }
 
-constexpr uint64_t kLongUndoBytes = 2 << 20;
-
 // A short record can trim most of a node's data, and its undo would copy all of that. A clone
 // shares the tree instead, and the old entry is the inverse.
 bool Keyspace::Applier::trim_a_clone(HashPrefix prefix, Entry*& entry) {
@@ -285,9 +296,7 @@ void Keyspace::Applier::change_in_place(HashPrefix prefix, Entry& entry) {
   const auto change = [&](LargeValue& value, Inverse::Aside& aside) {
     if (effect_.raw && effect_.type == ValueType::kHash)
       static_cast<Collection&>(value).set_outgrown(true);
-    static_cast<CompoundValue&>(value).change(effect_.value, &aside.change);
-    // It takes the place of what was removed, and must not take twice that.
-    if (aside.change.capacity() > kLongUndoBytes) aside.change.shrink_to_fit();
+    change_with_tight_undo(static_cast<CompoundValue&>(value), effect_.value, aside.change);
   };
   inverse_.add_change(effect_.database, prefix, &entry, change_large(prefix, entry, change));
 }

@@ -401,6 +401,20 @@ uint64_t Collection::count_trimmed(std::string_view change) const {
   return take_exchanged_range(change, rows_.size()).removed;
 }
 
+uint64_t Collection::undo_bytes(std::string_view change) const {
+  const auto kind = static_cast<CollectionChange>(change.front());
+  if (kind != CollectionChange::kPut && kind != CollectionChange::kTake) return 0;
+  const RowTail tail = kind == CollectionChange::kPut ? row_tail(type_) : RowTail::kNothing;
+  uint64_t bytes = 0;
+  for_each_row(change.substr(1), tail, [&](std::string_view named) {
+    Row row;
+    load_row(named.data(), tail, row);
+    const Place place = by_name().find(row.name);
+    bytes += kStepOverhead + (place.at_end() ? 1 + row.name.size() : place.bytes().size());
+  });
+  return bytes;
+}
+
 void Collection::change(std::string_view change, std::string* undo) {
   CHECK(!shared());
   const auto kind = static_cast<CollectionChange>(change.front());

@@ -105,6 +105,7 @@ class Collection final : public CompoundValue {
 
   void change(std::string_view change, std::string* undo) override;
   [[nodiscard]] uint64_t count_trimmed(std::string_view change) const override;
+  [[nodiscard]] uint64_t undo_bytes(std::string_view change) const override;
   void add_rows(std::string_view rows) override;
 
   // An undo of kTakeRange that copies no row. Before the change, share_rows() keeps them, without

@@ -10,7 +10,7 @@ cost for each element counts, and once in elements of 1 kB, where copies count.
 
 import hashlib
 
-from memory_form_language import DataSet, Dump, Long, Many, form, removal
+from memory_form_language import FIRST_I, FIRST_INDEX, DataSet, Dump, Long, Many, form, removal
 
 ALL = 2_000_000_000  # as a count
 REPEATS = 100_000_000  # as a negative count, which has a lower limit
@@ -19,13 +19,22 @@ PIPELINES = ("alone", "repeated")
 
 PRESENT = Many("{i}{n}{pad}", most=10_000)
 COUNTED_PRESENT = PRESENT._replace(counted=True)
-# More than max-record-bytes if the elements are long.
-TOO_MANY_TO_LOG = Many("{i}{n}{pad}", most=10_000, request_bytes=8_000_000)
+# A full node holds the names of a removal several times, so it only has to take such a batch.
+BATCH = PRESENT._replace(most=4000, request_bytes=3_000_000)
 NEW = Many("n{i}{n}{pad}")
 NEW_PAIRS = Many("n{i}{n}{pad} 1")
 FIRST_AGAIN = Many("1000000{pad}")
 SHORTEST = Many("1")
 BALLAST = "redis.call('SETRANGE', first, 500000, 'v')"
+
+
+def removals_by_name(command, item=BATCH.item):
+    return [removal(command, BATCH._replace(item=item), times=3),
+            form(command, PRESENT._replace(item=item))]
+
+
+def removal_beyond_the_record(command):
+    return removal(command, BATCH, before=[("CONFIG SET max-record-bytes 1mb",)], modes=("alone",))
 
 
 def tiny_and_long(name, add, forms, tiny=(), long=(), setup=()):
@@ -68,7 +77,7 @@ KEYS = tiny_and_long("keys", "each(function(name) redis.call('SET', name, 1) end
     form("WATCH", NEW, modes=PIPELINES),
     form("MGET", NEW, before=[("HELLO 3",), ("CLIENT TRACKING ON",)], name="client|tracking",
          lingers=True),
-    removal("DEL", PRESENT),
+    *removals_by_name("DEL"),
     removal("FLUSHALL"),
     removal("FLUSHDB ASYNC"),
     form("CHANGES SNAPSHOT COUNT 1000000", times=2),
@@ -98,9 +107,9 @@ KEYS = tiny_and_long("keys", "each(function(name) redis.call('SET', name, 1) end
          name="hotkeys|start", modes=("repeated",), lingers=True),
     *(removal(f"{name} {{index}}", loops=20_000) for name in ("GETDEL", "DELEX")),
     removal("DELIFEQ {index} 1", loops=20_000),
-    removal("UNLINK", PRESENT),
+    *removals_by_name("UNLINK"),
 ], long=[
-    removal("UNLINK", TOO_MANY_TO_LOG, modes=("alone",)),
+    removal_beyond_the_record("UNLINK"),
 ])
 
 SLOT_OF_S = 3828
@@ -235,9 +244,9 @@ SETS = tiny_and_long("set", "in_batches('SADD', 'k', function(v) return v end)",
     form("SADD k", NEW),
     form("SMOVE k n{index} {index}{pad}"),
     *(form(f"SPOP k {count}", times=2) for count in (ALL, 30_000, 1_500_000)),
-    removal("SREM k", PRESENT),
+    *removals_by_name("SREM k"),
 ], long=[
-    removal("SREM k", TOO_MANY_TO_LOG, modes=("alone",)),
+    removal_beyond_the_record("SREM k"),
 ], setup=(("SADD few a b c",),))
 
 # Hashes
@@ -252,7 +261,7 @@ HASHES = tiny_and_long("hash", "in_batches('HSET', 'k', function(v) return v, 1 
     form("HINCRBY k {index}{pad} 1"),
     form("HEXPIRE k 99999 FIELDS", COUNTED_PRESENT, loops=200),
     form("HGETDEL k FIELDS", COUNTED_PRESENT),
-    removal("HDEL k", PRESENT),
+    *removals_by_name("HDEL k"),
 ], tiny=[
     form("HMSET new{i}", NEW_PAIRS),
     form("HSETNX k n{i}", Long()),
@@ -265,8 +274,22 @@ HASHES = tiny_and_long("hash", "in_batches('HSET', 'k', function(v) return v, 1 
     form("HGET long f"),
     form("HMGET long", Many("f")),
     form("HGETEX long FIELDS", Many("f", counted=True)),
-    removal("HDEL k", TOO_MANY_TO_LOG, modes=("alone",)),
+    removal_beyond_the_record("HDEL k"),
 ], setup=(("HSET long f", Long()),))
+
+# A short request can name nearly all data.
+ALL_NAMES = [Many(f"{first}{{n}}", most=10_000) for first in range(FIRST_I, FIRST_I + 6)]
+EVERY_OTHER_NAME = [" ".join(map(str, range(FIRST_INDEX, FIRST_INDEX + 60_000, 2)))]
+LONG_VALUES = DataSet("long-values", """
+in_batches('HSET', 'k', function(value, number) return number, value end)
+""", [
+    *removals_by_name("HDEL k", "{i}{n}"),
+    form("HDEL k", *ALL_NAMES, modes=("alone",)),
+    form("HDEL k", *EVERY_OTHER_NAME, modes=("alone",)),
+    form("HSET k", Many("{i}{n} v", most=10_000)),
+    form("HSET k", *(names._replace(item=f"{names.item} v") for names in ALL_NAMES),
+         modes=("alone",)),
+], 1000)
 
 EXPIRING_FIELDS = DataSet("expiring-fields", """
 each(function(v) redis.call('HSETEX', 'k', 'EX', 999999, 'FIELDS', 1, v, 1) end)""", [
@@ -300,7 +323,7 @@ in_batches('ZADD', 'k', function(v, number) return number, v end)""", [
     form("ZPOPMIN k 5000", times=900),
     form("ZADD k", Many("1 n{i}{n}{pad}")),
     form("ZINCRBY k 1e9 {index}{pad}"),
-    removal("ZREM k", PRESENT),
+    *removals_by_name("ZREM k"),
     removal("ZREMRANGEBYRANK k 1 -2"),
     removal("ZREMRANGEBYRANK k 1 5000", times=900),
     removal("ZREMRANGEBYSCORE k 1000001 inf"),
@@ -312,7 +335,7 @@ in_batches('ZADD', 'k', function(v, number) return number, v end)""", [
     form("BZPOPMIN", NEW, "0.01", times=3),
     form("BZPOPMAX", NEW, "0.01", times=3),
 ], long=[
-    removal("ZREM k", TOO_MANY_TO_LOG, modes=("alone",)),
+    removal_beyond_the_record("ZREM k"),
 ], setup=(("ZADD few 1 a 2 b",),))
 
 # Streams
@@ -332,6 +355,8 @@ STREAMS = tiny_and_long("stream", ADD_ENTRIES, [
     form("XCLAIM k g c 0", IDS, "FORCE JUSTID", times=100, loops=400),
     form("XADD k *", Many("f 1{pad}")),
     removal("XDEL k", IDS),
+    form("XDEL k", *ALL_NAMES, modes=("alone",)),
+    form("XDEL k", *EVERY_OTHER_NAME, modes=("alone",)),
     removal("XTRIM k MAXLEN 1"),
     removal("XTRIM k MINID 9000000000 ACKED", before=[("XGROUP SETID k g $",)], times=2),
     removal("XTRIM k MAXLEN 0 ACKED", times=2,
@@ -560,7 +585,7 @@ GROUPS = {
     "Strings": [PAGES, STRINGS],
     "Lists": LISTS,
     "Sets": SETS,
-    "Hashes": [*HASHES, EXPIRING_FIELDS],
+    "Hashes": [*HASHES, LONG_VALUES, EXPIRING_FIELDS],
     "SortedSets": SORTED_SETS,
     "Streams": [*STREAMS, *PENDING, *CONSUMERS, STREAM_GROUPS, PRODUCERS],
     "JsonAndBloom": [DOCUMENTS, FILTERS],

@@ -64,7 +64,7 @@ using Members = std::vector<ScoredName>;
 // --- Arguments.
 
 // numkeys key [key ...], from the argument `first` on. Returns where they end; 0 if it has replied
-// with an error.
+// with an error, or is refused.
 size_t read_sources(CommandContext& context, size_t first, Combination& combination) {
   int64_t count = 0;
   if (!read_integer(context, context.arguments[first], count)) return 0;
@@ -78,6 +78,9 @@ size_t read_sources(CommandContext& context, size_t first, Combination& combinat
     context.reply.error(kSyntaxError);
     return 0;
   }
+  // Sorting them takes half as much again.
+  if (!context.keys.has_room(static_cast<size_t>(count) * sizeof(Source) * 3 / 2)) return 0;
+  combination.sources.reserve(static_cast<size_t>(count));
   for (const std::string_view key : rest.first(static_cast<size_t>(count))) {
     combination.loop.step();
     const Entry* entry = context.keys.lookup(key, Lookup::kRead);

@@ -105,10 +105,11 @@ class KeyAccess {
   // The same for a change that only removes. With memory-limit, a record of nothing but such
   // changes may be as long as the members can hold.
   [[nodiscard]] uint64_t room_for_removal() const;
+  [[nodiscard]] bool guards_memory() const { return memory_.active(); }
   // Call it before taking much memory at once, and with 0 now and then while taking it in small
   // pieces. False: memory-limit leaves no room, and the command is refused.
-  [[nodiscard]] bool has_room(uint64_t bytes) {
-    return !memory_.active() || (!refused_ && refuse_unless(memory_.has_room(bytes)));
+  [[nodiscard]] bool has_room(uint64_t bytes, bool to_remove = false) {
+    return !memory_.active() || (!refused_ && refuse_unless(memory_.has_room(bytes, to_remove)));
   }
   // Appends the element, unless the vector has no room to grow.
   template <typename Element>
@@ -163,7 +164,7 @@ class KeyAccess {
   }
   // Between the steps of long work: refuses it if this node's heap is full.
   void check_heap() {
-    if (memory_.active()) refuse_unless(memory_.may_go_on(log_.open_bytes()));
+    if (memory_.active()) refuse_unless(memory_.may_go_on(log_.open_bytes_to_move()));
   }
   void command_ended() { running_.session = nullptr; }
   ReplyBasis& basis() { return running_.basis; }

@@ -33,7 +33,7 @@ uint64_t usable_at_smallest(const Options& options) {
 
 }  // namespace
 
-bool MemoryGuard::has_room(uint64_t bytes) {
+bool MemoryGuard::has_room(uint64_t bytes, bool to_remove) {
   Allocator* const allocator = options_.memory_limit == 0 ? nullptr : host_.allocator();
   if (allocator == nullptr) return true;
   const int64_t taken = allocator->taken_bytes();
@@ -44,10 +44,11 @@ bool MemoryGuard::has_room(uint64_t bytes) {
   const int64_t wanted = taken + static_cast<int64_t>(std::min<uint64_t>(bytes, INT64_MAX / 2));
   if (wanted <= running_.room_until) return true;
   // Work that has only removed so far may use most of the reserve above HeapMarks::full_bytes, or a
-  // full node could not be emptied. Before its first change, nobody knows what it will do.
+  // full node could not be emptied. Before its first change, only the caller knows what it will do.
   constexpr uint64_t kReservePercent = 8;
-  const uint64_t extra_bytes =
-      changes() != 0 && only_removes() ? usable_memory(options_) * kReservePercent / 100 : 0;
+  const uint64_t extra_bytes = (to_remove || changes() != 0) && only_removes()
+                                   ? usable_memory(options_) * kReservePercent / 100
+                                   : 0;
   if (!MemoryBudget::heap_has_room(bytes, host_, options_, extra_bytes)) return false;
   running_.room_until = wanted + step;
   return true;

@@ -28,7 +28,8 @@ class MemoryGuard {
 
   // --- The heap.
   // Whether it has room for what the command has taken so far, and for so much more.
-  [[nodiscard]] bool has_room(uint64_t bytes);
+  // `to_remove`: they are for a removal.
+  [[nodiscard]] bool has_room(uint64_t bytes, bool to_remove = false);
   // The same between two steps of a command, with room to reallocate its record or its undo.
   [[nodiscard]] bool may_go_on(uint64_t record_bytes);
 

@@ -42,6 +42,8 @@ class RecordBuilder {
   void clear() { base::clear_for_reuse(bytes_, 2 * kLongRecordBytes); }
   std::string& bytes() { return bytes_; }
   size_t size() const { return bytes_.size(); }
+  // What is copied when the record soon outgrows its buffer; 0: that has room.
+  size_t bytes_to_move() const { return size() > bytes_.capacity() / 8 * 7 ? size() : 0; }
   const storage::Stamp& stamp() const { return stamp_; }
   uint64_t time_ms() const { return time_ms_; }
 

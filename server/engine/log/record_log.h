@@ -96,6 +96,7 @@ class RecordLog {
   bool record_open() const { return open_; }
   // Of the open record; 0: none is.
   size_t open_bytes() const { return builder_.size(); }
+  size_t open_bytes_to_move() const { return builder_.bytes_to_move(); }
   RecordBuilder& builder() { return builder_; }
   // Closes the open record and queues it; its position. REQUIRES: record_open().
   storage::Position seal(storage::RecordSource source = {},

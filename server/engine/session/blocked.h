@@ -50,6 +50,7 @@ struct Blocked {
   std::function<bool(std::vector<std::string>&)> before_forwarding;
   const Command* command = nullptr;
   std::vector<std::string> arguments;
+  size_t bytes = 0;  // about what the arguments and the wait for the keys take
 };
 
 }  // namespace kvorum::server

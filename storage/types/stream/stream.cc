@@ -256,6 +256,25 @@ uint64_t Stream::count_trimmed(std::string_view change) const {
   return count;
 }
 
+// Only entries can be much longer than their names.
+uint64_t Stream::undo_bytes(std::string_view change) const {
+  constexpr size_t kUsualValueBytes = 64;
+  uint64_t bytes = 0;
+  std::string put;
+  StreamStep step;
+  for (base::LongLoop loop; !change.empty(); loop.step_over(put.size())) {
+    CHECK(take_stream_step(change, step));
+    StreamId id;
+    put.clear();
+    if (step.kind == StreamStep::Kind::kTake && part_of(step.row.name) == StreamPart::kEntry &&
+        parse_entry_name(step.row.name, id)) {
+      if (const auto entry = entries_.find(id)) append_put_step(*entry, put);
+    }
+    bytes += kStepOverhead + (put.empty() ? step.row.name.size() + kUsualValueBytes : put.size());
+  }
+  return bytes;
+}
+
 void Stream::change(std::string_view change, std::string* undo) {
   CHECK(!shared());
   constexpr size_t kUsualUndoBytes = 95;  // enough for XADD

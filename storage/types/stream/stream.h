@@ -88,6 +88,7 @@ class Stream final : public CompoundValue {
 
   void change(std::string_view change, std::string* undo) override;
   [[nodiscard]] uint64_t count_trimmed(std::string_view change) const override;
+  [[nodiscard]] uint64_t undo_bytes(std::string_view change) const override;
   void add_rows(std::string_view rows) override;
 
  private:

@@ -149,6 +149,17 @@ TEST_F(MemoryGuardTest, WatchesAndSubscriptionsCountAsBuffersOfTheirClient) {
   }
 }
 
+TEST_F(MemoryGuardTest, AwaitedKeysCountAsBuffersOfTheirClientAndNeedRoom) {
+  std::vector<std::string> pop = {"BLPOP"};
+  for (int i = 0; i < 20'000; ++i) pop.push_back(std::to_string(i));
+  pop.emplace_back("0");
+  Session& waiter = connect();
+  run(waiter, pop);
+  EXPECT_GT(buffer_bytes_of(waiter), 20'000u * 300);
+  fill_heap();
+  EXPECT_THAT(run(pop), HasSubstr(kNoRoom));
+}
+
 TEST_F(MemoryGuardTest, ANameCountsAsABufferOfItsClient) {
   Session& named = connect();
   run(named, {"CLIENT", "SETNAME", std::string(100'000, 'n')});
