@@ -29,6 +29,9 @@
 
 namespace kvorum::replication {
 
+// From this round trip on, saving one is worth more messages.
+inline constexpr int64_t kFarRoundUs = 500;
+
 enum class Role : uint8_t { kFollower, kPreCandidate, kCandidate, kLeader };
 
 struct ReplicaStart {
@@ -85,7 +88,8 @@ struct Progress {
   size_t inflight_bytes = 0;  // of the records that are sent and not yet acknowledged
   int64_t heard_us = 0;       // when its last message was received
   int64_t acked_sent_us = 0;  // newest of our clock readings that it has sent back
-  bool active = false;        // heard from within an election timeout
+  int64_t shortest_round_us = INT64_MAX;  // from an append to its answer
+  bool active = false;                    // heard from within an election timeout
   // It is a voter and, as far as is known, the instance that the membership binds it to. Else it
   // gets the records all the same, but counts in no quorum.
   bool counts = false;
@@ -215,6 +219,19 @@ class Replica {
   void snapshot_done(storage::NodeId follower, bool installed, storage::Position cut);
   // The connection to it was lost, and perhaps the messages in flight.
   void link_lost(storage::NodeId follower);
+
+  // --- A commit that followers count too (docs/internals/replication.md, Answering ahead).
+  // Leader: whether that would let this follower know of a commit much earlier.
+  bool may_share_commit(storage::NodeId follower) const;
+  // Lets the voters count up to this record. REQUIRES: may_share_commit() for one of them.
+  void share_commit(storage::Lsn through);
+  // The newest record that was shared in this term; 0: none.
+  storage::Lsn shared() const { return sharing_.through; }
+  // Follower: a committed record, such that this node has counted no later one in that term.
+  // nullopt: it does not know.
+  std::optional<storage::Lsn> counted(storage::Term term) const;
+  // Like committed(), but also for a record of this term that has not arrived yet.
+  bool has_heard_commit(storage::Position record) const;
 
   // --- Leadership transfer.
   // Sends TimeoutNow to `to` once it has the whole log. False if this node is not leading, or `to`
@@ -382,6 +399,17 @@ class Replica {
     int64_t last_us = 0;  // of the newest transfer
     int doublings = 0;
   };
+  struct Sharing {
+    storage::Lsn through{0};
+    // At a follower.
+    std::optional<storage::Lsn> first_heard;  // the first `through` of this process
+    storage::Lsn counted{0};
+    struct Sync {
+      storage::InstanceId instance{};
+      storage::Lsn durable{0};
+    };
+    std::map<storage::NodeId, Sync> syncs;  // of the other voters
+  };
   static constexpr int64_t kLongAgo = std::numeric_limits<int64_t>::min() / 2;
 
   // --- replica.cc: what all roles share.
@@ -473,6 +501,14 @@ class Replica {
   bool may_step_down_after_removal() const;
   void step_down_after_removal();
 
+  // --- replica_shared_commit.cc
+  bool awaits_shared() const { return sharing_.through > commit_.lsn; }
+  void send_share();
+  void step_share(const Message& message, const storage::InstanceId& instance);
+  void note_peers_sync(const Message& message, const storage::InstanceId& instance);
+  void tell_other_voters(Message ack);
+  void count_commit();
+
   // --- replica_lease.cc: check-quorum, lease, handing over.
   bool quorum_heard() const { return now_us_ - majority_heard_us() < election_timeout_us(); }
   int64_t newest_of_majority(int64_t Progress::*clock, storage::Position having = {}) const;
@@ -537,6 +573,8 @@ class Replica {
   // for a real vote with `everyone`, which overrides the doubt.
   Attempt doubted_attempt_;
 
+  Sharing sharing_;  // in this term
+
   // Follower, in this term.
   storage::Lsn matched_{0};        // newest record known to match the leader's log
   storage::Lsn acknowledged_{0};   // newest record acknowledged
@@ -549,6 +587,7 @@ class Replica {
   int64_t newest_sent_us_ = 0;  // of all appends; those after a read get a larger one
   bool heartbeat_wanted_ = false;
   bool commit_news_wanted_ = false;
+  bool share_due_ = false;
   int64_t commit_news_since_us_ = 0;
   storage::NodeId transfer_to_{0};
   int64_t transfer_since_us_ = 0, transfer_until_us_ = 0;

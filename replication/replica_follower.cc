@@ -27,6 +27,7 @@ void Replica::step_append(const Message& message) {
       message.records.empty() ? message.position.lsn : message.records.back().header.lsn;
   matched_ = std::max(matched_, end);
   commit_to(std::min(message.commit, end));  // 3.5
+  count_commit();
   review_doubt();
   if (appended) return;  // acknowledged when it is on disk
   if (message.records.empty() && message.sent_us == 0) return;
@@ -140,6 +141,7 @@ Message Replica::acknowledgement() const {
 
 void Replica::acknowledge() {
   Message ack = acknowledgement();
+  tell_other_voters(ack);
   acknowledged_ = std::max(acknowledged_, ack.position.lsn);
   send(std::move(ack));
 }

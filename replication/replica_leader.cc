@@ -192,6 +192,7 @@ void Replica::heard_of(Progress& progress, const Message& message, const Instanc
   progress.active = true;
   if (message.sent_us != 0 && message.sent_us <= now_us_) {
     progress.acked_sent_us = std::max(progress.acked_sent_us, message.sent_us);
+    progress.shortest_round_us = std::min(progress.shortest_round_us, now_us_ - message.sent_us);
   }
   if (progress.counts) time_.hear(message.from, message.sent_us, message.wall_us);
 }
@@ -368,6 +369,7 @@ void Replica::advance_commit() {
   const Position counted = durable_on(majority());
   if (counted.lsn <= commit_.lsn) return;
   if (counted.term != term()) return;  // 3.6.2: only by a later record of this term
+  share_due_ |= awaits_shared();       // a follower that lacks the records cannot count them
   commit_to(counted.lsn);
   want_commit_news();
   review_doubt();

@@ -136,6 +136,8 @@ inline constexpr uint32_t kClientScopeVersion = 16;
 // Since when a record can remove a range of a sorted set, equal elements of a list, or pending
 // entries of a stream, without naming them.
 inline constexpr uint32_t kRangeChangesVersion = 16;
+// Since when followers count the voters' syncs, and get the replies of writes ahead.
+inline constexpr uint32_t kSharedCommitVersion = 16;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -144,6 +144,10 @@ constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"REPLIES", "iipfKR"},
     {"MESSAGES", "iM"},
     {"MESSAGES-ACK", "i"},
+    {"SHARE", "ipii"},
+    {"COUNT", "ii"},
+    {"COUNTED", "iii"},
+    {"REPLIES", "iipfKRp"},
 };
 
 std::string number(Input& input, const Knowledge& knowledge) {

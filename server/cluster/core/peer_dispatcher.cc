@@ -102,12 +102,12 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
       [&](const peer::Messages& messages) { parts_.message_receiver.receive(session, messages); },
       [&](const peer::MessagesAck& ack) { parts_.message_sender.receive(session.peer, ack); },
       [&](const peer::ReadIndex& request) { receive_read_index(session, request); },
-      [&](const peer::ReadIndexAck& ack) {
-        if (!cluster_.started()) return;
-        // While records are in flight, the leader tells its commit only with the next of them.
-        if (!ack.refused) parts_.driver.replica().learn_commit(ack.term, ack.index);
-        if (ack.time_us != 0) parts_.driver.replica().learn_time(ack.term, ack.time_us);
-        parts_.read_index.receive(session.peer, ack);
+      [&](const peer::ReadIndexAck& ack) { receive_read_index(session, ack); },
+      [&](const peer::Count& count) {
+        if (cluster_.started()) parts_.read_index.receive(session.peer, count);
+      },
+      [&](const peer::Counted& counted) {
+        if (cluster_.started()) parts_.read_index.receive(session.peer, counted);
       },
       [&](const peer::Published& published) { parts_.message_receiver.receive(published); },
       [&](const peer::Subscribers& report) { parts_.subscriber_reports.receive(session, report); },
@@ -187,6 +187,14 @@ void PeerDispatcher::receive_read_index(Session& session, const peer::ReadIndex&
   parts_.driver.advance_time();
   parts_.read_index.receive(session, request);
   parts_.driver.do_ready();
+}
+
+void PeerDispatcher::receive_read_index(Session& session, const peer::ReadIndexAck& ack) {
+  if (!cluster_.started()) return;
+  // While records are in flight, the leader tells its commit only with the next of them.
+  if (!ack.refused) parts_.driver.replica().learn_commit(ack.term, ack.index);
+  if (ack.time_us != 0) parts_.driver.replica().learn_time(ack.term, ack.time_us);
+  parts_.read_index.receive(session.peer, ack);
 }
 
 void PeerDispatcher::receive_orphans(Session& session, const peer::Orphans& orphans) {

@@ -79,6 +79,7 @@ class PeerDispatcher {
   void receive_birth(Session& session, const peer::Birth& birth);
   void receive_chunk(Session& session, peer::SnapshotChunk& chunk);
   void receive_read_index(Session& session, const peer::ReadIndex& request);
+  void receive_read_index(Session& session, const peer::ReadIndexAck& ack);
   void receive_orphans(Session& session, const peer::Orphans& orphans);
 
   Node& node_;

@@ -31,6 +31,10 @@ constexpr int64_t kNeverUs = ForwardedCommand::kNever;
 constexpr std::string_view kLeaderCannotRollBack =
     "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
 
+constexpr std::string_view kNotConfirmed =
+    "TIMEOUT The write quorum did not confirm in time: outcome unknown. The write is in the log "
+    "and may still take effect.";
+
 // See ClusterInterface::send_away. A transaction goes by its first command.
 std::string redirection_of_unsent(Node& node, const Session& session,
                                   const ForwardedCommand& unsent) {
@@ -113,7 +117,8 @@ void ForwardedClient::end_unblocked() {
 
 ForwardedClient::Next ForwardedClient::pump() {
   if (session.state() == SessionState::kClosed) return Next::kNothing;
-  bool delivered = deliver();
+  take_committed_replies();
+  const bool delivered = deliver();
   end_unblocked();
   const Next next = wind_up() ? Next::kNothing : send_some();
   if (cluster_.outage()) refuse_waiting();
@@ -124,7 +129,7 @@ ForwardedClient::Next ForwardedClient::pump() {
       closed_ || term_ != cluster_.term() ||
       (shared_.links.is_self(leader_) && queue.empty() && !session.forwarding.watches);
   if (over && queue.sent() == 0) close_stream();
-  return delivered || next == Next::kMore ? next : Next::kSoon;
+  return (delivered && ahead_.empty()) || next == Next::kMore ? next : Next::kSoon;
 }
 
 // The client may be gone, or this node stops. Only the leader knows whether a command waits or has
@@ -184,6 +189,8 @@ void ForwardedClient::close_stream() {
   trace_ = StreamTrace();
   session.forwarding.held_output_bytes -= std::exchange(reply_part_, {}).size();
   base::clear_and_free(calls_part_);
+  for (; !ahead_.empty(); ahead_.pop_front())
+    session.forwarding.held_output_bytes -= ahead_.front().bytes();
 }
 
 ForwardedClient::Next ForwardedClient::send_some() {
@@ -310,10 +317,30 @@ void ForwardedClient::receive(const peer::Relay& relay) {
   }
 }
 
-void ForwardedClient::receive(const peer::Replies& replies) {
+void ForwardedClient::receive(peer::Replies replies) {
   if (replies.cut_off) return session.close_now();
   if (unanswered_.waits_for_log() || session.state() == SessionState::kClosed) return;
   unanswered_.leader_answered();
+  if (ahead_.empty() && may_take(replies)) return take(replies);
+  const size_t bytes = ahead_.emplace_back(std::move(replies), node_.gates().deadline_us()).bytes();
+  session.forwarding.held_output_bytes += bytes;
+  node_.gates().output_grew(session, bytes);
+}
+
+bool ForwardedClient::may_take(const peer::Replies& replies) const {
+  return replies.after == storage::Position() || cluster_.replica().has_heard_commit(replies.after);
+}
+
+void ForwardedClient::take_committed_replies() {
+  while (!ahead_.empty() && may_take(ahead_.front().replies)) {
+    session.forwarding.held_output_bytes -= ahead_.front().bytes();
+    const peer::Replies replies = std::move(ahead_.front().replies);
+    ahead_.pop_front();
+    take(replies);
+  }
+}
+
+void ForwardedClient::take(const peer::Replies& replies) {
   if (!replies.calls.empty()) {
     base::append_long(calls_part_, replies.calls);
     const auto before_line = [&](uint64_t sequence, std::string& words) {
@@ -531,6 +558,11 @@ void ForwardedClient::look_at_unanswered() {
   using Step = UnansweredCommands::Step;
   // This node always answers itself, and its log does not tell of that.
   if (shared_.links.is_self(leader_)) return;
+  take_committed_replies();
+  if (queue.sent() == 0) return;
+  // The leader has no gate for these replies any more.
+  if (!ahead_.empty() && node_.clock().patience_us() >= ahead_.front().deadline_us)
+    return settle_unanswered(kNotConfirmed);
   switch (unanswered_.next_step(same_leader(), shared_.links.takes_commands(leader_))) {
     case Step::kWait:
       return;
@@ -546,10 +578,11 @@ void ForwardedClient::look_at_unanswered() {
 }
 
 // Answers those that may have been executed, and lets the others wait for a leader again.
-void ForwardedClient::settle_unanswered() {
+void ForwardedClient::settle_unanswered(std::string_view unknown) {
   unanswered_.settle(sequence_, [&](ForwardedCommand& command, const auto& outcome) {
     if (outcome.recorded != nullptr) return answer_from_log(command, *outcome.recorded);
-    if (!outcome.error.empty()) return answer_error(command, outcome.error);
+    if (!outcome.error.empty())
+      return answer_error(command, outcome.error == kLeaderLost ? unknown : outcome.error);
     send_again(command);
   });
   close_stream();

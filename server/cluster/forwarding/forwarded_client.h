@@ -17,6 +17,7 @@
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
+#include "base/ring.h"
 #include "server/cluster/forwarding/command_queue.h"
 #include "server/cluster/forwarding/forwarding_links.h"
 #include "server/cluster/forwarding/leader_watches.h"
@@ -68,7 +69,7 @@ class ForwardedClient {
   // --- The leader and the log.
   storage::NodeId leader() const { return leader_; }  // of its stream
   void receive(const peer::Relay& relay);
-  void receive(const peer::Replies& replies);
+  void receive(peer::Replies replies);
   void connection_lost(storage::NodeId peer);
   void leader_changed();
   void applying(uint64_t sequence) { applied_sequence_ = sequence; }
@@ -88,7 +89,7 @@ class ForwardedClient {
   enum class Next : uint8_t {
     kNothing,  // until something happens
     kMore,     // call again, when the other clients have had their turn
-    kSoon,     // waiting for room on the link, or for this node to apply a record
+    kSoon,     // waiting for room on the link, for a commit, or for this node to apply a record
   };
   // Delivers replies, and sends a fair share of the commands that wait. REQUIRES: no command is
   // running.
@@ -109,6 +110,9 @@ class ForwardedClient {
   void send_again(ForwardedCommand& command);
   bool recall();
 
+  bool may_take(const peer::Replies& replies) const;
+  void take_committed_replies();
+  void take(const peer::Replies& replies);
   void take_replies(std::string_view bytes, uint64_t through, storage::Position reflects,
                     bool counted);
   void take_reply(ForwardedCommand& command, std::string_view reply);
@@ -125,7 +129,8 @@ class ForwardedClient {
   void refuse_waiting();
   void stop_taking_answers();
   void look_at_unanswered();
-  void settle_unanswered();
+  // `unknown`: the error for a write that may have been executed.
+  void settle_unanswered(std::string_view unknown = kLeaderLost);
   void answer_from_log(ForwardedCommand& command, const StreamTrace::Answer& recorded);
 
   Node& node_;
@@ -149,6 +154,13 @@ class ForwardedClient {
   UnansweredCommands unanswered_;
   StreamWriter writer_;
   std::string reply_part_, calls_part_;  // an incomplete reply and CallReport
+  // Replies that have come ahead of their commit, and all behind them.
+  struct Ahead {
+    peer::Replies replies;
+    int64_t deadline_us = 0;  // as for a gate
+    size_t bytes() const { return replies.bytes.size() + replies.calls.size(); }
+  };
+  base::Ring<Ahead> ahead_;
 };
 
 }  // namespace kvorum::server

@@ -111,7 +111,7 @@ void Forwarder::receive(NodeId from, const peer::Relay& relay) {
   schedule(*client);
 }
 
-void Forwarder::receive(NodeId from, const peer::Replies& replies) {
+void Forwarder::receive(NodeId from, peer::Replies replies) {
   ForwardedClient* client = client_of_stream(replies.stream);
   if (client == nullptr || client->leader() != from) return;
   if (replies.cut_off) {
@@ -120,7 +120,7 @@ void Forwarder::receive(NodeId from, const peer::Replies& replies) {
         base::concat("client id=", client->session.id, " addr=", client->session.connection.address,
                      " closed: it has passed a limit of client buffers at node ", from.value()));
   }
-  client->receive(replies);
+  client->receive(std::move(replies));
   schedule(*client);
 }
 

@@ -59,7 +59,7 @@ class Forwarder final : public ForwardedClients {
 
   // --- Events.
   void receive(storage::NodeId from, const peer::Relay& relay);
-  void receive(storage::NodeId from, const peer::Replies& replies);
+  void receive(storage::NodeId from, peer::Replies replies);
   // Commands on their way to the peer, or replies on their way from it, may be lost.
   void connection_lost(storage::NodeId peer);
   void leader_changed();

@@ -33,8 +33,8 @@ void Forwarding::dispatch(CommandOrigin origin, peer::Message& message) {
   const storage::NodeId sender = origin.follower;
   if (auto* commands = std::get_if<peer::Commands>(&message)) {
     remote_sessions_.receive(origin, std::move(*commands));
-  } else if (const auto* replies = std::get_if<peer::Replies>(&message)) {
-    forwarder_.receive(sender, *replies);
+  } else if (auto* replies = std::get_if<peer::Replies>(&message)) {
+    forwarder_.receive(sender, std::move(*replies));
   } else if (const auto* gone = std::get_if<peer::Gone>(&message)) {
     remote_sessions_.receive(sender, *gone);
   } else if (const auto* recall = std::get_if<peer::Recall>(&message)) {

@@ -6,10 +6,12 @@
 #include "base/buffers.h"
 #include "base/check.h"
 #include "base/long_work.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/cluster/forwarding/split_transaction.h"
 #include "server/engine/access/access.h"
 #include "server/engine/client_memory.h"
+#include "server/engine/gate_choice.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/command_traits.h"
@@ -141,6 +143,7 @@ RemoteClient::Next RemoteClient::serve() {
   if (!allowed && session.awaits_key_here()) recalled_ = executed_;
   // A recalled command that only waits for its turn is tried first.
   if (recalled_ != 0 && !(recalled_ > executed_ && may_go_on())) give_back_recalled();
+  if (allowed && session.output.gated()) open_ahead();
   if (has_news() && links_.takes_replies(follower)) old_build ? relay_to_old_build() : relay();
   if (may_go_on()) return Next::kMore;
   if (!has_news() || !links_.up(follower)) return Next::kNothing;
@@ -280,6 +283,27 @@ Execution RemoteClient::execute_transaction(std::string_view words) {
 
 // --- Relaying.
 
+// Opens the gates that only wait for the commit of this client's writes. The follower then holds
+// the replies until it knows of that commit (docs/internals/replication.md, Answering ahead).
+void RemoteClient::open_ahead() {
+  const RecordLog& log = node_.log();
+  const storage::Position write = session.last_write;
+  if (write <= log.commit() || !cluster_.replica().may_share_commit(follower)) return;
+  // A waiting command may depend on the fate of a gate, and so does the fair share of the log.
+  const uint64_t most_bytes = node_.options().values().max_uncommitted_bytes / 2;
+  if (session.waits() || log.waiting_bytes() > most_bytes) return;
+  const size_t voters = cluster_.voters();
+  if (write_quorum_of(node_.cluster_status(), session).needed(voters) != voters / 2 + 1) return;
+  // The events of shared records must not overtake a message.
+  Cluster& cluster = cluster_of(node_);
+  if (cluster.message_sender().holds_messages() || node_.region_status().active) return;
+  GateView view = cluster.driver().gate_view();
+  view.commit = write.lsn;
+  if (!session.output.open(view)) return;
+  ahead_ = write;
+  cluster.driver().replica().share_commit(write.lsn);
+}
+
 // The report goes with the replies. Only that of a command which waits goes by itself.
 bool RemoteClient::has_news() {
   if (!session.output.sendable().empty() || !calls_.empty()) return true;
@@ -304,6 +328,7 @@ void RemoteClient::relay() {
   }
   replies.sequence = answered_;
   replies.reflects = reflected();
+  replies.after = session.output.sendable().empty() ? std::exchange(ahead_, {}) : ahead_;
   links_.send_to_follower(follower, std::move(replies));
   cluster_.tell_commit();  // the client's next read may be that follower's
 }

@@ -1,5 +1,6 @@
 // The leader's proxy for a client of another node. Executes one "stream", the numbered sequence of
-// that client's forwarded commands, and relays the replies when their gates (output_queue.h) open.
+// that client's forwarded commands, and relays the replies when their gates (output_queue.h) open,
+// or ahead of that.
 // A command is executed at most once: sequence numbers have no gap or repeat, all commands after a
 // refused one are refused too, and each is valid in one term only. Belongs to the loop.
 #pragma once
@@ -81,6 +82,7 @@ class RemoteClient {
   Execution execute_transaction(std::string_view words);
   void give_back_recalled();
   void refuse_unexecuted();
+  void open_ahead();
   bool has_news();
   void relay();
   void relay_to_old_build();
@@ -106,6 +108,7 @@ class RemoteClient {
   size_t reply_rest_ = 0;  // bytes left of a partly relayed reply
   std::string calls_;      // taken from report_, and relayed up to calls_sent_
   size_t calls_sent_ = 0;
+  storage::Position ahead_;  // the follower holds the sendable replies for it; zeros: none
   bool cut_off_ = false;
 };
 

@@ -55,17 +55,68 @@ void ReadIndex::session_closed(Session& session) {
   std::erase(confirmed_, &session);
 }
 
+ReadIndex::Round* ReadIndex::find_round(storage::Term term, uint64_t sequence) {
+  const auto found = std::ranges::find(in_flight_, sequence - first_sequence_, &Round::number);
+  return found == in_flight_.end() || term != asked_term_ ? nullptr : &*found;
+}
+
 void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
-  const uint64_t round = ack.sequence - first_sequence_;
-  const auto answered = std::ranges::find(in_flight_, round, &Round::number);
-  if (answered == in_flight_.end() || from != asked_ || ack.term != asked_term_) return;
-  const int64_t sent_us = answered->sent_us;
-  in_flight_.erase(in_flight_.begin(), answered + 1);  // it serves the earlier reads too
+  Round* const round = find_round(ack.term, ack.sequence);
+  if (round == nullptr || from != asked_) return;
   if (ack.refused) {
+    in_flight_.erase(in_flight_.begin(), in_flight_.begin() + (round - in_flight_.data()) + 1);
     refused_ = true;
     return;
   }
-  if (!answer_.has_value()) answer_ = Answer{sent_us, ack.index};
+  round->ack = ack;
+  confirm_newest_round();
+}
+
+void ReadIndex::receive(NodeId from, const peer::Count& count) {
+  if (const std::optional<Lsn> lsn = cluster_.replica().counted(count.request.term))
+    cluster_.send_to(from, peer::Counted{count.request, *lsn});
+}
+
+void ReadIndex::receive(NodeId from, const peer::Counted& counted) {
+  Round* const round = find_round(counted.request.term, counted.request.sequence);
+  if (round == nullptr) return;
+  round->counted.emplace_back(from, counted.lsn);
+  confirm_newest_round();
+}
+
+// A follower that counts the commit may have answered more than the leader knows. If one does not
+// say how much, the index is all that it could have counted.
+std::optional<Lsn> ReadIndex::index_of(const Round& round) const {
+  if (!round.ack.has_value()) return std::nullopt;
+  const peer::ReadIndexAck& ack = *round.ack;
+  const replication::Replica& replica = cluster_.replica();
+  Lsn index = ack.index;
+  for (const NodeId voter : ack.counting) {
+    const auto told = std::ranges::find(round.counted, voter, &std::pair<NodeId, Lsn>::first);
+    std::optional<Lsn> counted;
+    if (told != round.counted.end()) counted = told->second;
+    if (voter == cluster_.identity().node) counted = replica.counted(ack.term);
+    if (!counted.has_value() && !replica.has_heard_commit({ack.term, ack.shared}))
+      return std::nullopt;
+    index = std::max(index, counted.value_or(ack.shared));
+  }
+  return index;
+}
+
+void ReadIndex::confirm_newest_round() {
+  for (auto round = in_flight_.rbegin(); round != in_flight_.rend(); ++round) {
+    const std::optional<Lsn> index = index_of(*round);
+    if (!index.has_value()) continue;
+    confirm(*round, *index);
+    in_flight_.erase(in_flight_.begin(), round.base());  // it serves the earlier reads too
+    return;
+  }
+}
+
+void ReadIndex::confirm(const Round& round, Lsn index) {
+  const peer::ReadIndexAck& ack = *round.ack;
+  const int64_t sent_us = round.sent_us;
+  if (!answer_.has_value()) answer_ = Answer{sent_us, index};
   if (ack.users == users_.revision()) users_us_ = sent_us;
   shortest_round_us_ =
       std::min(shortest_round_us_.value_or(INT64_MAX), clock_.monotonic_us() - sent_us);
@@ -73,9 +124,9 @@ void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
     std::optional<ReadWait>& wait = session->reads.wait;
     // It does not wait for this any more.
     if (!wait.has_value() || wait->index != ReadWait::Index::kAsked) return true;
-    if (wait->round > round) return false;
+    if (wait->round > round.number) return false;
     wait->index = ReadWait::Index::kConfirmed;
-    wait->index_lsn = ack.index;
+    wait->index_lsn = index;
     session->reads.indexed_message = ack.message;
     session->reads.indexed_term = ack.term;
     confirmed_.push_back(session);
@@ -83,10 +134,11 @@ void ReadIndex::receive(NodeId from, const peer::ReadIndexAck& ack) {
   });
   // More than a follower applies in some tens of milliseconds.
   constexpr uint64_t kFarBehindRecords = 50'000;
-  if (ack.index.value() > log_.applied().lsn.value() + kFarBehindRecords) fell_behind(ack.index);
+  if (index.value() > log_.applied().lsn.value() + kFarBehindRecords) fell_behind(index);
 }
 
 void ReadIndex::end_turn() {
+  confirm_newest_round();  // the commit may have moved
   const Lsn applied = log_.applied().lsn;
   std::erase_if(confirmed_, [&](Session* session) {
     const bool waits = session->reads.wait.has_value() && session->reads.wait->index_lsn > applied;
@@ -96,26 +148,34 @@ void ReadIndex::end_turn() {
   const bool may_ask = started() && !refused_ && !cluster_.leads();
   if ((asking_.empty() && !probe_due_) || !may_ask) return;
   PeerLink* link = cluster_.ready_link(cluster_.leader());
-  if (link == nullptr || !(in_flight_.empty() || may_overlap(*link))) return;
+  if (link != nullptr && (in_flight_.empty() || may_overlap(*link))) send_request(*link);
+}
+
+void ReadIndex::send_request(PeerLink& link) {
   asked_ = cluster_.leader();
   asked_term_ = cluster_.term();
   sent_us_ = clock_.monotonic_us();
   probe_due_ = false;
   ++requests_;
   in_flight_.push_back({round_++, sent_us_});
-  link->send(peer::ReadIndex{asked_term_, first_sequence_ + in_flight_.back().number});
+  const peer::ReadIndex request{asked_term_, first_sequence_ + in_flight_.back().number};
+  link.send(request);
+  if (cluster_.replica().shared() == Lsn{0}) return;
+  for (const NodeId voter : cluster_.membership().voters()) {
+    if (voter != asked_) cluster_.send_to(voter, peer::Count{request});
+  }
 }
 
 // A read that waits for the request under way takes up to two round trips. Near the leader that
 // costs less than more messages would.
 bool ReadIndex::may_overlap(const PeerLink& link) const {
-  constexpr int64_t kFarUs = 500;
   const int64_t round_us = shortest_round_us_.value_or(0);
   // Most of them are spread over the round trip, or a burst of reads would use them up.
   const bool is_spaced = in_flight_.size() < kMostRounds / 4 ||
                          clock_.monotonic_us() - sent_us_ >= round_us / int64_t{kMostRounds / 2};
-  return wanted_round_ == round_ && round_us >= kFarUs && in_flight_.size() < kMostRounds &&
-         is_spaced && link.version() >= peer::ReadIndex::kOverlapSince;
+  return wanted_round_ == round_ && round_us >= replication::kFarRoundUs &&
+         in_flight_.size() < kMostRounds && is_spaced &&
+         link.version() >= peer::ReadIndex::kOverlapSince;
 }
 
 void ReadIndex::wake_all() {
@@ -202,6 +262,7 @@ void ReadIndex::receive(Session& from, const peer::ReadIndex& message) {
     open_.erase(std::ranges::find(open_, from.peer, &Request::follower));  // it was given up
   }
   if (cluster_.replica().settled()) request.index = index();
+  request.shared = cluster_.replica().shared();
   if (cluster_.replica().time().known()) request.time_us = std::max<int64_t>(clock_.now_us(), 0);
   if (!cluster_.replica().lease_covers(request.read_us)) {
     request.read_us = confirm_leadership_(request.read_us);
@@ -246,6 +307,14 @@ void ReadIndex::answer(const Request& request, bool refused) {
     if (!refused && link->version() >= peer::ReadIndexAck::kTimeSince) {
       ack.time_us = request.time_us;
       ack.message = newest_message_(request.follower);
+    }
+    if (!refused && request.shared <= log_.commit().lsn) {
+      ack.index = std::max(ack.index, request.shared);
+    } else if (!refused) {
+      // A later membership cannot be committed before the shared record.
+      ack.shared = request.shared;
+      ack.counting = cluster_.replica().committed_membership().voters();
+      std::erase(ack.counting, cluster_.identity().node);
     }
     link->send(ack);
     cluster_.tell_commit();

@@ -96,6 +96,8 @@ class ReadIndex {
   // --- What happens.
   void receive(Session& from, const peer::ReadIndex& request);
   void receive(storage::NodeId from, const peer::ReadIndexAck& ack);
+  void receive(storage::NodeId from, const peer::Count& count);
+  void receive(storage::NodeId from, const peer::Counted& counted);
   // What was under way to or from the peer may be lost.
   void link_lost(storage::NodeId peer);
   void peer_session_closed(const Session& session);
@@ -112,18 +114,26 @@ class ReadIndex {
     uint64_t link = 0;  // id of the session on which it came
     storage::Term term{0};
     uint64_t sequence = 0;
-    storage::Lsn index{0};  // what the follower has to apply; 0: not known before we are settled
-    int64_t read_us = 0;    // leadership is to be confirmed for then
-    int64_t time_us = 0;    // the time of day when it came; 0: not known
+    storage::Lsn index{0};   // what the follower has to apply; 0: not known before we are settled
+    int64_t read_us = 0;     // leadership is to be confirmed for then
+    int64_t time_us = 0;     // the time of day when it came; 0: not known
+    storage::Lsn shared{0};  // Replica::shared() when it came
   };
 
   // A request that this follower has sent.
   struct Round {
     uint64_t number = 0;
     int64_t sent_us = 0;
+    std::optional<peer::ReadIndexAck> ack = {};
+    std::vector<std::pair<storage::NodeId, storage::Lsn>> counted = {};  // by other followers
   };
   static constexpr size_t kMostRounds = 16;  // in flight
 
+  void send_request(PeerLink& link);
+  Round* find_round(storage::Term term, uint64_t sequence);
+  std::optional<storage::Lsn> index_of(const Round& round) const;
+  void confirm_newest_round();
+  void confirm(const Round& round, storage::Lsn index);
   bool may_overlap(const PeerLink& link) const;
   storage::Lsn index() const;
   void answer(const Request& request, bool refused);

@@ -70,6 +70,8 @@ class MessageSender {
   bool owes_messages() const;
   // The number of the last message, markers aside, if the peer has not confirmed it; else 0.
   uint64_t last_unconfirmed_by(storage::NodeId peer) const;
+  // Some message has not been handed to the links yet.
+  bool holds_messages() const { return released_ < newest(); }
   bool backed_up() const { return bytes_ > kBacklogBytes; }
   // For shutdown: counts all unconfirmed messages as lost.
   void give_up();

@@ -182,6 +182,14 @@ Message decode_timeout_now(FieldReader& fields, const storage::Incarnation&) {
   return message;
 }
 
+Message decode_share(FieldReader& fields, const storage::Incarnation&) {
+  replication::Message message = message_of(MessageKind::kShare, fields);
+  message.position = fields.position("durable position");
+  message.commit = fields.named<Lsn>("commit");
+  message.shared = fields.named<Lsn>("shared");
+  return message;
+}
+
 Message decode_hello(FieldReader& fields, const storage::Incarnation&) {
   fields.quote_nothing();
   Hello hello;
@@ -277,6 +285,7 @@ Message decode_replies(FieldReader& fields, const storage::Incarnation&) {
   replies.cut_off = fields.flag("cut off");
   replies.calls = fields.bytes("calls");
   replies.bytes = fields.bytes("bytes");
+  if (fields.left() > 0) replies.after = fields.position("awaited position");
   return replies;
 }
 
@@ -374,11 +383,23 @@ Message decode_recall(FieldReader& fields, const storage::Incarnation&) {
   return Recall{fields.number<uint64_t>("client"), fields.number<uint64_t>("sequence")};
 }
 
-Message decode_read_index(FieldReader& fields, const storage::Incarnation&) {
+ReadIndex take_request(FieldReader& fields) {
   ReadIndex request;
   request.term = fields.named<Term>("term");
   request.sequence = fields.number<uint64_t>("sequence");
   return request;
+}
+
+Message decode_read_index(FieldReader& fields, const storage::Incarnation&) {
+  return take_request(fields);
+}
+
+Message decode_count(FieldReader& fields, const storage::Incarnation&) {
+  return Count{take_request(fields)};
+}
+
+Message decode_counted(FieldReader& fields, const storage::Incarnation&) {
+  return Counted{take_request(fields), fields.named<Lsn>("lsn")};
 }
 
 Message decode_read_index_ack(FieldReader& fields, const storage::Incarnation&) {
@@ -391,6 +412,11 @@ Message decode_read_index_ack(FieldReader& fields, const storage::Incarnation&) 
   if (fields.left() > 0) {
     ack.time_us = static_cast<int64_t>(fields.number<uint64_t>("time of day", INT64_MAX));
     ack.message = fields.number<uint64_t>("message");
+  }
+  if (fields.left() > 0) {
+    ack.shared = fields.named<Lsn>("shared");
+    ack.counting.resize(fields.number<uint8_t>("counting voters"));
+    for (NodeId& id : ack.counting) id = fields.named<NodeId>("node");
   }
   return ack;
 }
@@ -536,6 +562,9 @@ constexpr Word kWords[] = {
     {kGone, decode_gone},
     {kReadIndex, decode_read_index},
     {kReadIndexAck, decode_read_index_ack},
+    {kShare, decode_share},
+    {kCount, decode_count},
+    {kCounted, decode_counted},
     {kRecall, decode_recall},
     {kSubscribers, decode_subscribers},
     {kUsed, decode_used},

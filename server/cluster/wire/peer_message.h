@@ -175,6 +175,8 @@ struct Replies {
   bool cut_off = false;        // the client has passed a limit at the leader, and is to be closed
   std::string calls;           // call_report.h
   std::string bytes;
+  // They were sent ahead, and count only once this record is committed. Not sent if it is zeros.
+  storage::Position after = {};
 };
 
 // The same as Commands, for builds before version 8: one command. `transaction`: EXEC with what
@@ -232,6 +234,19 @@ struct ReadIndexAck {
   static constexpr uint32_t kTimeSince = 16;  // of time_us and message
   int64_t time_us = 0;                        // the time of day; 0: not told
   uint64_t message = 0;  // number of the newest message that the follower is yet to confirm, or 0
+  // Not 0: these voters may have committed more than `index` by counting, up to this record.
+  storage::Lsn shared{0};
+  std::vector<storage::NodeId> counting = {};
+};
+
+// Asks another follower, beside the leader, for Replica::counted(). If that is not known, there is
+// no answer.
+struct Count {
+  ReadIndex request;
+};
+struct Counted {
+  ReadIndex request;
+  storage::Lsn lsn{0};
 };
 
 // The follower's client is gone: forget its session.
@@ -381,9 +396,9 @@ struct Part {
 using Message =
     std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members, SnapshotChunk,
                  SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Forward,
-                 Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Published, Subscribers, Used,
-                 DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync,
-                 Standing, Leaderless, Files, Edits, Edited, Part>;
+                 Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Count, Counted, Published,
+                 Subscribers, Used, DigestReport, Differs, Orphans, OrphansAck, Request, Answer,
+                 Pause, Busy, Sync, Standing, Leaderless, Files, Edits, Edited, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <concepts>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "base/check.h"
@@ -15,6 +16,7 @@ namespace kvorum::server::peer {
 namespace {
 
 using replication::MessageKind;
+using Nodes = std::span<const storage::NodeId>;  // their number, then each id
 
 // A field that is left out unless it is `present`.
 template <class Field>
@@ -29,6 +31,8 @@ struct FieldSizes {
   void add(const Field& field) {
     if constexpr (requires { field.has_value(); }) {
       if (field.has_value()) add(*field);
+    } else if constexpr (std::same_as<Field, Nodes>) {
+      fields += 1 + field.size();
     } else {
       fields += std::same_as<Field, storage::Position> ? 2 : 1;
       if constexpr (requires { field.size(); }) string_bytes += field.size();
@@ -40,6 +44,9 @@ template <class Field>
 void write_field(FieldWriter& out, const Field& field) {
   if constexpr (requires { field.has_value(); }) {
     if (field.has_value()) write_field(out, *field);
+  } else if constexpr (std::same_as<Field, Nodes>) {
+    out.number(field.size());
+    for (const storage::NodeId id : field) out.number(id.value());
   } else if constexpr (requires { typename Field::rep; }) {  // Term, Lsn, NodeId
     out.number(field.value());
   } else if constexpr (std::same_as<Field, storage::Position>) {
@@ -98,6 +105,8 @@ std::string encode_message(const replication::Message& message) {
                            field_if(message.synced < message.position.lsn, message.synced));
     case MessageKind::kTimeoutNow:
       return encode_fields(kTimeoutNow, message.term, message.wall_us);
+    case MessageKind::kShare:
+      return encode_fields(kShare, message.term, message.position, message.commit, message.shared);
   }
   CHECK(false) << "a message of no kind";
   return {};
@@ -215,7 +224,8 @@ struct Encode {
   }
   std::string operator()(const Replies& replies) const {
     return encode_fields(kReplies, replies.stream, replies.sequence, replies.reflects,
-                         replies.cut_off, replies.calls, replies.bytes);
+                         replies.cut_off, replies.calls, replies.bytes,
+                         field_if(replies.after != storage::Position(), replies.after));
   }
   std::string operator()(const Messages& messages) const {
     if (!messages.resumption) return encode_fields(kMessages, messages.last, messages.bytes);
@@ -242,10 +252,18 @@ struct Encode {
     return encode_fields(kReadIndex, request.term, request.sequence);
   }
   std::string operator()(const ReadIndexAck& ack) const {
-    const bool tells_time = ack.time_us != 0 || ack.message != 0;
+    const bool shares = ack.shared != storage::Lsn{0};
+    const bool tells_time = shares || ack.time_us != 0 || ack.message != 0;
     return encode_fields(kReadIndexAck, ack.term, ack.sequence, ack.index, ack.refused,
                          field_if(tells_time || ack.users != 0, ack.users),
-                         field_if(tells_time, ack.time_us), field_if(tells_time, ack.message));
+                         field_if(tells_time, ack.time_us), field_if(tells_time, ack.message),
+                         field_if(shares, ack.shared), field_if(shares, Nodes(ack.counting)));
+  }
+  std::string operator()(const Count& count) const {
+    return encode_fields(kCount, count.request.term, count.request.sequence);
+  }
+  std::string operator()(const Counted& counted) const {
+    return encode_fields(kCounted, counted.request.term, counted.request.sequence, counted.lsn);
   }
   std::string operator()(const Published& published) const {
     const bool recorded = published.number != 0;

@@ -129,7 +129,13 @@ std::vector<Golden> replication_messages() {
   ack.sent_us = 123;
   replication::Message reject = ack;
   reject.kind = MessageKind::kReject;
+  replication::Message share = message_of(MessageKind::kShare);
+  share.position = {Term{7}, Lsn{42}};
+  share.commit = Lsn{41};
+  share.shared = Lsn{43};
+  share.wall_us = 0;
   return {
+      {share, "REPLCONF SHARE 7 7 42 41 43"},
       {vote, "REPLCONF VOTE 7 6 41 99 1 0 1 1700000000000000"},
       {voted, "REPLCONF VOTED 7 5 30 99 0 1 6 33 1700000000000000"},
       {ack, "REPLCONF ACK 7 6 41 123 1700000000000000"},
@@ -191,6 +197,10 @@ std::vector<Golden> other_messages() {
       {Recall{8, 2}, "REPLCONF RECALL 8 2"},
       {ReadIndex{Term{7}, 12}, "REPLCONF READ-INDEX 7 12"},
       {ReadIndexAck{Term{7}, 12, Lsn{43}, false}, "REPLCONF READ-INDEX-ACK 7 12 43 0"},
+      {ReadIndexAck{Term{7}, 12, Lsn{43}, false, 0, 0, 0, Lsn{45}, {NodeId{1}, NodeId{3}}},
+       "REPLCONF READ-INDEX-ACK 7 12 43 0 0 0 0 45 2 1 3"},
+      {Count{{Term{7}, 12}}, "REPLCONF COUNT 7 12"},
+      {Counted{{Term{7}, 12}, Lsn{44}}, "REPLCONF COUNTED 7 12 44"},
       {Published{"news", "flash"}, "REPLCONF PUBLISHED news flash"},
       {Published{"news", "flash", {Term{7}, Lsn{43}}, 2}, "REPLCONF PUBLISHED news flash 7 43 2"},
       {Subscribers{{{Subscription::kPattern, "n*", 3}, {Subscription::kShardChannel, "s", 0}}},
@@ -227,6 +237,8 @@ std::vector<Golden> packed_messages() {
       {commands, "REPLCONF COMMANDS 8 2 7 1 \102\017\001\005\007\002\003GET\001k"},
       {Replies{8, 2, {Term{7}, Lsn{43}}, false, "calls", "+OK"},
        "REPLCONF REPLIES 8 2 7 43 0 calls +OK"},
+      {Replies{8, 2, {Term{7}, Lsn{43}}, false, "calls", "+OK", {Term{7}, Lsn{44}}},
+       "REPLCONF REPLIES 8 2 7 43 0 calls +OK 7 44"},
       {messages, "REPLCONF MESSAGES 9 \007\053\001\002\003\004\002cn\002hi"},
       {MessagesAck{9}, "REPLCONF MESSAGES-ACK 9"},
   };
@@ -455,6 +467,10 @@ bool may_lack(const Message& message, size_t fields) {
     if (forward->oldest_unanswered != 0) return fields == 1 || fields == 3;
     return forward->rolls_back && fields == 2;
   }
+  if (const auto* ack = std::get_if<ReadIndexAck>(&message))
+    return ack->shared != Lsn{0} && (fields == 4 || fields == 6 || fields == 7);
+  if (const auto* replies = std::get_if<Replies>(&message))
+    return replies->after.lsn != Lsn{0} && fields == 2;
   if (const auto* files = std::get_if<Files>(&message))
     return files->usable_memory != 0 && fields == 1;
   if (const auto* standing = std::get_if<Standing>(&message)) {

@@ -1,0 +1,108 @@
+// Followers that count the voters' syncs themselves, to know of a commit a message earlier
+// (docs/internals/replication.md, Answering ahead).
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "absl/container/inlined_vector.h"
+#include "base/check.h"
+#include "replication/replica.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::replication {
+
+using storage::Lsn;
+using storage::NodeId;
+using storage::Position;
+using storage::Term;
+
+// --- Leader.
+
+bool Replica::may_share_commit(NodeId follower) const {
+  // With more voters, each read at a follower would have to ask too many.
+  constexpr size_t kMostVoters = 3;
+  const auto found = progress_.find(follower);
+  if (found == progress_.end() || !found->second.counts) return false;
+  const size_t voters = membership().voter_count();
+  // While a voter is silent, reads at followers would wait for the shared records.
+  return found->second.shortest_round_us >= kFarRoundUs && voters <= kMostVoters &&
+         membership_committed() && version() >= storage::kSharedCommitVersion &&
+         reachable_voters() == voters;
+}
+
+void Replica::share_commit(Lsn through) {
+  CHECK(leading() && membership_committed()) << "the voters that count must be known";
+  share_due_ |= through > sharing_.through;
+  sharing_.through = std::max(sharing_.through, through);
+}
+
+void Replica::send_share() {
+  share_due_ = false;
+  Message share;
+  share.kind = MessageKind::kShare;
+  share.term = term();
+  share.position = durable_;
+  share.commit = commit_.lsn;
+  share.shared = sharing_.through;
+  for (const auto& [id, progress] : progress_) {
+    share.to = id;
+    send(share);
+  }
+}
+
+// --- Follower.
+
+void Replica::step_share(const Message& message, const storage::InstanceId& instance) {
+  if (role_ != Role::kFollower || message.from != leader_) return;
+  if (!sharing_.first_heard.has_value()) sharing_.first_heard = message.shared;
+  sharing_.through = std::max(sharing_.through, message.shared);
+  leader_commit_ = std::max(leader_commit_, message.commit);
+  commit_to(std::min(message.commit, matched_));
+  note_peers_sync(message, instance);
+}
+
+void Replica::note_peers_sync(const Message& message, const storage::InstanceId& instance) {
+  if (!membership().is_voter(message.from)) return;
+  sharing_.syncs[message.from] = {instance, message.position.lsn};
+  count_commit();
+}
+
+// Call it before acknowledged_ moves.
+void Replica::tell_other_voters(Message ack) {
+  if (acknowledged_ >= std::min(sharing_.through, ack.position.lsn) || !is_voter()) return;
+  for (const NodeId voter : membership().voters()) {
+    ack.to = voter;
+    if (voter != id_ && voter != leader_) send(ack);
+  }
+}
+
+// The leader's rule: see advance_commit().
+void Replica::count_commit() {
+  if (sharing_.through <= commit_.lsn || role_ != Role::kFollower) return;
+  if (!is_voter() || !membership_committed()) return;
+  absl::InlinedVector<Lsn, 4> synced = {durable_match().lsn};
+  for (const auto& [id, sync] : sharing_.syncs) {
+    if (is_bound(id, sync.instance)) synced.push_back(sync.durable);
+  }
+  if (synced.size() < majority()) return;
+  std::ranges::sort(synced, std::greater<>());
+  const Lsn counted = std::min({synced[majority() - 1], sharing_.through, matched_});
+  if (counted <= commit_.lsn || log_.term_at(counted) != term()) return;
+  commit_to(counted);
+  sharing_.counted = std::max(sharing_.counted, counted);
+}
+
+// An earlier process of this node may have counted up to what had been shared when this one began.
+std::optional<Lsn> Replica::counted(Term term) const {
+  const std::optional<Lsn>& first = sharing_.first_heard;
+  if (term != this->term() || !is_voter() || !first.has_value() || commit_.lsn < *first)
+    return std::nullopt;
+  return std::max(sharing_.counted, *first);
+}
+
+bool Replica::has_heard_commit(Position record) const {
+  return (record.term == term() && record.lsn <= leader_commit_) ||
+         committed(record).value_or(false);
+}
+
+}  // namespace kvorum::replication
