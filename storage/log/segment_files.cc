@@ -121,6 +121,7 @@ std::unique_ptr<RetireJob> SegmentFiles::retire_before(Lsn lsn, const RetireOpti
     const bool recycle = useful && spares_.size() + recycling_.size() < options.max_spares;
     (recycle ? job->recycle_ : job->remove_).push_back(segment.number);
     if (recycle) recycling_.push_back({segment.number, segment.file_bytes});
+    retired_through_ = std::max(retired_through_, segment.number);
   }
   job->remove_.insert(job->remove_.end(), leftovers_.begin(), leftovers_.end());
   return job;
@@ -158,7 +159,8 @@ absl::Status SegmentFiles::finish(const RetireJob& job) {
 
 std::optional<Lsn> SegmentFiles::oldest_lsn() const {
   if (segments_.empty()) return std::nullopt;
-  return std::ranges::min(segments_, {}, &Segment::first_lsn).first_lsn;
+  const auto kept = std::ranges::upper_bound(segments_, retired_through_, {}, &Segment::number);
+  return std::ranges::min_element(kept, segments_.end(), {}, &Segment::first_lsn)->first_lsn;
 }
 
 std::vector<LogPlan::Segment> SegmentFiles::segments_from(Lsn first) const {

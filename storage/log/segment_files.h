@@ -75,6 +75,7 @@ class SegmentFiles {
   std::unique_ptr<RetireJob> release_spares(uint64_t bytes);
   absl::Status finish(const RetireJob& job);
 
+  // Without the segments that a job has begun to retire.
   std::optional<Lsn> oldest_lsn() const;
   // The segment that has the record `first`, and all later ones.
   std::vector<LogPlan::Segment> segments_from(Lsn first) const;
@@ -104,6 +105,7 @@ class SegmentFiles {
   std::vector<Segment> segments_;  // oldest first
   std::vector<Spare> spares_;
   std::vector<uint64_t> leftovers_;  // no part of the log; removed with the next retirement
+  uint64_t retired_through_ = 0;     // the newest segment that was given to a job
   bool job_is_out_ = false;
   std::vector<Spare> recycling_;  // become spares if that job succeeds
 };

@@ -4,6 +4,8 @@
 #include <memory>
 #include <string>
 
+#include "storage/log/log_plan.h"
+#include "storage/log/segment_files.h"
 #include "storage/log/wal.h"
 #include "tests/support/log_driver.h"
 #include "tests/support/simulated_disk.h"
@@ -53,6 +55,16 @@ TEST_F(WalRetirementTest, RetirementFreesWhatNoSnapshotNeeds) {
   EXPECT_LT(after.current_bytes, before.current_bytes);
   EXPECT_EQ(after.base_bytes, after.current_bytes);
   EXPECT_GT(wal().oldest_lsn(), Lsn{1});
+}
+
+TEST_F(WalRetirementTest, ReadersAreNotOfferedWhatIsBeingRetired) {
+  fill(100);
+  std::unique_ptr<RetireJob> job = wal().retire_before(Lsn{101});
+  const Lsn meanwhile = wal().oldest_lsn();
+  EXPECT_TRUE(wal().plan(Lsn{1}).segments.empty());
+  job->run();
+  ASSERT_TRUE(wal().finish(std::move(job)).ok());
+  EXPECT_EQ(wal().oldest_lsn(), meanwhile);
 }
 
 TEST_F(WalRetirementTest, ASegmentIsKeptWhileOneOfItsRecordsIsNeeded) {
