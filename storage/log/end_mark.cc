@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "base/text.h"
 #include "storage/disk/crc32c.h"
 #include "storage/log/directory_files.h"
@@ -108,16 +109,20 @@ absl::StatusOr<std::optional<EndMark>> read_end_mark(FileSystem& files,
   if (!contents.has_value()) return mark;
   const auto order =
       std::pair(contents->boot, contents->segment) <=> std::pair(mark.name.boot, mark.name.segment);
+  const bool cache_kept = contents->cache_hash != 0 &&
+                          contents->cache_hash == hash_of_cache(files, directory, kernel_boot);
+  const bool may_have_lost_rename = !cache_kept && mark.name.state == EndMark::State::kUnsynced &&
+                                    contents->boot == mark.name.boot &&
+                                    contents->segment == mark.name.segment + 1;
   // A copy made of hard links keeps the old name, and shares the later contents.
-  mark.replaced |= std::is_gt(order);
+  mark.replaced |= std::is_gt(order) && !may_have_lost_rename;
   if (std::is_gt(order) || contents->boot != mark.name.boot) return mark;
   if (std::is_eq(order)) {
     mark.progress = {contents->written, contents->required, contents->synced_bytes,
                      HardState{Term{contents->term}, NodeId{static_cast<uint16_t>(contents->vote)}},
                      Lsn{contents->membership}};
   }
-  mark.cache_kept = contents->cache_hash != 0 &&
-                    contents->cache_hash == hash_of_cache(files, directory, kernel_boot);
+  mark.cache_kept = cache_kept;
   mark.replaced |= known_to_differ(contents->birthmark_hash, hash_of_birthmark(files, path));
   // After a clean stop the mark's name reveals an older copy.
   if (mark.name.state != EndMark::State::kStopped &&
@@ -161,6 +166,21 @@ absl::Status EndMarkWriter::take_over(const std::string& new_path) {
 
 absl::Status EndMarkWriter::set_name(const EndMark::Name& name) {
   if (name == name_) return absl::OkStatus();
+  absl::Status status = rename(name);
+  if (status.ok()) status = files_.sync_directory(directory_);
+  if (status.ok()) name_ = name;
+  return status;
+}
+
+absl::Status EndMarkWriter::name_next_segment() {
+  CHECK(name_.state == EndMark::State::kUnsynced);
+  const EndMark::Name name = {name_.boot, name_.segment + 1, name_.state};
+  absl::Status status = rename(name);
+  if (status.ok()) name_ = name;
+  return status;
+}
+
+absl::Status EndMarkWriter::rename(const EndMark::Name& name) {
   if (name.segment != name_.segment) progress_.reset();
   name_ = {};
   const std::string path = join_path(directory_, mark_file_name(instance_, name));
@@ -169,12 +189,9 @@ absl::Status EndMarkWriter::set_name(const EndMark::Name& name) {
   if (status.ok() && path != path_) status = files_.rename(path_, path);
   if (absl::IsNotFound(status) && file_ != nullptr) {  // somebody has deleted it
     file_.reset();
-    return set_name(name);
+    return rename(name);
   }
-  if (!status.ok()) return status;
-  path_ = path;
-  status = files_.sync_directory(directory_);
-  if (status.ok()) name_ = name;
+  if (status.ok()) path_ = path;
   return status;
 }
 

@@ -79,6 +79,9 @@ class EndMarkWriter {
   // Renames the mark durably, unless it has this name. The first call takes over the mark of the
   // last run, and removes all others. May be called again after kResourceExhausted.
   absl::Status set_name(const EndMark::Name& name);
+  // Renames the mark for the next segment, and leaves the sync of the directory to the caller.
+  // REQUIRES: its state is kUnsynced.
+  absl::Status name_next_segment();
   // Call it before the records are acknowledged. REQUIRES: set_name() has succeeded.
   absl::Status set_progress(const EndMark::Progress& progress);
   // A write or sync has failed, so the kernel may have dropped what was not synced.
@@ -87,6 +90,7 @@ class EndMarkWriter {
   const EndMark::Name& name() const { return name_; }
 
  private:
+  absl::Status rename(const EndMark::Name& name);
   absl::Status take_over(const std::string& new_path);
 
   FileSystem& files_;
@@ -95,7 +99,7 @@ class EndMarkWriter {
   const KernelBoot kernel_boot_;
   std::unique_ptr<File> file_;
   std::string path_;
-  EndMark::Name name_;                         // durable; zeros: none is known to be
+  EndMark::Name name_;                         // zeros: none is known to hold
   std::optional<EndMark::Progress> progress_;  // in the named segment
   uint64_t cache_hash_ = 0, birthmark_hash_ = 0, lock_hash_ = 0;
 };

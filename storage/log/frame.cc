@@ -45,6 +45,7 @@ constexpr size_t kClaimTermAt = 104;
 constexpr size_t kClaimLsnAt = 112;
 constexpr size_t kClaimUnknownAt = 120;
 constexpr size_t kCutByDamageAt = 121;
+constexpr size_t kEarlyAt = 122;
 constexpr uint64_t kMembershipLimit = uint64_t{1} << 48;
 static_assert(kRecycledAt + 8 == kShortSegmentStartBytes);
 static_assert(kClaimUnknownAt + 8 == kSegmentStartBytes);
@@ -160,6 +161,7 @@ void encode_segment_start(const SegmentStart& start, char* to) {
   store_little_endian(to + kClaimLsnAt, start.claim.lsn.value());
   to[kClaimUnknownAt] = start.claim_unknown ? 1 : 0;
   to[kCutByDamageAt] = start.cut_by_damage ? 1 : 0;
+  to[kEarlyAt] = start.early ? 1 : 0;
 }
 
 bool decode_segment_start(std::string_view payload, SegmentStart& start) {
@@ -178,13 +180,14 @@ bool decode_segment_start(std::string_view payload, SegmentStart& start) {
   start.previous_segment = 0;
   start.claim = Position{};
   start.claim_unknown = false;
-  start.cut_by_damage = false;
+  start.cut_by_damage = start.early = false;
   if (!is_short) {
     start.previous_segment = load_little_endian<uint64_t>(from + kPreviousSegmentAt);
     start.claim = Position{Term{load_little_endian<uint64_t>(from + kClaimTermAt)},
                            Lsn{load_little_endian<uint64_t>(from + kClaimLsnAt)}};
     start.claim_unknown = from[kClaimUnknownAt] != 0;
     start.cut_by_damage = from[kCutByDamageAt] != 0;
+    start.early = from[kEarlyAt] != 0;
   }
   return is_plausible(start.claim) &&
          decode_hard_state(payload.substr(kStartHardStateAt, kHardStateBytes), start.hard_state,

@@ -60,6 +60,8 @@ struct SegmentStart {
   Position claim;
   bool claim_unknown = false;
   bool cut_by_damage = false;  // RecoveredLog::cut_by_damage
+  // The preceding segment was not synced yet. It is, once anything of this one is.
+  bool early = false;
 };
 
 inline constexpr size_t kSegmentStartBytes = 128;

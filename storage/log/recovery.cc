@@ -105,6 +105,7 @@ absl::Status RecoveryReader::Implementation::open() {
   result_.set_aside = list_.taken_out;
   result_.next_segment = list_.next_segment;
   result_.next_segment_exists = list_.unbegun.has_value();
+  result_.start_unsynced = list_.early_start == EarlyStart::kUnsynced;
   for (const std::vector<SegmentFile>* part : {&list_.begun, &list_.beyond}) {
     for (const SegmentFile& file : *part) {
       if (!file.begun) continue;
@@ -453,6 +454,8 @@ absl::Status RecoveryReader::Implementation::end_log() {
     restart_at_cut();
   }
   result_.commit = std::min(result_.commit, result_.last.lsn);
+  result_.claim = std::max(result_.claim, list_.unbegun_claim);
+  result_.claim_unknown |= list_.early_start == EarlyStart::kBroken;
   keep_claim();
   return absl::OkStatus();
 }

@@ -51,7 +51,8 @@ struct RecoveredLog {
   std::array<uint8_t, 16> kernel_boot{};  // of the newest segment; zeros: unknown, or none
   // The newest segment with a valid start, even behind damage, and the boot that wrote it; 0: none.
   uint64_t newest_segment = 0, newest_boot = 0;
-  bool end_is_synced = false;  // known from the end mark
+  bool end_is_synced = false;   // known from the end mark
+  bool start_unsynced = false;  // of the newest segment: so the one before it may be unsynced too
 
   // Doubt (docs/internals/wal-format.md): the node may have acknowledged records up to here that
   // the log does not have any more. Known from a torn tail, from what follows damage, or from an

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/log/recovery_early_start.h"
 #include "storage/log/recovery_scan.h"
 #include "storage/log/segment.h"
 
@@ -93,6 +94,7 @@ absl::Status check_unbegun(FileSystem& files, const RecoveryOptions& options,
   if (row.verdict == Verdict::kCorrupt) {
     return absl::DataLossError(base::concat(segment.path, ": corrupt at offset 0: ", row.reason));
   }
+  list.unbegun_claim = scan->claim;
   list.start_unreadable =
       row.verdict == Verdict::kTornTail || (segment.file_bytes > 0 && scan->at != AtEnd::kLeftover);
   if (list.start_unreadable && options.log != nullptr) {
@@ -245,6 +247,27 @@ absl::Status take_unbegun(FileSystem& files, const RecoveryOptions& options,
   return absl::OkStatus();
 }
 
+// A power cut may leave an early start on the disk, and not the end of the segment before it.
+absl::Status take_early_start(FileSystem& files, const RecoveryOptions& options,
+                              std::vector<SegmentFile>& all, SegmentList& list) {
+  if (all.size() < 2) return absl::OkStatus();
+  const SegmentFile &newest = all.back(), &previous = all[all.size() - 2];
+  if (!newest.begun || !previous.begun || previous.number != predecessor(newest))
+    return absl::OkStatus();
+  const auto found = judge_early_start(files, options, previous, newest);
+  // Damage is left to the reader.
+  if (!found.ok()) return absl::IsDataLoss(found.status()) ? absl::OkStatus() : found.status();
+  list.early_start = *found;
+  if (*found != EarlyStart::kBroken) return absl::OkStatus();
+  if (options.log != nullptr) {
+    options.log(base::concat(newest.path, ": does not count, as the end of ", previous.path,
+                             " is not on the disk; ", kMayHaveBeenSynced));
+  }
+  list.taken_out.push_back(newest.number);
+  all.pop_back();
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<SegmentList> list_segments(FileSystem& files, const RecoveryOptions& options) {
@@ -254,6 +277,8 @@ absl::StatusOr<SegmentList> list_segments(FileSystem& files, const RecoveryOptio
   std::vector<SegmentFile> all = *std::move(found);
   if (!all.empty()) list.next_segment = all.back().number + 1;
   if (absl::Status status = take_unbegun(files, options, all, list); !status.ok()) return status;
+  if (absl::Status status = take_early_start(files, options, all, list); !status.ok())
+    return status;
   if (all.empty()) {
     const bool newborn = options.cut.lsn == Lsn{0} && list.next_segment == 1;
     if (newborn) return list;

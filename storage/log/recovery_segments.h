@@ -24,12 +24,21 @@ struct SegmentFile {
   SegmentStart start;
 };
 
+// What is known of a newest segment that began before the last one was synced.
+enum class EarlyStart : uint8_t {
+  kSettled,   // there is none, or its start is synced
+  kUnsynced,  // perhaps not synced, but the segment before it is whole
+  kBroken,    // perhaps not synced, and the segment before it lacks its end: it is taken out
+};
+
 struct SegmentList {
   std::vector<SegmentFile> begun;  // the log, in one piece, oldest first
   // Before a gap that a snapshot covers, or before the log began anew: nothing is read from them.
   std::vector<SegmentFile> older;
   std::optional<SegmentFile> unbegun;  // a last file without a valid start
   bool start_unreadable = false;       // it may have had one: no older start is in its place
+  Position unbegun_claim;              // the newest record that its frames name
+  EarlyStart early_start = EarlyStart::kSettled;
   std::vector<uint64_t> spares;
   size_t first = 0;           // in `begun`: the segment with the first record wanted
   uint64_t next_segment = 1;  // number of `unbegun`, or one more than any

@@ -1,7 +1,9 @@
-// With everysec a segment is synced on a thread of its own, while the WAL thread goes on writing.
+// Unless each write is synced, a segment is synced on a thread of its own, while the WAL thread
+// goes on writing.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 
@@ -23,12 +25,15 @@ class SegmentSyncer {
   // `monotonic_us` may be null: syncs are then not timed.
   SegmentSyncer(std::shared_ptr<File> file, uint64_t (*monotonic_us)());
   Outcome sync();
+  // The next sync does this first, and fails if it fails.
+  void precede_next_sync(std::function<absl::Status()> work);
 
  private:
   const std::shared_ptr<File> file_;
   uint64_t (*const monotonic_us_)();
   std::mutex mutex_;
-  absl::Status status_;  // guarded by mutex_
+  absl::Status status_;  // this and the next are guarded by mutex_
+  std::function<absl::Status()> preceding_;
 };
 
 struct SyncJob {

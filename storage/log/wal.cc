@@ -1,6 +1,7 @@
 #include "storage/log/wal.h"
 
 #include <algorithm>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -72,19 +73,23 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
                                                 const RecoveredLog& recovered) {
   const std::string directory = options.directory;
   Lsn synced = recovered.last.lsn;
-  if (!recovered.segments.empty() && !recovered.end_is_synced) {
-    const RecoveredLog::Segment& last = recovered.segments.back();
+  const size_t unsynced = recovered.start_unsynced ? 2 : recovered.end_is_synced ? 0 : 1;
+  const std::span segments(recovered.segments);
+  for (const RecoveredLog::Segment& segment : segments.last(std::min(unsynced, segments.size()))) {
     auto deferred =
-        sync_recovered_segment(files, join_path(directory, segment_file_name(last.number)),
-                               last.end, options.may_defer_recovery_sync);
+        sync_recovered_segment(files, join_path(directory, segment_file_name(segment.number)),
+                               segment.end, options.may_defer_recovery_sync);
     if (!deferred.ok()) return deferred.status();
-    if (*deferred != nullptr) {
-      synced = Lsn{last.first_lsn.value() - 1};
-      options.prepare = [sync = *std::move(deferred), prepare = std::move(options.prepare)] {
-        const absl::Status status = sync();
-        return status.ok() && prepare != nullptr ? prepare() : status;
-      };
-    }
+    if (*deferred == nullptr) continue;
+    synced = std::min(synced, segment.first_lsn.previous());
+    options.prepare = [sync = *std::move(deferred), prepare = std::move(options.prepare)] {
+      const absl::Status status = sync();
+      return status.ok() && prepare != nullptr ? prepare() : status;
+    };
+  }
+  if (recovered.start_unsynced) {
+    const absl::Status status = files.sync_directory(directory);
+    if (!status.ok() && !absl::IsResourceExhausted(status)) return status;
   }
   std::unique_ptr<Wal> wal(new Wal(files, std::move(options), identity, recovered));
   if (absl::Status added = wal->segments_->add_spares(recovered.spares); !added.ok()) return added;
@@ -218,8 +223,7 @@ bool Wal::sync_is_due(uint64_t now_ms) const {
 void Wal::plan_sync(WriteJob& job, uint64_t now_ms) {
   const bool awaited = job.clean_stop_ || job.hard_state_.has_value() || job.ends_segment_;
   const bool due = awaited || sync_is_due(now_ms);
-  job.sync_follows_ =
-      due && !awaited && !sync_is_out_ && options_.fsync == FsyncPolicy::kEverySecond;
+  job.sync_follows_ = due && !awaited && !sync_is_out_ && options_.fsync != FsyncPolicy::kAlways;
   job.sync_ = due && !job.sync_follows_;
   job.finished_sync_ = std::move(finished_sync_);
   if (due) sync_requested_ = false;
@@ -300,6 +304,8 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   const uint64_t small_frames = (job->hard_state_.has_value() ? 1 : 0) + (stop ? 1 : 0);
   job->begin_segment_ = needs_segment((job->records_.empty() ? 0 : frame_bytes(job_bytes_)) +
                                       small_frames * kFrameUnitBytes);
+  job->begins_early_ = job->begin_segment_ && options_.begins_early && !job->sync_ &&
+                       !must_begin_segment_ && !cut_.has_value() && writer_->may_begin_early();
   CHECK(!cut_.has_value() || cut_->last == written_);
   job->makes_cut_ = job_has_cut_ = cut_.has_value();
   job->restart_ = cut_.has_value() && cut_->restart;
@@ -346,7 +352,7 @@ void Wal::note_segment(const WriteJob& job) {
     opening_ = nullptr;
     membership_unnamed_ = false;
     if (job.restart_) segments_->abandon_segments();
-    synced_ = job.before_.last;  // the old segment was synced before
+    if (!job.begins_early_) synced_ = job.before_.last;  // the old segment was synced before
     const Lsn first = job.before_.last.lsn.next();
     const std::optional<WriteJob::Empty>& empty = job.left_empty_;
     if (empty.has_value()) segments_->add({empty->number, first, empty->end, empty->file_bytes});
@@ -355,6 +361,7 @@ void Wal::note_segment(const WriteJob& job) {
       segments_->add({writer_->segment(), first});
     }
   }
+  start_unsynced_ = writer_->start_unsynced();
   if (writer_->open()) {
     segments_->newest().end = writer_->end();
     segments_->newest().file_bytes = writer_->file_bytes();
@@ -382,6 +389,8 @@ void Wal::note_success(const WriteJob& job) {
   } else if (job.sync_follows_) {
     ready_sync_ = writer_->make_sync_job(written_);
     sync_is_out_ = true;
+  } else if (job.begins_early_) {
+    sync_requested_ = true;  // the segment after this one can begin early only after a sync
   }
   if (job.ends_segment_) {
     // A membership counts as synced only when the next segment's start names it. That segment is
@@ -416,6 +425,8 @@ void Wal::note_disk_full(WriteJob& job) {
 
 std::unique_ptr<RetireJob> Wal::retire_before(Lsn lsn, bool keeps_history) {
   CHECK(lsn <= synced_.lsn.next()) << "a snapshot's cut is synced in the log first";
+  // A power cut could still take the newest segment, and leave none.
+  if (start_unsynced_) lsn = std::min(lsn, segments_->newest().first_lsn.previous());
   return segments_->retire_before(lsn, {.keep_bytes = keeps_history ? options_.keep_bytes : 0,
                                         .segment_bytes = options_.segment_bytes,
                                         .max_spares = max_spares()});

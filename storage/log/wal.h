@@ -43,6 +43,7 @@ struct WalOptions {
   uint64_t sector_bytes = kFrameUnitBytes;  // the disk's (SectorSize); a sync ends with a sector
   FsyncPolicy fsync = FsyncPolicy::kAlways;
   bool marks_end = false;                // keeps an end mark (end_mark.h)
+  bool begins_early = false;             // segments, unless each write is synced
   bool may_defer_recovery_sync = false;  // start even if a full disk cannot sync the log
   uint64_t keep_bytes = 0;               // retention beyond what the newest snapshot needs
   size_t max_spares = 2;                 // retired segments kept to be overwritten
@@ -143,7 +144,8 @@ class Wal {
   // REQUIRES: `job` is the one that is out, and was run.
   WriteResult finish(std::unique_ptr<WriteJob> job);
 
-  // With everysec a finished write job may leave a sync to run beside the next ones; or null.
+  // Unless each write is synced, a finished write job may leave a sync to run beside the next ones;
+  // or null.
   std::unique_ptr<SyncJob> take_sync_job();
   // Its outcome, also an error, comes with the next write job, which is due at once.
   void finish(std::unique_ptr<SyncJob> job);
@@ -162,6 +164,7 @@ class Wal {
   absl::Status finish(std::unique_ptr<RetireJob> job);
 
   void set_fsync(FsyncPolicy policy) { options_.fsync = policy; }
+  void allow_early_starts() { options_.begins_early = true; }
   void set_retention(uint64_t keep_bytes) { options_.keep_bytes = keep_bytes; }
   // So many retired segments are kept besides WalOptions::max_spares.
   void set_extra_spares(size_t count) { extra_spares_ = count; }
@@ -257,6 +260,7 @@ class Wal {
   bool claim_unknown_ = false;
   bool cut_by_damage_ = false;
   bool must_begin_segment_ = false;
+  bool start_unsynced_ = false;      // of the newest segment
   bool membership_unnamed_ = false;  // the last record is one, and no segment's start names it yet
   std::optional<Cut> cut_;           // not in a job yet
   bool job_has_cut_ = false;         // one is in the job that is out

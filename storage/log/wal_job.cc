@@ -1,5 +1,6 @@
 #include "storage/log/wal_job.h"
 
+#include <algorithm>
 #include <array>
 
 #include "storage/disk/crc32c.h"
@@ -31,27 +32,27 @@ absl::Status WriteJob::begin_and_write() {
   found_full_ = absl::IsResourceExhausted(status);
   if (!found_full_ || !last_resort_.has_value()) return status;
   begin_segment_ = true;
+  begins_early_ = false;
   return perform(last_resort_);
 }
 
 absl::Status WriteJob::perform(std::optional<uint64_t>& spare) {
   if (begin_segment_) {
     const Empty before{writer_->segment(), writer_->end(), writer_->file_bytes()};
-    absl::Status status = writer_->begin_segment(before_, spare, restart_ && !began_segment_);
+    absl::Status status = begins_early_
+                              ? writer_->begin_segment_early(before_, spare)
+                              : writer_->begin_segment(before_, spare, restart_ && !began_segment_);
     if (began_segment_) left_empty_ = before;
     if (!status.ok()) return status;
     began_segment_ = true;
   }
+  // The marker of a stop says that everything before it is durable. And recovery may drop a segment
+  // in which no frame says that its start is, so that must hold no vote or membership.
+  if (clean_stop_ || (sync_ && writer_->start_unsynced())) {
+    if (absl::Status status = sync_earlier_frames(); !status.ok()) return status;
+  }
   const bool all_synced = sync_ || records_.empty();
   if (absl::Status status = writer_->mark_segment(all_synced); !status.ok()) return status;
-  if (clean_stop_ && writer_->synced() < writer_->end()) {
-    // The marker says that everything before it is durable: so sync that before writing the marker.
-    pieces_.clear();
-    add_padding(writer_->end());
-    absl::Status status = write_pieces();
-    if (status.ok()) status = writer_->sync();
-    if (!status.ok()) return status;
-  }
   absl::Status status = write_frames();
   if (status.ok() && sync_ && writer_->synced() < writer_->end()) status = writer_->sync();
   if (!status.ok()) return status;
@@ -75,7 +76,7 @@ absl::Status WriteJob::write_frames() {
     stop_frame_.assign(kFrameHeaderBytes, '\0');
     add_small_frame(FrameKind::kCleanStop, last_, stop_frame_, at);
   } else if (sync_ || sync_follows_) {  // no padding after the marker, which must be last
-    add_padding(at);
+    add_padding(at, last_);
   }
   return write_pieces();
 }
@@ -88,8 +89,16 @@ absl::Status WriteJob::write_pieces() {
   return status;
 }
 
-void WriteJob::add_padding(uint64_t at) {
-  const std::string_view padding = writer_->padding(at, last_, commit_);
+absl::Status WriteJob::sync_earlier_frames() {
+  if (writer_->synced() == writer_->end()) return absl::OkStatus();
+  pieces_.clear();
+  add_padding(writer_->end(), before_.last);
+  const absl::Status status = write_pieces();
+  return status.ok() ? writer_->sync() : status;
+}
+
+void WriteJob::add_padding(uint64_t at, Position last) {
+  const std::string_view padding = writer_->padding(at, last, std::min(commit_, last.lsn));
   if (!padding.empty()) pieces_.push_back(padding);
 }
 

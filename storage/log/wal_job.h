@@ -44,7 +44,8 @@ class WriteJob {
   absl::Status write_frames();
   void add_small_frame(FrameKind kind, Position last, std::string& frame, uint64_t& at);
   void add_records(uint64_t& at);
-  void add_padding(uint64_t at);
+  absl::Status sync_earlier_frames();
+  void add_padding(uint64_t at, Position last);
   absl::Status write_pieces();
 
   WalWriter* writer_ = nullptr;
@@ -52,6 +53,7 @@ class WriteJob {
   std::vector<std::string_view> pieces_;
 
   bool begin_segment_ = false;
+  bool begins_early_ = false;      // see WalWriter::begin_segment_early
   bool makes_cut_ = false;         // the segment to begin drops records that were written
   bool restart_ = false;           // and all before it
   std::optional<uint64_t> spare_;  // to be overwritten as the next segment

@@ -76,10 +76,13 @@ void WalWriter::write_back() {
   written_back_ = end;
 }
 
+bool WalWriter::marks_unsynced_segment() const {
+  return mark_.name() == EndMark::Name{options_.identity.boot, segment_, EndMark::State::kUnsynced};
+}
+
 bool WalWriter::stays_in_page_cache(uint64_t bytes) const {
-  const EndMark::Name name = {options_.identity.boot, segment_, EndMark::State::kUnsynced};
   return end_ % kWriteBackBytes + bytes < kWriteBackBytes &&
-         (!options_.marks_end || mark_.name() == name);
+         (!options_.marks_end || start_unsynced() || marks_unsynced_segment());
 }
 
 void WalWriter::set_sizes(uint64_t segment_bytes, uint64_t grow_bytes) {
@@ -95,21 +98,47 @@ void WalWriter::set_always_syncs(bool always) {
 absl::Status WalWriter::begin_segment(const LogState& state, std::optional<uint64_t>& spare,
                                       bool restart) {
   if (file_ != nullptr) {
-    // Nothing of the next segment may be on disk before all of this one is.
+    // An ordinary start says that all of the last segment is on disk.
     if (synced_ < end_) {
       if (absl::Status status = sync(); !status.ok()) return status;
     }
-    close_file();
-    options_.previous_segment = segment_;
-    options_.previous_end = end_;
+    leave_segment();
   }
   if (restart) {
     options_.previous_segment = 0;
     options_.previous_end = 0;
   }
-  const absl::Status status = open_next(spare);
+  absl::Status status = open_next(spare);
+  // The name is durable before anything in the file counts as synced.
+  if (status.ok()) status = sync_failure(files_.sync_directory(options_.directory));
+  if (status.ok()) return write_start(state, /*early=*/false);
+  close_file();
   if (absl::IsResourceExhausted(status)) note_full();
-  return status.ok() ? write_start(state) : status;
+  return status;
+}
+
+absl::Status WalWriter::begin_segment_early(const LogState& state, std::optional<uint64_t>& spare) {
+  CHECK(may_begin_early());
+  const std::shared_ptr<SegmentSyncer> previous = syncer_;
+  leave_segment();
+  absl::Status status = open_next(spare);
+  if (absl::IsResourceExhausted(status)) note_full();
+  if (status.ok()) {
+    syncer_->precede_next_sync([previous, &files = files_, directory = options_.directory] {
+      const absl::Status synced = previous->sync().status;
+      return synced.ok() ? files.sync_directory(directory) : synced;
+    });
+    status = write_start(state, /*early=*/true);
+  }
+  if (!absl::IsResourceExhausted(status)) return status;
+  const absl::Status synced = count_sync(previous->sync());
+  return synced.ok() ? status : synced;
+}
+
+void WalWriter::leave_segment() {
+  close_file();
+  options_.previous_segment = segment_;
+  options_.previous_end = end_;
 }
 
 absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
@@ -129,10 +158,6 @@ absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
   options_.next_segment_exists = true;
   const auto size = (*file)->size();
   if (!size.ok()) return size.status();
-  // The name is durable before anything in the file is acknowledged.
-  if (absl::Status status = files_.sync_directory(options_.directory); !status.ok()) {
-    return sync_failure(status);
-  }
   file_ = *std::move(file);
   syncer_ = std::make_shared<SegmentSyncer>(file_, options_.monotonic_us);
   file_->allow_direct_writes(always_syncs_);
@@ -141,7 +166,7 @@ absl::Status WalWriter::open_next(std::optional<uint64_t>& spare) {
   return absl::OkStatus();
 }
 
-absl::Status WalWriter::write_start(const LogState& state) {
+absl::Status WalWriter::write_start(const LogState& state, bool early) {
   const uint64_t last_begun = std::exchange(segment_, options_.next_segment);
   end_ = 0;
   synced_ = written_back_ = 0;
@@ -160,6 +185,7 @@ absl::Status WalWriter::write_start(const LogState& state) {
   start.claim = state.claim;
   start.claim_unknown = state.claim_unknown;
   start.cut_by_damage = state.cut_by_damage;
+  start.early = early;
   encode_segment_start(start, frame.data() + kFrameHeaderBytes);
   FrameHeader header;
   header.kind = FrameKind::kSegmentStart;
@@ -171,23 +197,31 @@ absl::Status WalWriter::write_start(const LogState& state) {
   const std::array<std::string_view, 2> pieces = {std::string_view(frame.data(), frame.size()),
                                                   padding(frame.size(), state.last, state.commit)};
   absl::Status status = write(pieces);
-  if (status.ok()) status = sync();
+  if (status.ok() && !early) status = sync();
   if (!status.ok()) {
     // Without its start nothing in the file counts: the next try writes it again.
     close_file();
     segment_ = last_begun;
     return status;
   }
-  synced_last_ = required_ = state.last;
+  if (!early) synced_last_ = required_ = state.last;
+  began_early_ = early;
   ++options_.next_segment;
   options_.next_segment_exists = false;
   return absl::OkStatus();
 }
 
 absl::Status WalWriter::mark_segment(bool syncs) {
-  if (!options_.marks_end) return absl::OkStatus();
+  // The mark must not name a segment that a power cut can still take away.
+  if (!options_.marks_end || start_unsynced()) return absl::OkStatus();
   // With everysec the name stays from one sync to the next: each rename costs a sync too.
   const bool unsynced = !syncs || synced_ < end_ || (marked_unsynced() && !always_syncs_);
+  if (std::exchange(began_early_, false) && unsynced) {
+    syncer_->precede_next_sync([&files = files_, directory = options_.directory] {
+      return files.sync_directory(directory);
+    });
+    return mark_.name_next_segment();
+  }
   return mark_.set_name({options_.identity.boot, segment_,
                          unsynced ? EndMark::State::kUnsynced : EndMark::State::kSynced});
 }

@@ -71,6 +71,14 @@ class WalWriter {
   // when it was used. After kResourceExhausted the old segment is closed all the same.
   absl::Status begin_segment(const LogState& state, std::optional<uint64_t>& spare,
                              bool restart = false);
+  // The same without waiting for the disk: the new segment's first sync makes up for that. If it
+  // fails, the old segment is synced. REQUIRES: may_begin_early().
+  absl::Status begin_segment_early(const LogState& state, std::optional<uint64_t>& spare);
+  // Records are acknowledged before their sync, and the current segment's start is synced.
+  bool may_begin_early() const {
+    return takes_frames() && !start_unsynced() && (!options_.marks_end || marks_unsynced_segment());
+  }
+  bool start_unsynced() const { return open() && synced_ == 0; }
 
   // Fills in what the writer knows (segment, offset, boot, batch, synced-up-to) and seals the
   // frame. `at` is where the frame will stand.
@@ -91,8 +99,8 @@ class WalWriter {
   std::unique_ptr<SyncJob> make_sync_job(Position last) const;
   // Takes note of that sync when it has run, and returns its error.
   absl::Status note_sync(const SyncJob& job);
-  // Begins to write unsynced frames to the disk, a full MiB at a time. Under every policy replies
-  // wait for the sync at the end of a segment, and this keeps that sync short.
+  // Begins to write unsynced frames to the disk, a full MiB at a time. That keeps syncs short, and
+  // with them the stalls of writes to the same file system.
   void write_back();
   // True if so many bytes of unsynced frames need no write_back(), and no new name of the end mark.
   bool stays_in_page_cache(uint64_t bytes) const;
@@ -123,7 +131,9 @@ class WalWriter {
  private:
   FrameHeader placed(FrameHeader header, uint64_t at);
   absl::Status open_next(std::optional<uint64_t>& spare);
-  absl::Status write_start(const LogState& state);
+  absl::Status write_start(const LogState& state, bool early);
+  bool marks_unsynced_segment() const;
+  void leave_segment();
   absl::Status write_zeros(uint64_t begin, uint64_t end);
   absl::Status take_back(uint64_t size);
   absl::Status sync_failure(const absl::Status& status) const;
@@ -146,7 +156,8 @@ class WalWriter {
   uint64_t written_back_ = 0;  // synced, or on its way to the disk
   uint64_t file_bytes_ = 0;
   bool always_syncs_ = false;
-  bool may_grow_ = true;  // ahead, in this segment: the disk has room
+  bool began_early_ = false;  // and the mark still names the segment before
+  bool may_grow_ = true;      // ahead, in this segment: the disk has room
   uint64_t batch_ = 0;
   uint64_t syncs_ = 0;
   uint64_t last_sync_us_ = 0;

@@ -34,9 +34,11 @@ struct Coverage {
   uint64_t died_inside = 0;  // power lost between two calls of a job or of a start
   uint64_t torn_tails = 0;
   uint64_t recycled = 0;
-  uint64_t lost_unsynced = 0;  // boots that came back with less than was written
-  uint64_t truncations = 0;    // of what was written
-  uint64_t old_histories = 0;  // boots that came back with what a lost truncation had dropped
+  uint64_t lost_unsynced = 0;    // boots that came back with less than was written
+  uint64_t truncations = 0;      // of what was written
+  uint64_t old_histories = 0;    // boots that came back with what a lost truncation had dropped
+  uint64_t unsynced_starts = 0;  // boots that found an early start, and the segment before it whole
+  uint64_t broken_starts = 0;    // or not whole
   uint64_t restarts = 0;
   uint64_t restarts_needed = 0;  // found by a boot
   uint64_t damages = 0;          // boots that found the log damaged
@@ -81,6 +83,7 @@ class Campaign {
     options.fsync = static_cast<FsyncPolicy>(below(3));
     options.max_spares = below(4);
     if (one_in(2)) options.grow_bytes = uint64_t{512} << below(4);
+    options.begins_early = !one_in(4);
     fsync_ = options.fsync;
     max_record_ = one_in(3) ? 5000 : 300;
     retire_often_ = one_in(2);
@@ -180,6 +183,9 @@ class Campaign {
     if (last < written_.size()) ++coverage_.lost_unsynced;
     if (log.torn_end > log.torn_begin) ++coverage_.torn_tails;
     if (log.damaged) ++coverage_.damages;
+    if (log.start_unsynced) ++coverage_.unsynced_starts;
+    for (const std::string& message : recovered.messages)
+      coverage_.broken_starts += message.find("does not count, as") != std::string::npos ? 1 : 0;
     if (log.restart_needed) ++coverage_.restarts_needed;
     was_damaged_ |= is_damaged_;
     is_damaged_ = false;
@@ -443,6 +449,8 @@ TEST(PowerCutCampaignTest, NothingThatWasSyncedIsEverLost) {
   EXPECT_GT(coverage.lost_unsynced, count / 10);
   EXPECT_GT(coverage.truncations, count / 10);
   EXPECT_GT(coverage.old_histories, count / 100);
+  EXPECT_GT(coverage.unsynced_starts, count / 100);
+  EXPECT_GT(coverage.broken_starts, count / 100);
   EXPECT_GT(coverage.restarts, count / 10);
   EXPECT_GT(coverage.restarts_needed, count / 100);
   EXPECT_GT(coverage.damages, count / 100);

@@ -66,6 +66,7 @@ storage::WalOptions wal_options(const Options& options, Host& host,
   result.held_spares = kHeldSpares;
   result.fsync = options.fsync;
   result.marks_end = host.newest_version() >= storage::kEndMarkVersion;
+  result.begins_early = directory.identity.version >= storage::kEarlyStartVersion;
   result.keep_bytes = options.keep_bytes;
   result.kernel_boot = host.kernel_boot();
   result.monotonic_us = host.lane_clock_us();
@@ -423,6 +424,8 @@ void Persistence::note_version(uint32_t version, std::function<void(const absl::
       },
       [this, status, version, done = std::move(done)] {
         if (status->ok()) directory_.identity.version = version;
+        if (status->ok() && version >= storage::kEarlyStartVersion && task_.cluster.status.started)
+          task_.log.wal().allow_early_starts();
         done(*status);
       });
 }
