@@ -38,13 +38,14 @@ def with_rented_disk(bench: Bench, server: Server, sync_ms: float) -> list[str]:
 
 
 @contextlib.contextmanager
-def in_the_cloud(bench: Bench, index: int, sync_ms: float) -> Iterator[Cluster]:
+def in_the_cloud(bench: Bench, index: int, sync_ms: float,
+                 round_trip_ms: int = ROUND_TRIP_MS) -> Iterator[Cluster]:
     """A running cluster of this contender. Clients reach its nodes without a delay."""
     with contextlib.closing(Workspace(TMPFS)) as workspace:
         cluster = Cluster(workspace, bench.names[index], bench.templates[index], bench.build_dir)
         routes = {server.port: free_port() for server in cluster.servers}
         proxy = workspace.spawn(
-            [bench.build_dir / PROXY, str(ROUND_TRIP_MS // 2),
+            [bench.build_dir / PROXY, str(round_trip_ms // 2),
              *(str(port) for own, proxied in routes.items() for port in (proxied, own))],
             subprocess.PIPE)
         proxy.stdout.readline()

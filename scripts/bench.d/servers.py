@@ -155,6 +155,7 @@ class Server:
         self.consistency = ""  # what a load's connections ask for
         self.tls_port = 0  # if it has one, loads use it
         self.more_flags = []
+        self.wrapper = ()  # of the last launch
         self._process = None
 
     def view(self, **changes):
@@ -184,6 +185,7 @@ class Server:
 
     def launch(self, durability, wrapper=()):
         """Returns when it was executed (time.monotonic), without waiting for it."""
+        self.wrapper = wrapper
         command = [*wrapper, *self._command(durability)]
         with open(self.data_dir.with_suffix(".log"), "ab") as log:
             begin = time.monotonic()

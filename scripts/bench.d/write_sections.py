@@ -32,26 +32,35 @@ def unsynced(bench: Bench) -> list[Row]:
                 for pipeline, goal in UNSYNCED_GOALS.items()]
 
 
-def pause_round(bench: Bench, server: Server) -> dict[str, Any]:
+def pause_round(bench: Bench, server: Server, **load: Any) -> dict[str, Any]:
     # The server before this one has a last sync to come, on the same disk.
     time.sleep(SYNC_INTERVAL_S)
-    target = bench.load([server], workload="set", keys=bench.scale.keys, connections=CONNECTIONS,
-                        pipeline=4, requests=SEGMENT_REQUESTS, slice_ms=0).results()[0]
+    target = bench.load([server], workload="set", connections=CONNECTIONS, pipeline=4, slice_ms=0,
+                        **load).results()[0]
     return {**target["latency_us"], "seconds": target["seconds"]}
+
+
+def pause_row(bench: Bench, servers: list[Server], what: str, title: str, **load: Any) -> Row:
+    rounds: dict[str, list[dict[str, Any]]] = {name: [] for name in bench.names}
+    for turn in range(bench.scale.pause_rounds):
+        for server in rotated(servers, turn):
+            rounds[server.name].append(pause_round(bench, server, **load))
+    bench.details["pause" if title else f"pause, {what}"] = rounds
+    return compare("set, fsync everysec", f"longest pause in {load['requests']:,} {what}", "ms",
+                   of_rounds(rounds, lambda one: one["max"] / 1000), goal=Goal("ratio", at_most=1),
+                   headline=title)
 
 
 def pause(bench: Bench) -> list[Row]:
     """The longest wait of any request in a round. Keys are there already, so no table grows."""
-    rounds: dict[str, list[dict[str, Any]]] = {name: [] for name in bench.names}
     with bench.running("everysec") as servers:
         bench.fill(servers, bench.scale.keys)
-        for turn in range(bench.scale.pause_rounds):
-            for server in rotated(servers, turn):
-                rounds[server.name].append(pause_round(bench, server))
-    bench.details["pause"] = rounds
-    return [compare("set, fsync everysec", f"longest pause in {SEGMENT_REQUESTS:,} SETs", "ms",
-                    of_rounds(rounds, lambda one: one["max"] / 1000), goal=Goal("ratio", at_most=1),
-                    headline="longest pause, a sync each second")]
+        rows = [pause_row(bench, servers, "SETs", "longest pause, a sync each second",
+                          keys=bench.scale.keys, requests=SEGMENT_REQUESTS)]
+        if not bench.main_only:
+            rows.append(pause_row(bench, servers, "SETs of 4 kB", "", keys=10_000, value_size=4000,
+                                  requests=SEGMENT_REQUESTS // 40))
+    return rows
 
 
 def knows_waitaof(server: Server) -> bool:
