@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/freed_pages.h"
 #include "server/engine/host/memory_budget.h"
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/session/session_kind.h"
@@ -14,6 +15,7 @@ size_t bytes_without_input(const Session& session) {
   return (session.waits_for == nullptr ? 0 : session.waits_for->bytes) + session.multi.bytes +
          session.forwarding.bytes + session.unsent_output_bytes() + session.name.size() +
          session.library_name.size() + session.library_version.size() +
+         session.tracked_prefix_bytes +
          bytes_of_listed_names(session.watches.size() + session.subscriptions.size(),
                                session.watches.name_bytes() + session.subscriptions.name_bytes());
 }
@@ -65,6 +67,8 @@ uint64_t ClientEviction::evict_for_output() {
   const uint64_t limit = limit_of_client_buffers(options_);
   if (limit == 0) return UINT64_MAX;
   const uint64_t total = evict_down_to(limit, bytes_without_input);
+  // Copies for many subscribers come and go faster than the allocator gives back their pages.
+  if (MemoryBudget::is_notable(total, options_)) base::release_freed_pages();
   return std::max(limit - std::min(limit, total), kLeastStepBytes);
 }
 

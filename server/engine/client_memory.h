@@ -21,7 +21,7 @@ inline size_t bytes_of_listed_names(size_t names, size_t name_bytes) {
 }
 
 // Bytes of the session's input buffer, queued transaction, forwarded commands, unsent replies,
-// watches, subscriptions and blocked command.
+// watches, subscriptions, tracked prefixes and blocked command.
 size_t buffer_bytes_of(const Session& session);
 
 // Sums of buffer_bytes_of(), by who is at the other end.

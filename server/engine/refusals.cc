@@ -80,6 +80,13 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
   return limit != 0 && bytes_of_listed_names(a.arguments.size(), name_bytes) > limit;
 }
 
+// Its client would be closed after this turn, but forwarding or running it would copy it first.
+[[gnu::noinline]] bool is_too_long_transaction(Attempt a) {
+  if (a.options().memory_limit == 0 || a.session.settings.no_evict) return false;
+  const uint64_t limit = limit_of_client_buffers(a.options());
+  return limit != 0 && a.session.multi.bytes > limit;
+}
+
 struct RefusalRule {
   bool (*applies)(const Attempt&);
   FixedRefusal refusal;
@@ -96,6 +103,9 @@ constexpr RefusalRule kRefusals[] = {
      kOutOfMemory},
 
     {[](const Attempt& a) { return a.arguments.size() > 1024 && lists_too_many_names(a); },
+     {.reason = kNoRoomToWork}},
+
+    {[](const Attempt& a) { return a.is(kExec) && is_too_long_transaction(a); },
      {.reason = kNoRoomToWork}},
 
     // A script may turn out to only read: it asks write_refusal() itself.

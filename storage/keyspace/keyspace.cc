@@ -114,9 +114,7 @@ void Keyspace::apply_record(std::string_view payload, Stamp stamp, Inverse& inve
 }
 
 void Keyspace::apply_committed(std::string_view payload, Stamp stamp) {
-  // Such records can come faster than the allocator gives back the pages of their copies.
-  constexpr size_t kLongRecordBytes = 4 << 20;
-  if (payload.size() >= kLongRecordBytes) base::release_freed_pages();
+  base::release_freed_pages_before_copy(payload.size());
   Inverse inverse;
   Effect effect;
   for (base::LongLoop loop; !payload.empty(); loop.step(1 + effect.value.size() / 16)) {

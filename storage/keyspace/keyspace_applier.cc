@@ -30,8 +30,7 @@ void change_with_tight_undo(CompoundValue& value, std::string_view change, std::
   if (const uint64_t bytes = value.long_undo_bytes(change); bytes != 0)
     undo.reserve(undo.size() + bytes + kSlackBytes);
   value.change(change, &undo);
-  if (undo.capacity() > kLongUndoBytes && undo.capacity() > undo.size() + undo.size() / 4)
-    undo.shrink_to_fit();
+  if (undo.capacity() > undo.size() + kSlackBytes + undo.size() / 16) undo.shrink_to_fit();
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/freed_pages.h"
 #include "server/engine/access/logins.h"
 #include "server/engine/call_replay.h"
 #include "server/engine/session/cluster_interface.h"
@@ -54,6 +55,7 @@ void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t ol
 
 void StreamWriter::flush() {
   if (batch_.count == 0) return;
+  base::release_freed_pages_before_copy(batch_.bytes.size());
   links_.send_to_leader(leader_, std::exchange(batch_, {0, 0, batch_.term, 0, {}, 0}));
 }
 

@@ -14,6 +14,7 @@
 #include "server/engine/node.h"
 #include "server/engine/users_to_load.h"
 #include "storage/disk/whole_file.h"
+#include "storage/keyspace/users_key.h"
 
 namespace kvorum::server {
 
@@ -31,6 +32,13 @@ std::string error_of_setuser(const RuleError& error) {
   return base::concat("ERR Error in ACL SETUSER modifier '", rule, "': ", error.reason);
 }
 
+// Users are exempt from maxmemory, and a node holds their rules several times.
+bool users_have_room(Node& node, size_t more_bytes) {
+  const uint64_t limit = node.options().values().memory_limit;
+  const storage::Entry* users = storage::find_users(node.keyspace());
+  return limit == 0 || users == nullptr || users->value_bytes() + more_bytes <= limit / 50;
+}
+
 // False if it has replied with an error.
 bool change_user(CommandContext& context, std::string_view name, resp::Arguments rules) {
   Access& access = context.node.access();
@@ -41,7 +49,12 @@ bool change_user(CommandContext& context, std::string_view name, resp::Arguments
   if (const std::optional<RuleError> error = user.apply(rules, rule_context, requirepass)) {
     return fail_with(context, error_of_setuser(*error));
   }
-  access.users().put(name, user.stored_text());
+  const std::string stored = user.stored_text();
+  const bool grows = account == nullptr || stored.size() > account->stored_rules().size();
+  if (grows && !users_have_room(context.node, stored.size())) {
+    return fail_with(context, "OOM all users together may take at most 2 % of memory-limit");
+  }
+  access.users().put(name, stored);
   access.refresh(&context.session);
   return true;
 }

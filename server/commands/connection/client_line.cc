@@ -54,6 +54,13 @@ int64_t seconds_since(const Node& node, int64_t then_us) {
   return std::max<int64_t>(0, node.clock().monotonic_us() - then_us) / 1'000'000;
 }
 
+bool refuse_long_client_word(CommandContext& context, std::string_view word) {
+  const uint64_t limit = context.node.options().values().memory_limit;
+  if (limit == 0 || word.size() <= limit / 200) return false;
+  context.reply.error("OOM a client's name may take at most 0.5 % of memory-limit");
+  return true;
+}
+
 bool valid_client_word(std::string_view word) {
   return std::all_of(word.begin(), word.end(), [](char c) { return c >= '!' && c <= '~'; });
 }

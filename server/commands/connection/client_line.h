@@ -14,6 +14,9 @@ inline constexpr std::string_view kInvalidClientName =
 
 // Printable ASCII without blanks, or empty: what may stand in a line of CLIENT LIST.
 bool valid_client_word(std::string_view word);
+// Such a word is copied for each of those lines, and for the leader. True: it is too long for
+// memory-limit, and an error was replied.
+[[nodiscard]] bool refuse_long_client_word(CommandContext& context, std::string_view word);
 
 // For `flags`, and for `age` and `idle`, of CLIENT LIST.
 std::string client_flags(const Node& node, const Session& session);

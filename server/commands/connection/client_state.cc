@@ -162,6 +162,7 @@ void client_setinfo_command(CommandContext& context) {
         base::concat("ERR ", option, " cannot contain spaces, newlines or special characters."));
     return;
   }
+  if (refuse_long_client_word(context, value)) return;
   (name ? context.session.library_name : context.session.library_version) = value;
   context.reply.ok();
 }
@@ -173,6 +174,7 @@ void client_setname_command(CommandContext& context) {
     context.reply.error(kInvalidClientName);
     return;
   }
+  if (refuse_long_client_word(context, name)) return;
   context.session.name = name;
   context.reply.ok();
 }

@@ -9,6 +9,7 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/commands/connection/handlers.h"
 #include "server/engine/arguments.h"
+#include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/session_kind.h"
@@ -173,6 +174,7 @@ void client_tracking_command(CommandContext& context) {
   if (!wanted.broadcast && !prefixes.empty()) {
     return context.reply.error("ERR PREFIX option requires BCAST mode to be enabled");
   }
+  if (!context.keys.has_room(bytes_of_listed_names(prefixes.size(), 0))) return;
   const TrackingSettings* old = tracking.settings_of(context.session);
   std::string error = tracking_mode_conflict(wanted, old);
   if (error.empty() && wanted.broadcast) error = add_tracking_prefixes(prefixes, old, wanted);

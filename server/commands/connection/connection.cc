@@ -104,6 +104,7 @@ bool read_hello(CommandContext& context, HelloRequest& request) {
       request.has_name = true;
       request.name = arguments[++i];
       if (!valid_client_word(request.name)) return fail_with(context, kInvalidClientName);
+      if (refuse_long_client_word(context, request.name)) return false;
     } else {
       return fail_with(context,
                        base::concat("ERR Syntax error in HELLO option '", arguments[i], "'"));

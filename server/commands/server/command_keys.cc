@@ -1,5 +1,6 @@
 // COMMAND GETKEYS and GETKEYSANDFLAGS.
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "server/commands/command_docs.h"
@@ -15,10 +16,16 @@
 namespace kvorum::server {
 namespace {
 
-struct FoundKey {
-  std::string_view key;
-  std::vector<std::string_view> flags;
+// Those of one KeySpec.
+struct FoundKeys {
+  std::vector<std::string_view> keys, flags;
 };
+
+size_t count_of(const std::vector<FoundKeys>& found) {
+  size_t count = 0;
+  for (const FoundKeys& each : found) count += each.keys.size();
+  return count;
+}
 
 bool has_word(resp::Arguments arguments, std::string_view word) {
   return std::any_of(arguments.begin(), arguments.end(),
@@ -46,7 +53,7 @@ std::vector<std::string_view> flags_of(const Command& command, const KeySpec& sp
 }
 
 // The keys of a whole command. False if it has replied with an error.
-bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<FoundKey>& keys) {
+bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<FoundKeys>& found) {
   const CommandNames& names = command_names_of(context.node.options().values(), context.session);
   const Command* command = find_command(table_name(names, arguments[0]));
   if (command != nullptr && (command->flags & command_flag::kGivesRequestId) &&
@@ -68,16 +75,17 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
     return fail_with(context, "ERR Invalid number of arguments specified for command");
   }
   for (const KeySpec& spec : specs) {
-    const size_t before = keys.size();
+    std::vector<std::string_view> keys;
     const bool optional =
         spec.first == 0 || (!spec.keyword.empty() && command->keys.streams_from == 0);
     for_each_key_place(command->name, command->keys, spec, arguments, [&](size_t index) {
-      keys.push_back({arguments[index], flags_of(*command, spec, arguments)});
+      keys.push_back(arguments[index]);
       return !optional;  // of a repeated option, Redis names the first key
     });
-    if (keys.size() == before && !optional && !(command->flags & command_flag::kNoMandatoryKeys)) {
+    if (keys.empty() && !optional && !(command->flags & command_flag::kNoMandatoryKeys)) {
       return fail_with(context, "ERR Invalid arguments specified for command");
     }
+    if (!keys.empty()) found.push_back({std::move(keys), flags_of(*command, spec, arguments)});
   }
   return true;
 }
@@ -86,22 +94,26 @@ bool find_keys(CommandContext& context, resp::Arguments arguments, std::vector<F
 
 // COMMAND GETKEYS command [argument ...]
 void command_getkeys_command(CommandContext& context) {
-  std::vector<FoundKey> keys;
-  if (!find_keys(context, context.arguments.subspan(2), keys)) return;
-  context.reply.array(keys.size());
-  for (const FoundKey& found : keys) context.reply.bulk(found.key);
+  std::vector<FoundKeys> found;
+  if (!find_keys(context, context.arguments.subspan(2), found)) return;
+  context.reply.array(count_of(found));
+  for (const FoundKeys& each : found) {
+    for (const std::string_view key : each.keys) context.reply.bulk(key);
+  }
 }
 
 // COMMAND GETKEYSANDFLAGS command [argument ...]
 void command_getkeysandflags_command(CommandContext& context) {
-  std::vector<FoundKey> keys;
-  if (!find_keys(context, context.arguments.subspan(2), keys)) return;
-  context.reply.array(keys.size());
-  for (const FoundKey& found : keys) {
-    context.reply.array(2);
-    context.reply.bulk(found.key);
-    context.reply.set(found.flags.size());
-    for (const std::string_view flag : found.flags) context.reply.simple_string(flag);
+  std::vector<FoundKeys> found;
+  if (!find_keys(context, context.arguments.subspan(2), found)) return;
+  context.reply.array(count_of(found));
+  for (const FoundKeys& each : found) {
+    for (const std::string_view key : each.keys) {
+      context.reply.array(2);
+      context.reply.bulk(key);
+      context.reply.set(each.flags.size());
+      for (const std::string_view flag : each.flags) context.reply.simple_string(flag);
+    }
   }
 }
 

@@ -164,7 +164,8 @@ class KeyAccess {
   }
   // Between the steps of long work: refuses it if this node's heap is full.
   void check_heap() {
-    if (memory_.active()) refuse_unless(memory_.may_go_on(log_.open_bytes_to_move()));
+    if (!memory_.active()) return;
+    refuse_unless(memory_.may_go_on(log_.open_bytes_to_move() + publications_.bytes_to_grow()));
   }
   void command_ended() { running_.session = nullptr; }
   ReplyBasis& basis() { return running_.basis; }

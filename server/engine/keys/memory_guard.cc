@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/freed_pages.h"
 #include "server/engine/host/allocator.h"
 #include "server/engine/host/memory_budget.h"
 #include "server/engine/keys/request_id_usage.h"
@@ -70,6 +71,12 @@ bool MemoryGuard::counts_as_data(const Effect& effect) const {
 void MemoryGuard::note_change(const Effect& effect, int64_t growth) {
   Running::Changes& changes = running_.changes;
   ++changes.count;
+  // The undo takes as much as a removal frees, so has_room() would never look at the heap.
+  running_.freed_bytes += static_cast<uint64_t>(std::max<int64_t>(-growth, 0));
+  if (MemoryBudget::is_notable(running_.freed_bytes, options_)) {
+    running_.freed_bytes = 0;
+    base::release_freed_pages();
+  }
   // A removal never counts as growth, though even a leaf that shrinks may be divided.
   if (!counts_as_data(effect) || is_removal(effect, growth)) return;
   changes.any_writes = true;

@@ -58,6 +58,7 @@ class MemoryGuard {
     // Allocator::taken_bytes() up to which the heap is known to have room.
     int64_t room_until = 0;
     bool knows_room = false;
+    uint64_t freed_bytes = 0;  // of data, since pages were last released
   };
 
   [[nodiscard]] bool counts_as_data(const storage::Effect& effect) const;

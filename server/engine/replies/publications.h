@@ -39,6 +39,8 @@ class Publications {
   }
 
   bool any() const { return !pending_.empty(); }
+  // What it takes to move them when there are more, or to pass them on.
+  size_t bytes_to_grow() const { return 2 * pending_.size() * sizeof(Publication); }
   // Like any(), but keyspace notifications do not count.
   bool any_message() const;
   // The messages for the command's record (docs/internals/wal-format.md), as many as fit into 1

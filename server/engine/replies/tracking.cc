@@ -101,7 +101,11 @@ void Tracking::enable(Session& session, TrackingSettings settings) {
   }
   Client& client = clients_[session.id];
   client.session = &session;
-  for (const std::string& prefix : settings.prefixes) prefixes_[prefix].insert(session.id);
+  constexpr size_t kBytesPerPrefix = 320;
+  for (const std::string& prefix : settings.prefixes) {
+    if (prefixes_[prefix].insert(session.id).second)
+      session.tracked_prefix_bytes += kBytesPerPrefix + 2 * prefix.size();
+  }
   settings.prefixes.merge(client.settings.prefixes);
   settings.caching_override = client.settings.caching_override;
   client.settings = std::move(settings);
@@ -115,6 +119,7 @@ void Tracking::disable(const Session& session) {
     row->second.erase(session.id);
     if (row->second.empty()) prefixes_.erase(row);
   }
+  client->session->tracked_prefix_bytes = 0;
   clients_.erase(session.id);
   if (anyone()) return;
   log_.applier().tell_records(false);

@@ -106,6 +106,7 @@ class Session {
 
   // --- Who it is.
   std::string name, library_name, library_version;
+  size_t tracked_prefix_bytes = 0;  // about what Tracking keeps for its prefixes
   resp::Protocol protocol = resp::Protocol::kResp2;
   int database = 0;
   bool authenticated = false;

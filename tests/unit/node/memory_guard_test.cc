@@ -149,6 +149,14 @@ TEST_F(MemoryGuardTest, WatchesAndSubscriptionsCountAsBuffersOfTheirClient) {
   }
 }
 
+TEST_F(MemoryGuardTest, ATransactionBeyondTheLimitOfClientBuffersDoesNotRun) {
+  run({"MULTI"});
+  for (const char* key : {"a", "b", "c"}) run({"SET", key, std::string(400'000, 'v')});
+  set_option("maxmemory-clients", "1mb");
+  EXPECT_THAT(run({"EXEC"}), HasSubstr(kNoRoom));
+  EXPECT_EQ(run(connect(), {"DBSIZE"}), ":0\r\n");
+}
+
 TEST_F(MemoryGuardTest, AwaitedKeysCountAsBuffersOfTheirClientAndNeedRoom) {
   std::vector<std::string> pop = {"BLPOP"};
   for (int i = 0; i < 20'000; ++i) pop.push_back(std::to_string(i));
@@ -164,14 +172,35 @@ TEST_F(MemoryGuardTest, ANameCountsAsABufferOfItsClient) {
   Session& named = connect();
   run(named, {"CLIENT", "SETNAME", std::string(100'000, 'n')});
   EXPECT_GE(buffer_bytes_of(named), 100'000u);
+  const std::string too_long(600'000, 'n');
+  EXPECT_THAT(run(named, {"CLIENT", "SETNAME", too_long}), HasSubstr("0.5 % of memory-limit"));
+  EXPECT_THAT(run(named, {"HELLO", "2", "SETNAME", too_long}), HasSubstr("0.5 % of memory-limit"));
+  EXPECT_EQ(named.name.size(), 100'000u);
+}
+
+TEST_F(MemoryGuardTest, TrackedPrefixesCountAsBuffersOfTheirClient) {
+  Session& tracker = connect();
+  run(tracker, {"CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", std::string(100'000, 'p')});
+  EXPECT_GE(buffer_bytes_of(tracker), 100'000u);
+  run(tracker, {"CLIENT", "TRACKING", "OFF"});
+  EXPECT_LT(buffer_bytes_of(tracker), 100'000u);
+}
+
+TEST_F(MemoryGuardTest, UsersMayTakeOnlyASmallPartOfTheLimit) {
+  const std::string rule = "~" + std::string(800'000, 'k');
+  for (const char* name : {"a", "b"}) EXPECT_EQ(run({"ACL", "SETUSER", name, rule}), "+OK\r\n");
+  EXPECT_THAT(run({"ACL", "SETUSER", "c", rule}), HasSubstr("2 % of memory-limit"));
+  EXPECT_EQ(run({"ACL", "SETUSER", "a", "reset"}), "+OK\r\n");
+  EXPECT_EQ(run({"ACL", "SETUSER", "c", rule}), "+OK\r\n");
 }
 
 TEST_F(MemoryGuardTest, ClientsKeepLessThanTheirLimitWhenAllMemoryIsInUse) {
   set_option("maxmemory-clients", "8mb");
   Session& large = connect();
   Session& small = connect();
-  run(large, {"CLIENT", "SETNAME", std::string(3 << 20, 'n')});
-  run(small, {"CLIENT", "SETNAME", std::string(1 << 20, 'n')});
+  run(large, {"MULTI"});
+  for (int i = 0; i < 4; ++i) run(large, {"ECHO", std::string(800'000, 'n')});
+  run(small, {"CLIENT", "SETNAME", std::string(400'000, 'n')});
   host.memory.heap = {63 << 20, 63 << 20};
   node->client_eviction().evict();
   EXPECT_NE(large.state(), SessionState::kClosed);
