@@ -45,6 +45,7 @@ absl::Status verify_log(storage::FileSystem& files, storage::RecoveryOptions opt
   const storage::Position snapshot = options.cut;
   const auto mark = storage::read_end_mark(files, options.directory, options.identity.instance, {});
   if (!mark.ok()) return mark.status();
+  options.mark = *mark;
   const auto list = list_segments(files, options);
   if (!list.ok()) return list.status();
   // Everything that is there, not only what a start would need.

@@ -175,9 +175,10 @@ absl::Status EndMarkWriter::set_name(const EndMark::Name& name) {
 absl::Status EndMarkWriter::name_next_segment() {
   CHECK(name_.state == EndMark::State::kUnsynced);
   const EndMark::Name name = {name_.boot, name_.segment + 1, name_.state};
-  absl::Status status = rename(name);
-  if (status.ok()) name_ = name;
-  return status;
+  const std::optional<EndMark::Progress> progress = progress_;  // already of that segment
+  if (absl::Status status = rename(name); !status.ok()) return status;
+  name_ = name;
+  return progress.has_value() ? set_progress(*progress) : absl::OkStatus();
 }
 
 absl::Status EndMarkWriter::rename(const EndMark::Name& name) {

@@ -53,12 +53,16 @@ struct EndMark {
   // True if the files were overwritten with a copy since the writer left them.
   bool replaced = false;
 
-  // True if the run `boot` cannot have acknowledged anything that follows `last` in this segment.
-  // With the cache kept, the contents are the last that were written, and each batch is
+  // Whether `progress` is about this segment. After an early start the name lags for a moment.
+  [[nodiscard]] bool covers(uint64_t boot, uint64_t segment, bool began_early) const {
+    return name.boot == boot &&
+           (name.segment == segment || (began_early && name.segment + 1 == segment));
+  }
+  // True if the run cannot have acknowledged anything that follows `last` in a segment that this
+  // covers. With the cache kept, the contents are the last that were written, and each batch is
   // acknowledged only after them.
-  [[nodiscard]] bool proves_end(uint64_t boot, uint64_t segment, Position last) const {
-    return cache_kept && !replaced && name.boot == boot && name.segment == segment &&
-           (!progress.has_value() || progress->written <= last);
+  [[nodiscard]] bool proves_end(Position last) const {
+    return cache_kept && !replaced && (!progress.has_value() || progress->written <= last);
   }
 };
 

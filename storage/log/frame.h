@@ -60,7 +60,7 @@ struct SegmentStart {
   Position claim;
   bool claim_unknown = false;
   bool cut_by_damage = false;  // RecoveredLog::cut_by_damage
-  // The preceding segment was not synced yet. It is, once anything of this one is.
+  // Begun before the preceding segment was synced. This one's first sync covers both.
   bool early = false;
 };
 

@@ -111,6 +111,7 @@ absl::Status RecoveryReader::Implementation::open() {
       if (!file.begun) continue;
       result_.newest_segment = file.number;
       result_.newest_boot = file.header.boot;
+      result_.newest_began_early = file.start.early;
     }
   }
   if (list_.begun.empty()) {
@@ -405,7 +406,8 @@ void RecoveryReader::Implementation::note_tail(const TailScan& scan, const Recov
     result_.hard_state = std::max(result_.hard_state, scan.hard_state);
     const bool unacknowledged =
         options_.mark.has_value() &&
-        options_.mark->proves_end(segment().header.boot, segment().number, result_.last);
+        options_.mark->covers(segment().header.boot, segment().number, segment().start.early) &&
+        options_.mark->proves_end(result_.last);
     if (!unacknowledged) {
       result_.claim = std::max(result_.claim, scan.claim);
       // If a vote may be lost, nothing tells which.

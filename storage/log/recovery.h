@@ -51,6 +51,7 @@ struct RecoveredLog {
   std::array<uint8_t, 16> kernel_boot{};  // of the newest segment; zeros: unknown, or none
   // The newest segment with a valid start, even behind damage, and the boot that wrote it; 0: none.
   uint64_t newest_segment = 0, newest_boot = 0;
+  bool newest_began_early = false;
   bool end_is_synced = false;   // known from the end mark
   bool start_unsynced = false;  // of the newest segment: so the one before it may be unsynced too
 

@@ -11,7 +11,7 @@ constexpr std::optional<AtEnd> kAnything = std::nullopt;
 constexpr std::optional<Beyond> kAnyBeyond = std::nullopt;
 
 constexpr std::array<RecoveryRow, 12> kRows = {{
-    // The next segment has begun: it was written only after all of this one was synced.
+    // The next segment has begun: all of this one was synced, or found whole (EarlyStart).
     {kAnything, kAnyBeyond, Successor::kHere, Verdict::kNextSegment, "the segment is complete"},
     {kAnything, kAnyBeyond, Successor::kFurther, Verdict::kCorrupt,
      "damaged before the end that the next segment recorded"},

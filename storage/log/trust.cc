@@ -52,9 +52,10 @@ bool is_of_last_run(const std::optional<EndMark>& mark, const RecoveredLog& log)
   return mark.has_value() && mark->name.boot >= log.newest_boot;
 }
 
-// Null if the mark has none, or names an older segment: the next one's start vouches for that.
+// Null if the mark has none, or is about an older segment: the next one's start vouches for that.
 const EndMark::Progress* progress_in_newest(const EndMark& mark, const RecoveredLog& log) {
-  return mark.name.segment == log.newest_segment && mark.progress ? &*mark.progress : nullptr;
+  const bool covers = mark.covers(mark.name.boot, log.newest_segment, log.newest_began_early);
+  return covers && mark.progress ? &*mark.progress : nullptr;
 }
 
 Lack find_lack(const Findings& found, std::string& detail) {

@@ -43,7 +43,7 @@ struct WalOptions {
   uint64_t sector_bytes = kFrameUnitBytes;  // the disk's (SectorSize); a sync ends with a sector
   FsyncPolicy fsync = FsyncPolicy::kAlways;
   bool marks_end = false;                // keeps an end mark (end_mark.h)
-  bool begins_early = false;             // segments, unless each write is synced
+  bool begins_early = false;             // see WalWriter::begin_segment_early
   bool may_defer_recovery_sync = false;  // start even if a full disk cannot sync the log
   uint64_t keep_bytes = 0;               // retention beyond what the newest snapshot needs
   size_t max_spares = 2;                 // retired segments kept to be overwritten

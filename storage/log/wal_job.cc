@@ -47,13 +47,17 @@ absl::Status WriteJob::perform(std::optional<uint64_t>& spare) {
     began_segment_ = true;
   }
   // The marker of a stop says that everything before it is durable. And recovery may drop a segment
-  // in which no frame says that its start is, so that must hold no vote or membership.
+  // whose start is not synced, so that sync comes before a vote or a membership.
   if (clean_stop_ || (sync_ && writer_->start_unsynced())) {
     if (absl::Status status = sync_earlier_frames(); !status.ok()) return status;
   }
   const bool all_synced = sync_ || records_.empty();
-  if (absl::Status status = writer_->mark_segment(all_synced); !status.ok()) return status;
-  absl::Status status = write_frames();
+  absl::Status status = writer_->mark_segment(all_synced);
+  if (absl::IsResourceExhausted(status)) {
+    // A job that finds the disk full leaves nothing unsynced.
+    if (absl::Status synced = sync_earlier_frames(); !synced.ok()) return synced;
+  }
+  if (status.ok()) status = write_frames();
   if (status.ok() && sync_ && writer_->synced() < writer_->end()) status = writer_->sync();
   if (!status.ok()) return status;
   writer_->write_back();

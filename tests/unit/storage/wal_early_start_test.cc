@@ -147,6 +147,49 @@ TEST_P(WalEarlyStartTest, APowerCutLosesOnlyUnsyncedRecordsAndNeedsNoOperator) {
   }
 }
 
+TEST_P(WalEarlyStartTest, AWriteThatACrashHasTornCausesNoDoubt) {
+  EarlyLog early(GetParam());
+  early.begin_second_segment();
+  early.disk.set_fault([](DiskOperation operation, const std::string&) {
+    return operation == DiskOperation::kWrite ? absl::InternalError("killed") : absl::OkStatus();
+  });
+  const std::string mark = "data/end-a0a1a2a3-1-1-unsynced", contents = early.disk.contents(mark);
+  early.log.append(std::string(2000, 'x'));
+  ASSERT_FALSE(early.log.flush().ok());
+  early.disk.set_fault(nullptr);
+  early.disk.crash();
+  early.disk.overwrite(mark, contents);  // a killed process does not mark its failure
+  const auto [records, verdict] = early.recover(/*member=*/true, EarlyLog::kBoot);
+  EXPECT_EQ(records.log.torn_segment, 2u);
+  EXPECT_EQ(records.log.claim, Position());
+  EXPECT_FALSE(records.log.claim_unknown);
+}
+
+TEST_P(WalEarlyStartTest, TheMarkNoticesALostWriteBeforeItIsRenamed) {
+  EarlyLog early(GetParam());
+  early.begin_second_segment();
+  early.disk.crash();
+  early.disk.set_contents(path_of(2), early.disk.contents(path_of(2)).substr(0, kFrameUnitBytes));
+  EXPECT_EQ(early.recover(/*member=*/false, EarlyLog::kBoot).verdict.trust, Trust::kWarned);
+}
+
+TEST_P(WalEarlyStartTest, AllIsSyncedIfTheMarksRenameFindsTheDiskFull) {
+  EarlyLog early(GetParam());
+  early.begin_second_segment();
+  early.write();
+  std::unique_ptr<SyncJob> sync = early.log.wal().take_sync_job();
+  sync->run();
+  early.write();
+  early.log.wal().finish(std::move(sync));
+  early.disk.set_fault([](DiskOperation operation, const std::string&) {
+    return operation == DiskOperation::kRename ? absl::ResourceExhaustedError("full")
+                                               : absl::OkStatus();
+  });
+  ASSERT_TRUE(absl::IsResourceExhausted(early.log.run_job()));
+  EXPECT_EQ(early.log.wal().synced(), early.log.wal().written());
+  EXPECT_FALSE(early.disk.has_unsynced(path_of(2)));
+}
+
 TEST_P(WalEarlyStartTest, RecordsBehindALostEndDoNotCount) {
   EarlyLog early(GetParam());
   early.begin_second_segment();
