@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "server/engine/persistence/cluster_storage.h"
 #include "tests/simulation/scenario_support.h"
 
 namespace kvorum::simulation {
@@ -174,6 +175,42 @@ TEST_F(ScenarioAheadTest, AReplyThatHasComeAheadTimesOut) {
   story.expect_recovery();
 }
 
+TEST_F(ScenarioAheadTest, LaterCommandsOutliveThatTimeout) {
+  ScenarioClient writer = story.client(own);
+  for (const Endpoint id : {own, other}) stick_disk(id, 2500);
+  EXPECT_EQ(writer.ask({"SET", "k", "first"}, 1500), "silence");
+  writer.send({"SET", "k", "second"});
+  writer.send({"GET", "k"});
+  EXPECT_THAT(writer.answer(), testing::StartsWith("-TIMEOUT"));
+  EXPECT_EQ(writer.answer(), "OK");
+  EXPECT_EQ(writer.answer(), "second");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioAheadTest, ACopyAtTheLeaderWaitsForTheWrite) {
+  write_behind_the_leaders_back(200);
+  const int64_t answered_us = story.node(leader).node()->clock().monotonic_us();
+  const auto may_copy = [&] {
+    return story.node(leader).node()->cluster_interface().storage().has_writes_until(answered_us);
+  };
+  story.run_ms(100);
+  EXPECT_FALSE(may_copy());
+  story.run_ms(200);
+  EXPECT_TRUE(may_copy());
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioAheadTest, AChangeOfUsersIsNotShared) {
+  ScenarioClient admin = story.client(own);
+  for (const Endpoint id : {own, other}) stick_disk(id, 200);
+  EXPECT_EQ(admin.ask({"ACL", "SETUSER", "someone", "on", ">new"}, 50), "silence");
+  ASSERT_TRUE(log_of(story, leader).settings_may_be_uncommitted());
+  forward(story.client(own), {"SET", "k", "v"});
+  EXPECT_EQ(replica_of(story, leader).shared(), storage::Lsn{0});
+  EXPECT_EQ(admin.answer(), "OK");
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioAheadTest, ARecordOfAnEarlierTermIsNotCounted) {
   for (const Endpoint id : {own, other}) network_of(story).block(id, leader);
   EXPECT_EQ(story.client(leader).ask({"SET", "k", "earlier"}, 20), "silence");
@@ -213,6 +250,18 @@ TEST_F(ScenarioAheadTest, NothingIsCountedWhileAMembershipIsUncommitted) {
   admin.send({"CONFIG", "SET", "heartbeat-ms", "40"});
   EXPECT_EQ(writer.answer(100), "silence");
   EXPECT_EQ(writer.answer(), "OK");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioAheadTest, NothingIsSharedWhileAMessageWaitsForItsRecord) {
+  ScenarioClient subscriber = subscriber_at(story, own, "news");
+  ScenarioClient publisher = story.client(leader), writer = story.client(own);
+  for (const Endpoint id : {own, other}) stick_disk(id, 200);
+  publisher.send({"SET", "other", "v"});
+  EXPECT_EQ(publisher.ask({"PUBLISH", "news", "first"}, 20), "silence");
+  forward(writer, {"SET", "k", "v"});
+  EXPECT_EQ(replica_of(story, leader).shared(), storage::Lsn{0});
+  EXPECT_EQ(subscriber.answer(), "[message news first]");
   story.expect_recovery();
 }
 

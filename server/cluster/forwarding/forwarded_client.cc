@@ -31,10 +31,6 @@ constexpr int64_t kNeverUs = ForwardedCommand::kNever;
 constexpr std::string_view kLeaderCannotRollBack =
     "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
 
-constexpr std::string_view kNotConfirmed =
-    "TIMEOUT The write quorum did not confirm in time: outcome unknown. The write is in the log "
-    "and may still take effect.";
-
 // See ClusterInterface::send_away. A transaction goes by its first command.
 std::string redirection_of_unsent(Node& node, const Session& session,
                                   const ForwardedCommand& unsent) {
@@ -117,7 +113,7 @@ void ForwardedClient::end_unblocked() {
 
 ForwardedClient::Next ForwardedClient::pump() {
   if (session.state() == SessionState::kClosed) return Next::kNothing;
-  take_committed_replies();
+  take_held_replies();
   const bool delivered = deliver();
   end_unblocked();
   const Next next = wind_up() ? Next::kNothing : send_some();
@@ -321,7 +317,7 @@ void ForwardedClient::receive(peer::Replies replies) {
   if (replies.cut_off) return session.close_now();
   if (unanswered_.waits_for_log() || session.state() == SessionState::kClosed) return;
   unanswered_.leader_answered();
-  if (ahead_.empty() && may_take(replies)) return take(replies);
+  if (ahead_.empty() && may_take(replies)) return take(replies, /*timed_out=*/false);
   const size_t bytes = ahead_.emplace_back(std::move(replies), node_.gates().deadline_us()).bytes();
   session.forwarding.held_output_bytes += bytes;
   node_.gates().output_grew(session, bytes);
@@ -331,16 +327,19 @@ bool ForwardedClient::may_take(const peer::Replies& replies) const {
   return replies.after == storage::Position() || cluster_.replica().has_heard_commit(replies.after);
 }
 
-void ForwardedClient::take_committed_replies() {
-  while (!ahead_.empty() && may_take(ahead_.front().replies)) {
+// The leader has no gate for them any more, so their deadline is kept here.
+void ForwardedClient::take_held_replies() {
+  while (!ahead_.empty()) {
+    const bool committed = may_take(ahead_.front().replies);
+    if (!committed && node_.clock().patience_us() < ahead_.front().deadline_us) return;
     session.forwarding.held_output_bytes -= ahead_.front().bytes();
     const peer::Replies replies = std::move(ahead_.front().replies);
     ahead_.pop_front();
-    take(replies);
+    take(replies, /*timed_out=*/!committed);
   }
 }
 
-void ForwardedClient::take(const peer::Replies& replies) {
+void ForwardedClient::take(const peer::Replies& replies, bool timed_out) {
   if (!replies.calls.empty()) {
     base::append_long(calls_part_, replies.calls);
     const auto before_line = [&](uint64_t sequence, std::string& words) {
@@ -355,12 +354,12 @@ void ForwardedClient::take(const peer::Replies& replies) {
     // The rest of the report comes after these replies.
     if (replies.calls.size() == peer::Replies::kMaxBytes) node_.tracking().leader_has_read(session);
   }
-  take_replies(replies.bytes, replies.sequence, replies.reflects, /*counted=*/true);
+  take_replies(replies.bytes, replies.sequence, replies.reflects, /*counted=*/true, timed_out);
 }
 
 // `bytes` answer the commands up to `through`, and may end with the first part of the next reply.
 void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
-                                   storage::Position reflects, bool counted) {
+                                   storage::Position reflects, bool counted, bool timed_out) {
   const size_t new_bytes = bytes.size();
   session.reads.see(reflects);
   shared_.relayed = std::max(shared_.relayed, reflects);
@@ -379,7 +378,9 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
     if (command.sequence > through) break;
     const size_t end = reply_end(bytes, begin);
     if (end == std::string_view::npos) return settle_unanswered();
-    take_reply(command, bytes.substr(begin, end - begin));
+    const bool reads = command.repeat == ForwardedCommand::Repeat::kHarmless;
+    const std::string_view error = reads ? kTimeoutErrors.read : kTimeoutErrors.write;
+    take_reply(command, timed_out ? error : bytes.substr(begin, end - begin));
     if (!counted) queue.count(command);
     command.reflects = reflects;
     if (command.at_most_once() && !stays_lost) session.write_elsewhere = reflects;
@@ -558,11 +559,8 @@ void ForwardedClient::look_at_unanswered() {
   using Step = UnansweredCommands::Step;
   // This node always answers itself, and its log does not tell of that.
   if (shared_.links.is_self(leader_)) return;
-  take_committed_replies();
+  take_held_replies();
   if (queue.sent() == 0) return;
-  // The leader has no gate for these replies any more.
-  if (!ahead_.empty() && node_.clock().patience_us() >= ahead_.front().deadline_us)
-    return settle_unanswered(kNotConfirmed);
   switch (unanswered_.next_step(same_leader(), shared_.links.takes_commands(leader_))) {
     case Step::kWait:
       return;
@@ -578,11 +576,10 @@ void ForwardedClient::look_at_unanswered() {
 }
 
 // Answers those that may have been executed, and lets the others wait for a leader again.
-void ForwardedClient::settle_unanswered(std::string_view unknown) {
+void ForwardedClient::settle_unanswered() {
   unanswered_.settle(sequence_, [&](ForwardedCommand& command, const auto& outcome) {
     if (outcome.recorded != nullptr) return answer_from_log(command, *outcome.recorded);
-    if (!outcome.error.empty())
-      return answer_error(command, outcome.error == kLeaderLost ? unknown : outcome.error);
+    if (!outcome.error.empty()) return answer_error(command, outcome.error);
     send_again(command);
   });
   close_stream();

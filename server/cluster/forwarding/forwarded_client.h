@@ -111,10 +111,10 @@ class ForwardedClient {
   bool recall();
 
   bool may_take(const peer::Replies& replies) const;
-  void take_committed_replies();
-  void take(const peer::Replies& replies);
+  void take_held_replies();
+  void take(const peer::Replies& replies, bool timed_out);
   void take_replies(std::string_view bytes, uint64_t through, storage::Position reflects,
-                    bool counted);
+                    bool counted, bool timed_out = false);
   void take_reply(ForwardedCommand& command, std::string_view reply);
   void answer_error(ForwardedCommand& command, std::string_view error);
   void answer_nil(ForwardedCommand& command);
@@ -129,8 +129,7 @@ class ForwardedClient {
   void refuse_waiting();
   void stop_taking_answers();
   void look_at_unanswered();
-  // `unknown`: the error for a write that may have been executed.
-  void settle_unanswered(std::string_view unknown = kLeaderLost);
+  void settle_unanswered();
   void answer_from_log(ForwardedCommand& command, const StreamTrace::Answer& recorded);
 
   Node& node_;

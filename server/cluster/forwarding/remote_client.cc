@@ -289,7 +289,9 @@ void RemoteClient::open_ahead() {
   const RecordLog& log = node_.log();
   const storage::Position write = session.last_write;
   if (write <= log.commit() || !cluster_.replica().may_share_commit(follower)) return;
-  // A waiting command may depend on the fate of a gate, and so does the fair share of the log.
+  // This node goes by its users and options, and would go back to the old ones if it is deposed.
+  if (log.settings_may_be_uncommitted()) return;
+  // A waiting command, and a client that fills the log, are held back by their closed gates.
   const uint64_t most_bytes = node_.options().values().max_uncommitted_bytes / 2;
   if (session.waits() || log.waiting_bytes() > most_bytes) return;
   const size_t voters = cluster_.voters();

@@ -208,8 +208,13 @@ void ReadIndex::update_current() {
   if (cluster_.leads_alone()) {
     applied_us_ = now_us;
   } else if (cluster_.leads()) {
-    applied_us_ = std::max(applied_us_, std::min(now_us, cluster_.replica().reads_until_us()));
-  } else if (answer_.has_value() && answer_->index <= log_.applied().lsn) {
+    const int64_t leads_us = std::min(now_us, cluster_.replica().reads_until_us());
+    users_us_ = std::max(users_us_, leads_us);
+    // Followers may have answered shared records whose commit this node does not know yet.
+    if (!answer_.has_value()) answer_ = Answer{leads_us, cluster_.replica().shared()};
+  }
+  const Lsn reached = cluster_.leads() ? log_.commit().lsn : log_.applied().lsn;
+  if (answer_.has_value() && answer_->index <= reached) {
     applied_us_ = std::max(applied_us_, answer_->asked_us);
     answer_.reset();
   }
@@ -289,6 +294,7 @@ void ReadIndex::serve() {
 }
 
 void ReadIndex::stop_leading() {
+  answer_.reset();  // its record may be lost
   for (const Request& request : std::exchange(open_, {})) answer(request, /*refused=*/true);
 }
 

@@ -31,10 +31,6 @@ constexpr OutputQueue::Errors kOfferedErrors = {
 constexpr OutputQueue::Errors kLeadershipLostErrors = {
     "",
     "-TRYAGAIN This node is no longer the leader and cannot confirm what was read. Ask again.\r\n"};
-constexpr OutputQueue::Errors kTimeoutErrors = {
-    "-TIMEOUT The write quorum did not confirm in time: outcome unknown. The write is in the log "
-    "and may still take effect.\r\n",
-    "-TRYAGAIN What was read was not confirmed in time. Ask again.\r\n"};
 
 }  // namespace
 

@@ -20,6 +20,11 @@
 
 namespace kvorum::server {
 
+inline constexpr OutputQueue::Errors kTimeoutErrors = {
+    "-TIMEOUT The write quorum did not confirm in time: outcome unknown. The write is in the log "
+    "and may still take effect.\r\n",
+    "-TRYAGAIN What was read was not confirmed in time. Ask again.\r\n"};
+
 class ReplyGates {
  public:
   // Enforces maxmemory-clients, and returns by how much output may grow until the next call.
