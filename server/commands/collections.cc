@@ -43,14 +43,6 @@ bool refuse_long_removal(CommandContext& context, uint64_t record_bytes) {
                                     !context.keys.has_room(record_bytes, /*to_remove=*/true));
 }
 
-bool refuse_long_undo(CommandContext& context, const storage::CompoundValue& value,
-                      std::string_view change, bool to_remove) {
-  if (!context.keys.guards_memory()) return false;
-  // A leaf of the tree gives no memory back before about half of its rows have gone.
-  const uint64_t bytes = std::min(value.long_undo_bytes(change), value.encoded_bytes() / 2);
-  return bytes != 0 && !context.keys.has_room(bytes, to_remove);
-}
-
 bool must_log_range(const CommandContext& context, uint64_t bytes) {
   const uint32_t version = context.node.cluster_status().version;
   // Other regions may have other elements there, so a shared database needs the names.
@@ -175,6 +167,17 @@ bool CollectionEdit::outgrows() const {
   return limits_.exceeded(context_, type_, size);
 }
 
+// A few names can remove or replace very long rows, which the undo then holds.
+bool CollectionEdit::undo_fits(bool takes) const {
+  if (!context_.keys.guards_memory() || entry_ == nullptr) return true;
+  const uint64_t value_bytes = entry_->value_bytes();
+  if (value_bytes < storage::Collection::kLongUndoBytes) return true;
+  // A leaf of the tree gives no memory back before about half of its rows have gone.
+  const uint64_t bytes =
+      std::min(entry_->as<storage::Collection>().long_undo_bytes(change_), value_bytes / 2);
+  return bytes == 0 || context_.keys.has_room(bytes, /*to_remove=*/takes);
+}
+
 void CollectionEdit::make(storage::CollectionEvent event) {
   if (change_.empty()) return;
   if (context_.keys.shared()) [[unlikely]]
@@ -186,10 +189,7 @@ void CollectionEdit::make(storage::CollectionEvent event) {
             : refuse_too_large(context_, bytes + expiry_bytes_ + change_.size(), change_.size())) {
     return;
   }
-  if (entry_ != nullptr && entry_->value_bytes() >= storage::Collection::kLongUndoBytes &&
-      refuse_long_undo(context_, entry_->as<storage::Collection>(), change_, takes)) {
-    return;
-  }
+  if (!undo_fits(takes)) return;
   const bool outgrown = outgrows();
   if (!takes && drops_signs_of_zeros(context_, type_, outgrown)) {
     storage::clear_signs_of_zeros(change_, 1);  // behind the kind of the change

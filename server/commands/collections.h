@@ -52,9 +52,6 @@ int64_t for_each_named(const storage::ElementsByName& elements, resp::Arguments 
                                     uint64_t record_bytes);
 // The same for a change that only removes.
 [[nodiscard]] bool refuse_long_removal(CommandContext& context, uint64_t record_bytes);
-// The same for the undo of a change: a few names can remove or replace very long rows.
-[[nodiscard]] bool refuse_long_undo(CommandContext& context, const storage::CompoundValue& value,
-                                    std::string_view change, bool to_remove);
 // True if a removal that would take so many bytes to name has to be logged as a range
 // (range_changes.h). Shorter ones keep their names, which consumers of CHANGES can use.
 [[nodiscard]] bool must_log_range(const CommandContext& context, uint64_t bytes);
@@ -119,6 +116,7 @@ class CollectionEdit {
   }
 
  private:
+  [[nodiscard]] bool undo_fits(bool takes) const;
   void share_names(storage::CollectionEvent event, resp::Arguments names);
   [[nodiscard]] bool outgrows() const;
 

@@ -356,7 +356,7 @@ STREAMS = tiny_and_long("stream", ADD_ENTRIES, [
     form("XCLAIM k g c 0", IDS, "FORCE JUSTID", times=100, loops=400),
     form("XADD k *", Many("f 1{pad}")),
     removal("XDEL k", IDS),
-    form("XDEL k", *ALL_NAMES, modes=("alone",)),
+    removal("XDEL k", *ALL_NAMES, modes=("alone",)),
     form("XDEL k", *EVERY_OTHER_NAME, modes=("alone",)),
     removal("XTRIM k MAXLEN 1"),
     removal("XTRIM k MINID 9000000000 ACKED", before=[("XGROUP SETID k g $",)], times=2),

@@ -65,7 +65,6 @@ bool StreamEdit::fits() const {
 
 void StreamEdit::make(CollectionEvent event) {
   if (change_.empty() || !fits()) return;
-  if (stream_ != nullptr && refuse_long_undo(context_, *stream_, change_, !grows_)) return;
   context_.keys.change_collection({.kind = storage::EffectKind::kChange,
                                    .database = static_cast<uint8_t>(context_.session.database),
                                    .type = storage::ValueType::kStream,

@@ -20,7 +20,8 @@ enum class DeletionResult : int8_t { kNotFound = -1, kDeleted = 1, kStillReferen
 class EntryDeletion {
  public:
   EntryDeletion(CommandContext& context, const Stream& stream, References references)
-      : stream_(stream),
+      : keys_(context.keys),
+        stream_(stream),
         references_(references),
         delivered_(references == References::kRespect ? delivered_to_all(stream) : StreamId()),
         edit_(context, context.arguments[1], &stream) {}
@@ -59,6 +60,7 @@ class EntryDeletion {
 
   void make() {
     if (deleted_.empty()) return edit_.make(storage::CollectionEvent::kNone);
+    if (!undo_fits()) return;
     storage::StreamHead head = stream_.head();
     head.max_deleted_id = std::max(head.max_deleted_id, *deleted_.rbegin());
     take_emptied_nodes(stream_, {deleted_.begin(), deleted_.end()}, head, edit_);
@@ -66,10 +68,19 @@ class EntryDeletion {
   }
 
  private:
+  // The undo holds the entries that go. A leaf that keeps others among them may free nothing.
+  bool undo_fits() {
+    if (!keys_.guards_memory()) return true;
+    const uint64_t span = stream_.entries(*deleted_.begin(), *deleted_.rbegin()).size();
+    const uint64_t unfreed = std::min<uint64_t>(deleted_.size(), 2 * (span - deleted_.size()));
+    return keys_.has_room(unfreed * (stream_.encoded_bytes() / stream_.size()), /*to_remove=*/true);
+  }
+
   void take_pending(std::string_view group, StreamId id) {
     edit_.take(storage::stream_name::pending(group, id));
   }
 
+  KeyAccess& keys_;
   const Stream& stream_;
   const References references_;
   const StreamId delivered_;
