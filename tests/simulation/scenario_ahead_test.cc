@@ -51,14 +51,14 @@ class ScenarioAheadTest : public testing::Test {
     EXPECT_GT(log_of(story, leader).last().lsn, before);
     return log_of(story, leader).last().lsn;
   }
-  // The write is answered, but for `ms` the leader cannot know that it is committed.
+  // The write is answered, but for `ms` the other nodes cannot know that it is committed.
   void write_behind_the_leaders_back(int64_t ms) {
     ScenarioClient writer = story.client(own);
     EXPECT_EQ(writer.ask({"SET", "k", "old"}), "OK");
     story.run_ms(100);
     stick_disk(other, ms);
     const storage::Lsn write = forward(writer, {"SET", "k", "new"});
-    network_of(story).block(own, leader);
+    for (const Endpoint id : {leader, other}) network_of(story).block(own, id);
     EXPECT_EQ(writer.answer(10), "OK");
     EXPECT_LT(log_of(story, leader).commit().lsn, write);
   }
@@ -125,7 +125,10 @@ TEST_F(ScenarioAheadTest, AReadSeesTheWriteOfANodeThatHasRestarted) {
   ScenarioClient reader = story.client(other);
   write_behind_the_leaders_back(1500);
   const storage::Lsn write = log_of(story, leader).last().lsn;
-  story.crash(own);
+  story.power_cut(own);
+  network_of(story).break_between(own, other);
+  story.run_ms(20);
+  network_of(story).partition_anew([&] { network_of(story).block(own, leader); });
   story.start(own);
   const auto linked = [&](Endpoint from, Endpoint to) {
     return story.node(from).loaded() &&
@@ -133,7 +136,7 @@ TEST_F(ScenarioAheadTest, AReadSeesTheWriteOfANodeThatHasRestarted) {
   };
   ASSERT_TRUE(step_until(
       story, [&] { return linked(own, other) && linked(other, own); }, kSecondUs));
-  ASSERT_LT(log_of(story, leader).commit().lsn, write);
+  ASSERT_LT(log_of(story, other).commit().lsn, write);
   EXPECT_EQ(reader.ask({"GET", "k"}), "new");
   story.expect_recovery();
 }
