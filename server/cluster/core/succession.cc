@@ -123,7 +123,8 @@ void Succession::hand_over_if_log_lacks(Lsn backlog_from) {
   std::vector<NodeId> others = cluster_.membership().voters();
   std::erase(others, cluster_.identity().node);
   if (others.empty()) return;
-  std::ranges::rotate(others, others.begin() + tries_for_backlog_ % others.size());
+  const auto first = static_cast<std::ptrdiff_t>(tries_for_backlog_ % others.size());
+  std::rotate(others.begin(), others.begin() + first, others.end());
   const std::optional<NodeId> to = hand_over_to_one_of(others);
   if (!to.has_value()) return;
   host_.log(LogLevel::kWarning,
