@@ -78,7 +78,7 @@ void Replica::tell_other_voters(Message ack) {
 
 // The leader's rule: see advance_commit().
 void Replica::count_commit() {
-  if (sharing_.through <= commit_.lsn || role_ != Role::kFollower) return;
+  if (!awaits_shared() || role_ != Role::kFollower) return;
   if (!is_voter() || !membership_committed()) return;
   absl::InlinedVector<Lsn, 4> synced = {durable_match().lsn};
   for (const auto& [id, sync] : sharing_.syncs) {

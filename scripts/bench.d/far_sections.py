@@ -1,4 +1,4 @@
-"""Two more sections on imitated rented machines. far-follower: a write through a follower beside
+"""Two sections on imitated rented machines. far-follower: a write through a follower beside
 the same at the leader. busy-leader: writes while the leader's disk has other work."""
 
 import contextlib

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/freed_pages.h"
 #include "server/engine/host/memory_budget.h"
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/session/session_kind.h"
@@ -68,7 +67,7 @@ uint64_t ClientEviction::evict_for_output() {
   if (limit == 0) return UINT64_MAX;
   const uint64_t total = evict_down_to(limit, bytes_without_input);
   // Copies for many subscribers come and go faster than the allocator gives back their pages.
-  if (MemoryBudget::is_notable(total, options_)) base::release_freed_pages();
+  if (MemoryBudget::is_notable(total, options_)) host_.release_free_memory(/*may_wait=*/false);
   return std::max(limit - std::min(limit, total), kLeastStepBytes);
 }
 

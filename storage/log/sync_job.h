@@ -1,5 +1,4 @@
-// Unless each write is synced, a segment is synced on a thread of its own, while the WAL thread
-// goes on writing.
+// With everysec a segment is synced on a thread of its own, while the WAL thread goes on writing.
 #pragma once
 
 #include <cstdint>

@@ -224,7 +224,8 @@ bool Wal::sync_is_due(uint64_t now_ms) const {
 void Wal::plan_sync(WriteJob& job, uint64_t now_ms) {
   const bool awaited = job.clean_stop_ || job.hard_state_.has_value() || job.ends_segment_;
   const bool due = awaited || sync_is_due(now_ms);
-  job.sync_follows_ = due && !awaited && !sync_is_out_ && options_.fsync != FsyncPolicy::kAlways;
+  job.sync_follows_ =
+      due && !awaited && !sync_is_out_ && options_.fsync == FsyncPolicy::kEverySecond;
   job.sync_ = due && !job.sync_follows_;
   job.finished_sync_ = std::move(finished_sync_);
   if (due) sync_requested_ = false;
@@ -305,8 +306,10 @@ std::unique_ptr<WriteJob> Wal::make_job(uint64_t now_ms, bool stop) {
   const uint64_t small_frames = (job->hard_state_.has_value() ? 1 : 0) + (stop ? 1 : 0);
   job->begin_segment_ = needs_segment((job->records_.empty() ? 0 : frame_bytes(job_bytes_)) +
                                       small_frames * kFrameUnitBytes);
+  // With `never`, only the wait for that sync limits what a power cut loses.
   job->begins_early_ = job->begin_segment_ && options_.begins_early && !job->sync_ &&
-                       !must_begin_segment_ && !cut_.has_value() && writer_->may_begin_early();
+                       options_.fsync == FsyncPolicy::kEverySecond && !must_begin_segment_ &&
+                       !cut_.has_value() && writer_->may_begin_early();
   CHECK(!cut_.has_value() || cut_->last == written_);
   job->makes_cut_ = job_has_cut_ = cut_.has_value();
   job->restart_ = cut_.has_value() && cut_->restart;

@@ -144,8 +144,7 @@ class Wal {
   // REQUIRES: `job` is the one that is out, and was run.
   WriteResult finish(std::unique_ptr<WriteJob> job);
 
-  // Unless each write is synced, a finished write job may leave a sync to run beside the next ones;
-  // or null.
+  // With everysec a finished write job may leave a sync to run beside the next ones; or null.
   std::unique_ptr<SyncJob> take_sync_job();
   // Its outcome, also an error, comes with the next write job, which is due at once.
   void finish(std::unique_ptr<SyncJob> job);

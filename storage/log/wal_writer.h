@@ -71,8 +71,8 @@ class WalWriter {
   // when it was used. After kResourceExhausted the old segment is closed all the same.
   absl::Status begin_segment(const LogState& state, std::optional<uint64_t>& spare,
                              bool restart = false);
-  // The same without waiting for the disk: the new segment's first sync makes up for that. If it
-  // fails, the old segment is synced. REQUIRES: may_begin_early().
+  // The same without waiting for the disk: the new segment's first sync makes up for that. After
+  // kResourceExhausted the old segment is synced. REQUIRES: may_begin_early().
   absl::Status begin_segment_early(const LogState& state, std::optional<uint64_t>& spare);
   // Records are acknowledged before their sync, and the current segment's start is synced.
   bool may_begin_early() const {
@@ -99,8 +99,8 @@ class WalWriter {
   std::unique_ptr<SyncJob> make_sync_job(Position last) const;
   // Takes note of that sync when it has run, and returns its error.
   absl::Status note_sync(const SyncJob& job);
-  // Begins to write unsynced frames to the disk, a full MiB at a time. That keeps syncs short, and
-  // with them the stalls of writes to the same file system.
+  // Begins to write unsynced frames to the disk, a full MiB at a time. That keeps syncs short. With
+  // `never`, replies wait for the one at the end of a segment.
   void write_back();
   // True if so many bytes of unsynced frames need no write_back(), and no new name of the end mark.
   bool stays_in_page_cache(uint64_t bytes) const;

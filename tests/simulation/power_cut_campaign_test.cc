@@ -80,10 +80,11 @@ class Campaign {
     options.directory = "data";
     constexpr std::array<uint64_t, 4> kSegmentBytes = {2048, 4096, 8192, 32768};
     options.segment_bytes = kSegmentBytes[below(kSegmentBytes.size())] * sector_bytes_ / 512;
-    options.fsync = static_cast<FsyncPolicy>(below(3));
+    // Only everysec has syncs beside the writes, and early starts.
+    options.fsync = one_in(2) ? FsyncPolicy::kEverySecond : static_cast<FsyncPolicy>(below(3));
     options.max_spares = below(4);
     if (one_in(2)) options.grow_bytes = uint64_t{512} << below(4);
-    options.begins_early = !one_in(4);
+    options.begins_early = !one_in(8);
     fsync_ = options.fsync;
     max_record_ = one_in(3) ? 5000 : 300;
     retire_often_ = one_in(2);

@@ -50,8 +50,8 @@ bool change_user(CommandContext& context, std::string_view name, resp::Arguments
     return fail_with(context, error_of_setuser(*error));
   }
   const std::string stored = user.stored_text();
-  const bool grows = account == nullptr || stored.size() > account->stored_rules().size();
-  if (grows && !users_have_room(context.node, stored.size())) {
+  const size_t old_bytes = account == nullptr ? 0 : account->stored_rules().size();
+  if (stored.size() > old_bytes && !users_have_room(context.node, stored.size() - old_bytes)) {
     return fail_with(context, "OOM all users together may take at most 2 % of memory-limit");
   }
   access.users().put(name, stored);

@@ -14,8 +14,8 @@ inline constexpr std::string_view kInvalidClientName =
 
 // Printable ASCII without blanks, or empty: what may stand in a line of CLIENT LIST.
 bool valid_client_word(std::string_view word);
-// Such a word is copied for each of those lines, and for the leader. True: it is too long for
-// memory-limit, and an error was replied.
+// A client's name is copied for each CLIENT LIST, and for the leader. True if it is too long for
+// memory-limit, after replying with an error.
 [[nodiscard]] bool refuse_long_client_word(CommandContext& context, std::string_view word);
 
 // For `flags`, and for `age` and `idle`, of CLIENT LIST.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/freed_pages.h"
 #include "server/engine/host/allocator.h"
 #include "server/engine/host/memory_budget.h"
 #include "server/engine/keys/request_id_usage.h"
@@ -75,7 +74,7 @@ void MemoryGuard::note_change(const Effect& effect, int64_t growth) {
   running_.freed_bytes += static_cast<uint64_t>(std::max<int64_t>(-growth, 0));
   if (MemoryBudget::is_notable(running_.freed_bytes, options_)) {
     running_.freed_bytes = 0;
-    base::release_freed_pages();
+    host_.release_free_memory(/*may_wait=*/false);
   }
   // A removal never counts as growth, though even a leaf that shrinks may be divided.
   if (!counts_as_data(effect) || is_removal(effect, growth)) return;

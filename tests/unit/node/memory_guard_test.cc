@@ -190,6 +190,7 @@ TEST_F(MemoryGuardTest, UsersMayTakeOnlyASmallPartOfTheLimit) {
   const std::string rule = "~" + std::string(800'000, 'k');
   for (const char* name : {"a", "b"}) EXPECT_EQ(run({"ACL", "SETUSER", name, rule}), "+OK\r\n");
   EXPECT_THAT(run({"ACL", "SETUSER", "c", rule}), HasSubstr("2 % of memory-limit"));
+  EXPECT_EQ(run({"ACL", "SETUSER", "a", ">password"}), "+OK\r\n");
   EXPECT_EQ(run({"ACL", "SETUSER", "a", "reset"}), "+OK\r\n");
   EXPECT_EQ(run({"ACL", "SETUSER", "c", rule}), "+OK\r\n");
 }

@@ -21,7 +21,7 @@ class EarlyLog {
  public:
   static constexpr KernelBoot kBoot = {1}, kNextBoot = {2};
 
-  explicit EarlyLog(FsyncPolicy policy, bool begins_early = true)
+  explicit EarlyLog(FsyncPolicy policy = FsyncPolicy::kEverySecond, bool begins_early = true)
       : log(disk, {.directory = "data",
                    .segment_bytes = 8 * kFrameUnitBytes,
                    .fsync = policy,
@@ -82,13 +82,8 @@ class EarlyLog {
 
 std::string path_of(uint64_t segment) { return join_path("data", segment_file_name(segment)); }
 
-class WalEarlyStartTest : public testing::TestWithParam<FsyncPolicy> {};
-
-INSTANTIATE_TEST_SUITE_P(Policies, WalEarlyStartTest,
-                         testing::Values(FsyncPolicy::kEverySecond, FsyncPolicy::kNever));
-
-TEST_P(WalEarlyStartTest, NoWriteWaitsForASync) {
-  EarlyLog early(GetParam());
+TEST(WalEarlyStartTest, NoWriteWaitsForASync) {
+  EarlyLog early;
   for (int i = 0; i < 50; ++i) {
     EXPECT_EQ(early.write(), 0u) << i;
     early.sync_beside();
@@ -96,23 +91,29 @@ TEST_P(WalEarlyStartTest, NoWriteWaitsForASync) {
   EXPECT_GT(early.log.wal().stats().segments, 5u);
 }
 
-TEST_P(WalEarlyStartTest, WritesWaitIfTheLastStartIsStillUnsynced) {
-  EarlyLog early(GetParam());
+TEST(WalEarlyStartTest, WritesWaitIfTheLastStartIsStillUnsynced) {
+  EarlyLog early;
   early.begin_second_segment();
   while (early.log.wal().stats().segments < 3) early.write();
   EXPECT_FALSE(early.disk.has_unsynced(path_of(1)));
   EXPECT_FALSE(early.disk.has_unsynced(path_of(2)));
 }
 
-TEST_P(WalEarlyStartTest, AnOlderFormatHasNone) {
-  EarlyLog early(GetParam(), /*begins_early=*/false);
+TEST(WalEarlyStartTest, AnOlderFormatHasNone) {
+  EarlyLog early(FsyncPolicy::kEverySecond, /*begins_early=*/false);
   early.begin_second_segment();
   EXPECT_FALSE(early.disk.has_unsynced(path_of(1)));
 }
 
-TEST_P(WalEarlyStartTest, ACrashOfTheProcessLosesNothing) {
+TEST(WalEarlyStartTest, WithNeverAPowerCutLosesAtMostOneSegment) {
+  EarlyLog early(FsyncPolicy::kNever);
+  early.begin_second_segment();
+  EXPECT_FALSE(early.disk.has_unsynced(path_of(1)));
+}
+
+TEST(WalEarlyStartTest, ACrashOfTheProcessLosesNothing) {
   for (int writes = 0; writes < 20; ++writes) {
-    EarlyLog early(GetParam());
+    EarlyLog early;
     for (int i = 0; i < writes; ++i, early.sync_beside()) early.write();
     const Position written = early.log.wal().written();
     early.disk.crash();
@@ -128,10 +129,10 @@ TEST_P(WalEarlyStartTest, ACrashOfTheProcessLosesNothing) {
   }
 }
 
-TEST_P(WalEarlyStartTest, APowerCutLosesOnlyUnsyncedRecordsAndNeedsNoOperator) {
+TEST(WalEarlyStartTest, APowerCutLosesOnlyUnsyncedRecordsAndNeedsNoOperator) {
   std::mt19937_64 random(1);
   for (int round = 0; round < 2000; ++round) {
-    EarlyLog early(GetParam());
+    EarlyLog early;
     for (uint64_t writes = random() % 25; writes > 0; --writes) {
       early.write();
       if (random() % 2 == 0) early.sync_beside();
@@ -147,8 +148,8 @@ TEST_P(WalEarlyStartTest, APowerCutLosesOnlyUnsyncedRecordsAndNeedsNoOperator) {
   }
 }
 
-TEST_P(WalEarlyStartTest, AWriteThatACrashHasTornCausesNoDoubt) {
-  EarlyLog early(GetParam());
+TEST(WalEarlyStartTest, AWriteThatACrashHasTornCausesNoDoubt) {
+  EarlyLog early;
   early.begin_second_segment();
   early.disk.set_fault([](DiskOperation operation, const std::string&) {
     return operation == DiskOperation::kWrite ? absl::InternalError("killed") : absl::OkStatus();
@@ -165,16 +166,16 @@ TEST_P(WalEarlyStartTest, AWriteThatACrashHasTornCausesNoDoubt) {
   EXPECT_FALSE(records.log.claim_unknown);
 }
 
-TEST_P(WalEarlyStartTest, TheMarkNoticesALostWriteBeforeItIsRenamed) {
-  EarlyLog early(GetParam());
+TEST(WalEarlyStartTest, TheMarkNoticesALostWriteBeforeItIsRenamed) {
+  EarlyLog early;
   early.begin_second_segment();
   early.disk.crash();
   early.disk.set_contents(path_of(2), early.disk.contents(path_of(2)).substr(0, kFrameUnitBytes));
   EXPECT_EQ(early.recover(/*member=*/false, EarlyLog::kBoot).verdict.trust, Trust::kWarned);
 }
 
-TEST_P(WalEarlyStartTest, AllIsSyncedIfTheMarksRenameFindsTheDiskFull) {
-  EarlyLog early(GetParam());
+TEST(WalEarlyStartTest, AllIsSyncedIfTheMarksRenameFindsTheDiskFull) {
+  EarlyLog early;
   early.begin_second_segment();
   early.write();
   std::unique_ptr<SyncJob> sync = early.log.wal().take_sync_job();
@@ -190,8 +191,8 @@ TEST_P(WalEarlyStartTest, AllIsSyncedIfTheMarksRenameFindsTheDiskFull) {
   EXPECT_FALSE(early.disk.has_unsynced(path_of(2)));
 }
 
-TEST_P(WalEarlyStartTest, RecordsBehindALostEndDoNotCount) {
-  EarlyLog early(GetParam());
+TEST(WalEarlyStartTest, RecordsBehindALostEndDoNotCount) {
+  EarlyLog early;
   early.begin_second_segment();
   early.disk.crash();
   early.disk.drop_unsynced(path_of(1));
@@ -203,8 +204,8 @@ TEST_P(WalEarlyStartTest, RecordsBehindALostEndDoNotCount) {
   EXPECT_TRUE(early.disk.exists(join_path("data", damaged_file_name(2))));
 }
 
-TEST_P(WalEarlyStartTest, DamageBeforeASyncedStartIsNoPowerCut) {
-  EarlyLog early(GetParam());
+TEST(WalEarlyStartTest, DamageBeforeASyncedStartIsNoPowerCut) {
+  EarlyLog early;
   early.begin_second_segment();
   early.log.wal().save_hard_state({Term{7}, NodeId{2}});
   early.write();
@@ -213,8 +214,8 @@ TEST_P(WalEarlyStartTest, DamageBeforeASyncedStartIsNoPowerCut) {
   EXPECT_TRUE(absl::IsDataLoss(early.log.start()));
 }
 
-TEST_P(WalEarlyStartTest, TheLastSyncedSegmentIsNotRetired) {
-  EarlyLog early(GetParam());
+TEST(WalEarlyStartTest, TheLastSyncedSegmentIsNotRetired) {
+  EarlyLog early;
   early.log.wal().save_hard_state({Term{1}, NodeId{1}});
   ASSERT_TRUE(early.log.flush().ok());
   const Lsn cut = early.log.wal().synced().lsn;
