@@ -1,5 +1,5 @@
-// `cjson`: its settings, and limits around lua-cjson's decoder. Each function has two upvalues: a
-// JsonInstance, and lua-cjson's table, which scripts never see.
+// `cjson`: its settings, and limits around lua-cjson's decoder. Each function has three upvalues: a
+// JsonInstance, lua-cjson's table, which scripts never see, and the DecoderSettings of that table.
 #include <algorithm>
 #include <climits>
 #include <cstdint>
@@ -27,6 +27,12 @@ struct JsonInstance {
   JsonSettings settings{};
 };
 
+struct DecoderSettings {
+  int max_depth = 0;  // 0: not known
+  int invalid_numbers = 0;
+  bool operator==(const DecoderSettings&) const = default;
+};
+
 JsonSettings& json_settings(lua_State* state) {
   auto& instance = *static_cast<JsonInstance*>(lua_touserdata(state, lua_upvalueindex(1)));
   const uint64_t run_number = Supervisor::of(state).run_number();
@@ -41,12 +47,18 @@ int cjson_encode(lua_State* state) {
 }
 
 void configure_decoder(lua_State* state, const JsonSettings& settings) {
+  auto& present = *static_cast<DecoderSettings*>(lua_touserdata(state, lua_upvalueindex(3)));
+  const DecoderSettings wanted = {std::min(settings.decode_max_depth, kMaxDecodedDepth),
+                                  settings.decode_invalid_numbers};
+  if (present == wanted) return;
+  present = {};  // the script may be stopped in between
   lua_getfield(state, lua_upvalueindex(2), "decode_max_depth");
-  lua_pushinteger(state, std::min(settings.decode_max_depth, kMaxDecodedDepth));
+  lua_pushinteger(state, wanted.max_depth);
   lua_call(state, 1, 0);
   lua_getfield(state, lua_upvalueindex(2), "decode_invalid_numbers");
-  lua_pushboolean(state, settings.decode_invalid_numbers);
+  lua_pushboolean(state, wanted.invalid_numbers);
   lua_call(state, 1, 0);
+  present = wanted;
 }
 
 // The decoder leaks a copy of the text if Lua runs out of memory or stack under it. So both are
@@ -137,7 +149,7 @@ int sparse_array_settings(lua_State* state) {
 
 int cjson_new(lua_State* state);
 
-// Pops lua-cjson's table and fills the one below it.
+// Pops lua-cjson's table and its DecoderSettings, and fills the table below them.
 void fill_json_instance(lua_State* state, bool shared) {
   static constexpr luaL_Reg kFunctions[] = {
       {"decode", cjson_decode},
@@ -153,17 +165,18 @@ void fill_json_instance(lua_State* state, bool shared) {
       {"new", cjson_new},
       {nullptr, nullptr}};
   for (const char* name : {"null", "_NAME", "_VERSION"}) {
-    lua_getfield(state, -1, name);
-    lua_setfield(state, -3, name);
+    lua_getfield(state, -2, name);
+    lua_setfield(state, -4, name);
   }
   new (lua_newuserdata(state, sizeof(JsonInstance))) JsonInstance{shared};
-  lua_insert(state, -2);
-  luaL_setfuncs(state, kFunctions, 2);
+  lua_insert(state, -3);
+  luaL_setfuncs(state, kFunctions, 3);
 }
 
 int cjson_new(lua_State* state) {
   lua_newtable(state);
   lua_pushvalue(state, lua_upvalueindex(2));
+  lua_pushvalue(state, lua_upvalueindex(3));
   fill_json_instance(state, false);
   return 1;
 }
@@ -173,6 +186,7 @@ int cjson_new(lua_State* state) {
 void fill_cjson(lua_State* state) {
   lua_pushcfunction(state, luaopen_cjson);
   lua_call(state, 0, 1);
+  new (lua_newuserdata(state, sizeof(DecoderSettings))) DecoderSettings;
   fill_json_instance(state, true);
 }
 

@@ -97,7 +97,7 @@ class MessagePacker {
       value(depth);
       value(depth);
     }
-    lua_pop(state_, 1);
+    fields.pop();
   }
 
   lua_State* const state_;

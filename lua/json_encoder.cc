@@ -74,9 +74,15 @@ class JsonEncoder {
       if (settings_.encode_invalid_numbers == JsonSettings::kNull) return out_.add("null");
       if (std::isnan(value)) return out_.add("nan");
     }
+    const int precision = settings_.encode_number_precision;
     char text[32];
-    const auto written = std::to_chars(text, text + sizeof text, value, std::chars_format::general,
-                                       settings_.encode_number_precision);
+    // The shortest exact digits are found several times faster. If they fit the precision and need
+    // no exponent, rounding would give the same.
+    auto written = std::to_chars(text, text + precision, value, std::chars_format::fixed);
+    if (written.ec != std::errc() || std::abs(value) < 1e-4) {
+      written =
+          std::to_chars(text, text + sizeof text, value, std::chars_format::general, precision);
+    }
     out_.add(std::string_view(text, written.ptr - text));
   }
 
@@ -113,11 +119,12 @@ class JsonEncoder {
       const bool is_number = lua_type(state_, -1) == LUA_TNUMBER;
       if (is_number) out_.add('"');
       value(depth);
-      out_.add(is_number ? "\":" : ":");
+      if (is_number) out_.add('"');
+      out_.add(':');
       value(depth);
     }
     out_.add('}');
-    lua_pop(state_, 1);
+    fields.pop();
   }
 
   lua_State* const state_;

@@ -1,7 +1,8 @@
 #include "lua/pattern.h"
 
 #include <algorithm>
-#include <cctype>
+#include <cstdint>
+#include <utility>
 
 #include "lua/stack.h"
 
@@ -10,33 +11,63 @@ namespace {
 
 constexpr int kMaxPatternDepth = 1000;
 
-// `name` is what follows a '%'.
-bool class_contains(unsigned char name, unsigned char byte) {
-  const auto unless_capital = [name](bool contains) { return contains == (name >= 'a'); };
-  switch (std::tolower(name)) {
-    case 'a':
-      return unless_capital(std::isalpha(byte));
-    case 'c':
-      return unless_capital(std::iscntrl(byte));
-    case 'd':
-      return unless_capital(std::isdigit(byte));
-    case 'l':
-      return unless_capital(std::islower(byte));
-    case 'p':
-      return unless_capital(std::ispunct(byte));
-    case 's':
-      return unless_capital(std::isspace(byte));
-    case 'u':
-      return unless_capital(std::isupper(byte));
-    case 'w':
-      return unless_capital(std::isalnum(byte));
-    case 'x':
-      return unless_capital(std::isxdigit(byte));
-    case 'z':
-      return unless_capital(byte == 0);
-    default:
-      return name == byte;
+// The letters that name a class after a '%', and for each byte a bit for each class that has it.
+constexpr std::string_view kClassLetters = "acdlpsuwxz";
+constexpr std::array<uint16_t, 256> kClassesOfByte = [] {
+  std::array<uint16_t, 256> classes{};
+  for (int byte = 0; byte < 128; ++byte) {
+    const auto within = [byte](char low, char high) { return low <= byte && byte <= high; };
+    const bool lower = within('a', 'z'), upper = within('A', 'Z'), digit = within('0', '9');
+    const bool word = lower || upper || digit;
+    const std::array<bool, kClassLetters.size()> in_class = {
+        lower || upper,
+        !within(' ', '~'),
+        digit,
+        lower,
+        within('!', '~') && !word,
+        byte == ' ' || within('\t', '\r'),
+        upper,
+        word,
+        digit || within('a', 'f') || within('A', 'F'),
+        byte == 0};
+    for (size_t i = 0; i < in_class.size(); ++i) classes[byte] |= in_class[i] << i;
   }
+  return classes;
+}();
+constexpr std::array<uint16_t, 256> kClassOfLetter = [] {
+  std::array<uint16_t, 256> classes{};
+  for (size_t i = 0; i < kClassLetters.size(); ++i) {
+    classes[kClassLetters[i]] = classes[kClassLetters[i] - 'a' + 'A'] = 1 << i;
+  }
+  return classes;
+}();
+
+// `name` is what follows a '%'. A capital names the opposite class.
+bool class_contains(unsigned char name, unsigned char byte) {
+  if (kClassOfLetter[name] == 0) return name == byte;
+  return ((kClassesOfByte[byte] & kClassOfLetter[name]) != 0) == (name >= 'a');
+}
+
+// `set` has its brackets.
+bool set_contains(std::string_view set, unsigned char byte) {
+  const bool negated = set[1] == '^';
+  const size_t bracket = set.size() - 1;
+  for (size_t i = negated ? 2 : 1; i < bracket; ++i) {
+    const unsigned char low = set[i];
+    if (low == '%') {
+      if (class_contains(set[++i], byte)) return !negated;
+      continue;
+    }
+    if (set[i + 1] == '-' && i + 2 < bracket) i += 2;
+    if (low <= byte && byte <= static_cast<unsigned char>(set[i])) return !negated;
+  }
+  return negated;
+}
+
+[[gnu::always_inline]] inline bool item_contains(std::string_view item, char byte) {
+  if (item[0] == '%') return class_contains(item[1], byte);
+  if (item[0] == '[') return set_contains(item, byte);
+  return item[0] == '.' || item[0] == byte;
 }
 
 bool is_quantifier(char c) { return c == '*' || c == '+' || c == '-' || c == '?'; }
@@ -72,7 +103,7 @@ bool Matcher::match(size_t at, std::string_view rest, int depth) {
   if (depth > kMaxPatternDepth) fail(state_, "pattern too complex");
   while (at != kNoMatch) {
     step();
-    if (rest.empty() || rest == "$") {
+    if (rest.empty() || (rest.size() == 1 && rest[0] == '$')) {
       end_ = at;
       return rest.empty() || at == subject_.size();
     }
@@ -104,9 +135,7 @@ bool Matcher::match_repeated(size_t at, std::string_view item, std::string_view 
     return true;
   }
   const size_t most = quantifier == '?' ? 1 : subject_.size();
-  size_t count = 0;
-  while (count < most && item_matches(item, at + count)) ++count;
-  for (; count > 0; --count) {
+  for (size_t count = count_matching(item, at, most); count > 0; --count) {
     if (match(at + count, rest, depth)) return true;
   }
   return quantifier != '+' && match(at, rest, depth);
@@ -154,6 +183,7 @@ size_t Matcher::skip_frontier(size_t at, std::string_view& rest) {
   const std::string_view set = take_item(rest);
   const char before = at > 0 ? subject_[at - 1] : '\0';
   const char after = at < subject_.size() ? subject_[at] : '\0';
+  step(set.size());
   return !set_contains(set, before) && set_contains(set, after) ? at : kNoMatch;
 }
 
@@ -187,27 +217,21 @@ std::string_view Matcher::take_item(std::string_view& rest) {
 }
 
 bool Matcher::item_matches(std::string_view item, size_t at) {
-  step();
-  if (at >= subject_.size()) return false;
-  if (item[0] == '%') return class_contains(item[1], subject_[at]);
-  if (item[0] == '[') return set_contains(item, subject_[at]);
-  return item[0] == '.' || item[0] == subject_[at];
+  step(item.size());
+  return at < subject_.size() && item_contains(item, subject_[at]);
 }
 
-bool Matcher::set_contains(std::string_view set, unsigned char byte) {
-  const bool negated = set[1] == '^';
-  const size_t bracket = set.size() - 1;
-  for (size_t i = negated ? 2 : 1; i < bracket; ++i) {
-    step();
-    const unsigned char low = set[i];
-    if (low == '%') {
-      if (class_contains(set[++i], byte)) return !negated;
-      continue;
-    }
-    if (set[i + 1] == '-' && i + 2 < bracket) i += 2;
-    if (low <= byte && byte <= static_cast<unsigned char>(set[i])) return !negated;
+size_t Matcher::count_matching(std::string_view item, size_t at, size_t most) {
+  const std::string_view text = subject_.substr(at, most);
+  // Work is counted once for a stretch, which is the shorter the longer the item is.
+  const size_t stretch = item.size() < 32 ? 128 : 1;
+  size_t count = 0;
+  for (size_t end = 0; count == end && end < text.size();) {
+    const size_t begin = std::exchange(end, std::min(end + stretch, text.size()));
+    while (count < end && item_contains(item, text[count])) ++count;
+    step((count - begin + 1) * item.size());
   }
-  return negated;
+  return count;
 }
 
 }  // namespace kvorum::lua

@@ -51,8 +51,9 @@ class Matcher {
 
   std::string_view take_item(std::string_view& rest);
   bool item_matches(std::string_view item, size_t at);
-  bool set_contains(std::string_view set, unsigned char byte);
-  void step() { supervisor_.count_work(state_); }
+  // How many bytes from `at` on match `item`.
+  size_t count_matching(std::string_view item, size_t at, size_t most);
+  void step(size_t steps = 1) { supervisor_.count_work(state_, steps); }
 
   lua_State* const state_;
   Supervisor& supervisor_;
@@ -61,7 +62,7 @@ class Matcher {
   size_t begin_ = 0;
   size_t end_ = 0;
   int count_ = 0;
-  std::array<Capture, kMaxCaptures> captures_{};
+  std::array<Capture, kMaxCaptures> captures_;  // the first count_
 };
 
 }  // namespace kvorum::lua

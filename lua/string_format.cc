@@ -1,6 +1,7 @@
 // string.format() by the C library, as in Redis. LuaJIT's own rounds 2.5 up, and quotes
 // differently.
 #include <algorithm>
+#include <charconv>
 #include <climits>
 #include <cstdio>
 #include <string>
@@ -21,7 +22,8 @@ struct Conversion {
 
 // `format` begins after the '%'. As the end of a Lua string, it is followed by a zero byte.
 Conversion take_conversion(lua_State* state, std::string_view& format) {
-  const char* next = format.data() + std::min(format.find_first_not_of("-+ #0"), format.size());
+  const char* next = format.data();
+  while (*next == '-' || *next == '+' || *next == ' ' || *next == '#' || *next == '0') ++next;
   if (next - format.data() > 5) fail(state, "invalid format (repeated flags)");
   const auto take_number = [&] {
     size_t number = 0;
@@ -88,7 +90,12 @@ void add_converted(lua_State* state, int argument, const Conversion& conversion,
     double number = luaL_checknumber(state, argument);
     if (number >= 0x1p63 && !is_one_of("di")) number -= 0x1p64;
     const bool fits = number >= -0x1p63 && number < 0x1p63;
-    add_printed(conversion, "ll", fits ? static_cast<long long>(number) : LLONG_MIN, out);
+    const long long integer = fits ? static_cast<long long>(number) : LLONG_MIN;
+    if (conversion.letter != 'd' || !conversion.options.empty()) {
+      return add_printed(conversion, "ll", integer, out);
+    }
+    char text[24];  // the commonest conversion, and snprintf() takes ten times as long
+    out.add({text, std::to_chars(text, text + sizeof text, integer).ptr});
   } else {
     const char letter[] = {conversion.letter, '\0'};
     fail(state, "invalid option '%%%s' to 'format'", letter);

@@ -4,6 +4,8 @@
 #include <bit>
 #include <climits>
 #include <cmath>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "lua/buffer.h"
@@ -21,8 +23,8 @@ int length_of_writable(lua_State* state) {
   return static_cast<int>(length);
 }
 
-void move_element(lua_State* state, int from, int to) {
-  Supervisor::of(state).count_work(state);
+void move_element(lua_State* state, Supervisor& supervisor, int from, int to) {
+  supervisor.count_work(state);
   lua_rawgeti(state, 1, from);
   lua_rawseti(state, 1, to);
 }
@@ -32,7 +34,8 @@ int table_insert(lua_State* state) {
   const int arguments = lua_gettop(state);
   if (arguments != 2 && arguments != 3) fail(state, "wrong number of arguments to 'insert'");
   const int position = arguments == 2 ? end : luaL_checkint(state, 2);
-  for (int i = end; i > position; --i) move_element(state, i - 1, i);
+  Supervisor& supervisor = Supervisor::of(state);
+  for (int i = end; i > position; --i) move_element(state, supervisor, i - 1, i);
   lua_rawseti(state, 1, position);
   return 0;
 }
@@ -42,7 +45,8 @@ int table_remove(lua_State* state) {
   const int position = luaL_optint(state, 2, last);
   if (position < 1 || position > last) return 0;
   lua_rawgeti(state, 1, position);
-  for (int i = position; i < last; ++i) move_element(state, i + 1, i);
+  Supervisor& supervisor = Supervisor::of(state);
+  for (int i = position; i < last; ++i) move_element(state, supervisor, i + 1, i);
   lua_pushnil(state);
   lua_rawseti(state, 1, last);
   return 1;
@@ -61,11 +65,12 @@ int compare_and_count(lua_State* state) {
   return 1;
 }
 
-// Sorts without a call into Lua for each comparison. Returns false and leaves the table unchanged
-// if it is too long, or holds a non-number, NaN or -0, whose place would depend on the algorithm.
+// The next two sort without a call into Lua for each comparison, or return false and leave the
+// table unchanged. This many elements take under a MiB, and a few ms in which no limit is checked.
+constexpr int kMostSortedDirectly = 1 << 15;
+
+// Not for NaN or -0, whose place would depend on the algorithm.
 bool sort_numbers(lua_State* state, int length) {
-  constexpr int kLongest = 1 << 15;  // takes 256 KiB, and a few ms in which no limit is checked
-  if (length > kLongest) return false;
   std::vector<double> numbers;
   for (int i = 1; i <= length; ++i) {
     lua_rawgeti(state, 1, i);
@@ -84,10 +89,39 @@ bool sort_numbers(lua_State* state, int length) {
   return true;
 }
 
+bool sort_short_strings(lua_State* state, int length) {
+  constexpr size_t kLongest = 256;
+  std::vector<std::pair<std::string_view, int>> strings;
+  for (int i = 1; i <= length; ++i) {
+    lua_rawgeti(state, 1, i);
+    const bool fits = lua_type(state, -1) == LUA_TSTRING && lua_objlen(state, -1) <= kLongest;
+    if (fits) strings.emplace_back(check_string(state, -1), i);  // the table keeps it alive
+    lua_pop(state, 1);
+    if (!fits) break;
+  }
+  Supervisor::of(state).count_work(state, strings.size() * std::bit_width(strings.size()));
+  if (std::ssize(strings) != length) return false;
+  std::sort(strings.begin(), strings.end(),
+            [](const auto& a, const auto& b) { return a.first < b.first; });
+  lua_createtable(state, length, 0);
+  for (int i = 1; i <= length; ++i) {
+    lua_rawgeti(state, 1, strings[i - 1].second);
+    lua_rawseti(state, -2, i);
+  }
+  for (int i = 1; i <= length; ++i) {
+    lua_rawgeti(state, -1, i);
+    lua_rawseti(state, 1, i);
+  }
+  return true;
+}
+
 int table_sort(lua_State* state) {
   const int length = length_of_writable(state);
   lua_settop(state, 2);
-  if (lua_isnil(state, 2) && sort_numbers(state, length)) return 0;
+  if (lua_isnil(state, 2) && length <= kMostSortedDirectly &&
+      (sort_numbers(state, length) || sort_short_strings(state, length))) {
+    return 0;
+  }
   if (!lua_isnil(state, 2)) luaL_checktype(state, 2, LUA_TFUNCTION);
   // The hook interrupts only a comparison function that is written in Lua.
   if (lua_isnil(state, 2) || lua_iscfunction(state, 2))

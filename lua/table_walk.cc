@@ -27,17 +27,28 @@ std::optional<ArrayShape> array_shape(lua_State* state) {
 
 OrderedFields::OrderedFields(lua_State* state)
     : state_(state), table_(lua_gettop(state)), reservation_(state) {
+  // The stack is quicker than a list, but has only 8,000 slots for all nested tables.
+  const bool has_room = table_ < 1000 && lua_checkstack(state, 2 * kFewFields + 5);
+  on_stack_ = has_room ? kFewFields : 0;
   Supervisor& supervisor = Supervisor::of(state);
-  lua_createtable(state, 8, 0);  // also keeps the keys of a weak table alive
-  for (lua_pushnil(state); lua_next(state, table_); lua_pop(state, 1)) {
+  for (lua_pushnil(state); lua_next(state, table_);) {
     reservation_.add(sizeof(Key));
     supervisor.count_work(state);
-    Key key{lua_type(state, -2), 0, {}, static_cast<int>(keys_.size()) + 1};
+    Key key{lua_type(state, -2), static_cast<int>(keys_.size()), 0, {}};
     if (key.type == LUA_TSTRING) key.text = check_string(state, -2);
     if (key.type == LUA_TNUMBER) key.number = lua_tonumber(state, -2);
     keys_.push_back(key);
-    lua_pushvalue(state, -2);
-    lua_rawseti(state, table_ + 1, key.index);
+    if (key.index < on_stack_) {
+      lua_pushvalue(state, -2);
+      continue;
+    }
+    if (key.index == on_stack_) {
+      lua_newtable(state);
+      lua_insert(state, -3);
+    }
+    lua_pop(state, 1);
+    lua_pushvalue(state, -1);
+    lua_rawseti(state, -3, key.index - on_stack_ + 1);
   }
   // Numbers ascend and strings descend: a test of Redis's suite expects y before x.
   std::sort(keys_.begin(), keys_.end(), [&](const Key& a, const Key& b) {
@@ -47,9 +58,16 @@ OrderedFields::OrderedFields(lua_State* state)
 }
 
 void OrderedFields::push(size_t field) const {
-  lua_rawgeti(state_, table_ + 1, keys_[field].index);
+  const int index = keys_[field].index;
+  if (index < on_stack_) {
+    lua_pushvalue(state_, table_ + 2 * index + 2);
+    lua_pushvalue(state_, table_ + 2 * index + 1);
+    return;
+  }
+  const int list = table_ + 2 * on_stack_ + 1;
+  lua_rawgeti(state_, list, index - on_stack_ + 1);
   lua_rawget(state_, table_);
-  lua_rawgeti(state_, table_ + 1, keys_[field].index);
+  lua_rawgeti(state_, list, index - on_stack_ + 1);
 }
 
 }  // namespace kvorum::lua

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "lua/supervisor.h"
 
 namespace kvorum::lua {
@@ -22,25 +22,29 @@ struct ArrayShape {
 // rely on equal tables having equal encodings: to remove from a set what they added earlier, say.
 class OrderedFields {
  public:
-  // Keeps one value on the stack, which the caller pops when it is done.
+  // Keeps values on the stack until pop(): the first fields, and a list of the other keys.
   explicit OrderedFields(lua_State* state);
 
   [[nodiscard]] size_t size() const { return keys_.size(); }
   // Pushes the value, then the key.
   void push(size_t field) const;
+  // Leaves the table on top of the stack.
+  void pop() const { lua_settop(state_, table_); }
 
  private:
+  static constexpr int kFewFields = 16;
   struct Key {
     int type;
+    int index;  // in LuaJIT's order
     double number;
     std::string_view text;
-    int index;  // in the list of keys on the stack
   };
 
   lua_State* const state_;
   const int table_;
   Reservation reservation_;
-  std::vector<Key> keys_;
+  int on_stack_ = 0;  // so many fields at most
+  absl::InlinedVector<Key, 8> keys_;
 };
 
 }  // namespace kvorum::lua

@@ -32,9 +32,11 @@ TEST_F(Limits, FunctionOfTheEmbedderCanStop) {
   EXPECT_EQ(run("pcall(stop) while true do end"), "<stopped>");
 }
 
-TEST_F(Limits, SortingNumbersGivesWhatAComparisonFunctionGives) {
-  for (const std::string list : {"{}", "{3, -1/0, 2.5, 1/0, 3, 0}", "{0, -1/(1/0), 1, 0, -1/(1/0)}",
-                                 "{2, 0/0, 1}", "{'10', '9'}", "{2, 1, '3'}"}) {
+TEST_F(Limits, SortingGivesWhatAComparisonFunctionGives) {
+  for (const std::string list :
+       {"{}", "{3, -1/0, 2.5, 1/0, 3, 0}", "{0, -1/(1/0), 1, 0, -1/(1/0)}", "{2, 0/0, 1}",
+        "{'10', '9'}", "{2, 1, '3'}", "{'b', 'a', 1}",
+        "{'b', '', '\\200', 'a\\0b', 'a', 'B', 'a\\0', 'b'}", "{'b', ('a'):rep(300), 'a'}"}) {
     const auto sorted_by = [&](const char* function) {
       return run("local t = " + list + " return tostring((pcall(table.sort, t, " + function +
                  "))) .. table.concat(t, ' ')");
@@ -47,9 +49,10 @@ TEST_F(Limits, SortingNumbersGivesWhatAComparisonFunctionGives) {
 TEST_F(Limits, LibraryFunctionsCanBeStoppedAndKeepTheNodeAlive) {
   for (const char* source :
        {"('a'):rep(99):find(('a*'):rep(30) .. 'b')", "('a'):rep(99):match(('.-'):rep(30) .. 'b')",
-        "('('):rep(1e5):gsub('%b()', '')", "('a'):rep(1e5):gmatch('[ab]*c')()",
-        "table.insert({}, -2^31, 1)", "table.sort(cjson.decode('[' .. ('1,'):rep(5e4) .. '1]'))",
-        "load(math.random)", "loadstring('return a' .. (' or a'):rep(1e5))",
+        "('a'):rep(1e6):find('^[' .. ('b'):rep(1e5) .. 'a]*')", "('('):rep(1e5):gsub('%b()', '')",
+        "('a'):rep(1e5):gmatch('[ab]*c')()", "table.insert({}, -2^31, 1)",
+        "table.sort(cjson.decode('[' .. ('1,'):rep(5e4) .. '1]'))", "load(math.random)",
+        "loadstring('return a' .. (' or a'):rep(1e5))",
         "cjson.encode_sparse_array(false, 0) cjson.encode({[2^30] = 1})",
         "local t = {} for i = 1, 40 do t = {t, t} end cjson.encode(t)",
         "local t = {} for i = 1, 9 do t[i] = t end cmsgpack.pack(t)"}) {
