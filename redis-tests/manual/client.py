@@ -6,6 +6,7 @@ import re
 import select
 import subprocess
 from pathlib import Path
+from typing import Sequence
 
 from cluster.probes import PATIENCE_S, Wrong
 from harness.altering_proxy import AlteringProxy
@@ -24,20 +25,24 @@ def build_go(source: Path) -> Path:
     return source.with_suffix("")
 
 
-class Client:
-    """One program, behind a proxy that can close its connection in place of the next reply."""
+class Program:
+    """Connects to `ports`. Several copies of one program need different names."""
 
     def __init__(
-        self, name: str, command: str, node: Endpoint, folder: Path, cleanup: contextlib.ExitStack
+        self,
+        name: str,
+        command: str,
+        ports: Sequence[int],
+        folder: Path,
+        cleanup: contextlib.ExitStack,
     ) -> None:
         self.name = name
-        self.drop_next_reply = False
-        proxy = cleanup.enter_context(AlteringProxy(node, self._alter))
-        words = command.split()
-        pages.write_program(PROGRAMS / words[-1], folder, proxy.endpoint.port)
-        self._log = folder / f"{name}.log"
+        *interpreter, file = command.split()
+        source = folder / (re.sub(r"\W", "_", name) + "_" + file)
+        source.write_text(pages.on_loopback(pages.filled_in(PROGRAMS / file), *ports))
+        self._log = source.with_suffix(".log")
         self._process = spawn(
-            [build_go(folder / words[-1])] if words[0] == "go" else words,
+            [build_go(source)] if interpreter == ["go"] else [*interpreter, source],
             cwd=folder,
             env={**os.environ, "PASSWORD": production.password_of("shop")},
             stdin=subprocess.PIPE,
@@ -48,12 +53,6 @@ class Client:
         cleanup.callback(self._process.wait)
         cleanup.callback(self._process.kill)
 
-    def _alter(self, data: bytes) -> bytes:
-        if self.drop_next_reply:
-            self.drop_next_reply = False
-            raise ConnectionResetError()
-        return data
-
     def key(self, counter: str) -> str:
         return f"shop:{self.name}:{counter}"
 
@@ -63,8 +62,30 @@ class Client:
     def wait_for_exit(self) -> int:
         return self._process.wait(PATIENCE_S)
 
+    def log_tail(self) -> str:
+        return self._log.read_text()[-1500:]
+
+    def has_result(self, timeout_s: float = 0) -> bool:
+        return bool(select.select([self._process.stdout], [], [], timeout_s)[0])
+
     def result(self) -> str:
-        ready = select.select([self._process.stdout], [], [], PATIENCE_S)[0]
-        if not ready or not (line := self._process.stdout.readline()):
-            raise Wrong(f"{self.name} printed nothing\n{self._log.read_text()[-1500:]}")
+        if not self.has_result(PATIENCE_S) or not (line := self._process.stdout.readline()):
+            raise Wrong(f"{self.name} printed nothing\n{self.log_tail()}")
         return line.decode().strip()
+
+
+class Client(Program):
+    """One program, behind a proxy that can close its connection in place of the next reply."""
+
+    def __init__(
+        self, name: str, command: str, node: Endpoint, folder: Path, cleanup: contextlib.ExitStack
+    ) -> None:
+        self.drop_next_reply = False
+        proxy = cleanup.enter_context(AlteringProxy(node, self._alter))
+        super().__init__(name, command, [proxy.endpoint.port], folder, cleanup)
+
+    def _alter(self, data: bytes) -> bytes:
+        if self.drop_next_reply:
+            self.drop_next_reply = False
+            raise ConnectionResetError()
+        return data

@@ -1,6 +1,7 @@
 """Makes programs from the fenced blocks of the manual, so that the tree has no second copy."""
 
 import contextlib
+import itertools
 import re
 import shutil
 import tempfile
@@ -33,8 +34,11 @@ def filled_in(program: Path) -> str:
     return MARKER.sub(lambda match: block_with(match[1], language, match[2]), program.read_text())
 
 
-def on_loopback(source: str, port: int) -> str:
-    return re.sub(r"\b\d+(\.\d+){3}\b", "127.0.0.1", source).replace("6379", str(port))
+def on_loopback(source: str, *ports: int) -> str:
+    """A list of nodes gets the ports in their order."""
+    turns = itertools.cycle(ports)
+    source = re.sub(r"\b\d+(\.\d+){3}\b", "127.0.0.1", source)
+    return re.sub("6379", lambda _: str(next(turns)), source)
 
 
 def write_program(program: Path, folder: Path, port: int) -> None:

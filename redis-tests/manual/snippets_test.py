@@ -20,6 +20,7 @@ from harness.report import Report
 from manual import pages, production
 from manual.advice_test import JOBS, SUBSCRIBERS
 from manual.client import PROGRAMS, Client
+from manual.hung_node_test import SETUPS
 
 LIBRARIES = {
     "redis-py": "/usr/bin/python3 python_redis.py",
@@ -120,11 +121,12 @@ def count_once(server_command: str, commands: Dict[str, str]) -> None:
 
 
 def every_block_has_a_program() -> Optional[str]:
-    commands = [each for group in (LIBRARIES, GO, JOBS, SUBSCRIBERS) for each in group.values()]
+    groups = [LIBRARIES, GO, JOBS, SUBSCRIBERS, *(setup.commands for setup in SETUPS.values())]
+    commands = [each for group in groups for each in group.values()]
     files = [PROGRAMS / each.split()[-1] for each in commands]
     files.append(PROGRAMS.parents[1] / "shards/programs/once.py")
     sources = "".join(map(pages.filled_in, files))
-    for page in ("develop/applications.md", "develop/retries.md"):
+    for page in ("develop/applications.md", "develop/retries.md", "develop/sentinel.md"):
         for block in pages.blocks(page, r"(?!toml|conf|console|text|sh)\w+"):
             if block not in sources:
                 return f"no test runs this block of {page}:\n{block}"

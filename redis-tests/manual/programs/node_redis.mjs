@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { createClient } from '#redis';
 
 const password = process.env.PASSWORD;
-// From develop/applications.md: the block with "createClient("
+// From develop/applications.md: the block with "await createClient("
 
 for await (const key of createInterface({ input: process.stdin })) {
   console.log(await client.incr(key).then(String, (error) => `error ${error}`));
