@@ -5,7 +5,7 @@ import re
 from pages import ROOT
 
 # redis-tests runs these with each version of the libraries.
-PROGRAM_PAGES = ["develop/applications.md", "develop/retries.md"]
+PROGRAM_PAGES = ["develop/applications.md", "develop/retries.md", "develop/sentinel.md"]
 LANGUAGES = ["python", "js", "ruby", "php", "go"]
 
 # These suites run only under --long, so their sources are searched for the examples that they take.
