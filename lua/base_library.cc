@@ -7,6 +7,7 @@
 #include "lua/libraries.h"
 #include "lua/read_only.h"
 #include "lua/source.h"
+#include "lua/table_walk.h"
 
 namespace kvorum::lua {
 namespace {
@@ -33,11 +34,48 @@ int base_next(lua_State* state) {
   return 1;
 }
 
+// Upvalues: a table, the list of its keys, and how many of them have been visited.
+int next_in_order(lua_State* state) {
+  auto visited = static_cast<int>(lua_tointeger(state, lua_upvalueindex(3)));
+  do {  // the loop may have removed fields
+    lua_settop(state, 0);
+    lua_rawgeti(state, lua_upvalueindex(2), ++visited);
+    if (lua_isnil(state, 1)) return 1;
+    lua_pushvalue(state, 1);
+    lua_rawget(state, lua_upvalueindex(1));
+  } while (lua_isnil(state, 2));
+  lua_pushinteger(state, visited);
+  lua_replace(state, lua_upvalueindex(3));
+  return 2;
+}
+
+// Of the table on top of the stack. Strings make LuaJIT's order random. But a loop over a large
+// table may end at once, and must not pay for sorting it.
+bool needs_order(lua_State* state) {
+  constexpr int kMostOrdered = 1000;
+  int keys = 0;
+  bool has_string = false;
+  for (lua_pushnil(state); lua_next(state, -2); lua_pop(state, 1)) {
+    has_string = has_string || lua_type(state, -2) == LUA_TSTRING;
+    if (++keys > kMostOrdered) {
+      lua_pop(state, 2);
+      break;
+    }
+  }
+  Supervisor::of(state).count_work(state, keys);
+  return has_string && keys > 1 && keys <= kMostOrdered;
+}
+
 // The upvalue is LuaJIT's next(), for which loops have a faster instruction.
 int base_pairs(lua_State* state) {
   luaL_checktype(state, 1, LUA_TTABLE);
-  if (push_viewed_table(state, 1)) {
-    lua_pushcfunction(state, base_next);
+  lua_settop(state, 1);
+  const bool is_view = push_viewed_table(state, 1);
+  if (!is_view) lua_pushvalue(state, 1);
+  if (is_view || needs_order(state)) {
+    OrderedFields(state).replace_by_list_of_keys();
+    lua_pushinteger(state, 0);
+    lua_pushcclosure(state, next_in_order, 3);
   } else {
     lua_pushvalue(state, lua_upvalueindex(1));
   }

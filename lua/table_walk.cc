@@ -57,17 +57,30 @@ OrderedFields::OrderedFields(lua_State* state)
   });
 }
 
-void OrderedFields::push(size_t field) const {
+void OrderedFields::push_key(size_t field) const {
   const int index = keys_[field].index;
-  if (index < on_stack_) {
+  if (index < on_stack_) return lua_pushvalue(state_, table_ + 2 * index + 1);
+  lua_rawgeti(state_, table_ + 2 * on_stack_ + 1, index - on_stack_ + 1);
+}
+
+void OrderedFields::push(size_t field) const {
+  if (const int index = keys_[field].index; index < on_stack_) {
     lua_pushvalue(state_, table_ + 2 * index + 2);
-    lua_pushvalue(state_, table_ + 2 * index + 1);
-    return;
+  } else {
+    push_key(field);
+    lua_rawget(state_, table_);
   }
-  const int list = table_ + 2 * on_stack_ + 1;
-  lua_rawgeti(state_, list, index - on_stack_ + 1);
-  lua_rawget(state_, table_);
-  lua_rawgeti(state_, list, index - on_stack_ + 1);
+  push_key(field);
+}
+
+void OrderedFields::replace_by_list_of_keys() const {
+  lua_createtable(state_, static_cast<int>(size()), 0);
+  for (size_t i = 0; i < size(); ++i) {
+    push_key(i);
+    lua_rawseti(state_, -2, static_cast<int>(i) + 1);
+  }
+  lua_insert(state_, table_ + 1);
+  lua_settop(state_, table_ + 1);
 }
 
 }  // namespace kvorum::lua

@@ -1,4 +1,4 @@
-// What the encoders of cjson and cmsgpack need to know about the table on top of the stack.
+// What pairs() and the encoders need to know about the table on top of the stack.
 #pragma once
 
 #include <cstddef>
@@ -30,8 +30,12 @@ class OrderedFields {
   void push(size_t field) const;
   // Leaves the table on top of the stack.
   void pop() const { lua_settop(state_, table_); }
+  // In place of pop(): leaves the table, and above it a list of the keys.
+  void replace_by_list_of_keys() const;
 
  private:
+  void push_key(size_t field) const;
+
   static constexpr int kFewFields = 16;
   struct Key {
     int type;

@@ -25,6 +25,38 @@ TEST_F(LuaTest, EqualTablesHaveEqualEncodings) {
             "nil");
 }
 
+TEST_F(LuaTest, PairsHasOneOrderForEqualTables) {
+  for (int round = 0; round < 100; ++round) {
+    EXPECT_EQ(run(R"(
+      collectgarbage()  -- the names get new hashes
+      local t, names = cjson.decode('{"id": 1, "owner": 2, "status": 3, "kind": 4}'), ''
+      t[2], t[1] = 0, 0
+      for name in pairs(t) do names = names .. name .. ' ' end
+      return names)"),
+              "1 2 status owner kind id ");
+  }
+}
+
+TEST_F(LuaTest, PairsSeesWhatItsLoopChanges) {
+  EXPECT_EQ(run(R"(
+    for _, size in ipairs({0, 1, 2, 16, 17, 1000, 1001}) do
+      local t, visits = {}, 0
+      for i = 1, size do t['k' .. i] = false end
+      for key, value in pairs(t) do
+        assert(value == false and t[key] == false)
+        t[key], visits = true, visits + 1
+      end
+      assert(visits == size)
+      for _, value in pairs(t) do
+        assert(value == true)
+        visits = visits + 1
+        for key in pairs(t) do t[key] = nil end
+      end
+      assert(visits == size + math.min(size, 1))
+    end)"),
+            "nil");
+}
+
 // The first fields of a table wait on Lua's stack, as long as that has room.
 TEST_F(LuaTest, WideAndDeepTablesAreEncodedWhole) {
   EXPECT_EQ(run(R"(
