@@ -327,9 +327,14 @@ absl::Status WalWriter::grow_ahead(uint64_t written) {
   if (end_ <= file_bytes_) return absl::OkStatus();
   file_bytes_ = end_;
   if (written >= kLongWriteBytes) return absl::OkStatus();
-  const uint64_t least = kLeastGrowthSectors * options_.sector_bytes;
-  const uint64_t growth =
-      std::min(std::max(least, kWritesPerGrowth * written), options_.grow_bytes);
+  // Where syncs are quick, so is the journal, and a long step would hold a reply for dozens of
+  // them.
+  constexpr uint64_t kQuickSyncUs = 500, kWritesPerQuickGrowth = 16;
+  const uint64_t sector = options_.sector_bytes;
+  const uint64_t step = last_sync_us_ > 0 && last_sync_us_ < kQuickSyncUs
+                            ? kWritesPerQuickGrowth * std::max(sector, written)
+                            : std::max(kLeastGrowthSectors * sector, kWritesPerGrowth * written);
+  const uint64_t growth = std::min(step, options_.grow_bytes);
   const uint64_t target = std::min(end_ + growth, options_.segment_bytes);
   if (!always_syncs_ || !may_grow_ || target <= end_) return absl::OkStatus();
   const absl::Status status = write_zeros(end_, target);

@@ -31,6 +31,7 @@ class WalGrowthTest : public ::testing::Test {
     options.fsync = fsync;
     options.segment_bytes = segment_bytes;
     options.grow_bytes = grow_bytes;
+    options.monotonic_us = clock_;
     log_ = std::make_unique<LogDriver>(disk_, options);
     ASSERT_TRUE(log_->start().ok());
   }
@@ -41,6 +42,7 @@ class WalGrowthTest : public ::testing::Test {
   }
   uint64_t file_bytes(const std::string& path) const { return disk_.contents(path).size(); }
 
+  uint64_t (*clock_)() = nullptr;
   SimulatedDisk disk_;
   std::unique_ptr<LogDriver> log_;
 };
@@ -65,6 +67,22 @@ TEST_F(WalGrowthTest, LongerFramesMakeItGrowFurther) {
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(write(std::string(300'000, 'a')).ok());
   EXPECT_EQ(ahead(), 0u) << "zeros do not pay for writes this long";
   EXPECT_THAT(disk_.written_back(), IsEmpty()) << "all is synced";
+}
+
+TEST_F(WalGrowthTest, QuickSyncsMakeItGrowInShortSteps) {
+  static uint64_t now_us = 0, sync_us = 0;
+  clock_ = [] { return now_us += sync_us; };
+  start(FsyncPolicy::kAlways, 64 << 20, 1 << 20);
+  const auto next_step = [&] {
+    const uint64_t before = file_bytes(kFirstSegment);
+    while (file_bytes(kFirstSegment) == before && write("a").ok()) {
+    }
+    return file_bytes(kFirstSegment) - log_->wal().stats().current_bytes;
+  };
+  sync_us = 200;
+  EXPECT_EQ(next_step(), 16u * 512);
+  sync_us = 2000;
+  EXPECT_EQ(next_step(), 256u * 512);
 }
 
 TEST_F(WalGrowthTest, WithoutSyncsWholePiecesAreWrittenBackAndNoZeros) {
