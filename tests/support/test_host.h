@@ -31,6 +31,7 @@ struct TestAllocator final : Allocator {
   HeapUse heap;
   int64_t taken = 0, taken_per_look = 0;
   bool wants_moves = true;
+  int releases = 0;  // of free pages
 };
 
 class TestHost : public Host, public Dialler {
@@ -89,6 +90,7 @@ class TestHost : public Host, public Dialler {
   void serve_while_busy(const Session&) override { while_busy(); }
   ProcessFigures process_figures() override { return figures; }
   Allocator* allocator() override { return &memory; }
+  void release_free_memory(bool) override { ++memory.releases; }
   NetworkBytes network_bytes() const override { return network; }
   void options_changed() override { ++option_changes; }
   absl::Status rewrite_configuration() override {

@@ -2,7 +2,9 @@
 #include "storage/disk/cluster_version.h"
 
 #include "server/cluster/members/version_keeper.h"
+#include "storage/log/frame.h"
 #include "storage/log/identity.h"
+#include "storage/log/segment.h"
 #include "storage/rdb/dump_payload.h"
 #include "tests/unit/node/cluster_fixture.h"
 
@@ -98,6 +100,30 @@ TEST_F(VersionTest, DocumentsAndFiltersNeedVersion15) {
   ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
   ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
   for (const auto& words : writes) EXPECT_EQ(say(follower(), words), kOk);
+}
+
+TEST_F(VersionTest, SegmentsBeginEarlyOnlyFromVersion16) {
+  builds = {{3, 15}};
+  start(3, {{"fsync", "everysec"}, {"segment-size", "64kb"}});
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  const auto writes_begin_one_early = [&] {
+    for (int i = 0; i < 20; ++i) {
+      EXPECT_EQ(say(*leader(), {"SET", "k", std::string(10'000, 'v')}), kOk);
+      run_ms(200);
+    }
+    constexpr size_t kFlag = storage::kFrameHeaderBytes + 122;  // see wal-format.md
+    Member& member = *members[0];
+    const std::string directory = member.options.values().data_dir;
+    return std::ranges::any_of(member.host.disk.list(directory).value(), [&](const auto& name) {
+      return storage::parse_segment_file_name(name).has_value() &&
+             member.host.disk.contents(base::concat(directory, "/", name)).at(kFlag) == 1;
+    });
+  };
+  EXPECT_FALSE(writes_begin_one_early());
+  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
+  EXPECT_FALSE(writes_begin_one_early());
+  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
+  EXPECT_TRUE(writes_begin_one_early());
 }
 
 TEST_F(VersionTest, AnUpgradedClusterKeepsItsSpellingOfNumbers) {

@@ -111,6 +111,45 @@ TEST_F(MemoryGuardTest, WhatACommandCollectsAndAnswersCounts) {
   EXPECT_THAT(ask("SSCAN s 0 COUNT 100"), StartsWith("*2"));
 }
 
+TEST_F(MemoryGuardTest, AChangeOfAFewLongRowsNeedsRoomForItsUndo) {
+  std::vector<std::string> replace = {"HSET", "h"}, remove = {"HDEL", "h"};
+  for (int i = 0; i < 40; ++i) run({"HSET", "h", std::to_string(i), std::string(500'000, 'v')});
+  for (int i = 0; i < 40; i += 2) {
+    replace.insert(replace.end(), {std::to_string(i), "short"});
+    remove.push_back(std::to_string(i));
+  }
+  fill_heap();
+  EXPECT_THAT(run(replace), HasSubstr(kNoRoom));
+  EXPECT_THAT(run(remove), HasSubstr(kNoRoom));
+  check("HSET h 0 short -> :0\nHDEL h 2 4 -> :2");
+  host.memory.heap = {50 << 20, 50 << 20};
+  EXPECT_THAT(run(replace), HasSubstr(kNoRoom));
+  EXPECT_EQ(run(remove), ":18\r\n") << "a removal may use the reserve";
+}
+
+TEST_F(MemoryGuardTest, OnlyScatteredEntriesOfAStreamNeedRoomToBeDeleted) {
+  std::vector<std::string> scattered = {"XDEL", "s"}, adjacent = scattered;
+  for (int i = 1; i <= 40; ++i) {
+    run({"XADD", "s", std::to_string(i), "f", std::string(500'000, 'v')});
+    if (i % 2 == 0) scattered.push_back(std::to_string(i));
+    if (i > 20) adjacent.push_back(std::to_string(i));
+  }
+  fill_heap();
+  EXPECT_THAT(run(scattered), HasSubstr(kNoRoom));
+  EXPECT_EQ(run(adjacent), ":20\r\n");
+}
+
+TEST_F(MemoryGuardTest, PagesGoBackToTheSystemWhileMuchIsRemoved) {
+  for (int i = 0; i < 20; ++i) run({"HSET", "h", std::to_string(i), std::string(500'000, 'v')});
+  host.memory.releases = 0;
+  check("HDEL h 19 -> :1");
+  EXPECT_EQ(host.memory.releases, 0);
+  transact(16, [](const std::string& field) {
+    return std::vector<std::string>{"HDEL", "h", field};
+  });
+  EXPECT_GE(host.memory.releases, 3);
+}
+
 TEST_F(MemoryGuardTest, AReplyOfOneValueThatIsTooLongBecomesAnError) {
   set_option("max-record-bytes", "8mb");
   run({"RPUSH", "l", std::string(2 << 20, 'v')});
