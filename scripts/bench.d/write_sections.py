@@ -16,7 +16,7 @@ from servers import BenchError, Server
 UNSYNCED_GOALS = {1: 1.05, 16: 1.2}
 TWO_DISKS_GOALS = {1: 2.5, 16: 3.3}
 NO_WAIT_GOALS = {1: 1.1, 16: 2.0}
-FOLLOWER_GOALS = {1: None, 16: 0.85}
+FOLLOWER_GOALS = {1: None, 16: 0.9}
 
 SEGMENT_REQUESTS = 800_000  # their keys and values alone almost fill kvorum's segment of 64 MiB
 SYNC_INTERVAL_S = 1.1
@@ -114,10 +114,20 @@ def follower_set(bench: Bench) -> list[Row]:
     with running([cluster]):
         bench.fill([cluster.wait_until_complete()], bench.scale.keys)
         leader, follower = a_follower(cluster)
-        pair = [follower.view(name="a follower"), leader.view(name="the leader")]
-        rows = [throughput(bench, pair, "follower / leader", "set", pipeline, goal,
-                           headline=headline("SET through a follower", pipeline) if goal else "")[0]
-                for pipeline, goal in FOLLOWER_GOALS.items() if goal or not bench.main_only]
+        pair = [follower.view(name="a follower", timed=True),
+                leader.view(name="the leader", timed=True)]
+        rows = []
+        for pipeline, goal in FOLLOWER_GOALS.items():
+            if goal is None and bench.main_only:
+                continue
+            row, targets = throughput(
+                bench, pair, "follower / leader", "set", pipeline, goal,
+                headline=headline("SET through a follower", pipeline) if goal else "")
+            # That node is the busiest, so it sets the rate where each has its own machine.
+            ours, theirs = (each["process_ns"] / each["requests"] / 1000 for each in targets)
+            row.add_note(f"processor time of the node that is asked: {ours:.2f} µs for a write, "
+                         f"and {theirs:.2f} µs at the leader")
+            rows.append(row)
         if cluster.wait_until_complete() is not leader:
             raise BenchError("the leader changed during the measurement")
     return rows
