@@ -48,11 +48,12 @@ bool class_contains(unsigned char name, unsigned char byte) {
   return ((kClassesOfByte[byte] & kClassOfLetter[name]) != 0) == (name >= 'a');
 }
 
-// `set` has its brackets.
-bool set_contains(std::string_view set, unsigned char byte) {
+// `set` has its brackets. Adds the entries that it has looked at to `steps`.
+bool set_contains(std::string_view set, unsigned char byte, size_t& steps) {
   const bool negated = set[1] == '^';
   const size_t bracket = set.size() - 1;
   for (size_t i = negated ? 2 : 1; i < bracket; ++i) {
+    ++steps;
     const unsigned char low = set[i];
     if (low == '%') {
       if (class_contains(set[++i], byte)) return !negated;
@@ -64,9 +65,10 @@ bool set_contains(std::string_view set, unsigned char byte) {
   return negated;
 }
 
-[[gnu::always_inline]] inline bool item_contains(std::string_view item, char byte) {
+[[gnu::always_inline]] inline bool item_contains(std::string_view item, char byte, size_t& steps) {
+  ++steps;
   if (item[0] == '%') return class_contains(item[1], byte);
-  if (item[0] == '[') return set_contains(item, byte);
+  if (item[0] == '[') return set_contains(item, byte, steps);
   return item[0] == '.' || item[0] == byte;
 }
 
@@ -183,8 +185,10 @@ size_t Matcher::skip_frontier(size_t at, std::string_view& rest) {
   const std::string_view set = take_item(rest);
   const char before = at > 0 ? subject_[at - 1] : '\0';
   const char after = at < subject_.size() ? subject_[at] : '\0';
-  step(set.size());
-  return !set_contains(set, before) && set_contains(set, after) ? at : kNoMatch;
+  size_t steps = 0;
+  const bool enters = !set_contains(set, before, steps) && set_contains(set, after, steps);
+  step(steps);
+  return enters ? at : kNoMatch;
 }
 
 size_t Matcher::skip_back_reference(size_t at, std::string_view& rest) {
@@ -217,20 +221,20 @@ std::string_view Matcher::take_item(std::string_view& rest) {
 }
 
 bool Matcher::item_matches(std::string_view item, size_t at) {
-  step(item.size());
-  return at < subject_.size() && item_contains(item, subject_[at]);
+  size_t steps = 0;
+  const bool matches = at < subject_.size() && item_contains(item, subject_[at], steps);
+  step(steps);
+  return matches;
 }
 
 size_t Matcher::count_matching(std::string_view item, size_t at, size_t most) {
+  constexpr size_t kStepsAtOnce = 128;
   const std::string_view text = subject_.substr(at, most);
-  // Work is counted once for a stretch, which is the shorter the longer the item is.
-  const size_t stretch = item.size() < 32 ? 128 : 1;
-  size_t count = 0;
-  for (size_t end = 0; count == end && end < text.size();) {
-    const size_t begin = std::exchange(end, std::min(end + stretch, text.size()));
-    while (count < end && item_contains(item, text[count])) ++count;
-    step((count - begin + 1) * item.size());
+  size_t count = 0, steps = 0;
+  for (; count < text.size() && item_contains(item, text[count], steps); ++count) {
+    if (steps >= kStepsAtOnce) step(std::exchange(steps, 0));
   }
+  step(steps);
   return count;
 }
 

@@ -30,6 +30,7 @@ OrderedFields::OrderedFields(lua_State* state)
   // The stack is quicker than a list, but has only 8,000 slots for all nested tables.
   const bool has_room = table_ < 1000 && lua_checkstack(state, 2 * kFewFields + 5);
   on_stack_ = has_room ? kFewFields : 0;
+  keys_.reserve(kFewFields);
   Supervisor& supervisor = Supervisor::of(state);
   for (lua_pushnil(state); lua_next(state, table_);) {
     reservation_.add(sizeof(Key));
@@ -59,13 +60,13 @@ OrderedFields::OrderedFields(lua_State* state)
 
 void OrderedFields::push_key(size_t field) const {
   const int index = keys_[field].index;
-  if (index < on_stack_) return lua_pushvalue(state_, table_ + 2 * index + 1);
-  lua_rawgeti(state_, table_ + 2 * on_stack_ + 1, index - on_stack_ + 1);
+  if (index < on_stack_) return lua_pushvalue(state_, key_slot(index));
+  lua_rawgeti(state_, list_slot(), index - on_stack_ + 1);
 }
 
 void OrderedFields::push(size_t field) const {
   if (const int index = keys_[field].index; index < on_stack_) {
-    lua_pushvalue(state_, table_ + 2 * index + 2);
+    lua_pushvalue(state_, key_slot(index) + 1);
   } else {
     push_key(field);
     lua_rawget(state_, table_);

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
-#include "absl/container/inlined_vector.h"
 #include "lua/supervisor.h"
 
 namespace kvorum::lua {
@@ -35,6 +35,9 @@ class OrderedFields {
 
  private:
   void push_key(size_t field) const;
+  // The stack: the table, key, value, key, value ..., and the list if there are more fields.
+  [[nodiscard]] int key_slot(int index) const { return table_ + 2 * index + 1; }
+  [[nodiscard]] int list_slot() const { return key_slot(on_stack_); }
 
   static constexpr int kFewFields = 16;
   struct Key {
@@ -48,7 +51,7 @@ class OrderedFields {
   const int table_;
   Reservation reservation_;
   int on_stack_ = 0;  // so many fields at most
-  absl::InlinedVector<Key, 8> keys_;
+  std::vector<Key> keys_;
 };
 
 }  // namespace kvorum::lua

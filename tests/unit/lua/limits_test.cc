@@ -65,6 +65,12 @@ TEST_F(Limits, LibraryFunctionsCanBeStoppedAndKeepTheNodeAlive) {
   EXPECT_EQ(run("for i = 1, 1000 do string.rep('', 2^31 - 1) end"), "nil");
 }
 
+// A stored library has to load within the same number of instructions as when it was stored.
+TEST_F(Limits, OnlyThePartOfASetThatIsLookedAtCountsAsWork) {
+  EXPECT_EQ(run("return #('a'):rep(1e5):match('[a' .. ('b'):rep(100) .. ']*')"), "100000");
+  EXPECT_LT(lua_.instructions_run(), 300'000u);
+}
+
 TEST_F(Limits, ChecksAreMoreFrequentWhenStringsCanBeLong) {
   checks_left_ = 5;
   EXPECT_EQ(run("for i = 1, 5000 do end"), "nil");
