@@ -19,7 +19,8 @@ enum class MessageKind : uint8_t {
   kAck,         // durable up to `position`; counts only in this term
   kReject,      // the append does not fit this log; `position`: where the logs may still match
   kTimeoutNow,  // campaign at once: the leader hands over leadership (dissertation 3.10)
-  kShare,  // followers may count the commit up to `shared`; the leader is durable up to `position`
+  kCountable,   // followers may count the commit up to `countable`; the leader is durable up to
+                // `position`
 };
 
 struct Message {
@@ -38,7 +39,7 @@ struct Message {
   // kAppend: the leader's commit index. The receiver applies it only as far as this message proves
   // that the logs match.
   storage::Lsn commit{0};
-  storage::Lsn shared{0};  // kShare, which has `commit` too
+  storage::Lsn countable{0};  // kCountable, which has `commit` too
   // kAppend: the leader's monotonic clock at sending; 0, without records: only tells the commit
   // index and is not answered. kAck: the newest such reading that this follower has received in
   // this term; the lease counts from it. kReject: that of the rejected append. kVoteRequest:

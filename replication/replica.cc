@@ -113,8 +113,8 @@ void Replica::step(const Message& message, const InstanceId& instance) {
       return step_append(message);
     case MessageKind::kAck:
       return leading() ? step_ack(message, instance) : note_peers_sync(message, instance);
-    case MessageKind::kShare:
-      return step_share(message, instance);
+    case MessageKind::kCountable:
+      return step_countable(message, instance);
     case MessageKind::kReject:
       return step_reject(message, instance);
     case MessageKind::kTimeoutNow:
@@ -137,7 +137,7 @@ void Replica::persisted(Position durable, const HardState& saved) {
   // A record that is no longer in the log was cut off while it was being written.
   if (durable.lsn > durable_.lsn && log_.contains(durable)) {
     durable_ = durable;
-    share_due_ |= leading() && awaits_shared();
+    countable_due_ |= leading() && awaits_countable();
   }
   if (role_ == Role::kCandidate) count_votes();
   if (leading()) {
@@ -207,14 +207,14 @@ bool Replica::has_ready() const {
   const bool role =
       role_ != handed_out_role_ || term() != handed_out_term_ || leader_ != handed_out_leader_;
   return sends || cuts || role || ready_.membership_changed || heartbeat_wanted_ ||
-         commit_news_due() || share_due_ || hard_ != handed_out_hard_ ||
+         commit_news_due() || countable_due_ || hard_ != handed_out_hard_ ||
          commit_ != handed_out_commit_;
 }
 
 Ready Replica::ready() {
   if (heartbeat_wanted_) send_heartbeats();
   if (commit_news_due()) send_commit_news();
-  if (share_due_) send_share();
+  if (countable_due_) send_countable();
   if (hard_ != handed_out_hard_) ready_.save = hard_;
   if (commit_ != handed_out_commit_) ready_.commit = commit_;
   ready_.role_changed =
@@ -265,7 +265,7 @@ void Replica::enter_term(Term term, NodeId vote) {
   hard_ = {term, vote};
   matched_ = acknowledged_ = leader_commit_ = Lsn{0};
   leader_sent_us_ = 0;
-  sharing_ = {};
+  counting_ = {};
 }
 
 void Replica::become_follower(Term term, NodeId leader) {
@@ -280,7 +280,7 @@ void Replica::become_follower(Term term, NodeId leader) {
   answers_.clear();
   votes_.clear();
   progress_.clear();
-  heartbeat_wanted_ = commit_news_wanted_ = share_due_ = false;
+  heartbeat_wanted_ = commit_news_wanted_ = countable_due_ = false;
   transfer_to_ = kNobody;
 }
 

@@ -222,12 +222,12 @@ class Replica {
 
   // --- A commit that followers count too (docs/internals/replication.md, Answering ahead).
   // Leader: whether that would let this follower know of a commit much earlier.
-  bool may_share_commit(storage::NodeId follower) const;
-  // Lets the voters count up to this record. REQUIRES: may_share_commit() for one of them.
-  void share_commit(storage::Lsn through);
-  // The newest record that was shared in this term; 0: none.
-  storage::Lsn shared() const { return sharing_.through; }
-  // Follower: a committed record, such that this node has counted no later one in that term.
+  bool may_allow_counting(storage::NodeId follower) const;
+  // Lets the voters count up to this record. REQUIRES: may_allow_counting() for one of them.
+  void allow_counting(storage::Lsn through);
+  // The newest record that was countable in this term; 0: none.
+  storage::Lsn countable() const { return counting_.through; }
+  // Follower: an upper bound on what this node has counted in that term, also before a restart.
   // nullopt: it does not know.
   std::optional<storage::Lsn> counted(storage::Term term) const;
   // Like committed(), but also for a record of this term that has not arrived yet.
@@ -399,10 +399,10 @@ class Replica {
     int64_t last_us = 0;  // of the newest transfer
     int doublings = 0;
   };
-  struct Sharing {
+  struct Counting {
     storage::Lsn through{0};
     // At a follower.
-    std::optional<storage::Lsn> first_heard;  // the first `through` of this process
+    std::optional<storage::Lsn> at_start;  // the first `through` of this process
     storage::Lsn counted{0};
     struct Sync {
       storage::InstanceId instance{};
@@ -501,10 +501,10 @@ class Replica {
   bool may_step_down_after_removal() const;
   void step_down_after_removal();
 
-  // --- replica_shared_commit.cc
-  bool awaits_shared() const { return sharing_.through > commit_.lsn; }
-  void send_share();
-  void step_share(const Message& message, const storage::InstanceId& instance);
+  // --- replica_counting.cc
+  bool awaits_countable() const { return counting_.through > commit_.lsn; }
+  void send_countable();
+  void step_countable(const Message& message, const storage::InstanceId& instance);
   void note_peers_sync(const Message& message, const storage::InstanceId& instance);
   void tell_other_voters(Message ack);
   void count_commit();
@@ -573,7 +573,7 @@ class Replica {
   // for a real vote with `everyone`, which overrides the doubt.
   Attempt doubted_attempt_;
 
-  Sharing sharing_;  // in this term
+  Counting counting_;  // in this term
 
   // Follower, in this term.
   storage::Lsn matched_{0};        // newest record known to match the leader's log
@@ -587,7 +587,7 @@ class Replica {
   int64_t newest_sent_us_ = 0;  // of all appends; those after a read get a larger one
   bool heartbeat_wanted_ = false;
   bool commit_news_wanted_ = false;
-  bool share_due_ = false;
+  bool countable_due_ = false;
   int64_t commit_news_since_us_ = 0;
   storage::NodeId transfer_to_{0};
   int64_t transfer_since_us_ = 0, transfer_until_us_ = 0;

@@ -368,8 +368,8 @@ void Replica::advance_commit() {
   if (durable_.lsn < membership_lsn()) return;
   const Position counted = durable_on(majority());
   if (counted.lsn <= commit_.lsn) return;
-  if (counted.term != term()) return;  // 3.6.2: only by a later record of this term
-  share_due_ |= awaits_shared();       // a follower that lacks the records cannot count them
+  if (counted.term != term()) return;    // 3.6.2: only by a later record of this term
+  countable_due_ |= awaits_countable();  // a follower that lacks the records cannot count them
   commit_to(counted.lsn);
   want_commit_news();
   review_doubt();

@@ -196,11 +196,13 @@ bool Archiver::may_stop(StopStage stage) {
 
 void Archiver::close() {
   if (!uploader_.has_value()) return;
-  if (lead_.has_value() && archive().covered() < goal() && !is_empty()) {
+  const Lsn answered =
+      lead_.has_value() ? std::max(goal(), task_.cluster->quorum().countable()) : Lsn{0};
+  if (lead_.has_value() && archive().covered() < answered && !is_empty()) {
     task_.host.log(
         LogLevel::kWarning,
         base::concat("stopping before the archive is complete: it may lack records up to lsn ",
-                     task_.log.commit().lsn.value()));
+                     std::max(answered, task_.log.commit().lsn).value()));
   }
   log_.jobs->cancel();
   bulk_.jobs->cancel();

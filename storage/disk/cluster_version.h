@@ -137,7 +137,7 @@ inline constexpr uint32_t kClientScopeVersion = 16;
 // entries of a stream, without naming them.
 inline constexpr uint32_t kRangeChangesVersion = 16;
 // Since when followers count the voters' syncs, and get the replies of writes ahead.
-inline constexpr uint32_t kSharedCommitVersion = 16;
+inline constexpr uint32_t kCountingVersion = 16;
 // Since when a segment may begin before the end of the last one is synced.
 inline constexpr uint32_t kEarlyStartVersion = 16;
 // The oldest version that this build can read, write and speak.

@@ -144,7 +144,7 @@ constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"REPLIES", "iipfKR"},
     {"MESSAGES", "iM"},
     {"MESSAGES-ACK", "i"},
-    {"SHARE", "ipii"},
+    {"COUNTABLE", "ipii"},
     {"COUNT", "ii"},
     {"COUNTED", "iii"},
     {"REPLIES", "iipfKRp"},

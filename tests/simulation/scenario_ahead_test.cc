@@ -87,7 +87,7 @@ TEST_F(ScenarioAheadTest, OneDiskWillNot) {
   for (const Endpoint quick : {leader, own, other}) {
     for (Endpoint id = 1; id <= 3; ++id) stick_disk(id, id == quick ? 0 : 200);
     const storage::Lsn write = forward(writer, {"SET", "k", "v"});
-    EXPECT_GE(replica_of(story, leader).shared(), write);
+    EXPECT_GE(replica_of(story, leader).countable(), write);
     EXPECT_EQ(writer.answer(100), "silence") << quick;
     EXPECT_EQ(writer.answer(), "OK");
     story.run_ms(100);
@@ -157,7 +157,7 @@ TEST_F(ScenarioAheadTest, TheReplyOfALostRecordIsDropped) {
   network_of(story).block(leader, other);
   const storage::Lsn write = forward(writer, {"INCR", "n"});
   story.run_ms(10);
-  ASSERT_GE(replica_of(story, own).shared(), write);
+  ASSERT_GE(replica_of(story, own).countable(), write);
   story.power_cut(leader);
   network_of(story).partition_anew([&] {
     cut_off(story, own, leader);
@@ -203,13 +203,13 @@ TEST_F(ScenarioAheadTest, ACopyAtTheLeaderWaitsForTheWrite) {
   story.expect_recovery();
 }
 
-TEST_F(ScenarioAheadTest, AChangeOfUsersIsNotShared) {
+TEST_F(ScenarioAheadTest, AChangeOfUsersIsNotCountable) {
   ScenarioClient admin = story.client(own);
   for (const Endpoint id : {own, other}) stick_disk(id, 200);
   EXPECT_EQ(admin.ask({"ACL", "SETUSER", "someone", "on", ">new"}, 50), "silence");
   ASSERT_TRUE(log_of(story, leader).settings_may_be_uncommitted());
   forward(story.client(own), {"SET", "k", "v"});
-  EXPECT_EQ(replica_of(story, leader).shared(), storage::Lsn{0});
+  EXPECT_EQ(replica_of(story, leader).countable(), storage::Lsn{0});
   EXPECT_EQ(admin.answer(), "OK");
   story.expect_recovery();
 }
@@ -228,18 +228,18 @@ TEST_F(ScenarioAheadTest, ARecordOfAnEarlierTermIsNotCounted) {
   story.run_ms(100);
   const storage::Lsn write = forward(story.client(own), {"SET", "k", "later"});
   story.run_ms(50);
-  ASSERT_GE(replica_of(story, own).shared(), write);
+  ASSERT_GE(replica_of(story, own).countable(), write);
   EXPECT_LT(log_of(story, own).commit().lsn, earlier);
   story.expect_recovery();
 }
 
-TEST_F(ScenarioAheadTest, NothingIsSharedWhileAMembershipIsUncommitted) {
+TEST_F(ScenarioAheadTest, NothingIsCountableWhileAMembershipIsUncommitted) {
   ScenarioClient writer = story.client(own);
   for (const Endpoint id : {own, other}) stick_disk(id, 200);
   EXPECT_EQ(story.client(leader).ask({"CONFIG", "SET", "heartbeat-ms", "40"}, 20), "silence");
   ASSERT_FALSE(replica_of(story, leader).membership_committed());
   forward(writer, {"SET", "k", "v"});
-  EXPECT_EQ(replica_of(story, leader).shared(), storage::Lsn{0});
+  EXPECT_EQ(replica_of(story, leader).countable(), storage::Lsn{0});
   EXPECT_EQ(writer.answer(), "OK");
   story.expect_recovery();
 }
@@ -256,23 +256,34 @@ TEST_F(ScenarioAheadTest, NothingIsCountedWhileAMembershipIsUncommitted) {
   story.expect_recovery();
 }
 
-TEST_F(ScenarioAheadTest, NothingIsSharedWhileAMessageWaitsForItsRecord) {
+TEST_F(ScenarioAheadTest, NothingIsCountableWhileAMessageWaitsForItsRecord) {
   ScenarioClient subscriber = subscriber_at(story, own, "news");
   ScenarioClient publisher = story.client(leader), writer = story.client(own);
   for (const Endpoint id : {own, other}) stick_disk(id, 200);
   publisher.send({"SET", "other", "v"});
   EXPECT_EQ(publisher.ask({"PUBLISH", "news", "first"}, 20), "silence");
   forward(writer, {"SET", "k", "v"});
-  EXPECT_EQ(replica_of(story, leader).shared(), storage::Lsn{0});
+  EXPECT_EQ(replica_of(story, leader).countable(), storage::Lsn{0});
   EXPECT_EQ(subscriber.answer(), "[message news first]");
   story.expect_recovery();
 }
 
-TEST_F(ScenarioAheadTest, NothingIsSharedWhileAVoterIsAway) {
+TEST_F(ScenarioAheadTest, NoMessageAtTheLeaderOvertakesTheBroadcastOfAnAnsweredWrite) {
+  ScenarioClient cache = story.client(leader), writer = story.client(own);
+  cache.ask({"HELLO", "3"});
+  ASSERT_EQ(cache.ask({"CLIENT", "TRACKING", "ON", "BCAST"}), "OK");
+  cache.ask({"SUBSCRIBE", "news"});
+  EXPECT_EQ(writer.ask({"SET", "k", "v"}), "OK");
+  story.client(leader).send({"PUBLISH", "news", "k has changed"});
+  EXPECT_EQ(cache.answer(), "[invalidate [k]]");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioAheadTest, NothingIsCountableWhileAVoterIsAway) {
   story.crash(other);
   story.run_ms(1000);
   EXPECT_EQ(story.client(own).ask({"SET", "k", "v"}), "OK");
-  EXPECT_EQ(replica_of(story, leader).shared(), storage::Lsn{0});
+  EXPECT_EQ(replica_of(story, leader).countable(), storage::Lsn{0});
   story.expect_recovery();
 }
 
@@ -281,9 +292,9 @@ class ScenarioAheadNearTest : public ScenarioAheadTest {
   ScenarioAheadNearTest() { one_way_us = -150; }
 };
 
-TEST_F(ScenarioAheadNearTest, NothingIsShared) {
+TEST_F(ScenarioAheadNearTest, NothingIsCountable) {
   EXPECT_EQ(story.client(own).ask({"SET", "k", "v"}), "OK");
-  EXPECT_EQ(replica_of(story, leader).shared(), storage::Lsn{0});
+  EXPECT_EQ(replica_of(story, leader).countable(), storage::Lsn{0});
 }
 
 class ScenarioAheadOfFiveTest : public ScenarioAheadTest {
@@ -291,9 +302,9 @@ class ScenarioAheadOfFiveTest : public ScenarioAheadTest {
   ScenarioAheadOfFiveTest() : ScenarioAheadTest(5) {}
 };
 
-TEST_F(ScenarioAheadOfFiveTest, NothingIsShared) {
+TEST_F(ScenarioAheadOfFiveTest, NothingIsCountable) {
   EXPECT_EQ(story.client(own).ask({"SET", "k", "v"}), "OK");
-  EXPECT_EQ(replica_of(story, leader).shared(), storage::Lsn{0});
+  EXPECT_EQ(replica_of(story, leader).countable(), storage::Lsn{0});
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "server/engine/client_memory.h"
 #include "server/engine/gate_choice.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/tracking.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
@@ -283,27 +284,32 @@ Execution RemoteClient::execute_transaction(std::string_view words) {
 
 // --- Relaying.
 
-// Opens the gates that only wait for the commit of this client's writes. The follower then holds
-// the replies until it knows of that commit (docs/internals/replication.md, Answering ahead).
-void RemoteClient::open_ahead() {
+// In the order of the table in docs/internals/replication.md, Answering ahead.
+bool RemoteClient::may_answer_ahead() {
   const RecordLog& log = node_.log();
-  const storage::Position write = session.last_write;
-  if (write <= log.commit() || !cluster_.replica().may_share_commit(follower)) return;
-  // This node goes by its users and options, and would go back to the old ones if it is deposed.
-  if (log.settings_may_be_uncommitted()) return;
-  // A waiting command, and a client that fills the log, are held back by their closed gates.
-  const uint64_t most_bytes = node_.options().values().max_uncommitted_bytes / 2;
-  if (session.waits() || log.waiting_bytes() > most_bytes) return;
+  if (!cluster_.replica().may_allow_counting(follower)) return false;
   const size_t voters = cluster_.voters();
-  if (write_quorum_of(node_.cluster_status(), session).needed(voters) != voters / 2 + 1) return;
-  // The events of shared records must not overtake a message.
-  Cluster& cluster = cluster_of(node_);
-  if (cluster.message_sender().holds_messages() || node_.region_status().active) return;
-  GateView view = cluster.driver().gate_view();
+  if (write_quorum_of(node_.cluster_status(), session).needed(voters) != voters / 2 + 1)
+    return false;
+  if (node_.region_status().active) return false;
+  if (cluster_of(node_).message_sender().holds_messages()) return false;
+  if (node_.tracking().holds_broadcasts()) return false;
+  if (log.settings_may_be_uncommitted()) return false;
+  return !session.waits() &&
+         log.waiting_bytes() <= node_.options().values().max_uncommitted_bytes / 2;
+}
+
+// Opens the gates that only wait for the commit of this client's writes. The follower then holds
+// the replies until it knows of that commit.
+void RemoteClient::open_ahead() {
+  const storage::Position write = session.last_write;
+  if (write <= node_.log().commit() || !may_answer_ahead()) return;
+  ReplicaDriver& driver = cluster_of(node_).driver();
+  GateView view = driver.gate_view();
   view.commit = write.lsn;
   if (!session.output.open(view)) return;
   ahead_ = write;
-  cluster.driver().replica().share_commit(write.lsn);
+  driver.replica().allow_counting(write.lsn);
 }
 
 // The report goes with the replies. Only that of a command which waits goes by itself.

@@ -82,6 +82,7 @@ class RemoteClient {
   Execution execute_transaction(std::string_view words);
   void give_back_recalled();
   void refuse_unexecuted();
+  bool may_answer_ahead();
   void open_ahead();
   bool has_news();
   void relay();

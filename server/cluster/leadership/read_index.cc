@@ -96,9 +96,9 @@ std::optional<Lsn> ReadIndex::index_of(const Round& round) const {
     std::optional<Lsn> counted;
     if (told != round.counted.end()) counted = told->second;
     if (voter == cluster_.identity().node) counted = replica.counted(ack.term);
-    if (!counted.has_value() && !replica.has_heard_commit({ack.term, ack.shared}))
+    if (!counted.has_value() && !replica.has_heard_commit({ack.term, ack.countable}))
       return std::nullopt;
-    index = std::max(index, counted.value_or(ack.shared));
+    index = std::max(index, counted.value_or(ack.countable));
   }
   return index;
 }
@@ -160,7 +160,7 @@ void ReadIndex::send_request(PeerLink& link) {
   in_flight_.push_back({round_++, sent_us_});
   const peer::ReadIndex request{asked_term_, first_sequence_ + in_flight_.back().number};
   link.send(request);
-  if (cluster_.replica().shared() == Lsn{0}) return;
+  if (cluster_.replica().countable() == Lsn{0}) return;
   for (const NodeId voter : cluster_.membership().voters()) {
     if (voter != asked_) cluster_.send_to(voter, peer::Count{request});
   }
@@ -210,8 +210,8 @@ void ReadIndex::update_current() {
   } else if (cluster_.leads()) {
     const int64_t leads_us = std::min(now_us, cluster_.replica().reads_until_us());
     users_us_ = std::max(users_us_, leads_us);
-    // Followers may have answered shared records whose commit this node does not know yet.
-    if (!answer_.has_value()) answer_ = Answer{leads_us, cluster_.replica().shared()};
+    // Followers may have answered countable records whose commit this node does not know yet.
+    if (!answer_.has_value()) answer_ = Answer{leads_us, cluster_.replica().countable()};
   }
   const Lsn reached = cluster_.leads() ? log_.commit().lsn : log_.applied().lsn;
   if (answer_.has_value() && answer_->index <= reached) {
@@ -267,7 +267,7 @@ void ReadIndex::receive(Session& from, const peer::ReadIndex& message) {
     open_.erase(std::ranges::find(open_, from.peer, &Request::follower));  // it was given up
   }
   if (cluster_.replica().settled()) request.index = index();
-  request.shared = cluster_.replica().shared();
+  request.countable = cluster_.replica().countable();
   if (cluster_.replica().time().known()) request.time_us = std::max<int64_t>(clock_.now_us(), 0);
   if (!cluster_.replica().lease_covers(request.read_us)) {
     request.read_us = confirm_leadership_(request.read_us);
@@ -314,11 +314,11 @@ void ReadIndex::answer(const Request& request, bool refused) {
       ack.time_us = request.time_us;
       ack.message = newest_message_(request.follower);
     }
-    if (!refused && request.shared <= log_.commit().lsn) {
-      ack.index = std::max(ack.index, request.shared);
+    if (!refused && request.countable <= log_.commit().lsn) {
+      ack.index = std::max(ack.index, request.countable);
     } else if (!refused) {
-      // A later membership cannot be committed before the shared record.
-      ack.shared = request.shared;
+      // A later membership cannot be committed before the countable record.
+      ack.countable = request.countable;
       ack.counting = cluster_.replica().committed_membership().voters();
       std::erase(ack.counting, cluster_.identity().node);
     }

@@ -114,10 +114,10 @@ class ReadIndex {
     uint64_t link = 0;  // id of the session on which it came
     storage::Term term{0};
     uint64_t sequence = 0;
-    storage::Lsn index{0};   // what the follower has to apply; 0: not known before we are settled
-    int64_t read_us = 0;     // leadership is to be confirmed for then
-    int64_t time_us = 0;     // the time of day when it came; 0: not known
-    storage::Lsn shared{0};  // Replica::shared() when it came
+    storage::Lsn index{0};  // what the follower has to apply; 0: not known before we are settled
+    int64_t read_us = 0;    // leadership is to be confirmed for then
+    int64_t time_us = 0;    // the time of day when it came; 0: not known
+    storage::Lsn countable{0};  // Replica::countable() when it came
   };
 
   // A request that this follower has sent.

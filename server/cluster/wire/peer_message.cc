@@ -182,11 +182,11 @@ Message decode_timeout_now(FieldReader& fields, const storage::Incarnation&) {
   return message;
 }
 
-Message decode_share(FieldReader& fields, const storage::Incarnation&) {
-  replication::Message message = message_of(MessageKind::kShare, fields);
+Message decode_countable(FieldReader& fields, const storage::Incarnation&) {
+  replication::Message message = message_of(MessageKind::kCountable, fields);
   message.position = fields.position("durable position");
   message.commit = fields.named<Lsn>("commit");
-  message.shared = fields.named<Lsn>("shared");
+  message.countable = fields.named<Lsn>("countable");
   return message;
 }
 
@@ -414,7 +414,7 @@ Message decode_read_index_ack(FieldReader& fields, const storage::Incarnation&) 
     ack.message = fields.number<uint64_t>("message");
   }
   if (fields.left() > 0) {
-    ack.shared = fields.named<Lsn>("shared");
+    ack.countable = fields.named<Lsn>("countable");
     ack.counting.resize(fields.number<uint8_t>("counting voters"));
     for (NodeId& id : ack.counting) id = fields.named<NodeId>("node");
   }
@@ -562,7 +562,7 @@ constexpr Word kWords[] = {
     {kGone, decode_gone},
     {kReadIndex, decode_read_index},
     {kReadIndexAck, decode_read_index_ack},
-    {kShare, decode_share},
+    {kCountable, decode_countable},
     {kCount, decode_count},
     {kCounted, decode_counted},
     {kRecall, decode_recall},

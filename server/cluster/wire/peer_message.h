@@ -235,7 +235,7 @@ struct ReadIndexAck {
   int64_t time_us = 0;                        // the time of day; 0: not told
   uint64_t message = 0;  // number of the newest message that the follower is yet to confirm, or 0
   // Not 0: these voters may have committed more than `index` by counting, up to this record.
-  storage::Lsn shared{0};
+  storage::Lsn countable{0};
   std::vector<storage::NodeId> counting = {};
 };
 

@@ -105,8 +105,9 @@ std::string encode_message(const replication::Message& message) {
                            field_if(message.synced < message.position.lsn, message.synced));
     case MessageKind::kTimeoutNow:
       return encode_fields(kTimeoutNow, message.term, message.wall_us);
-    case MessageKind::kShare:
-      return encode_fields(kShare, message.term, message.position, message.commit, message.shared);
+    case MessageKind::kCountable:
+      return encode_fields(kCountable, message.term, message.position, message.commit,
+                           message.countable);
   }
   CHECK(false) << "a message of no kind";
   return {};
@@ -252,12 +253,12 @@ struct Encode {
     return encode_fields(kReadIndex, request.term, request.sequence);
   }
   std::string operator()(const ReadIndexAck& ack) const {
-    const bool shares = ack.shared != storage::Lsn{0};
-    const bool tells_time = shares || ack.time_us != 0 || ack.message != 0;
+    const bool counts = ack.countable != storage::Lsn{0};
+    const bool tells_time = counts || ack.time_us != 0 || ack.message != 0;
     return encode_fields(kReadIndexAck, ack.term, ack.sequence, ack.index, ack.refused,
                          field_if(tells_time || ack.users != 0, ack.users),
                          field_if(tells_time, ack.time_us), field_if(tells_time, ack.message),
-                         field_if(shares, ack.shared), field_if(shares, Nodes(ack.counting)));
+                         field_if(counts, ack.countable), field_if(counts, Nodes(ack.counting)));
   }
   std::string operator()(const Count& count) const {
     return encode_fields(kCount, count.request.term, count.request.sequence);

@@ -101,6 +101,7 @@ class Tracking {
   void invalidate_all();
   // Tells the clients with BCAST of the changes that are committed by now.
   void broadcast();
+  bool holds_broadcasts() const { return !changes_.empty(); }
   // Invalidates everything if this node may have missed changes for kUnsureTimeouts. `current_us`:
   // the keyspace has all that was committed before this time (monotonic).
   void tick(int64_t current_us, int64_t election_timeout_us);

@@ -129,13 +129,13 @@ std::vector<Golden> replication_messages() {
   ack.sent_us = 123;
   replication::Message reject = ack;
   reject.kind = MessageKind::kReject;
-  replication::Message share = message_of(MessageKind::kShare);
-  share.position = {Term{7}, Lsn{42}};
-  share.commit = Lsn{41};
-  share.shared = Lsn{43};
-  share.wall_us = 0;
+  replication::Message countable = message_of(MessageKind::kCountable);
+  countable.position = {Term{7}, Lsn{42}};
+  countable.commit = Lsn{41};
+  countable.countable = Lsn{43};
+  countable.wall_us = 0;
   return {
-      {share, "REPLCONF SHARE 7 7 42 41 43"},
+      {countable, "REPLCONF COUNTABLE 7 7 42 41 43"},
       {vote, "REPLCONF VOTE 7 6 41 99 1 0 1 1700000000000000"},
       {voted, "REPLCONF VOTED 7 5 30 99 0 1 6 33 1700000000000000"},
       {ack, "REPLCONF ACK 7 6 41 123 1700000000000000"},
@@ -468,7 +468,7 @@ bool may_lack(const Message& message, size_t fields) {
     return forward->rolls_back && fields == 2;
   }
   if (const auto* ack = std::get_if<ReadIndexAck>(&message))
-    return ack->shared != Lsn{0} && (fields == 4 || fields == 6 || fields == 7);
+    return ack->countable != Lsn{0} && (fields == 4 || fields == 6 || fields == 7);
   if (const auto* replies = std::get_if<Replies>(&message))
     return replies->after.lsn != Lsn{0} && fields == 2;
   if (const auto* files = std::get_if<Files>(&message))

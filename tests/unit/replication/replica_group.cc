@@ -86,8 +86,8 @@ std::string describe(const Message& message, size_t records) {
       return line + "reject" + term + " hint " + text(message.position);
     case MessageKind::kTimeoutNow:
       return line + "timeout-now" + term;
-    case MessageKind::kShare:
-      return line + "share" + term + " through " + std::to_string(message.shared.value());
+    case MessageKind::kCountable:
+      return line + "countable" + term + " through " + std::to_string(message.countable.value());
   }
   return line;
 }
