@@ -260,8 +260,8 @@ absl::Status take_early_start(FileSystem& files, const RecoveryOptions& options,
   list.early_start = *found;
   if (*found != EarlyStart::kBroken) return absl::OkStatus();
   if (options.log != nullptr) {
-    options.log(base::concat(newest.path, ": does not count, as the end of ", previous.path,
-                             " is not on the disk; ", kMayHaveBeenSynced));
+    options.log(base::concat(newest.path, ": is set aside, as ", previous.path,
+                             " is incomplete or damaged; ", kMayHaveBeenSynced));
   }
   list.taken_out.push_back(newest.number);
   all.pop_back();

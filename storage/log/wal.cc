@@ -73,10 +73,10 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::start(FileSystem& files, WalOptions op
                                                 const RecoveredLog& recovered) {
   const std::string directory = options.directory;
   Lsn synced = recovered.last.lsn;
-  size_t to_sync = recovered.end_is_synced ? 0 : 1;
-  if (recovered.start_unsynced) to_sync = 2;
+  size_t unsynced = recovered.end_is_synced ? 0 : 1;
+  if (recovered.start_unsynced) unsynced = 2;  // after an early start, also the segment before
   const std::span segments(recovered.segments);
-  for (const RecoveredLog::Segment& segment : segments.last(std::min(to_sync, segments.size()))) {
+  for (const RecoveredLog::Segment& segment : segments.last(std::min(unsynced, segments.size()))) {
     auto deferred =
         sync_recovered_segment(files, join_path(directory, segment_file_name(segment.number)),
                                segment.end, options.may_defer_recovery_sync);

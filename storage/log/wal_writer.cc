@@ -205,7 +205,7 @@ absl::Status WalWriter::write_start(const LogState& state, bool early) {
     return status;
   }
   if (!early) synced_last_ = required_ = state.last;
-  began_early_ = early;
+  mark_lags_ = early;
   ++options_.next_segment;
   options_.next_segment_exists = false;
   return absl::OkStatus();
@@ -216,7 +216,7 @@ absl::Status WalWriter::mark_segment(bool syncs) {
   if (!options_.marks_end || start_unsynced()) return absl::OkStatus();
   // With everysec the name stays from one sync to the next: each rename costs a sync too.
   const bool unsynced = !syncs || synced_ < end_ || (marked_unsynced() && !always_syncs_);
-  if (std::exchange(began_early_, false) && unsynced) {
+  if (std::exchange(mark_lags_, false) && unsynced) {
     syncer_->precede_next_sync([&files = files_, directory = options_.directory] {
       return files.sync_directory(directory);
     });

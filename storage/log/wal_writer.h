@@ -156,8 +156,8 @@ class WalWriter {
   uint64_t written_back_ = 0;  // synced, or on its way to the disk
   uint64_t file_bytes_ = 0;
   bool always_syncs_ = false;
-  bool began_early_ = false;  // and the mark still names the segment before
-  bool may_grow_ = true;      // ahead, in this segment: the disk has room
+  bool mark_lags_ = false;  // after an early start, it still names the segment before
+  bool may_grow_ = true;    // ahead, in this segment: the disk has room
   uint64_t batch_ = 0;
   uint64_t syncs_ = 0;
   uint64_t last_sync_us_ = 0;

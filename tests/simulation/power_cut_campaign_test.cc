@@ -186,7 +186,7 @@ class Campaign {
     if (log.damaged) ++coverage_.damages;
     if (log.start_unsynced) ++coverage_.unsynced_starts;
     for (const std::string& message : recovered.messages)
-      coverage_.broken_starts += message.find("does not count, as") != std::string::npos ? 1 : 0;
+      coverage_.broken_starts += message.find("is set aside, as") != std::string::npos ? 1 : 0;
     if (log.restart_needed) ++coverage_.restarts_needed;
     was_damaged_ |= is_damaged_;
     is_damaged_ = false;

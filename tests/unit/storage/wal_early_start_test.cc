@@ -199,7 +199,7 @@ TEST(WalEarlyStartTest, RecordsBehindALostEndDoNotCount) {
   const auto [records, verdict] = early.recover(/*member=*/true, EarlyLog::kBoot);
   EXPECT_EQ(records.log.last, Position());
   EXPECT_EQ(verdict.trust, Trust::kDoubtful);
-  EXPECT_THAT(records.messages, testing::Contains(testing::HasSubstr("does not count")));
+  EXPECT_THAT(records.messages, testing::Contains(testing::HasSubstr("is set aside, as")));
   ASSERT_TRUE(early.log.start().ok());
   EXPECT_TRUE(early.disk.exists(join_path("data", damaged_file_name(2))));
 }
