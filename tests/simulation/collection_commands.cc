@@ -205,7 +205,6 @@ std::string text_without_idle_times(const Reply& reply) {
 // The beginnings of errors, and what the models call them.
 constexpr std::pair<std::string_view, std::string_view> kErrorsThatAnswer[] = {
     {"NOGROUP ", "NOGROUP"},
-    {"UNBLOCKED the stream key no longer exists", "NOGROUP"},
     {"ERR The XGROUP subcommand requires the key to exist", "NOGROUP"},
     {"BUSYGROUP ", "BUSYGROUP"}};
 

@@ -77,21 +77,16 @@ bool take_stream_read_option(CommandContext& context, resp::Arguments& rest,
 
 bool check_read_stream(CommandContext& context, const StreamReadRequest& request,
                        std::string_view key, const Stream*& stream) {
-  if (!request.woken) {
-    if (!find_stream(context, key, Lookup::kRead, stream)) return false;
-    if (!request.grouped || (stream != nullptr && stream->find_group(request.group))) return true;
-    return fail_with(context,
-                     base::concat("NOGROUP No such key ", quoted_name(key), " or consumer group ",
-                                  quoted_name(request.group), " in XREADGROUP with GROUP option"));
+  if (request.woken && !request.grouped) {  // XREAD goes on waiting, whatever has become of the key
+    stream = stream_of(context.keys.lookup(key, Lookup::kPeek));
+    return true;
   }
-  stream = stream_of(context.keys.lookup(key, Lookup::kPeek));
-  if (!request.grouped) return true;  // XREAD goes on waiting, whatever has become of the key
-  if (stream == nullptr) {
-    return fail_with(context, "UNBLOCKED the stream key no longer exists");
-  }
-  return stream->find_group(request.group) ||
-         fail_with(context,
-                   "NOGROUP the consumer group this client was blocked on no longer exists");
+  if (!find_stream(context, key, request.woken ? Lookup::kPeek : Lookup::kRead, stream))
+    return false;
+  if (!request.grouped || (stream != nullptr && stream->find_group(request.group))) return true;
+  return fail_with(context,
+                   base::concat("NOGROUP No such key ", quoted_name(key), " or consumer group ",
+                                quoted_name(request.group), " in XREADGROUP with GROUP option"));
 }
 
 StreamId last_id_of(const Stream* stream) {

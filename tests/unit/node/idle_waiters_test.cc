@@ -66,7 +66,7 @@ TEST_F(IdleWaitersTest, TheEndOfAGroupWakesOnlyItsReaders) {
   EXPECT_EQ(woken_by({"XGROUP", "DESTROY", "s", "goes"}), 3);
   EXPECT_THAT(take(*go[2]), testing::StartsWith("-NOGROUP"));
   EXPECT_EQ(woken_by({"DEL", "s"}), kIdle);
-  EXPECT_THAT(take(*stay.back()), testing::StartsWith("-UNBLOCKED"));
+  EXPECT_THAT(take(*stay.back()), testing::StartsWith("-NOGROUP"));
 }
 
 TEST_F(IdleWaitersTest, AnEntryWakesNoReaderOfLaterIds) {

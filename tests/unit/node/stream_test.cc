@@ -355,7 +355,8 @@ TEST_F(StreamCommands, AWaitingConsumerIsToldWhenItsStreamOrGroupGoes) {
     say(command);
     tick();
     settle();
-    EXPECT_THAT(take(consumer), StartsWith(command[0] == 'X' ? "-NOGROUP the" : "-UNBLOCKED the"));
+    EXPECT_THAT(take(consumer),
+                StartsWith(command == "SET s v" ? "-WRONGTYPE" : "-NOGROUP No such key 's'"));
     EXPECT_EQ(take(reader), "");
     say("FLUSHALL");
   }
