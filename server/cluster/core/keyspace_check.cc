@@ -63,7 +63,10 @@ void KeyspaceCheck::receive(NodeId from, const peer::DigestReport& report) {
 }
 
 void KeyspaceCheck::act_on_verdict() {
-  const auto verdict = digests_.verdict(cluster_.membership().voters());
+  const std::vector<NodeId> voters = cluster_.membership().voters();
+  std::vector<NodeId> absent = voters;
+  std::erase_if(absent, [this](NodeId voter) { return cluster_.ready_link(voter) != nullptr; });
+  const auto verdict = digests_.verdict(voters, absent);
   if (!verdict.has_value()) return;
   if (verdict->split) {
     host_.log(LogLevel::kError,

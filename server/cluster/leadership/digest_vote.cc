@@ -1,16 +1,22 @@
 #include "server/cluster/leadership/digest_vote.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace kvorum::server {
 
-std::optional<DigestVote::Verdict> DigestVote::verdict(std::span<const storage::NodeId> voters) {
+std::optional<DigestVote::Verdict> DigestVote::verdict(std::span<const storage::NodeId> voters,
+                                                       std::span<const storage::NodeId> absent) {
   if (decided_ || asked_ == storage::Lsn{0}) return std::nullopt;
   std::map<storage::Digest, size_t> votes;
-  size_t answers = 0;
+  bool awaits = false;
   for (const storage::NodeId voter : voters) {
     const auto report = reports_.find(voter);
-    if (report == reports_.end() || report->second.lsn != asked_) continue;
-    ++answers;
-    ++votes[report->second.digest];
+    if (report != reports_.end() && report->second.lsn == asked_) {
+      ++votes[report->second.digest];
+    } else if (std::ranges::count(absent, voter) == 0) {
+      awaits = true;
+    }
   }
   Verdict verdict;
   verdict.lsn = asked_;
@@ -21,8 +27,8 @@ std::optional<DigestVote::Verdict> DigestVote::verdict(std::span<const storage::
     verdict.majority = digest;
   }
   if (!majority) {
-    if (answers < voters.size()) return std::nullopt;
-    decided_ = verdict.split = true;
+    if (awaits || votes.size() < 2 || std::exchange(split_, true)) return std::nullopt;
+    verdict.split = true;
     return verdict;
   }
   for (const auto& [node, report] : reports_) {

@@ -58,6 +58,19 @@ TEST(DigestVoteTest, WithoutAMajorityNobodyIsNamed) {
   EXPECT_TRUE(verdict->differing.empty());
 }
 
+TEST(DigestVoteTest, TwoThatDifferAreASplitUntilTheAbsentThirdDecides) {
+  const std::vector<NodeId> absent = {NodeId{3}};
+  DigestVote vote;
+  vote.begin(Lsn{7});
+  vote.report(NodeId{1}, {Lsn{7}, 1});
+  EXPECT_FALSE(vote.verdict(kVoters, kVoters).has_value()) << "one report differs from none";
+  vote.report(NodeId{2}, {Lsn{7}, 2});
+  EXPECT_TRUE(vote.verdict(kVoters, absent).value().split);
+  EXPECT_FALSE(vote.verdict(kVoters, absent).has_value());
+  vote.report(NodeId{3}, {Lsn{7}, 2});
+  EXPECT_THAT(vote.verdict(kVoters).value().differing, ElementsAre(NodeId{1}));
+}
+
 TEST(DigestVoteTest, ReportsOfAnotherRoundDoNotCount) {
   DigestVote vote;
   vote.begin(Lsn{7});
