@@ -37,6 +37,32 @@ class Lists(DeclaredTest):
         self.run_first(3)
         self.check_no_write_is_lost()
 
+    def test_running_nodes_follow_a_shorter_list_that_spells_the_address_anew(self):
+        self.make_nodes(3, *FOLLOW)
+        self.run_first(3)
+        self.start_writer()
+        wanted = f"localhost:{self.nodes[0].port}"
+        self.put(self.nodes, "peers", f"1={wanted}")
+        wait_for(lambda: self.addresses(self.nodes[0]) == [wanted], "the list is followed")
+        self.check_no_write_is_lost()
+
+    def test_nodes_that_a_list_replaces_all_are_ready_until_a_new_one_votes(self):
+        self.make_nodes(4, *FOLLOW)
+        old, new = self.nodes[:3], self.nodes[3]
+        ports = [str(free_port()) for _ in old]
+        for node, port in zip(old, ports):
+            node.command += ["--metrics-port", port]
+        self.run_first(3)
+        only_new = self.peer_list(4).split(",")[3]
+        for node in old:
+            node.ask("CONFIG", "SET", "peers", only_new)
+        for port in ports:
+            self.ctl("ready", port)
+
+        self.put([new], "peers", self.peer_list(4))
+        new.start()
+        wait_for(lambda: self.run_ctl("ready", ports[0]).returncode == 1, "it is about to leave")
+
 
 class Tool(DeclaredTest):
     def test_it_undoes_a_growth_that_only_one_new_node_has_followed(self):

@@ -108,7 +108,11 @@ absl::StatusOr<DeclaredStep> next_declared_step(const Membership& membership, De
                                                 const DeclaredFacts& facts) {
   const Member* leaving = first_to_leave(membership, list, facts);
   // After any other change, a copy would dial the leaving members of its original.
-  const bool leaves_first = leaving != nullptr && all_addresses_differ(membership, list);
+  const bool reaches_unlisted = std::ranges::any_of(facts.connected, [&](storage::NodeId id) {
+    return id != facts.leader && find_declared(list, id) == nullptr;
+  });
+  const bool leaves_first =
+      leaving != nullptr && all_addresses_differ(membership, list) && !reaches_unlisted;
   if (!leaves_first) {
     const auto is_taken = [&](const PeerAddress& declared) {
       return leaving_member_has(membership, list, declared);

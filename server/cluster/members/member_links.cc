@@ -63,7 +63,7 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
     for (const replication::Member& each : members.members) {
       if (const PeerAddress* listed = find_declared(declared, each.id)) {
         add(each.id, listed->address);
-      } else if (!moved) {
+      } else if (!moved || links_.find(each.id) != nullptr) {  // a copy has never dialled it
         add(each.id, each.address);
       }
     }

@@ -132,12 +132,14 @@ absl::StatusOr<std::vector<PeerAddress>> parse_peers(std::span<const std::string
   return peers;
 }
 
-bool lists_itself(const Options& options) {
+bool lists_node(const Options& options, int64_t id) {
   return std::ranges::any_of(options.peers, [&](const std::string& text) {
     const absl::StatusOr<PeerAddress> peer = parse_peer(text);
-    return peer.ok() && static_cast<int64_t>(peer->id.value()) == options.id;
+    return peer.ok() && static_cast<int64_t>(peer->id.value()) == id;
   });
 }
+
+bool lists_itself(const Options& options) { return lists_node(options, options.id); }
 
 bool lists_others(const Options& options) {
   return options.peers.size() > 1 || (options.peers.size() == 1 && !lists_itself(options));

@@ -31,6 +31,7 @@ struct PeerAddress {
 
 // Whether `peers` has this node. Only with members-follow-peers may a list lack it.
 [[nodiscard]] bool lists_itself(const Options& options);
+[[nodiscard]] bool lists_node(const Options& options, int64_t id);
 // Whether `peers` has another node. If so, an empty node never starts as a standalone one.
 [[nodiscard]] bool lists_others(const Options& options);
 

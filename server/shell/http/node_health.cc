@@ -72,12 +72,20 @@ std::string_view why_region_is_not_ready(Node& node) {
   return "its region has lost records";
 }
 
+// A member stays in service until a node that its list names has a vote, and can take its clients.
+bool is_unwanted(const Options& options, const Cluster& cluster) {
+  if (options.peers.empty() || lists_itself(options) || cluster.removed()) return false;
+  if (!cluster.started() || cluster.membership().find(cluster.identity().node) == nullptr)
+    return true;
+  return std::ranges::any_of(cluster.membership().voters(), [&](storage::NodeId voter) {
+    return lists_node(options, voter.value()) && cluster.ready_link(voter) != nullptr;
+  });
+}
+
 std::string_view why_state_is_not_ready(Node& node) {
   const Cluster& cluster = cluster_of(node);
   if (node.shut_down().in_progress()) return "stopping";
-  const Options& options = node.options().values();
-  if (!options.peers.empty() && !lists_itself(options) && !cluster.removed())
-    return "it is not among its peers";
+  if (is_unwanted(node.options().values(), cluster)) return "it is not among its peers";
   if (!node.loaded()) return cluster.forming() ? "the cluster is forming" : "loading";
   if (cluster.removed()) return "no longer a member";
   if (most_members_are_foreign(cluster)) return "most of its peers belong to another cluster";
