@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "server/cluster/settings/edit_history.h"
 #include "server/engine/access/access.h"
-#include "server/engine/access/password.h"
+#include "server/engine/access/user_comparison.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/options/memory_limit.h"
@@ -23,20 +23,6 @@ enum class Risk : uint8_t {
   kNeedsSeveral,  // a forgotten flag or an emptied file: a node alone cannot confirm that
   kMustWait,      // no majority helps: the cluster's version or other nodes have to change first
 };
-
-// 1: anybody can log in at the nodes that have no requirepass. 2: at all nodes.
-int openness(const User& user) {
-  if (!user.accepts({Evidence::kPassword, hash_password("")}, "")) return 0;
-  return user.follows_requirepass() ? 1 : 2;
-}
-
-// `before`: empty if there is no such user.
-bool lets_more_in(std::string_view before, std::string_view after) {
-  const int was = before.empty() ? 0 : openness(User::from_stored(before));
-  const int is = openness(User::from_stored(after));
-  const auto may_do_all = [](std::string_view rules) { return rules.find("+@all") != rules.npos; };
-  return is > was || (is > 0 && may_do_all(after) && !may_do_all(before));
-}
 
 bool can_log_in(const Options& options, std::string_view rules) {
   const User user = User::from_stored(rules);
@@ -100,7 +86,7 @@ bool stops_service(Node& node, const ClusterView& cluster, const Option& option,
   return (option.name.ends_with("-quorum") && option.section == "region" && unreachable(value)) ||
          (!wanted.region_join.empty() && !region.active) ||
          static_cast<size_t>(wanted.min_replicas_to_write) >=
-             std::max<size_t>(cluster.voters(), 1) ||
+             std::max<size_t>(cluster.voters(), 1) + node.migration_status().good_replicas ||
          (wanted.maxmemory != 0 && wanted.maxmemory < kLeastMemory);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/long_work.h"
+#include "server/engine/access/password.h"
 #include "server/engine/access/user.h"
 
 namespace kvorum::server {
@@ -41,6 +42,12 @@ bool covers_user(const User& wide, const User& narrow, std::span<const Command* 
   });
 }
 
+// 1: anybody can log in at the nodes that have no requirepass. 2: at all nodes.
+int openness(const User& user) {
+  if (!user.accepts({Evidence::kPassword, hash_password("")}, "")) return 0;
+  return user.follows_requirepass() ? 1 : 2;
+}
+
 }  // namespace
 
 std::optional<std::string> find_weaker_user(const UserRules& users, const UserRules& model,
@@ -54,6 +61,13 @@ std::optional<std::string> find_weaker_user(const UserRules& users, const UserRu
       return name;
   }
   return std::nullopt;
+}
+
+bool lets_more_in(std::string_view before, std::string_view after) {
+  const int was = before.empty() ? 0 : openness(User::from_stored(before));
+  const int is = openness(User::from_stored(after));
+  const auto may_do_all = [](std::string_view rules) { return rules.find("+@all") != rules.npos; };
+  return is > was || (is > 0 && may_do_all(after) && !may_do_all(before));
 }
 
 }  // namespace kvorum::server

@@ -1,6 +1,7 @@
 // What the engine knows of a source and of MIGRATE. server/migration/ keeps it up to date.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 namespace kvorum::server {
@@ -19,6 +20,7 @@ struct MigrationStatus {
   bool holds_writes = false;  // MIGRATE is under way, and its keys must not change
   // Stopping or handing leadership over would now leave MIGRATE's keys at both servers.
   bool delays_leaving = false;
+  size_t good_replicas = 0;  // Redis replicas of this node that count for min-replicas-to-write
 };
 
 }  // namespace kvorum::server

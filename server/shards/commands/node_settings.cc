@@ -63,6 +63,7 @@ class NodeSettings final : public OwnSettings {
   SettingValues functions() const;
   SettingValues options() const;
   SettingValues replication() const;
+  absl::Status check_logins(const SettingValues& wanted) const;
   void take_users(SettingValues wanted);
   void take_functions(const SettingValues& wanted);
   bool data_fits(const SettingValues& wanted) const;
@@ -171,12 +172,29 @@ absl::Status NodeSettings::take(const ShardSettings& wanted) {
   if (!may_write_settings(node_)) return absl::UnavailableError("its leader cannot write its log");
   absl::Status status = take_replication(wanted.replication);
   if (absl::IsUnavailable(status)) return status;
-  take_users(wanted.users);
+  if (absl::Status kept = check_logins(wanted.users); kept.ok()) {
+    take_users(wanted.users);
+  } else {
+    status = std::move(kept);
+  }
   take_functions(wanted.functions);
   status.Update(take_options(wanted.options));
   node_.access().refresh();
   node_.keys().changes().seal();
   return status.ok() ? status : absl::OutOfRangeError(status.message());
+}
+
+// A command that was sent to the wrong shard must not open the others.
+absl::Status NodeSettings::check_logins(const SettingValues& wanted) const {
+  const SettingValues own = users(password());
+  for (const auto& [name, rules] : wanted) {
+    const auto present = own.find(name);
+    if (present == own.end() || !lets_more_in(present->second, rules)) continue;
+    return absl::FailedPreconditionError(
+        base::concat("it keeps its users, as '", name,
+                     "' would need no password: to allow that, send it ACL SETUSER"));
+  }
+  return absl::OkStatus();
 }
 
 void NodeSettings::take_users(SettingValues wanted) {

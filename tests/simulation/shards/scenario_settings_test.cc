@@ -89,6 +89,16 @@ TEST(ShardSettingsTest, ALeaderWhoseFollowersHaveAPasswordDoesNotSpreadItsLackOf
   EXPECT_THAT(a.ask("SHARD ALIGN"), HasSubstr("differ in requirepass"));
 }
 
+TEST(ShardSettingsTest, AnOpenShardTakesNoPasswordFromTheOthers) {
+  MoveScenario story({1, 3});
+  RegionClient b = story.client(kB);
+  EXPECT_EQ(story.ask(kB, "ACL SETUSER default >word"), "OK");
+  EXPECT_THAT(story.ask(kA, "SHARD ALIGN"), HasSubstr("'default' would need no password"));
+  EXPECT_THAT(story.ask(kB, "DBSIZE"), StartsWith("-NOAUTH"));
+  EXPECT_EQ(b.ask("ACL SETUSER default nopass"), "OK");
+  EXPECT_EQ(story.ask(kA, "SHARD ALIGN"), "OK");
+}
+
 TEST(ShardSettingsTest, NoShardIsAddedWhileTheAskedNodesDifferInPassword) {
   ShardScenario story({3, 1});
   RegionClient a = story.client(kA);
