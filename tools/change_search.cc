@@ -1,5 +1,7 @@
 #include "tools/change_search.h"
 
+#include <algorithm>
+
 #include "base/text.h"
 #include "tools/print.h"
 
@@ -38,6 +40,7 @@ JsonObject ChangeSearch::Tally::json() const {
 
 void ChangeSearch::record(const storage::RecordView& record) {
   record_ = record.header;
+  newest_ = std::max(newest_, record_.lsn);
   if (filter_.window.contains(record_)) records_.add(record_);
 }
 
@@ -53,6 +56,19 @@ void ChangeSearch::effect(const storage::Effect& effect) {
     if (!history_.empty()) object.text("history", history_);
     print_line(object.str());
   }
+}
+
+absl::Status ChangeSearch::check_window(uint64_t now_ms) const {
+  constexpr uint64_t kYear2020 = 1'577'836'800, kYear = 365 * 86'400;
+  for (const storage::Point& point : {filter_.window.since, filter_.window.until}) {
+    const uint64_t number = point.lsn.value_or(storage::Lsn{0}).value();
+    if (number <= newest_.value() || number < kYear2020 || number > now_ms / 1000 + kYear) continue;
+    return absl::InvalidArgumentError(base::concat(number,
+                                                   " is taken for an lsn, and the log has no such "
+                                                   "record; for a time, give Unix milliseconds or ",
+                                                   storage::time_text(number * 1000)));
+  }
+  return absl::OkStatus();
 }
 
 std::string ChangeSearch::text() const {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "tools/change_filter.h"
 #include "tools/json.h"
 #include "tools/segment_dump.h"
@@ -25,6 +26,8 @@ class ChangeSearch final : public LogVisitor {
   void record(const storage::RecordView& record) override;
   void effect(const storage::Effect& effect) override;
 
+  // After the search: an error if an lsn of the window is beyond the log, and looks like a time.
+  [[nodiscard]] absl::Status check_window(uint64_t now_ms) const;
   [[nodiscard]] bool found_nothing() const { return changes_.empty(); }
   // What was searched, and a line for each kind of change. No newline at the end.
   [[nodiscard]] std::string text() const;
@@ -44,6 +47,7 @@ class ChangeSearch final : public LogVisitor {
   const Listing listing_;
   std::string history_;           // empty unless there are several
   storage::RecordHeader record_;  // whose effects come next
+  storage::Lsn newest_{0};        // of all records, also outside the window
   Tally records_;
   std::map<std::pair<std::string, std::string_view>, Tally> changes_;  // by history and kind
 };

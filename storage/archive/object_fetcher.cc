@@ -76,11 +76,22 @@ absl::Status ObjectFetcher::fetch_sound_batch() {
 absl::Status ObjectFetcher::fetch_batch(size_t most_objects) {
   drop_batch();
   const std::string folder = objects_[next_]->folder();
+  const uint64_t room = access_.store.downloads()
+                            ? access_.files.free_bytes(access_.scratch).value_or(UINT64_MAX)
+                            : UINT64_MAX;
+  const uint64_t most_bytes = std::min(kFetchBatchBytes, room / 2);
   uint64_t bytes = 0;
   for (size_t i = next_; i < objects_.size() && batch_.size() < most_objects; ++i) {
-    bytes += objects_[i]->bytes;
-    if (!batch_.empty() && (bytes > kFetchBatchBytes || objects_[i]->folder() != folder)) break;
+    const uint64_t with_it = bytes + objects_[i]->bytes;
+    if (!batch_.empty() && (with_it > most_bytes || objects_[i]->folder() != folder)) break;
+    bytes = with_it;
     batch_.push_back(objects_[i]->name());
+  }
+  // The store's own error would not tell whose disk is full.
+  if (bytes > room) {
+    return absl::ResourceExhaustedError(base::concat(access_.scratch, ": no room to download ",
+                                                     access_.shown(*objects_[next_]), ": it has ",
+                                                     bytes, " bytes, and ", room, " are free"));
   }
   const auto directory =
       access_.store.fetch(folder, batch_, access_.scratch,

@@ -15,6 +15,7 @@
 #include "storage/log/restored_membership.h"
 #include "storage/snapshot/snapshot_file.h"
 #include "tests/support/archived_log.h"
+#include "tests/support/faulty_store.h"
 #include "tests/support/simulated_disk.h"
 
 namespace kvorum::storage {
@@ -95,6 +96,18 @@ TEST_F(ArchiveRestoreTest, EveryMomentComesFromTheNearestSnapshotDespiteOverlaps
   EXPECT_THAT(restore(at_lsn(4)), HasSubstr("NOT_FOUND: archive: goes back to lsn 5"));
   EXPECT_THAT(restore(at_lsn(31)),
               HasSubstr("OUT_OF_RANGE: archive: the archive ends with lsn 30"));
+}
+
+TEST_F(ArchiveRestoreTest, ALackOfRoomForDownloadsIsNotBlamedOnTheStore) {
+  FaultyBucket bucket;
+  log_.put_snapshot(*bucket.sound, 5, 0);
+  SimulatedDisk small;
+  ASSERT_TRUE(small.create_directory("scratch").ok());
+  small.set_capacity(10);
+  const auto store = bucket.connect(small);
+  base::Progress hidden(false);
+  const absl::Status status = restore_archive_data({*store, small, "scratch"}, {}, hidden).status();
+  EXPECT_THAT(status.ToString(), HasSubstr("RESOURCE_EXHAUSTED: scratch: no room to download"));
 }
 
 TEST_F(ArchiveRestoreTest, TheResultFoundsANewClusterWithTheOldOptions) {
