@@ -6,6 +6,7 @@
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/rights.h"
 #include "server/engine/session/named_keys.h"
+#include "server/engine/session/session_kind.h"
 #include "server/engine/stats/call_report.h"
 #include "server/engine/stats/hot_keys.h"
 #include "server/engine/stats/slow_log.h"
@@ -61,7 +62,10 @@ void count_own_call(const CommandContext& context, int64_t duration_us, std::str
   CommandStatistics& figures = &context.command == session.activity.last_command
                                    ? *session.activity.last_statistics
                                    : statistics.commands[&context.command];
-  const bool failed = reply.starts_with('-');
+  // Another node is refused for a moment after its restart, and that is no client's error.
+  const bool failed = reply.starts_with('-') && is_client(session) &&
+                      !is_peer_hello(context.command, context.arguments) &&
+                      link_protocol_of(context.command, context.arguments) == nullptr;
   figures.count_call(duration_us, failed);
   if (failed && !std::exchange(session.activity.error_counted, false))
     statistics.count_error(reply);

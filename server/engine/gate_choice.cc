@@ -18,9 +18,10 @@ replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Ses
 }
 
 size_t missing_voters(Node& node, const Session& session) {
+  const auto replicas = static_cast<size_t>(node.options().values().min_replicas_to_write);
   const size_t needed =
       std::max(write_quorum_of(node.cluster_status(), session).needed(node.cluster_status().voters),
-               static_cast<size_t>(node.options().values().min_replicas_to_write) + 1);
+               replicas - std::min(replicas, node.migration_status().good_replicas) + 1);
   if (needed <= 1) return 0;
   return needed - std::min(needed, node.cluster_interface().quorum().reachable_voters());
 }

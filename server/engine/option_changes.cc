@@ -106,7 +106,7 @@ const CompoundOption* compound_named(std::string_view name) {
 // that it refuses something, or that it hides something.
 bool would_protect(std::string_view name) {
   return name.ends_with("-no-failover") || name.ends_with("-serve-stale-data") ||
-         name.ends_with("-max-lag") || name.starts_with("enable-") || name.starts_with("hide-");
+         name.starts_with("enable-") || name.starts_with("hide-");
 }
 
 // Checks all names before any value, and returns the error. Leaves out the options that cannot be
@@ -274,8 +274,8 @@ bool config_set_reaches_all_nodes(const Option& option, uint32_t version) {
 }
 
 bool concerns_sockets(const Option& option) {
-  return option.name == "port" || option.section == "tls" || option.name == "region-tls" ||
-         option.name == "shard-tls";
+  return option.name == "port" || option.name == "bind" || option.section == "tls" ||
+         option.name == "region-tls" || option.name == "shard-tls";
 }
 
 OptionChanges read_option_changes(const OptionTable& options, resp::Arguments arguments,

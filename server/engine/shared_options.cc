@@ -114,18 +114,37 @@ std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
   return config_set_failure(problem->option, problem->text);
 }
 
-// Returns the error. Except for a port, an option counts also if it keeps its value: that is how
-// Redis is told to read its certificates again.
+bool keeps_addresses(const Options& present, const Options& wanted) {
+  const auto is_kept = [&](std::string_view address) {
+    return std::ranges::any_of(wanted.bind, [&](std::string_view each) {
+      const std::string_view old = address.substr(address.starts_with('-')),
+                             now = each.substr(each.starts_with('-'));
+      const bool is_ipv6 = old.find(':') != std::string_view::npos;
+      return now == old || now == (is_ipv6 ? "::*" : "*") || now == (is_ipv6 ? "::" : "0.0.0.0");
+    });
+  };
+  return std::ranges::all_of(present.bind, is_kept);
+}
+
+// Returns the error. Except for ports and addresses, an option counts also if it keeps its value:
+// that is how Redis is told to read its certificates again.
 std::string apply_to_sockets(Node& node, const OptionValues& changes) {
   std::string_view first;
   for (const auto& [name, value] : changes) {
     const Option& option = *OptionTable::find(name);
-    if (name.ends_with("port") && value == node.options().get(option)) continue;
+    if ((name.ends_with("port") || name == "bind") && value == node.options().get(option)) continue;
     if (first.empty() && concerns_sockets(option)) first = name;
   }
   if (first.empty()) return {};
   OptionTable wanted = node.options();
   set_options(wanted, changes);
+  // Present connections would stay, so the quorum would end only at some later reconnection.
+  if (node.cluster_status().voters > 1 &&
+      !keeps_addresses(node.options().values(), wanted.values())) {
+    return config_set_failure("bind",
+                              "a member of a cluster can only add addresses while it runs, as its "
+                              "peers may use any of them; to remove one, restart the node");
+  }
   const absl::Status status = node.host().change_sockets(wanted.values());
   return status.ok() ? "" : config_set_failure(first, base::view(status.message()));
 }

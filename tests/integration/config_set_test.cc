@@ -28,6 +28,20 @@ TEST(ConfigSetTest, ThePortChangesOnlyIfTheNewOneIsFree) {
   EXPECT_EQ(other.connect()->ask({"GET", "name"}), "first");
 }
 
+TEST(ConfigSetTest, TheAddressesChangeOnlyIfAllNewOnesWork) {
+  ServerProcess server;
+  ASSERT_TRUE(server.start()) << server.error();
+  const auto client = server.connect();
+  const auto listens = [&] { return RawConnection(server.port()).send("PING\r\n"); };
+  EXPECT_THAT(client->ask({"CONFIG", "SET", "bind", "127.0.0.2 192.0.2.1"}),
+              testing::HasSubstr("Failed to bind to specified addresses"));
+  EXPECT_TRUE(listens());
+  ASSERT_EQ(client->ask({"CONFIG", "SET", "bind", "127.0.0.2"}), "OK");
+  EXPECT_FALSE(listens());
+  ASSERT_EQ(client->ask({"CONFIG", "SET", "bind", "127.0.0.2 127.0.0.1"}), "OK");
+  EXPECT_TRUE(listens());
+}
+
 TEST(ConfigSetTest, AnUnfinishedCommandCountsTowardsMaxmemoryClients) {
   ServerProcess server;
   ASSERT_TRUE(server.start()) << server.error();

@@ -106,6 +106,26 @@ class Replicas(MigrationTest):
         self.check_follows(replica, node)
         self.assertEqual(node.wait_for_line("gets a full copy"), 1)
 
+    def test_a_replica_that_is_in_step_counts_for_min_replicas_to_write(self):
+        node = self.node("--min-replicas-to-write", "1", "--min-slaves-max-lag", "1")
+        replica = self.peer()
+
+        def is_refused():
+            try:
+                return node.ask("SET", "k", "v") != b"OK"
+            except Refused as error:
+                return str(error).startswith("NOREPLICAS")
+
+        self.assertTrue(is_refused())
+        self.follow(replica, node)
+        wait_for(lambda: node.ask("SET", "k", "v"), "the replica counts")
+        replica.process.send_signal(signal.SIGSTOP)
+        wait_for(is_refused, "it lags")
+        replica.process.send_signal(signal.SIGCONT)
+        wait_for(lambda: node.ask("SET", "k", "v"), "it counts again")
+        replica.ask("REPLICAOF", "NO", "ONE")
+        wait_for(is_refused, "it has left")
+
     def test_a_silent_replica_is_dropped_and_resumes_in_the_middle_of_the_log(self):
         node, replica = self.node(), self.peer()
         self.follow(replica, node)

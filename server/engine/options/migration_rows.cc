@@ -51,6 +51,10 @@ std::vector<OptionRow> migration_rows() {
                                  "Port that this node reports to the source; 0: its own.");
   port.minimum = 0;
   port.maximum = UINT16_MAX;
+  Option max_lag = migration_option("min-replicas-max-lag", "min-slaves-max-lag", kInteger,
+                                    "Seconds of silence after which a Redis replica no longer "
+                                    "counts for min-replicas-to-write; 0: no limit.");
+  max_lag.minimum = 0;
   Option tls = migration_option(
       "source-tls", "", kChoice,
       "Use TLS to a source or a MIGRATE target; auto: if it is used between nodes.");
@@ -76,6 +80,7 @@ std::vector<OptionRow> migration_rows() {
            "Host that this node reports to the source; empty: the connection's address."),
        &Options::replica_announce_ip},
       {port, &Options::replica_announce_port},
+      {max_lag, &Options::replica_max_lag_s},
       {migration_option("repl-timeout", "", kInteger,
                         "Seconds of silence after which a source or replica is disconnected."),
        &Options::repl_timeout_s},

@@ -25,7 +25,7 @@ std::vector<Row> node_rows() {
       {{"node", "id", "", kInteger, false, false, 1, 65535, "",
         "This node's number in the cluster; stored in the data directory."},
        &Options::id},
-      {{"node", "bind", "", kStringList, false, false, 0, 0, "",
+      {{"node", "bind", "", kStringList, true, false, 0, 0, "",
         "Addresses to listen on. A leading - makes one optional; * and ::* mean all."},
        &Options::bind},
       {{"node", "port", "", kInteger, true, false, 0, 65535, "",
@@ -214,8 +214,8 @@ std::vector<Row> cluster_rows() {
        &Options::write_quorum},
       {{"cluster", "min-replicas-to-write", "min-slaves-to-write", kInteger, true, false, 0,
         kNoLimit, "",
-        "Refuse writes while the leader reaches fewer other voters than this. Unlike write-quorum, "
-        "it does not wait for them."},
+        "Refuse writes while the leader reaches fewer other voters and Redis replicas than this. "
+        "Unlike write-quorum, it does not wait for them."},
        &Options::min_replicas_to_write},
       {{"cluster", "write-timeout-ms", "", kInteger, true, false, 1, 3'600'000, "",
         "How long a write waits for its quorum before it gets -TIMEOUT."},
@@ -287,6 +287,14 @@ std::vector<Row> wal_rows() {
       {{"wal", "keep-bytes", "", kBytes, true, false, 0, kNoLimit, "",
         "Bytes of extra log to keep, with the snapshot before it."},
        &Options::keep_bytes},
+      {{"wal", "keep-undo-for", "", kSeconds, true, false, 0, kNoLimit, "",
+        "Seconds for which a node without an archive keeps the snapshot and log that can undo the "
+        "newest FLUSHALL or FLUSHDB, while the disk has room."},
+       &Options::keep_undo_for_s},
+      {{"wal", "keep-lsn", "", kInteger, true, false, 0, kNoLimit, "",
+        "When this is set, the data of that lsn is kept as that before a flush is. kvorum-wal "
+        "recover sets it."},
+       &Options::keep_lsn},
       {{"wal", "max-uncommitted-bytes", "", kBytes, true, false, kMiB, kNoLimit, "",
         "Maximum log that is uncommitted, or waits for the leader's disk; above it, writes wait. "
         "It also limits what is in flight to a follower."},

@@ -154,7 +154,7 @@ struct Options {
   // [migration]
   std::vector<std::string> replicaof;  // a host and a port
   std::string master_user, master_auth;
-  int64_t repl_timeout_s = 60, repl_ping_period_s = 10;
+  int64_t repl_timeout_s = 60, repl_ping_period_s = 10, replica_max_lag_s = 10;
   std::string replica_announce_ip;    // empty: the source goes by the connection
   int64_t replica_announce_port = 0;  // 0: the port that clients use
   std::string source_tls = "auto";    // yes, no; auto: as tls-replication
@@ -164,6 +164,7 @@ struct Options {
   uint64_t segment_size = 64 << 20;
   uint64_t sector_size = 0;  // 0: what the device says
   int64_t keep_for_s = 0;
+  int64_t keep_undo_for_s = 86'400, keep_lsn = 0;
   uint64_t keep_bytes = 0;
   uint64_t max_uncommitted_bytes = 256 << 20;
   // [snapshot]

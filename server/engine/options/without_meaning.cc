@@ -41,7 +41,7 @@ constexpr std::string_view kNamesWithoutMeaning =
     "max-new-connections-per-cycle max-new-tls-connections-per-cycle maxmemory-eviction-tenacity "
     "min-io-threads-avoid-copy-reply min-string-size-avoid-copy-reply "
     "min-string-size-avoid-copy-reply-threaded "
-    "min-replicas-max-lag min-slaves-max-lag mptcp no-appendfsync-on-rewrite "
+    "mptcp no-appendfsync-on-rewrite "
     "prefetch-batch-max-size proc-title-template "
     "propagation-error-behavior rdb-del-sync-files rdb-key-save-delay rdb-save-incremental-fsync "
     "rdb-version-check rdbchecksum rdbcompression rdma-bind rdma-completion-vector rdma-rx-size "

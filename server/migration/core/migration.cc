@@ -15,6 +15,7 @@ std::shared_ptr<const KeyTransfer> Migration::begin_transfer(KeyTransfer::Order 
 bool Migration::tick() {
   source_.tick();
   replicas_.tick();
+  node_.migration_status().good_replicas = replicas_.count_good();
   readers_.tick();
   return tick_wanted();
 }
@@ -39,6 +40,7 @@ void Migration::end_turn() {
 
 void Migration::session_closed(Session& session) {
   replicas_.session_closed(session);
+  node_.migration_status().good_replicas = replicas_.count_good();
   source_.visitors().session_closed(session);
 }
 

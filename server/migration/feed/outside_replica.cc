@@ -153,6 +153,12 @@ storage::Lsn OutsideReplica::position() const {
   return uses_psync_ ? feed_->acknowledged_lsn() : feed_->position();
 }
 
+bool OutsideReplica::is_good() const {
+  const int64_t most_s = node_.options().values().replica_max_lag_s;
+  const int64_t silent_s = (node_.clock().patience_us() - progress_us_) / 1'000'000;
+  return uses_psync_ && position() != storage::Lsn::max() && (most_s == 0 || silent_s <= most_s);
+}
+
 FollowerView OutsideReplica::view() const {
   FollowerView view;
   view.address = {

@@ -51,6 +51,8 @@ class OutsideReplica {
   }
   // The last record that the replica is known to have; Lsn::max() until it has loaded its copy.
   [[nodiscard]] storage::Lsn position() const;
+  // Whether it counts for min-replicas-to-write.
+  [[nodiscard]] bool is_good() const;
   [[nodiscard]] FollowerView view() const;
 
  private:

@@ -80,6 +80,11 @@ void OutsideReplicas::write() {
   }
 }
 
+size_t OutsideReplicas::count_good() const {
+  return static_cast<size_t>(
+      std::ranges::count_if(replicas_, [](const auto& row) { return row.second.is_good(); }));
+}
+
 bool OutsideReplicas::has_more() const {
   return std::any_of(replicas_.begin(), replicas_.end(),
                      [](const auto& each) { return each.second.has_more(); });

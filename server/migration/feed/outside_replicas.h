@@ -31,6 +31,7 @@ class OutsideReplicas {
   void session_closed(const Session& session);
 
   [[nodiscard]] bool any() const { return !replicas_.empty(); }
+  [[nodiscard]] size_t count_good() const;
   // Writes to each replica for one time slice.
   void write();
   [[nodiscard]] bool has_more() const;

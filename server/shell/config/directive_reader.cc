@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/edit_distance.h"
-#include "server/engine/options/redis_modules.h"
 #include "server/engine/options/without_meaning.h"
 #include "server/shell/config/command_renames.h"
 #include "server/shell/config/redis_directives.h"
@@ -150,6 +149,7 @@ bool DirectiveReader::is_next_flag(std::string_view value, bool secret) {
   const Directive flag = {.name = base::lower(value.substr(0, end).substr(2))};
   return flag.name == "config" || method_for(flag.name) != nullptr ||
          OptionTable::find(flag.name) != nullptr || !find_unsupported(flag).reason.empty() ||
+         find_feature_of_option(flag.name) != nullptr ||
          std::ranges::count(directives_without_meaning(), flag.name) != 0;
 }
 
@@ -171,6 +171,11 @@ absl::Status DirectiveReader::check_values(const Directive& directive, const Opt
 }
 
 absl::Status DirectiveReader::apply(const Directive& directive) {
+  if (const ModuleFeature* feature = find_feature_of_option(directive.name)) {
+    saw_name_of_redis_ = true;
+    warn_of_module(directive, *feature);
+    return check_values(directive, nullptr);
+  }
   // Such as `masterauth=secret`, which no error may show.
   if (leading_name(directive.name) != directive.name) return unknown_directive(directive);
   const Method method = method_for(directive.name);
@@ -232,15 +237,16 @@ absl::Status DirectiveReader::finish(bool as_redis) {
 absl::Status DirectiveReader::load_module(const Directive& directive) {
   const std::string_view path = directive.values[0];
   if (path.empty() && directive.values.size() == 1) return absl::OkStatus();
-  const ModuleFeature* feature =
-      find_module_feature(&ModuleFeature::file, path.substr(path.rfind('/') + 1));
+  const ModuleFeature* feature = find_feature_of_file(path);
   if (feature == nullptr) return directive.error("kvorum cannot load modules");
-  const bool whole = feature->is_built_in() && directive.values.size() == 1;
-  if (!whole && notes_.warnings.size() < kMaxWarnings) {
-    notes_.warnings.push_back(directive.about(base::concat(
-        "ignored: kvorum has no ", feature->is_built_in() ? "options for " : "", feature->what)));
-  }
+  if (!feature->is_built_in() || directive.values.size() > 1) warn_of_module(directive, *feature);
   return absl::OkStatus();
+}
+
+void DirectiveReader::warn_of_module(const Directive& directive, const ModuleFeature& feature) {
+  if (notes_.warnings.size() >= kMaxWarnings) return;
+  notes_.warnings.push_back(directive.about(base::concat(
+      "ignored: kvorum has no ", feature.is_built_in() ? "options for " : "", feature.what)));
 }
 
 // --- Options.

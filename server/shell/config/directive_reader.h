@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "server/engine/option_changes.h"
 #include "server/engine/options/options.h"
+#include "server/engine/options/redis_modules.h"
 #include "server/shell/config/config_files.h"
 #include "server/shell/config/directive.h"
 
@@ -77,6 +78,7 @@ class DirectiveReader {
   absl::Status rewrite_percentage(const Directive& directive);
   absl::Status cluster_enabled(const Directive& directive);
   absl::Status load_module(const Directive& directive);
+  void warn_of_module(const Directive& directive, const ModuleFeature& feature);
   absl::Status rename(const Directive& directive);
   absl::Status user(const Directive& directive);
 

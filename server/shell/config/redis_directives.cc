@@ -35,7 +35,7 @@ bool was_ignored_by_releases(std::string_view name) {
   constexpr std::string_view kNames[] = {
       "availability-zone", "bind-source-addr", "oom-score-adj",      "oom-score-adj-values",
       "replica-announced", "replica-priority", "shutdown-on-sigint", "shutdown-on-sigterm",
-      "syslog-enabled",    "syslog-facility",  "syslog-ident"};
+      "syslog-enabled",    "syslog-facility",  "syslog-ident",       "min-replicas-max-lag"};
   return std::ranges::count(kNames, name) != 0;
 }
 

@@ -566,7 +566,12 @@ absl::Status Server::change_sockets(const Options& wanted) {
     return absl::InvalidArgumentError(
         base::concat("Unable to update TLS configuration: ", loaded.status().message()));
   }
-  if (wanted.port != options().port || wanted.tls_port != options().tls_port) {
+  if (wanted.bind != options().bind) {
+    if (const absl::Status status = listeners_.change_addresses(wanted, options()); !status.ok()) {
+      return absl::UnavailableError(
+          base::concat("Failed to bind to specified addresses: ", status.message()));
+    }
+  } else if (wanted.port != options().port || wanted.tls_port != options().tls_port) {
     if (const absl::Status status = listeners_.change_ports(wanted); !status.ok()) {
       return absl::UnavailableError(
           base::concat("Unable to listen on this port: ", status.message()));

@@ -75,6 +75,22 @@ absl::Status Listeners::change_ports(const Options& options) {
   return status;
 }
 
+// The old sockets close first, as one address and the wildcard cannot share a port.
+absl::Status Listeners::change_addresses(const Options& wanted, const Options& present) {
+  const auto listen_anew = [this](const Options& options) {
+    for (size_t i = listeners_.size(); i-- > 0;) {
+      if (listeners_[i]->kind == SocketKind::kTcp) close(listeners_[i]);
+    }
+    return listen_on_ports(options);
+  };
+  absl::Status status = listen_anew(wanted);
+  if (const absl::Status back = status.ok() ? status : listen_anew(present); !back.ok()) {
+    host_.log(LogLevel::kError, base::concat(back.message(), "; set bind again, or restart"));
+  }
+  log_addresses();
+  return status;
+}
+
 absl::Status Listeners::listen_on_ports(const Options& options) {
   skipped_.clear();
   if (main_port(options) == 0 || options.bind.empty()) {

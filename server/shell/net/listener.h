@@ -37,6 +37,8 @@ class Listeners {
   absl::Status open(const Options& options);
   // See Host::change_sockets(). A port that changes between plain and TLS keeps its sockets.
   absl::Status change_ports(const Options& options);
+  // The same for `bind`. After an error it listens as `present` says, again.
+  absl::Status change_addresses(const Options& wanted, const Options& present);
   // One line for each, and for each optional address that is missing.
   void log_addresses();
   // Every few milliseconds: accepts connections again after the system had no descriptors or memory

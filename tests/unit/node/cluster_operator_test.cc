@@ -61,6 +61,21 @@ class OperatorTest : public ClusterFixture {
 
 // --- CLIENT PAUSE.
 
+TEST_F(OperatorTest, AMemberCanOnlyAddAddressesWhileItRuns) {
+  const auto bind = [&](const char* addresses) {
+    return ask(connect(*asked_), {"CONFIG", "SET", "bind", addresses});
+  };
+  for (const char* fewer : {"127.0.0.1", "*", "10.0.0.1 ::*"})
+    EXPECT_THAT(bind(fewer), HasSubstr("can only add addresses")) << fewer;
+  for (const char* more : {"10.0.0.1 127.0.0.1 -::1", "* -::*"})
+    EXPECT_THAT(bind(more), HasSubstr("this host has no sockets")) << more;
+}
+
+TEST_F(OperatorTest, RestartsOfNodesCountAsNoErrors) {
+  for (Member* member : {asked_, leads_, third_}) restart(*member);
+  for (Member* member : everyone()) EXPECT_EQ(member->node->statistics().error_replies, 0u);
+}
+
 TEST_F(OperatorTest, PauseAtAFollowerHoldsWritesAtAllNodesUntilUnpauseAtAnother) {
   ASSERT_EQ(say(*asked_, {"CLIENT", "PAUSE", "60000", "WRITE"}), kOk);
   std::vector<TestClient*> writers;

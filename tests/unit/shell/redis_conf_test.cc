@@ -140,9 +140,23 @@ TEST_F(RedisConf, LimitsAreMappedAndWhatIsLeftIsNamedOnce) {
   EXPECT_EQ(value("snapshot-wal-size"), "0");
 }
 
+TEST_F(RedisConf, TheModulesOfRedisStackAndValkeyAndTheirOptionsAreAccepted) {
+  for (const char* line :
+       {"loadmodule /usr/lib/librejson.so", "loadmodule /usr/lib/valkey/libjson.so",
+        "loadmodule libvalkey_bloom.so", "loadmodule libsearch.so", "loadmodule rediscompat.so",
+        "loadmodule redisgears.so v8-plugin-path plugin.so", "loadmodule redisgraph.so",
+        "loadmodule rejson.Linux-x86_64.2.6.so", "bf-error-rate 0.001", "cf-bucket-size 4",
+        "search-timeout 500", "ts-retention-policy 0", "bf.bloom-capacity 100",
+        "json.max-path-limit 128"}) {
+    EXPECT_EQ(start_with(line), "") << line;
+  }
+  EXPECT_THAT(start_with("bf-error-rate"), HasSubstr("needs a value"));
+  EXPECT_THAT(start_with("searchtimeout 1"), HasSubstr("searchtimeout"));
+}
+
 TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
   for (const std::string line :
-       {"tls-auth-clients-user URI", "replicaof 10.0.0.1", "slaveof a b", "loadmodule json.so",
+       {"tls-auth-clients-user URI", "replicaof 10.0.0.1", "slaveof a b", "loadmodule cell.so",
         "cluster-enabled yes", "sentinel monitor m a 1 2", "import-mode yes",
         "rename-command FLUSHAL \"\""}) {
     const std::string name = line.substr(0, line.find(' '));
