@@ -18,6 +18,7 @@
 #include "server/import/import.h"
 #include "server/import/import_source.h"
 #include "storage/disk/posix_file_system.h"
+#include "storage/log/directory_files.h"
 #include "storage/log/orphan_file.h"
 #include "storage/log/segment.h"
 #include "storage/restore/archive_point.h"
@@ -190,7 +191,9 @@ int Tool::search() {
       print_line(arguments_.json ? JsonObject().text("path", shown).str() : "path " + shown);
     }
     ChangeSearch search(arguments_.filter(), lists ? listing : Listing::kNone);
-    const int outcome = finish(search_path(path, search));
+    absl::Status status = search_path(path, search);
+    if (status.ok()) status = search.check_window(static_cast<uint64_t>(unix_now_ms()));
+    const int outcome = finish(status);
     result = std::max(result, outcome);
     if (outcome == kUnusable) continue;
     if (!lists) print_line(arguments_.json ? search.json().str() : search.text());
@@ -421,6 +424,9 @@ int Tool::recover() {
   const auto data = restore_data(*files_, restore_options(arguments_.paths[0]), progress_);
   if (!data.ok()) return finish(data.status());
   warn_about_input(data->report);
+  const bool from_node =
+      files_->id_of(storage::join_path(arguments_.paths[0], storage::kIdentityName)).ok();
+  if (from_node && !arguments_.dry_run) cluster.keep(data->report.position.lsn.value());
   const RecoverOptions options{.keys = arguments_.keys,
                                .replace = arguments_.replace,
                                .keep_expired = arguments_.keep_expired,

@@ -139,6 +139,8 @@ class Keyspace {
   // No record that this region has made for others is newer, of those applied here. An undo leaves
   // it as it is. 0: none was applied since the snapshot.
   Hlc newest_own_note() const { return newest_own_note_; }
+  // True if a flush has removed clients' keys since the last call.
+  bool take_flushed() { return std::exchange(flushed_, false); }
 
   // Frees dropped tables and trees a slice at a time. True while there is more.
   bool reclaim(size_t max_entries);
@@ -182,6 +184,7 @@ class Keyspace {
   std::array<std::shared_ptr<Table>, kTableCount> databases_;
   uint64_t due_fields_taken_ = 0;
   Hlc newest_own_note_{0};
+  bool flushed_ = false;
   std::unique_ptr<Tombstones> tombstones_;
   KeyspaceObserver* observer_ = nullptr;
   AccessClock access_clock_;

@@ -387,6 +387,7 @@ void Keyspace::Applier::apply_copy() {
 
 void Keyspace::Applier::apply_flush(int database) {
   if (keyspace_.database_table(database).size() == 0) return;
+  keyspace_.flushed_ |= database < kDatabaseCount;
   auto& table = keyspace_.databases_[static_cast<size_t>(database)];
   inverse_.add_flush(database, std::exchange(table, keyspace_.make_table()));
 }

@@ -37,7 +37,8 @@ bool is_data_file(std::string_view name) {
 bool is_ignored_file(std::string_view name) {
   return name == kLockName || name == kTemporaryIdentity || name == kLostAndFoundName ||
          name == kDumpChecksumName || name == kUnfinishedDumpName ||
-         name.starts_with(kSettingsReadName) || is_end_mark_file(name);
+         name.starts_with(kSettingsReadName) || name.starts_with(kUndoHoldPrefix) ||
+         is_end_mark_file(name);
 }
 
 bool is_free_name(std::string_view name) {

@@ -20,6 +20,11 @@ def fill(node, count):
     node.ask("MSET", *(word for i in range(count) for word in (f"key:{i}", i)))
 
 
+def snapshot(node):
+    node.ask("BGREWRITEAOF")
+    wait_for(lambda: node.info("persistence")["aof_rewrite_in_progress"] == "0", "it is taken")
+
+
 class ToolTest(ShardsTest):
     def wal(self, *words, code=0, **environment):
         done = subprocess.run([os.environ["KVORUM_WAL"], *map(str, words)], text=True, timeout=120,
@@ -85,6 +90,13 @@ class Finding(ToolTest):
             (diff,) = self.objects("diff", *pair, "--since", flush - 2, "--until", flush)
             self.assertEqual((diff["equal_records"], diff["differing_lsns"]), (3, []))
         self.assertIn("no history", self.wal("diff", self.archive, self.node().name, code=2).stderr)
+
+    def test_unix_seconds_are_not_silently_taken_for_an_lsn(self):
+        node = self.node()
+        node.ask("SET", "k", "v")
+        for flag in ("--since", "--until"):
+            done = self.wal("dump", self.directory / node.name, flag, 1_700_000_000, code=2)
+            self.assertIn("2023-11-14T22:13:20", done.stderr)
 
     def test_damage_and_gaps_count_only_inside_the_time_asked_for(self):
         node = self.archiving_node()
@@ -165,6 +177,16 @@ class Recovering(ToolTest):
         self.assertEqual(self.recover(source, node), {"created": len(expected) - 1})
         self.assertEqual(self.recover(source, node), {"exists": len(expected) - 1})
         self.check_same(contents(node), expected)
+
+    def test_its_own_writes_do_not_destroy_the_source(self):
+        for mistake in (["FLUSHALL"], ["DEL", "user:1", "order:1"]):
+            node = self.node("--segment-size", "64kb")
+            node.ask_all(*(["SET", key, "v" * 100_000] for key in ("user:1", "order:1", "other")))
+            source = self.present_of(node)
+            node.ask(*mistake)
+            for pattern in ("user:*", "order:*"):
+                self.assertEqual(self.recover(source, node, match=pattern), {"created": 1})
+                snapshot(node)
 
     def test_nothing_is_overwritten_unless_asked_for(self):
         node = self.node()

@@ -66,6 +66,20 @@ absl::Status ClusterClient::open() {
   return absl::OkStatus();
 }
 
+void ClusterClient::keep(uint64_t lsn) {
+  for (const std::string& address : addresses_) {
+    const auto node = connect(address);
+    const auto reply = node.ok() ? (*node)->ask({"CONFIG", "SET", "keep-lsn", std::to_string(lsn)})
+                                 : node.status();
+    if (reply.ok() && !has_error(*reply)) continue;
+    if (!reply.ok()) nodes_.erase(address);
+    say_(base::concat(address, " was not told to keep lsn ", lsn, " (",
+                      reply.ok() ? reply->text : std::string(reply.status().message()),
+                      "): if the source is its data directory, these writes may cause a snapshot "
+                      "that removes that moment"));
+  }
+}
+
 int64_t ClusterClient::unix_ms() const {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count() + clock_ahead_ms_;

@@ -44,6 +44,10 @@ class BacklogHold {
   // `snapshots`: oldest first. `oldest_lsn`: the first record that is still in the log.
   [[nodiscard]] Files files(std::span<const PublishedSnapshot> snapshots,
                             storage::Lsn oldest_lsn) const;
+  // What is needed to have all from the record `from` on. Without `next`.
+  [[nodiscard]] static Files files_from(storage::Lsn from,
+                                        std::span<const PublishedSnapshot> snapshots,
+                                        storage::Lsn oldest_lsn);
 
  private:
   struct Move {

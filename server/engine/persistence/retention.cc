@@ -20,6 +20,8 @@ struct Retention::Job {
   std::unique_ptr<storage::RetireJob> log;  // may be null
   std::string reused;                       // the snapshot that becomes the spare; may be empty
   std::vector<std::string> removed;
+  bool saves_undo = false;
+  std::optional<UndoHold> undo;
   uint64_t copy_bytes = 0;  // to be freed by removing copies
   std::vector<std::string> removed_copies;
   storage::SpareSnapshot spare;
@@ -28,8 +30,10 @@ struct Retention::Job {
 };
 
 void Retention::start(std::vector<PublishedSnapshot> snapshots, storage::SpareSnapshot spare,
-                      int64_t log_time_ms) {
+                      std::optional<UndoHold> undo_hold, int64_t log_time_ms) {
   snapshots_ = std::move(snapshots);
+  undo_ = saved_undo_ = undo_hold;
+  before_flush_ = newest_lsn();
   spare_ = std::move(spare);
   ages_.set_keep(keep_for_ms());
   std::vector<LogAges::Snapshot> earlier;
@@ -60,6 +64,8 @@ void Retention::tick() {
   ages_.set_keep(keep_for_ms());
   ages_.note(task_.log.last().lsn, monotonic_ms());
   note_backlog();
+  note_undo();
+  if (saved_undo_.has_value() && !undo_.has_value()) retire();
   if (backlog_.from() == Lsn::max() && held_from_ == Lsn::max()) return;
   const Lsn held_from = held().first_lsn;
   if (held_from > held_from_) return retire();
@@ -71,6 +77,38 @@ void Retention::note_backlog() {
                 {.applied = task_.log.applied().lsn,
                  .safe = std::min(task_.log.commit().lsn, task_.log.wal().synced().lsn),
                  .last_undo = task_.log.generation_of_last_undo()});
+}
+
+void Retention::note_undo() {
+  const Options& options = task_.options;
+  const int64_t now_ms = task_.clock.now_ms();
+  if (task_.keyspace().take_flushed()) undo_ = UndoHold{before_flush_, now_ms};
+  before_flush_ = task_.log.applied().lsn;
+  if (std::exchange(keep_lsn_, options.keep_lsn) != options.keep_lsn && keep_lsn_ != 0) {
+    const Lsn wanted{static_cast<uint64_t>(keep_lsn_)};
+    if (wanted.next() >= task_.log.wal().oldest_lsn())
+      undo_ = UndoHold{std::min(wanted, undo_.has_value() ? undo_->lsn : wanted), now_ms};
+  }
+  if (undo_.has_value() && (!options.archive.empty() ||
+                            (now_ms - undo_->since_unix_ms) / 1000 >= options.keep_undo_for_s)) {
+    undo_.reset();
+  }
+}
+
+BacklogHold::Files Retention::held_for_undo() const {
+  if (!undo_.has_value()) return {};
+  const Lsn oldest = task_.log.wal().oldest_lsn();
+  const BacklogHold::Files files = BacklogHold::files_from(undo_->lsn.next(), snapshots_, oldest);
+  return files.base.has_value() || oldest == Lsn{1} ? files : BacklogHold::Files();
+}
+
+void Retention::give_up_undo() {
+  if (held_for_undo().first_lsn > newest_lsn()) return;  // it takes no room
+  task_.host.log(LogLevel::kWarning,
+                 base::concat("the data of lsn ", undo_->lsn.value(),
+                              " is no longer kept for recovery, as the log since then takes too "
+                              "much of the disk; an archive would keep it"));
+  undo_.reset();
 }
 
 const PublishedSnapshot* Retention::before_backlog() const {
@@ -174,6 +212,9 @@ void Retention::retire(uint64_t excess) {
   note_backlog();
   const BacklogHold::Files kept = held();
   held_from_ = kept.first_lsn;
+  note_undo();
+  if (excess > 0) give_up_undo();
+  const BacklogHold::Files undo = held_for_undo();
   storage::Wal& wal = task_.log.wal();
   size_t first = 0;
   Lsn first_lsn{1};
@@ -184,9 +225,11 @@ void Retention::retire(uint64_t excess) {
   }
   // A snapshot may be ahead of what this node has synced in its log, if other nodes have committed
   // it.
-  first_lsn = std::min({first_lsn, wal.synced().lsn.next(), kept.first_lsn});
+  first_lsn = std::min({first_lsn, wal.synced().lsn.next(), kept.first_lsn, undo.first_lsn});
 
   auto job = std::make_shared<Job>();
+  job->saves_undo = std::exchange(saved_undo_, undo_) != undo_;
+  job->undo = undo_;
   job->copy_bytes = excess_left;
   job->log = wal.retire_before(first_lsn, excess == 0);
   job->removed = std::exchange(dropped_, {});
@@ -196,7 +239,7 @@ void Retention::retire(uint64_t excess) {
   });
   size_t index = 0;
   for (PublishedSnapshot& snapshot : std::exchange(snapshots_, {})) {
-    if (index >= first || kept.keeps(index)) {
+    if (index >= first || kept.keeps(index) || undo.keeps(index)) {
       snapshots_.push_back(std::move(snapshot));
     } else {
       job->removed.push_back(std::move(snapshot.path));
@@ -241,6 +284,7 @@ void Retention::start(std::shared_ptr<Job> job) {
 // Runs on the background thread.
 void Retention::run(Job& job) const {
   storage::FileSystem& files = task_.host.file_system();
+  if (job.saves_undo) job.status = write_undo_hold(files, task_.log.disk().directory(), job.undo);
   if (job.log != nullptr) job.log->run();
   if (job.held_bytes > 0) {
     auto spare = storage::grow_spare_snapshot(files, task_.log.disk().directory(), job.spare,

@@ -1,10 +1,13 @@
 // How much of the log keep-for and keep-bytes keep, so that any moment can be restored.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "server/engine/persistence/persistence.h"
+#include "server/engine/persistence/undo_hold.h"
 #include "storage/log/wal.h"
+#include "storage/snapshot/snapshot_file.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {
@@ -38,6 +41,91 @@ TEST_F(RetentionTest, KeepsALogFromItsBeginningUntilASnapshotIsOldEnough) {
   fill(5);
   snapshot();
   EXPECT_GT(node->log().wal().oldest_lsn(), storage::Lsn{1}) << "the first one is old enough now";
+}
+
+class UndoRetentionTest : public NodeFixture {
+ protected:
+  UndoRetentionTest() {
+    set_option("snapshot-interval", "0");
+    set_option("segment-size", "1mb");
+    restart();
+    write_and_snapshot();
+    run({"SET", "wanted", "v"});
+    before_ = node->log().last().lsn;
+  }
+  void write_and_snapshot() {
+    for (int i = 0; i < 3; ++i) run({"SET", "k", std::string(1 << 20, 'x')});
+    ASSERT_TRUE(node->persistence().start_snapshot().ok());
+    do {
+      tick();
+      settle();
+    } while (node->persistence().snapshot_in_progress());
+  }
+  std::vector<storage::SnapshotName> snapshots() {
+    return storage::list_snapshots(host.disk, options.values().data_dir).value();
+  }
+  bool can_restore() {
+    const storage::Lsn base = snapshots().front().lsn;
+    return base <= before_ && node->log().wal().oldest_lsn() <= base.next();
+  }
+
+  storage::Lsn before_{0};
+};
+
+TEST_F(UndoRetentionTest, AFlushCanBeUndoneForADayThroughRestartsAndSnapshots) {
+  run({"FLUSHALL"});
+  restart();
+  write_and_snapshot();
+  restart();
+  run({"SELECT", "1"});
+  run({"FLUSHDB"});  // of no keys
+  write_and_snapshot();
+  advance_ms(86'000'000);
+  write_and_snapshot();
+  EXPECT_TRUE(can_restore());
+  EXPECT_EQ(snapshots().size(), 2u) << "none of those in between";
+  advance_ms(500'000);
+  tick();
+  settle();
+  EXPECT_EQ(snapshots().size(), 1u);
+  EXPECT_GT(node->log().wal().oldest_lsn(), before_);
+  EXPECT_EQ(read_undo_hold(host.disk, options.values().data_dir).value(), std::nullopt);
+}
+
+TEST_F(UndoRetentionTest, ANewerFlushTakesItsPlace) {
+  run({"FLUSHALL"});
+  write_and_snapshot();
+  run({"FLUSHALL"});
+  write_and_snapshot();
+  EXPECT_FALSE(can_restore());
+  EXPECT_EQ(snapshots().size(), 2u);
+}
+
+TEST_F(UndoRetentionTest, AnOptionTurnsItOff) {
+  run({"CONFIG", "SET", "keep-undo-for", "0"});
+  run({"FLUSHALL"});
+  write_and_snapshot();
+  EXPECT_FALSE(can_restore());
+}
+
+TEST_F(UndoRetentionTest, ItGivesWayLongBeforeTheDiskIsFull) {
+  host.disk.set_capacity(100 << 20);
+  run({"FLUSHALL"});
+  int rounds = 0;
+  for (; rounds < 15 && can_restore(); ++rounds) {
+    write_and_snapshot();
+    advance_ms(2000);
+  }
+  EXPECT_THAT(rounds, testing::AllOf(testing::Gt(4), testing::Lt(15)));
+}
+
+TEST_F(UndoRetentionTest, AnyMomentCanBeKeptWhileItIsThere) {
+  run({"DEL", "wanted"});
+  run({"CONFIG", "SET", "keep-lsn", std::to_string(before_.value())});
+  write_and_snapshot();
+  run({"CONFIG", "SET", "keep-lsn", std::to_string(node->log().last().lsn.value())});
+  write_and_snapshot();
+  EXPECT_TRUE(can_restore());
 }
 
 }  // namespace
