@@ -8,9 +8,11 @@ import select
 import shutil
 import signal
 import socket
+import socketserver
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import unittest
 from pathlib import Path
@@ -44,6 +46,12 @@ def environment(container, installed):
     return variables
 
 
+class WrongPassword(socketserver.BaseRequestHandler):
+    def handle(self):
+        self.request.recv(1024)
+        self.request.sendall(b"-WRONGPASS invalid username-password pair\r\n")
+
+
 class Hooks(unittest.TestCase):
     def reserve_port(self):
         """The port refuses connections until a server takes it."""
@@ -53,7 +61,7 @@ class Hooks(unittest.TestCase):
         return holder.getsockname()[1]
 
     @contextlib.contextmanager
-    def job(self, name, values, installed, more_users=b""):
+    def job(self, name, values, installed, more_users=b"", ports=None):
         """Yields the result. Paths lead into self.folder, and nodes' addresses to unused ports."""
         self.folder = folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         chart = Rendered({**values, "hookTimeoutSeconds": 1})
@@ -67,7 +75,7 @@ class Hooks(unittest.TestCase):
             write_certificate(folder / "run/kvorum/tls")
         (container,) = chart.job(name)["spec"]["containers"]
         variables = environment(container, installed)
-        ports = {number: self.reserve_port() for number in "123"}
+        ports = {number: self.reserve_port() for number in "123"} | (ports or {})
 
         def local(word):
             word = re.sub(r"\$\$|\$\((\w+)\)", lambda m: variables[m[1]] if m[1] else "$", word)
@@ -148,6 +156,19 @@ class Hooks(unittest.TestCase):
         ):
             with self.subTest((name, values)), self.job(name, values, installed) as result:
                 self.assertIn("no leader answers", result.stdout)
+                self.assertEqual(result.returncode, status)
+
+    def test_a_rollback_that_could_not_ask_restarts_no_pod(self):
+        server = self.enterContext(socketserver.TCPServer(("127.0.0.1", 0), WrongPassword))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        ports = {"2": server.server_address[1]}
+        for name, values, status in (
+            ("rollback", RESTART, 1), ("rollback", {}, 0),
+            ("members", {**RESTART, "checks": {"restarts": False}}, 0),
+        ):
+            with self.subTest((name, values)), self.job(name, values, {}, ports=ports) as result:
+                self.assertIn("WRONGPASS", result.stdout)
                 self.assertEqual(result.returncode, status)
 
     def test_only_a_repair_that_removes_no_node_needs_no_leader(self):

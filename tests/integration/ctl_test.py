@@ -59,6 +59,22 @@ class Members(ContainerTest):
         self.run_first(3)
         self.assertIn("the members are", self.ctl("members", self.peer_list(3)))
 
+    def test_a_node_that_is_down_does_not_hide_that_the_others_were_not_asked(self):
+        self.make_nodes(3)
+        self.run_first(3)
+        self.nodes[0].stop()
+        output = self.ctl("members", "--tls-name", "wrong", "--cacert", self.directory / "missing",
+                          "--timeout", "0", self.peer_list(3), code=1)
+        self.assertIn(f"could not ask 127.0.0.1:{self.nodes[1].port}", output)
+
+    def test_restarts_wait_if_the_write_quorum_cannot_be_read(self):
+        self.make_nodes(5, "--min-replicas-to-write", "3", "--rename-command", "CONFIG", "")
+        self.run_first(5)
+        self.nodes[0].stop()
+        wait_for(lambda: "lost" in str(self.nodes[1].ask("MEMBER", "LIST")), "one is lost")
+        self.assertIn("could not ask how many voters",
+                      self.ctl("members", "--timeout", "2", self.peer_list(5), code=1))
+
     def test_restarts_wait_for_the_write_quorum(self):
         self.make_nodes(5, "--write-quorum", "4")
         self.run_first(5)

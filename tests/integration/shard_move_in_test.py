@@ -150,6 +150,15 @@ class MovingIn(ShardsTest):
         absent.start()
         self.ctl("move-in", shards, *flags)
 
+    def test_a_source_whose_default_user_may_do_nothing_counts_as_protected(self):
+        masters = self.live_cluster()
+        for master in masters:
+            master.ask("ACL", "SETUSER", "admin", "on", "nopass", "~*", "+@all")
+            master.ask("ACL", "SETUSER", "default", "-@all")
+        shards = [self.candidate() for _ in masters]
+        flags = ("--source", address(masters[0]), "--source-user", "admin", "--timeout", "0")
+        self.assertIn("needs none", self.ctl("move-in", shards, *flags, code=1))
+
     def test_protected_keys_go_to_open_clusters_only_if_that_is_allowed(self):
         masters = self.live_cluster()
         self.fill(masters, "key")

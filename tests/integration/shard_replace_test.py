@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 from migration_fixture import Refused, as_map, wait_for
-from shards_test import ShardsTest, address, keys_at
+from shards_test import ShardsTest, address, keys_at, unanswered_port
 
 
 class Replacing(ShardsTest):
@@ -117,6 +117,26 @@ class Replacing(ShardsTest):
         self.assertEqual(listed[0].leader().info("shards")["shard_slots"], "8192")
         rows = map(as_map, drained.ask("SHARD", "LIST"))
         self.assertEqual([row["link"] for row in rows if row["drained"]], [b"self"])
+
+    def test_a_shard_that_cannot_be_asked_is_not_taken_for_lost(self):
+        survivor, other = self.candidate(), self.candidate()
+        self.create(survivor, other)
+        survivor.ask("SHARD", "DETACH")
+        other.ask("CONFIG", "SET", "requirepass", "another")
+        listed, flag = [survivor, self.candidate()], "--accept-empty-slots"
+        self.assertIn("NOAUTH", self.ctl("replace", listed, flag, "--assume-stopped", code=1))
+        other.nodes[0].kill()
+        with unanswered_port(other.nodes[0].port):
+            self.assertIn("--assume-stopped", self.ctl("replace", listed, flag, code=1))
+            self.ctl("replace", listed, flag, "--assume-stopped")
+
+    def test_a_shard_is_not_lost_with_its_last_known_leader(self):
+        survivor, other = self.candidate(), self.candidate(3)
+        self.create(survivor, other)
+        survivor.ask("SHARD", "DETACH")
+        other.leader().kill()
+        listed = [survivor, self.candidate()]
+        self.assertIn("still serves", self.ctl("replace", listed, "--accept-empty-slots", code=1))
 
     def lose_after_password_change(self, count):
         """Returns the replacement of the last shard, and then the survivors."""

@@ -1,9 +1,11 @@
 """Shards as real processes. See migration_fixture.py."""
 
+import contextlib
 import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -27,6 +29,16 @@ def keys_at(node):
         key: (READERS[node.ask("TYPE", key)](node.ask, key), node.ask("PEXPIRETIME", key))
         for key in node.ask("KEYS", "*")
     }
+
+
+@contextlib.contextmanager
+def unanswered_port(port):
+    """Connecting times out, as behind a firewall: the queue of connections is full."""
+    local = ("127.0.0.1", port)
+    with socket.create_server(local, backlog=0), socket.socket() as queued:
+        queued.setblocking(False)
+        queued.connect_ex(local)
+        yield
 
 
 class ShardsTest(MigrationTest):
@@ -291,7 +303,8 @@ class Control(ShardsTest):
 
     def test_keys_that_were_never_evicted_go_to_a_cache_only_with_a_flag(self):
         durable = self.candidate()
-        cache = self.candidate(1, "--maxmemory", "9mb", "--maxmemory-policy", "allkeys-lru")
+        cache = self.candidate(1, "--maxmemory", "9mb", "--maxmemory-policy", "allkeys-lru",
+                               "--rename-command", "CONFIG", "")
         self.create(durable, cache)
         self.assertIn("may evict the moved keys", self.ctl("remove", [durable], code=1))
         self.check_slots([durable, cache], 8192, 8192)
@@ -362,6 +375,13 @@ class Control(ShardsTest):
         other.nodes[0].process.send_signal(signal.SIGSTOP)
         self.addCleanup(other.nodes[0].kill)
         self.assertRegex(self.shrink_once(first, other, code=1), "do not stop.*no answer")
+
+    def test_a_leaving_node_behind_a_firewall_may_have_keys(self):
+        first, other = self.candidate(), self.candidate()
+        self.ctl("join", [first])
+        other.nodes[0].kill()
+        with unanswered_port(other.nodes[0].port):
+            self.assertRegex(self.shrink_once(first, other, code=1), "do not stop.*no answer")
 
     def unrelated_shards(self):
         """Two that know nothing of each other. The second has a key."""

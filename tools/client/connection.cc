@@ -18,10 +18,18 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "base/text.h"
 
 namespace kvorum::client {
 namespace {
+
+constexpr char kDownPayload[] = "kvorum/down";
+
+absl::Status marked_as_down(absl::Status status) {
+  status.SetPayload(kDownPayload, absl::Cord());
+  return status;
+}
 
 absl::Status system_failure(int error) {
   return absl::UnavailableError(std::generic_category().message(error));
@@ -56,6 +64,15 @@ absl::Status load_tls_files(SSL_CTX* context, const ServerOptions& server) {
 
 }  // namespace
 
+bool is_down(const absl::Status& status) { return status.GetPayload(kDownPayload).has_value(); }
+
+absl::Status prefixed(std::string_view prefix, const absl::Status& status) {
+  absl::Status result(status.code(), base::concat(prefix, status.message()));
+  status.ForEachPayload(
+      [&](auto name, const absl::Cord& value) { result.SetPayload(name, value); });
+  return result;
+}
+
 // One element of a value, and the list of a stream's consumers, cannot be read in pages.
 Connection::Connection(std::chrono::seconds timeout)
     : timeout_(timeout),
@@ -70,7 +87,8 @@ Connection::~Connection() {
 
 absl::Status Connection::open(const ServerOptions& server) {
   if (const absl::Status status = connect(server); !status.ok()) {
-    return absl::UnavailableError(base::concat("cannot connect: ", status.message()));
+    const auto error = absl::UnavailableError(base::concat("cannot connect: ", status.message()));
+    return is_down(status) ? marked_as_down(error) : error;
   }
   const int on = 1;
   ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
@@ -84,24 +102,29 @@ absl::Status Connection::connect(const ServerOptions& server) {
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* first = nullptr;
   if (const int error = ::getaddrinfo(server.host.c_str(), server.port.c_str(), &hints, &first)) {
-    return absl::UnavailableError(::gai_strerror(error));
+    const absl::Status status = absl::UnavailableError(::gai_strerror(error));
+    return error == EAI_NONAME || error == EAI_NODATA ? marked_as_down(status) : status;
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> all(first, ::freeaddrinfo);
-  absl::Status status;
+  // Of a name's addresses, one that is silent says most: the server may run there.
+  absl::Status silent, refused, other;
   for (const addrinfo* each = first; each != nullptr; each = each->ai_next) {
     if (socket_ >= 0) ::close(socket_);
     socket_ = ::socket(each->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    const bool begun = socket_ >= 0 && (::connect(socket_, each->ai_addr, each->ai_addrlen) == 0 ||
-                                        errno == EINPROGRESS);
-    status = begun ? wait_for(POLLOUT) : system_failure(errno);
-    if (!status.ok()) continue;
-    int error = 0;
-    socklen_t size = sizeof(error);
-    if (::getsockopt(socket_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
-    if (error == 0) break;
-    status = system_failure(error);
+    int error =
+        socket_ >= 0 && ::connect(socket_, each->ai_addr, each->ai_addrlen) == 0 ? 0 : errno;
+    if (error == EINPROGRESS) {
+      if (const absl::Status waited = wait_for(POLLOUT); !waited.ok()) {
+        silent = waited;
+        continue;
+      }
+      socklen_t size = sizeof(error);
+      if (::getsockopt(socket_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) error = errno;
+    }
+    if (error == 0) return absl::OkStatus();
+    (error == ECONNREFUSED ? refused : other) = system_failure(error);
   }
-  return status;
+  return !silent.ok() ? silent : !refused.ok() ? marked_as_down(refused) : other;
 }
 
 absl::Status Connection::start_tls(const ServerOptions& server) {

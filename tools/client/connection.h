@@ -16,6 +16,13 @@
 
 namespace kvorum::client {
 
+// Whether an error of Connection::open proves that nothing runs at the address: the port refuses
+// connections, or the name does not exist. After a timeout or a TLS error the server may be
+// running.
+[[nodiscard]] bool is_down(const absl::Status& status);
+// The same code and payloads, with `prefix` before the message.
+[[nodiscard]] absl::Status prefixed(std::string_view prefix, const absl::Status& status);
+
 class Connection {
  public:
   explicit Connection(std::chrono::seconds timeout);

@@ -43,13 +43,17 @@ absl::StatusOr<Declaration> declare_list(const client::ServerOptions& login,
     const auto listed = wanted.find(member.id);
     auto node = NodeClient::open(login, listed == wanted.end() ? member.address : listed->second);
     const auto declared = node.ok() ? node->read_declared() : node.status();
-    if (!declared.ok()) continue;  // the leader says if too few have the list
+    if (!declared.ok()) {
+      // The leader says if too few have the list. But a node that runs may keep a wrong one.
+      if (!cluster.follows_peers || is_out_of_service(declared.status())) continue;
+      return client::prefixed("could not ask ", declared.status());
+    }
     // A learner may not have started yet, and so cannot say.
     if (!declared->follows_peers && member.role != "learner") result.all_follow = false;
     if (!declared->wait_reason.empty()) result.wait_reason = declared->wait_reason;
     if (!declared->follows_peers || (declared->equal && !changes)) continue;
     const auto reply = node->ask({"CONFIG", "SET", "peers", peer_list_text(wanted)});
-    if (!reply.ok() && !absl::IsUnavailable(reply.status())) return reply.status();
+    if (!reply.ok() && !is_out_of_service(reply.status())) return reply.status();
   }
   return result;
 }
@@ -108,7 +112,7 @@ absl::Status change_members(const Options& options) {
     const absl::Status status = keep_trying(std::min(timeout, options.timeout), [&] {
       return reach_cluster(options.login, addresses).status();
     });
-    if (absl::IsUnavailable(status)) {
+    if (is_out_of_service(status)) {
       say(base::concat("no leader answers, so the members stay as they are: ", status.message()));
       return absl::OkStatus();
     }

@@ -92,7 +92,12 @@ absl::Status check_restarts(const ClusterState& cluster) {
     reasons += base::concat("; node ", member.id, " is ", member.state);
   }
   const bool majority = remaining > voters / 2;
-  if (reasons.empty() || (majority && remaining >= cluster.min_voters)) return absl::OkStatus();
+  if (reasons.empty()) return absl::OkStatus();
+  if (majority && remaining >= cluster.min_voters) {
+    if (cluster.min_voters_error.empty()) return absl::OkStatus();
+    return absl::UnavailableError(base::concat(
+        "could not ask how many voters a write needs: ", cluster.min_voters_error, reasons));
+  }
   return absl::UnavailableError(base::concat("a restart of node ", last_online, " would leave no ",
                                              majority ? "write quorum" : "majority", reasons));
 }

@@ -24,7 +24,8 @@ struct ClusterState {
   std::vector<Member> members;
   // Voters without which writes are refused, by write-quorum and min-replicas-to-write.
   int64_t min_voters = 1;
-  bool follows_peers = false;  // the node that was asked has members-follow-peers
+  std::string min_voters_error = {};  // if not empty, min_voters may be too low for this reason
+  bool follows_peers = false;         // the node that was asked has members-follow-peers
 };
 
 // The next command; empty if the members are those of `wanted`. kFailedPrecondition if a removal is

@@ -160,9 +160,8 @@ absl::Status order_by_master(const Masters& masters, WantedShards& shards) {
 // Replication brings no users along.
 absl::Status check_protection(const Options& options, NodeClient& node, const Master& master) {
   const absl::StatusOr<bool> theirs = NodeClient::needs_login(master.server, master.server.address);
-  if (!theirs.ok() || !*theirs) return theirs.status();
-  const absl::StatusOr<std::string> allowed = node.read_option("shard-allow-differences");
-  if (!allowed.ok() || *allowed == "yes") return allowed.status();
+  if (theirs.ok() && !*theirs) return absl::OkStatus();
+  if (node.read_option("shard-allow-differences").value_or("") == "yes") return absl::OkStatus();
   const absl::StatusOr<ClusterState> cluster = node.read_cluster();
   if (!cluster.ok()) return cluster.status();
   for (const ClusterState::Member& member : cluster->members) {  // each has its own requirepass
@@ -170,6 +169,7 @@ absl::Status check_protection(const Options& options, NodeClient& node, const Ma
     const absl::StatusOr<bool> own = NodeClient::needs_login(options.login, address);
     if (!own.ok()) return own.status();
     if (*own) continue;
+    if (!theirs.ok()) return theirs.status();
     return absl::AbortedError(base::concat(
         master.server.address, " needs a password, but ", address,
         " needs none. Give it the source's users, or set shard-allow-differences there"));

@@ -39,13 +39,6 @@ ListedShard shard_of(const resp::Reply& map) {
   return shard;
 }
 
-absl::StatusCode code_of_error(std::string_view text) {
-  if (text.starts_with("WRONGPASS")) return absl::StatusCode::kUnauthenticated;
-  const bool refused =
-      text.starts_with("ERR") || text.starts_with("NOPERM") || text.starts_with("NOAUTH");
-  return refused ? absl::StatusCode::kFailedPrecondition : absl::StatusCode::kUnavailable;
-}
-
 }  // namespace
 
 NodeClient::NodeClient(std::string address)
@@ -57,7 +50,8 @@ absl::StatusOr<NodeClient> NodeClient::open(client::ServerOptions login,
   NodeClient node(address);
   absl::Status status = node.connect(login);
   if (status.ok()) status = node.ask(login.login_command()).status();
-  if (!status.ok()) return status;
+  // A node that is forming its cluster refuses PING, but answers INFO.
+  if (!status.ok() && error_word(status) != "CLUSTERDOWN") return status;
   return node;
 }
 
@@ -66,8 +60,8 @@ absl::StatusOr<bool> NodeClient::needs_login(client::ServerOptions login,
   NodeClient node(address);
   absl::Status status = node.connect(login);
   if (status.ok()) status = node.ask({"PING"}).status();
-  if (status.ok() || absl::IsFailedPrecondition(status))
-    return base::view(status.message()).starts_with(address + ": NOAUTH");
+  if (status.ok()) return false;
+  if (error_word(status) == "NOAUTH" || error_word(status) == "NOPERM") return true;
   return status;
 }
 
@@ -75,9 +69,7 @@ absl::Status NodeClient::connect(client::ServerOptions& login) {
   login.address = address_;
   absl::Status status = client::complete_server(login);
   if (!status.ok()) return status;
-  status = connection_->open(login);
-  return status.ok() ? status
-                     : absl::UnavailableError(base::concat(address_, ": ", status.message()));
+  return client::prefixed(address_ + ": ", connection_->open(login));
 }
 
 absl::StatusOr<resp::Reply> NodeClient::ask(const Command& command) {
@@ -94,21 +86,28 @@ absl::StatusOr<resp::Reply> NodeClient::receive(std::string_view request) {
   }
   resp::Reply& reply = replies.front();
   if (reply.type != resp::Reply::Type::kError) return std::move(reply);
-  return absl::Status(code_of_error(reply.text), base::concat(address_, ": ", reply.text));
+  return status_of_reply(address_, reply.text);
 }
 
 absl::StatusOr<std::string> NodeClient::read_option(const std::string& name) {
   const absl::StatusOr<resp::Reply> reply = ask({"CONFIG", "GET", name});
-  if (absl::IsFailedPrecondition(reply.status())) return std::string();
   if (!reply.ok()) return reply.status();
   return reply->elements.empty() ? std::string() : reply->elements.back().text;
 }
 
-// If CONFIG is renamed, the leader itself still refuses a removal below its write quorum.
-absl::StatusOr<int64_t> NodeClient::read_number_option(const std::string& name) {
-  const absl::StatusOr<std::string> value = read_option(name);
-  if (!value.ok()) return value.status();
-  return base::parse_integer<int64_t>(*value).value_or(0);
+// CONFIG may be renamed or denied. INFO then has write-quorum, but not min-replicas-to-write.
+absl::Status NodeClient::read_min_voters(ClusterState& cluster) {
+  const auto number = [](std::string_view text) {  // 0 for a word, such as "majority"
+    return base::parse_integer<int64_t>(text).value_or(0);
+  };
+  const absl::StatusOr<std::string> quorum = read_option("write-quorum");
+  const auto replicas = quorum.ok() ? read_option("min-replicas-to-write") : quorum;
+  if (replicas.ok()) cluster.min_voters = std::max(number(*quorum), number(*replicas) + 1);
+  if (!absl::IsFailedPrecondition(replicas.status())) return replicas.status();
+  cluster.min_voters_error = base::view(replicas.status().message());
+  const absl::StatusOr<resp::Reply> info = ask({"INFO", "quorum"});
+  if (info.ok()) cluster.min_voters = std::max<int64_t>(info_number(*info, "write_quorum"), 1);
+  return absl::IsFailedPrecondition(info.status()) ? absl::OkStatus() : info.status();
 }
 
 absl::StatusOr<ClusterState> NodeClient::read_cluster() {
@@ -120,13 +119,9 @@ absl::StatusOr<ClusterState> NodeClient::read_cluster() {
   // A node that cannot reach the leader answers by itself, and knows nothing of the others.
   if (std::ranges::count(cluster.members, "leader", &Member::role) == 0 ||
       std::ranges::count(cluster.members, "unknown", &Member::state) != 0) {
-    return absl::UnavailableError(base::concat(address_, ": it has no leader"));
+    return no_leader_error(address_, "it has no leader");
   }
-  const absl::StatusOr<int64_t> quorum = read_number_option("write-quorum");
-  if (!quorum.ok()) return quorum.status();
-  const absl::StatusOr<int64_t> replicas = read_number_option("min-replicas-to-write");
-  if (!replicas.ok()) return replicas.status();
-  cluster.min_voters = std::max(*quorum, *replicas + 1);
+  if (absl::Status status = read_min_voters(cluster); !status.ok()) return status;
   const absl::StatusOr<Declared> declared = read_declared();
   if (!declared.ok()) return declared.status();
   cluster.follows_peers = declared->follows_peers;
@@ -135,10 +130,16 @@ absl::StatusOr<ClusterState> NodeClient::read_cluster() {
 
 absl::StatusOr<NodeClient::Declared> NodeClient::read_declared() {
   const absl::StatusOr<resp::Reply> info = ask({"INFO", "quorum"});
-  if (absl::IsFailedPrecondition(info.status())) return Declared();  // INFO may be renamed
+  if (absl::IsFailedPrecondition(info.status())) {  // INFO may be renamed or denied
+    const absl::StatusOr<std::string> follows = read_option("members-follow-peers");
+    // Without CONFIG no list can be declared, so MEMBER is the only way left.
+    if (absl::IsFailedPrecondition(follows.status())) return Declared();
+    if (!follows.ok()) return follows.status();
+    return Declared{.follows_peers = *follows == "yes"};
+  }
   if (!info.ok()) return info.status();
   if (info_field(*info, "node_role") == "removed")  // its INFO lacks these fields
-    return absl::UnavailableError(base::concat(address_, ": it is no longer a member"));
+    return no_leader_error(address_, "it is no longer a member");
   const std::string equal = info_field(*info, "members_equal_peers");
   return Declared{!equal.empty(), equal == "yes", info_field(*info, "members_wait_reason")};
 }
@@ -168,22 +169,21 @@ absl::StatusOr<ShardList> NodeClient::read_shards() {
   return shards;
 }
 
-bool accepts_connections(const std::string& address) {
-  client::ServerOptions plain;
-  plain.address = address;
-  return client::complete_server(plain).ok() && client::Connection(kReplyTimeout).open(plain).ok();
-}
-
 absl::StatusOr<ReachedCluster> reach_cluster(const client::ServerOptions& login,
                                              const std::vector<std::string>& addresses) {
-  absl::Status unavailable, refusal;
+  absl::Status out_of_service, unanswered, refusal;
   for (const std::string& address : addresses) {
     absl::StatusOr<NodeClient> node = NodeClient::open(login, address);
     absl::StatusOr<ClusterState> state = node.ok() ? node->read_cluster() : node.status();
     if (state.ok()) return ReachedCluster{*std::move(node), *std::move(state)};
-    (absl::IsUnavailable(state.status()) ? unavailable : refusal).Update(state.status());
+    (is_out_of_service(state.status())     ? out_of_service
+     : absl::IsUnavailable(state.status()) ? unanswered
+                                           : refusal)
+        .Update(state.status());
   }
-  return refusal.ok() ? unavailable : refusal;
+  refusal.Update(unanswered);
+  if (absl::IsInvalidArgument(refusal)) return refusal;  // such as a missing password file
+  return refusal.ok() ? out_of_service : client::prefixed("could not ask ", refusal);
 }
 
 }  // namespace kvorum::ctl

@@ -1,5 +1,5 @@
-// A connection to one node, logged in. Every call blocks. Errors begin with the node's address, and
-// are kUnavailable if the node is down or has no leader, and kUnauthenticated for a wrong password.
+// A connection to one node, logged in. Every call blocks. Errors begin with the node's address;
+// failures.h tells their kinds apart.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "tools/client/connection.h"
+#include "tools/ctl/failures.h"
 #include "tools/ctl/member_plan.h"
 #include "tools/ctl/shard_list.h"
 
@@ -25,7 +26,7 @@ class NodeClient {
   [[nodiscard]] absl::StatusOr<resp::Reply> ask(const Command& command);
   // Sends `request`, if any, and reads one reply.
   [[nodiscard]] absl::StatusOr<resp::Reply> receive(std::string_view request = {});
-  // Empty if the option is hidden, or CONFIG is renamed.
+  // Empty if the option is hidden.
   [[nodiscard]] absl::StatusOr<std::string> read_option(const std::string& name);
   // An error unless the answer is the leader's.
   [[nodiscard]] absl::StatusOr<ClusterState> read_cluster();
@@ -45,8 +46,7 @@ class NodeClient {
   explicit NodeClient(std::string address);
   // Also completes `login`.
   [[nodiscard]] absl::Status connect(client::ServerOptions& login);
-  // 0 if the option's value is a word, such as "majority".
-  [[nodiscard]] absl::StatusOr<int64_t> read_number_option(const std::string& name);
+  [[nodiscard]] absl::Status read_min_voters(ClusterState& cluster);
 
   std::string address_;
   std::unique_ptr<client::Connection> connection_;
@@ -57,15 +57,13 @@ class NodeClient {
 // 0 if the field is missing.
 [[nodiscard]] int64_t info_number(const resp::Reply& info, std::string_view name);
 
-// True also if TLS or the login would fail.
-[[nodiscard]] bool accepts_connections(const std::string& address);
-
 struct ReachedCluster {
   NodeClient node;
   ClusterState state;
 };
 
-// Through the first node that has a leader. kUnavailable only if all nodes are.
+// Through the first node that has a leader. The error is_out_of_service() only if that of each node
+// is. Otherwise it begins with "could not ask", which the chart's members.sh looks for.
 [[nodiscard]] absl::StatusOr<ReachedCluster> reach_cluster(
     const client::ServerOptions& login, const std::vector<std::string>& addresses);
 

@@ -117,6 +117,8 @@ move-in  makes one empty cluster follow each master of a Redis Cluster, and wait
 --drop-keys  lets replace delete the keys that a backup has in other shards' slots, and lets
          remove move keys from a shard that evicts none to a cache.
 --accept-empty-slots  lets replace go on although no backup has some of the lost slots.
+--assume-stopped  lets replace, shrink and move-in take a node that does not answer for stopped.
+         Without it, only a refused connection or an unknown name counts as stopped.
 --source  HOST:PORT of any node of the Redis Cluster. Its login has the options below with
          --source- before their names, and KVORUM_SOURCE_PASSWORD.
 --switch  lets move-in pause the writers of the source for a day, and make the clusters shards.
@@ -126,8 +128,9 @@ move-in  makes one empty cluster follow each master of a Redis Cluster, and wait
 
 --option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
          and its file peers lists the current nodes, which are the default LIST of check. If peers
-         is missing or equals LIST, members prepares a rolling update: it succeeds if no leader
-         answers, and fails if restarting the nodes, highest id first, would stop the writes.
+         is missing or equals LIST, members prepares a rolling update: it succeeds if each node is
+         down or has no leader. It fails if it cannot ask, or if restarting the nodes, highest id
+         first, would stop the writes.
 
 --timeout  SECONDS to wait for a leader, a login, a node or moving slots. Slots go on moving
          afterwards. Default: 180.
@@ -163,6 +166,7 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   app.add_option("--timeout", timeout_s)->check(CLI::Range(0, kYearS));
   app.add_flag("--drop-keys", options.drops_keys);
   app.add_flag("--accept-empty-slots", options.accepts_empty_slots);
+  app.add_flag("--assume-stopped", options.assumes_stopped);
   app.add_flag("--switch", options.switches);
   app.add_flag("--before-restarts", options.before_restarts);
   app.add_option("--source", options.source.address);

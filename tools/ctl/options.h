@@ -35,6 +35,7 @@ struct Options {
   client::ServerOptions login;   // without an address
   client::ServerOptions source;  // any node of a Redis Cluster
   bool switches = false, drops_keys = false, accepts_empty_slots = false, before_restarts = false;
+  bool assumes_stopped = false;
   std::chrono::seconds timeout{180};
 };
 

@@ -18,9 +18,7 @@ absl::Status open_local(client::Connection& connection, int port) {
   client::ServerOptions server;
   server.host = "127.0.0.1";
   server.port = std::to_string(port);
-  absl::Status status = connection.open(server);
-  if (status.ok()) return status;
-  return absl::UnavailableError(base::concat("port ", port, ": ", status.message()));
+  return client::prefixed(base::concat("port ", port, ": "), connection.open(server));
 }
 
 absl::Status ask_metrics_port(client::Connection& connection) {
@@ -57,7 +55,7 @@ absl::Status check_readiness(int metrics_port) {
   absl::Status status =
       open_local(connection, metrics_port != 0 ? metrics_port : kUsualMetricsPort);
   if (status.ok()) return ask_metrics_port(connection);
-  return metrics_port == 0 ? ask_client_port() : status;
+  return metrics_port == 0 && client::is_down(status) ? ask_client_port() : status;
 }
 
 }  // namespace kvorum::ctl

@@ -1,6 +1,7 @@
 // The command `replace`: restored or empty clusters take the slots of lost shards.
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,17 +26,57 @@ bool survives(const WantedShard& shard) {
 // Otherwise it is empty, or its backup is from before there were several shards.
 bool knows_its_slots(const WantedShard& shard) { return shard.known.size() > 1; }
 
+// SHARD LIST has only the last known leader. CLUSTER SHARDS has all nodes, but no shard ids.
+absl::StatusOr<std::set<std::string>> read_addresses(NodeClient& survivor,
+                                                     const ListedShard& shard) {
+  const absl::StatusOr<resp::Reply> rows = survivor.ask({"CLUSTER", "SHARDS"});
+  if (!rows.ok()) return rows.status();
+  std::set<std::string> addresses = {shard.leader};
+  const SlotSet slots = parse_slots(shard.slots);
+  for (const resp::Reply& row : rows->elements) {
+    const std::vector<resp::Reply>& bounds = client::field(row, "slots").elements;
+    if (bounds.empty() || std::cmp_not_equal(bounds.front().integer, slots._Find_first())) continue;
+    for (const resp::Reply& node : client::field(row, "nodes").elements) {
+      addresses.insert(base::concat(client::field(node, "endpoint").text, ":",
+                                    client::field(node, "port").integer));
+    }
+  }
+  return addresses;
+}
+
+// OK if nothing runs at `address`, or another cluster does.
+absl::Status check_node_is_gone(const Options& options, const std::string& address,
+                                const ListedShard& shard) {
+  absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
+  const auto info =
+      node.ok() ? node->ask({"INFO", "persistence", "replication", "shards"}) : node.status();
+  if (counts_as_stopped(options, info.status())) return absl::OkStatus();
+  if (!info.ok()) {
+    return absl::AbortedError(base::concat(
+        "could not ask whether a shard that is not listed still serves: ", info.status().message(),
+        ". List it, or stop its nodes. If their machines are off, give --assume-stopped"));
+  }
+  if (info_field(*info, "loading") == "1") return absl::UnavailableError(address + " is loading");
+  const std::string state = info_field(*info, "shard_state");
+  if (info_field(*info, "master_replid") != shard.id || (state != "serving" && state != "detached"))
+    return absl::OkStatus();
+  return absl::AbortedError(address + " still serves: list it, or stop its nodes");
+}
+
 // A shard that was merely forgotten in the list would go on serving the slots that others now get.
-absl::Status check_others_are_lost(const Options& options, const WantedShards& shards) {
+absl::Status check_others_are_lost(const Options& options, WantedShards& shards) {
   auto replacements = std::ssize(shards) - std::ranges::count_if(shards, survives);
   for (const ListedShard& other : shards.front().known) {
     const auto is_it = [&](const WantedShard& each) {
       return survives(each) && each.id == other.id;
     };
     if (std::ranges::any_of(shards, is_it)) continue;
-    const absl::StatusOr<WantedShard> there = reach_shard(options, {{1, other.leader}});
-    if (there.ok() && is_it(*there))
-      return absl::AbortedError(other.leader + " still serves: list it, or stop its nodes");
+    const auto addresses = read_addresses(shards.front().node, other);
+    if (!addresses.ok()) return addresses.status();
+    for (const std::string& address : *addresses) {
+      if (absl::Status status = check_node_is_gone(options, address, other); !status.ok())
+        return status;
+    }
     if (other.link == "up") return absl::UnavailableError(other.leader + " is still linked");
     if (!other.slots.empty() && replacements-- == 0)
       return absl::AbortedError("more shards are missing than replaced, such as " + other.leader);

@@ -53,7 +53,8 @@ absl::Status make_join_steps(const Options& options, WantedShards& shards, size_
 absl::Status copy_functions_to_new_shards(WantedShards& shards) {
   WantedShard& first = shards.front();
   const absl::StatusOr<resp::Reply> dump = first.node.ask({"FUNCTION", "DUMP"});
-  if (absl::IsFailedPrecondition(dump.status())) return absl::OkStatus();  // it may be renamed
+  // FUNCTION may be renamed. A receiver that lacks a library then refuses the move.
+  if (error_word(dump.status()) == "ERR") return absl::OkStatus();
   absl::Status status = dump.status();
   for (const ListedShard& each : first.known) {
     const auto shard = std::ranges::find(shards, each.id, &WantedShard::id);
@@ -139,18 +140,18 @@ absl::Status make_shrink_steps(WantedShards& shards, bool& drain_sent) {
 // A cache evicts to receive, and may then choose the keys that it has just got.
 absl::Status check_no_cache_receives(const Options& options, WantedShard& leaving) {
   if (options.drops_keys || leaving.self().slots.empty()) return absl::OkStatus();
-  const absl::StatusOr<std::string> own = leaving.node.read_option("maxmemory-policy");
-  if (!own.ok() || *own != "noeviction") return own.status();
+  const absl::StatusOr<resp::Reply> own = leaving.node.ask({"INFO", "memory"});
+  if (!own.ok() || info_field(*own, "maxmemory_policy") != "noeviction") return own.status();
   for (const ListedShard& other : leaving.known) {
     if (other.id == leaving.id) continue;
     absl::StatusOr<NodeClient> node = NodeClient::open(options.login, other.leader);
-    const auto theirs = node.ok() ? node->read_option("maxmemory-policy") : node.status();
+    const auto theirs = node.ok() ? node->ask({"INFO", "memory"}) : node.status();
     if (!theirs.ok()) return theirs.status();
-    if (theirs->empty() || *theirs == *own) continue;
-    if (node->read_option("maxmemory").value_or("") == "0") continue;
+    const std::string policy = info_field(*theirs, "maxmemory_policy");
+    if (policy == "noeviction" || info_number(*theirs, "maxmemory") == 0) continue;
     return absl::AbortedError(base::concat(
         leaving.node.address(), " has maxmemory-policy noeviction, but ", other.leader, " has ",
-        *theirs, " and may evict the moved keys. Change that, or give --drop-keys"));
+        policy, " and may evict the moved keys. Change that, or give --drop-keys"));
   }
   return absl::OkStatus();
 }
@@ -174,11 +175,10 @@ absl::Status make_remove_steps(const Options& options, WantedShards& shards, boo
 // For a cluster that cannot answer as a whole. A node that is down may never have started.
 absl::Status check_no_node_has_keys(const Options& options, const PeerList& nodes) {
   for (const std::string& address : addresses_of(nodes)) {
-    if (!accepts_connections(address)) continue;
     absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
     const absl::StatusOr<resp::Reply> info =
         node.ok() ? node->ask({"INFO", "keyspace"}) : node.status();
-    if (absl::StrContains(info.status().message(), "The cluster is forming")) continue;
+    if (counts_as_stopped(options, info.status())) continue;
     if (!info.ok()) return info.status();
     if (absl::StrContains(info->text, "keys="))
       return absl::UnavailableError(address + " still has keys");

@@ -14,10 +14,13 @@ absl::StatusOr<WantedShard> reach_shard(const Options& options, const PeerList& 
   WantedShard shard{std::move(cluster->node)};
   // The leader answers this, whereas a follower's INFO may lag.
   absl::StatusOr<ShardList> known = shard.node.read_shards();
-  if (base::view(known.status().message()).ends_with("is not a shard")) return shard;
-  const absl::StatusOr<std::string> state =
-      known.ok() ? shard.node.read_shard_state() : known.status();
+  if (!known.ok() && error_word(known.status()) != "ERR") return known.status();
+  const absl::StatusOr<std::string> state = shard.node.read_shard_state();
   if (!state.ok()) return state.status();
+  if (!known.ok()) {
+    if (state->empty()) return shard;
+    return known.status();
+  }
   const auto self = std::ranges::find(*known, "self", &ListedShard::link);
   if (state->empty() || self == known->end())
     return absl::UnavailableError(shard.node.address() + ": it is catching up");
@@ -46,6 +49,11 @@ absl::Status send_and_say(WantedShards& shards, const Command& command) {
   absl::Status status = shards.front().node.ask(command).status();
   if (status.ok()) say(absl::StrJoin(command, " "));
   return status;
+}
+
+bool counts_as_stopped(const Options& options, const absl::Status& status) {
+  const bool silent = absl::IsUnavailable(status) && error_word(status).empty();
+  return client::is_down(status) || (silent && options.assumes_stopped);
 }
 
 storage::SlotSet parse_slots(std::string_view text) {

@@ -36,6 +36,9 @@ using WantedShards = std::vector<WantedShard>;  // the first takes the commands 
     const Options& options, absl::FunctionRef<absl::Status(WantedShards&)> attempt);
 [[nodiscard]] absl::Status send_and_say(WantedShards& shards, const Command& command);
 
+// Whether a node that failed with `status` may be taken for stopped.
+[[nodiscard]] bool counts_as_stopped(const Options& options, const absl::Status& status);
+
 // Reads the ranges among the words of `text`, as SHARD LIST and CLUSTER NODES write them.
 [[nodiscard]] storage::SlotSet parse_slots(std::string_view text);
 // Appends SLOTS and the ranges, for SHARD CREATE.

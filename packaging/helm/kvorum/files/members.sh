@@ -34,6 +34,12 @@ while IFS= read -r "${brief_wait[@]}" line; do
   fi
 done < <(exec kvorum-ctl "$@")
 if [[ ${#brief_wait[@]} -gt 0 && $last_line = "waiting: "* ]]; then
+  # The cluster may be serving, with a node down that the restarts would need.
+  if [[ $guard = yes && $last_line = "waiting: could not ask "* ]]; then
+    echo "refused: could not ask whether the pods can restart safely." \
+      "To go on anyway, upgrade with checks.restarts=false, or roll back with --no-hooks."
+    exit 1
+  fi
   echo "going on, because this may be a repair, and it removes no node"
   exit 0
 fi

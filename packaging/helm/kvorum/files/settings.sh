@@ -15,7 +15,7 @@ kvorum-server "$@" --supervised=no --daemonize=yes || exit
 socket=/tmp/kvorum.sock
 export REDISCLI_AUTH=${PASSWORD:-none}
 if ! reply=$(redis-cli -s $socket --user default MEMBER HELP 2>&1) ||
-  [[ $reply =~ WRONGPASS|NOPERM|"unknown command" ]]; then
+  [[ $reply != *REMOVE* ]]; then
   echo "refused: the chart needs the user default with its password, and MEMBER: $reply" >&2
   exit 1
 fi
