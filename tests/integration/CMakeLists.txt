@@ -109,7 +109,8 @@ foreach(test IN ITEMS ${operating_tests} shards.FullReceiver
                       live_reading.Filling live_reading.Reusing live_reading.Members
                       live_reading.Unfinished live_reading.Damaged
                       shards.FullSender shards.MovingSlots shards.Reshaping shards.Operating
-                      shards.Control shard_move_in.MovingIn shard_replace.Replacing
+                      shards.Control shard_move_in.MovingIn shard_move_in.Switching
+                      shard_replace.Replacing
                       archive.Directory archive.Remote archive_s3.S3 archive_start.Optional
                       archive_store.Outages archive_store.Uploads archive_store.Week
                       recover.Finding recover.Recovering recover.Clusters

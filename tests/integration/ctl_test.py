@@ -39,6 +39,14 @@ class Members(ContainerTest):
         self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 5)
         self.assertIn("node 2 is lost", self.ctl("check", "--timeout", "0", code=1))
 
+    def test_a_list_that_is_too_short_adds_no_node(self):
+        self.make_nodes(4, "--write-quorum", "3")
+        self.run_first(3)
+        first, _, _, fourth = self.peer_list(4).split(",")
+        self.assertRegex(self.ctl("members", "--timeout", "0", f"{first},{fourth}", code=1),
+                         "need 3 voters.*Nothing has changed")
+        self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 3)
+
     def test_a_cluster_that_is_down_blocks_only_a_change_of_members(self):
         self.make_nodes(3)
         self.assertIn("stay as they are", self.ctl("members", self.peer_list(3)))

@@ -80,6 +80,16 @@ class Tool(DeclaredTest):
         self.run_first(1)
         self.check_no_write_is_lost()
 
+    def test_a_change_that_times_out_is_taken_back(self):
+        self.make_nodes(3, *FOLLOW)
+        self.run_first(3)
+        self.assertIn("plan: MEMBER REMOVE 3", self.ctl("members", "--dry-run", self.peer_list(2)))
+        self.assertIn("The members now: 1 2 3",
+                      self.ctl("members", "--timeout", "0", self.peer_list(2), code=1))
+        for node in self.nodes:
+            self.assertEqual(node.ask("CONFIG", "GET", "peers")[1].decode().split(),
+                             self.peer_list(3).split(","))
+
     def test_a_removed_node_returns_to_its_file_and_can_be_added_back(self):
         self.make_nodes(3, *FOLLOW)
         self.run_first(3)

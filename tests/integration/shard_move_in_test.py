@@ -1,13 +1,16 @@
 """Shards take over from a live Redis Cluster. See migration_fixture.py."""
 
 import contextlib
+import signal
+import socket
+import subprocess
 import unittest
 
 from migration_fixture import Refused, Writer, free_port, replication, wait_for
 from shards_test import ShardsTest, address, keys_at
 
 
-class MovingIn(ShardsTest):
+class MoveInTest(ShardsTest):
     SLOTS = ((0, 5999, 16000, 16383), (6000, 9999), (10000, 15999))
 
     def live_cluster(self):
@@ -38,6 +41,8 @@ class MovingIn(ShardsTest):
         self.addCleanup(writer.ended.set)
         return masters, writer
 
+
+class MovingIn(MoveInTest):
     def test_a_live_redis_cluster_moves_in(self):
         masters, writer = self.cluster_in_use()
         shards = [self.candidate(size) for size in (1, 1, 3)]
@@ -175,6 +180,100 @@ class MovingIn(ShardsTest):
             shard.ask("CONFIG", "SET", "shard-allow-differences", "yes")
         self.ctl("move-in", shards, *flags)
         self.assertEqual(sum(shard.ask("DBSIZE") for shard in shards), 50)
+
+
+class Switching(MoveInTest):
+    """A switch that fails leaves the source serving."""
+
+    def setUp(self):
+        super().setUp()
+        self.masters = self.live_cluster()
+        self.shards = [self.candidate() for _ in self.masters]
+
+    def move_in(self, *flags, code=0):
+        source = ("--source", address(self.masters[0]), "--timeout", "5")
+        return self.ctl("move-in", self.shards, *source, *flags, code=code)
+
+    def is_paused(self, node):
+        """A pause holds PUBLISH too, which needs no slot and works at a replica."""
+        with socket.create_connection(("127.0.0.1", node.port), timeout=1) as connection:
+            connection.sendall(b"PUBLISH channel message\r\n")
+            with contextlib.suppress(TimeoutError):
+                return not connection.recv(1)
+        return True
+
+    def check_source_serves(self):
+        self.assertEqual([self.is_paused(master) for master in self.masters], [False] * 3)
+
+    def check_refused_at_once(self, reason):
+        output = self.move_in("--switch", code=1)
+        self.assertRegex(output, f"{reason}.*Nothing has changed")
+        self.check_source_serves()
+
+    def test_a_target_with_another_secret_is_refused_before_the_copy(self):
+        self.shards[2].ask("CONFIG", "SET", "shard-secret", "another")
+        self.check_refused_at_once(f"no link to {address(self.shards[2].nodes[0])}")
+        self.assertEqual(replication(self.shards[0].leader())["source_phase"], "none")
+
+    def test_a_follower_without_peers_is_refused_before_the_pause(self):
+        self.shards[1] = self.world.add_cluster("without-peers")
+        self.shards[1].add_flags("--shard-secret", "secret")
+        self.shards[1].start()
+        for shard, master in zip(self.shards, self.masters, strict=True):
+            self.follow(shard.leader(), master)
+        self.check_refused_at_once("option peers")
+
+    def test_keys_in_another_database_are_refused_before_the_pause(self):
+        # A Redis Cluster has only database 0, so the key comes from an earlier source.
+        plain = self.peer()
+        plain.ask("EVAL", "redis.call('SELECT', 1) redis.call('SET', 'key', 1)", 0)
+        self.follow(self.shards[0].leader(), plain)
+        self.check_refused_at_once("keys in db1")
+
+    def test_a_master_that_refuses_the_pause_leaves_the_others_serving(self):
+        self.masters[2].ask("ACL", "SETUSER", "default", "-client|pause")
+        self.check_refused_at_once("NOPERM")
+
+    def test_a_dry_run_only_shows_the_plan(self):
+        output = self.move_in("--switch", "--dry-run")
+        self.assertRegex(output, "(?s)plan: REPLICAOF.*plan: pause.*plan: SHARD CREATE")
+        self.assertEqual(replication(self.shards[0].leader())["source_phase"], "none")
+        self.check_source_serves()
+
+    def test_a_refusal_after_the_pause_ends_the_pause(self):
+        self.move_in()
+        self.shards[2].ask("ACL", "SETUSER", "default", "-config")
+        self.check_refused_at_once("NOPERM")
+        self.shards[2].ask("ACL", "SETUSER", "default", "+config")
+        self.shards[0].ask("ACL", "SETUSER", "default", "-shard|create")
+        self.assertIn("The source takes writes again", self.move_in("--switch", code=1))
+        self.check_source_serves()
+        self.shards[0].ask("ACL", "SETUSER", "default", "+shard|create")
+        self.move_in("--switch")
+
+    def test_a_signal_ends_the_pause(self):
+        def signal_at_switch(request):
+            if b"ONE" in request:
+                tool.send_signal(signal.SIGTERM)
+            return request
+
+        self.move_in()
+        proxied = self.behind_proxy(self.shards[0], alter_request=signal_at_switch)
+        listed = [proxied, *self.shards[1:]]
+        words = self.words("move-in", listed, "--source", address(self.masters[0]), "--switch")
+        tool = subprocess.Popen(words, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertRegex(tool.communicate()[0], "interrupted.*The source takes writes again")
+        self.check_source_serves()
+
+    def test_the_replicas_are_paused_too(self):
+        master, bus = self.masters[0], free_port()
+        replica = self.peer("--cluster-enabled", "yes", "--cluster-port", str(bus))
+        master.ask("CLUSTER", "MEET", "127.0.0.1", replica.port, bus)
+        wait_for(lambda: replica.ask("CLUSTER", "REPLICATE", master.ask("CLUSTER", "MYID")),
+                 "it knows its master")
+        wait_for(lambda: b"slave" in master.ask("CLUSTER", "NODES"), "its master knows it")
+        self.move_in("--switch")
+        self.assertTrue(self.is_paused(replica))
 
 
 if __name__ == "__main__":

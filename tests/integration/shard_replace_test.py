@@ -165,10 +165,50 @@ class Replacing(ShardsTest):
     def test_no_users_are_copied_if_the_survivors_differ(self):
         _, first, second = listed = self.lose_after_password_change(3)
         second.ask("ACL", "SETUSER", "app", "resetpass", ">own")
+        wait_for(lambda: b"users" in [as_map(row)["differs"] for row in first.ask("SHARD", "LIST")],
+                 "the first knows")
+        self.assertRegex(self.ctl("replace", listed, code=1), "differ in users.*Nothing has")
+        self.assertEqual(listed[0].leader().info("shards")["shard_state"], "restored")
+        first.ask("SHARD", "DETACH")  # as by an interrupted run; they cannot be compared then
         for _ in range(2):  # the second run takes the replacement for a survivor
             self.assertIn("differ in users", self.ctl("replace", listed, code=1))
             self.check_password(first, "new", "old")
             self.check_password(second, "own", "new")
+
+    def test_a_dry_run_and_a_wrong_secret_detach_no_survivor(self):
+        replacement, survivor = listed = self.lose_after_password_change(2)
+        self.assertRegex(self.ctl("replace", listed, "--dry-run"),
+                         "plan: SHARD DETACH.*\nplan: SHARD CREATE.*\nplan: SHARD ALIGN")
+        replacement.ask("CONFIG", "SET", "shard-secret", "another")
+        self.assertRegex(self.ctl("replace", listed, code=1), "no link.*Nothing has changed")
+        self.assertNotIn("cmdstat_shard|detach", survivor.leader().info("commandstats"))
+
+    def test_a_lost_connection_leaves_no_survivor_detached(self):
+        def hang_up_at_create(request):
+            if b"SLOTS" in request:
+                raise ConnectionError
+            return request
+
+        replacement, survivor = self.lose_after_password_change(2)
+        replacement.leader()
+        proxied = self.behind_proxy(survivor, alter_request=hang_up_at_create)
+        self.assertIn("is attached again",
+                      self.ctl("replace", [replacement, proxied], "--timeout", "0", code=1))
+        self.assertEqual(survivor.leader().info("shards")["shard_state"], "serving")
+
+    def test_an_option_that_does_not_fit_is_named_and_is_no_failure(self):
+        survivor, lost = shards = [self.candidate() for _ in range(2)]
+        self.create(*shards)
+        lost.ask("SET", "foo", "x" * 3_000_000)
+        self.back_up(lost)
+        lost.nodes[0].kill()
+        survivor.ask("ACL", "SETUSER", "app", "on", ">new")
+        survivor.ask("CONFIG", "SET", "maxmemory", "2mb")
+        listed = [survivor, self.restored(lost)]
+        output = self.ctl("replace", listed)
+        self.assertRegex(output, "warning: .*maxmemory")
+        self.assertNotIn("passwords", output)
+        self.check_password(listed[1], "new", "old")
 
 
 if __name__ == "__main__":

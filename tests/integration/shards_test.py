@@ -70,6 +70,11 @@ class ShardsTest(MigrationTest):
     def peer_list(self, shard):
         return ",".join(f"{i}={address(node)}" for i, node in enumerate(shard.nodes, 1))
 
+    def behind_proxy(self, shard, **alterations):
+        server = Endpoint("127.0.0.1", shard.nodes[0].port)
+        proxy = self.enterContext(AlteringProxy(server, **alterations))
+        return SimpleNamespace(nodes=[proxy.endpoint])
+
     def words(self, command, shards, *flags):
         return [os.environ["KVORUM_CTL"], command, *flags, *map(self.peer_list, shards)]
 
@@ -311,6 +316,44 @@ class Control(ShardsTest):
         self.ctl("remove", [durable], "--drop-keys")
         self.check_slots([cache], 16384)
 
+    def test_a_dry_run_shows_the_plan_and_changes_nothing(self):
+        first, second = shards = [self.candidate() for _ in range(2)]
+        self.assertIn("plan: SHARD ADD", self.ctl("join", shards, "--dry-run"))
+        self.assertEqual(first.leader().info("shards")["shard_enabled"], "0")
+        self.ctl("join", shards)
+        self.assertIn("plan: move the slots", self.ctl("rebalance", shards, "--dry-run"))
+        self.assertIn("plan: SHARD REMOVE", self.ctl("remove", [first], "--dry-run"))
+        self.assertIn("plan: SHARD REMOVE", self.ctl("shrink", [second], "--dry-run"))
+        self.check_slots(shards, 0, 16384)
+        self.assertFalse(any(as_map(row)["drained"] for row in first.ask("SHARD", "LIST")))
+
+    def test_join_asks_all_clusters_before_it_changes_the_first(self):
+        first, second = shards = [self.candidate() for _ in range(2)]
+        second.ask("CONFIG", "SET", "shard-secret", "another")
+        self.assertIn("Nothing has changed", self.ctl("join", shards, "--timeout", "0", code=1))
+        self.assertEqual(first.leader().info("shards")["shard_enabled"], "0")
+
+    def test_a_shrink_for_the_chart_that_times_out_stops_draining(self):
+        first, paused, leaving = shards = [self.candidate() for _ in range(3)]
+        self.create(*shards)
+        for key in ("a", "d", "e", "foo"):  # in both halves of its slots
+            leaving.ask("SET", key, 1)
+        paused.ask("CLIENT", "PAUSE", 600_000, "WRITE")
+        file = self.directory / "leaving"
+        file.write_text(self.peer_list(leaving))
+        self.assertIn("The drain is cancelled", self.ctl(
+            "shrink", [first, paused], "--leaving", file, "--timeout", "1", code=1))
+        paused.ask("CLIENT", "UNPAUSE")
+        own = next(row for row in map(as_map, leaving.ask("SHARD", "LIST"))
+                   if row["link"] == b"self")
+        self.assertEqual((own["moves"], own["drained"]), ([], 0))
+        self.assertTrue(own["slots"])
+
+    def test_a_mistyped_folder_and_a_misplaced_flag_are_named(self):
+        output = self.ctl("shrink", [self.candidate()], "--switch", "--leaving",
+                          self.directory / "mistyped/peers", code=1)
+        self.assertRegex(output, "ignores --switch\n.*no such folder")
+
     def test_a_growth_that_is_stuck_is_taken_back(self):
         first, paused, dead = shards = [self.candidate() for _ in range(3)]
         self.ctl("join", shards)
@@ -390,11 +433,6 @@ class Control(ShardsTest):
             self.ctl("join", [shard])
         other.ask("SET", "key", 1)
         return first, other
-
-    def behind_proxy(self, shard, **alterations):
-        server = Endpoint("127.0.0.1", shard.nodes[0].port)
-        proxy = self.enterContext(AlteringProxy(server, **alterations))
-        return SimpleNamespace(nodes=[proxy.endpoint])
 
     def test_a_leaving_cluster_whose_answer_is_lost_may_have_keys(self):
         def hang_up_at(word, request):

@@ -67,6 +67,7 @@ LOGIN = ["--{0}user name", "--{0}password-file file", "--{0}tls", "--{0}cacert f
 CLIENT_FLAGS = {
     "kvorum-ctl": ["--option-dir .", "--leaving file", "--timeout 1", "--before-restarts",
                    "--drop-keys", "--accept-empty-slots", "--source host:1", "--switch",
+                   "--dry-run", "--assume-stopped",
                    *(flag.format(side) for flag in LOGIN for side in ("", "source-"))],
     "kvorum-compare": ["--match a*", "--patience 1", "--timeout 1",
                        *(flag.format(side) for flag in LOGIN for side in ("source-", "copy-"))],

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_join.h"
@@ -29,13 +31,18 @@ absl::Status check_node(const Options& options, const std::string& address, cons
 struct Declaration {
   bool all_follow = true;  // all connected members have members-follow-peers
   std::string wait_reason = "the leader is changing the members";
+  struct Receiver {
+    NodeClient node;
+    std::string old_peers;
+  };
+  std::vector<Receiver> receivers;
 };
 
-// Gives the list to each connected member that follows its `peers`, ahead of its files. Without
-// `changes`, only to those that still have another list, such as that of a failed upgrade.
-absl::StatusOr<Declaration> declare_list(const client::ServerOptions& login,
-                                         const ClusterState& cluster, const PeerList& wanted,
-                                         bool changes) {
+// Each connected member that follows its `peers` is to get the list, ahead of its files. Without
+// `changes`, only those that still have another list, such as that of a failed upgrade.
+absl::StatusOr<Declaration> plan_declaration(const client::ServerOptions& login,
+                                             const ClusterState& cluster, const PeerList& wanted,
+                                             bool changes) {
   Declaration result;
   for (const ClusterState::Member& member : cluster.members) {
     // In a copy of a cluster, the address of a lost member may be that of the original.
@@ -52,15 +59,47 @@ absl::StatusOr<Declaration> declare_list(const client::ServerOptions& login,
     if (!declared->follows_peers && member.role != "learner") result.all_follow = false;
     if (!declared->wait_reason.empty()) result.wait_reason = declared->wait_reason;
     if (!declared->follows_peers || (declared->equal && !changes)) continue;
-    const auto reply = node->ask({"CONFIG", "SET", "peers", peer_list_text(wanted)});
-    if (!reply.ok() && !is_out_of_service(reply.status())) return reply.status();
+    const absl::StatusOr<std::string> old_peers = node->read_option("peers");
+    if (!old_peers.ok()) return old_peers.status();
+    result.receivers.push_back({*std::move(node), *old_peers});
   }
   return result;
 }
 
-absl::Status wait_for_safe_restarts(const Options& options,
-                                    const std::vector<std::string>& addresses) {
-  return keep_trying(options.timeout, [&] {
+// With the new list, the leader would go on to change the members after the command has failed.
+std::string restore_peers(const Options& options, const std::string& address,
+                          const std::string& peers) {
+  const absl::Status status =
+      ask_once(options.login, address, {"CONFIG", "SET", "peers", peers}).status();
+  if (status.ok()) return address + " has its former peers again";
+  return base::concat(address, " may still have the new peers (", status.message(), ")");
+}
+
+std::string describe_members(const Options& options, const std::vector<std::string>& addresses) {
+  const absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses);
+  if (!cluster.ok()) return "No leader says who the members are now: see MEMBER LIST";
+  std::string text = "The members now:";
+  for (const ClusterState::Member& member : cluster->state.members)
+    text += base::concat(" ", member.id);
+  return text;
+}
+
+absl::Status declare_list(Procedure& run, Declaration& declaration, const Command& set_peers,
+                          bool changes) {
+  for (auto& [node, old_peers] : declaration.receivers) {
+    if (changes) {
+      run.on_failure("members: peers of " + node.address(),
+                     std::bind_front(restore_peers, run.options(), node.address(), old_peers));
+    }
+    absl::Status status = run.send(node, set_peers);
+    if (!status.ok() && !is_out_of_service(status)) return status;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status wait_for_safe_restarts(Procedure& run, const std::vector<std::string>& addresses) {
+  const Options& options = run.options();
+  return run.keep_trying([&] {
     absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses);
     if (!cluster.ok()) return cluster.status();
     std::erase_if(cluster->state.members,
@@ -72,26 +111,35 @@ absl::Status wait_for_safe_restarts(const Options& options,
 }  // namespace
 
 // Each step is chosen by what the leader reports then, so an interrupted run can be repeated.
-absl::Status make_member_steps(const client::ServerOptions& login, const PeerList& wanted,
+absl::Status make_member_steps(Procedure& run, const PeerList& wanted,
                                const std::vector<std::string>& addresses) {
+  const Options& options = run.options();
+  const Command set_peers = {"CONFIG", "SET", "peers", peer_list_text(wanted)};
   for (;;) {
-    absl::StatusOr<ReachedCluster> cluster = reach_cluster(login, addresses);
+    absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses);
     if (!cluster.ok()) return cluster.status();
-    const absl::StatusOr<Command> command = next_member_command(cluster->state, wanted);
-    if (!command.ok()) return command.status();
+    const auto commands = plan_member_commands(cluster->state, wanted);
+    if (!commands.ok()) return commands.status();
+    const bool changes = !commands->empty();
     // During a rolling restart that turns the option on, only the leader may have it.
-    const auto declared = declare_list(login, cluster->state, wanted, !command->empty());
-    if (!declared.ok() || command->empty()) return declared.status();
-    if (cluster->state.follows_peers && declared->all_follow)
-      return absl::UnavailableError(declared->wait_reason);
-    absl::Status status;
+    auto declaration = plan_declaration(options.login, cluster->state, wanted, changes);
+    if (!declaration.ok()) return declaration.status();
+    Plan plan;
+    for (const Declaration::Receiver& each : declaration->receivers)
+      plan.push_back(step_text(set_peers, each.node.address()));
+    for (const Command& command : *commands) plan.push_back(absl::StrJoin(command, " "));
+    if (!run.begin(plan)) return absl::OkStatus();
+
+    if (changes) run.on_failure("members", std::bind_front(describe_members, options, addresses));
+    absl::Status status = declare_list(run, *declaration, set_peers, changes);
+    if (status.ok() && !changes) run.forget("members");
+    if (!status.ok() || !changes) return status;
+    if (cluster->state.follows_peers && declaration->all_follow)
+      return absl::UnavailableError(declaration->wait_reason);
     // A standalone node learns its own address from that list.
-    if (cluster->state.members.size() == 1) {
-      status = cluster->node.ask({"CONFIG", "SET", "peers", peer_list_text(wanted)}).status();
-    }
-    if (status.ok()) status = cluster->node.ask(*command).status();
+    if (cluster->state.members.size() == 1) status = run.send(cluster->node, set_peers);
+    if (status.ok()) status = run.send_and_say(cluster->node, commands->front());
     if (!status.ok()) return status;
-    say(absl::StrJoin(*command, " "));
   }
 }
 
@@ -103,29 +151,35 @@ absl::Status change_members(const Options& options) {
   for (const auto& [id, address] : *present) {
     if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
   }
+  Procedure run(options);
+  absl::Status status;
   // If the list is unchanged, a cluster that is down is no error: this may be Argo CD's first sync,
   // or the upgrade that repairs it.
   const bool same_list = present->empty() || *present == options.nodes;
   const bool only_restarts = !options.option_dir.empty() && same_list;
   if (only_restarts) {
-    const seconds timeout = present->empty() ? seconds(0) : kShortTimeout;
-    const absl::Status status = keep_trying(std::min(timeout, options.timeout), [&] {
-      return reach_cluster(options.login, addresses).status();
+    const auto patience_end =
+        std::chrono::steady_clock::now() + (present->empty() ? seconds(0) : kShortTimeout);
+    absl::Status reached;
+    status = run.keep_trying([&] {
+      reached = reach_cluster(options.login, addresses).status();
+      const bool stays_down =
+          is_out_of_service(reached) && std::chrono::steady_clock::now() >= patience_end;
+      return stays_down ? absl::OkStatus() : reached;
     });
-    if (is_out_of_service(status)) {
-      say(base::concat("no leader answers, so the members stay as they are: ", status.message()));
+    if (is_out_of_service(reached) && !absl::IsCancelled(status)) {
+      say(base::concat("no leader answers, so the members stay as they are: ", reached.message()));
       return absl::OkStatus();
     }
   } else if (options.before_restarts) {
     // First, so that a refusal leaves the members as they are.
-    if (absl::Status status = wait_for_safe_restarts(options, addresses); !status.ok())
-      return status;
+    status = wait_for_safe_restarts(run, addresses);
   }
-  absl::Status status = keep_trying(
-      options.timeout, [&] { return make_member_steps(options.login, options.nodes, addresses); });
-  if (!status.ok()) return status;
-  say("the members are " + peer_list_text(options.nodes));
-  return only_restarts ? wait_for_safe_restarts(options, addresses) : status;
+  if (status.ok())
+    status = run.keep_trying([&] { return make_member_steps(run, options.nodes, addresses); });
+  if (status.ok() && !options.dry_run) say("the members are " + peer_list_text(options.nodes));
+  if (status.ok() && only_restarts) status = wait_for_safe_restarts(run, addresses);
+  return run.finish(status);
 }
 
 absl::Status check_cluster(const Options& options) {

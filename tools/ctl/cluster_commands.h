@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "tools/ctl/options.h"
+#include "tools/ctl/procedure.h"
 
 namespace kvorum::ctl {
 
@@ -13,8 +14,7 @@ namespace kvorum::ctl {
 [[nodiscard]] absl::Status check_cluster(const Options& options);
 
 // One attempt to give the cluster at `addresses` the members `wanted`.
-[[nodiscard]] absl::Status make_member_steps(const client::ServerOptions& login,
-                                             const PeerList& wanted,
+[[nodiscard]] absl::Status make_member_steps(Procedure& run, const PeerList& wanted,
                                              const std::vector<std::string>& addresses);
 
 }  // namespace kvorum::ctl

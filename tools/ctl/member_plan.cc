@@ -78,6 +78,22 @@ absl::StatusOr<Command> next_member_command(const ClusterState& cluster, const P
   return Command{"MEMBER", "REMOVE", std::to_string(first->id)};
 }
 
+absl::StatusOr<std::vector<Command>> plan_member_commands(ClusterState cluster,
+                                                          const PeerList& wanted) {
+  std::vector<Command> commands;
+  for (;;) {
+    const absl::StatusOr<Command> next = next_member_command(cluster, wanted);
+    if (!next.ok()) return next.status();
+    if (next->empty()) return commands;
+    const int64_t id = base::parse_integer<int64_t>(commands.emplace_back(*next)[2]).value_or(0);
+    if (wanted.contains(id)) {
+      cluster.members.push_back({id, "voter", "online"});
+    } else {
+      std::erase_if(cluster.members, [&](const Member& member) { return member.id == id; });
+    }
+  }
+}
+
 absl::Status check_restarts(const ClusterState& cluster) {
   int64_t voters = 0, last_online = 0;
   for (const Member& member : cluster.members) {

@@ -34,6 +34,10 @@ struct ClusterState {
 [[nodiscard]] absl::StatusOr<Command> next_member_command(const ClusterState& cluster,
                                                           const PeerList& wanted);
 
+// All commands that are left, if each added node catches up. An error as above.
+[[nodiscard]] absl::StatusOr<std::vector<Command>> plan_member_commands(ClusterState cluster,
+                                                                        const PeerList& wanted);
+
 // kUnavailable if a rolling update would stop writes. Kubernetes restarts the highest id first, and
 // waits for each node that it has reached, but does not look at the lower ones.
 [[nodiscard]] absl::Status check_restarts(const ClusterState& cluster);

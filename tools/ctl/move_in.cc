@@ -5,90 +5,18 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "base/text.h"
 #include "tools/ctl/attempts.h"
 #include "tools/ctl/shard_commands.h"
+#include "tools/ctl/source_cluster.h"
 #include "tools/ctl/wanted_shards.h"
 
 namespace kvorum::ctl {
 
 namespace {
 
-struct Master {
-  client::ServerOptions server;
-  storage::SlotSet slots;
-};
-using Masters = std::vector<Master>;  // by their first slots
-
-absl::StatusOr<resp::Reply> ask_source(const client::ServerOptions& server,
-                                       const Command& command) {
-  absl::StatusOr<NodeClient> node = NodeClient::open(server, server.address);
-  return node.ok() ? node->ask(command) : node.status();
-}
-
-absl::StatusOr<Masters> read_masters(const Options& options) {
-  constexpr size_t kAddress = 1, kFirstRange = 8;
-  const absl::StatusOr<resp::Reply> nodes = ask_source(options.source, {"CLUSTER", "NODES"});
-  if (absl::IsFailedPrecondition(nodes.status()))
-    return absl::AbortedError(nodes.status().message());
-  if (!nodes.ok()) return nodes.status();
-  Masters masters;
-  storage::SlotSet all;
-  for (const std::string_view line : base::split(nodes->text, "\r\n")) {
-    const std::vector<std::string_view> words = base::split(line, " ");
-    if (words.size() <= kFirstRange) continue;
-    Master master{options.source, parse_slots({words[kFirstRange].begin(), line.end()})};
-    // A node that has met no other does not know its address.
-    if (!words[kAddress].starts_with(':') || words[kAddress].starts_with("::"))
-      master.server.address = words[kAddress].substr(0, words[kAddress].find('@'));
-    if (absl::Status status = client::split_address(master.server); !status.ok()) return status;
-    // Only a master's own line shows the slots that it sends.
-    const absl::StatusOr<resp::Reply> own = ask_source(master.server, {"CLUSTER", "NODES"});
-    if (!own.ok()) return own.status();
-    if (absl::StrContains(own->text, " ["))
-      return absl::UnavailableError(master.server.address + " is moving slots");
-    all |= master.slots;
-    masters.push_back(std::move(master));
-  }
-  if (!all.all())
-    return absl::AbortedError("no master of the source has " + storage::name_slots(~all));
-  if (masters.size() != options.shards.size())
-    return absl::AbortedError(base::concat("the source has ", masters.size(),
-                                           " masters with slots: give one LIST for each"));
-  std::ranges::sort(masters, {}, [](const Master& each) { return each.slots._Find_first(); });
-  return masters;
-}
-
 bool has_followed(const resp::Reply& own_info, const resp::Reply& masters_info) {
   return info_field(own_info, "source_ended_replid") == info_field(masters_info, "master_replid");
-}
-
-// Whether the master's stream has only PINGs after `offset`. A paused master goes on sending them
-// to its replicas.
-absl::StatusOr<bool> has_only_pinged(const Master& master, const resp::Reply& info,
-                                     int64_t offset) {
-  constexpr auto kPingBytes = std::ssize(std::string_view("*1\r\n$4\r\nping\r\n"));
-  const int64_t bytes = info_number(info, "master_repl_offset") - offset;
-  if (bytes <= 0) return bytes == 0;
-  // For an offset outside its backlog, the master would begin a whole copy.
-  if (bytes % kPingBytes != 0 || bytes > info_number(info, "repl_backlog_histlen")) return false;
-  absl::StatusOr<NodeClient> link = NodeClient::open(master.server, master.server.address);
-  if (!link.ok()) return link.status();
-  const auto answer =
-      link->ask({"PSYNC", info_field(info, "master_replid"), std::to_string(offset + 1)});
-  if (absl::IsUnavailable(answer.status())) return answer.status();
-  if (!answer.ok())
-    return absl::AbortedError(
-        base::concat("cannot check for missing writes: ", answer.status().message()));
-  if (!answer->text.starts_with("CONTINUE")) return false;
-  for (int64_t left = bytes; left > 0; left -= kPingBytes) {
-    const absl::StatusOr<resp::Reply> command = link->receive();
-    if (!command.ok()) return command.status();
-    if (command->elements.size() != 1 || !absl::EqualsIgnoreCase(command->elements[0].text, "ping"))
-      return false;
-  }
-  return true;
 }
 
 // OK once `node` has all that the master had written when this was called.
@@ -97,7 +25,7 @@ absl::Status catch_up(NodeClient& node, const Master& master) {
   bool has_copy = false;
   return keep_trying(kShortTimeout, [&] {
     // A master takes a new id for its first replica.
-    if (!has_copy) theirs = ask_source(master.server, {"INFO", "replication"});
+    if (!has_copy) theirs = master.ask({"INFO", "replication"});
     const absl::StatusOr<resp::Reply> own =
         theirs.ok() ? node.ask({"INFO", "replication"}) : theirs;
     if (!own.ok()) return own.status();
@@ -121,20 +49,6 @@ absl::Status catch_up(NodeClient& node, const Master& master) {
   });
 }
 
-// After an interrupted switch it has followed already.
-absl::Status follow(NodeClient& node, const Master& master) {
-  const absl::StatusOr<resp::Reply> theirs = ask_source(master.server, {"INFO", "replication"});
-  const absl::StatusOr<resp::Reply> own = theirs.ok() ? node.ask({"INFO", "replication"}) : theirs;
-  if (!own.ok() || has_followed(*own, *theirs)) return own.status();
-  // CONFIG GET hides it once it is set.
-  if (const auto secret = node.ask({"CONFIG", "GET", "shard-secret"});
-      secret.ok() && !secret->elements.empty())
-    return absl::AbortedError(node.address() + " has no shard-secret");
-  const absl::Status status =
-      node.ask({"REPLICAOF", master.server.host, master.server.port}).status();
-  return absl::IsFailedPrecondition(status) ? absl::AbortedError(status.message()) : status;
-}
-
 // A repeated run may list the clusters in another order. Each stays with its master.
 absl::Status order_by_master(const Masters& masters, WantedShards& shards) {
   std::vector<std::string> ids;
@@ -145,8 +59,7 @@ absl::Status order_by_master(const Masters& masters, WantedShards& shards) {
     ids.push_back(ended.empty() ? info_field(*own, "source_replid") : ended);
   }
   for (size_t i = 0; i < masters.size(); ++i) {
-    const absl::StatusOr<resp::Reply> theirs =
-        ask_source(masters[i].server, {"INFO", "replication"});
+    const absl::StatusOr<resp::Reply> theirs = masters[i].ask({"INFO", "replication"});
     if (!theirs.ok()) return theirs.status();
     const auto follower = std::ranges::find(ids, info_field(*theirs, "master_replid"));
     const auto place = static_cast<size_t>(follower - ids.begin());
@@ -157,15 +70,23 @@ absl::Status order_by_master(const Masters& masters, WantedShards& shards) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::vector<std::string>> read_member_addresses(NodeClient& node) {
+  const absl::StatusOr<ClusterState> cluster = node.read_cluster();
+  if (!cluster.ok()) return cluster.status();
+  if (cluster->members.size() == 1) return std::vector{node.address()};
+  std::vector<std::string> addresses;
+  for (const ClusterState::Member& member : cluster->members) addresses.push_back(member.address);
+  return addresses;
+}
+
 // Replication brings no users along.
 absl::Status check_protection(const Options& options, NodeClient& node, const Master& master) {
   const absl::StatusOr<bool> theirs = NodeClient::needs_login(master.server, master.server.address);
   if (theirs.ok() && !*theirs) return absl::OkStatus();
   if (node.read_option("shard-allow-differences").value_or("") == "yes") return absl::OkStatus();
-  const absl::StatusOr<ClusterState> cluster = node.read_cluster();
-  if (!cluster.ok()) return cluster.status();
-  for (const ClusterState::Member& member : cluster->members) {  // each has its own requirepass
-    const std::string& address = cluster->members.size() == 1 ? node.address() : member.address;
+  const auto addresses = read_member_addresses(node);
+  if (!addresses.ok()) return addresses.status();
+  for (const std::string& address : *addresses) {  // each has its own requirepass
     const absl::StatusOr<bool> own = NodeClient::needs_login(options.login, address);
     if (!own.ok()) return own.status();
     if (*own) continue;
@@ -177,55 +98,252 @@ absl::Status check_protection(const Options& options, NodeClient& node, const Ma
   return absl::OkStatus();
 }
 
-absl::Status make_move_in_steps(const Options& options, WantedShards& shards, bool& has_paused) {
-  constexpr char kDayMs[] = "86400000";
-  const absl::StatusOr<Masters> masters = read_masters(options);
-  if (!masters.ok()) return masters.status();
-  absl::Status status = order_by_master(*masters, shards);
-  const auto for_each_follower = [&](const auto& step) {
-    for (size_t i = 0; i < shards.size() && status.ok(); ++i)
-      status = step(shards[i].node, (*masters)[i]);
-  };
-  for_each_follower(std::bind_front(check_protection, std::cref(options)));
-  for_each_follower(follow);
-  if (!status.ok()) return status;
-  Command create = {"SHARD", "CREATE"};
-  for (size_t i = 0; i < shards.size(); ++i) {
-    create.push_back(shards[i].node.address());
-    add_slots_clause((*masters)[i].slots, create);
+// What SHARD CREATE needs, as far as it can be asked of a cluster that follows a source.
+absl::Status check_follower_can_be_shard(const Options& options, NodeClient& node) {
+  const auto addresses = read_member_addresses(node);
+  if (!addresses.ok()) return addresses.status();
+  for (const std::string& address : *addresses) {
+    const auto secret = ask_once(options.login, address, {"CONFIG", "GET", "shard-secret"});
+    if (counts_as_stopped(options, secret.status())) continue;
+    if (!secret.ok()) return secret.status();
+    // CONFIG GET hides it once it is set.
+    if (!secret->elements.empty()) return absl::AbortedError(address + " has no shard-secret");
   }
-  // Only a finished switch is not checked again: the source may have taken writes since one failed.
-  if (std::ranges::all_of(shards, &WantedShard::is_shard))
-    return options.switches ? send_and_say(shards, create)
-                            : absl::AbortedError("the listed clusters are shards already");
-  for_each_follower(catch_up);
-  if (!options.switches) return status;
-  for_each_follower([&](NodeClient&, const Master& master) {
-    has_paused = true;
-    say("pausing the writers of " + master.server.address);
-    return ask_source(master.server, {"CLIENT", "PAUSE", kDayMs, "WRITE"}).status();
-  });
-  for_each_follower(catch_up);
-  for_each_follower([](NodeClient& node, const Master&) {
-    return node.ask({"REPLICAOF", "NO", "ONE"}).status();
-  });
-  return status.ok() ? send_and_say(shards, create) : status;
+  const absl::StatusOr<resp::Reply> info = node.ask({"INFO", "quorum", "keyspace"});
+  if (!info.ok()) return info.status();
+  constexpr int64_t kFirstVersionWithShards = 14;
+  if (info_number(*info, "cluster_version") < kFirstVersionWithShards)
+    return absl::AbortedError(node.address() + " has a version without shards: see MEMBER UPGRADE");
+  if (options.shards.size() == 1) return absl::OkStatus();
+  if (addresses->size() == 1) {
+    const absl::StatusOr<std::string> peers = node.read_option("peers");
+    if (!peers.ok()) return peers.status();
+    if (peers->empty())
+      return absl::AbortedError(node.address() + " needs its own address in the option peers");
+  }
+  return check_only_database_0(node.address(), *info);
 }
+
+// Only the leader knows why it would refuse REPLICAOF NO ONE.
+absl::Status check_may_stop_following(const Options& options, NodeClient& node) {
+  const auto addresses = read_member_addresses(node);
+  if (!addresses.ok()) return addresses.status();
+  for (const std::string& address : *addresses) {
+    const auto info = ask_once(options.login, address, {"INFO", "replication"});
+    if (counts_as_stopped(options, info.status())) continue;
+    if (!info.ok()) return info.status();
+    const std::string obstacle = info_field(*info, "source_switch_obstacle");
+    if (!obstacle.empty()) return absl::UnavailableError(base::concat(address, ": ", obstacle));
+  }
+  return absl::OkStatus();
+}
+
+// Once a cluster is a shard, clients may write to it. The source must not take writes as well.
+// `create_unanswered`: a SHARD CREATE may still be running.
+std::string end_pause(const Options& options, const std::vector<std::string>& nodes,
+                      bool create_unanswered) {
+  const auto is_shard = [&](const PeerList& list) {
+    const absl::StatusOr<WantedShard> shard = reach_shard(options, list);
+    return shard.ok() && shard->is_shard();
+  };
+  if (!create_unanswered && std::ranges::none_of(options.shards, is_shard))
+    return unpause_writers(options, nodes);
+  return "Some clusters may be shards already, so the source's writers stay paused: repeat the "
+         "command, or send CLIENT UNPAUSE to each of its nodes";
+}
+
+// One attempt. The shards and the masters have the same order.
+class MoveIn {
+ public:
+  MoveIn(Procedure& run, WantedShards& shards, const Masters& masters)
+      : run_(run), options_(run.options()), shards_(shards), masters_(masters) {}
+
+  // `create_unanswered` lasts for the run.
+  absl::Status attempt(bool& create_unanswered) {
+    absl::Status status = for_each(
+        [&](size_t i) { return check_protection(options_, shards_[i].node, masters_[i]); });
+    if (status.ok()) status = for_each([&](size_t i) { return read_stage(i); });
+    if (!status.ok()) return as_final(status);
+    // Only a finished switch is not checked again: the source may have taken writes since one
+    // failed.
+    if (std::ranges::all_of(shards_, &WantedShard::is_shard)) {
+      if (!options_.switches) return absl::AbortedError("the listed clusters are shards already");
+      if (!run_.begin({step_text(create_command(), shards_.front().node.address())})) return status;
+      return run_.send_and_say(shards_.front().node, create_command());
+    }
+    status = ask();
+    if (!status.ok() || !run_.begin(plan())) return as_final(status);
+    status = copy();
+    return status.ok() && options_.switches ? switch_over(create_unanswered) : status;
+  }
+
+ private:
+  enum class Stage : uint8_t { kNew, kFollowing, kHasFollowed };
+
+  absl::Status for_each(absl::FunctionRef<absl::Status(size_t)> step) const {
+    absl::Status status;
+    for (size_t i = 0; i < shards_.size() && status.ok(); ++i) status = step(i);
+    return status;
+  }
+
+  absl::Status read_stage(size_t i) {
+    NodeClient& node = shards_[i].node;
+    const absl::StatusOr<resp::Reply> theirs = masters_[i].ask({"INFO", "replication"});
+    const auto own = theirs.ok() ? node.ask({"INFO", "replication", "keyspace"}) : theirs;
+    if (!own.ok()) return own.status();
+    stages_.push_back(has_followed(*own, *theirs)                  ? Stage::kHasFollowed
+                      : info_field(*own, "source_phase") != "none" ? Stage::kFollowing
+                                                                   : Stage::kNew);
+    if (stages_.back() == Stage::kHasFollowed && !run_.has_sent()) {
+      run_.on_failure("earlier switch", [] {
+        return "If an earlier switch was killed, the source may be paused until CLIENT UNPAUSE";
+      });
+    }
+    if (stages_.back() != Stage::kNew) return absl::OkStatus();
+    if (shards_[i].is_shard()) return absl::AbortedError(node.address() + " is a shard already");
+    // A refused FUNCTION is left to REPLICAOF, which pauses nothing.
+    const bool has_functions =
+        !node.ask({"FUNCTION", "LIST"}).value_or(resp::Reply()).elements.empty();
+    if (own->text.find(":keys=") == std::string::npos && !has_functions) return absl::OkStatus();
+    return absl::AbortedError(node.address() +
+                              " has keys or functions: begin with an empty cluster");
+  }
+
+  // A follower cannot be asked about its links. So they are tried before the copy begins.
+  absl::Status check_links() {
+    const auto can_be_asked = [](Stage stage) { return stage != Stage::kFollowing; };
+    const auto hub =
+        static_cast<size_t>(std::ranges::find_if(stages_, can_be_asked) - stages_.begin());
+    if (hub == stages_.size()) return absl::OkStatus();
+    return for_each([&](size_t i) {
+      absl::Status status = i == hub ? absl::OkStatus() : check_can_link(shards_[hub], shards_[i]);
+      if (!status.ok() || i == hub || !can_be_asked(stages_[i])) return status;
+      return check_can_link(shards_[i], shards_[hub]);
+    });
+  }
+
+  absl::Status check_create_would_succeed() {
+    return for_each([&](size_t i) {
+      absl::Status status = check_follower_can_be_shard(options_, shards_[i].node);
+      if (status.ok() && shards_.size() > 1) status = check_keys_fit_a_shard(masters_[i]);
+      // Copying harms nothing, so a question that is refused only stops the switch.
+      return absl::IsFailedPrecondition(status) && !options_.switches ? absl::OkStatus() : status;
+    });
+  }
+
+  absl::Status ask() {
+    absl::Status status = for_each([&](size_t i) {
+      return stages_[i] == Stage::kHasFollowed ? catch_up(shards_[i].node, masters_[i])
+                                               : absl::OkStatus();
+    });
+    if (status.ok()) status = check_create_would_succeed();
+    if (status.ok()) status = check_links();
+    if (!status.ok() || !options_.switches) return status;
+    const auto nodes = find_nodes_to_pause(options_, masters_);
+    if (nodes.ok()) nodes_to_pause_ = *nodes;
+    return nodes.status();
+  }
+
+  Command follow_command(size_t i) const {
+    return {"REPLICAOF", masters_[i].server.host, masters_[i].server.port};
+  }
+
+  Command create_command() const {
+    Command create = {"SHARD", "CREATE"};
+    for (size_t i = 0; i < shards_.size(); ++i) {
+      create.push_back(shards_[i].node.address());
+      add_slots_clause(masters_[i].slots, create);
+    }
+    return create;
+  }
+
+  Plan plan() const {
+    Plan steps;
+    for (size_t i = 0; i < shards_.size(); ++i) {
+      if (stages_[i] != Stage::kHasFollowed)
+        steps.push_back(step_text(follow_command(i), shards_[i].node.address()));
+    }
+    if (!options_.switches) return steps;
+    for (const std::string& address : nodes_to_pause_)
+      steps.push_back(base::concat("pause the writers of ", address, " for a day"));
+    for (const WantedShard& each : shards_)
+      steps.push_back(step_text({"REPLICAOF", "NO", "ONE"}, each.node.address()));
+    steps.push_back(step_text(create_command(), shards_.front().node.address()));
+    return steps;
+  }
+
+  absl::Status catch_up_all() {
+    return for_each([&](size_t i) { return catch_up(shards_[i].node, masters_[i]); });
+  }
+
+  absl::Status copy() {
+    run_.on_failure("follow", [] { return "Clusters that follow their masters go on copying"; });
+    const absl::Status status = for_each([&](size_t i) {
+      return stages_[i] == Stage::kHasFollowed ? absl::OkStatus()
+                                               : run_.send(shards_[i].node, follow_command(i));
+    });
+    return status.ok() ? catch_up_all() : as_final(status);
+  }
+
+  absl::Status switch_over(bool& create_unanswered) {
+    // The first pause ends by itself soon, in case this process is killed.
+    constexpr std::chrono::minutes kFirstPause{1};
+    constexpr std::chrono::hours kLastPause{24};
+    absl::Status status = check_create_would_succeed();  // the copy may have taken hours
+    if (status.ok())
+      status =
+          for_each([&](size_t i) { return check_may_stop_following(options_, shards_[i].node); });
+    if (!status.ok()) return as_final(status);
+    run_.begin_outage();
+    run_.forget("earlier switch");
+    run_.on_failure("pause", std::bind_front(end_pause, options_, nodes_to_pause_,
+                                             std::cref(create_unanswered)));
+    for (const std::string& address : nodes_to_pause_) say("pausing the writers of " + address);
+    status = pause_writers(run_, masters_, nodes_to_pause_, kFirstPause);
+    if (status.ok()) status = catch_up_all();
+    if (status.ok()) status = pause_writers(run_, masters_, nodes_to_pause_, kLastPause);
+    if (status.ok()) status = catch_up_all();  // the first pause may have ended meanwhile
+    if (!status.ok()) return as_final(status);
+    run_.forget("follow");
+    run_.on_failure("stop following", [] {
+      return "A cluster that has stopped following must be replaced by an empty one if its master "
+             "takes another write";
+    });
+    status = for_each([&](size_t i) {
+      return run_.send(shards_[i].node, {"REPLICAOF", "NO", "ONE"});
+    });
+    if (!status.ok()) return as_final(status);
+    const bool was_unanswered = std::exchange(create_unanswered, true);
+    status = run_.send_and_say(shards_.front().node, create_command());
+    if (absl::IsFailedPrecondition(status) || absl::IsCancelled(status))
+      create_unanswered = was_unanswered;
+    return status;
+  }
+
+  Procedure& run_;
+  const Options& options_;
+  WantedShards& shards_;
+  const Masters& masters_;
+  std::vector<Stage> stages_;
+  std::vector<std::string> nodes_to_pause_;
+};
 
 }  // namespace
 
 absl::Status move_in(const Options& options) {
-  bool has_paused = false;
-  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
-    return make_move_in_steps(options, shards, has_paused);
+  Procedure run(options);
+  bool create_unanswered = false;
+  const absl::Status status = keep_trying_shards(run, [&](WantedShards& shards) {
+    const absl::StatusOr<Masters> masters = read_masters(options);
+    const absl::Status ordered =
+        masters.ok() ? order_by_master(*masters, shards) : masters.status();
+    return ordered.ok() ? MoveIn(run, shards, *masters).attempt(create_unanswered) : ordered;
   });
-  if (!status.ok() && has_paused)
-    say("the source's writers stay paused: repeat this, or send CLIENT UNPAUSE to each master");
-  if (!status.ok()) return status;
-  say(options.switches
+  return run.finish(
+      status,
+      options.switches
           ? "the listed clusters are shards: move the clients, and stop the source within a day"
           : "all listed clusters follow their masters; --switch ends the move");
-  return status;
 }
 
 }  // namespace kvorum::ctl

@@ -29,7 +29,8 @@ ListedShard shard_of(const resp::Reply& map) {
                     .slots = field(map, "slots").text,
                     .link = field(map, "link").text,
                     .error = field(map, "error").text,
-                    .drained = field(map, "drained").integer != 0};
+                    .drained = field(map, "drained").integer != 0,
+                    .differs = field(map, "differs").text};
   for (const resp::Reply& move : field(map, "moves").elements) {
     shard.moves.push_back({.to = field(move, "to").text,
                            .state = field(move, "state").text,
@@ -167,6 +168,31 @@ absl::StatusOr<ShardList> NodeClient::read_shards() {
   ShardList shards;
   for (const resp::Reply& each : list->elements) shards.push_back(shard_of(each));
   return shards;
+}
+
+absl::StatusOr<int64_t> NodeClient::count_keys(const storage::SlotSet& slots) {
+  std::string requests;
+  for (size_t slot = 0; slot < slots.size(); ++slot) {
+    if (!slots[slot]) continue;
+    const std::string number = std::to_string(slot);
+    const std::vector<std::string_view> words = {"CLUSTER", "COUNTKEYSINSLOT", number};
+    resp::append_request(requests, words);
+  }
+  std::vector<resp::Reply> replies;
+  if (absl::Status status = connection_->exchange(requests, slots.count(), replies); !status.ok())
+    return absl::UnavailableError(base::concat(address_, ": ", status.message()));
+  int64_t keys = 0;
+  for (const resp::Reply& reply : replies) {
+    if (reply.type == resp::Reply::Type::kError) return status_of_reply(address_, reply.text);
+    keys += reply.integer;
+  }
+  return keys;
+}
+
+absl::StatusOr<resp::Reply> ask_once(const client::ServerOptions& login, const std::string& address,
+                                     const Command& command) {
+  absl::StatusOr<NodeClient> node = NodeClient::open(login, address);
+  return node.ok() ? node->ask(command) : node.status();
 }
 
 absl::StatusOr<ReachedCluster> reach_cluster(const client::ServerOptions& login,

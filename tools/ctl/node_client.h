@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "storage/shards/slot_set.h"
 #include "tools/client/connection.h"
 #include "tools/ctl/failures.h"
 #include "tools/ctl/member_plan.h"
@@ -39,6 +40,8 @@ class NodeClient {
   // `shard_state` of INFO. Empty: the cluster is not a shard.
   [[nodiscard]] absl::StatusOr<std::string> read_shard_state();
   [[nodiscard]] absl::StatusOr<ShardList> read_shards();
+  // By CLUSTER COUNTKEYSINSLOT.
+  [[nodiscard]] absl::StatusOr<int64_t> count_keys(const storage::SlotSet& slots);
 
   [[nodiscard]] const std::string& address() const { return address_; }
 
@@ -56,6 +59,11 @@ class NodeClient {
 [[nodiscard]] std::string info_field(const resp::Reply& info, std::string_view name);
 // 0 if the field is missing.
 [[nodiscard]] int64_t info_number(const resp::Reply& info, std::string_view name);
+
+// On a connection of its own.
+[[nodiscard]] absl::StatusOr<resp::Reply> ask_once(const client::ServerOptions& login,
+                                                   const std::string& address,
+                                                   const Command& command);
 
 struct ReachedCluster {
   NodeClient node;

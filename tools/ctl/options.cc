@@ -3,10 +3,12 @@
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <system_error>
+#include <utility>
 
 #include "base/text.h"
 #include "tools/client/server_flags.h"
@@ -32,6 +34,24 @@ absl::Status read_shard_lists(const std::vector<std::string>& words, Action acti
     options.shards.push_back(*nodes);
   }
   return absl::OkStatus();
+}
+
+// Earlier releases accept these with any command, so a misplaced one is only a warning.
+std::vector<std::string> find_ignored_flags(const CLI::App& app, std::string_view command) {
+  constexpr std::pair<const char*, std::string_view> kCommandsOfFlags[] = {
+      {"--before-restarts", "members"},
+      {"--drop-keys", "remove replace"},
+      {"--accept-empty-slots", "replace"},
+      {"--assume-stopped", "shrink replace move-in"},
+      {"--source", "move-in"},
+      {"--switch", "move-in"},
+      {"--leaving", "shrink"}};
+  std::vector<std::string> ignored;
+  for (const auto& [flag, commands] : kCommandsOfFlags) {
+    if (app.count(flag) > 0 && std::ranges::count(base::split(commands, " "), command) == 0)
+      ignored.emplace_back(flag);
+  }
+  return ignored;
 }
 
 // `words`: the command and its arguments.
@@ -84,8 +104,9 @@ const std::string_view kHelp =
        kvorum-ctl --help | --version
 
 Checks a node or a cluster, and changes the members or the shards. LIST has the form of the server's
-option peers: 1=a:6379,2=b:6379,3=c:6379. For shards, give one LIST for each. An interrupted command
-can be repeated.
+option peers: 1=a:6379,2=b:6379,3=c:6379. For shards, give one LIST for each. A command first asks
+what could refuse it, then prints its plan, and then acts. If it fails or is interrupted, it ends
+its pauses and says what state it leaves. It can then be repeated.
 
 ready  asks the node on this machine whether it can serve clients, at its metrics PORT. Without
          PORT it asks at 9121, and if that is closed, whether port 6379 answers PING.
@@ -112,6 +133,7 @@ replace  gives the slots of lost shards to restored or empty clusters. List thes
          the users, functions and options of the survivors.
 move-in  makes one empty cluster follow each master of a Redis Cluster, and waits for the copies.
 
+--dry-run  asks and prints the plan, but changes nothing.
 --before-restarts  makes members fail if a node that stays is down, and restarting another would
          stop the writes.
 --drop-keys  lets replace delete the keys that a backup has in other shards' slots, and lets
@@ -124,7 +146,7 @@ move-in  makes one empty cluster follow each master of a Redis Cluster, and wait
 --switch  lets move-in pause the writers of the source for a day, and make the clusters shards.
 --leaving  FILE with the LIST of a cluster that will be stopped. shrink also fails if that cluster
          still serves keys, has keys but no leader, or runs but cannot be asked. If FILE is missing,
-         shrink does nothing.
+         shrink does nothing. With this option, a shrink that fails cancels its moves.
 
 --option-dir  DIRECTORY of the server's option of that name. Its file requirepass is the password,
          and its file peers lists the current nodes, which are the default LIST of check. If peers
@@ -133,7 +155,7 @@ move-in  makes one empty cluster follow each master of a Redis Cluster, and wait
          first, would stop the writes.
 
 --timeout  SECONDS to wait for a leader, a login, a node or moving slots. Slots go on moving
-         afterwards. Default: 180.
+         afterwards, except with --leaving. Default: 180.
 
 --user  NAME to log in with.
 
@@ -167,6 +189,7 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
   app.add_flag("--drop-keys", options.drops_keys);
   app.add_flag("--accept-empty-slots", options.accepts_empty_slots);
   app.add_flag("--assume-stopped", options.assumes_stopped);
+  app.add_flag("--dry-run", options.dry_run);
   app.add_flag("--switch", options.switches);
   app.add_flag("--before-restarts", options.before_restarts);
   app.add_option("--source", options.source.address);
@@ -192,6 +215,7 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
     options.login.password_file = password_file;
   }
   if (absl::Status status = read_command(rest, options); !status.ok()) return status;
+  options.ignored_flags = find_ignored_flags(app, rest.front());
   return options;
 }
 
@@ -200,7 +224,11 @@ absl::StatusOr<PeerList> read_present_peers(const Options& options) {
 }
 
 absl::StatusOr<PeerList> read_peer_file(const std::string& path) {
-  if (is_missing(path)) return PeerList();
+  if (is_missing(path)) {
+    const std::string folder = std::filesystem::path(path).parent_path();
+    if (folder.empty() || !is_missing(folder)) return PeerList();
+    return absl::InvalidArgumentError(base::concat("cannot read ", path, ": no such folder"));
+  }
   std::ifstream file(path);
   if (!file) return absl::InvalidArgumentError("cannot read " + path);
   std::ostringstream text;

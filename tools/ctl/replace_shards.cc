@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "base/text.h"
 #include "tools/client/replies.h"
 #include "tools/ctl/attempts.h"
@@ -84,15 +83,22 @@ absl::Status check_others_are_lost(const Options& options, WantedShards& shards)
   return absl::OkStatus();
 }
 
-absl::Status add_keys_in_slots(NodeClient& node, const SlotSet& slots, int64_t& keys) {
-  for (size_t slot = 0; slot < slots.size(); ++slot) {
-    if (!slots[slot]) continue;
-    const absl::StatusOr<resp::Reply> count =
-        node.ask({"CLUSTER", "COUNTKEYSINSLOT", std::to_string(slot)});
-    if (!count.ok()) return count.status();
-    keys += count->integer;
-  }
-  return absl::OkStatus();
+// A cluster that is not a shard may refuse CLUSTER COUNTKEYSINSLOT.
+absl::StatusOr<int64_t> count_keys(WantedShard& shard, const SlotSet& slots) {
+  NodeClient& node = shard.node;
+  if (shard.is_shard() || slots.none()) return node.count_keys(slots);
+  int64_t keys = 0;
+  std::string cursor = "0";
+  do {
+    const absl::StatusOr<resp::Reply> page = node.ask({"SCAN", cursor, "COUNT", "10000"});
+    if (!page.ok()) return page.status();
+    if (page->elements.size() != 2)
+      return absl::AbortedError(node.address() + ": its reply to SCAN has an unknown form");
+    for (const resp::Reply& key : page->elements.back().elements)
+      keys += slots[storage::hash_slot(key.text)] ? 1 : 0;
+    cursor = page->elements.front().text;
+  } while (cursor != "0");
+  return keys;
 }
 
 // SHARD CREATE deletes the keys of slots that have moved since a backup even without DROPKEYS.
@@ -102,7 +108,7 @@ absl::Status confirm_deletion(const Options& options, int64_t keys) {
     return absl::AbortedError(
         base::concat("the backups have keys of slots that have moved to other shards since. Keys "
                      "that --drop-keys would delete: ",
-                     keys, ". Nothing has changed"));
+                     keys));
   }
   say(base::concat("keys of other shards' slots that will be deleted: ", keys));
   return absl::OkStatus();
@@ -171,9 +177,10 @@ absl::StatusOr<Command> plan_replacing(const Options& options, WantedShards& sha
     create.push_back(each.node.address());
     const SlotSet slots = &holding == &holdings.back() ? left : left & holding.slots;
     left &= ~slots;
-    if (!survives(each) && knows_its_slots(each)) {
-      const absl::Status counted = add_keys_in_slots(each.node, holding.slots & ~slots, old_keys);
-      if (!counted.ok()) return counted;
+    if (!survives(each)) {
+      const absl::StatusOr<int64_t> keys = count_keys(each, holding.slots & ~slots);
+      if (!keys.ok()) return keys.status();
+      old_keys += *keys;
     }
     if (survives(each) || slots.none()) continue;
     add_slots_clause(slots, create);
@@ -183,62 +190,146 @@ absl::StatusOr<Command> plan_replacing(const Options& options, WantedShards& sha
   return create;
 }
 
-absl::Status tell_survivors(WantedShards& shards, const std::string& subcommand) {
-  absl::Status status;
-  for (WantedShard& each : shards) {
-    if (survives(each)) status.Update(each.node.ask({"SHARD", subcommand}).status());
+// The rows of SHARD LIST at `model` for the other shards of `ids`. kUnavailable unless it has a
+// link to each, without which it cannot compare their settings.
+absl::StatusOr<ShardList> read_differences(WantedShard& model,
+                                           const std::vector<std::string>& ids) {
+  absl::StatusOr<ShardList> rows = model.node.read_shards();
+  if (!rows.ok()) return rows;
+  std::erase_if(*rows, [&](const ListedShard& row) {
+    return row.link == "self" || std::ranges::count(ids, row.id) == 0;
+  });
+  for (const ListedShard& row : *rows) {
+    if (row.link != "up") return absl::UnavailableError("no link to " + row.leader);
   }
-  return status;
+  return rows;
+}
+
+// kAborted if one of `ids` differs from `model` in a group of settings whose name has `part`.
+absl::Status check_alike(WantedShard& model, const std::vector<std::string>& ids,
+                         std::string_view part = "") {
+  const absl::StatusOr<ShardList> rows = read_differences(model, ids);
+  if (!rows.ok()) return rows.status();
+  for (const ListedShard& row : *rows) {
+    if (row.differs.empty() || row.differs.find(part) == std::string::npos) continue;
+    return absl::AbortedError(
+        base::concat(model.node.address(), " and ", row.leader, " differ in ", row.differs));
+  }
+  return absl::OkStatus();
+}
+
+// A survivor that SHARD CREATE has reached already is in a new deployment, and stays there.
+std::string attach_again(const Options& options, const std::vector<std::string>& addresses,
+                         const std::string& deployment) {
+  bool has_moved_on = false;
+  const absl::Status status = keep_trying(kShortTimeout, [&] {
+    absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses);
+    const auto info = cluster.ok() ? cluster->node.ask({"INFO", "shards"}) : cluster.status();
+    if (!info.ok()) return info.status();
+    has_moved_on = info_field(*info, "shard_deployment") != deployment;
+    return has_moved_on ? absl::OkStatus() : cluster->node.ask({"SHARD", "ATTACH"}).status();
+  });
+  if (!status.ok()) {
+    return base::concat(addresses.front(), " may still be detached (", status.message(),
+                        "): send it SHARD ATTACH, or repeat the command");
+  }
+  return addresses.front() +
+         (has_moved_on ? " is in the new deployment: repeat the command" : " is attached again");
+}
+
+absl::Status detach(Procedure& run, WantedShard& survivor) {
+  const absl::StatusOr<resp::Reply> info = survivor.node.ask({"INFO", "shards"});
+  if (!info.ok()) return info.status();
+  const std::string& address = survivor.node.address();
+  for (const PeerList& nodes : run.options().shards) {
+    const std::vector<std::string> addresses = addresses_of(nodes);
+    if (std::ranges::count(addresses, address) == 0) continue;
+    run.on_failure("detach " + survivor.id, std::bind_front(attach_again, run.options(), addresses,
+                                                            info_field(*info, "shard_deployment")));
+  }
+  return run.send(survivor.node, {"SHARD", "DETACH"});
 }
 
 // `shards` begins with the survivors.
-absl::Status join_replacements(const Options& options, WantedShards& shards) {
-  if (absl::Status status = check_others_are_lost(options, shards); !status.ok()) return status;
-  const auto has_joined = [&](const WantedShard& each) { return each.has_joined(shards.front()); };
-  if (std::ranges::all_of(shards, has_joined)) return absl::OkStatus();
-  const absl::StatusOr<Command> create = plan_replacing(options, shards);
-  absl::Status status = create.ok() ? tell_survivors(shards, "DETACH") : create.status();
-  if (status.ok()) status = send_and_say(shards, *create);
-  if (!absl::IsFailedPrecondition(status) ||
-      absl::StrContains(status.message(), "repeat the command"))
-    return status;
-  if (absl::Status attached = tell_survivors(shards, "ATTACH"); !attached.ok()) return attached;
-  const bool has_keys = absl::StrContains(status.message(), "DROPKEYS");
-  return absl::AbortedError(base::concat(status.message(), ". Nothing has changed",
-                                         has_keys ? ". --drop-keys deletes them" : ""));
+absl::Status check_replacements_fit(WantedShards& shards,
+                                    const std::vector<std::string>& survivors) {
+  absl::Status status;
+  for (WantedShard& each : shards) {
+    if (status.ok() && !survives(each)) status = check_can_link(shards.front(), each);
+    if (status.ok() && !survives(each)) status = check_can_link(each, shards.front());
+  }
+  // Detached shards have no links. They are compared after SHARD CREATE.
+  const auto is_detached = [](const WantedShard& each) { return each.state == "detached"; };
+  const auto has_other_map = [&](const WantedShard& each) {
+    return survives(each) && !each.has_joined(shards.front());
+  };
+  if (!status.ok() || std::ranges::any_of(shards, is_detached) ||
+      std::ranges::any_of(shards, has_other_map))
+    return as_final(status);
+  status = check_alike(shards.front(), survivors);
+  if (!absl::IsAborted(status)) return status;
+  return absl::AbortedError(base::concat(
+      "the replacements need the settings of the surviving shards, but ", status.message(),
+      ". Make them alike, or send SHARD DETACH and SHARD CREATE yourself"));
 }
 
-absl::Status not_aligned(std::string_view reason) {
-  return absl::AbortedError(base::concat(
-      "all listed clusters are shards, but the passwords of a backup may still be valid: ", reason,
-      ". Send SHARD ALIGN to a shard that has today's settings"));
+// `shards` begins with the survivors.
+absl::Status join_replacements(Procedure& run, WantedShards& shards,
+                               const std::vector<std::string>& survivors) {
+  absl::Status status = check_others_are_lost(run.options(), shards);
+  const auto has_joined = [&](const WantedShard& each) { return each.has_joined(shards.front()); };
+  if (!status.ok() || std::ranges::all_of(shards, has_joined)) return status;
+  const absl::StatusOr<Command> create = plan_replacing(run.options(), shards);
+  status = create.ok() ? check_replacements_fit(shards, survivors) : create.status();
+  if (!status.ok()) return status;
+  NodeClient& first = shards.front().node;
+  Plan plan;
+  for (const WantedShard& each : shards) {
+    if (survives(each)) plan.push_back(step_text({"SHARD", "DETACH"}, each.node.address()));
+  }
+  plan.push_back(step_text(*create, first.address()));
+  if (survivors.size() < shards.size())
+    plan.push_back(step_text({"SHARD", "ALIGN"}, first.address()));
+  if (!run.begin(plan)) return status;
+
+  run.begin_outage();
+  run.on_failure("detach", [] { return "SHARD DETACH has cancelled any moves of slots"; });
+  for (WantedShard& each : shards) {
+    if (status.ok() && survives(each)) status = detach(run, each);
+  }
+  return as_final(status.ok() ? run.send_and_say(first, *create) : status);
 }
 
 // A backup has the users of its day. SHARD ALIGN changes every shard, so it is sent only if the
 // survivors are alike. If they are not, one may be the replacement of an interrupted run.
-absl::Status align_replacements(WantedShards& shards, const std::vector<std::string>& survivors) {
+absl::Status align_replacements(Procedure& run, WantedShards& shards,
+                                const std::vector<std::string>& survivors) {
   const auto model = std::ranges::find(shards, survivors.front(), &WantedShard::id);
-  if (model == shards.end()) return not_aligned("a surviving shard was lost meanwhile");
-  const absl::StatusOr<resp::Reply> list = model->node.ask({"SHARD", "LIST"});
-  if (!list.ok()) return list.status();
+  if (model == shards.end()) return absl::AbortedError("a surviving shard was lost meanwhile");
   const bool has_replaced = survivors.size() < shards.size();
-  for (const resp::Reply& row : list->elements) {
-    const auto text = [&](std::string_view name) { return client::field(row, name).text; };
-    if (text("link") == "self" || std::ranges::count(survivors, text("id")) == 0) continue;
-    if (text("link") != "up") return absl::UnavailableError("no link to " + text("leader"));
-    if (has_replaced ? !text("differs").empty() : absl::StrContains(text("differs"), "users")) {
-      return not_aligned(base::concat(model->node.address(), " and ", text("leader"), " differ in ",
-                                      text("differs")));
-    }
-  }
-  if (!has_replaced) return absl::OkStatus();
-  absl::Status status = model->node.ask({"SHARD", "ALIGN"}).status();
+  absl::Status status = check_alike(*model, survivors, has_replaced ? "" : "users");
+  if (!status.ok() || !has_replaced) return status;
+  status = run.send(model->node, {"SHARD", "ALIGN"});
   if (status.ok()) say("SHARD ALIGN at " + model->node.address());
-  return absl::IsFailedPrecondition(status) ? not_aligned(base::view(status.message())) : status;
+  if (error_word(status) != "ERR") return as_final(status);
+  // A shard takes the users even if it keeps an option, such as a maxmemory that does not fit.
+  const absl::StatusOr<ShardList> all = model->node.read_shards();
+  if (!all.ok()) return all.status();
+  std::vector<std::string> ids;
+  for (const ListedShard& each : *all) ids.push_back(each.id);
+  const absl::Status users = keep_trying(kShortTimeout, [&] {
+    const absl::Status alike = check_alike(*model, ids, "users");
+    return absl::IsAborted(alike) ? absl::UnavailableError(alike.message()) : alike;
+  });
+  if (!users.ok()) return as_final(status);
+  const std::string_view reason = base::view(status.message());  // without the advice to repeat it
+  say(base::concat("warning: all shards have the same users, but not all other settings: ",
+                   reason.substr(0, reason.find(". Some shards"))));
+  return absl::OkStatus();
 }
 
 // `survivors` keeps their ids from the first attempt: later the replacements serve too.
-absl::Status make_replace_steps(const Options& options, WantedShards& shards,
+absl::Status make_replace_steps(Procedure& run, WantedShards& shards,
                                 std::vector<std::string>& survivors) {
   std::stable_partition(shards.begin(), shards.end(), survives);
   if (!survives(shards.front()))
@@ -249,23 +340,29 @@ absl::Status make_replace_steps(const Options& options, WantedShards& shards,
       if (survives(each)) survivors.push_back(each.id);
     }
   }
-  const absl::Status joined = join_replacements(options, shards);
-  return joined.ok() ? align_replacements(shards, survivors) : joined;
+  absl::Status joined = join_replacements(run, shards, survivors);
+  if (!joined.ok() || run.options().dry_run) return joined;
+  run.end_outage();
+  run.forget("detach");
+  run.on_failure("align", [] {
+    return "All listed clusters are shards, but the passwords of a backup may still be valid: send "
+           "SHARD ALIGN to a shard that has today's settings";
+  });
+  return align_replacements(run, shards, survivors);
 }
 
 }  // namespace
 
 absl::Status replace_shards(const Options& options) {
+  Procedure run(options);
   std::vector<std::string> survivors;
-  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
-    return make_replace_steps(options, shards, survivors);
-  });
+  const absl::Status status = keep_trying_shards(
+      run, [&](WantedShards& shards) { return make_replace_steps(run, shards, survivors); });
   if (absl::IsUnauthenticated(status)) {
     say("if that cluster is restored, it has its backup's passwords: log in with the old one, and "
         "set today's with ACL SETUSER");
   }
-  if (status.ok()) say("all listed clusters are shards");
-  return status;
+  return run.finish(status, "all listed clusters are shards");
 }
 
 }  // namespace kvorum::ctl

@@ -1,6 +1,7 @@
 #include "tools/ctl/shard_commands.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "tools/ctl/attempts.h"
 #include "tools/ctl/cluster_commands.h"
 #include "tools/ctl/node_client.h"
+#include "tools/ctl/slot_moves.h"
 #include "tools/ctl/wanted_shards.h"
 
 namespace kvorum::ctl {
@@ -24,74 +26,54 @@ absl::Status check_joined(const WantedShards& shards) {
   return absl::OkStatus();
 }
 
+// Adds the steps by which `shard` gets the members `wanted`, and joins `first`.
+absl::Status plan_addition(WantedShard& first, WantedShard& shard, const PeerList& wanted,
+                           Plan& plan) {
+  const absl::StatusOr<ClusterState> cluster = shard.node.read_cluster();
+  const auto commands = cluster.ok() ? plan_member_commands(*cluster, wanted) : cluster.status();
+  if (!commands.ok()) return commands.status();
+  for (const Command& command : *commands) plan.push_back(step_text(command, shard.node.address()));
+  plan.push_back(step_text({"SHARD", "ADD", shard.node.address()}, first.node.address()));
+  // A standalone node may get its own address only with those members.
+  if (!commands->empty()) return absl::OkStatus();
+  const absl::Status status = check_can_link(first, shard);
+  return status.ok() ? check_can_link(shard, first) : status;
+}
+
 // `joined` counts the shards that this run is done with. It must not add them again, because the
 // `shrink` of a later upgrade may have removed them.
-absl::Status make_join_steps(const Options& options, WantedShards& shards, size_t& joined) {
+absl::Status make_join_steps(Procedure& run, WantedShards& shards, size_t& joined) {
+  const std::vector<PeerList>& lists = run.options().shards;
+  WantedShard& first = shards.front();
+  Command create = {"SHARD", "CREATE"};
   const auto needs_create = [](const WantedShard& each) {
     return each.is_shard() && each.state != "serving" && each.state != "removed";
   };
   if (std::ranges::any_of(shards, needs_create)) {
-    Command create = {"SHARD", "CREATE"};
     for (const WantedShard& each : shards) create.push_back(each.node.address());
-    return send_and_say(shards, create);
+    if (!run.begin({step_text(create, first.node.address())})) return absl::OkStatus();
+    return run.send_and_say(first.node, create);
   }
-  absl::Status status;
   // The first may have keys already, so it begins with all slots.
-  if (std::ranges::none_of(shards, &WantedShard::is_shard))
-    status = send_and_say(shards, {"SHARD", "CREATE"});
+  const bool creates = std::ranges::none_of(shards, &WantedShard::is_shard);
+  Plan plan;
+  if (creates) plan.push_back(step_text(create, first.node.address()));
+  absl::Status status;
+  for (size_t i = joined; i < shards.size() && status.ok(); ++i) {
+    if (!shards[i].has_joined(first)) status = plan_addition(first, shards[i], lists[i], plan);
+  }
+  if (!status.ok() || !run.begin(plan)) return status;
+
+  if (creates) status = run.send_and_say(first.node, create);
   for (size_t i = joined; i < shards.size() && status.ok(); ++i) {
     joined = i;
-    if (shards[i].has_joined(shards.front())) continue;
+    if (shards[i].has_joined(first)) continue;
     // A shard that returns has missed the changes of members since its removal.
-    status = make_member_steps(options.login, options.shards[i], addresses_of(options.shards[i]));
-    if (status.ok()) status = send_and_say(shards, {"SHARD", "ADD", shards[i].node.address()});
+    status = make_member_steps(run, lists[i], addresses_of(lists[i]));
+    if (status.ok())
+      status = run.send_and_say(first.node, {"SHARD", "ADD", shards[i].node.address()});
   }
   return status;
-}
-
-// A shard without the sender's libraries would refuse its slots. One that returns has old ones.
-absl::Status copy_functions_to_new_shards(WantedShards& shards) {
-  WantedShard& first = shards.front();
-  const absl::StatusOr<resp::Reply> dump = first.node.ask({"FUNCTION", "DUMP"});
-  // FUNCTION may be renamed. A receiver that lacks a library then refuses the move.
-  if (error_word(dump.status()) == "ERR") return absl::OkStatus();
-  absl::Status status = dump.status();
-  for (const ListedShard& each : first.known) {
-    const auto shard = std::ranges::find(shards, each.id, &WantedShard::id);
-    if (status.ok() && each.slots.empty() && each.id != first.id && shard != shards.end())
-      status = shard->node.ask({"FUNCTION", "RESTORE", dump->text, "FLUSH"}).status();
-  }
-  return status;
-}
-
-// After a `shrink` that has failed, a listed shard may count as drained.
-absl::Status end_drains(WantedShards& shards) {
-  absl::Status status;
-  for (size_t i = 0; i < shards.size() && shards.size() > 1 && status.ok(); ++i) {
-    if (shards[i].self().drained)
-      status = shards[i == 0 ? 1 : 0].node.ask({"SHARD", "ADD", shards[i].node.address()}).status();
-  }
-  return status;
-}
-
-// Sends `command`, which is SHARD REBALANCE or DRAIN, unless it was `sent`. OK if it has nothing
-// left to do. A move that the server has given up is kAborted, as it would fail again.
-absl::Status make_move_step(WantedShards& shards, Command command, bool& sent) {
-  NodeClient& node = shards.front().node;
-  if (!sent) {
-    absl::Status status = end_drains(shards);
-    if (status.ok()) status = copy_functions_to_new_shards(shards);
-    if (status.ok()) status = send_and_say(shards, command);
-    if (!status.ok()) return status;
-    sent = true;
-  }
-  const absl::StatusOr<ShardList> list = node.read_shards();
-  if (!list.ok()) return list.status();
-  if (absl::Status status = check_moves_ended(*list); !status.ok()) return status;
-  command.emplace_back("DRYRUN");
-  const absl::StatusOr<resp::Reply> missing = node.ask(command);
-  if (!missing.ok() || missing->elements.empty()) return missing.status();
-  return absl::AbortedError(why_not_moved(*list));
 }
 
 Command command_for(const std::string& subcommand, const ShardList& named) {
@@ -111,30 +93,6 @@ ShardList unwanted_shards(const WantedShards& shards) {
     }
   }
   return unwanted;
-}
-
-absl::Status make_shrink_steps(WantedShards& shards, bool& drain_sent) {
-  // A wiped shard has no map either, but it refuses reads.
-  if (std::ranges::none_of(shards, &WantedShard::is_shard))
-    return shards.front().node.ask({"DBSIZE"}).status();
-  std::erase_if(shards,
-                [](const WantedShard& each) { return !each.is_shard(); });  // they join later
-  absl::Status status = check_joined(shards);
-  if (!status.ok()) return status;
-  const ShardList unwanted = unwanted_shards(shards);
-  if (unwanted.empty()) return status;
-  if (has_move_to(unwanted, shards.front().known)) {
-    drain_sent = false;
-    status = send_and_say(shards, {"SHARD", "STOP"});
-  }
-  // These go first, because SHARD DRAIN would wait for them.
-  ShardList empty_and_down = unwanted;
-  std::erase_if(empty_and_down,
-                [](const ListedShard& each) { return !each.slots.empty() || each.link != "down"; });
-  if (status.ok() && !empty_and_down.empty())
-    status = send_and_say(shards, command_for("REMOVE", empty_and_down));
-  if (status.ok()) status = make_move_step(shards, command_for("DRAIN", unwanted), drain_sent);
-  return status.ok() ? send_and_say(shards, command_for("REMOVE", unwanted)) : status;
 }
 
 // A cache evicts to receive, and may then choose the keys that it has just got.
@@ -157,19 +115,25 @@ absl::Status check_no_cache_receives(const Options& options, WantedShard& leavin
 }
 
 // `shards` has only the one that leaves.
-absl::Status make_remove_steps(const Options& options, WantedShards& shards, bool& drain_sent) {
+absl::Status make_remove_steps(Procedure& run, WantedShards& shards, SlotMoves& moves) {
   WantedShard& leaving = shards.front();
   if (leaving.state != "serving" && leaving.state != "removed")
     return absl::AbortedError(leaving.node.address() + " does not serve as a shard");
   const auto staying = std::ranges::find_if(
       leaving.known, [&](const ListedShard& each) { return each.id != leaving.id; });
   if (staying == leaving.known.end()) return absl::AbortedError("it is the only shard");
-  absl::Status status = drain_sent ? absl::OkStatus() : check_no_cache_receives(options, leaving);
-  if (status.ok() && leaving.state == "serving")
-    status = make_move_step(shards, {"SHARD", "DRAIN", leaving.id}, drain_sent);
-  if (!status.ok()) return status;
-  absl::StatusOr<NodeClient> other = NodeClient::open(options.login, staying->leader);
-  return other.ok() ? other->ask({"SHARD", "REMOVE", leaving.id}).status() : other.status();
+  absl::StatusOr<NodeClient> other = NodeClient::open(run.options().login, staying->leader);
+  absl::Status status = other.status();
+  if (status.ok() && !moves.sent()) status = check_no_cache_receives(run.options(), leaving);
+  const Command drain = {"SHARD", "DRAIN", leaving.id}, remove = {"SHARD", "REMOVE", leaving.id};
+  const bool drains = leaving.state == "serving";
+  Plan plan;
+  if (status.ok() && drains) status = moves.plan(shards, drain, /*is_next=*/true, plan);
+  plan.push_back(step_text(remove, staying->leader));
+  if (!status.ok() || !run.begin(plan)) return status;
+
+  if (drains) status = moves.act(shards, drain);
+  return status.ok() ? run.send(*other, remove) : status;
 }
 
 // For a cluster that cannot answer as a whole. A node that is down may never have started.
@@ -202,35 +166,107 @@ absl::Status check_serves_no_keys(const Options& options, const PeerList& nodes)
   return absl::UnavailableError(cluster->node.address() + " still serves keys");
 }
 
+// A cluster that this run will empty only has to let the tool in.
+absl::Status check_may_leave(const Options& options, const PeerList& nodes,
+                             const ShardList& unwanted) {
+  if (nodes.empty()) return absl::OkStatus();
+  if (!unwanted.empty()) {
+    const absl::StatusOr<WantedShard> shard = reach_shard(options, nodes);
+    if (shard.ok() && std::ranges::count(unwanted, shard->id, &ListedShard::id) > 0)
+      return absl::OkStatus();
+  }
+  return check_serves_no_keys(options, nodes);
+}
+
+// The shards of a failed `helm upgrade` stay, so they must not go on losing their slots.
+std::string cancel_drain(const Options& options, const ShardList& drained) {
+  const absl::Status status = keep_trying(kShortTimeout, [&] {
+    absl::StatusOr<WantedShard> first = reach_shard(options, options.shards.front());
+    if (!first.ok()) return first.status();
+    absl::Status result = first->node.ask({"SHARD", "STOP"}).status();
+    for (const ListedShard& each : first->known) {
+      if (result.ok() && std::ranges::count(drained, each.id, &ListedShard::id) > 0)
+        result = first->node.ask({"SHARD", "ADD", each.leader}).status();
+    }
+    return result;
+  });
+  if (status.ok())
+    return "The drain is cancelled. Slots that have moved stay with their new shards";
+  return base::concat("The drain may go on (", status.message(), "): SHARD STOP cancels it");
+}
+
+absl::Status make_shrink_steps(Procedure& run, WantedShards& shards, const PeerList& leaving,
+                               SlotMoves& moves) {
+  const Options& options = run.options();
+  if (std::ranges::none_of(shards, &WantedShard::is_shard)) {
+    // A wiped shard has no map either, but it refuses reads.
+    const absl::Status status = shards.front().node.ask({"DBSIZE"}).status();
+    return status.ok() ? check_may_leave(options, leaving, {}) : status;
+  }
+  std::erase_if(shards,
+                [](const WantedShard& each) { return !each.is_shard(); });  // they join later
+  const ShardList unwanted = unwanted_shards(shards);
+  absl::Status status = check_joined(shards);
+  if (status.ok()) status = check_may_leave(options, leaving, unwanted);
+  if (!status.ok() || unwanted.empty()) return status;
+  NodeClient& node = shards.front().node;
+  std::vector<Command> first_steps;
+  if (has_move_to(unwanted, shards.front().known)) {
+    moves.send_again();
+    first_steps.push_back({"SHARD", "STOP"});
+  }
+  // These go first, because SHARD DRAIN would wait for them.
+  ShardList empty_and_down = unwanted;
+  std::erase_if(empty_and_down,
+                [](const ListedShard& each) { return !each.slots.empty() || each.link != "down"; });
+  if (!empty_and_down.empty()) first_steps.push_back(command_for("REMOVE", empty_and_down));
+  const Command drain = command_for("DRAIN", unwanted), remove = command_for("REMOVE", unwanted);
+  Plan plan;
+  for (const Command& step : first_steps) plan.push_back(step_text(step, node.address()));
+  status = moves.plan(shards, drain, first_steps.empty(), plan);
+  plan.push_back(step_text(remove, node.address()));
+  if (!status.ok() || !run.begin(plan)) return status;
+
+  for (const Command& step : first_steps) {
+    if (status.ok()) status = run.send_and_say(node, step);
+  }
+  if (status.ok() && !leaving.empty())
+    run.on_failure("moves", std::bind_front(cancel_drain, options, unwanted));
+  if (status.ok()) status = moves.act(shards, drain);
+  if (status.ok()) status = run.send_and_say(node, remove);
+  return status.ok() ? check_may_leave(options, leaving, {}) : status;
+}
+
 }  // namespace
 
 absl::Status join_shards(const Options& options) {
+  Procedure run(options);
   size_t joined = 1;
-  absl::Status status = keep_trying_shards(
-      options, [&](WantedShards& shards) { return make_join_steps(options, shards, joined); });
-  if (status.ok()) say("all listed clusters are shards");
-  return status;
+  const absl::Status status = keep_trying_shards(
+      run, [&](WantedShards& shards) { return make_join_steps(run, shards, joined); });
+  return run.finish(status, "all listed clusters are shards");
 }
 
 absl::Status rebalance_shards(const Options& options) {
-  bool sent = false;
-  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
-    const absl::Status joined = check_joined(shards);
-    return joined.ok() ? make_move_step(shards, {"SHARD", "REBALANCE"}, sent) : joined;
+  Procedure run(options);
+  SlotMoves moves(run);
+  const Command rebalance = {"SHARD", "REBALANCE"};
+  const absl::Status status = keep_trying_shards(run, [&](WantedShards& shards) {
+    Plan plan;
+    absl::Status asked = check_joined(shards);
+    if (asked.ok()) asked = moves.plan(shards, rebalance, /*is_next=*/true, plan);
+    return asked.ok() && run.begin(plan) ? moves.act(shards, rebalance) : asked;
   });
-  if (status.ok()) say("the slots are divided evenly");
-  return status;
+  return run.finish(status, "the slots are divided evenly");
 }
 
 absl::Status remove_shard(const Options& options) {
-  bool drain_sent = false;
-  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
-    return make_remove_steps(options, shards, drain_sent);
-  });
-  if (!status.ok())
-    return {status.code(), base::concat("do not stop the shard yet: ", status.message())};
-  say("the shard is removed: its nodes can be stopped");
-  return status;
+  Procedure run(options);
+  SlotMoves moves(run);
+  const absl::Status status = keep_trying_shards(
+      run, [&](WantedShards& shards) { return make_remove_steps(run, shards, moves); });
+  return run.finish(client::prefixed("do not stop the shard yet: ", status),
+                    "the shard is removed: its nodes can be stopped");
 }
 
 absl::Status shrink_shards(const Options& options) {
@@ -240,15 +276,12 @@ absl::Status shrink_shards(const Options& options) {
     say("no shard leaves");
     return absl::OkStatus();
   }
-  bool drain_sent = false;
-  absl::Status status = keep_trying_shards(options, [&](WantedShards& shards) {
-    const absl::Status shrunk = make_shrink_steps(shards, drain_sent);
-    return shrunk.ok() && !leaving->empty() ? check_serves_no_keys(options, *leaving) : shrunk;
-  });
-  if (!status.ok())
-    return {status.code(), base::concat("do not stop any shard yet: ", status.message())};
-  say("only the listed shards are left");
-  return status;
+  Procedure run(options);
+  SlotMoves moves(run);
+  const absl::Status status = keep_trying_shards(
+      run, [&](WantedShards& shards) { return make_shrink_steps(run, shards, *leaving, moves); });
+  return run.finish(client::prefixed("do not stop any shard yet: ", status),
+                    "only the listed shards are left");
 }
 
 }  // namespace kvorum::ctl

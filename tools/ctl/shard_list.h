@@ -17,6 +17,7 @@ struct ListedShard {
   std::string id, leader, slots, link, error;
   std::vector<Move> moves = {};
   bool drained = false;
+  std::string differs = {};
 };
 using ShardList = std::vector<ListedShard>;
 

@@ -2,9 +2,7 @@
 
 #include <utility>
 
-#include "absl/strings/str_join.h"
 #include "base/text.h"
-#include "tools/ctl/attempts.h"
 
 namespace kvorum::ctl {
 
@@ -31,9 +29,10 @@ absl::StatusOr<WantedShard> reach_shard(const Options& options, const PeerList& 
 }
 
 // Refusals are tried again too: SHARD also answers -ERR while another shard elects or restarts.
-absl::Status keep_trying_shards(const Options& options,
+absl::Status keep_trying_shards(Procedure& run,
                                 absl::FunctionRef<absl::Status(WantedShards&)> attempt) {
-  return keep_trying(options.timeout, [&] {
+  const Options& options = run.options();
+  return run.keep_trying([&] {
     WantedShards shards;
     for (const PeerList& nodes : options.shards) {
       absl::StatusOr<WantedShard> shard = reach_shard(options, nodes);
@@ -41,14 +40,33 @@ absl::Status keep_trying_shards(const Options& options,
       shards.push_back(*std::move(shard));
     }
     const absl::Status status = attempt(shards);
-    return absl::IsFailedPrecondition(status) ? absl::UnavailableError(status.message()) : status;
+    return absl::IsFailedPrecondition(status) && error_word(status) == "ERR"
+               ? absl::UnavailableError(status.message())
+               : status;
   });
 }
 
-absl::Status send_and_say(WantedShards& shards, const Command& command) {
-  absl::Status status = shards.front().node.ask(command).status();
-  if (status.ok()) say(absl::StrJoin(command, " "));
-  return status;
+// SHARD CREATE has no dry run. But it looks at its list only after it has checked its own cluster
+// and linked to the listed ones, and it always refuses a list that has one cluster twice.
+absl::Status check_can_link(WantedShard& asked, const WantedShard& other) {
+  const bool has_leader = other.is_shard() && !other.self().leader.empty();
+  const std::string& address = has_leader ? other.self().leader : other.node.address();
+  const absl::Status status = asked.node.ask({"SHARD", "CREATE", address, address}).status();
+  const bool has_linked = base::view(status.message()).ends_with("must include this cluster");
+  return has_linked ? absl::OkStatus() : status;
+}
+
+absl::Status check_only_database_0(const std::string& address, const resp::Reply& keyspace) {
+  for (const std::string_view line : base::split(keyspace.text, "\r\n")) {
+    if (!line.starts_with("db") || line.starts_with("db0:")) continue;
+    return absl::AbortedError(base::concat(address, " has keys in ", line.substr(0, line.find(':')),
+                                           ", and shards have only database 0"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status as_final(const absl::Status& status) {
+  return absl::IsFailedPrecondition(status) ? absl::AbortedError(status.message()) : status;
 }
 
 bool counts_as_stopped(const Options& options, const absl::Status& status) {

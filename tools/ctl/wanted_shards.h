@@ -9,6 +9,7 @@
 #include "storage/shards/slot_set.h"
 #include "tools/ctl/node_client.h"
 #include "tools/ctl/options.h"
+#include "tools/ctl/procedure.h"
 
 namespace kvorum::ctl {
 
@@ -33,8 +34,16 @@ using WantedShards = std::vector<WantedShard>;  // the first takes the commands 
                                                       const PeerList& nodes);
 // Reaches the clusters anew for each attempt. kAborted ends the attempts.
 [[nodiscard]] absl::Status keep_trying_shards(
-    const Options& options, absl::FunctionRef<absl::Status(WantedShards&)> attempt);
-[[nodiscard]] absl::Status send_and_say(WantedShards& shards, const Command& command);
+    Procedure& run, absl::FunctionRef<absl::Status(WantedShards&)> attempt);
+
+// Asks, without a change, whether `asked` could be one of several shards, and can link to `other`
+// with its shard-secret. REQUIRES: `asked` follows no source.
+[[nodiscard]] absl::Status check_can_link(WantedShard& asked, const WantedShard& other);
+// `keyspace` is the INFO keyspace of `address`.
+[[nodiscard]] absl::Status check_only_database_0(const std::string& address,
+                                                 const resp::Reply& keyspace);
+// Makes a refusal end the attempts.
+[[nodiscard]] absl::Status as_final(const absl::Status& status);
 
 // Whether a node that failed with `status` may be taken for stopped.
 [[nodiscard]] bool counts_as_stopped(const Options& options, const absl::Status& status);

@@ -16,7 +16,8 @@ brief_wait=()
 if [[ $NEEDS_LEADER = no || $CHECK_RESTARTS = no ]]; then
   [[ $wanted_peers, != "$INSTALLED_PEERS",* ]] || brief_wait=(-t 30)
 fi
-trap 'kill $! 2>/dev/null' EXIT
+# kvorum-ctl takes an unfinished change back when it is stopped, so the container must wait for it.
+trap 'kill $! 2>/dev/null && wait $!' EXIT
 while IFS= read -r "${brief_wait[@]}" line; do
   echo "$line"
   if [[ $line = "the members are "* ]]; then
