@@ -34,9 +34,29 @@ int base_next(lua_State* state) {
   return 1;
 }
 
-// Upvalues: a table, the list of its keys, and how many of them have been visited.
+// Where the second argument is in the list of next_in_order(); 0 for nil, -1 if it is not there.
+int place_of_key(lua_State* state) {
+  if (lua_isnil(state, 2)) return 0;
+  const auto is_at = [state](int place) {
+    lua_rawgeti(state, lua_upvalueindex(2), place);
+    const bool same = lua_rawequal(state, 2, -1) != 0;
+    lua_pop(state, 1);
+    return same;
+  };
+  if (const auto last = static_cast<int>(lua_tointeger(state, lua_upvalueindex(3))); is_at(last))
+    return last;
+  auto place = static_cast<int>(lua_objlen(state, lua_upvalueindex(2)));
+  Supervisor::of(state).count_work(state, place);
+  while (place > 0 && !is_at(place)) --place;
+  return place > 0 ? place : -1;
+}
+
+// Upvalues: a table, the list of its keys, the place of the last key returned, and what pairs() was
+// given: that table or its view. For other tables and keys it is next().
 int next_in_order(lua_State* state) {
-  auto visited = static_cast<int>(lua_tointeger(state, lua_upvalueindex(3)));
+  lua_settop(state, 2);
+  int visited = lua_rawequal(state, 1, lua_upvalueindex(4)) ? place_of_key(state) : -1;
+  if (visited < 0) return base_next(state);
   do {  // the loop may have removed fields
     lua_settop(state, 0);
     lua_rawgeti(state, lua_upvalueindex(2), ++visited);
@@ -52,7 +72,7 @@ int next_in_order(lua_State* state) {
 // Of the table on top of the stack. Strings make LuaJIT's order random. But a loop over a large
 // table may end at once, and must not pay for sorting it.
 bool needs_order(lua_State* state) {
-  constexpr int kMostOrdered = 1000;
+  constexpr int kMostOrdered = 128;
   int keys = 0;
   bool has_string = false;
   for (lua_pushnil(state); lua_next(state, -2); lua_pop(state, 1)) {
@@ -75,7 +95,8 @@ int base_pairs(lua_State* state) {
   if (is_view || needs_order(state)) {
     OrderedFields(state).replace_by_list_of_keys();
     lua_pushinteger(state, 0);
-    lua_pushcclosure(state, next_in_order, 3);
+    lua_pushvalue(state, 1);
+    lua_pushcclosure(state, next_in_order, 4);
   } else {
     lua_pushvalue(state, lua_upvalueindex(1));
   }

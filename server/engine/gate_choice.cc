@@ -18,10 +18,14 @@ replication::WriteQuorum write_quorum_of(const ClusterStatus& cluster, const Ses
 }
 
 size_t missing_voters(Node& node, const Session& session) {
-  const auto replicas = static_cast<size_t>(node.options().values().min_replicas_to_write);
-  const size_t needed =
-      std::max(write_quorum_of(node.cluster_status(), session).needed(node.cluster_status().voters),
-               replicas - std::min(replicas, node.migration_status().good_replicas) + 1);
+  const size_t voters = node.cluster_status().voters;
+  size_t needed = write_quorum_of(node.cluster_status(), session).needed(voters);
+  if (const auto wanted = static_cast<size_t>(node.options().values().min_replicas_to_write)) {
+    // Redis replicas make up only for voters that the cluster does not have.
+    const size_t beyond_voters = wanted + 1 - std::min(wanted + 1, std::max<size_t>(voters, 1));
+    needed = std::max(needed,
+                      wanted + 1 - std::min(beyond_voters, node.migration_status().good_replicas));
+  }
   if (needed <= 1) return 0;
   return needed - std::min(needed, node.cluster_interface().quorum().reachable_voters());
 }

@@ -11,6 +11,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "server/engine/persistence/persistence.h"
 #include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 
@@ -280,8 +281,15 @@ void SharedOptions::change(const OptionValues& changes) {
 }
 
 std::string SharedOptions::set_own(const OptionValues& changes) {
-  if (std::string error = apply_to_host(node_, changes); !error.empty()) return error;
-  put_in_force(node_, changes);
+  // It acts once and has no value afterwards, or CONFIG REWRITE would make each start repeat it.
+  OptionValues lasting = changes;
+  if (const auto asked = lasting.extract("keep-lsn"); !asked.empty() && asked.mapped() != "0") {
+    const storage::Lsn lsn{base::parse_integer<uint64_t>(asked.mapped()).value_or(0)};
+    if (!node_.cluster_status().started || !node_.persistence().keep_moment(lsn))
+      return config_set_failure("keep-lsn", "this node does not have the data of that lsn");
+  }
+  if (std::string error = apply_to_host(node_, lasting); !error.empty()) return error;
+  put_in_force(node_, lasting);
   return {};
 }
 

@@ -37,7 +37,7 @@ bool is_data_file(std::string_view name) {
 bool is_ignored_file(std::string_view name) {
   return name == kLockName || name == kTemporaryIdentity || name == kLostAndFoundName ||
          name == kDumpChecksumName || name == kUnfinishedDumpName ||
-         name.starts_with(kSettingsReadName) || name.starts_with(kUndoHoldPrefix) ||
+         name.starts_with(kSettingsReadName) || name.starts_with(kKeptMomentPrefix) ||
          is_end_mark_file(name);
 }
 

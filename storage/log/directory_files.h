@@ -27,7 +27,7 @@ inline constexpr std::string_view kUnfinishedDumpName = "kvorum-dump.tmp";
 // What the node's configuration said when it was last read.
 inline constexpr std::string_view kSettingsReadName = "settings-read";
 // Begins the name of an empty file that says which old log is still wanted.
-inline constexpr std::string_view kUndoHoldPrefix = "keep-lsn-";
+inline constexpr std::string_view kKeptMomentPrefix = "keep-lsn-";
 // Exists in the root of a fresh ext4 volume.
 inline constexpr std::string_view kLostAndFoundName = "lost+found";
 

@@ -71,7 +71,8 @@ void ClusterClient::keep(uint64_t lsn) {
     const auto node = connect(address);
     const auto reply = node.ok() ? (*node)->ask({"CONFIG", "SET", "keep-lsn", std::to_string(lsn)})
                                  : node.status();
-    if (reply.ok() && !has_error(*reply)) continue;
+    // A node that lacks the moment is not the source.
+    if (reply.ok() && (!has_error(*reply) || has_error(*reply, "ERR CONFIG SET failed"))) continue;
     if (!reply.ok()) nodes_.erase(address);
     say_(base::concat(address, " was not told to keep lsn ", lsn, " (",
                       reply.ok() ? reply->text : std::string(reply.status().message()),

@@ -214,7 +214,8 @@ std::vector<Row> cluster_rows() {
        &Options::write_quorum},
       {{"cluster", "min-replicas-to-write", "min-slaves-to-write", kInteger, true, false, 0,
         kNoLimit, "",
-        "Refuse writes while the leader reaches fewer other voters and Redis replicas than this. "
+        "Refuse writes while the leader reaches fewer other voters than this; Redis replicas count "
+        "for what exceeds the voters. "
         "Unlike write-quorum, it does not wait for them."},
        &Options::min_replicas_to_write},
       {{"cluster", "write-timeout-ms", "", kInteger, true, false, 1, 3'600'000, "",

@@ -106,9 +106,9 @@ absl::Status Loader::open_snapshot() {
   auto spare = storage::find_spare_snapshot(files, settings_.directory);
   if (!spare.ok()) return spare.status();
   result_.spare = *std::move(spare);
-  const auto hold = read_undo_hold(files, settings_.directory);
-  if (!hold.ok()) return hold.status();
-  result_.undo_hold = *hold;
+  const auto moments = read_kept_moments(files, settings_.directory);
+  if (!moments.ok()) return moments.status();
+  result_.kept_moments = *moments;
   const auto names = storage::list_snapshots(files, settings_.directory);
   if (!names.ok()) return names.status();
   for (const storage::SnapshotName& name : *names) {

@@ -19,7 +19,7 @@
 #include "server/engine/host/loading_progress.h"
 #include "server/engine/log/recent_records.h"
 #include "server/engine/persistence/backlog_hold.h"
-#include "server/engine/persistence/undo_hold.h"
+#include "server/engine/persistence/kept_moments.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/log/identity.h"
 #include "storage/log/recovery.h"
@@ -37,7 +37,7 @@ struct LoadedLog {
   std::optional<storage::EndMark> mark;
   std::vector<PublishedSnapshot> snapshots;  // oldest first; the last one was loaded
   storage::SpareSnapshot spare;              // room for the next one
-  std::optional<UndoHold> undo_hold;
+  KeptMoments kept_moments;
   storage::Position applied;  // what the keyspace shows
   storage::Hlc applied_hlc{0};
   uint64_t time_ms = 0;          // time of day of the newest record; 0: there is none

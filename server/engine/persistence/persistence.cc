@@ -220,7 +220,7 @@ absl::Status Persistence::start_log(LoadedLog result) {
   task_.log.disk().start(*std::move(wal), directory_.path, std::move(identity),
                          result.log.hard_state);
   task_.log.start(task_.keyspace(), std::move(start));
-  retention_.start(std::move(result.snapshots), std::move(result.spare), result.undo_hold,
+  retention_.start(std::move(result.snapshots), std::move(result.spare), result.kept_moments,
                    static_cast<int64_t>(result.time_ms));
   dump_->find_file();
   update_fsync();

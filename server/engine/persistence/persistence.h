@@ -91,6 +91,8 @@ class Persistence {
   std::shared_ptr<const PublishedSnapshot> lend_snapshot(storage::Lsn at_least);
   // See Retention::pin().
   auto pin(const PublishedSnapshot& snapshot) { return retention_.pin(snapshot); }
+  // See Retention::keep_moment().
+  [[nodiscard]] bool keep_moment(storage::Lsn lsn) { return retention_.keep_moment(lsn); }
   // A snapshot was received from the leader.
   void snapshot_installed(PublishedSnapshot snapshot);
   // A received snapshot is of no use: its file is removed with the next old one.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/text.h"
@@ -20,9 +21,8 @@ struct Retention::Job {
   std::unique_ptr<storage::RetireJob> log;  // may be null
   std::string reused;                       // the snapshot that becomes the spare; may be empty
   std::vector<std::string> removed;
-  bool saves_undo = false;
-  std::optional<UndoHold> undo;
-  uint64_t copy_bytes = 0;  // to be freed by removing copies
+  std::optional<KeptMoments> moments;  // to be saved
+  uint64_t copy_bytes = 0;             // to be freed by removing copies
   std::vector<std::string> removed_copies;
   storage::SpareSnapshot spare;
   uint64_t held_bytes = 0;  // that the spare should have; 0: leave it as it is
@@ -30,10 +30,17 @@ struct Retention::Job {
 };
 
 void Retention::start(std::vector<PublishedSnapshot> snapshots, storage::SpareSnapshot spare,
-                      std::optional<UndoHold> undo_hold, int64_t log_time_ms) {
+                      KeptMoments moments, int64_t log_time_ms) {
   snapshots_ = std::move(snapshots);
-  undo_ = saved_undo_ = undo_hold;
+  moments_ = saved_moments_ = moments;
   before_flush_ = newest_lsn();
+  // A flush that was replayed is no new one if it had been noted.
+  if (moments.flush.has_value() && moments.flush->lsn >= before_flush_)
+    task_.keyspace().take_flushed();
+  if (task_.options.keep_lsn != 0) {
+    moments_.asked =
+        KeptMoment{Lsn{static_cast<uint64_t>(task_.options.keep_lsn)}, task_.clock.now_ms()};
+  }
   spare_ = std::move(spare);
   ages_.set_keep(keep_for_ms());
   std::vector<LogAges::Snapshot> earlier;
@@ -64,8 +71,11 @@ void Retention::tick() {
   ages_.set_keep(keep_for_ms());
   ages_.note(task_.log.last().lsn, monotonic_ms());
   note_backlog();
-  note_undo();
-  if (saved_undo_.has_value() && !undo_.has_value()) retire();
+  note_moments();
+  // A new flush need not be saved at once: until a retirement, a start finds it in the log.
+  if (saved_moments_.asked != moments_.asked ||
+      (saved_moments_.flush.has_value() && !moments_.flush.has_value()))
+    retire();
   if (backlog_.from() == Lsn::max() && held_from_ == Lsn::max()) return;
   const Lsn held_from = held().first_lsn;
   if (held_from > held_from_) return retire();
@@ -79,36 +89,42 @@ void Retention::note_backlog() {
                  .last_undo = task_.log.generation_of_last_undo()});
 }
 
-void Retention::note_undo() {
-  const Options& options = task_.options;
+void Retention::note_moments() {
   const int64_t now_ms = task_.clock.now_ms();
-  if (task_.keyspace().take_flushed()) undo_ = UndoHold{before_flush_, now_ms};
+  if (task_.keyspace().take_flushed()) moments_.flush = KeptMoment{before_flush_, now_ms};
   before_flush_ = task_.log.applied().lsn;
-  if (std::exchange(keep_lsn_, options.keep_lsn) != options.keep_lsn && keep_lsn_ != 0) {
-    const Lsn wanted{static_cast<uint64_t>(keep_lsn_)};
-    if (wanted.next() >= task_.log.wal().oldest_lsn())
-      undo_ = UndoHold{std::min(wanted, undo_.has_value() ? undo_->lsn : wanted), now_ms};
+  for (std::optional<KeptMoment>* moment : {&moments_.flush, &moments_.asked}) {
+    if (!moment->has_value()) continue;
+    const bool is_over =
+        (now_ms - (*moment)->since_unix_ms) / 1000 >= task_.options.keep_undo_for_s;
+    if (is_over || files_of_moment((*moment)->lsn).first_lsn == Lsn::max()) moment->reset();
   }
-  if (undo_.has_value() && (!options.archive.empty() ||
-                            (now_ms - undo_->since_unix_ms) / 1000 >= options.keep_undo_for_s)) {
-    undo_.reset();
-  }
+  if (!task_.options.archive.empty()) moments_.flush.reset();
 }
 
-BacklogHold::Files Retention::held_for_undo() const {
-  if (!undo_.has_value()) return {};
+BacklogHold::Files Retention::files_of_moment(Lsn lsn) const {
+  if (lsn == Lsn::max()) return {};
   const Lsn oldest = task_.log.wal().oldest_lsn();
-  const BacklogHold::Files files = BacklogHold::files_from(undo_->lsn.next(), snapshots_, oldest);
+  const BacklogHold::Files files = BacklogHold::files_from(lsn.next(), snapshots_, oldest);
   return files.base.has_value() || oldest == Lsn{1} ? files : BacklogHold::Files();
 }
 
-void Retention::give_up_undo() {
-  if (held_for_undo().first_lsn > newest_lsn()) return;  // it takes no room
+bool Retention::keep_moment(Lsn lsn) {
+  if (files_of_moment(lsn).first_lsn == Lsn::max()) return false;
+  note_moments();
+  if (moments_.asked.has_value()) lsn = std::min(lsn, moments_.asked->lsn);
+  moments_.asked = KeptMoment{lsn, task_.clock.now_ms()};
+  return true;
+}
+
+void Retention::give_up_moments() {
+  const Lsn oldest = moments_.oldest();
+  if (files_of_moment(oldest).first_lsn > newest_lsn()) return;  // it takes no room
   task_.host.log(LogLevel::kWarning,
-                 base::concat("the data of lsn ", undo_->lsn.value(),
+                 base::concat("the data of lsn ", oldest.value(),
                               " is no longer kept for recovery, as the log since then takes too "
                               "much of the disk; an archive would keep it"));
-  undo_.reset();
+  moments_ = {};
 }
 
 const PublishedSnapshot* Retention::before_backlog() const {
@@ -212,9 +228,9 @@ void Retention::retire(uint64_t excess) {
   note_backlog();
   const BacklogHold::Files kept = held();
   held_from_ = kept.first_lsn;
-  note_undo();
-  if (excess > 0) give_up_undo();
-  const BacklogHold::Files undo = held_for_undo();
+  note_moments();
+  if (excess > 0) give_up_moments();
+  const BacklogHold::Files wanted = files_of_moment(moments_.oldest());
   storage::Wal& wal = task_.log.wal();
   size_t first = 0;
   Lsn first_lsn{1};
@@ -225,11 +241,10 @@ void Retention::retire(uint64_t excess) {
   }
   // A snapshot may be ahead of what this node has synced in its log, if other nodes have committed
   // it.
-  first_lsn = std::min({first_lsn, wal.synced().lsn.next(), kept.first_lsn, undo.first_lsn});
+  first_lsn = std::min({first_lsn, wal.synced().lsn.next(), kept.first_lsn, wanted.first_lsn});
 
   auto job = std::make_shared<Job>();
-  job->saves_undo = std::exchange(saved_undo_, undo_) != undo_;
-  job->undo = undo_;
+  if (std::exchange(saved_moments_, moments_) != moments_) job->moments = moments_;
   job->copy_bytes = excess_left;
   job->log = wal.retire_before(first_lsn, excess == 0);
   job->removed = std::exchange(dropped_, {});
@@ -239,7 +254,7 @@ void Retention::retire(uint64_t excess) {
   });
   size_t index = 0;
   for (PublishedSnapshot& snapshot : std::exchange(snapshots_, {})) {
-    if (index >= first || kept.keeps(index) || undo.keeps(index)) {
+    if (index >= first || kept.keeps(index) || wanted.keeps(index)) {
       snapshots_.push_back(std::move(snapshot));
     } else {
       job->removed.push_back(std::move(snapshot.path));
@@ -284,7 +299,8 @@ void Retention::start(std::shared_ptr<Job> job) {
 // Runs on the background thread.
 void Retention::run(Job& job) const {
   storage::FileSystem& files = task_.host.file_system();
-  if (job.saves_undo) job.status = write_undo_hold(files, task_.log.disk().directory(), job.undo);
+  if (job.moments.has_value())
+    job.status = write_kept_moments(files, task_.log.disk().directory(), *job.moments);
   if (job.log != nullptr) job.log->run();
   if (job.held_bytes > 0) {
     auto spare = storage::grow_spare_snapshot(files, task_.log.disk().directory(), job.spare,

@@ -5,15 +5,14 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "server/engine/keys/task_context.h"
 #include "server/engine/persistence/backlog_hold.h"
+#include "server/engine/persistence/kept_moments.h"
 #include "server/engine/persistence/log_ages.h"
-#include "server/engine/persistence/undo_hold.h"
 #include "storage/disk/types.h"
 #include "storage/snapshot/spare_snapshot.h"
 
@@ -25,8 +24,8 @@ class Retention {
 
   // `log_time_ms`: the time of day of the log's newest record.
   void start(std::vector<PublishedSnapshot> snapshots, storage::SpareSnapshot spare,
-             std::optional<UndoHold> undo_hold, int64_t log_time_ms);
-  // Notes how old the log is, for `keep-for`, and removes what the backlog or an UndoHold has left
+             KeptMoments moments, int64_t log_time_ms);
+  // Notes how old the log is, for `keep-for`, and removes what the backlog or a KeptMoment has left
   // behind.
   void tick();
   // Adds a snapshot, which is the newest from now on. Those with the same or a later cut are of no
@@ -56,8 +55,10 @@ class Retention {
   // `keep-for`, `keep-bytes` or a follower that is far behind want, and at last copies that are
   // kept for people to read.
   void retire(uint64_t excess = 0);
-  // For a disk that has too little room for what can undo a flush.
-  void give_up_undo();
+  // Keeps the data of this lsn for `keep-undo-for` from now on. False: it is gone already.
+  [[nodiscard]] bool keep_moment(storage::Lsn lsn);
+  // For a disk that has too little room for the KeptMoments.
+  void give_up_moments();
   bool retiring() const { return retiring_; }
   // Reserves disk space for a snapshot of so many bytes.
   void hold(uint64_t bytes);
@@ -83,8 +84,9 @@ class Retention {
 
   void note_backlog();
   BacklogHold::Files held() const;
-  void note_undo();
-  BacklogHold::Files held_for_undo() const;
+  void note_moments();
+  // What restores the data of this lsn; nothing if that is impossible.
+  BacklogHold::Files files_of_moment(storage::Lsn lsn) const;
   // Of the records from `first` up to, but without, `end`.
   uint64_t bytes_between(storage::Lsn first, storage::Lsn end) const;
   // The index of the oldest snapshot that the options want to keep; `first_lsn`: the first record
@@ -104,9 +106,8 @@ class Retention {
   LogAges ages_;
   BacklogHold backlog_;
   storage::Lsn held_from_ = storage::Lsn::max();  // by the backlog, at the last retirement
-  std::optional<UndoHold> undo_, saved_undo_;     // the latter as at the last retirement
+  KeptMoments moments_, saved_moments_;           // the latter as at the last retirement
   storage::Lsn before_flush_{0};                  // no flush up to here is still to be noted
-  int64_t keep_lsn_ = 0;                          // the option, as last seen
   Pins<PublishedSnapshot> pinned_;
   std::vector<PublishedSnapshot> snapshots_;  // oldest first
   int64_t saved_ms_ = 0;       // the newest one, or the start of this process; monotonic

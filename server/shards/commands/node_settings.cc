@@ -184,17 +184,15 @@ absl::Status NodeSettings::take(const ShardSettings& wanted) {
   return status.ok() ? status : absl::OutOfRangeError(status.message());
 }
 
-// A command that was sent to the wrong shard must not open the others.
+// Other users lack a password only if somebody has said `nopass`. The default user also does where
+// requirepass was forgotten, and that must not open the other shards.
 absl::Status NodeSettings::check_logins(const SettingValues& wanted) const {
-  const SettingValues own = users(password());
-  for (const auto& [name, rules] : wanted) {
-    const auto present = own.find(name);
-    if (present == own.end() || !lets_more_in(present->second, rules)) continue;
-    return absl::FailedPreconditionError(
-        base::concat("it keeps its users, as '", name,
-                     "' would need no password: to allow that, send it ACL SETUSER"));
-  }
-  return absl::OkStatus();
+  const auto theirs = wanted.find(kDefaultUser);
+  if (theirs == wanted.end() || !lets_more_in(users(password()).at(theirs->first), theirs->second))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "it keeps its users, as 'default' would need no password: to allow that, send it ACL "
+      "SETUSER");
 }
 
 void NodeSettings::take_users(SettingValues wanted) {

@@ -91,10 +91,11 @@ TEST(ShardSettingsTest, ALeaderWhoseFollowersHaveAPasswordDoesNotSpreadItsLackOf
 
 TEST(ShardSettingsTest, AnOpenShardTakesNoPasswordFromTheOthers) {
   MoveScenario story({1, 3});
-  RegionClient b = story.client(kB);
   EXPECT_EQ(story.ask(kB, "ACL SETUSER default >word"), "OK");
   EXPECT_THAT(story.ask(kA, "SHARD ALIGN"), HasSubstr("'default' would need no password"));
   EXPECT_THAT(story.ask(kB, "DBSIZE"), StartsWith("-NOAUTH"));
+  RegionClient b = story.client(kB);
+  EXPECT_EQ(b.ask("AUTH word"), "OK");
   EXPECT_EQ(b.ask("ACL SETUSER default nopass"), "OK");
   EXPECT_EQ(story.ask(kA, "SHARD ALIGN"), "OK");
 }

@@ -100,7 +100,7 @@ TEST_F(ArchiveRestoreTest, EveryMomentComesFromTheNearestSnapshotDespiteOverlaps
 
 TEST_F(ArchiveRestoreTest, ALackOfRoomForDownloadsIsNotBlamedOnTheStore) {
   FaultyBucket bucket;
-  log_.put_snapshot(*bucket.sound, 5, 0);
+  log_.put_snapshot(*bucket.connect(disk_), 5, 0);
   SimulatedDisk small;
   ASSERT_TRUE(small.create_directory("scratch").ok());
   small.set_capacity(10);

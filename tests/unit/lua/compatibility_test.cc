@@ -37,9 +37,20 @@ TEST_F(LuaTest, PairsHasOneOrderForEqualTables) {
   }
 }
 
+TEST_F(LuaTest, TheIteratorOfPairsGoesByItsArguments) {
+  EXPECT_EQ(run(R"(
+    local step, t = pairs({a = 1, b = 2, c = 3})
+    local seen = step(t) .. step(t) .. step(t, 'b') .. step(t, 'c') .. step({z = 9})
+    for round = 1, 2 do
+      for key in step, t do seen = seen .. key end
+    end
+    return seen)"),
+            "ccabzcbacba");
+}
+
 TEST_F(LuaTest, PairsSeesWhatItsLoopChanges) {
   EXPECT_EQ(run(R"(
-    for _, size in ipairs({0, 1, 2, 16, 17, 1000, 1001}) do
+    for _, size in ipairs({0, 1, 2, 16, 17, 128, 129}) do
       local t, visits = {}, 0
       for i = 1, size do t['k' .. i] = false end
       for key, value in pairs(t) do

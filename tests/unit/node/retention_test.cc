@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "server/engine/persistence/kept_moments.h"
 #include "server/engine/persistence/persistence.h"
-#include "server/engine/persistence/undo_hold.h"
 #include "storage/log/wal.h"
 #include "storage/snapshot/snapshot_file.h"
 #include "tests/unit/node/node_fixture.h"
@@ -64,6 +64,9 @@ class UndoRetentionTest : public NodeFixture {
   std::vector<storage::SnapshotName> snapshots() {
     return storage::list_snapshots(host.disk, options.values().data_dir).value();
   }
+  std::string keep(storage::Lsn lsn) {
+    return run({"CONFIG", "SET", "keep-lsn", std::to_string(lsn.value())});
+  }
   bool can_restore() {
     const storage::Lsn base = snapshots().front().lsn;
     return base <= before_ && node->log().wal().oldest_lsn() <= base.next();
@@ -89,7 +92,7 @@ TEST_F(UndoRetentionTest, AFlushCanBeUndoneForADayThroughRestartsAndSnapshots) {
   settle();
   EXPECT_EQ(snapshots().size(), 1u);
   EXPECT_GT(node->log().wal().oldest_lsn(), before_);
-  EXPECT_EQ(read_undo_hold(host.disk, options.values().data_dir).value(), std::nullopt);
+  EXPECT_EQ(read_kept_moments(host.disk, options.values().data_dir).value(), KeptMoments());
 }
 
 TEST_F(UndoRetentionTest, ANewerFlushTakesItsPlace) {
@@ -119,11 +122,27 @@ TEST_F(UndoRetentionTest, ItGivesWayLongBeforeTheDiskIsFull) {
   EXPECT_THAT(rounds, testing::AllOf(testing::Gt(4), testing::Lt(15)));
 }
 
-TEST_F(UndoRetentionTest, AnyMomentCanBeKeptWhileItIsThere) {
+TEST_F(UndoRetentionTest, AnAskedMomentOutlastsRestartsAndLaterFlushes) {
   run({"DEL", "wanted"});
-  run({"CONFIG", "SET", "keep-lsn", std::to_string(before_.value())});
+  EXPECT_EQ(keep(before_), "+OK\r\n");
+  EXPECT_EQ(options.values().keep_lsn, 0) << "CONFIG REWRITE would save it";
+  tick();
+  settle();
+  restart();
   write_and_snapshot();
-  run({"CONFIG", "SET", "keep-lsn", std::to_string(node->log().last().lsn.value())});
+  run({"FLUSHALL"});
+  restart();
+  advance_ms(80'000'000);
+  EXPECT_EQ(keep(node->log().last().lsn), "+OK\r\n");
+  advance_ms(80'000'000);
+  write_and_snapshot();
+  EXPECT_TRUE(can_restore());
+}
+
+TEST_F(UndoRetentionTest, AMomentThatIsGoneIsRefusedAndDisplacesNothing) {
+  run({"FLUSHALL"});
+  write_and_snapshot();
+  EXPECT_THAT(keep(snapshots().front().lsn.previous()), testing::HasSubstr("does not have"));
   write_and_snapshot();
   EXPECT_TRUE(can_restore());
 }
