@@ -361,7 +361,7 @@ class Modules(ModuleTypesTest):
         self.assertEqual(node.log().count("ignored: kvorum has no"), 2)
 
     def test_another_module_stops_the_start(self):
-        node = self.start_with("rejson", "redisgraph")
+        node = self.start_with("rejson", "libredis_cell")
         self.assertNotEqual(node.process.wait(60), 0)
         node.kill()
         self.assertIn("kvorum cannot load modules", node.log())
