@@ -94,7 +94,7 @@ void add_converted(lua_State* state, int argument, const Conversion& conversion,
     if (conversion.letter != 'd' || !conversion.options.empty()) {
       return add_printed(conversion, "ll", integer, out);
     }
-    char text[24];  // the commonest conversion, and snprintf() takes ten times as long
+    char text[24];  // the commonest conversion, and snprintf() is much slower
     out.add({text, std::to_chars(text, text + sizeof text, integer).ptr});
   } else {
     const char letter[] = {conversion.letter, '\0'};

@@ -281,10 +281,12 @@ void SharedOptions::change(const OptionValues& changes) {
 }
 
 std::string SharedOptions::set_own(const OptionValues& changes) {
-  // It acts once and has no value afterwards, or CONFIG REWRITE would make each start repeat it.
+  // keep-lsn acts once and keeps no value, or CONFIG REWRITE would make each start repeat it.
   OptionValues lasting = changes;
   if (const auto asked = lasting.extract("keep-lsn"); !asked.empty() && asked.mapped() != "0") {
     const storage::Lsn lsn{base::parse_integer<uint64_t>(asked.mapped()).value_or(0)};
+    if (node_.options().values().keep_undo_for_s == 0)
+      return config_set_failure("keep-lsn", "keep-undo-for is 0, so this node keeps no moment");
     if (!node_.cluster_status().started || !node_.persistence().keep_moment(lsn))
       return config_set_failure("keep-lsn", "this node does not have the data of that lsn");
   }

@@ -273,7 +273,9 @@ TEST_F(ScenarioAheadTest, NoMessageAtTheLeaderOvertakesTheBroadcastOfAnAnsweredW
   cache.ask({"HELLO", "3"});
   ASSERT_EQ(cache.ask({"CLIENT", "TRACKING", "ON", "BCAST"}), "OK");
   cache.ask({"SUBSCRIBE", "news"});
-  EXPECT_EQ(writer.ask({"SET", "k", "v"}), "OK");
+  forward(writer, {"SET", "k", "v"});
+  EXPECT_EQ(replica_of(story, leader).countable(), storage::Lsn{0});
+  EXPECT_EQ(writer.answer(), "OK");
   story.client(leader).send({"PUBLISH", "news", "k has changed"});
   EXPECT_EQ(cache.answer(), "[invalidate [k]]");
   story.expect_recovery();

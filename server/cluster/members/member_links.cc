@@ -63,7 +63,8 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
     for (const replication::Member& each : members.members) {
       if (const PeerAddress* listed = find_declared(declared, each.id)) {
         add(each.id, listed->address);
-      } else if (!moved || links_.find(each.id) != nullptr) {  // a copy has never dialled it
+      } else if (!moved || links_.find(each.id) != nullptr) {
+        // A copy starts without links, so a member that has one is not of its original.
         add(each.id, each.address);
       }
     }

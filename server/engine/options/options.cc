@@ -214,9 +214,9 @@ std::vector<Row> cluster_rows() {
        &Options::write_quorum},
       {{"cluster", "min-replicas-to-write", "min-slaves-to-write", kInteger, true, false, 0,
         kNoLimit, "",
-        "Refuse writes while the leader reaches fewer other voters than this; Redis replicas count "
-        "for what exceeds the voters. "
-        "Unlike write-quorum, it does not wait for them."},
+        "Refuse writes while the leader reaches fewer other voters than this. If the cluster has "
+        "too "
+        "few, Redis replicas count too. Unlike write-quorum, it does not wait for them."},
        &Options::min_replicas_to_write},
       {{"cluster", "write-timeout-ms", "", kInteger, true, false, 1, 3'600'000, "",
         "How long a write waits for its quorum before it gets -TIMEOUT."},
@@ -293,8 +293,8 @@ std::vector<Row> wal_rows() {
         "newest FLUSHALL or FLUSHDB, while the disk has room."},
        &Options::keep_undo_for_s},
       {{"wal", "keep-lsn", "", kInteger, true, false, 0, kNoLimit, "",
-        "When this is set, the data of that lsn is kept as that before a flush is. kvorum-wal "
-        "recover sets it."},
+        "Setting this makes the node keep the snapshot and log that restore that lsn, for "
+        "keep-undo-for. It then reads 0 again."},
        &Options::keep_lsn},
       {{"wal", "max-uncommitted-bytes", "", kBytes, true, false, kMiB, kNoLimit, "",
         "Maximum log that is uncommitted, or waits for the leader's disk; above it, writes wait. "

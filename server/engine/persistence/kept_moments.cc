@@ -68,7 +68,7 @@ absl::Status write_kept_moments(storage::FileSystem& files, const std::string& d
     }
     for (const std::string& name : *names) {
       const std::optional<KeptMoment> old = parse_moment_name(name, kind.prefix());
-      if (old.has_value() && old != wanted)
+      if (status.ok() && old.has_value() && old != wanted)
         status.Update(files.remove(storage::join_path(directory, name)));
     }
   }

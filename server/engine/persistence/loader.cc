@@ -236,7 +236,7 @@ void Loader::slice_read(Slot& slot) {
     return finish(absl::OkStatus());
   }
   read_slice();  // into the other slot, while this one is applied
-  // First the earlier records, so that one long record less is held.
+  // Applying the earlier records first frees them before this slice is copied.
   apply_committed(slot.slice.commit());
   for (const storage::RecordView& record : slot.slice.records()) take_record(record);
   apply_committed(slot.slice.commit());

@@ -2,6 +2,7 @@
 // at the others.
 #include <set>
 
+#include "server/engine/gate_choice.h"
 #include "server/engine/session/script_interface.h"
 #include "tests/unit/node/cluster_fixture.h"
 
@@ -71,9 +72,23 @@ TEST_F(OperatorTest, AMemberCanOnlyAddAddressesWhileItRuns) {
     EXPECT_THAT(bind(more), HasSubstr("this host has no sockets")) << more;
 }
 
-TEST_F(OperatorTest, RestartsOfNodesCountAsNoErrors) {
+TEST_F(OperatorTest, RestartsAndRefusalsOfNodesCountAsNoErrors) {
   for (Member* member : {asked_, leads_, third_}) restart(*member);
+  EXPECT_THAT(ask(connect(*asked_), {"REPLCONF", "HELLO", "refused"}), StartsWith("-NOAUTH"));
   for (Member* member : everyone()) EXPECT_EQ(member->node->statistics().error_replies, 0u);
+}
+
+TEST_F(OperatorTest, ARedisReplicaCountsOnlyBeyondTheVoters) {
+  const auto missing = [&](const char* wanted) {
+    EXPECT_TRUE(leads_->options.set(*OptionTable::find("min-replicas-to-write"), wanted).ok());
+    leads_->node->migration_status().good_replicas = 1;
+    return missing_voters(*leads_->node, leads_->node->connect());
+  };
+  EXPECT_EQ(missing("3"), 0u);
+  EXPECT_EQ(missing("4"), 1u);
+  kill(*third_);
+  run_ms(2000);
+  EXPECT_EQ(missing("2"), 1u);
 }
 
 TEST_F(OperatorTest, PauseAtAFollowerHoldsWritesAtAllNodesUntilUnpauseAtAnother) {

@@ -106,6 +106,7 @@ TEST_F(UndoRetentionTest, ANewerFlushTakesItsPlace) {
 
 TEST_F(UndoRetentionTest, AnOptionTurnsItOff) {
   run({"CONFIG", "SET", "keep-undo-for", "0"});
+  EXPECT_THAT(keep(before_), testing::HasSubstr("keep-undo-for is 0"));
   run({"FLUSHALL"});
   write_and_snapshot();
   EXPECT_FALSE(can_restore());
@@ -137,6 +138,18 @@ TEST_F(UndoRetentionTest, AnAskedMomentOutlastsRestartsAndLaterFlushes) {
   advance_ms(80'000'000);
   write_and_snapshot();
   EXPECT_TRUE(can_restore());
+}
+
+TEST(KeptMomentsTest, TheOldFileStaysIfTheNewOneCannotBeMade) {
+  storage::SimulatedDisk disk;
+  ASSERT_TRUE(disk.create_directory("data").ok());
+  const KeptMoments old = {.flush = KeptMoment{storage::Lsn{5}, 1}, .asked = {}};
+  ASSERT_TRUE(write_kept_moments(disk, "data", old).ok());
+  disk.set_fault([](storage::DiskOperation, const std::string& path) {
+    return path.ends_with("-9-2") ? absl::ResourceExhaustedError("full") : absl::OkStatus();
+  });
+  EXPECT_FALSE(write_kept_moments(disk, "data", {KeptMoment{storage::Lsn{9}, 2}, {}}).ok());
+  EXPECT_EQ(read_kept_moments(disk, "data").value(), old);
 }
 
 TEST_F(UndoRetentionTest, AMomentThatIsGoneIsRefusedAndDisplacesNothing) {
