@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "storage/log/directory_files.h"
+#include "storage/log/segment.h"
 
 namespace kvorum::server {
 namespace {
