@@ -90,7 +90,7 @@ void add_options(CLI::App& app, Arguments& arguments) {
   add_value("--db", [&](const std::string& value) {
     if (arguments.keys.database.has_value()) require_valid(wrong("--db may be given only once"));
     arguments.keys.database =
-        static_cast<uint8_t>(number_value("--db", value, 0, storage::kDatabaseCount - 1));
+        static_cast<int>(number_value("--db", value, 0, storage::kMaxDatabases - 1));
   });
   add_value("--timeout", [&](const std::string& value) {
     arguments.timeout_s = number_value("--timeout", value, 1, 86400);

@@ -18,11 +18,11 @@ bool LogWindow::overlaps(storage::Lsn first, storage::Lsn last, uint64_t min_ms,
          since.unix_ms.value_or(max_ms) <= max_ms && min_ms <= until.unix_ms.value_or(min_ms);
 }
 
-bool KeyFilter::matches_database(uint8_t number) const {
-  return number < storage::kDatabaseCount && database.value_or(number) == number;
+bool KeyFilter::matches_database(int number) const {
+  return storage::is_of_clients(number) && database.value_or(number) == number;
 }
 
-bool KeyFilter::matches(uint8_t number, std::string_view key) const {
+bool KeyFilter::matches(int number, std::string_view key) const {
   // As in SCAN, "*" also matches the empty key.
   const auto fits = [key](const std::string& pattern) {
     return pattern == "*" || server::glob_matches(pattern, key);
@@ -33,7 +33,7 @@ bool KeyFilter::matches(uint8_t number, std::string_view key) const {
 bool ChangeFilter::matches(const storage::Effect& effect) const {
   using Kind = storage::EffectKind;
   if (!kinds.empty() && std::ranges::count(kinds, effect_name(effect)) == 0) return false;
-  const auto either = [&](uint8_t to_database, std::string_view to_key) {
+  const auto either = [&](int to_database, std::string_view to_key) {
     return keys.matches(effect.database, effect.key) || keys.matches(to_database, to_key);
   };
   switch (effect.kind) {

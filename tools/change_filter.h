@@ -30,11 +30,11 @@ struct LogWindow {
 // Matches only in the clients' databases.
 struct KeyFilter {
   std::vector<std::string> patterns;  // as for SCAN; one has to match. Empty: all keys
-  std::optional<uint8_t> database;
+  std::optional<int> database;
 
   [[nodiscard]] bool is_everything() const { return patterns.empty() && !database.has_value(); }
-  [[nodiscard]] bool matches_database(uint8_t number) const;
-  [[nodiscard]] bool matches(uint8_t number, std::string_view key) const;
+  [[nodiscard]] bool matches_database(int number) const;
+  [[nodiscard]] bool matches(int number, std::string_view key) const;
 };
 
 struct ChangeFilter {

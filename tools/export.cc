@@ -18,7 +18,7 @@ namespace {
 // `scratch`, because a copy in memory could be as large as all the data.
 class ExportedEntries {
  public:
-  using Visit = absl::FunctionRef<absl::Status(uint8_t database, const storage::EntryRanges&)>;
+  using Visit = absl::FunctionRef<absl::Status(int database, const storage::EntryRanges&)>;
 
   ExportedEntries(const storage::Keyspace& keyspace, storage::File& scratch)
       : keyspace_(keyspace), scratch_(scratch) {}
@@ -26,7 +26,8 @@ class ExportedEntries {
   // Ends with the first error.
   absl::Status for_each(absl::FunctionRef<bool(const storage::Entry&)> wanted, Visit visit) {
     absl::Status status;
-    for (uint8_t database = 0; database <= storage::kSystemDatabase; ++database) {
+    for (const int database : keyspace_.tables()) {
+      if (storage::is_base_table(database)) continue;
       keyspace_.for_each(database, [&](const storage::Entry& entry) {
         if (status.ok() && wanted(entry)) status = visit_entry(database, entry, visit);
       });
@@ -35,7 +36,7 @@ class ExportedEntries {
   }
 
  private:
-  absl::Status visit_entry(uint8_t database, const storage::Entry& entry, Visit visit) {
+  absl::Status visit_entry(int database, const storage::Entry& entry, Visit visit) {
     constexpr size_t kLongBytes = size_t{1} << 20;
     bytes_.clear();
     const auto value = storage::encode_entry(entry, kLongBytes, bytes_);
@@ -70,7 +71,7 @@ class ExportedEntries {
 
 // Deletes the others, as the file states the size of each database before its keys.
 void keep_only(const KeyFilter& keys, storage::Keyspace& keyspace) {
-  for (uint8_t database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     std::vector<std::string> others;
     keyspace.for_each(database, [&](const storage::Entry& entry) {
       if (!keys.matches(database, entry.key())) others.emplace_back(entry.key());
@@ -97,7 +98,7 @@ absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderK
       [](const storage::Entry& entry) {
         return entry.type() == storage::ValueType::kHash || !is_built_in(entry.type());
       },
-      [&writer](uint8_t database, const storage::EntryRanges& entry) {
+      [&writer](int database, const storage::EntryRanges& entry) {
         writer.note_version(database, entry);
         return absl::OkStatus();
       });
@@ -112,7 +113,7 @@ absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderK
   uint64_t keys = 0;
   writer.begin(writer.version(), report.unix_ms);
   status = entries.for_each([](const storage::Entry& /*entry*/) { return true; },
-                            [&](uint8_t database, const storage::EntryRanges& entry) {
+                            [&](int database, const storage::EntryRanges& entry) {
                               absl::Status written;
                               base::Steps adding =
                                   writer.add(database, keyspace.size(database), entry);

@@ -37,6 +37,9 @@ std::string counts_text(const ImportReport& report) {
     if (report.types[i] > 0)
       text += base::concat("\n  ", storage::kTypeTable[i]->plural, ": ", report.types[i]);
   }
+  if (!report.databases.empty() && report.databases.rbegin()->first >= storage::kLowDatabases)
+    text += base::concat("\nthe server needs `databases ", report.databases.rbegin()->first + 1,
+                         "` or more");
   if (report.libraries > 0) text += base::concat("\nlibraries of functions: ", report.libraries);
   if (report.expired_fields > 0) {
     text += base::concat("\nleft out: expired hash fields: ", report.expired_fields);

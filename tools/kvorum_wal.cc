@@ -485,6 +485,9 @@ int Tool::restore_or_export() {
 int Tool::import() {
   server::ImportOptions options;
   if (arguments_.paths.size() > 1) options.to = arguments_.paths[1];
+  CHECK(options.settings
+            .set(*server::OptionTable::find("databases"), std::to_string(storage::kMaxDatabases))
+            .ok());
   options.dry_run = arguments_.dry_run;
   options.skip_unsupported = arguments_.skip_unsupported;
   options.keep_expired = arguments_.keep_expired;

@@ -28,9 +28,20 @@ std::string expiry(const Effect& effect) {
   return effect.expiry_ms == 0 ? "none" : std::to_string(effect.expiry_ms) + " ms";
 }
 
+// The internal tables are shown as 16 to 18. A client's database with such a number is marked.
+bool looks_internal(int table) {
+  return storage::is_high_database(table) &&
+         table < storage::kShortOfSystem + storage::kInternalTables;
+}
+
+std::string table_name(int table) {
+  return base::concat("db ", storage::shown_number(table),
+                      looks_internal(table) ? " (of clients)" : "");
+}
+
 // Database and key.
 std::string place(int database, std::string_view key) {
-  return base::concat("db ", database, " ", quoted(key));
+  return base::concat(table_name(database), " ", quoted(key));
 }
 
 // A weak password can be found from its hash, and dumps are passed around.
@@ -199,16 +210,15 @@ std::string describe(const Effect& effect) {
     case EffectKind::kRename:
       return base::concat("rename ", from, " to ", quoted(effect.other_key));
     case EffectKind::kMove:
-      return base::concat("move ", from, " to db ", static_cast<int>(effect.other_database));
+      return base::concat("move ", from, " to ", table_name(effect.other_database));
     case EffectKind::kCopy:
       return base::concat("copy ", from, " to ", place(effect.other_database, effect.other_key));
     case EffectKind::kSwapDatabases:
-      return base::concat("swap-databases ", static_cast<int>(effect.database), " ",
-                          static_cast<int>(effect.other_database));
+      return base::concat("swap-databases ", effect.database, " ", effect.other_database);
     case EffectKind::kFlush:
       return effect.database == storage::kAllDatabases
                  ? std::string("flush all databases")
-                 : base::concat("flush db ", static_cast<int>(effect.database));
+                 : base::concat("flush ", table_name(effect.database));
     case EffectKind::kMerge:
       return base::concat("merge of an orphan's ", time(effect.stamp.hlc), " origin ",
                           effect.stamp.origin.value());
@@ -287,7 +297,8 @@ void add_effect_fields(const Effect& effect, JsonObject& object) {
     return;
   }
   const bool everywhere = kind == EffectKind::kFlush && effect.database == storage::kAllDatabases;
-  if (!everywhere) object.number("db", effect.database);
+  if (!everywhere) object.number("db", storage::shown_number(effect.database));
+  if (looks_internal(effect.database)) object.flag("db_of_clients", true);
   const bool whole = kind == EffectKind::kFlush || kind == EffectKind::kSwapDatabases;
   if (!whole) object.text("key", effect.key);
   const bool change = kind == EffectKind::kChange;
@@ -303,7 +314,8 @@ void add_effect_fields(const Effect& effect, JsonObject& object) {
   if (expires && effect.expiry_ms != 0) object.number("expiry_unix_ms", effect.expiry_ms);
   const bool to_database =
       kind == EffectKind::kMove || kind == EffectKind::kCopy || kind == EffectKind::kSwapDatabases;
-  if (to_database) object.number("to_db", effect.other_database);
+  if (to_database) object.number("to_db", storage::shown_number(effect.other_database));
+  if (to_database && looks_internal(effect.other_database)) object.flag("to_db_of_clients", true);
   const bool to_key = kind == EffectKind::kRename || kind == EffectKind::kCopy;
   if (to_key) object.text("to_key", effect.other_key);
 }

@@ -33,7 +33,7 @@ std::string state_text(const storage::RegionTable& table) {
                    " stage ", kStages[static_cast<size_t>(table.stage) - 1]);
   for (const storage::Region& region : table.regions) text += region_text(region);
   text += base::concat("; primary ", table.primary().value(), " homes");
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (int database = 0; database < storage::kLowDatabases; ++database) {
     text += table.is_shared(database)
                 ? " shared"
                 : base::concat(" ", table.homes[static_cast<size_t>(database)].value());
@@ -67,7 +67,7 @@ std::string state_text(const storage::RegionMark& mark) {
   std::string text =
       base::concat("settled ", mark.settled.value(), " floor ", checkpoint_text(mark.floor),
                    " resume ", checkpoint_text(mark.resume), " bases in db ",
-                   static_cast<int>(mark.base_table), " unchanged until");
+                   storage::shown_number(mark.base_table), " unchanged until");
   for (const storage::Hlc stamp : mark.unchanged_until) text += base::concat(" ", stamp.value());
   return text;
 }

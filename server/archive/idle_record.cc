@@ -24,7 +24,7 @@ bool is_idle_effect(const storage::Effect& effect) {
   if (effect.kind == EffectKind::kRegionNote || effect.kind == EffectKind::kForgetTombstones) {
     return true;
   }
-  if (effect.database >= storage::kFirstBaseTable && effect.database < storage::kTableCount) {
+  if (storage::is_base_table(effect.database)) {
     return effect.kind != EffectKind::kCopy;  // which may go to a client's key
   }
   if (effect.kind != EffectKind::kSet || effect.database != storage::kSystemDatabase) return false;

@@ -30,6 +30,7 @@
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/command_traits.h"
 #include "server/engine/session/script_interface.h"
+#include "server/engine/usable_databases.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/hash_slot.h"
 
@@ -394,7 +395,7 @@ Placement ClusterAdapter::run_ahead(Session& session, const Command& command,
   Forwarder& forwarder = forwarding_.forwarder();
   if (!forwarder.has_room(session)) return {Placement::Kind::kRetryLater};
   if (!session.multi.open &&
-      database_selected_by(command, arguments, node_.options().values().databases))
+      database_selected_by(command, arguments, usable_databases(node_.tasks())))
     forwarder.database_selected(session);
   return {Placement::Kind::kHere};
 }

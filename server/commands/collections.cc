@@ -195,7 +195,7 @@ void CollectionEdit::make(storage::CollectionEvent event) {
     storage::clear_signs_of_zeros(change_, 1);  // behind the kind of the change
   }
   context_.keys.change_collection({.kind = storage::EffectKind::kChange,
-                                   .database = static_cast<uint8_t>(context_.session.database),
+                                   .database = context_.session.database,
                                    .type = type_,
                                    .raw = outgrown,
                                    .event = event,
@@ -230,7 +230,7 @@ void CollectionEdit::make_shared(storage::CollectionEvent event, ChangeKind kind
     storage::clear_signs_of_zeros(meant, 1);
   }
   storage::Effect effect{.kind = storage::EffectKind::kChange,
-                         .database = static_cast<uint8_t>(context_.session.database),
+                         .database = context_.session.database,
                          .type = type_,
                          .raw = outgrown,
                          .event = event,
@@ -267,7 +267,7 @@ void NewCollection::store(std::string_view key, storage::CollectionEvent event) 
   const bool outgrown = limits_.exceeded(context_, type_, size_);
   if (drops_signs_of_zeros(context_, type_, outgrown)) storage::clear_signs_of_zeros(rows_, 0);
   context_.keys.change({.kind = storage::EffectKind::kSet,
-                        .database = static_cast<uint8_t>(database),
+                        .database = database,
                         .type = type_,
                         .raw = outgrown,
                         .event = event,

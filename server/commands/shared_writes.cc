@@ -13,10 +13,8 @@ namespace {
 void log_if_shared(CommandContext& context, EffectKind kind, std::string_view key,
                    storage::ExpiryMs expiry_ms = 0) {
   if (!context.keys.shared()) return;
-  context.keys.change({.kind = kind,
-                       .database = static_cast<uint8_t>(context.session.database),
-                       .key = key,
-                       .expiry_ms = expiry_ms});
+  context.keys.change(
+      {.kind = kind, .database = context.session.database, .key = key, .expiry_ms = expiry_ms});
 }
 
 }  // namespace
@@ -25,7 +23,7 @@ void share_string_change(CommandContext& context, ChangeKind kind, std::string_v
                          std::string_view value, storage::CollectionEvent event) {
   context.keys.change_shared({.kind = kind,
                               .effect = {.kind = EffectKind::kSet,
-                                         .database = static_cast<uint8_t>(context.session.database),
+                                         .database = context.session.database,
                                          .raw = kind == ChangeKind::kRaise,
                                          .event = event,
                                          .key = key,

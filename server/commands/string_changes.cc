@@ -22,7 +22,7 @@ namespace {
 void splice(CommandContext& context, std::string_view key, uint64_t offset, std::string_view bytes,
             uint64_t length, CollectionEvent event) {
   context.keys.change(Effect{.kind = EffectKind::kSplice,
-                             .database = static_cast<uint8_t>(context.session.database),
+                             .database = context.session.database,
                              .raw = true,
                              .event = logged_string_event(context, event),
                              .key = key,
@@ -59,7 +59,7 @@ void change_string(CommandContext& context, std::string_view key, const Entry* e
     }
   }
   context.keys.change(Effect{.kind = EffectKind::kSet,
-                             .database = static_cast<uint8_t>(context.session.database),
+                             .database = context.session.database,
                              .raw = true,
                              .event = logged_string_event(context, event),
                              .key = key,
@@ -74,15 +74,14 @@ void notify_string(CommandContext& context, std::string_view key, bool created,
 }
 
 void delete_key(CommandContext& context, std::string_view key) {
-  context.keys.change(Effect{.kind = EffectKind::kDelete,
-                             .database = static_cast<uint8_t>(context.session.database),
-                             .key = key});
+  context.keys.change(
+      Effect{.kind = EffectKind::kDelete, .database = context.session.database, .key = key});
   context.keys.notify('g', "del", key, context.session.database);
 }
 
 void change_key_expiry(CommandContext& context, std::string_view key, storage::ExpiryMs expiry_ms) {
   context.keys.change(Effect{.kind = EffectKind::kSetExpiry,
-                             .database = static_cast<uint8_t>(context.session.database),
+                             .database = context.session.database,
                              .key = key,
                              .expiry_ms = expiry_ms});
   context.keys.notify('g', expiry_ms == 0 ? "persist" : "expire", key, context.session.database);

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/expiry_time.h"
 #include "server/engine/node.h"
+#include "server/engine/usable_databases.h"
 
 namespace kvorum::server {
 
@@ -32,8 +33,8 @@ bool read_database(CommandContext& context, std::string_view text, int& database
                    std::string_view error) {
   int64_t value = 0;
   if (!read_integer_between(context, text, INT_MIN, INT_MAX, value, error)) return false;
-  if (value < 0 || value >= context.node.options().values().databases) {
-    return fail_with(context, kDatabaseOutOfRange);
+  if (value < 0 || value >= usable_databases(context.node.tasks())) {
+    return fail_with(context, refusal_of_database(context.node, value));
   }
   database = static_cast<int>(value);
   return true;

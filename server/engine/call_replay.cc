@@ -91,7 +91,8 @@ void replay_monitored(Node& node, const Session& session, std::string_view entry
   if (entry.find_first_of("\r\n", 2) != std::string_view::npos) return;
   std::string words(entry.substr(2));
   before_line(sequence, words);
-  node.monitors().add_line(session, static_cast<uint8_t>(entry[0]), entry[1] != 0, words);
+  const auto low = static_cast<uint8_t>(entry[0]), rest = static_cast<uint8_t>(entry[1]);
+  node.monitors().add_line(session, low | rest >> 1 << 8, (rest & 1) != 0, words);
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "server/engine/request_ids.h"
 #include "server/engine/rule_table.h"
 #include "server/engine/shared_options.h"
+#include "server/engine/usable_databases.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
@@ -157,6 +158,14 @@ constexpr RefusalRule kRefusals[] = {
                               ? kLoadsSource
                               : kFollowsSource);
      }},
+
+    // It has selected that database before the cluster was known, or became a region.
+    {[](const Attempt& a) {
+       return a.session.database >= storage::kLowDatabases && !a.is(kSelects | kNoAuth) &&
+              lacks_high_databases(a.node.tasks());
+     },
+     {},
+     [](const Attempt& a) { return refusal_of_database(a.node, a.session.database); }},
 
     {[](const Attempt& a) { return a.session.multi.open && a.is(kNoMulti); },
      {.reason = "ERR Command not allowed inside a transaction"}},

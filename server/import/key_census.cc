@@ -13,7 +13,7 @@ namespace {
 using storage::EffectKind;
 using storage::Entry;
 
-void settle_keys(ReplayNode& node, uint8_t database, storage::ExpiryMs now_ms, bool keep,
+void settle_keys(ReplayNode& node, int database, storage::ExpiryMs now_ms, bool keep,
                  ImportReport& report) {
   while (const Entry* entry = node.keyspace().next_to_expire(database)) {
     if (entry->expiry_ms() > now_ms) break;
@@ -35,7 +35,7 @@ std::string persist_due_fields(const storage::Elements& fields, storage::DueFiel
   return change;
 }
 
-void settle_fields(ReplayNode& node, uint8_t database, storage::ExpiryMs now_ms, bool keep,
+void settle_fields(ReplayNode& node, int database, storage::ExpiryMs now_ms, bool keep,
                    ImportReport& report) {
   storage::Keyspace& keyspace = node.keyspace();
   while (const Entry* hash = keyspace.next_with_expiring_field(database)) {
@@ -58,7 +58,7 @@ void settle_fields(ReplayNode& node, uint8_t database, storage::ExpiryMs now_ms,
 
 void take_census(ReplayNode& node, uint64_t now_ms, bool keep_expired, ImportReport& report) {
   const storage::Keyspace& keyspace = node.keyspace();
-  for (uint8_t database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     settle_keys(node, database, static_cast<storage::ExpiryMs>(now_ms), keep_expired, report);
     settle_fields(node, database, static_cast<storage::ExpiryMs>(now_ms), keep_expired, report);
     if (keyspace.size(database) == 0) continue;

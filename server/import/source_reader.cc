@@ -155,7 +155,7 @@ absl::Status SourceReader::add_key(const Part& part, const storage::RdbKey& key)
   }
   const bool is_string = value.type == storage::ValueType::kString;
   if (!is_string && value.bytes.empty()) return absl::OkStatus();  // Redis skips it, too
-  const auto database = static_cast<uint8_t>(key.database);
+  const auto database = static_cast<int>(key.database);
   if (node_.keyspace().find(database, key.name) != nullptr) {
     return absl::DataLossError(base::concat(part.name, ": offset ", key.offset, ": has the key \"",
                                             shown_text(key.name), "\" twice in database ",

@@ -44,7 +44,7 @@ bool is_client_write(const RecordView& record) {
                                 effect.kind == EffectKind::kRegionNote;
     const bool expired = effect.expired || effect.event == CollectionEvent::kHashExpired;
     if (changes_no_key || expired || effect.evicted) continue;
-    if (effect.database < kDatabaseCount || effect.database == kAllDatabases) return true;
+    if (is_of_clients(effect.database) || effect.database == kAllDatabases) return true;
   }
   return false;
 }

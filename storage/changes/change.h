@@ -17,7 +17,7 @@ inline constexpr std::string_view kTruncateCommand = "TRUNCATE";
 
 struct Change {
   // nullopt: all databases, or the functions.
-  std::optional<uint8_t> database = {};
+  std::optional<int> database = {};
   // nullopt: all keys.
   std::optional<std::string_view> key = {};
   std::string_view event = {};
@@ -32,7 +32,7 @@ class ChangeSink {
  public:
   // `change` is valid only during the call.
   virtual void add(const Change& change) = 0;
-  [[nodiscard]] virtual bool wants(uint8_t /*database*/, std::string_view /*key*/) const {
+  [[nodiscard]] virtual bool wants(int /*database*/, std::string_view /*key*/) const {
     return true;
   }
   [[nodiscard]] virtual bool wants_functions() const { return false; }

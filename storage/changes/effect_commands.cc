@@ -105,7 +105,7 @@ void EffectCommands::add(const Effect& effect, std::string_view event) {
   if (effect.database == kSystemDatabase) return add_functions(effect);
   const bool carries = kind == kRename || kind == kMove || kind == kCopy;
   const bool of_key = kind != kFlush && kind != kSwapDatabases;
-  if (!carries && effect.database >= kDatabaseCount && effect.database != kAllDatabases) return;
+  if (!carries && !is_of_clients(effect.database) && effect.database != kAllDatabases) return;
   if (!carries && of_key && !sink_.wants(effect.database, effect.key)) return;
   begin_change(effect, event);
   if (!of_key) out_.change.key.reset();
@@ -169,11 +169,11 @@ base::Steps EffectCommands::add_compound_value(Effect set, ByteRange value) {
 // The log names the key that has the value, and not the value.
 void EffectCommands::add_rename_move_or_copy(const Effect& effect) {
   const bool renames = effect.kind == EffectKind::kRename, moves = effect.kind == EffectKind::kMove;
-  const uint8_t database = renames ? effect.database : effect.other_database;
+  const int database = renames ? effect.database : effect.other_database;
   const std::string_view key = moves ? effect.key : effect.other_key;
   if (database == effect.database && key == effect.key) return;
-  const bool from = effect.database < kDatabaseCount && sink_.wants(effect.database, effect.key);
-  const bool to = database < kDatabaseCount && sink_.wants(database, key);
+  const bool from = is_of_clients(effect.database) && sink_.wants(effect.database, effect.key);
+  const bool to = is_of_clients(database) && sink_.wants(database, key);
   if (from && to) {
     if (renames) return out_.send({"RENAME", effect.key, key});
     if (moves) return out_.send({"MOVE", key, out_.text(database)});
@@ -181,7 +181,7 @@ void EffectCommands::add_rename_move_or_copy(const Effect& effect) {
   } else if (to) {
     out_.change.database = database;
     out_.change.key = key;
-    out_.change.source_is_filtered = effect.database < kDatabaseCount;
+    out_.change.source_is_filtered = is_of_clients(effect.database);
     out_.send();
   } else if (from && (renames || moves)) {
     add_delete(effect.key);
@@ -239,7 +239,7 @@ void EffectCommands::add_taken_equal(std::string_view key, std::string_view chan
   out_.send({"LREM", key, out_.text(equal.from_end ? -count : count), equal.element});
 }
 
-bool EffectCommands::may_be_merged(uint8_t database) {
+bool EffectCommands::may_be_merged(int database) {
   if (!of_regions_.has_value()) {
     of_regions_ = false;
     Effect effect;
@@ -249,7 +249,7 @@ bool EffectCommands::may_be_merged(uint8_t database) {
       of_regions_ = effect.kind == EffectKind::kRegionNote;
     }
   }
-  return *of_regions_ || (shared_ >> database & 1) != 0;
+  return *of_regions_ || has_table(shared_, database);
 }
 
 void EffectCommands::add_exchange(const Effect& effect, std::string_view change) {

@@ -38,7 +38,7 @@ class EffectCommands {
   void add_splice(const Effect& effect);
   void add_change(const Effect& effect);
   // True if the change may be merged across regions. Its event then does not tell a list's end.
-  [[nodiscard]] bool may_be_merged(uint8_t database);
+  [[nodiscard]] bool may_be_merged(int database);
   void add_exchange(const Effect& effect, std::string_view change);
   // Sends this list splice, and the following ones of the same removal, as one Lua script.
   void add_exchanges_as_script(const Effect& effect, std::string_view change);

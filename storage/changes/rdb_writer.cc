@@ -18,7 +18,7 @@ namespace {
 
 constexpr uint32_t kRdbVersionWithFunctions = 10;
 
-bool holds_functions(uint8_t database, const EntryRanges& entry) {
+bool holds_functions(int database, const EntryRanges& entry) {
   return database == kSystemDatabase && entry.key.view(kFunctionsKey.size() + 1) == kFunctionsKey;
 }
 
@@ -40,9 +40,9 @@ RdbType RdbWriter::type_of(const EntryRanges& entry) const {
   return plain_type(entry.type);
 }
 
-void RdbWriter::note_version(uint8_t database, const EntryRanges& entry) {
+void RdbWriter::note_version(int database, const EntryRanges& entry) {
   if (holds_functions(database, entry)) version_ = std::max(version_, kRdbVersionWithFunctions);
-  if (database >= kDatabaseCount) return;
+  if (!is_of_clients(database)) return;
   const RdbType type = type_of(entry);
   if (type == RdbType::kValkeyHashWithExpiry) version_ = kFirstValkeyVersion;
   version_ = std::max<uint32_t>(version_, oldest_version_with(type));
@@ -56,15 +56,14 @@ void RdbWriter::begin(uint32_t version, uint64_t unix_ms) {
   append_rdb_string(std::to_string(unix_ms / 1000), out_);
 }
 
-base::Steps RdbWriter::add(uint8_t database, uint64_t keys, EntryRanges entry) {
+base::Steps RdbWriter::add(int database, uint64_t keys, EntryRanges entry) {
   if (holds_functions(database, entry)) co_await add_functions(entry.value);
-  if (database >= kDatabaseCount) co_return;
+  if (!is_of_clients(database)) co_return;
   if (std::exchange(database_, database) != database) {
     out_ += static_cast<char>(RdbMark::kDatabase);
     append_rdb_length(database, out_);
   }
-  if (!sized_.test(database)) {
-    sized_.set(database);
+  if (sized_.insert(database).second) {
     out_ += static_cast<char>(RdbMark::kSizes);
     append_rdb_length(keys, out_);
     append_rdb_length(0, out_);  // of those that expire: only a hint

@@ -3,10 +3,10 @@
 // memory, whatever the size of a key. One thread.
 #pragma once
 
-#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/steps.h"
@@ -27,14 +27,14 @@ class RdbWriter {
  public:
   explicit RdbWriter(RdbReaderKind reader) : reader_(reader) {}
 
-  void note_version(uint8_t database, const EntryRanges& entry);
+  void note_version(int database, const EntryRanges& entry);
   // The oldest RDB version that can represent all entries noted so far.
   [[nodiscard]] uint32_t version() const { return version_; }
 
   void begin(uint32_t version, uint64_t unix_ms);
   // Skips entries of internal databases, except the functions. `keys`: the size of `database`. Call
   // take() at each pause. If the entry's source fails, the output is of no use.
-  base::Steps add(uint8_t database, uint64_t keys, EntryRanges entry);
+  base::Steps add(int database, uint64_t keys, EntryRanges entry);
   void end();
 
   // The file's next bytes.
@@ -50,8 +50,8 @@ class RdbWriter {
   std::string out_;
   uint64_t checksum_ = 0;  // of the bytes that take() has returned
   bool ended_ = false;
-  std::optional<uint8_t> database_;
-  std::bitset<kDatabaseCount> sized_;
+  std::optional<int> database_;
+  std::set<int> sized_;  // the databases whose size is written
 };
 
 }  // namespace kvorum::storage

@@ -40,6 +40,7 @@
 // | 16 | a forwarded WATCH is told its place; published messages are sent again after a reset |
 // |    | a read index has the time of day and the newest message |
 // |    | notify-keyspace-events is an option of the cluster |
+// |    | databases from 16 on |
 #pragma once
 
 #include <cstdint>
@@ -140,6 +141,8 @@ inline constexpr uint32_t kRangeChangesVersion = 16;
 inline constexpr uint32_t kCountingVersion = 16;
 // Since when a segment may begin before the end of the last one is synced.
 inline constexpr uint32_t kEarlyStartVersion = 16;
+// Since when there are more than 16 databases.
+inline constexpr uint32_t kHighDatabasesVersion = 16;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -1,15 +1,9 @@
 // Which keys an effect changes. Pure functions, any thread.
 #pragma once
 
-#include <cstdint>
-
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::storage {
-
-[[nodiscard]] inline bool is_base_table(int database) {
-  return database >= kFirstBaseTable && database < kTableCount;
-}
 
 // Calls visit(database, key) for each key that the effect names and changes. Bases are no keys.
 template <class Visit>
@@ -32,7 +26,7 @@ void for_each_changed_key(const Effect& effect, const Visit& visit) {
       if (is_base_table(effect.other_database)) return;
       return visit(effect.other_database, effect.other_key);
     case EffectKind::kSwapDatabases:
-    case EffectKind::kFlush:  // see replaced_databases()
+    case EffectKind::kFlush:  // see replaces_database()
     case EffectKind::kMerge:
     case EffectKind::kForgetTombstones:
     case EffectKind::kRegionNote:
@@ -40,14 +34,17 @@ void for_each_changed_key(const Effect& effect, const Visit& visit) {
   }
 }
 
-// The databases that the effect flushes or swaps: bit n stands for database n.
-inline uint32_t replaced_databases(const Effect& effect) {
-  if (effect.kind == EffectKind::kSwapDatabases) {
-    return 1u << effect.database | 1u << effect.other_database;
-  }
-  if (effect.kind != EffectKind::kFlush) return 0;
-  if (effect.database == kAllDatabases) return (1u << kDatabaseCount) - 1;
-  return effect.database < kDatabaseCount ? 1u << effect.database : 0;
+// True if the effect flushes or swaps databases of clients.
+inline bool replaces_databases(const Effect& effect) {
+  return effect.kind == EffectKind::kSwapDatabases ||
+         (effect.kind == EffectKind::kFlush && !is_base_table(effect.database));
+}
+
+// True if it flushes or swaps this one.
+inline bool replaces_database(const Effect& effect, int database) {
+  if (!replaces_databases(effect) || !is_of_clients(database)) return false;
+  return effect.database == database || effect.database == kAllDatabases ||
+         (effect.kind == EffectKind::kSwapDatabases && effect.other_database == database);
 }
 
 }  // namespace kvorum::storage

@@ -20,7 +20,6 @@ constexpr uint8_t kEvictionKind = 13;  // a delete with Effect::evicted
 constexpr uint8_t kSpliceWithEventKind = 14;
 constexpr uint8_t kExpiryKind = 16;  // a delete with Effect::expired
 
-constexpr size_t kPrefixBytes = 2;  // kind, database
 constexpr size_t kHlcBytes = 8;
 constexpr size_t kOriginBytes = 2;
 
@@ -56,43 +55,44 @@ char* store_expiry(char* to, ExpiryMs expiry_ms) {
   return to + sizeof(expiry_ms);
 }
 
-size_t encoded_size(const Effect& effect) {
+// Without the kind and the database.
+size_t body_size(const Effect& effect) {
   switch (effect.kind) {
     case EffectKind::kSet:
-      return kPrefixBytes + 2 + string_size(effect.key) +
-             (effect.expiry_ms != 0 ? sizeof(effect.expiry_ms) : 0) + string_size(effect.value);
-    case EffectKind::kChange:
-      return kPrefixBytes + 2 + string_size(effect.key) + string_size(effect.value);
-    case EffectKind::kSplice:
-      return kPrefixBytes + (effect.event != CollectionEvent::kNone ? 1 : 0) +
-             string_size(effect.key) + varint_size(effect.offset) + varint_size(effect.length) +
+      return 2 + string_size(effect.key) + (effect.expiry_ms != 0 ? sizeof(effect.expiry_ms) : 0) +
              string_size(effect.value);
+    case EffectKind::kChange:
+      return 2 + string_size(effect.key) + string_size(effect.value);
+    case EffectKind::kSplice:
+      return (effect.event != CollectionEvent::kNone ? 1 : 0) + string_size(effect.key) +
+             varint_size(effect.offset) + varint_size(effect.length) + string_size(effect.value);
     case EffectKind::kSetExpiry:
-      return kPrefixBytes + string_size(effect.key) + sizeof(effect.expiry_ms);
+      return string_size(effect.key) + sizeof(effect.expiry_ms);
     case EffectKind::kDelete:
-      return kPrefixBytes + string_size(effect.key);
+      return string_size(effect.key);
     case EffectKind::kRename:
-      return kPrefixBytes + string_size(effect.key) + string_size(effect.other_key);
+      return string_size(effect.key) + string_size(effect.other_key);
     case EffectKind::kMove:
-      return kPrefixBytes + 1 + string_size(effect.key);
+      return stored_table_bytes(effect.other_database) + string_size(effect.key);
     case EffectKind::kCopy:
-      return kPrefixBytes + 1 + string_size(effect.key) + string_size(effect.other_key);
+      return stored_table_bytes(effect.other_database) + string_size(effect.key) +
+             string_size(effect.other_key);
     case EffectKind::kSwapDatabases:
-      return kPrefixBytes + 1;
+      return stored_table_bytes(effect.other_database);
     case EffectKind::kFlush:
-      return kPrefixBytes;
+      return 0;
     case EffectKind::kMerge:
-      return kPrefixBytes + kHlcBytes + kOriginBytes;
+      return kHlcBytes + kOriginBytes;
     case EffectKind::kForgetTombstones:
-      return kPrefixBytes + kHlcBytes;
+      return kHlcBytes;
     case EffectKind::kRegionNote:
-      return kPrefixBytes + string_size(effect.value);
+      return string_size(effect.value);
   }
   CHECK(false) << "unknown effect kind " << static_cast<int>(effect.kind);
   return 0;
 }
 
-char* store_body(char* to, const Effect& effect) {
+char* store_body(char* kind, char* to, const Effect& effect) {
   switch (effect.kind) {
     case EffectKind::kSet: {
       const bool expires = effect.expiry_ms != 0;
@@ -109,7 +109,7 @@ char* store_body(char* to, const Effect& effect) {
     case EffectKind::kSplice:
       // The kind is corrected here, so that no other effect pays for the test.
       if (effect.event != CollectionEvent::kNone) {
-        store_byte(to - kPrefixBytes, kSpliceWithEventKind);
+        store_byte(kind, kSpliceWithEventKind);
         to = store_byte(to, static_cast<uint8_t>(effect.event));
       }
       to = store_string(to, effect.key);
@@ -119,17 +119,17 @@ char* store_body(char* to, const Effect& effect) {
     case EffectKind::kSetExpiry:
       return store_expiry(store_string(to, effect.key), effect.expiry_ms);
     case EffectKind::kDelete:
-      if (effect.expired) store_byte(to - kPrefixBytes, kExpiryKind);
+      if (effect.expired) store_byte(kind, kExpiryKind);
       return store_string(to, effect.key);
     case EffectKind::kRename:
       return store_string(store_string(to, effect.key), effect.other_key);
     case EffectKind::kMove:
-      return store_string(store_byte(to, effect.other_database), effect.key);
+      return store_string(store_table(to, effect.other_database), effect.key);
     case EffectKind::kCopy:
-      to = store_string(store_byte(to, effect.other_database), effect.key);
+      to = store_string(store_table(to, effect.other_database), effect.key);
       return store_string(to, effect.other_key);
     case EffectKind::kSwapDatabases:
-      return store_byte(to, effect.other_database);
+      return store_table(to, effect.other_database);
     case EffectKind::kFlush:
       break;
     case EffectKind::kMerge:
@@ -152,9 +152,9 @@ bool take_byte(std::string_view& bytes, uint8_t& byte) {
   return true;
 }
 
-bool may_name_database(EffectKind kind, uint8_t database) {
-  if (database < kDatabaseCount) return true;
-  if (database >= kFirstBaseTable && database < kTableCount) {
+bool may_name_database(EffectKind kind, int database) {
+  if (is_of_clients(database)) return true;
+  if (is_base_table(database)) {
     return (kind >= EffectKind::kSet && kind <= EffectKind::kDelete) || kind == EffectKind::kCopy ||
            kind == EffectKind::kFlush || kind == EffectKind::kChange ||
            kind == EffectKind{kSpliceWithEventKind};
@@ -164,8 +164,8 @@ bool may_name_database(EffectKind kind, uint8_t database) {
          (kind == EffectKind::kSet || kind == EffectKind::kDelete || kind == EffectKind::kChange);
 }
 
-bool take_database(std::string_view& bytes, uint8_t& database) {
-  return take_byte(bytes, database) && database < kDatabaseCount;
+bool take_database(std::string_view& bytes, int& database) {
+  return take_table(bytes, database) && is_of_clients(database);
 }
 
 bool take_hlc(std::string_view& bytes, Effect& effect) {
@@ -249,7 +249,7 @@ bool take_body(std::string_view& bytes, Effect& effect) {
     case EffectKind::kMove:
       return take_database(bytes, effect.other_database) && take_sized(bytes, effect.key);
     case EffectKind::kCopy:
-      return take_byte(bytes, effect.other_database) && effect.other_database < kTableCount &&
+      return take_table(bytes, effect.other_database) && effect.other_database < kEndOfTables &&
              effect.other_database != kSystemDatabase && take_sized(bytes, effect.key) &&
              take_sized(bytes, effect.other_key);
     case EffectKind::kSwapDatabases:
@@ -271,11 +271,10 @@ bool take_body(std::string_view& bytes, Effect& effect) {
 void encode_effect(const Effect& effect, std::string& out) {
   const size_t start = out.size();
   const std::string_view appended = is_appended(effect.value) ? effect.value : std::string_view();
-  out.resize(start + encoded_size(effect) - appended.size());
-  char* to = out.data() + start;
-  to = store_byte(to, effect.evicted ? kEvictionKind : static_cast<uint8_t>(effect.kind));
-  to = store_byte(to, effect.database);
-  to = store_body(to, effect);
+  out.resize(start + 1 + stored_table_bytes(effect.database) + body_size(effect) - appended.size());
+  char* const kind = out.data() + start;
+  store_byte(kind, effect.evicted ? kEvictionKind : static_cast<uint8_t>(effect.kind));
+  const char* const to = store_body(kind, store_table(kind + 1, effect.database), effect);
   CHECK(to == out.data() + out.size());
   if (!appended.empty()) base::append_long(out, appended);
 }
@@ -284,7 +283,7 @@ bool decode_effect(std::string_view& payload, Effect& effect) {
   std::string_view rest = payload;
   Effect result;
   uint8_t kind = 0;
-  if (!take_byte(rest, kind) || !take_byte(rest, result.database)) return false;
+  if (!take_byte(rest, kind) || !take_table(rest, result.database)) return false;
   result.kind = static_cast<EffectKind>(kind);
   if (!may_name_database(result.kind, result.database)) return false;
   if (kind >= kEvictionKind && !take_variant(rest, kind, result)) return false;

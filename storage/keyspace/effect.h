@@ -8,23 +8,12 @@
 #include <string_view>
 
 #include "storage/disk/types.h"
+#include "storage/keyspace/databases.h"
 #include "storage/values/collection_event.h"
 #include "storage/values/type_table.h"
 #include "storage/values/value_type.h"
 
 namespace kvorum::storage {
-
-inline constexpr int kDatabaseCount = 16;  // of clients
-inline constexpr uint32_t kTablesOfClients = (1U << kDatabaseCount) - 1;
-inline constexpr uint8_t kAllDatabases = 0xff;  // for kFlush: all of these
-// Holds what is replicated besides the clients' keys: scripts, functions, request ids. It is never
-// flushed or swapped, and no client can select it.
-inline constexpr uint8_t kSystemDatabase = kDatabaseCount;
-// This table and the next hold the bases of shared keys, in turns
-// (docs/internals/region-protocol.md). Their keys never expire, and no client sees or hears of
-// them. Since version 11.
-inline constexpr uint8_t kFirstBaseTable = kSystemDatabase + 1;
-inline constexpr int kTableCount = kFirstBaseTable + 2;
 
 enum class EffectKind : uint8_t {
   kSet = 1,        // database, key, type, value, expiry, raw, event
@@ -54,8 +43,8 @@ inline constexpr char kOwnNote = 1;
 // One effect, as a view: the strings point into the caller's or the record's bytes.
 struct Effect {
   EffectKind kind = EffectKind::kSet;
-  uint8_t database = 0;
-  uint8_t other_database = 0;
+  int database = 0;
+  int other_database = 0;
   ValueType type = ValueType::kString;
   bool raw = false;                                // see Entry::raw()
   CollectionEvent event = CollectionEvent::kNone;  // of strings only since version 8

@@ -42,7 +42,7 @@ class Inverse {
     kSplice,   // entry's large string was changed in place
     kEdit,    // the same by a Replacement; splice.length bytes have taken the place of splice.bytes
     kChange,  // entry's large collection was changed in place
-    kSwap,    // database and other_database changed places
+    kSwap,    // database changed places with the one whose number is in `prefix`
     kFlush,   // database had another table
   };
   // Kept apart, so that steps without it stay small.
@@ -55,21 +55,20 @@ class Inverse {
     std::shared_ptr<Table> table;
   };
   struct Step {
-    Step(StepKind kind, uint8_t database, HashPrefix prefix, EntryPtr old_entry, Entry* entry)
+    Step(StepKind kind, uint16_t database, HashPrefix prefix, EntryPtr old_entry, Entry* entry)
         : kind(kind),
-          database(database),
           old_class(old_entry == nullptr || old_entry->is_large()
                         ? 0
                         : EntryPool::class_of(old_entry->allocated_bytes())),
+          database(database),
           prefix(prefix),
           old_entry(std::move(old_entry)),
           entry(entry) {}
 
     StepKind kind;
-    uint8_t database;
-    uint8_t other_database = 0;  // of kSwap
     // Noted while old_entry is in the processor's cache, so that the commit need not read it.
     EntryPool::SizeClass old_class;
+    uint16_t database;
     HashPrefix prefix;
     // Without its large value if `entry` has taken that over; undo gives it back.
     EntryPtr old_entry;
@@ -96,8 +95,7 @@ class Inverse {
     add(StepKind::kChange, database, prefix, nullptr, entry).aside = std::move(aside);
   }
   void add_swap(int database, int other_database) {
-    add(StepKind::kSwap, database, 0, nullptr, nullptr).other_database =
-        static_cast<uint8_t>(other_database);
+    add(StepKind::kSwap, database, static_cast<HashPrefix>(other_database), nullptr, nullptr);
   }
   void add_flush(int database, std::shared_ptr<Table> table) {
     memory_bytes_ += sizeof(Aside);
@@ -107,7 +105,7 @@ class Inverse {
   }
   Step& add(StepKind kind, int database, HashPrefix prefix, EntryPtr old_entry, Entry* entry) {
     memory_bytes_ += sizeof(Step);
-    return steps_.emplace_back(kind, static_cast<uint8_t>(database), prefix, std::move(old_entry),
+    return steps_.emplace_back(kind, static_cast<uint16_t>(database), prefix, std::move(old_entry),
                                entry);
   }
 

@@ -18,7 +18,7 @@ constexpr size_t kSparseExpiries = 8;
 constexpr size_t kMaxStockStride = 64;
 
 size_t population_of(const Keyspace& keyspace, int database, bool expiring, uint32_t spared) {
-  if ((spared >> database & 1) != 0) return 0;
+  if (has_table(spared, database)) return 0;
   return expiring ? keyspace.expires(database) : keyspace.size(database);
 }
 
@@ -26,7 +26,7 @@ size_t population_of(const Keyspace& keyspace, int database, bool expiring, uint
 
 size_t KeySampler::population(const Keyspace& keyspace, bool expiring, uint32_t spared) {
   size_t keys = 0;
-  for (int database = 0; database < kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     keys += population_of(keyspace, database, expiring, spared);
   }
   return keys;
@@ -42,7 +42,7 @@ std::vector<SampledKey> KeySampler::draw(const Keyspace& keyspace, bool expiring
   // Each database's share of the sample is rounded at random. Always rounding down would never draw
   // a key from a small database.
   size_t shares = random_.below(all);
-  for (int database = 0; database < kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     const size_t keys = population_of(keyspace, database, expiring, spared);
     shares += keys * count;
     if (keys == 0) continue;
@@ -58,7 +58,7 @@ std::vector<SampledKey> KeySampler::draw(const Keyspace& keyspace, bool expiring
 void KeySampler::walk_table(const Keyspace& keyspace, int database, bool expiring, size_t size,
                             Sample& sample) {
   const auto table = keyspace.table(database);
-  HashPrefix& cursor = cursors_[static_cast<size_t>(database)];
+  HashPrefix& cursor = cursors_[database];
   for (HashPrefix from = cursor; sample.size() < size; from = 0) {
     table->visit_from(from, [&](HashPrefix prefix, const Entry& entry) {
       base::prefetch(&entry);
@@ -72,7 +72,7 @@ void KeySampler::walk_table(const Keyspace& keyspace, int database, bool expirin
 void KeySampler::take_from_stock(const Keyspace& keyspace, int database, size_t size,
                                  Sample& sample) {
   const auto table = keyspace.table(database);
-  std::vector<HashPrefix>& stock = stocks_[static_cast<size_t>(database)];
+  std::vector<HashPrefix>& stock = stocks_[database];
   while (sample.size() < size) {
     if (stock.empty()) stock = make_stock(keyspace, database, size - sample.size());
     table->visit_at(stock.back(), [&](const Entry& entry) {

@@ -5,11 +5,11 @@
 // Belongs to the node's loop.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "base/random_numbers.h"
 #include "storage/keyspace/keyspace.h"
 
@@ -24,8 +24,8 @@ class KeySampler {
  public:
   explicit KeySampler(base::RandomNumbers& random) : random_(random) {}
 
-  // How many keys there are to draw from. `expiring`: only those with an expiry. `spared`: bit n
-  // leaves out database n.
+  // How many keys there are to draw from. `expiring`: only those with an expiry. `spared`: the
+  // table_bit() of each database to leave out.
   static size_t population(const Keyspace& keyspace, bool expiring, uint32_t spared = 0);
   // `count` of them, or all if there are fewer. A key is there twice only rarely.
   std::vector<SampledKey> draw(const Keyspace& keyspace, bool expiring, size_t count,
@@ -41,9 +41,9 @@ class KeySampler {
   std::vector<HashPrefix> make_stock(const Keyspace& keyspace, int database, size_t at_least);
 
   base::RandomNumbers& random_;
-  std::array<HashPrefix, kDatabaseCount> cursors_{};
+  absl::flat_hash_map<int, HashPrefix> cursors_;  // by database
   // For databases where few keys have an expiry: keys that recently had one, in random order.
-  std::array<std::vector<HashPrefix>, kDatabaseCount> stocks_;
+  absl::flat_hash_map<int, std::vector<HashPrefix>> stocks_;
 };
 
 }  // namespace kvorum::storage

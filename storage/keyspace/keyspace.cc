@@ -1,6 +1,7 @@
 #include "storage/keyspace/keyspace.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/check.h"
@@ -16,11 +17,7 @@
 namespace kvorum::storage {
 
 Keyspace::Keyspace(uint64_t hash_seed)
-    : hash_seed_(hash_seed),
-      graveyard_(std::make_shared<Graveyard>()),
-      dropped_(std::make_shared<DroppedTrees>()) {
-  for (auto& table : databases_) table = make_table();
-}
+    : hash_seed_(hash_seed), dropped_(std::make_shared<DroppedTrees>()), tables_(hash_seed) {}
 
 Keyspace::~Keyspace() = default;
 
@@ -30,18 +27,12 @@ inline HashPrefix Keyspace::hash_prefix(std::string_view key) const {
 
 HashPrefix Keyspace::prefix_of(std::string_view key) const { return hash_prefix(key); }
 
-// When the last reference to a table is dropped (commit of a flush, end of a snapshot), the table
-// is only put into the graveyard: freeing millions of entries at once would stall the loop.
-std::shared_ptr<Table> Keyspace::make_table() {
-  return {new Table(hash_seed_), [graveyard = graveyard_](Table* table) {
-            std::unique_ptr<Table> owned(table);
-            if (owned->size() > 0) graveyard->tables.push_back(std::move(owned));
-          }};
-}
+std::shared_ptr<const Table> Keyspace::table(int database) const { return tables_.at(database); }
 
-std::shared_ptr<const Table> Keyspace::table(int database) const {
-  CHECK(database >= 0 && database < kTableCount) << "database " << database;
-  return databases_[static_cast<size_t>(database)];
+std::vector<int> Keyspace::tables() const {
+  std::vector<int> tables = databases();
+  for (int table = kSystemDatabase; table < kEndOfTables; ++table) tables.push_back(table);
+  return tables;
 }
 
 const Entry* Keyspace::find(int database, std::string_view key) const {
@@ -82,10 +73,10 @@ void Keyspace::set_observer(KeyspaceObserver* observer) {
   observer_ = observer;
 }
 
-void Keyspace::reserve(int database, size_t size) { database_table(database).reserve(size); }
+void Keyspace::reserve(int database, size_t size) { writable_table(database).reserve(size); }
 
 bool Keyspace::load(int database, EntryPtr entry) {
-  Table& table = database_table(database);
+  Table& table = writable_table(database);
   const HashPrefix prefix = hash_prefix(entry->key());
   access_clock_.created(*entry);
   return table.insert(prefix, std::move(entry));
@@ -158,7 +149,7 @@ void Keyspace::take_back(Inverse&& inverse) {
 }
 
 const Entry* Keyspace::undo_step(Inverse::Step& step) {
-  Table& table = database_table(step.database);
+  Table& table = writable_table(step.database);
   if (step.old_entry != nullptr && EntryAccess::is_large(*step.old_entry) &&
       EntryAccess::large(*step.old_entry) == nullptr) {
     EntryAccess::share_large(*step.old_entry, *step.entry);
@@ -201,11 +192,11 @@ const Entry* Keyspace::undo_step(Inverse::Step& step) {
       return step.entry;
     }
     case Inverse::StepKind::kSwap:
-      databases_[step.database].swap(databases_[step.other_database]);
+      tables_.swap(step.database, static_cast<int>(step.prefix));
       break;
     case Inverse::StepKind::kFlush:
       CHECK_EQ(table.size(), 0u);
-      databases_[step.database] = std::move(step.aside->table);
+      tables_.writable(step.database) = std::move(step.aside->table);
       break;
   }
   return nullptr;
@@ -213,7 +204,7 @@ const Entry* Keyspace::undo_step(Inverse::Step& step) {
 
 size_t Keyspace::keys_of_clients() const {
   size_t keys = 0;
-  for (int database = 0; database < kDatabaseCount; ++database) keys += size(database);
+  for (const int database : databases()) keys += size(database);
   return keys;
 }
 
@@ -229,37 +220,33 @@ int64_t Keyspace::average_ttl_ms(int database, int64_t now_ms) const {
 
 size_t Keyspace::table_bytes(int database) const { return database_table(database).memory_bytes(); }
 
-size_t Keyspace::live_bytes() const {
-  size_t bytes = 0;
-  for (size_t i = 0; i < kDatabaseCount; ++i) bytes += databases_[i]->memory_bytes();
-  return bytes;
-}
+size_t Keyspace::live_bytes() const { return tables_.databases_bytes(); }
 
 size_t Keyspace::kept_bytes() const {
-  return live_bytes() + databases_[kSystemDatabase]->memory_bytes() +
+  return live_bytes() + table_bytes(kSystemDatabase) +
          (tombstones_ == nullptr ? 0 : tombstones_->memory_bytes());
 }
 
 size_t Keyspace::memory_bytes() const {
   size_t bytes = kept_bytes();
-  for (size_t i = kFirstBaseTable; i < kTableCount; ++i) {
-    if (databases_[i]->size() != 0) bytes += databases_[i]->memory_bytes();
+  for (int table = kFirstBaseTable; table < kEndOfTables; ++table) {
+    if (size(table) != 0) bytes += table_bytes(table);
   }
-  for (const auto& table : graveyard_->tables) bytes += table->memory_bytes();
+  for (const auto& table : tables_.graveyard()) bytes += table->memory_bytes();
   return bytes;
 }
 
 size_t Keyspace::snapshot_limit_bytes() const {
   size_t bytes = memory_bytes();
-  for (const auto& table : databases_) bytes += table->unpacked_bytes();
+  for (const int database : databases()) bytes += database_table(database).unpacked_bytes();
   return bytes;
 }
 
 Digest Keyspace::digest() const {
   Digest digest = 0;
-  for (size_t database = 0; database < kTableCount; ++database) {
-    const Table& table = *databases_[database];
-    digest += database_digest(database, table.digest(), table.size());
+  for (const int database : tables()) {
+    const Table& table = database_table(database);
+    digest += database_digest(number_in_digest(database), table.digest(), table.size());
   }
   return digest;
 }
@@ -324,18 +311,18 @@ const Entry* Keyspace::next_with_expiring_field(int database) const {
 
 size_t Keyspace::unreclaimed() const {
   size_t count = dropped_->size();
-  for (const auto& table : graveyard_->tables) count += table->size();
+  for (const auto& table : tables_.graveyard()) count += table->size();
   return count;
 }
 
 size_t Keyspace::unreclaimed_bytes() const {
   size_t bytes = dropped_->memory_bytes();
-  for (const auto& table : graveyard_->tables) bytes += table->memory_bytes();
+  for (const auto& table : tables_.graveyard()) bytes += table->memory_bytes();
   return bytes;
 }
 
 bool Keyspace::reclaim(size_t max_entries) {
-  auto& tables = graveyard_->tables;
+  auto& tables = tables_.graveyard();
   size_t freed = 0;
   while (!tables.empty() && freed < max_entries) {
     freed += tables.back()->release(max_entries - freed);

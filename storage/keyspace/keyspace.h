@@ -1,9 +1,8 @@
-// The keyspace: 16 databases, each many small hash tables selected by hash prefix, so growing never
+// The keyspace: databases, each many small hash tables selected by hash prefix, so growing never
 // stalls. Changed only by effects in log order; every change gives back its inverse.
 // Belongs to the node's loop; not thread-safe.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,13 +11,13 @@
 #include <string_view>
 #include <vector>
 
-#include "base/check.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/access_clock.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/entry_pool.h"
 #include "storage/keyspace/inverse.h"
+#include "storage/keyspace/tables.h"
 #include "storage/log/record.h"
 #include "storage/values/placement.h"
 
@@ -92,6 +91,13 @@ class Keyspace {
   void keep_tombstones(bool keep, Hlc horizon);
   const Tombstones* tombstones() const { return tombstones_.get(); }  // null: off
 
+  // The clients' databases that may have keys, ascending. The first key of another one changes it.
+  const std::vector<int>& databases() const { return tables_.databases(); }
+  // The same, and then the internal tables.
+  std::vector<int> tables() const;
+  // Frees what high databases without keys still take.
+  void drop_empty_databases() { tables_.drop_empty(); }
+
   size_t size(int database) const;
   size_t keys_of_clients() const;  // in all their databases
   bool has_functions() const;
@@ -164,24 +170,15 @@ class Keyspace {
   friend class RelocationPass;
   class Applier;
 
-  // Tables that nobody holds any more, waiting to be freed in slices.
-  struct Graveyard {
-    std::vector<std::unique_ptr<Table>> tables;
-  };
-
-  [[gnu::always_inline]] Table& database_table(int database) const {
-    CHECK(static_cast<unsigned>(database) < kTableCount) << "database " << database;
-    return *databases_[static_cast<unsigned>(database)];
-  }
+  const Table& database_table(int database) const { return *tables_.at(database); }
+  Table& writable_table(int database) { return *tables_.writable(database); }
   HashPrefix hash_prefix(std::string_view key) const;
-  std::shared_ptr<Table> make_table();
   // Returns the entry that it has restored, if any.
   const Entry* undo_step(Inverse::Step& step);
 
   const uint64_t hash_seed_;
-  std::shared_ptr<Graveyard> graveyard_;
   std::shared_ptr<DroppedTrees> dropped_;
-  std::array<std::shared_ptr<Table>, kTableCount> databases_;
+  Tables tables_;
   uint64_t due_fields_taken_ = 0;
   Hlc newest_own_note_{0};
   bool flushed_ = false;

@@ -82,7 +82,7 @@ class Keyspace::Applier {
 
 Entry* Keyspace::Applier::put(int database, HashPrefix prefix, EntryPtr entry,
                               bool gives_up_large) {
-  Table& table = keyspace_.database_table(database);
+  Table& table = keyspace_.writable_table(database);
   Entry* added = entry.get();
   keyspace_.access_clock_.created(*added);
   EntryPtr old = table.exchange(prefix, std::move(entry));
@@ -96,7 +96,7 @@ Entry* Keyspace::Applier::put(int database, HashPrefix prefix, EntryPtr entry,
 }
 
 void Keyspace::Applier::take(HashPrefix prefix, Entry* large_holder) {
-  Table& table = keyspace_.database_table(effect_.database);
+  Table& table = keyspace_.writable_table(effect_.database);
   EntryPtr old = table.remove(prefix, effect_.key);
   if (old == nullptr) return;
   if (keyspace_.observer_ != nullptr) keyspace_.observer_->entry_changes(table, prefix, *old);
@@ -139,15 +139,15 @@ void Keyspace::Applier::take(HashPrefix prefix, Entry* large_holder) {
       apply_copy();
       return false;
     case EffectKind::kSwapDatabases:
-      CHECK(effect_.database < kDatabaseCount && effect_.other_database < kDatabaseCount);
-      keyspace_.databases_[effect_.database].swap(keyspace_.databases_[effect_.other_database]);
+      CHECK(is_of_clients(effect_.database) && is_of_clients(effect_.other_database));
+      keyspace_.tables_.swap(effect_.database, effect_.other_database);
       inverse_.add_swap(effect_.database, effect_.other_database);
       return false;
     case EffectKind::kFlush:
-      for (int database = 0; database < kTableCount; ++database) {
-        const bool meant = effect_.database == database ||
-                           (effect_.database == kAllDatabases && database < kDatabaseCount);
-        if (meant) apply_flush(database);
+      if (effect_.database != kAllDatabases) {
+        apply_flush(effect_.database);
+      } else {
+        for (const int database : keyspace_.databases()) apply_flush(database);
       }
       return false;
     case EffectKind::kRegionNote:
@@ -183,7 +183,7 @@ void Keyspace::Applier::apply_splice() {
 template <class Change>
 std::unique_ptr<Inverse::Aside> Keyspace::Applier::change_large(HashPrefix prefix, Entry& entry,
                                                                 const Change& change) {
-  Table& table = keyspace_.database_table(effect_.database);
+  Table& table = keyspace_.writable_table(effect_.database);
   if (keyspace_.observer_ != nullptr) keyspace_.observer_->entry_changes(table, prefix, entry);
   auto aside = std::make_unique<Inverse::Aside>();
   aside->stamp = entry.stamp();
@@ -387,9 +387,9 @@ void Keyspace::Applier::apply_copy() {
 
 void Keyspace::Applier::apply_flush(int database) {
   if (keyspace_.database_table(database).size() == 0) return;
-  keyspace_.flushed_ |= database < kDatabaseCount;
-  auto& table = keyspace_.databases_[static_cast<size_t>(database)];
-  inverse_.add_flush(database, std::exchange(table, keyspace_.make_table()));
+  keyspace_.flushed_ |= is_of_clients(database);
+  Tables& tables = keyspace_.tables_;
+  inverse_.add_flush(database, std::exchange(tables.writable(database), tables.make_table()));
 }
 
 bool Keyspace::apply(const Effect& effect, Stamp stamp, Inverse& inverse) {

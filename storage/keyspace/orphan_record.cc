@@ -1,6 +1,5 @@
 #include "storage/keyspace/orphan_record.h"
 
-#include <bitset>
 #include <utility>
 #include <vector>
 
@@ -19,7 +18,7 @@ class Changed {
     Effect effect;
     while (!effects.empty()) {
       if (!decode_effect(effects, effect)) {
-        databases_.set();  // malformed: it may change anything
+        everything_ = true;  // malformed: it may change anything
         return;
       }
       add(effect);
@@ -28,7 +27,8 @@ class Changed {
   bool meets(std::string_view effects) const {
     Effect effect;
     while (!effects.empty() && decode_effect(effects, effect)) {
-      if (databases_.test(effect.database) ||
+      if (everything_ || (all_databases_ && is_of_clients(effect.database)) ||
+          databases_.contains(effect.database) ||
           keys_.contains(Key(effect.database, std::string(effect.key)))) {
         return true;
       }
@@ -37,16 +37,20 @@ class Changed {
   }
 
  private:
-  using Key = std::pair<uint8_t, std::string>;
+  using Key = std::pair<int, std::string>;
 
   void add(const Effect& effect) {
-    for_each_changed_key(
-        effect, [&](uint8_t database, std::string_view key) { keys_.emplace(database, key); });
-    databases_ |= replaced_databases(effect);
+    for_each_changed_key(effect,
+                         [&](int database, std::string_view key) { keys_.emplace(database, key); });
+    if (!replaces_databases(effect)) return;
+    all_databases_ |= effect.database == kAllDatabases;
+    databases_.insert(effect.database);
+    if (effect.kind == EffectKind::kSwapDatabases) databases_.insert(effect.other_database);
   }
 
   absl::flat_hash_set<Key> keys_;
-  std::bitset<kTableCount> databases_;
+  absl::flat_hash_set<int> databases_;
+  bool all_databases_ = false, everything_ = false;
 };
 
 // No client has asked for it, and the new leader decides for itself what to evict or forget.

@@ -1,5 +1,6 @@
 #include "storage/keyspace/relocation_pass.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -7,10 +8,18 @@
 #include "storage/keyspace/table.h"
 
 namespace kvorum::storage {
+namespace {
+
+int next_table(const Keyspace& keyspace, int table) {
+  const auto next = std::ranges::upper_bound(keyspace.databases(), table);
+  return next != keyspace.databases().end() ? *next : std::max(table + 1, kSystemDatabase);
+}
+
+}  // namespace
 
 bool RelocationPass::step(Keyspace& keyspace, Hlc committed, Relocation& relocation) {
-  for (; table_ < kTableCount; ++table_, stage_ = Stage::kEntries) {
-    Table& table = *keyspace.databases_[table_];
+  for (; table_ < kEndOfTables; table_ = next_table(keyspace, table_), stage_ = Stage::kEntries) {
+    Table& table = keyspace.writable_table(table_);
     if (stage_ == Stage::kEntries) {
       if (step_entries(keyspace, committed, relocation)) return true;
       stage_ = Stage::kExpiries;
@@ -26,7 +35,7 @@ bool RelocationPass::step(Keyspace& keyspace, Hlc committed, Relocation& relocat
 
 bool RelocationPass::step_entries(Keyspace& keyspace, Hlc committed, Relocation& relocation) {
   constexpr uint64_t kKeysPerStep = 32, kBytesPerStep = 32 << 10;
-  Table& table = *keyspace.databases_[table_];
+  Table& table = keyspace.writable_table(table_);
   const uint64_t enough_bytes = relocation.seen_bytes + kBytesPerStep;
   const size_t first_partition = Table::partition_of(cursor_.prefix);
   size_t keys = 0, skipped = cursor_.finished;

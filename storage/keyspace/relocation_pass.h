@@ -34,7 +34,7 @@ class RelocationPass {
     uint64_t part = 0;    // in the value of the next one
     bool moved = false;   // any of its parts
   };
-  size_t table_ = 0;
+  int table_ = 0;
   Stage stage_ = Stage::kEntries;
   Cursor cursor_;
   ExpiryPlace place_;

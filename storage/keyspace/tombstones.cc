@@ -21,8 +21,8 @@ constexpr uint8_t kDatabaseMask = 0x1f;
 uint32_t Tombstones::note(const Effect& effect, Stamp record) {
   if (is_base_table(effect.database)) return 0;
   const Stamp stamp = record == merging_ ? merged_ : record;
-  const auto mark = [&](uint8_t database, bool whole, std::string_view key) {
-    add({record.hlc, stamp, database, whole, std::string(key)});
+  const auto mark = [&](int database, bool whole, std::string_view key) {
+    add({record.hlc, stamp, static_cast<uint16_t>(database), whole, std::string(key)});
   };
   switch (effect.kind) {
     case EffectKind::kMerge:
@@ -46,10 +46,8 @@ uint32_t Tombstones::note(const Effect& effect, Stamp record) {
     case EffectKind::kFlush: {
       const bool all = effect.database == kAllDatabases;
       const int first = all ? 0 : effect.database;
-      const int end = all ? kDatabaseCount : first + 1;
-      for (int database = first; database < end; ++database) {
-        mark(static_cast<uint8_t>(database), true, {});
-      }
+      const int end = all ? kLowDatabases : first + 1;  // see last_replacement()
+      for (int database = first; database < end; ++database) mark(database, true, {});
       return static_cast<uint32_t>(end - first);
     }
     case EffectKind::kForgetTombstones:
@@ -68,7 +66,7 @@ uint32_t Tombstones::note(const Effect& effect, Stamp record) {
 uint32_t Tombstones::note_removal(const Effect& effect, Stamp record) {
   if (is_base_table(effect.database)) return 0;
   const Stamp stamp = record == merging_ ? merged_ : record;
-  add({record.hlc, stamp, effect.database, false, std::string(effect.key)});
+  add({record.hlc, stamp, static_cast<uint16_t>(effect.database), false, std::string(effect.key)});
   return 1;
 }
 
@@ -127,13 +125,22 @@ void Tombstones::forget(Hlc horizon) {
   if (journal_.empty()) newest_ = {};  // frees its memory, which erase() does not
 }
 
+// A flush of all databases marks only the low ones. So it is no newer than the oldest of those.
+Stamp Tombstones::last_replacement(int database) const {
+  const auto number = newest_whole_.find(database);
+  const Mark* const mark = number == newest_whole_.end() ? nullptr : find(number->second);
+  const Stamp own = mark == nullptr ? Stamp() : mark->stamp;
+  if (!is_high_database(database)) return own;
+  Stamp of_all = last_replacement(0);
+  for (int low = 1; low < kLowDatabases; ++low) of_all = std::min(of_all, last_replacement(low));
+  return std::max(own, of_all);
+}
+
 Stamp Tombstones::last_change(int database, std::string_view key, const Entry* entry) const {
   // What is forgotten counts as done at the horizon, by the highest node id: no stamp of that time
   // is newer.
-  Stamp last{horizon_, NodeId{UINT16_MAX}};
-  const auto at = static_cast<uint8_t>(database);
-  if (const Mark* whole = find(newest_whole_[at])) last = std::max(last, whole->stamp);
-  const auto number = newest_.find(Key(at, std::string(key)));
+  const Stamp last = std::max(Stamp{horizon_, NodeId{UINT16_MAX}}, last_replacement(database));
+  const auto number = newest_.find(Key(database, std::string(key)));
   const Mark* mark = number == newest_.end() ? nullptr : find(number->second);
   if (entry != nullptr && (mark == nullptr || mark->record != entry->stamp().hlc)) {
     return std::max(last, entry->stamp());
@@ -152,12 +159,12 @@ std::vector<Tombstones::Block> Tombstones::encode(size_t block_bytes) const {
   begin();
   for (const Mark& mark : journal_) {
     Block& block = blocks.back().bytes.size() < block_bytes ? blocks.back() : begin();
-    char head[kMarkHeaderBytes + kMaxVarintBytes];
+    char head[kMarkHeaderBytes + kMaxStoredTableBytes + kMaxVarintBytes];
     store_little_endian(head, mark.record.value());
     store_little_endian(head + 8, mark.stamp.hlc.value());
     store_little_endian(head + 16, mark.stamp.origin.value());
-    head[18] = static_cast<char>(mark.database | (mark.whole ? kWholeFlag : 0));
-    const char* end = store_varint(head + kMarkHeaderBytes, mark.key.size());
+    const char* end = store_varint(store_table(head + 18, mark.database), mark.key.size());
+    if (mark.whole) head[18] = static_cast<char>(head[18] | kWholeFlag);
     block.bytes.append(head, static_cast<size_t>(end - head));
     block.bytes += mark.key;
     ++block.marks;
@@ -178,10 +185,12 @@ uint32_t Tombstones::load(std::string_view block, Hlc cut) {
     mark.stamp.origin = NodeId{load_little_endian<uint16_t>(block.data() + 16)};
     const auto flags = static_cast<uint8_t>(block[18]);
     if ((flags & ~(kWholeFlag | kDatabaseMask)) != 0 || mark.record > cut) return UINT32_MAX;
-    mark.database = flags & kDatabaseMask;
-    if (mark.database > kSystemDatabase) return UINT32_MAX;
     mark.whole = (flags & kWholeFlag) != 0;
     block.remove_prefix(kMarkHeaderBytes);
+    int database = 0;
+    if (!finish_table(flags & kDatabaseMask, block, database) || database > kSystemDatabase)
+      return UINT32_MAX;
+    mark.database = static_cast<uint16_t>(database);
     uint64_t key_bytes = 0;
     if (!take_varint(block, key_bytes) || key_bytes > block.size()) return UINT32_MAX;
     if (mark.whole && key_bytes != 0) return UINT32_MAX;

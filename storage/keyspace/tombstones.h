@@ -14,7 +14,6 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -76,12 +75,12 @@ class Tombstones {
   struct Mark {
     Hlc record{0};  // of the record that did it
     Stamp stamp;    // of the write: the record's, or that of the dropped record it merged
-    uint8_t database = 0;
+    uint16_t database = 0;
     bool whole = false;  // the database
     std::string key;
     uint64_t previous = 0;  // number of the mark before it of the same key or database; 0: none
   };
-  using Key = std::pair<uint8_t, std::string>;
+  using Key = std::pair<int, std::string>;
 
   void add(Mark mark);
   void drop_oldest();
@@ -89,6 +88,8 @@ class Tombstones {
   void put_back(const Mark& mark);
   // The mark, or null where it is forgotten or there is none.
   const Mark* find(uint64_t number) const;
+  // When the database was last flushed or swapped; zero if that is forgotten.
+  Stamp last_replacement(int database) const;
   static size_t memory_of(const Mark& mark) {
     return sizeof(Mark) + sizeof(Key) + 2 * mark.key.size();
   }
@@ -98,8 +99,8 @@ class Tombstones {
   size_t bytes_ = 0;
   std::deque<Mark> journal_;  // in log order; the first has the number first_
   uint64_t first_ = 1;
-  absl::flat_hash_map<Key, uint64_t> newest_;  // number of each key's newest mark
-  std::array<uint64_t, kTableCount> newest_whole_{};
+  absl::flat_hash_map<Key, uint64_t> newest_;        // number of each key's newest mark
+  absl::flat_hash_map<int, uint64_t> newest_whole_;  // the same, by database
   // Stamps of the newest record that merged a dropped one, and of the dropped one: its marks get
   // the latter.
   Stamp merging_, merged_;

@@ -24,7 +24,7 @@ std::string encode(const Conflict& conflict) {
 std::optional<Conflict> decode_conflict(std::string_view bytes) {
   FieldReader fields(bytes);
   Conflict conflict;
-  conflict.database = fields.number<uint8_t>(kDatabaseCount - 1);
+  conflict.database = fields.number<uint8_t>(kLowDatabases - 1);
   conflict.key = fields.text();
   if (fields.flag()) conflict.element = fields.text();
   for (RegionStamp* stamp : {&conflict.loser, &conflict.winner}) {

@@ -13,7 +13,7 @@ namespace kvorum::storage {
 
 // The strings point into the caller's bytes.
 struct Conflict {
-  uint8_t database = 0;
+  int database = 0;
   std::string_view key = {};
   std::optional<std::string_view> element = {};  // nullopt: the whole key
   RegionStamp loser = {};

@@ -191,7 +191,7 @@ std::optional<RegionMark> decode_region_mark(std::string_view bytes) {
   mark.settled = fields.hlc();
   mark.floor = take_checkpoint(fields);
   mark.resume = take_checkpoint(fields);
-  mark.base_table = static_cast<uint8_t>(kFirstBaseTable + fields.number<uint8_t>(1));
+  mark.base_table = kFirstBaseTable + fields.number<uint8_t>(1);
   for (Hlc& stamp : mark.unchanged_until) stamp = fields.hlc();
   return fields.done() ? std::optional(std::move(mark)) : std::nullopt;
 }

@@ -66,16 +66,17 @@ struct RegionTable {
   [[nodiscard]] size_t count() const;
   // This region was removed or rolled back.
   [[nodiscard]] bool stopped() const { return stage > RegionStage::kMember; }
-  [[nodiscard]] RegionId primary() const { return homes[kSystemDatabase]; }
+  [[nodiscard]] RegionId primary() const { return homes[kShortOfSystem]; }
   [[nodiscard]] bool is_shared(int database) const {
-    return homes[static_cast<size_t>(database)] == kNoRegion;
+    return homes[short_number(database)] == kNoRegion;
   }
 
   RandomId federation{};  // drawn by REGION CREATE; the same in all its regions
   RegionId self{0};
   RegionStage stage = RegionStage::kCopying;
-  std::vector<Region> regions;                       // by rising id
-  std::array<RegionId, kDatabaseCount + 1> homes{};  // each database's writer; kNoRegion: all
+  std::vector<Region> regions;  // by rising id
+  std::array<RegionId, kLowDatabases + 1>
+      homes{};  // the writers, by short_number(); kNoRegion: all
   // The records that the initial copy included, if this region joined. When they arrive again, only
   // their changes of shared keys are applied, and only those after RegionMark::settled.
   VersionVector copied;
@@ -120,10 +121,10 @@ struct RegionMark {
   Checkpoint floor;
   // A later starting point, sufficient for the regions that were reachable when it was saved.
   Checkpoint resume;
-  uint8_t base_table = kFirstBaseTable;
+  int base_table = kFirstBaseTable;
   // Per database. A shared key without an entry in the base table is its own base if its stamp is
   // at most this one; otherwise it counts as missing at the mark.
-  std::array<Hlc, kDatabaseCount> unchanged_until{};
+  std::array<Hlc, kLowDatabases> unchanged_until{};
 
   bool operator==(const RegionMark&) const = default;
 };

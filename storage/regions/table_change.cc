@@ -28,9 +28,9 @@ bool move_homes(RegionTable& table, FieldReader& fields) {
   const auto databases = fields.number<uint32_t>((1U << table.homes.size()) - 1);
   const RegionId home{fields.number<uint16_t>()};
   const Region* const region = table.find(home);
-  fields.require(home == kNoRegion ? databases >> kSystemDatabase == 0
+  fields.require(home == kNoRegion ? databases >> kShortOfSystem == 0
                                    : region != nullptr && !region->gone);
-  for (int database = 0; database < kDatabaseCount; ++database) {
+  for (int database = 0; database < kLowDatabases; ++database) {
     fields.require((databases >> database & 1) == 0 || !table.is_shared(database));
   }
   if (!fields.done()) return false;

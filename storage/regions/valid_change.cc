@@ -68,7 +68,7 @@ bool names_registers(std::string_view bytes) {
 
 bool is_valid(const SharedChange& change) {
   const Effect& effect = change.effect;
-  if (effect.database >= kDatabaseCount || effect.expiry_ms < 0 || change.seen_expiry_ms < 0) {
+  if (effect.database >= kLowDatabases || effect.expiry_ms < 0 || change.seen_expiry_ms < 0) {
     return false;
   }
   switch (change.kind) {

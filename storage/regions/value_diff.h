@@ -17,7 +17,7 @@ namespace kvorum::storage {
 
 // The key that the effects name.
 struct EffectTarget {
-  uint8_t database = 0;
+  int database = 0;
   std::string_view key;
 };
 

@@ -103,7 +103,7 @@ void SlotCopy::walk() {
   if (cursor_ == 0) stage_ = Stage::kChanges;
 }
 
-void SlotCopy::add_entry(uint8_t database, const Entry& entry) {
+void SlotCopy::add_entry(int database, const Entry& entry) {
   // The system database takes no pieces.
   if (entry.value_bytes() <= part_bytes_ || database == kSystemDatabase) {
     std::string rows;

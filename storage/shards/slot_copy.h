@@ -66,7 +66,7 @@ class SlotCopy {
 
   [[nodiscard]] bool has_passed(std::string_view key) const;
   void walk();
-  void add_entry(uint8_t database, const Entry& entry);
+  void add_entry(int database, const Entry& entry);
   void add_effect(const Effect& effect);
   void count(uint64_t bytes);
 

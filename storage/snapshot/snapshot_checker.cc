@@ -58,10 +58,11 @@ absl::Status SnapshotChecker::check_tombstones(const SnapshotBlock& block, uint3
 
 absl::Status SnapshotChecker::finish(Digest digest) const {
   if (!footer_seen_) return absl::DataLossError(base::concat(path_, ": no footer"));
-  for (size_t database = 0; database < kTableCount; ++database) {
-    if (keys_in_[database] == info_.keys[database]) continue;
-    return absl::DataLossError(base::concat(path_, ": ", keys_in_[database], " keys in database ",
-                                            database, ", ", info_.keys[database], " expected"));
+  for (const auto& [table, keys] : keys_in_) {
+    if (keys == info_.keys_in(table)) continue;
+    return absl::DataLossError(base::concat(path_, ": ", keys, " keys in database ",
+                                            shown_number(table), ", ", info_.keys_in(table),
+                                            " expected"));
   }
   if (keys_ != footer_.keys) {
     return absl::DataLossError(

@@ -2,8 +2,8 @@
 // digest) while the caller takes the entries out of them. Any one thread at a time.
 #pragma once
 
-#include <array>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,7 +19,9 @@ namespace kvorum::storage {
 class SnapshotChecker {
  public:
   SnapshotChecker(std::string path, const SnapshotInfo& info)
-      : path_(std::move(path)), info_(info) {}
+      : path_(std::move(path)), info_(info) {
+    for (const auto& [table, keys] : info.keys) keys_in_[table] = 0;
+  }
 
   // Calls `take` for each entry of the block; it returns false if the key was
   // there before. kDataLoss names file, offset and reason.
@@ -42,7 +44,7 @@ class SnapshotChecker {
 
   const std::string path_;
   const SnapshotInfo info_;
-  std::array<uint64_t, kTableCount> keys_in_{};
+  std::map<int, uint64_t> keys_in_;  // of each table in info_ or in a block
   uint64_t keys_ = 0;
   SnapshotFooter footer_;
   bool footer_seen_ = false;

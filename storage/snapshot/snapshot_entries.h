@@ -49,7 +49,7 @@ class SnapshotEntries {
     return take_entry(bytes, entry) || taken_.malformed();
   }
   // The database of the entry that next() has returned last.
-  [[nodiscard]] uint8_t database() const { return block_.database; }
+  [[nodiscard]] int database() const { return block_.database; }
   [[nodiscard]] absl::Status status() const {
     const absl::Status& read = source_->status();
     if (read.ok()) return read;

@@ -34,7 +34,7 @@ struct EncodedEntry {
   void visit_more_rows(absl::FunctionRef<void(std::string_view)> visit) const;
   [[nodiscard]] uint64_t hash(uint64_t hash_seed) const;
   // The effect that makes it. REQUIRES: there are no more rows.
-  [[nodiscard]] Effect as_set(uint8_t database) const {
+  [[nodiscard]] Effect as_set(int database) const {
     return {.database = database,
             .type = fields.type,
             .raw = fields.raw,

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,8 @@ inline constexpr uint32_t kSnapshotFormatVersion = 1;
 inline constexpr uint32_t kSnapshotFormatWithSystemDatabase = 2;
 // Written only by a region, or if a table of bases has entries.
 inline constexpr uint32_t kSnapshotFormatWithRegions = 3;
+// Written only if a high database has entries.
+inline constexpr uint32_t kSnapshotFormatWithHighDatabases = 4;
 inline constexpr size_t kSnapshotBlockHeaderBytes = 24;
 
 enum class SnapshotBlockKind : uint8_t {
@@ -35,7 +38,7 @@ enum class SnapshotBlockKind : uint8_t {
 
 struct SnapshotBlockHeader {
   SnapshotBlockKind kind = SnapshotBlockKind::kInfo;
-  uint8_t database = 0;        // kEntries
+  int database = 0;            // kEntries
   uint32_t entries = 0;        // kEntries; kTombstones: marks
   uint32_t number = 0;         // 0, 1, 2 … in the file
   uint32_t payload_bytes = 0;  // after the header
@@ -49,16 +52,17 @@ struct SnapshotInfo {
   Incarnation incarnation{};
   NodeId node{0};  // that wrote it
   uint64_t hash_seed = 0;
-  Position position;                         // of the cut: the last record that is in it
-  Hlc hlc{0};                                // of that record; no entry's stamp is above
-  uint64_t wall_ms = 0;                      // Unix time when it was begun
-  std::array<uint64_t, kTableCount> keys{};  // in each database
-  std::string membership;                    // in force at the cut, in the encoding of its record
+  Position position;             // of the cut: the last record that is in it
+  Hlc hlc{0};                    // of that record; no entry's stamp is above
+  uint64_t wall_ms = 0;          // Unix time when it was begun
+  std::map<int, uint64_t> keys;  // in each table that has some
+  std::string membership;        // in force at the cut, in the encoding of its record
   // The last record of each term before the cut's, oldest first. With them a leader can still show
   // a returning node that their committed logs differ.
   std::vector<Position> term_ends;
   bool of_region = false;  // it needs kSnapshotFormatWithRegions
 
+  [[nodiscard]] uint64_t keys_in(int table) const;
   [[nodiscard]] uint64_t total_keys() const;
   // Without scripts, request ids and bases: what operators are shown.
   [[nodiscard]] uint64_t client_keys() const;

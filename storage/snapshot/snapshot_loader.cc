@@ -16,11 +16,12 @@ SnapshotLoader::SnapshotLoader(Keyspace& keyspace, const SnapshotReader& reader)
       total_bytes_(reader.file_bytes()),
       total_keys_(reader.info().total_keys()) {
   CHECK_EQ(keyspace.hash_seed(), reader.info().hash_seed);
-  for (int database = 0; database < kTableCount; ++database) {
-    CHECK_EQ(keyspace.size(database), 0u);
-    // Even a count with a right checksum may be wrong: reserve no more than the file can hold.
-    const uint64_t keys = reader.info().keys[static_cast<size_t>(database)];
-    keyspace.reserve(database, std::min(keys, total_bytes_ / kMinEncodedEntryBytes));
+  for (const int table : keyspace.tables()) CHECK_EQ(keyspace.size(table), 0u);
+  // Even a count with a right checksum may be wrong: reserve no more than the file can hold.
+  uint64_t room = total_bytes_ / kMinEncodedEntryBytes;
+  for (const auto& [table, keys] : reader.info().keys) {
+    keyspace.reserve(table, std::min(keys, room));
+    room -= std::min(keys, room);
   }
 }
 

@@ -61,7 +61,7 @@ absl::Status SnapshotReader::open_info() {
     case SnapshotInfoError::kVersion:
       return absl::FailedPreconditionError(
           base::concat(path_, ": a snapshot of another version; this program reads versions up to ",
-                       kSnapshotFormatWithRegions));
+                       kSnapshotFormatWithHighDatabases));
     case SnapshotInfoError::kPartitionCount:
       return absl::FailedPreconditionError(
           base::concat(path_, ": made with another number of partitions than ", kPartitionCount));

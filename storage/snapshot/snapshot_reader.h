@@ -20,7 +20,7 @@ namespace kvorum::storage {
 
 struct SnapshotBlock {
   SnapshotBlockKind kind = SnapshotBlockKind::kEntries;
-  uint8_t database = 0;
+  int database = 0;
   uint32_t entries = 0;
   uint64_t offset = 0;      // of its payload in the file
   uint64_t end_offset = 0;  // how far the file has been read

@@ -1,5 +1,5 @@
 #include <algorithm>
-#include <array>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -71,7 +71,7 @@ absl::StatusOr<SnapshotReport> verify_snapshot(FileSystem& files, const std::str
   if (!reader.ok()) return reader.status();
   const SnapshotInfo& info = (*reader)->info();
   SnapshotChecker checker(path, info);
-  std::array<uint64_t, kTableCount> sums{};
+  std::map<int, uint64_t> sums;  // by table
   SnapshotReport report;
   absl::Status members;  // reported last: any other damage may be its cause
   for (SnapshotBlock block;;) {
@@ -94,8 +94,8 @@ absl::StatusOr<SnapshotReport> verify_snapshot(FileSystem& files, const std::str
     report.bytes = block.end_offset;
   }
   Digest digest = 0;
-  for (size_t database = 0; database < kTableCount; ++database) {
-    digest += database_digest(database, sums[database], info.keys[database]);
+  for (const auto& [table, keys] : info.keys) {
+    digest += database_digest(number_in_digest(table), sums[table], keys);
   }
   if (absl::Status status = checker.finish(digest); !status.ok()) return status;
   if (!members.ok()) return members;

@@ -15,6 +15,8 @@ namespace {
 constexpr size_t kBlockBytes = size_t{256} * 1024;
 // A value of this size is referenced from a block of its own rather than copied.
 constexpr size_t kReferenceBytes = size_t{64} * 1024;
+// Entries that change before their turn wait in a block of their table, and there may be thousands.
+constexpr size_t kMaxOpenBytes = 4 * kBlockBytes;
 constexpr size_t kBytesPerBudgetUnit = 256;
 
 }  // namespace
@@ -22,12 +24,15 @@ constexpr size_t kBytesPerBudgetUnit = 256;
 SnapshotWriter::SnapshotWriter(Keyspace& keyspace, SnapshotInfo info)
     : keyspace_(keyspace), info_(std::move(info)), digest_(keyspace.digest()) {
   info_.hash_seed = keyspace.hash_seed();
-  for (size_t database = 0; database < kTableCount; ++database) {
-    tables_[database] = keyspace.table(static_cast<int>(database));
-    info_.keys[database] = tables_[database]->size();
+  info_.keys.clear();
+  for (const int database : keyspace.tables()) {
+    if (keyspace.size(database) == 0) continue;
+    info_.keys[database] = keyspace.size(database);
+    part_of_[keyspace.table(database).get()] = parts_.size();
+    parts_.push_back({database, keyspace.table(database)});
   }
   info_.of_region = keyspace.find(kSystemDatabase, kRegionTableKey) != nullptr ||
-                    info_.keys[kFirstBaseTable] + info_.keys[kFirstBaseTable + 1] != 0;
+                    info_.keys_in(kFirstBaseTable) + info_.keys_in(kFirstBaseTable + 1) != 0;
   keyspace_.set_observer(this);
   UnwrittenBlock block;
   block.kind = SnapshotBlockKind::kInfo;
@@ -51,27 +56,30 @@ SnapshotWriter::~SnapshotWriter() { keyspace_.set_observer(nullptr); }
 bool SnapshotWriter::step(size_t budget) {
   size_t used = 0;
   while (!complete_ && !abandoned_ && used < budget) {
-    if (database_ == kTableCount) {
+    if (part_ == parts_.size()) {
       finish();
       break;
     }
     bool stopped = false;
     uint64_t last = 0;
-    tables_[database_]->visit_from(static_cast<HashPrefix>(prefix_),
-                                   [&](HashPrefix prefix, const Entry& entry) {
-                                     // All entries of one prefix go together: the next step can
-                                     // only go on from a prefix.
-                                     if (used >= budget && prefix != last) return !(stopped = true);
-                                     if (entry.stamp().hlc <= info_.hlc)
-                                       add_entry(database_, entry);
-                                     used += 1 + entry.value_bytes() / kBytesPerBudgetUnit;
-                                     last = prefix;
-                                     return true;
-                                   });
+    Part& part = parts_[part_];
+    part.table->visit_from(static_cast<HashPrefix>(prefix_),
+                           [&](HashPrefix prefix, const Entry& entry) {
+                             // All entries of one prefix go together: the next step can
+                             // only go on from a prefix.
+                             if (used >= budget && prefix != last) return !(stopped = true);
+                             if (entry.stamp().hlc <= info_.hlc) add_entry(part_, entry);
+                             used += 1 + entry.value_bytes() / kBytesPerBudgetUnit;
+                             last = prefix;
+                             return true;
+                           });
     if (stopped) {
       prefix_ = last + 1;
     } else {
-      tables_[database_++].reset();
+      if (part.entries > 0) close_block(part, nullptr);
+      part_of_.erase(part.table.get());
+      part.table.reset();
+      ++part_;
       prefix_ = 0;
     }
   }
@@ -81,15 +89,13 @@ bool SnapshotWriter::step(size_t budget) {
 std::optional<size_t> SnapshotWriter::awaited_in(const Table& table, HashPrefix prefix,
                                                  const Entry& entry) const {
   if (complete_ || abandoned_ || entry.stamp().hlc > info_.hlc) return std::nullopt;
-  for (size_t database = database_; database < kTableCount; ++database) {
-    if (tables_[database].get() != &table) continue;
-    if (database > database_ || prefix >= prefix_) return database;
-  }
-  return std::nullopt;
+  const auto found = part_of_.find(&table);
+  if (found == part_of_.end() || (found->second == part_ && prefix < prefix_)) return std::nullopt;
+  return found->second;
 }
 
 void SnapshotWriter::entry_changes(const Table& table, HashPrefix prefix, const Entry& entry) {
-  if (const auto database = awaited_in(table, prefix, entry)) add_entry(*database, entry);
+  if (const auto part = awaited_in(table, prefix, entry)) add_entry(*part, entry);
 }
 
 void SnapshotWriter::entry_returns(const Table& table, HashPrefix prefix, const Entry& entry) {
@@ -106,28 +112,35 @@ void SnapshotWriter::undoing() {
   let_go();
 }
 
-void SnapshotWriter::add_entry(size_t database, const Entry& entry) {
+void SnapshotWriter::add_entry(size_t part, const Entry& entry) {
   if (!returned_.empty() && returned_.erase(&entry) != 0) return;
-  OpenBlock& open = open_[database];
-  if (open.bytes.capacity() < kBlockBytes) open.bytes.reserve(kBlockBytes + kReferenceBytes);
+  Part& open = parts_[part];
+  if (part == part_ && open.bytes.capacity() < kBlockBytes)
+    open.bytes.reserve(kBlockBytes + kReferenceBytes);
   const size_t before = open.bytes.size();
   LargeValue::Reference value = encode_entry(entry, kReferenceBytes, open.bytes);
   open_bytes_ += open.bytes.size() - before;
   ++open.entries;
   ++keys_done_;
-  if (value != nullptr || open.bytes.size() >= kBlockBytes) close_block(database, std::move(value));
+  if (value != nullptr || open.bytes.size() >= kBlockBytes) close_block(open, std::move(value));
+  if (open_bytes_ > kMaxOpenBytes) close_blocks();
 }
 
-void SnapshotWriter::close_block(size_t database, LargeValue::Reference value) {
-  OpenBlock& open = open_[database];
+void SnapshotWriter::close_blocks() {
+  for (Part& part : parts_) {
+    if (part.entries > 0) close_block(part, nullptr);
+  }
+}
+
+void SnapshotWriter::close_block(Part& part, LargeValue::Reference value) {
   UnwrittenBlock block;
-  block.database = static_cast<uint8_t>(database);
-  block.entries = std::exchange(open.entries, 0);
-  block.bytes = std::exchange(open.bytes, {});
+  block.database = part.database;
+  block.entries = std::exchange(part.entries, 0);
+  block.bytes = std::exchange(part.bytes, {});
   block.value = std::move(value);
   open_bytes_ -= block.bytes.size();
-  // A block that refers to a large value may hold only its key, and thousands can queue up.
-  if (block.value != nullptr) block.bytes.shrink_to_fit();
+  // A block may hold little more than one key, and thousands can queue up.
+  if (block.bytes.size() < kBlockBytes) block.bytes.shrink_to_fit();
   queue(std::move(block));
 }
 
@@ -149,16 +162,13 @@ std::vector<UnwrittenBlock> SnapshotWriter::take_blocks(size_t enough_bytes) {
 
 size_t SnapshotWriter::flushed_bytes() const {
   size_t bytes = 0;
-  for (const auto& table : tables_) {
-    if (table.use_count() == 1) bytes += table->memory_bytes();
+  for (const Part& part : parts_) {
+    if (part.table.use_count() == 1) bytes += part.table->memory_bytes();
   }
   return bytes;
 }
 
 void SnapshotWriter::finish() {
-  for (size_t database = 0; database < kTableCount; ++database) {
-    if (open_[database].entries > 0) close_block(database, nullptr);
-  }
   CHECK_EQ(keys_done_, info_.total_keys()) << "an entry of the cut was lost or written twice";
   UnwrittenBlock block;
   block.kind = SnapshotBlockKind::kFooter;
@@ -170,8 +180,8 @@ void SnapshotWriter::finish() {
 
 // Releases the tables of the cut, so that those flushed since then can be freed.
 void SnapshotWriter::let_go() {
-  for (auto& table : tables_) table.reset();
-  base::clear_and_free(open_);
+  base::clear_and_free(parts_);
+  base::clear_and_free(part_of_);
   open_bytes_ = 0;
   if (abandoned_) take_blocks();
 }

@@ -6,7 +6,6 @@
 // Belongs to the node's loop.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -15,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/keyspace/table.h"
@@ -26,7 +26,7 @@ namespace kvorum::storage {
 // A block on its way to the file. May change threads; a long value is referenced, not copied.
 struct UnwrittenBlock {
   SnapshotBlockKind kind = SnapshotBlockKind::kEntries;
-  uint8_t database = 0;
+  int database = 0;
   uint32_t entries = 0;
   std::string bytes;
   LargeValue::Reference value;  // follows the bytes; may be null
@@ -73,16 +73,20 @@ class SnapshotWriter final : public KeyspaceObserver {
   void undoing() override;
 
  private:
-  // Entries of one database that do not fill a block yet.
-  struct OpenBlock {
-    std::string bytes;
+  // A table that had entries at the cut.
+  struct Part {
+    int database = 0;  // at the cut
+    std::shared_ptr<const Table> table;
+    // Its entries that do not fill a block yet.
+    std::string bytes = {};
     uint32_t entries = 0;
   };
 
-  // The entry's database if the snapshot includes the entry and has not reached it; else nullopt.
+  // The entry's part if the snapshot includes the entry and has not reached it; else nullopt.
   std::optional<size_t> awaited_in(const Table& table, HashPrefix prefix, const Entry& entry) const;
-  void add_entry(size_t database, const Entry& entry);
-  void close_block(size_t database, LargeValue::Reference value);
+  void add_entry(size_t part, const Entry& entry);
+  void close_block(Part& part, LargeValue::Reference value);
+  void close_blocks();
   void queue(UnwrittenBlock block);
   void queue_tombstones(const Tombstones& tombstones);
   void finish();
@@ -91,13 +95,13 @@ class SnapshotWriter final : public KeyspaceObserver {
   Keyspace& keyspace_;
   SnapshotInfo info_;
   Digest digest_ = 0;
-  std::array<std::shared_ptr<const Table>, kTableCount> tables_;  // by database at the cut
+  std::vector<Part> parts_;
+  absl::flat_hash_map<const Table*, size_t> part_of_;  // of those not yet finished
   // Everything before this place is serialised.
-  size_t database_ = 0;
+  size_t part_ = 0;
   uint64_t prefix_ = 0;
   // So are these: they were written before a change, which was then taken back.
   absl::flat_hash_set<const Entry*> returned_;
-  std::array<OpenBlock, kTableCount> open_;
   size_t open_bytes_ = 0;
   std::deque<UnwrittenBlock> queue_;
   size_t queued_bytes_ = 0;

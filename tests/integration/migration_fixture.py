@@ -108,7 +108,7 @@ READERS = {
 }
 
 
-def contents(node):
+def contents(node, databases=range(16)):
     """All keys with their values and expiries, and the functions."""
     with contextlib.closing(node.endpoint.connect()) as connection:
         def ask(*words):
@@ -116,7 +116,7 @@ def contents(node):
 
         found = {"functions": sorted(as_map(each)["library_code"]
                                      for each in ask("FUNCTION", "LIST", "WITHCODE"))}
-        for database in range(16):
+        for database in databases:
             ask("SELECT", database)
             for key in ask("KEYS", "*"):
                 found[database, key] = READERS[ask("TYPE", key)](ask, key), ask("PEXPIRETIME", key)

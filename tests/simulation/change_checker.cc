@@ -37,7 +37,7 @@ Visible visible_in(std::string_view payload) {
     CHECK(storage::decode_effect(payload, effect));
     const EffectKind kind = effect.kind;
     const bool of_clients =
-        effect.database < storage::kDatabaseCount || effect.database == storage::kAllDatabases;
+        storage::is_of_clients(effect.database) || effect.database == storage::kAllDatabases;
     if (!of_clients || kind == EffectKind::kMerge || kind == EffectKind::kForgetTombstones)
       continue;
     if (kind == EffectKind::kFlush || kind == EffectKind::kSwapDatabases) {

@@ -122,7 +122,7 @@ std::string ChangeModel::apply(size_t database, const std::string& key, const Co
   bool done = false;
   if (name == "FLUSHALL" || name == "FLUSHDB" || name == "SWAPDB") {
     done = apply_to_databases(database, command);
-  } else if (database < databases_.size() && command.size() > 1) {
+  } else if (database < storage::kMaxDatabases && command.size() > 1) {
     const bool carries = name == "RENAME" || name == "MOVE" || name == "COPY";
     done = command.at(name == "XGROUP" ? 2 : 1) == key &&
            (carries ? carry(database, command) : apply_to_key(databases_[database], key, command));
@@ -135,12 +135,12 @@ bool ChangeModel::apply_to_databases(size_t database, const Command& command) {
   if (command[0] == "FLUSHALL") {
     databases_ = {};
   } else if (command[0] == "FLUSHDB") {
-    if (database >= databases_.size()) return false;
+    if (database >= storage::kMaxDatabases) return false;
     databases_[database].clear();
   } else {
     const uint64_t one = change_commands::number_at(command, 1);
     const uint64_t other = change_commands::number_at(command, 2);
-    if (std::max(one, other) >= databases_.size()) return false;
+    if (std::max(one, other) >= storage::kMaxDatabases) return false;
     databases_[one].swap(databases_[other]);
   }
   return true;
@@ -152,7 +152,8 @@ bool ChangeModel::carry(size_t database, const Command& command) {
   const uint64_t target =
       moves || copies ? change_commands::number_at(command, moves ? 2 : 4) : database;
   const auto found = databases_[database].find(command[1]);
-  if (command.size() < 3 || target >= databases_.size() || found == databases_[database].end()) {
+  if (command.size() < 3 || target >= storage::kMaxDatabases ||
+      found == databases_[database].end()) {
     return false;
   }
   if (moves && databases_[target].contains(command[1])) return true;  // as in Redis: not moved
@@ -208,8 +209,9 @@ void ChangeModel::copy_key(const storage::ModelContents& contents, size_t databa
 
 void ChangeModel::copy_all(const storage::ModelContents& contents) {
   databases_ = {};
-  for (size_t database = 0; database < databases_.size(); ++database) {
-    for (const auto& each : contents[database]) copy_key(contents, database, each.first);
+  for (const auto& [database, keys] : contents.tables) {
+    if (!storage::is_of_clients(database)) continue;
+    for (const auto& each : keys) copy_key(contents, static_cast<size_t>(database), each.first);
   }
 }
 
@@ -229,9 +231,12 @@ bool ChangeModel::agrees_on(const storage::ModelContents& contents, size_t datab
 }
 
 std::string ChangeModel::difference(const storage::ModelContents& contents) const {
-  for (size_t database = 0; database < databases_.size(); ++database) {
+  for (const auto& each : contents.tables) {
+    if (storage::is_of_clients(each.first)) databases_.try_emplace(static_cast<size_t>(each.first));
+  }
+  for (const auto& [database, mine] : databases_) {
     std::vector<std::string> keys;
-    for (const auto& each : databases_[database]) keys.push_back(each.first);
+    for (const auto& each : mine) keys.push_back(each.first);
     for (const auto& each : contents[database]) keys.push_back(each.first);
     for (const std::string& key : keys) {
       if (agrees_on(contents, database, key)) continue;

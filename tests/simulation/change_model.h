@@ -2,7 +2,6 @@
 // in Redis; none of the server's is called. Of a stream it knows only the type and the expiry.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -42,7 +41,7 @@ class ChangeModel {
   bool carry(size_t database, const Command& command);
   static bool apply_to_key(Database& database, const std::string& key, const Command& command);
 
-  std::array<Database, storage::kDatabaseCount> databases_;
+  mutable std::map<size_t, Database> databases_;  // a look adds an empty one
 };
 
 }  // namespace kvorum::simulation

@@ -133,10 +133,20 @@ bool note_string_event(int event, uint32_t& version) {
   return event == kRestore || (event >= kFirst && event <= kLast);
 }
 
+// Version 16 has brought the databases from 16 on, which come back as 0.
+bool take_database(std::string_view& bytes, uint8_t& database, uint32_t& version) {
+  constexpr uint8_t kHighDatabase = 31;
+  if (!take_byte(bytes, database)) return false;
+  if (database != kHighDatabase) return true;
+  version = std::max(version, 16u);
+  database = 0;
+  return skip(bytes, 2);
+}
+
 // Raises `version` to that which brought the effect in.
 bool take_effect(std::string_view& bytes, uint32_t& version) {
   uint8_t kind = 0, database = 0;
-  if (!take_byte(bytes, kind) || !take_byte(bytes, database)) return false;
+  if (!take_byte(bytes, kind) || !take_database(bytes, database, version)) return false;
   if (kind == kEvict || kind == kExpiredDelete) {
     version = std::max(version, kind == kEvict ? 6u : 12u);
     kind = kDelete;
@@ -177,7 +187,7 @@ bool take_effect(std::string_view& bytes, uint32_t& version) {
         good = storage::take_varint(bytes, number);
         break;
       case 'd':
-        good = take_byte(bytes, byte) && byte < kDatabases;
+        good = take_database(bytes, byte, version) && byte < kDatabases;
         break;
       case 't':
         good = take_byte(bytes, type) && type <= kFilterType && take_byte(bytes, byte) &&

@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "base/text.h"
+#include "tests/simulation/other_databases.h"
 
 namespace kvorum::simulation {
 
@@ -44,18 +45,19 @@ std::vector<MergeChecker::Key> MergeChecker::keys_of(const Effect& effect) {
   return {};
 }
 
-std::vector<uint8_t> MergeChecker::databases_of(const Effect& effect) {
+std::vector<int> MergeChecker::databases_of(const Effect& effect) {
   if (effect.kind == EffectKind::kSwapDatabases) return {effect.database, effect.other_database};
   if (effect.kind != EffectKind::kFlush) return {};
   if (effect.database != storage::kAllDatabases) return {effect.database};
-  std::vector<uint8_t> all(storage::kDatabaseCount);
-  std::iota(all.begin(), all.end(), uint8_t{0});
+  std::vector<int> all(storage::kLowDatabases);
+  std::iota(all.begin(), all.end(), 0);
+  all.push_back(kHighOtherDatabase);
   return all;
 }
 
 Stamp MergeChecker::last_change(const Key& key) const {
   const auto last = last_.find(key);
-  const Stamp whole = whole_[key.first];
+  const Stamp whole = whole_.contains(key.first) ? whole_.at(key.first) : Stamp();
   return last == last_.end() ? whole : std::max(whole, last->second);
 }
 
@@ -78,7 +80,7 @@ std::string MergeChecker::commit(Stamp stamp, std::string_view payload) {
     if (merge && effect.kind != EffectKind::kSet && effect.kind != EffectKind::kDelete) {
       return "a merge of what cannot be merged: " + text(stamp);
     }
-    for (const uint8_t database : databases_of(effect)) whole_[database] = stamp;
+    for (const int database : databases_of(effect)) whole_[database] = stamp;
     for (const Key& key : keys_of(effect)) {
       const Stamp last = last_change(key);
       if (merge && last >= stamp && !changed.contains(key)) {
@@ -126,7 +128,7 @@ std::string MergeChecker::judged(storage::NodeId node, const storage::RecordView
     stays |= effect.kind != EffectKind::kSet && effect.kind != EffectKind::kDelete;
     stays |= effect.kind == EffectKind::kSet && effect.database == storage::kSystemDatabase;
     // A whole database is noted as its empty key, which no client of the simulation uses.
-    for (const uint8_t database : databases_of(effect)) changed.emplace(database, "");
+    for (const int database : databases_of(effect)) changed.emplace(database, "");
     for (const Key& key : keys_of(effect)) {
       stays |= left_in_file.contains(key) || left_in_file.contains(Key(key.first, ""));
       beaten |= last_change(key) >= stamp;

@@ -36,19 +36,19 @@ class MergeChecker {
   const std::set<std::string, std::less<>>& touched() const { return touched_; }
 
  private:
-  using Key = std::pair<uint8_t, std::string>;  // database, key
+  using Key = std::pair<int, std::string>;  // database, key
   storage::Stamp last_change(const Key& key) const;
   // `left_in_file`: keys that later orphans change which cannot be merged.
   std::string judged(storage::NodeId node, const storage::RecordView& orphan,
                      std::set<Key>& left_in_file) const;
   // What the effect changes, besides whole databases.
   static std::vector<Key> keys_of(const storage::Effect& effect);
-  static std::vector<uint8_t> databases_of(const storage::Effect& effect);
+  static std::vector<int> databases_of(const storage::Effect& effect);
 
-  std::map<Key, storage::Stamp> last_;                        // of each key's last change
-  std::array<storage::Stamp, storage::kTableCount> whole_{};  // of a flush or swap
-  std::set<storage::Stamp> merged_;                           // orphans in the log
-  std::set<std::string, std::less<>> touched_;                // keys of database 0
+  std::map<Key, storage::Stamp> last_;          // of each key's last change
+  std::map<int, storage::Stamp> whole_;         // of a flush or swap
+  std::set<storage::Stamp> merged_;             // orphans in the log
+  std::set<std::string, std::less<>> touched_;  // keys of database 0
   bool was_ever_off_ = false;
   // Since when the cluster merges. Removals before that are not known to its nodes, so that nothing
   // older is merged.

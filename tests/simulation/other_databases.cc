@@ -1,6 +1,7 @@
 #include "tests/simulation/other_databases.h"
 
 #include <cstdint>
+#include <span>
 #include <utility>
 
 #include "tests/simulation/collection_commands.h"
@@ -16,29 +17,29 @@ constexpr size_t kLongValueBytes = 150'000;
 
 std::string draw_key(Random& random) { return "n" + std::to_string(random.below(kKeys)); }
 
-std::string draw_database(Random& random) {
-  return std::to_string(random.between(kFirstOtherDatabase, kLastOtherDatabase));
+std::string draw_database(Random& random, const Parameters& world) {
+  return std::to_string(draw_other_database(random, world));
 }
 
 std::string draw_value(Random& random) {
   return std::string(random.one_in(20) ? kLongValueBytes : random.below(300), 'y');
 }
 
-CommandWords draw_write(Random& random, const std::string& database) {
+CommandWords draw_write(Random& random, const Parameters& world, const std::string& database) {
   const std::string key = draw_key(random);
   switch (random.below(17)) {
     case 0:
       return {"SET", key, draw_value(random), "PX", std::to_string(random.between(1, 3000))};
     case 1:
-      return {"COPY", key, draw_key(random), "DB", draw_database(random), "REPLACE"};
+      return {"COPY", key, draw_key(random), "DB", draw_database(random, world), "REPLACE"};
     case 2:
       return {"RENAME", key, draw_key(random)};
     case 3:
       return {"RENAMENX", key, draw_key(random)};
     case 4:
-      return {"MOVE", key, draw_database(random)};
+      return {"MOVE", key, draw_database(random, world)};
     case 5:
-      return {"SWAPDB", database, draw_database(random)};
+      return {"SWAPDB", database, draw_database(random, world)};
     case 6:
       return {random.one_in(4) ? "FLUSHDB" : "DBSIZE"};
     case 7:
@@ -64,8 +65,8 @@ CommandWords draw_write(Random& random, const std::string& database) {
 }
 
 // Keys mostly have one type each, or many commands would be refused.
-CommandWords draw_of_collection(Random& random, std::span<const KindModel* const> kinds,
-                                int64_t now_ms) {
+CommandWords draw_of_collection(Random& random, const Parameters& world, int64_t now_ms) {
+  const std::span<const KindModel* const> kinds = world.collections;
   constexpr size_t kLongElement = 300;
   const KindModel& kind = *random.pick(kinds);
   const KindModel& other_kind = random.one_in(10) ? *random.pick(kinds) : kind;
@@ -74,11 +75,11 @@ CommandWords draw_of_collection(Random& random, std::span<const KindModel* const
   switch (random.below(24)) {
     case 0:
     case 1:
-      return {"COPY", key, other_key, "DB", draw_database(random), "REPLACE"};
+      return {"COPY", key, other_key, "DB", draw_database(random, world), "REPLACE"};
     case 2:
       return {"RENAME", key, other_key};
     case 3:
-      return {"MOVE", key, draw_database(random)};
+      return {"MOVE", key, draw_database(random, world)};
     case 4:
       return {"PEXPIRE", key, std::to_string(random.between(-10, 2000))};
     default:
@@ -111,18 +112,22 @@ CommandWords draw_read(Random& random) {
 
 }  // namespace
 
-std::vector<CommandWords> draw_other_commands(Random& random, int database,
-                                              std::span<const KindModel* const> collections,
+int draw_other_database(Random& random, const Parameters& world) {
+  const auto database = static_cast<int>(random.between(1, 3));
+  return database == 3 && world.seed % 4 < 2 && !world.begins_old() ? kHighOtherDatabase : database;
+}
+
+std::vector<CommandWords> draw_other_commands(Random& random, int database, const Parameters& world,
                                               int64_t now_ms) {
   const std::string here = std::to_string(database);
   std::vector<CommandWords> commands;
   const bool transaction = random.one_in(3);
   if (transaction) commands.push_back({"MULTI"});
   for (size_t count = 1 + random.below(kLongestPipeline); count > 0; --count) {
-    if (!collections.empty() && random.one_in(2)) {
-      commands.push_back(draw_of_collection(random, collections, now_ms));
+    if (!world.collections.empty() && random.one_in(2)) {
+      commands.push_back(draw_of_collection(random, world, now_ms));
     } else {
-      commands.push_back(random.one_in(4) ? draw_read(random) : draw_write(random, here));
+      commands.push_back(random.one_in(4) ? draw_read(random) : draw_write(random, world, here));
     }
   }
   if (transaction) commands.push_back({"EXEC"});

@@ -79,6 +79,26 @@ TEST_F(ScenarioVersionTest, RecordsOfVersion6HaveNeitherRepliesNorMessages) {
   story.expect_recovery();  // earlier_readers.cc has read every record
 }
 
+TEST_F(ScenarioVersionTest, HighDatabasesWaitForVersion16) {
+  Scenario story(3, [](Parameters& parameters) { parameters.first_build = 15; });
+  story.elect();
+  ASSERT_NO_FATAL_FAILURE(replace_builds(story));
+  ASSERT_TRUE(all_have(story, 15));
+  ScenarioClient client = story.client(story.follower());
+  const auto needs_it = ::testing::HasSubstr("above 15 needs version 16");
+  EXPECT_THAT(client.ask({"SELECT", "16"}), needs_it);
+  ASSERT_EQ(client.ask({"SET", "k", "v"}), "OK");
+  EXPECT_THAT(client.ask({"MOVE", "k", "300"}), needs_it);
+  EXPECT_THAT(client.ask({"SWAPDB", "0", "300"}), needs_it);
+  EXPECT_THAT(client.ask({"EVAL", "redis.call('SELECT', 300)", "0"}), needs_it);
+  ASSERT_EQ(client.ask({"MEMBER", "UPGRADE"}), "OK");
+  ASSERT_TRUE(all_have(story, storage::newest_version()));
+  EXPECT_EQ(client.ask({"MOVE", "k", "300"}), "1");
+  EXPECT_EQ(client.ask({"SELECT", "300"}), "OK");
+  EXPECT_EQ(client.ask({"GETDEL", "k"}), "v");
+  story.expect_recovery();
+}
+
 // Otherwise the build before could be started there again, and find records that it cannot read.
 TEST_F(ScenarioVersionTest, TheVersionDoesNotRiseWhileADiskIsStuck) {
   Scenario story(3, with_old_builds);

@@ -327,7 +327,7 @@ void SimulatedClient::issue_watch() {
 
 // SELECTs another database first: the next commands are sent only when that was answered.
 void SimulatedClient::issue_other() {
-  database_ = static_cast<int>(random_.between(kFirstOtherDatabase, kLastOtherDatabase));
+  database_ = draw_other_database(random_, world_.parameters);
   send({"SELECT", std::to_string(database_)});
   expect(Step::kSelect);
   flush();
@@ -335,7 +335,7 @@ void SimulatedClient::issue_other() {
 
 void SimulatedClient::go_on_elsewhere() {
   for (const CommandWords& words :
-       draw_other_commands(random_, database_, world_.parameters.collections, world_.unix_ms())) {
+       draw_other_commands(random_, database_, world_.parameters, world_.unix_ms())) {
     send_words(words);
     expect(Step::kOther);
   }

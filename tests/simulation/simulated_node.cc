@@ -97,6 +97,7 @@ void SimulatedNode::set_cluster_options(server::Options& options) const {
   }
   if (!founder) options.peers.push_back(base::concat(id_, "=node-", id_, ":7000"));
   options.write_quorum = parameters.write_quorum;
+  options.databases = storage::kMaxDatabases;
   options.divergence = parameters.divergence;
   options.read_consistency = parameters.read_consistency;
   options.lease_based_reads = parameters.lease_based_reads;

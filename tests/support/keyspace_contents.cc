@@ -1,5 +1,6 @@
 #include "tests/support/keyspace_contents.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -55,11 +56,27 @@ std::string model_value(const Entry& entry, uint64_t hash_seed) {
 
 }  // namespace
 
+const ModelDatabase& ModelContents::operator[](size_t table) const {
+  static const ModelDatabase empty;
+  const auto found = tables.find(static_cast<int>(table));
+  return found == tables.end() ? empty : found->second;
+}
+
+bool ModelContents::operator==(const ModelContents& other) const {
+  const auto is_in = [](const ModelContents& contents) {
+    return [&contents](const auto& each) { return contents[each.first] == each.second; };
+  };
+  return std::ranges::all_of(tables, is_in(other)) &&
+         std::ranges::all_of(other.tables, is_in(*this));
+}
+
 void apply_to_model(const Effect& effect, Stamp stamp, ModelContents& contents) {
   const std::string key(effect.key);
   if (effect.kind == EffectKind::kFlush) {
     if (effect.database == kAllDatabases) {
-      for (size_t database = 0; database < kDatabaseCount; ++database) contents[database].clear();
+      for (auto& [table, keys] : contents.tables) {
+        if (is_of_clients(table)) keys.clear();
+      }
     } else {
       contents[effect.database].clear();
     }
@@ -118,7 +135,7 @@ void apply_to_model(const Effect& effect, Stamp stamp, ModelContents& contents) 
 
 ModelContents contents_of(const Keyspace& keyspace) {
   ModelContents contents;
-  for (int database = 0; database < kTableCount; ++database) {
+  for (const int database : keyspace.tables()) {
     keyspace.for_each(database, [&](const Entry& entry) {
       std::string value = model_value(entry, keyspace.hash_seed());
       const ModelEntry model{std::move(value), entry.type(), entry.raw(), entry.expiry_ms(),

@@ -1,7 +1,6 @@
 // A keyspace as plain maps: what the effects of a log make of it, as simply as possible.
 #pragma once
 
-#include <array>
 #include <map>
 #include <string>
 
@@ -20,7 +19,15 @@ struct ModelEntry {
   bool operator==(const ModelEntry&) const = default;
 };
 using ModelDatabase = std::map<std::string, ModelEntry>;
-using ModelContents = std::array<ModelDatabase, kTableCount>;
+
+// By the number of the table. One that is missing is empty.
+struct ModelContents {
+  ModelDatabase& operator[](size_t table) { return tables[static_cast<int>(table)]; }
+  const ModelDatabase& operator[](size_t table) const;
+  bool operator==(const ModelContents& other) const;
+
+  std::map<int, ModelDatabase> tables;
+};
 
 // What the keyspace must do, as simply as possible.
 void apply_to_model(const Effect& effect, Stamp stamp, ModelContents& contents);

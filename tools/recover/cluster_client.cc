@@ -115,7 +115,7 @@ absl::Status ClusterClient::log_in(Node& node, const std::string& address) const
   return absl::UnauthenticatedError("it refuses the login: " + reply->text);
 }
 
-absl::Status ClusterClient::exchange(const std::string& address, uint8_t database,
+absl::Status ClusterClient::exchange(const std::string& address, int database,
                                      const std::vector<KeyRequest*>& requests,
                                      std::vector<resp::Reply>& replies) {
   const auto node = connect(address);
@@ -163,7 +163,7 @@ void ClusterClient::avoid(const std::string& address) {
   addresses_.push_back(address);
 }
 
-absl::Status ClusterClient::attempt(const std::string& address, uint8_t database,
+absl::Status ClusterClient::attempt(const std::string& address, int database,
                                     const std::vector<KeyRequest*>& requests) {
   std::vector<resp::Reply> replies;
   absl::Status status = exchange(address, database, requests, replies);
@@ -188,7 +188,7 @@ absl::Status ClusterClient::attempt(const std::string& address, uint8_t database
   return with_address(address, status);
 }
 
-absl::Status ClusterClient::send(uint8_t database, std::vector<KeyRequest*> requests) {
+absl::Status ClusterClient::send(int database, std::vector<KeyRequest*> requests) {
   // Redirections, to the key's shard and then to its leader, are no reason to wait.
   constexpr int kRoundsWithoutPause = 2;
   std::chrono::steady_clock::time_point deadline;

@@ -38,7 +38,7 @@ class ClusterClient {
   void keep(uint64_t lsn);
   // Gets a reply for each request, in any order. An error: none came for the timeout, or a login
   // was refused. REQUIRES: none has a reply yet, and the commands may be executed twice.
-  [[nodiscard]] absl::Status send(uint8_t database, std::vector<KeyRequest*> requests);
+  [[nodiscard]] absl::Status send(int database, std::vector<KeyRequest*> requests);
 
  private:
   struct Node {
@@ -46,17 +46,17 @@ class ClusterClient {
     absl::StatusOr<resp::Reply> ask(const std::vector<std::string>& command);
 
     client::Connection connection;
-    uint8_t database = 0;
+    int database = 0;
   };
 
   absl::StatusOr<Node*> connect(const std::string& address);
   absl::Status log_in(Node& node, const std::string& address) const;
   // Appends the replies that came, also after an error.
-  absl::Status exchange(const std::string& address, uint8_t database,
+  absl::Status exchange(const std::string& address, int database,
                         const std::vector<KeyRequest*>& requests,
                         std::vector<resp::Reply>& replies);
   // An error says why some requests are still without a reply.
-  absl::Status attempt(const std::string& address, uint8_t database,
+  absl::Status attempt(const std::string& address, int database,
                        const std::vector<KeyRequest*>& requests);
   // Where to repeat a write that this node has refused as a replica. Empty: nowhere.
   std::string find_leader(const std::string& address);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -19,7 +20,7 @@ namespace {
 constexpr size_t kBatchKeys = 500;
 constexpr size_t kBatchBytes = size_t{1} << 20;
 
-using EntriesByDatabase = std::array<std::vector<const storage::Entry*>, storage::kDatabaseCount>;
+using EntriesByDatabase = std::map<int, std::vector<const storage::Entry*>>;
 
 EntriesByDatabase choose_keys(const storage::Keyspace& keyspace, const KeyFilter& filter,
                               storage::ExpiryMs moment_ms, RecoverCounts& counts) {
@@ -27,7 +28,7 @@ EntriesByDatabase choose_keys(const storage::Keyspace& keyspace, const KeyFilter
   const auto map = storage::decode_shard_map(system_string(keyspace, storage::kShardMapKey));
   const auto owners = map.has_value() ? map->owners() : std::vector<storage::SlotOwner>();
   EntriesByDatabase chosen;
-  for (uint8_t database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     keyspace.for_each(database, [&](const storage::Entry& entry) {
       if (!filter.matches(database, entry.key()) || has_expired(entry, moment_ms)) return;
       if (map.has_value() && owners[storage::hash_slot(entry.key())].shard != map->self) {
@@ -45,8 +46,7 @@ EntriesByDatabase choose_keys(const storage::Keyspace& keyspace, const KeyFilter
 // Keys of one database that are sent together.
 class KeyBatch {
  public:
-  KeyBatch(uint8_t database, const RecoverOptions& options)
-      : database_(database), options_(options) {}
+  KeyBatch(int database, const RecoverOptions& options) : database_(database), options_(options) {}
 
   void add(const storage::Entry& entry, uint64_t hash_seed, const ExpiryRule& rule);
   [[nodiscard]] bool full() const { return keys_.size() == kBatchKeys || bytes_ >= kBatchBytes; }
@@ -68,7 +68,7 @@ class KeyBatch {
   // Nothing: the cluster has not answered.
   [[nodiscard]] std::optional<KeyOutcome> outcome_of(const Key& key) const;
 
-  const uint8_t database_;
+  const int database_;
   const RecoverOptions& options_;
   std::deque<Key> keys_;  // does not move them
   size_t bytes_ = 0;
@@ -153,12 +153,12 @@ absl::Status recover_keys(const storage::RestoredData& data, const RecoverOption
   }
   progress.begin("recover", counts.matched, base::Unit::kKeys);
   uint64_t done = 0;
-  for (uint8_t database = 0; database < storage::kDatabaseCount; ++database) {
-    for (auto next = chosen[database].begin(); next != chosen[database].end();) {
+  for (const auto& [database, entries] : chosen) {
+    for (auto next = entries.begin(); next != entries.end();) {
       const ExpiryRule rule{moment_ms, std::max(moment_ms, cluster.unix_ms()),
                             options.keep_expired};
       KeyBatch batch(database, options);
-      for (; next != chosen[database].end() && !batch.full(); ++next, ++done) {
+      for (; next != entries.end() && !batch.full(); ++next, ++done) {
         batch.add(**next, keyspace.hash_seed(), rule);
       }
       absl::Status status = batch.send(cluster);

@@ -31,7 +31,7 @@ inline constexpr size_t kKeyOutcomes = 5;
 }
 
 struct RecoveredKey {
-  uint8_t database = 0;
+  int database = 0;
   std::string_view key;
   KeyOutcome outcome = KeyOutcome::kCreated;
   std::string_view error;  // the server's, with kFailed

@@ -245,7 +245,7 @@ void CommandQueue::pass_database_on(const ForwardedCommand& command) {
   if (size() == 1) {
     if (std::exchange(database_pending_, false)) session_.database = database;
   } else if (std::exchange(commands_[1]->inherits_database, false)) {
-    commands_[1]->settings.database = static_cast<uint8_t>(database);
+    commands_[1]->settings.database = static_cast<uint16_t>(database);
   }
 }
 

@@ -10,6 +10,7 @@
 #include "server/engine/replies/tracking.h"
 #include "server/engine/request_ids.h"
 #include "server/engine/session/transactions.h"
+#include "server/engine/usable_databases.h"
 #include "server/engine/users_to_load.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/hash_slot.h"
@@ -49,7 +50,7 @@ Repeat repeat_of(const Session& session, const Command& command, const Command& 
 
 void take_settings(Node& node, const Session& session, ForwardedCommand& forwarded) {
   forwarded.settings = {
-      static_cast<uint8_t>(session.database),
+      static_cast<uint16_t>(session.database),
       session.protocol,
       session.settings.write_quorum.value_or(node.cluster_status().write_quorum).setting(),
       session.settings.rolls_back,
@@ -73,8 +74,8 @@ void take_transaction(Node& node, Session& session, ForwardedCommand& forwarded)
   base::LongLoop loop;
   for (QueuedCommand& queued : session.multi.queued) {
     extras.queued.push_back(queued.command);
-    if (const auto database = database_selected_by(*queued.command, queued.arguments,
-                                                   node.options().values().databases))
+    if (const auto database =
+            database_selected_by(*queued.command, queued.arguments, usable_databases(node.tasks())))
       extras.selects = database;
     peer::append_words(std::exchange(queued.arguments, {}), forwarded.words);
     loop.step();
@@ -176,7 +177,7 @@ void fill_as_renewal(ForwardedCommand& forwarded, Node& node, const Session& ses
     words.push_back(set->key(end).second);
   take_settings(node, session, forwarded);
   forwarded.settings.transaction = false;
-  forwarded.settings.database = static_cast<uint8_t>(database);
+  forwarded.settings.database = static_cast<uint16_t>(database);
   peer::append_words(words, forwarded.words);
   forwarded.watch = ForwardedCommand::Watch::kRenews;
   forwarded.more().watches = {set, begin, end};

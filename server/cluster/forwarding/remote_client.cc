@@ -199,8 +199,7 @@ size_t RemoteClient::prefetch_keys() {
 
 size_t RemoteClient::gather_keys(KeyBatch& batch) const {
   const peer::KeysAhead ahead = peer::look_ahead(unexecuted(), batch.room());
-  const int database = std::min<int>(ahead.database, storage::kDatabaseCount - 1);
-  if (batch.accepts(database)) batch.added(database, ahead.keys);
+  if (batch.accepts(ahead.database)) batch.added(ahead.database, ahead.keys);
   return ahead.commands;
 }
 
@@ -208,9 +207,7 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
   const uint64_t sequence = executed_ + 1;
   const peer::CommandSettings& settings = command.settings;
   if (!command.description.empty()) describe(command.description);
-  if (!command.keeps_database) {
-    session.database = std::min<int>(settings.database, storage::kDatabaseCount - 1);
-  }
+  if (!command.keeps_database) session.database = settings.database;
   session.protocol = settings.protocol;
   session.settings.write_quorum = replication::WriteQuorum(settings.write_quorum);
   // The client's node may not have heard of a new write quorum yet.

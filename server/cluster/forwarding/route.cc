@@ -113,7 +113,7 @@ bool meets_due_key(Node& node, const Session& session, const Command& command,
   if (!(command.flags & kExec)) return names_due_key(node, database, command, arguments);
   // A script may read any key, and a transaction cannot move to the leader once it has begun.
   if (any_queued_has(session, kScript)) {
-    for (int each = 0; each < storage::kDatabaseCount; ++each) {
+    for (const int each : node.keyspace().databases()) {
       if (any_due(node, each)) return true;
     }
   }

@@ -277,11 +277,12 @@ void SnapshotTransfer::drop_keyspace() {
             base::concat("dropping ", keyspace.keys_of_clients(),
                          " keys to load the snapshot at lsn ", receiver_->cut().lsn.value()));
   keyspace.keep_tombstones(false, {});
-  for (uint8_t table = 0; table < storage::kTableCount; ++table) {
+  for (const int table : keyspace.tables()) {
     if (table == storage::kSystemDatabase) continue;
     storage::Inverse inverse;
     keyspace.apply({.kind = storage::EffectKind::kFlush, .database = table}, {}, inverse);
   }
+  keyspace.drop_empty_databases();
   keyspace.release_pool();
   dropped_ = true;
   events_.dropped();

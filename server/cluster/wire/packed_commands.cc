@@ -5,6 +5,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "storage/disk/sized_bytes.h"
+#include "storage/keyspace/databases.h"
 
 namespace kvorum::server::peer {
 namespace {
@@ -54,8 +55,9 @@ uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
   if (!take_varint(bytes, bits) || !take_varint(bytes, database) || !take_varint(bytes, quorum)) {
     return false;
   }
-  if (bits > kAllCommandBits || database > UINT8_MAX || quorum > UINT16_MAX) return false;
-  command.settings = {static_cast<uint8_t>(database),
+  if (bits > kAllCommandBits || database >= storage::kMaxDatabases || quorum > UINT16_MAX)
+    return false;
+  command.settings = {static_cast<uint16_t>(database),
                       bits & kUsesResp3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
                       static_cast<uint16_t>(quorum),
                       (bits & kRollsBack) != 0,
@@ -331,7 +333,7 @@ Commands commands_of(const Forward& forward) {
 
 Forward forward_of(const PackedCommand& command, uint32_t version) {
   Forward forward;
-  forward.database = command.settings.database;
+  forward.database = static_cast<uint8_t>(command.settings.database);  // low, in those versions
   forward.protocol = static_cast<uint8_t>(command.settings.protocol);
   forward.write_quorum = command.settings.write_quorum;
   forward.commands = unpack_words(command.words);

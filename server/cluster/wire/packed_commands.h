@@ -33,7 +33,7 @@ struct ClientDescription {
 
 // The client's settings when it sent a command.
 struct CommandSettings {
-  uint8_t database = 0;
+  uint16_t database = 0;
   resp::Protocol protocol = resp::Protocol::kResp2;
   uint16_t write_quorum = 0;  // replication::WriteQuorum::setting()
   bool rolls_back = false;
@@ -64,9 +64,9 @@ void append_command(const PackedCommand& command, std::string& out);
 
 // A guess at the keys of the next commands, for prefetching.
 struct KeysAhead {
-  size_t commands = 0;   // that were looked at
-  size_t keys = 0;       // that were found
-  uint8_t database = 0;  // of all of them
+  size_t commands = 0;    // that were looked at
+  size_t keys = 0;        // that were found
+  uint16_t database = 0;  // of all of them
 };
 // Fills `keys` with the first argument after each command's name, if that is short. It looks
 // inside transactions, too.

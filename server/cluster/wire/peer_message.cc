@@ -453,9 +453,9 @@ Message decode_used(FieldReader& fields, const storage::Incarnation&) {
   std::string_view rest = fields.bytes("keys");
   while (rest.size() >= kUsedKeyBytes && used.keys.size() < kMaxUsedKeys) {
     const auto byte = [&](size_t at) { return static_cast<uint8_t>(rest[at]); };
-    if (byte(4) >= storage::kDatabaseCount || byte(6) > 1) break;
-    used.keys.push_back({storage::load_little_endian<storage::HashPrefix>(rest.data()), byte(4),
-                         byte(5), byte(6) == 1});
+    used.keys.push_back({storage::load_little_endian<storage::HashPrefix>(rest.data()),
+                         static_cast<uint16_t>(byte(4) | byte(6) >> 1 << 8), byte(5),
+                         (byte(6) & 1) != 0});
     rest.remove_prefix(kUsedKeyBytes);
   }
   if (!rest.empty()) {

@@ -287,7 +287,7 @@ struct Encode {
       storage::store_little_endian(to, key.prefix);
       to[4] = static_cast<char>(key.database);
       to[5] = static_cast<char>(key.frequency);
-      to[6] = static_cast<char>(key.raised);
+      to[6] = static_cast<char>(key.database >> 8 << 1 | (key.raised ? 1 : 0));
       to += kUsedKeyBytes;
     }
     return encode_fields(kUsed, bytes);

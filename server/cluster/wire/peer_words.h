@@ -56,7 +56,8 @@ inline constexpr std::string_view kPart = "PART";
 // Low bits of the field after the secret: Hello::start. The others are the directory's version.
 inline constexpr int kStartBits = 48;
 
-// Of each key in USED: prefix (4), database, frequency, raised.
+// Of each key in USED: prefix (4), the database's low byte, frequency, and a byte with `raised`
+// in its lowest bit and the rest of the database above.
 inline constexpr size_t kUsedKeyBytes = 7;
 
 // Whether HELLO has that field.

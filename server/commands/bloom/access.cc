@@ -13,7 +13,7 @@ namespace {
 const storage::Filter* apply_to_filter(CommandContext& context, storage::EffectKind kind,
                                        std::string_view value, storage::FilterEvent event) {
   const storage::Effect effect{.kind = kind,
-                               .database = static_cast<uint8_t>(context.session.database),
+                               .database = context.session.database,
                                .type = storage::ValueType::kFilter,
                                .event = static_cast<storage::CollectionEvent>(event),
                                .key = context.arguments[1],

@@ -3,6 +3,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/flush_mode.h"
 #include "server/engine/node.h"
+#include "server/engine/usable_databases.h"
 
 namespace kvorum::server {
 
@@ -12,7 +13,7 @@ using storage::EffectKind;
 namespace {
 
 // Drops whole tables. Their memory is freed later, in slices, even with SYNC.
-void flush(CommandContext& context, uint8_t database) {
+void flush(CommandContext& context, int database) {
   if (!has_valid_flush_mode(context.arguments, 1)) return context.reply.error(kSyntaxError);
   context.keys.change(Effect{.kind = EffectKind::kFlush, .database = database});
   context.reply.ok();
@@ -36,23 +37,20 @@ void swapdb_command(CommandContext& context) {
                             "ERR invalid second DB index")) {
     return;
   }
-  const int64_t databases = context.node.options().values().databases;
-  if (first < 0 || first >= databases || second < 0 || second >= databases) {
-    context.reply.error(kDatabaseOutOfRange);
-    return;
+  for (const int64_t database : {first, second}) {
+    if (database < 0 || database >= usable_databases(context.node.tasks()))
+      return context.reply.error(refusal_of_database(context.node, database));
   }
   if (first != second) {
     context.keys.change(Effect{.kind = EffectKind::kSwapDatabases,
-                               .database = static_cast<uint8_t>(first),
-                               .other_database = static_cast<uint8_t>(second)});
+                               .database = static_cast<int>(first),
+                               .other_database = static_cast<int>(second)});
   }
   context.reply.ok();
 }
 
 // FLUSHDB [ASYNC | SYNC]
-void flushdb_command(CommandContext& context) {
-  flush(context, static_cast<uint8_t>(context.session.database));
-}
+void flushdb_command(CommandContext& context) { flush(context, context.session.database); }
 
 // FLUSHALL [ASYNC | SYNC]
 void flushall_command(CommandContext& context) { flush(context, storage::kAllDatabases); }

@@ -137,7 +137,7 @@ void restore_value(CommandContext& context, RdbValue& value, ExpiryMs expiry_ms)
     storage::clear_signs_of_zeros(value.bytes, 0);
   }
   context.keys.change(Effect{.kind = EffectKind::kSet,
-                             .database = static_cast<uint8_t>(database),
+                             .database = database,
                              .type = value.type,
                              .raw = outgrown,
                              .event = is_string

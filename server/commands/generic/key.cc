@@ -36,10 +36,8 @@ void rename(CommandContext& context, bool only_if_absent) {
   }
   if (!same) {
     const HeldType before = held_type(node.keys().lookup(to, Lookup::kWrite));
-    node.keys().change(Effect{.kind = EffectKind::kRename,
-                              .database = static_cast<uint8_t>(database),
-                              .key = from,
-                              .other_key = to});
+    node.keys().change(
+        Effect{.kind = EffectKind::kRename, .database = database, .key = from, .other_key = to});
     node.keys().notify('n', "new", to, database);
     node.keys().notify('g', "rename_from", from, database);
     node.keys().notify('g', "rename_to", to, database);
@@ -143,8 +141,8 @@ void copy_command(CommandContext& context) {
   const HeldType before = held_type(target);
   if (before && !options.replace) return context.reply.integer(0);
   node.keys().change(Effect{.kind = EffectKind::kCopy,
-                            .database = static_cast<uint8_t>(database),
-                            .other_database = static_cast<uint8_t>(options.database),
+                            .database = database,
+                            .other_database = options.database,
                             .key = from,
                             .other_key = to});
   node.keys().notify('n', "new", to, options.database);
@@ -170,10 +168,8 @@ void move_command(CommandContext& context) {
     context.reply.integer(0);
     return;
   }
-  node.keys().change(Effect{.kind = EffectKind::kMove,
-                            .database = static_cast<uint8_t>(from),
-                            .other_database = static_cast<uint8_t>(to),
-                            .key = key});
+  node.keys().change(
+      Effect{.kind = EffectKind::kMove, .database = from, .other_database = to, .key = key});
   node.keys().notify('n', "new", key, to);
   node.keys().notify('g', "move_from", key, from);
   node.keys().notify('g', "move_to", key, to);

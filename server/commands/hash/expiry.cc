@@ -160,7 +160,7 @@ void follow_with_field_expiry(CommandContext& context, ExpiryMs expiry_ms) {
   std::string change;
   storage::begin_expire(expiry_ms, change);
   context.keys.change_collection({.kind = storage::EffectKind::kChange,
-                                  .database = static_cast<uint8_t>(context.session.database),
+                                  .database = context.session.database,
                                   .type = ValueType::kHash,
                                   .event = CollectionEvent::kHashExpire,
                                   .key = context.arguments[1],

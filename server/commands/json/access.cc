@@ -12,7 +12,7 @@ storage::Effect document_effect(const CommandContext& context, storage::EffectKi
                                 std::string_view key, std::string_view value,
                                 storage::DocumentEvent event) {
   return {.kind = kind,
-          .database = static_cast<uint8_t>(context.session.database),
+          .database = context.session.database,
           .type = storage::ValueType::kDocument,
           .event = static_cast<storage::CollectionEvent>(event),
           .key = key,

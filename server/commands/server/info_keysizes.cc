@@ -38,7 +38,7 @@ void write_keysizes_section(Node& node, InfoLines& lines) {
                                                                         {kSet, "sets_items"},
                                                                         {kSortedSet, "zsets_items"},
                                                                         {kHash, "hashes_items"}};
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : node.keyspace().databases()) {
     const auto table = node.keyspace().table(database);
     if (table->size() == 0) continue;
     for (const auto& [type, name] : kTypes) {

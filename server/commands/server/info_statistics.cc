@@ -40,7 +40,7 @@ double kilobytes(const RateMeter& meter) { return meter.per_second() / 1024; }
 double stale_percent(const storage::Keyspace& keyspace, int64_t due_ms) {
   constexpr uint64_t kSample = 128, kSpread = 0x9e3779b97f4a7c15;
   double stale = 0, all = 0;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     const auto keys = static_cast<double>(keyspace.expires(database));
     all += keys;
     if (keys == 0 || !keyspace.next_to_expire(database)->expires_by(due_ms)) continue;
@@ -213,7 +213,7 @@ void write_latencystats_section(Node& node, InfoLines& lines) {
 
 void write_keyspace_section(Node& node, InfoLines& lines) {
   const storage::Keyspace& keyspace = node.keyspace();
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     const size_t keys = node.keys().changes().visible_keys(database);
     if (keys == 0) continue;
     lines.add(base::concat("db", database),

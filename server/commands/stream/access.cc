@@ -66,7 +66,7 @@ bool StreamEdit::fits() const {
 void StreamEdit::make(CollectionEvent event) {
   if (change_.empty() || !fits()) return;
   context_.keys.change_collection({.kind = storage::EffectKind::kChange,
-                                   .database = static_cast<uint8_t>(context_.session.database),
+                                   .database = context_.session.database,
                                    .type = storage::ValueType::kStream,
                                    .event = event,
                                    .key = key_,

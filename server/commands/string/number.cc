@@ -50,7 +50,7 @@ void store_number(CommandContext& context, const Entry* entry, std::string_view 
   const std::string_view key = context.arguments[1];
   const bool created = entry == nullptr;
   context.keys.change({.kind = storage::EffectKind::kSet,
-                       .database = static_cast<uint8_t>(context.session.database),
+                       .database = context.session.database,
                        .event = logged_string_event(context, event),
                        .key = key,
                        .value = text,

@@ -60,7 +60,7 @@ void append_command(CommandContext& context) {
     // A first piece is a value like any other: it may be an integer to OBJECT ENCODING.
     context.keys.change(
         Effect{.kind = EffectKind::kSet,
-               .database = static_cast<uint8_t>(context.session.database),
+               .database = context.session.database,
                .event = logged_string_event(context, CollectionEvent::kStringAppend),
                .key = key,
                .value = bytes});

@@ -26,7 +26,7 @@ namespace {
 void store(CommandContext& context, std::string_view key, std::string_view value,
            ExpiryMs expiry_ms) {
   context.keys.change(Effect{.kind = EffectKind::kSet,
-                             .database = static_cast<uint8_t>(context.session.database),
+                             .database = context.session.database,
                              .key = key,
                              .value = value,
                              .expiry_ms = expiry_ms});
@@ -57,7 +57,7 @@ void store_expiring(CommandContext& context, std::string_view key, std::string_v
                     ExpiryMs expiry_ms, HeldType before) {
   context.keys.change(
       Effect{.kind = EffectKind::kSet,
-             .database = static_cast<uint8_t>(context.session.database),
+             .database = context.session.database,
              .event = logged_string_event(context, storage::CollectionEvent::kStringSetAndExpire),
              .key = key,
              .value = value,
@@ -98,7 +98,7 @@ void store_keeping_shared_expiry(CommandContext& context, std::string_view key,
                                  std::string_view value, ExpiryMs kept_ms) {
   context.keys.change_shared({.kind = storage::ChangeKind::kKeepExpiry,
                               .effect = {.kind = EffectKind::kSet,
-                                         .database = static_cast<uint8_t>(context.session.database),
+                                         .database = context.session.database,
                                          .event = storage::CollectionEvent::kStringSet,
                                          .key = key,
                                          .value = value,

@@ -15,8 +15,8 @@ constexpr int64_t kMaxCatchUpUs = 20'000;
 // Of those that this region removes.
 size_t count_expiring(const KeyChanges& changes) {
   const storage::Keyspace& keyspace = changes.keyspace();
-  size_t count = 0;
-  for (int database = 0; database < storage::kFirstBaseTable; ++database) {
+  size_t count = keyspace.expires(storage::kSystemDatabase);
+  for (const int database : keyspace.databases()) {
     if (changes.hides_due(database)) continue;
     count += keyspace.expires(database) + keyspace.hashes_with_expiring_fields(database);
   }

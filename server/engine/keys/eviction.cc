@@ -32,7 +32,7 @@ constexpr uint64_t kEvictionBacklogBytes = 4 << 20;
 std::vector<SampledKey> soonest_to_expire(const KeyChanges& changes) {
   const storage::Keyspace& keyspace = changes.keyspace();
   SampledKey soonest;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     const Entry* entry = keyspace.next_to_expire(database);
     if (entry == nullptr || changes.is_foreign(database)) continue;
     if (soonest.entry == nullptr || entry->expiry_ms() < soonest.entry->expiry_ms()) {
@@ -46,7 +46,7 @@ std::vector<SampledKey> soonest_to_expire(const KeyChanges& changes) {
 // Due keys of shared databases stay until the other regions' clocks agree.
 std::vector<SampledKey> due_shared_key(const storage::Keyspace& keyspace,
                                        const RegionStatus& regions, int64_t now_ms) {
-  for (int database = 0; regions.shared != 0 && database < storage::kDatabaseCount; ++database) {
+  for (int database = 0; regions.shared != 0 && database < storage::kLowDatabases; ++database) {
     const Entry* entry = regions.is_shared(database) ? keyspace.next_to_expire(database) : nullptr;
     if (entry != nullptr && entry->expires_by(now_ms)) return {{database, entry}};
   }
@@ -115,7 +115,8 @@ size_t Eviction::used_bytes() const {
                      ? keyspace.kept_bytes() - bytes_of_ids_and_conflicts(keyspace)
                      : keyspace.live_bytes();
   if (keys_.changes().foreign_databases() == 0) return bytes;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  if (keys_.changes().migration().follows_source()) return bytes - keyspace.live_bytes();
+  for (const int database : keyspace.databases()) {
     if (keys_.changes().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
   }
   return bytes;
@@ -236,17 +237,17 @@ void Eviction::evict(int database, const Entry& entry) {
     const std::string seen = storage::fingerprint(entry);
     keys_.changes().regions()->change_shared(
         {.kind = storage::ChangeKind::kEvictIfSame,
-         .effect = {.database = static_cast<uint8_t>(database), .key = key, .value = seen}});
+         .effect = {.database = database, .key = key, .value = seen}});
   } else if (shared && (only_expiring_ || entry.expires_by(task_.clock.now_ms()))) {
     // If another region has renewed the key or made it last, it comes back.
     keys_.changes().regions()->change_shared({.kind = storage::ChangeKind::kEvictIfDue,
                                               .effect = {.kind = storage::EffectKind::kSetExpiry,
-                                                         .database = static_cast<uint8_t>(database),
+                                                         .database = database,
                                                          .key = key,
                                                          .expiry_ms = entry.expiry_ms()}});
   } else {
     keys_.changes().apply({.kind = storage::EffectKind::kDelete,
-                           .database = static_cast<uint8_t>(database),
+                           .database = database,
                            .evicted = task_.cluster.status.version >= storage::kEvictionVersion,
                            .key = key});
   }

@@ -118,7 +118,7 @@ bool Expiry::may_still_live(const Entry& entry) const {
 // it.
 bool Expiry::only_hides(int database, const Entry& entry) const {
   if (hides_due(database) || changes_.shards().hides(database, entry.key())) return true;
-  if (database >= storage::kDatabaseCount || !may_still_live(entry)) return false;
+  if (!storage::is_of_clients(database) || !may_still_live(entry)) return false;
   const Session* session = running_.session;
   return session == nullptr || session->inside.any() ||
          !(session->activity.last_command->flags & command_flag::kWrite);
@@ -158,7 +158,7 @@ void Expiry::expire(int database, const Entry& entry) {
   note_expiry(key);
   changes_.apply(
       {.kind = EffectKind::kDelete,
-       .database = static_cast<uint8_t>(database),
+       .database = database,
        .expired = database != storage::kSystemDatabase && log_.builder().tells_expiries(),
        .key = key});
   if (database != storage::kSystemDatabase) ++statistics_.expired_keys;
@@ -178,8 +178,9 @@ bool Expiry::expire_some() {
   }
   const bool told_remain = expired_keys == kExpiredPerRecord;
   // Request ids go first: new ones are refused while expired ones take their room.
-  for (int i = 0; i < storage::kFirstBaseTable; ++i) {
-    const int database = (storage::kSystemDatabase + i) % storage::kFirstBaseTable;
+  const std::vector<int>& databases = keyspace().databases();
+  for (size_t i = 0; i <= databases.size(); ++i) {
+    const int database = i == 0 ? storage::kSystemDatabase : databases[i - 1];
     if (hides_due(database) || keyspace().expires(database) == 0) continue;
     const auto table = keyspace().table(database);
     while (expired_keys < kExpiredPerRecord && changes_.room_in_record() > 0) {
@@ -279,7 +280,7 @@ const Entry* Expiry::expire_fields(int database, const Entry& hash, DueFields du
 const Entry* Expiry::remove_as_expired(int database, std::string_view key,
                                        std::string_view change) {
   changes_.apply_to_collection({.kind = storage::EffectKind::kChange,
-                                .database = static_cast<uint8_t>(database),
+                                .database = database,
                                 .type = storage::ValueType::kHash,
                                 .event = storage::CollectionEvent::kHashExpired,
                                 .key = key,
@@ -295,7 +296,7 @@ void Expiry::expire_slice_of(int database, const Entry& hash) {
 bool Expiry::expire_some_fields() {
   constexpr uint64_t kFieldsPerHash = 3;  // what a change costs by itself
   uint64_t work = 0;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : keyspace().databases()) {
     if (hides_due(database) || keyspace().hashes_with_expiring_fields(database) == 0) continue;
     const auto table = keyspace().table(database);
     while (work < kFieldsPerRecord && changes_.room_in_record() > 0) {

@@ -132,7 +132,7 @@ void KeyAccess::roll_back() {
   base::LongLoop loop;
   for (const auto& [key, fields] : keys) {
     const std::vector<std::string_view> names(fields.begin(), fields.end());
-    for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    for (const int database : keyspace().databases()) {
       loop.step_over(key.size());
       const storage::Entry* entry = lookup_in(database, key, Lookup::kPeek);
       if (entry == nullptr || !entry->fields_expire()) continue;

@@ -52,11 +52,12 @@ class KeyChanges {
   const ShardStatus& shards() const { return shards_; }
   // The number of keys, without those that ShardStatus::hides().
   [[nodiscard]] size_t visible_keys(int database) const;
-  // Bit n: another region or a source writes database n, so nothing in it is evicted here.
+  // The table_bit() of each database that another region or a source writes. Nothing in it is
+  // evicted here.
   uint32_t foreign_databases() const {
-    return migration_.follows_source() ? storage::kTablesOfClients : regions_.status.foreign;
+    return migration_.follows_source() ? storage::kAllDatabaseBits : regions_.status.foreign;
   }
-  bool is_foreign(int database) const { return (foreign_databases() >> database & 1) != 0; }
+  bool is_foreign(int database) const { return storage::has_table(foreign_databases(), database); }
   // True if expired keys and fields of this database are hidden instead of removed: another region
   // or the source may have extended the expiry.
   bool hides_due(int database) const {

@@ -39,7 +39,7 @@ void KeyUsage::note(const storage::Keyspace& keyspace, int database, const Entry
   if (database == storage::kSystemDatabase) return;
   const AccessClock& clock = keyspace.access_clock();
   const uint32_t before = entry.access_bits();
-  UsedKey used{.database = static_cast<uint8_t>(database)};
+  UsedKey used{.database = static_cast<uint16_t>(database)};
   if (clock.counts_frequency()) {
     used.frequency = clock.frequency(entry);
     used.raised = raises(used.frequency);

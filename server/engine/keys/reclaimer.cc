@@ -12,11 +12,17 @@ namespace {
 constexpr size_t kReclaimedAtATime = 100;
 // Once this much waits to be freed, catch_up() keeps the backlog from growing.
 constexpr size_t kLargeBacklogBytes = size_t{64} << 20;
+// Not at once: the only key of a database may be a queue, which comes and goes all the time.
+constexpr int64_t kDropEmptyDatabasesUs = 1'000'000;
 
 }  // namespace
 
 bool Reclaimer::step(SpareTime& spare_time) {
   storage::Keyspace& keyspace = task_.keyspace();
+  if (task_.clock.monotonic_us() >= next_drop_us_) {
+    keyspace.drop_empty_databases();
+    next_drop_us_ = task_.clock.monotonic_us() + kDropEmptyDatabasesUs;
+  }
   const size_t before = keyspace.unreclaimed();
   bool more = keyspace.reclaim(0);
   while (more && spare_time.left()) more = keyspace.reclaim(kReclaimedAtATime);

@@ -28,6 +28,7 @@ class Reclaimer {
   int64_t step_ended_us_ = 0;           // by the stopwatch
   std::optional<MemoryBudget> budget_;  // until a notable backlog is gone
   size_t largest_backlog_bytes_ = 0;    // in that time
+  int64_t next_drop_us_ = 0;            // monotonic
 };
 
 }  // namespace kvorum::server

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/engine/options/option_row.h"
+#include "storage/keyspace/databases.h"
 #include "storage/types/stream/stream_rows.h"
 
 namespace kvorum::server {
@@ -44,7 +45,8 @@ std::vector<Row> node_rows() {
       {{"node", "data-dir", "dir", kString, false, false, 0, 0, "",
         "Directory for the write-ahead log and snapshots; created if missing."},
        &Options::data_dir},
-      {{"node", "databases", "", kInteger, false, false, 1, 16, "", "Number of databases."},
+      {{"node", "databases", "", kInteger, false, false, 1, storage::kMaxDatabases, "",
+        "Number of databases. Give all nodes the same. Regions have at most 16."},
        &Options::databases},
       {{"node", "protected-mode", "", kBoolean, true, false, 0, 1, "",
         "Accept only loopback clients while no password is set."},

@@ -125,8 +125,19 @@ void Persistence::loaded(const absl::Status& status, LoadedLog result) {
   if (!outcome.ok()) {
     task_.host.log(LogLevel::kError, base::concat("cannot load the data directory ",
                                                   directory_.path, ": ", outcome.message()));
-    task_.host.stopped(1);
+    return task_.host.stopped(1);
   }
+  const storage::Keyspace& keyspace = task_.keyspace();
+  int highest = 0;
+  for (const int database : keyspace.databases()) {
+    if (keyspace.size(database) != 0) highest = database;
+  }
+  if (highest < task_.options.databases) return;
+  task_.host.log(LogLevel::kWarning,
+                 base::concat("database ", highest,
+                              " has keys that no client of this node can select: "
+                              "set databases to ",
+                              highest + 1, " or more"));
 }
 
 // Decides whether this node still has all that it acknowledged, and acts on that.

@@ -59,11 +59,12 @@ class RdbCopy final : public PartMaker {
       absl::StatusOr<bool> more = entries_->next(entry, kStepBytes);
       if (!more.value_or(false)) return more;
       bytes += 1 + entry.key.size() + entry.value.size();
-      const uint8_t database = entries_->database();
+      const int database = entries_->database();
       if (form_.contents == CopyContents::kFunctions && database != storage::kSystemDatabase)
         continue;
       if (second_ != nullptr) writer_->note_version(database, entry);
-      if (!only_version) adding_ = writer_->add(database, entries_->info().keys[database], entry);
+      if (!only_version)
+        adding_ = writer_->add(database, entries_->info().keys_in(database), entry);
     }
     return true;
   }

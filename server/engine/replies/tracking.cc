@@ -308,7 +308,7 @@ void Tracking::changing(const Effect& effect, const storage::Keyspace& keyspace,
   if (author != 0 && removes_expired(effect, keyspace, unix_ms)) author = 0;
   storage::for_each_changed_key(effect,
                                 [&](int, std::string_view key) { key_changing(key, lsn, author); });
-  if (storage::replaced_databases(effect) == 0) return;
+  if (!storage::replaces_databases(effect)) return;
   if (!prefixes_.empty()) changes_.push_back({lsn, 0, std::nullopt});
   flush_table(author);
 }

@@ -163,13 +163,15 @@ void KeyWaiters::note(int database, std::string_view key) {
   if (known_filled_.insert(filled).second) filled_.push_back(std::move(filled));
 }
 
-void KeyWaiters::note_all() { note_databases(UINT32_MAX); }
+void KeyWaiters::note_all() {
+  note_databases([](int) { return true; });
+}
 
 // Sorted, so that what happens does not depend on the addresses that the table hashes with.
-void KeyWaiters::note_databases(uint32_t databases) {
+void KeyWaiters::note_databases(absl::FunctionRef<bool(int database)> meant) {
   std::vector<Key> keys;
   for (const auto& [key, sessions] : waiting_) {
-    if (databases >> key.first & 1) keys.push_back(key);
+    if (meant(key.first)) keys.push_back(key);
   }
   std::sort(keys.begin(), keys.end());
   for (const Key& key : keys) note(key.first, key.second);
@@ -186,7 +188,8 @@ void KeyWaiters::note(const Effect& effect) {
   if (effect.kind == EffectKind::kSplice || effect.kind == EffectKind::kSetExpiry) return;
   storage::for_each_changed_key(effect,
                                 [&](int database, std::string_view key) { note(database, key); });
-  if (const uint32_t replaced = storage::replaced_databases(effect)) note_databases(replaced);
+  if (storage::replaces_databases(effect))
+    note_databases([&](int database) { return storage::replaces_database(effect, database); });
 }
 
 }  // namespace kvorum::server

@@ -91,7 +91,7 @@ class KeyWaiters {
   bool serve_key(const Key& key, const storage::Keyspace& keyspace, uint64_t now_ms,
                  absl::FunctionRef<WaiterOutcome(Session&)> run);
   void note(const storage::Effect& effect);
-  void note_databases(uint32_t databases);  // bit n stands for database n
+  void note_databases(absl::FunctionRef<bool(int database)> meant);
 
   absl::flat_hash_map<Key, std::map<Place, Session*>> waiting_;
   std::deque<Key> filled_;  // first come first

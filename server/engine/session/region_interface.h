@@ -12,6 +12,7 @@
 #include "server/engine/session/loop_participant.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/types.h"
+#include "storage/keyspace/databases.h"
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::storage {
@@ -23,7 +24,7 @@ namespace kvorum::server {
 
 // The region's state according to the log. Every node has it.
 struct RegionStatus {
-  [[nodiscard]] bool is_shared(int database) const { return (shared >> database & 1) != 0; }
+  [[nodiscard]] bool is_shared(int database) const { return storage::has_table(shared, database); }
 
   // The newest format version that all regions read, if this one has `own_version`.
   [[nodiscard]] uint32_t version_of_all(uint32_t own_version) const {

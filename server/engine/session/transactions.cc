@@ -127,14 +127,13 @@ void Transactions::touch(const Effect& effect, const storage::Keyspace& keyspace
   storage::for_each_changed_key(effect, [&](int database, std::string_view key) {
     note_change(watchers_of(database, key), record);
   });
-  const uint32_t replaced = storage::replaced_databases(effect);
-  if (replaced == 0) return;
+  if (!storage::replaces_databases(effect)) return;
   // A flush changes a watched key if it exists, a swap if it exists on either side.
   const auto changes = [&](const WatchedKey& key) {
     const auto exists_in = [&](int database) {
       return keyspace.find(database, key.second) != nullptr;
     };
-    if (!(replaced >> key.first & 1)) return false;
+    if (!storage::replaces_database(effect, key.first)) return false;
     if (effect.kind == EffectKind::kFlush) return exists_in(key.first);
     return exists_in(effect.database) || exists_in(effect.other_database);
   };

@@ -80,7 +80,8 @@ void CallReport::add_measured(Measure measure, const Command& command, resp::Arg
 void CallReport::add_monitored(int database, bool from_script, std::string_view quoted_arguments) {
   std::string entry(1, kMonitorEntry);
   append_varint(sequence_, entry);
-  entry += {static_cast<char>(database), static_cast<char>(from_script)};
+  entry +=
+      {static_cast<char>(database), static_cast<char>(database >> 8 << 1 | (from_script ? 1 : 0))};
   base::append_long(entry, quoted_arguments);
   add_detail(std::move(entry));
 }

@@ -53,7 +53,7 @@ bool makes_many_commands(const storage::Effect& effect) {
 
 void ChangePartWriter::add_effect(const storage::Effect& effect, std::string_view event) {
   using enum storage::EffectKind;
-  const bool has_value = effect.database < storage::kDatabaseCount &&
+  const bool has_value = storage::is_of_clients(effect.database) &&
                          (effect.kind == kSet || effect.kind == kSplice || effect.kind == kChange);
   const bool is_string = effect.type == storage::ValueType::kString;
   const bool stays = !has_value || (is_string ? effect.value.size() <= kLargeValueBytes
@@ -160,7 +160,7 @@ bool part_has_effects(std::string_view part) { return part.starts_with(kPartOfEf
 void give_part_commands(std::string_view part, storage::ChangeSink& sink) {
   CHECK(part.starts_with(kPartOfCommands));
   const char* at = part.data() + 1;
-  const auto database = static_cast<uint8_t>(take_part_number(at));
+  const auto database = static_cast<int>(take_part_number(at));
   const std::string_view key = take_part_word(at), event = take_part_word(at);
   if (!sink.wants(database, key)) return;
   std::vector<std::string_view> words;

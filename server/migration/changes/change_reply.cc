@@ -43,7 +43,7 @@ ChangeReply::ChangeReply(Session& session, const ChangeRequest& request)
   }
 }
 
-bool ChangeReply::wants(uint8_t database, std::string_view key) const {
+bool ChangeReply::wants(int database, std::string_view key) const {
   if (request_.database.value_or(database) != database) return false;
   if (request_.pattern.has_value() && !glob_matches(*request_.pattern, key)) return false;
   return !selectors_.has_value() ||

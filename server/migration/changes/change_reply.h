@@ -50,7 +50,7 @@ class ChangeReply final : public storage::ChangeSink {
   [[nodiscard]] bool add_whole_record(const ChangePosition& position, uint64_t unix_ms,
                                       absl::FunctionRef<void()> add_all);
   void add(const storage::Change& change) override;
-  [[nodiscard]] bool wants(uint8_t database, std::string_view key) const override;
+  [[nodiscard]] bool wants(int database, std::string_view key) const override;
   [[nodiscard]] bool wants_functions() const override;
   [[nodiscard]] bool is_server() const override { return request_.for_server; }
 

@@ -52,7 +52,7 @@ bool is_large_record(const storage::RecordView& record, const storage::ChangeSin
   size_t wanted_bytes = 0, left = rest.size();
   base::LongLoop loop;
   for (storage::Effect effect; decode_effect(rest, effect); left = rest.size(), loop.step()) {
-    if (effect.database >= storage::kDatabaseCount || effect.kind == storage::EffectKind::kMerge ||
+    if (!storage::is_of_clients(effect.database) || effect.kind == storage::EffectKind::kMerge ||
         !sink.wants(effect.database, effect.key)) {
       continue;
     }

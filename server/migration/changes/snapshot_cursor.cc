@@ -49,8 +49,8 @@ class SnapshotEffects final : public PartMaker {
     storage::EntryRanges ranges;
     absl::StatusOr<bool> more = entries_.next(ranges, /*most_bytes=*/size_t{1} << 20);
     if (!more.value_or(false)) return more;
-    const uint8_t database = entries_.database();
-    const bool of_client = database < storage::kDatabaseCount;
+    const int database = entries_.database();
+    const bool of_client = storage::is_of_clients(database);
     const bool is_string = ranges.type == storage::ValueType::kString;
     const bool is_long = ranges.value.size() > (is_string ? kLargeValueBytes : kLongRowsBytes);
     // A value in memory takes the other way, on which it is checked.

@@ -59,7 +59,7 @@ class Feed final : private storage::ChangeSink {
   struct Mark {
     int64_t offset = 0;
     storage::Lsn lsn{0};
-    std::optional<uint8_t> database = {};  // that the replica has selected
+    std::optional<int> database = {};  // that the replica has selected
     uint32_t shared = 0;  // RegionStatus::shared, on which the commands for a record depend
   };
 
@@ -76,7 +76,7 @@ class Feed final : private storage::ChangeSink {
   int64_t offset_, acknowledged_;
   int64_t resumed_;            // the replica has the bytes up to here already
   int64_t last_write_offset_;  // a replica that has reached it lacks no write up to position()
-  std::optional<uint8_t> database_;
+  std::optional<int> database_;
   uint32_t shared_;
   std::deque<Mark> marks_;  // never empty, by rising offset
   const LogPin pin_;        // at the first mark, or after it by release_log()

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "server/engine/script_numbers.h"
 #include "server/engine/shown_text.h"
+#include "server/engine/usable_databases.h"
 #include "storage/keyspace/source_key.h"
 #include "storage/rdb/rdb_reader.h"
 #include "storage/regions/value_pieces.h"
@@ -88,7 +89,7 @@ class CopyEffects final : public PartMaker {
     }
     const ValueType type = value.type;
     if (type != ValueType::kString && value.bytes.empty()) return true;  // Redis skips it, too
-    effects_.emplace(storage::Effect{.database = static_cast<uint8_t>(key_.database),
+    effects_.emplace(storage::Effect{.database = static_cast<int>(key_.database),
                                      .type = type,
                                      .raw = value.has_outgrown_packing(),
                                      .key = key_.name,
@@ -128,7 +129,7 @@ CopyLoader::CopyLoader(TaskContext& task, const std::string& path)
       rest_(std::make_shared<Rest>()),
       parts_(
           task.host,
-          [&files = task.host.file_system(), path, rest = rest_, databases = task.options.databases,
+          [&files = task.host.file_system(), path, rest = rest_, databases = usable_databases(task),
            version = task.regions().version_of_all(
                task.cluster.status.version)]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
             auto opened = files.open(path, storage::OpenMode::kRead);

@@ -11,6 +11,7 @@
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/shown_text.h"
+#include "server/engine/usable_databases.h"
 
 namespace kvorum::server {
 
@@ -56,8 +57,8 @@ std::string SourceSession::run_one(resp::Arguments arguments) {
   }
   if (error.empty()) return error;
   take_back();
-  if (error == kDatabaseOutOfRange) {
-    error = base::concat("kvorum has ", node_.options().values().databases, " databases");
+  if (error.starts_with(kDatabaseOutOfRange)) {
+    error = base::concat("kvorum has ", usable_databases(node_.tasks()), " databases");
   }
   constexpr size_t kLongestName = 64;
   return base::concat(shown_text(base::upper(arguments[0].substr(0, kLongestName))),

@@ -30,7 +30,7 @@ std::optional<SourceState> parse_source_state(std::string_view text) {
       .last_write_offset =
           base::parse_integer<int64_t>(words[words.size() == 8 ? 6 : 3]).value_or(0),
       .id_address = std::string(words[words.size() == 8 ? 7 : 1]),
-      .database = base::parse_integer<uint8_t>(words[4]).value_or(0) % storage::kDatabaseCount,
+      .database = base::parse_integer<uint16_t>(words[4]).value_or(0) % storage::kMaxDatabases,
       .ended_at = storage::Lsn{base::parse_integer<uint64_t>(words[5]).value_or(0)}};
 }
 

@@ -74,7 +74,7 @@ void KeyTransfer::release(Step step) {
 }
 
 void KeyTransfer::delete_taken() {
-  const auto database = static_cast<uint8_t>(order_.database);
+  const auto database = order_.database;
   for (const size_t index : taken_) {
     const std::string& key = order_.keys[index];
     if (task_.keyspace().find(database, key) == nullptr) continue;  // it has expired

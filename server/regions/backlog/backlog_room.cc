@@ -108,7 +108,7 @@ int64_t BacklogRoom::room_seconds() const {
 std::vector<storage::RegionId> BacklogRoom::removable() const {
   const storage::RegionTable& table = ledger_.table();
   const auto homes_of = [&table](storage::RegionId id) {
-    return std::count(table.homes.begin(), table.homes.begin() + storage::kDatabaseCount, id);
+    return std::count(table.homes.begin(), table.homes.begin() + storage::kLowDatabases, id);
   };
   std::vector<storage::RegionId> silent;
   const size_t members = quorum_members(table, ledger_.progress());
@@ -127,7 +127,7 @@ std::vector<storage::RegionId> BacklogRoom::removable() const {
   const auto quorum = replication::WriteQuorum::parse(task_.options.region_write_quorum);
   const size_t write = quorum.has_value() ? quorum->needed(members) : 1;
   if (write > 1 && members - present >= write) return {};
-  const bool decides = homes_of(table.self) == storage::kDatabaseCount || present > members / 2;
+  const bool decides = homes_of(table.self) == storage::kLowDatabases || present > members / 2;
   return decides ? silent : std::vector<storage::RegionId>();
 }
 

@@ -92,6 +92,12 @@ void region_create_command(CommandContext& context) {
   }
   if (context.node.shard_status().has_map)
     return context.reply.error("ERR a shard cannot be a region");
+  for (const int database : context.node.keyspace().databases()) {
+    if (!storage::is_high_database(database) || context.node.keyspace().size(database) == 0)
+      continue;
+    return context.reply.error(base::concat(
+        "ERR database ", database, " has keys, and regions have only the databases 0 to 15"));
+  }
   regions.create();
   context.node.host().log(
       LogLevel::kInfo, base::concat("this cluster is now the region '", options.region_name, "'"));
@@ -106,7 +112,7 @@ void region_home_command(CommandContext& context) {
   const Region* const home = read_region(context, ledger.table(), context.arguments[3]);
   if (home == nullptr) return;
   const uint32_t databases =
-      read_own_databases(context, ledger.table(), storage::kSystemDatabase + 1);
+      read_own_databases(context, ledger.table(), storage::kShortOfSystem + 1);
   if (databases == 0) return;
   if (home->id == ledger.self()) return context.reply.ok();
   // Nobody would write these databases until it is back, or removed.
@@ -123,9 +129,9 @@ void region_share_command(CommandContext& context) {
   RegionLeader* const leader = serving_leader(context);
   if (leader == nullptr) return;
   const uint32_t databases =
-      read_own_databases(context, leader->ledger().table(), storage::kDatabaseCount);
+      read_own_databases(context, leader->ledger().table(), storage::kLowDatabases);
   if (databases == 0) return;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (int database = 0; database < storage::kLowDatabases; ++database) {
     const std::string_view contents = unsharable_contents(context.node.keyspace(), database);
     if ((databases >> database & 1) != 0 && !contents.empty()) {
       return context.reply.error(base::concat("ERR database ", database, " has ", contents,

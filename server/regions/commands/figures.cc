@@ -13,7 +13,7 @@ namespace {
 
 std::vector<int> databases_homed_at(const storage::RegionTable& table, storage::RegionId home) {
   std::vector<int> databases;
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (int database = 0; database < storage::kLowDatabases; ++database) {
     if (table.homes[static_cast<size_t>(database)] == home) databases.push_back(database);
   }
   return databases;

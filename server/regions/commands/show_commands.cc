@@ -179,7 +179,7 @@ void region_conflicts_command(CommandContext& context) {
 // REGION DIGEST [db]
 void region_digest_command(CommandContext& context) {
   if (context.arguments.size() > 3) return context.reply.error(kSyntaxError);
-  int first = 0, end = storage::kDatabaseCount;
+  int first = 0, end = storage::kLowDatabases;
   if (context.arguments.size() == 3) {
     if (!read_database(context, context.arguments[2], first)) return;
     end = first + 1;
@@ -190,7 +190,8 @@ void region_digest_command(CommandContext& context) {
     uint64_t sum = 0;
     keyspace.for_each(database,
                       [&](const storage::Entry& entry) { sum += storage::content_digest(entry); });
-    digest += storage::database_digest(static_cast<size_t>(database), sum, keyspace.size(database));
+    digest +=
+        storage::database_digest(storage::number_in_digest(database), sum, keyspace.size(database));
   }
   context.reply.bulk(absl::StrFormat("%016x", digest));
 }

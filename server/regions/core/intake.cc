@@ -33,9 +33,9 @@ bool may_come_from_home(const storage::Effect& effect, uint32_t shared) {
   }
   constexpr uint64_t kLongestString = uint64_t{4} << 30;
   const uint32_t tables = tables_changed_by(effect);
-  return tables != 0 && (tables & ~(storage::kTablesOfClients & ~shared)) == 0 &&
+  return tables != 0 && (tables & ~(storage::kLowDatabaseBits & ~shared)) == 0 &&
          effect.length <= kLongestString &&
-         (effect.database < storage::kDatabaseCount || effect.kind == EffectKind::kFlush);
+         (effect.database < storage::kLowDatabases || effect.kind == EffectKind::kFlush);
 }
 
 }  // namespace
@@ -69,13 +69,13 @@ void Intake::prefetch(RecordQueue& queue) {
       if (!storage::take_item(items, item)) continue;
       const storage::Effect& effect = item.change.effect;
       const bool has_key = item.kind == ItemKind::kChange || item.kind == ItemKind::kEffect;
-      if (has_key && effect.database < storage::kDatabaseCount)
+      if (has_key && effect.database < storage::kLowDatabases)
         batch.add(effect.database, effect.key);
     } while (--looks_left > 0 && !items.empty());
     return looks_left > 0;
   });
   if (batch.keys().size() < 2) return;
-  const auto database = static_cast<uint8_t>(batch.database());
+  const int database = batch.database();
   if (ledger_.table().is_shared(database)) merger_.prefetch_arrivals(database, batch.keys());
   batch.prefetch(task_.keyspace());
 }

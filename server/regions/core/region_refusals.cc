@@ -27,7 +27,7 @@ RegionRefusals::RegionRefusals(const storage::RegionTable& table, bool restored)
       of_database_[database] = of_all_keys_;
     } else if (home == storage::kNoRegion || home == table.self) {
       continue;
-    } else if (database == storage::kSystemDatabase) {
+    } else if (database == storage::kShortOfSystem) {
       of_database_[database] =
           base::concat("READONLY Users and functions are written in the primary region, '",
                        table.name_of(home), "'");

@@ -18,13 +18,13 @@ class RegionRefusals {
 
   // The error for every command on keys; empty: keys are served.
   [[nodiscard]] std::string_view of_all_keys() const { return of_all_keys_; }
-  // The error for a write to `databases`; empty: it is allowed. Bit n stands for database n, and
-  // the system database's bit for users and functions.
+  // The error for a write to `databases`; empty: it is allowed. Each has its table_bit(); that of
+  // the system database stands for users and functions.
   [[nodiscard]] std::string_view of_writing(uint32_t databases) const;
 
  private:
   std::string of_all_keys_;
-  std::array<std::string, storage::kDatabaseCount + 1> of_database_;
+  std::array<std::string, storage::kLowDatabases + 1> of_database_;
   uint32_t refused_ = 0;
 };
 

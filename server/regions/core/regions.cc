@@ -58,7 +58,7 @@ static_assert(kRegionLinks.max_message_bytes == storage::kMaxTravellingBytes + (
 
 void prefetch_shared_keys(Node& node, int database, std::span<const std::string_view> keys) {
   if (RegionLeader* const leader = regions_of(node).leader()) {
-    leader->merger().prefetch(static_cast<uint8_t>(database), keys);
+    leader->merger().prefetch(database, keys);
   }
 }
 
@@ -165,11 +165,12 @@ void Regions::refresh() {
   if (std::exchange(restored_, restored) != restored || table_changed) {
     status = {.active = table_.has_value(), .members = table_ ? table_->count() : 0};
     refusals_ = table_ ? RegionRefusals(*table_, restored_) : RegionRefusals();
-    for (int database = 0; table_ && database < storage::kDatabaseCount; ++database) {
+    for (int database = 0; table_ && database < storage::kLowDatabases; ++database) {
       if (self != nullptr && table_->is_shared(database)) status.shared |= 1U << database;
       if (!refusals_.of_writing(1U << database).empty()) status.foreign |= 1U << database;
     }
-    status.writes_users = refusals_.of_writing(1U << storage::kSystemDatabase).empty();
+    status.writes_users =
+        refusals_.of_writing(storage::table_bit(storage::kSystemDatabase)).empty();
     node_.log().tell_record_ends(status.active);
     homes_moved_ = status.active;
   }
@@ -251,7 +252,7 @@ void Regions::leave() {
         storage::kConflictCountKey}) {
     changes.set_system_key(key, {});
   }
-  for (uint8_t table = storage::kFirstBaseTable; table < storage::kTableCount; ++table) {
+  for (int table = storage::kFirstBaseTable; table < storage::kEndOfTables; ++table) {
     changes.apply_here({.kind = EffectKind::kFlush, .database = table});
   }
   if (marks || log_says_left()) changes.set_system_key(storage::kRegionLeftKey, marks ? "1" : "");
@@ -275,7 +276,7 @@ std::string Regions::obstacle_to_joining() const {
                         " of the cluster: ", node_.cluster_interface().how_to_upgrade());
   }
   if (node_.migration_status().follows_source()) return "it follows a source (REPLICAOF)";
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : node_.keyspace().databases()) {
     if (node_.keyspace().size(database) > 0) {
       return base::concat("database ", database, " has keys, and only an empty cluster can join");
     }
@@ -454,8 +455,9 @@ bool Regions::change(const Effect& effect) {
   time_.note_change(effect);
   // The source of a copy has the same value in other regions only if it is written here.
   const RegionStatus& status = node_.region_status();
-  const uint32_t source = effect.kind == EffectKind::kCopy ? 1U << effect.database : 0;
-  if (((databases | source) & storage::kTablesOfClients & (status.shared | status.foreign)) == 0) {
+  const uint32_t source =
+      effect.kind == EffectKind::kCopy ? storage::table_bit(effect.database) : 0;
+  if (((databases | source) & storage::kLowDatabaseBits & (status.shared | status.foreign)) == 0) {
     return change_at_home(effect);
   }
   bool emptied = false;

@@ -32,16 +32,15 @@ bool meets_unmerged_key_in(int database, Node& node, const Merger& merger, const
   // To wait out a short merge is better than to be taken back for a key that was not declared.
   if ((command.flags & kScript) && !merger.merges_for_long()) return true;
   bool meets = reaches_unnamed_shared_keys(command, node.region_status().is_shared(database));
-  for_each_key(command, arguments, [&](std::string_view key) {
-    meets = meets || merger.is_unmerged(static_cast<uint8_t>(database), key);
-  });
+  for_each_key(command, arguments,
+               [&](std::string_view key) { meets = meets || merger.is_unmerged(database, key); });
   return meets;
 }
 
 bool transaction_meets_unmerged_key(Node& node, const Merger& merger, const Session& session) {
   for (size_t i = 0; i < session.watches.size(); ++i) {
     const auto& [database, key] = session.watches.key(i);
-    if (merger.is_unmerged(static_cast<uint8_t>(database), key)) return true;
+    if (merger.is_unmerged(database, key)) return true;
   }
   int database = session.database;
   for (const QueuedCommand& queued : session.multi.queued) {

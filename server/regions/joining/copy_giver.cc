@@ -43,7 +43,7 @@ std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
   }
   for (size_t number = 0; number < storage::kValueTypeCount; ++number) {
     const auto type = static_cast<storage::ValueType>(number);
-    for (int database = 0; database < storage::kDatabaseCount; ++database) {
+    for (int database = 0; database < storage::kLowDatabases; ++database) {
       if (joiner_.version >= type_row(type).version || !task_.keyspace().has_type(database, type))
         continue;
       return refuse("it has version ", joiner_.version, ", which cannot hold the ",

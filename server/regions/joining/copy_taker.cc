@@ -20,7 +20,7 @@ bool belongs_in_copy(const Effect& effect) {
       effect.kind != EffectKind::kSplice && effect.kind != EffectKind::kSetExpiry) {
     return false;
   }
-  if (effect.database != storage::kSystemDatabase) return effect.database < storage::kDatabaseCount;
+  if (effect.database != storage::kSystemDatabase) return effect.database < storage::kLowDatabases;
   if (effect.key == kScriptNumbers) return effect.kind == EffectKind::kSet;
   return is_copied_system_key(effect.key, effect.kind == EffectKind::kSet ? effect.expiry_ms : 0);
 }

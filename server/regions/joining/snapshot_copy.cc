@@ -70,7 +70,7 @@ absl::Status SnapshotCopy::survey_block() {
     const std::string_view key = entry.fields.key;
     if (key.empty()) return malformed("key of a base");
     const size_t database = static_cast<uint8_t>(key.front() & ~storage::kMissingBaseFlag);
-    if (database >= storage::kDatabaseCount) return malformed("key of a base");
+    if (database >= storage::kLowDatabases) return malformed("key of a base");
     with_bases_[block_.database - kFirstBaseTable][database].emplace(std::string(key.substr(1)));
   }
   return absl::OkStatus();
@@ -121,9 +121,9 @@ absl::Status SnapshotCopy::copy_some(std::vector<std::string>& parts) {
   return absl::OkStatus();
 }
 
-std::optional<uint8_t> SnapshotCopy::target_of(EncodedEntry& entry) const {
+std::optional<int> SnapshotCopy::target_of(EncodedEntry& entry) const {
   const storage::RegionMark& mark = state_.mark;
-  uint8_t database = block_.database;
+  int database = block_.database;
   bool copied = true;
   if (database == kSystemDatabase) {
     copied = is_copied_system_key(entry.fields.key, entry.fields.expiry_ms);
@@ -131,7 +131,7 @@ std::optional<uint8_t> SnapshotCopy::target_of(EncodedEntry& entry) const {
     if (database != mark.base_table || entry.fields.key.empty()) return std::nullopt;
     database = static_cast<uint8_t>(entry.fields.key.front());  // with kMissingBaseFlag
     entry.fields.key.remove_prefix(1);
-    copied = database < storage::kDatabaseCount && state_.table.is_shared(database);
+    copied = database < storage::kLowDatabases && state_.table.is_shared(database);
   } else if (state_.table.is_shared(database)) {
     const auto& with_bases = with_bases_[mark.base_table - kFirstBaseTable][database];
     copied = entry.fields.stamp.hlc <= mark.unchanged_until[database] &&

@@ -48,7 +48,7 @@ class SnapshotCopy {
   absl::Status copy_some(std::vector<std::string>& parts);
   // Returns the database to copy `entry` into, or nullopt to skip it. If the entry is a base
   // (merge/bases.h), strips the prefix from its key.
-  std::optional<uint8_t> target_of(storage::EncodedEntry& entry) const;
+  std::optional<int> target_of(storage::EncodedEntry& entry) const;
   void add_effect(std::vector<std::string>& parts);
   absl::Status malformed(std::string_view what) const;
 
@@ -65,7 +65,7 @@ class SnapshotCopy {
   std::optional<storage::RegionMark> mark_;
   // For each base table and database: the keys with a base, or with a "was missing" entry. Both
   // tables are collected, as the RegionMark that selects one may come later in the file.
-  using KeysWithBases = std::array<absl::flat_hash_set<std::string>, storage::kDatabaseCount>;
+  using KeysWithBases = std::array<absl::flat_hash_set<std::string>, storage::kLowDatabases>;
   std::array<KeysWithBases, 2> with_bases_;
   CopiedState state_;
   bool done_ = false;

@@ -16,7 +16,7 @@ bool KeyCheck::shows(storage::VersionVector has) const {
   return !merger_.merging() && ledger_.progress().shown.covers(has);
 }
 
-std::optional<uint64_t> KeyCheck::digest_at_rest(uint8_t database, std::string_view key,
+std::optional<uint64_t> KeyCheck::digest_at_rest(int database, std::string_view key,
                                                  storage::Hlc until) const {
   if (ledger_.table().is_shared(database) && !merger_.is_settled(database, key))
     return std::nullopt;
@@ -50,7 +50,7 @@ void KeyCheck::ask(KeyCheckCounts& counts) {
   // Begins anywhere, or links that are often lost would never get to the end.
   if (!cursor_.has_value()) cursor_ = task_.host.random() >> 32;
   for (size_t i = 0, ends = 0;
-       i < kKeysAtOnce && bytes < kBytesAtOnce && ends < storage::kDatabaseCount; ++i) {
+       i < kKeysAtOnce && bytes < kBytesAtOnce && ends < storage::kLowDatabases; ++i) {
     cursor_ = keyspace.scan(database_, *cursor_, 1, [&](const storage::Entry& entry) {
       if (entry.key().size() > kLongestKey) return;
       const auto digest = digest_at_rest(database_, entry.key(), asked_until_);
@@ -60,7 +60,7 @@ void KeyCheck::ask(KeyCheckCounts& counts) {
       ++counts.checked;
     });
     if (*cursor_ != 0) continue;
-    database_ = static_cast<uint8_t>((database_ + 1) % storage::kDatabaseCount);
+    database_ = (database_ + 1) % storage::kLowDatabases;
     ++ends;
   }
   asked_ = !check.keys.empty();

@@ -29,7 +29,7 @@ class KeyCheck {
 
  private:
   // The key's hash; 0 if it is missing; nullopt if a change may be in flight.
-  [[nodiscard]] std::optional<uint64_t> digest_at_rest(uint8_t database, std::string_view key,
+  [[nodiscard]] std::optional<uint64_t> digest_at_rest(int database, std::string_view key,
                                                        storage::Hlc until) const;
   [[nodiscard]] bool shows(storage::VersionVector has) const;
   void ask(KeyCheckCounts& counts);
@@ -45,7 +45,7 @@ class KeyCheck {
   storage::Hlc asked_until_{0};  // no key that was asked about had a higher stamp
   storage::Lsn asked_at_{0};
   int64_t next_us_ = 0;  // monotonic
-  uint8_t database_ = 0;
+  int database_ = 0;
   std::optional<uint64_t> cursor_;
   std::vector<link::Check::Key> suspects_;  // differed last time, and are asked about again
 };

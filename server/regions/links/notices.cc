@@ -46,7 +46,7 @@ void Notices::received(Notice notice, std::span<const Neighbour> neighbours) {
     if (entry == nullptr) continue;
     eviction_.usage().note_of_region(
         keyspace, *entry,
-        {.database = use.database, .frequency = use.frequency, .raised = use.raised});
+        {.database = static_cast<uint16_t>(use.database), .frequency = use.frequency, .raised = use.raised});
   }
   pass_on(notice, neighbours);
   notice.uses = {};

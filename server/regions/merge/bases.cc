@@ -6,12 +6,12 @@ namespace kvorum::server {
 
 using storage::Entry;
 
-bool Bases::was_missing(uint8_t database, std::string_view key) const {
+bool Bases::was_missing(int database, std::string_view key) const {
   return changes_.keyspace().find(mark_.base_table,
                                   storage::base_key(database, key, /*missing=*/true)) != nullptr;
 }
 
-const Entry* Bases::find(uint8_t database, std::string_view key) const {
+const Entry* Bases::find(int database, std::string_view key) const {
   const storage::Keyspace& keyspace = changes_.keyspace();
   if (keyspace.size(mark_.base_table) > 0) {
     const Entry* const saved = keyspace.find(mark_.base_table, storage::base_key(database, key));
@@ -22,7 +22,7 @@ const Entry* Bases::find(uint8_t database, std::string_view key) const {
                                                                                    : nullptr;
 }
 
-void Bases::save(uint8_t database, const Entry* entry) {
+void Bases::save(int database, const Entry* entry) {
   if (entry == nullptr || entry->stamp().hlc > mark_.unchanged_until[database]) return;
   const std::string name = storage::base_key(database, entry->key());
   if (changes_.keyspace().find(mark_.base_table, name) != nullptr ||

@@ -16,16 +16,16 @@ class Bases {
   Bases(KeyChanges& changes, const storage::RegionMark& mark) : changes_(changes), mark_(mark) {}
 
   // The key's base; null if the key did not exist at the mark.
-  [[nodiscard]] const storage::Entry* find(uint8_t database, std::string_view key) const;
+  [[nodiscard]] const storage::Entry* find(int database, std::string_view key) const;
   // Call it before `entry` (null: nothing) is changed by anything but an overwrite.
-  void save(uint8_t database, const storage::Entry* entry);
+  void save(int database, const storage::Entry* entry);
   // Bases alternate between two tables. Returns the one that is not in use.
-  [[nodiscard]] uint8_t spare_table() const {
-    return static_cast<uint8_t>(2 * storage::kFirstBaseTable + 1 - mark_.base_table);
+  [[nodiscard]] int spare_table() const {
+    return 2 * storage::kFirstBaseTable + 1 - mark_.base_table;
   }
 
  private:
-  [[nodiscard]] bool was_missing(uint8_t database, std::string_view key) const;
+  [[nodiscard]] bool was_missing(int database, std::string_view key) const;
 
   KeyChanges& changes_;
   const storage::RegionMark& mark_;

@@ -66,12 +66,11 @@ void ChangeHistory::reset(Hlc cutoff) {
 
 // --- Adding.
 
-uint64_t ChangeHistory::hash_of(uint8_t database, std::string_view name) const {
+uint64_t ChangeHistory::hash_of(int database, std::string_view name) const {
   return storage::hash_key(name, before_.keyspace().hash_seed() + database);
 }
 
-ChangeHistory::Key* ChangeHistory::find(uint64_t hash, uint8_t database,
-                                        std::string_view name) const {
+ChangeHistory::Key* ChangeHistory::find(uint64_t hash, int database, std::string_view name) const {
   const auto first = keys_.find(hash);
   Key* key = first == keys_.end() ? nullptr : first->second.get();
   while (key != nullptr && (key->database != database || key->name != name))
@@ -79,7 +78,7 @@ ChangeHistory::Key* ChangeHistory::find(uint64_t hash, uint8_t database,
   return key;
 }
 
-void ChangeHistory::prefetch(uint8_t database, std::span<const std::string_view> names) const {
+void ChangeHistory::prefetch(int database, std::span<const std::string_view> names) const {
   std::array<uint64_t, storage::Keyspace::kMaxPrefetched> hashes;
   for (size_t i = 0; i < names.size(); ++i) keys_.prefetch(hashes[i] = hash_of(database, names[i]));
   if (before_.keyspace().size(database) > 0) before_.keyspace().prefetch(database, names);
@@ -97,7 +96,7 @@ void ChangeHistory::erase(Keys& keys, Key& key) {
   if (first->second == nullptr) keys.erase(first);
 }
 
-ChangeHistory::Key& ChangeHistory::key(uint8_t database, std::string_view name) {
+ChangeHistory::Key& ChangeHistory::key(int database, std::string_view name) {
   const uint64_t hash = hash_of(database, name);
   if (Key* const known = find(hash, database, name)) return *known;
   std::unique_ptr<Key> made(new (name) Key);
@@ -141,7 +140,7 @@ void ChangeHistory::release(Key& key) {
   erase(keys_, key);
 }
 
-bool ChangeHistory::is_dirty(uint8_t database, std::string_view name) const {
+bool ChangeHistory::is_dirty(int database, std::string_view name) const {
   if (const Key* const key = find(hash_of(database, name), database, name)) return key->dirty();
   return any_folded_dirty() &&
          before_.find(kDirtyNames, storage::base_key(database, name)) != nullptr;
@@ -303,7 +302,7 @@ void ChangeHistory::prefetch_first(const Queue& queue) const {
   if (queue.changes.size() < 2 * kFoldedTogether) return;
   std::array<std::string_view, kFoldedTogether> names;
   size_t count = 0;
-  const uint8_t database = queue.changes.front().key->database;
+  const int database = queue.changes.front().key->database;
   for (size_t i = 0; i < kFoldedTogether; ++i) {
     prefetch_history_key(queue.changes[kFoldedTogether + i].key);
     const Key& key = *queue.changes[i].key;

@@ -49,7 +49,7 @@ class ChangeHistory {
     uint64_t hash = 0;
     std::unique_ptr<Key> same_hash;  // the next key in the collision chain
     std::string_view name;
-    uint8_t database = 0;
+    int database = 0;
     // Whether a before-value is stored. If not, the key has no changes after `overwritten`, and its
     // live value serves as the before-value.
     bool has_before = false;
@@ -98,15 +98,15 @@ class ChangeHistory {
 
   [[nodiscard]] storage::Hlc cutoff() const { return cutoff_; }
   [[nodiscard]] size_t memory_bytes() const { return bytes_; }
-  [[nodiscard]] bool contains(uint8_t database, std::string_view key) const {
+  [[nodiscard]] bool contains(int database, std::string_view key) const {
     return find(hash_of(database, key), database, key) != nullptr;
   }
 
   // See Keyspace::prefetch.
-  void prefetch(uint8_t database, std::span<const std::string_view> names) const;
+  void prefetch(int database, std::span<const std::string_view> names) const;
 
   // --- Adding.
-  Key& key(uint8_t database, std::string_view name);
+  Key& key(int database, std::string_view name);
   // Forgets the key if it has no changes, as when key() was not followed by add().
   void release(Key& key);
   // REQUIRES: !key.has_before.
@@ -127,7 +127,7 @@ class ChangeHistory {
   void make_clean(Key& key);
   [[nodiscard]] bool any_dirty() const { return !dirty_.empty() || any_folded_dirty(); }
   [[nodiscard]] bool any_folded_dirty() const { return before_.keyspace().size(kDirtyNames) > 0; }
-  [[nodiscard]] bool is_dirty(uint8_t database, std::string_view name) const;
+  [[nodiscard]] bool is_dirty(int database, std::string_view name) const;
   // Null if no key is dirty. Call release() on the key once it is clean.
   Key* next_dirty();
   // REQUIRES: key.has_before.
@@ -146,7 +146,7 @@ class ChangeHistory {
  private:
   static constexpr uint64_t kNoIndex = UINT64_MAX;
   // The table of before_ that names the dirty keys without changes, by base_key().
-  static constexpr uint8_t kDirtyNames = storage::kFirstBaseTable;
+  static constexpr int kDirtyNames = storage::kFirstBaseTable;
 
   struct Change {
     storage::Hlc stamp{0};
@@ -163,8 +163,8 @@ class ChangeHistory {
   using Keys = absl::flat_hash_map<uint64_t, std::unique_ptr<Key>>;  // by hash
   using Queues = absl::btree_map<storage::RegionId, Queue>;
 
-  [[nodiscard]] uint64_t hash_of(uint8_t database, std::string_view name) const;
-  [[nodiscard]] Key* find(uint64_t hash, uint8_t database, std::string_view name) const;
+  [[nodiscard]] uint64_t hash_of(int database, std::string_view name) const;
+  [[nodiscard]] Key* find(uint64_t hash, int database, std::string_view name) const;
   static void erase(Keys& keys, Key& key);
   Order append(Key& key, storage::RegionStamp stamp, Change change);
   [[nodiscard]] std::vector<std::pair<Order, const Change*>> in_order(const Key& key) const;

@@ -55,7 +55,7 @@ const Entry* listed_conflicts(const storage::Keyspace& keyspace) {
   return list != nullptr && list->type() == ValueType::kList ? list : nullptr;
 }
 
-const Entry* ConflictList::shown(uint8_t database, std::string_view key) const {
+const Entry* ConflictList::shown(int database, std::string_view key) const {
   const Entry* const entry = task_.keyspace().find(database, key);
   return entry == nullptr || entry->expires_by(task_.clock.now_ms()) ? nullptr : entry;
 }
@@ -89,8 +89,7 @@ void ConflictList::report_overwritten(const storage::SharedChange& winner, const
   }
 }
 
-void ConflictList::report_refused(uint8_t database, std::string_view key,
-                                  storage::RegionStamp stamp) {
+void ConflictList::report_refused(int database, std::string_view key, storage::RegionStamp stamp) {
   report({.database = database, .key = key, .loser = stamp}, shown(database, key), nullptr);
 }
 

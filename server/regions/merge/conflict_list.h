@@ -23,7 +23,7 @@ class ConflictList {
   // Reports nothing if the winner writes the current value. `element`: see OwnWrites::Lost.
   void report_overwritten(const storage::SharedChange& winner, const storage::Row* element,
                           storage::RegionStamp loser_stamp, storage::RegionStamp winner_stamp);
-  void report_refused(uint8_t database, std::string_view key, storage::RegionStamp stamp);
+  void report_refused(int database, std::string_view key, storage::RegionStamp stamp);
   // Queues an encoded report of any region for save(). REQUIRES: decode_conflict() accepts it.
   void add(std::string_view report);
   // Appends the queued reports to the stored list. Call it before the record is sealed.
@@ -31,7 +31,7 @@ class ConflictList {
 
  private:
   // The entry that clients see; null if the key is missing or expired.
-  [[nodiscard]] const storage::Entry* shown(uint8_t database, std::string_view key) const;
+  [[nodiscard]] const storage::Entry* shown(int database, std::string_view key) const;
   void report(storage::Conflict conflict, const storage::Entry* entry, const storage::Row* row);
 
   TaskContext& task_;

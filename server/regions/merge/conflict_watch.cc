@@ -80,7 +80,7 @@ void ConflictWatch::note_arrived(const storage::RegionRecord& record, const stor
   });
 }
 
-void ConflictWatch::note_refused(uint8_t database, std::string_view key, Hlc stamp) {
+void ConflictWatch::note_refused(int database, std::string_view key, Hlc stamp) {
   if (ready() && own_writes_->take_refused(database, key, stamp)) {
     list_.report_refused(database, key, {stamp, ledger_.self()});
   }

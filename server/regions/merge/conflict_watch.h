@@ -37,10 +37,10 @@ class ConflictWatch {
   }
   void record_ends(bool sealed);
   // REQUIRES: ready().
-  void prefetch(uint8_t database, std::string_view key) { own_writes_->prefetch(database, key); }
+  void prefetch(int database, std::string_view key) { own_writes_->prefetch(database, key); }
   // Call these before the key changes. They may add to the open record, or open one.
   void note_arrived(const storage::RegionRecord& record, const storage::Item& item);
-  void note_refused(uint8_t database, std::string_view key, storage::Hlc stamp);
+  void note_refused(int database, std::string_view key, storage::Hlc stamp);
   // See OwnWrites::changed_in_part. REQUIRES: ready().
   bool changed_in_part(const storage::Effect& effect, const storage::RegionRecord& record) {
     return own_writes_->changed_in_part(effect.database, effect.key, record);

@@ -32,7 +32,7 @@ class MarkMover {
   Ledger& ledger_;
   ChangeHistory& history_;
   const storage::Checkpoint to_;
-  const uint8_t table_;
+  const int table_;
   ChangeHistory::Walk walk_;
   // A large base that is being written in pieces, as no short diff was found, and its base_key().
   std::optional<storage::ValuePieces> pieces_;

@@ -73,7 +73,7 @@ std::unique_ptr<ChangeHistory> Merger::make_history(Hlc cutoff) {
 // --- This region's changes.
 
 bool Merger::change(SharedChange change) {
-  const uint8_t database = change.effect.database;
+  const int database = change.effect.database;
   const storage::Keyspace& keyspace = task_.keyspace();
   note_.open();
   conflicts_.note_own(change);
@@ -172,7 +172,7 @@ bool Merger::commutes(const ChangeHistory::Key& key, const SharedChange& change,
          is_small_counter(entry) && is_small_counter(history_->before(key));
 }
 
-void Merger::prefetch_arrivals(uint8_t database, std::span<const std::string_view> keys) {
+void Merger::prefetch_arrivals(int database, std::span<const std::string_view> keys) {
   for (const std::string_view key : keys) conflicts_.prefetch(database, key);
   prefetch(database, keys);
 }
@@ -189,7 +189,7 @@ void Merger::arrive(const storage::RegionRecord& record, const storage::Item& it
     mover_ = nullptr;
   }
   const SharedChange& change = item.change;
-  const uint8_t database = change.effect.database;
+  const int database = change.effect.database;
   if (is_among(held_, record.origin)) {
     return unmerged_keys_.add(database, change.effect.key, most_history_bytes());
   }
@@ -394,12 +394,12 @@ bool Merger::merges_for_long() const {
          (merging() && task_.clock.monotonic_us() - clean_us_ > kMergerPatienceUs);
 }
 
-bool Merger::is_unmerged(uint8_t database, std::string_view key) const {
+bool Merger::is_unmerged(int database, std::string_view key) const {
   return task_.regions().is_shared(database) && unmerged_keys_.contains(database, key) &&
          (!held_.empty() || history_->is_dirty(database, key));
 }
 
-bool Merger::is_settled(uint8_t database, std::string_view key) const {
+bool Merger::is_settled(int database, std::string_view key) const {
   return !merging() && history_->cutoff() <= ledger_.horizon() &&
          !history_->contains(database, key);
 }

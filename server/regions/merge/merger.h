@@ -40,7 +40,7 @@ class Merger {
   // Adds the open record's changes to the history if it is being sealed, or else drops them.
   void record_ends(bool sealed);
   // See Keyspace::prefetch.
-  void prefetch(uint8_t database, std::span<const std::string_view> keys) const {
+  void prefetch(int database, std::span<const std::string_view> keys) const {
     history_->prefetch(database, keys);
   }
 
@@ -52,7 +52,7 @@ class Merger {
     return conflicts_.can_judge(record);
   }
   // REQUIRES: takes_arrivals().
-  void prefetch_arrivals(uint8_t database, std::span<const std::string_view> keys);
+  void prefetch_arrivals(int database, std::span<const std::string_view> keys);
   // Checks one item of `record` for conflicts. Applies its change, unless that is superseded or has
   // to wait for a replay or rebuild.
   // REQUIRES: the item is a valid change or conflict.
@@ -72,9 +72,9 @@ class Merger {
   // True if merging() has lasted over a second, or changes are waiting for a history rebuild.
   [[nodiscard]] bool merges_for_long() const;
   // True if some received changes of this key may not be visible to clients.
-  [[nodiscard]] bool is_unmerged(uint8_t database, std::string_view key) const;
+  [[nodiscard]] bool is_unmerged(int database, std::string_view key) const;
   // True if every region is known to have all the changes of this key that this region has.
-  [[nodiscard]] bool is_settled(uint8_t database, std::string_view key) const;
+  [[nodiscard]] bool is_settled(int database, std::string_view key) const;
   [[nodiscard]] size_t memory_bytes() const {
     return history_->memory_bytes() + spare_->memory_bytes() + conflicts_.memory_bytes() +
            unmerged_keys_.memory_bytes();

@@ -62,7 +62,7 @@ void for_each_named_row(const SharedChange& change, const Visit& visit) {
 
 }  // namespace
 
-uint64_t OwnWrites::hash_of(uint8_t database, std::string_view key) const {
+uint64_t OwnWrites::hash_of(int database, std::string_view key) const {
   return storage::hash_key(key, hash_seed_ + database);
 }
 
@@ -123,7 +123,7 @@ std::optional<Hlc> OwnWrites::overwrite(uint64_t hash, const storage::RegionReco
   return changed > record.seen[self_] ? std::optional(changed) : std::nullopt;
 }
 
-void OwnWrites::prefetch(uint8_t database, std::string_view key) {
+void OwnWrites::prefetch(int database, std::string_view key) {
   if (entries_ == 0) return;
   const uint64_t hash = hash_of(database, key);
   shard_of(hash).stamps.prefetch(hash);
@@ -178,7 +178,7 @@ void OwnWrites::note_arrived(const SharedChange& change, const storage::RegionRe
   }
 }
 
-bool OwnWrites::changed_in_part(uint8_t database, std::string_view key,
+bool OwnWrites::changed_in_part(int database, std::string_view key,
                                 const storage::RegionRecord& record) {
   enter_waiting();
   const uint64_t hash = hash_of(database, key);
@@ -192,7 +192,7 @@ bool OwnWrites::changed_in_part(uint8_t database, std::string_view key,
   return row != stamps.end() && row->second.changed > seen && row->second.overwritten <= seen;
 }
 
-bool OwnWrites::take_refused(uint8_t database, std::string_view key, Hlc stamp) {
+bool OwnWrites::take_refused(int database, std::string_view key, Hlc stamp) {
   if (stamp <= dropped_until_) return false;  // the write that has overwritten it may be forgotten
   enter_waiting();
   const uint64_t hash = hash_of(database, key);

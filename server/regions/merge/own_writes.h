@@ -31,7 +31,7 @@ class OwnWrites {
   void add_staged(storage::Hlc stamp);
   void drop_staged();
   // Warms the CPU cache for note_arrived().
-  void prefetch(uint8_t database, std::string_view key);
+  void prefetch(int database, std::string_view key);
   // Calls `lost` for each change of this region that the arriving one overwrites without having
   // seen it.
   void note_arrived(const storage::SharedChange& change, const storage::RegionRecord& record,
@@ -39,10 +39,10 @@ class OwnWrites {
   // True if this region has changed the key concurrently with `record`, without overwriting it, no
   // region has recently run PERSIST on it, and none is known to have set or deleted it after
   // `record`.
-  bool changed_in_part(uint8_t database, std::string_view key, const storage::RegionRecord& record);
+  bool changed_in_part(int database, std::string_view key, const storage::RegionRecord& record);
   // True if a change that failed in a replay is to be reported: it is remembered, not overwritten,
   // and not reported yet. All changes of the key so far then count as reported.
-  bool take_refused(uint8_t database, std::string_view key, storage::Hlc stamp);
+  bool take_refused(int database, std::string_view key, storage::Hlc stamp);
 
   // Forgets some of the writes up to `horizon`, which all regions have. Above `max_bytes` it also
   // forgets the oldest writes after that, and returns true if it did. Other regions' overwrites
@@ -69,7 +69,7 @@ class OwnWrites {
   };
   static constexpr size_t kShards = 128;
 
-  [[nodiscard]] uint64_t hash_of(uint8_t database, std::string_view key) const;
+  [[nodiscard]] uint64_t hash_of(int database, std::string_view key) const;
   Shard& shard_of(uint64_t hash) { return shards_[hash % kShards]; }
   void enter_waiting();
   void note_reset(uint64_t hash, storage::Hlc stamp);

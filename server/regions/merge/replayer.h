@@ -30,7 +30,7 @@ class Replayer {
 
  private:
   struct LongValue {
-    uint8_t database = 0;
+    int database = 0;
     std::string key;
     std::optional<storage::ValuePieces> pieces = {};  // set once the value has proved too large
   };

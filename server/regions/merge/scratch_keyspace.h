@@ -36,16 +36,16 @@ class ScratchKeyspace {
                             keyspace_.hash_seed(),
                             [this](const storage::Effect& effect) { apply(effect); });
   }
-  void erase(uint8_t database, std::string_view key) {
+  void erase(int database, std::string_view key) {
     apply({.kind = storage::EffectKind::kDelete, .database = database, .key = key});
   }
   // REQUIRES: the entry's key does not exist here. A null entry is ignored.
-  void add(uint8_t database, storage::EntryPtr entry) {
+  void add(int database, storage::EntryPtr entry) {
     if (entry != nullptr) CHECK(keyspace_.load(database, std::move(entry)));
   }
   // Removes all keys at once; reclaim() frees the memory.
   void clear() {
-    for (uint8_t database = 0; database < storage::kTableCount; ++database) {
+    for (const int database : keyspace_.tables()) {
       apply({.kind = storage::EffectKind::kFlush, .database = database});
     }
   }

@@ -14,7 +14,7 @@ namespace kvorum::server {
 class UnmergedKeys {
  public:
   // Once the set exceeds `most_bytes`, contains() is true for every key.
-  void add(uint8_t database, std::string_view key, size_t most_bytes) {
+  void add(int database, std::string_view key, size_t most_bytes) {
     if (all_) return;
     hashes_.insert(hash_of(database, key));
     if (memory_bytes() > most_bytes) add_all();
@@ -28,7 +28,7 @@ class UnmergedKeys {
     all_ = false;
   }
 
-  [[nodiscard]] bool contains(uint8_t database, std::string_view key) const {
+  [[nodiscard]] bool contains(int database, std::string_view key) const {
     return all_ || hashes_.contains(hash_of(database, key));
   }
   [[nodiscard]] size_t memory_bytes() const { return kBytesPerKey * hashes_.size(); }
@@ -36,7 +36,7 @@ class UnmergedKeys {
  private:
   static constexpr size_t kBytesPerKey = 12;
 
-  static uint64_t hash_of(uint8_t database, std::string_view key) {
+  static uint64_t hash_of(int database, std::string_view key) {
     return std::hash<std::string_view>()(key) + database;
   }
 

@@ -12,7 +12,7 @@ void OwnExpiries::note(const storage::Keyspace& keyspace, const storage::Effect&
   constexpr size_t kMostExpiries = 250'000;
   const bool sets =
       effect.kind == storage::EffectKind::kSet || effect.kind == storage::EffectKind::kSetExpiry;
-  if (!sets || effect.expiry_ms == 0 || effect.database >= storage::kDatabaseCount) return;
+  if (!sets || effect.expiry_ms == 0 || effect.database >= storage::kLowDatabases) return;
   const uint64_t key_hash = storage::hash_key(effect.key, 0);
   if (const storage::Entry* const old = keyspace.find(effect.database, effect.key)) {
     if (old->expiry_ms() == effect.expiry_ms) return;  // only kept, as by INCR

@@ -27,7 +27,7 @@ class OwnExpiries {
 
     storage::ExpiryMs expiry_ms = 0;
     uint64_t key_hash = 0;
-    uint8_t database = 0;
+    int database = 0;
   };
 
   absl::btree_set<Given> given_;

@@ -140,7 +140,7 @@ void append_fields(const Check& check, std::string& out) {
 Check take_check(FieldReader& fields) {
   Check check{.is_answer = fields.flag(), .has = VersionVector::take(fields)};
   for (auto left = fields.number<uint16_t>(); left > 0 && fields.ok(); --left) {
-    check.keys.push_back({fields.number<uint8_t>(storage::kDatabaseCount - 1),
+    check.keys.push_back({fields.number<uint8_t>(storage::kLowDatabases - 1),
                           std::string(fields.text()), fields.number()});
   }
   return check;
@@ -175,7 +175,7 @@ Notice take_notice(FieldReader& fields) {
   notice.limit_bytes = fields.number();
   notice.ranks_by_use = fields.flag();
   for (auto left = fields.number<uint16_t>(); left > 0 && fields.ok(); --left) {
-    notice.uses.push_back({fields.number<uint8_t>(storage::kDatabaseCount - 1),
+    notice.uses.push_back({fields.number<uint8_t>(storage::kLowDatabases - 1),
                            fields.number<uint8_t>(), fields.flag(), fields.text()});
   }
   return notice;

@@ -86,7 +86,7 @@ struct CopyEnd {
 // Digests of idle keys, compared once the receiver shows `has`. The answer lists those that differ.
 struct Check {
   struct Key {
-    uint8_t database = 0;
+    int database = 0;
     std::string name;
     uint64_t digest = 0;
     bool operator==(const Key&) const = default;
@@ -99,7 +99,7 @@ struct Check {
 // From one region to all others (links/notices.h). Since version 13.
 struct Notice {
   struct Use {
-    uint8_t database = 0;
+    int database = 0;
     uint8_t frequency = 0;  // these two as in UsedKey
     bool raised = false;
     std::string_view key;

@@ -123,29 +123,29 @@ void scan_shared_keys(const storage::Keyspace& keyspace, int database,
   } while (visit(keys) && cursor != 0);
 }
 
-std::string_view share_flush(uint8_t flushed, const storage::Keyspace& keyspace,
+std::string_view share_flush(int flushed, const storage::Keyspace& keyspace,
                              const RegionStatus& regions, uint64_t room_bytes,
                              EffectOutlets outlets) {
-  std::vector<uint8_t> shared, homed;
+  std::vector<int> shared, homed;
   uint64_t bytes = 0;
-  for (uint8_t database = 0; database < storage::kDatabaseCount; ++database) {
+  for (int database = 0; database < storage::kLowDatabases; ++database) {
     if (flushed != database && flushed != storage::kAllDatabases) continue;
     if (keyspace.size(database) == 0) continue;
     (regions.is_shared(database) ? shared : homed).push_back(database);
     if (regions.is_shared(database)) bytes += keyspace.size(database) * kSharedDeleteBytes;
   }
   // Measure first: to take a record back is as much work as to make it.
-  for (const uint8_t database : shared) {
+  for (const int database : shared) {
     scan_shared_keys(keyspace, database, [&](const std::vector<std::string>& keys) {
       for (const std::string& key : keys) bytes += key.size();
       return bytes <= room_bytes;
     });
   }
   if (bytes > room_bytes) return kSharedFlushTooLong;
-  for (const uint8_t database : homed) {
+  for (const int database : homed) {
     outlets.at_home({.kind = EffectKind::kFlush, .database = database});
   }
-  for (const uint8_t database : shared) {
+  for (const int database : shared) {
     scan_shared_keys(keyspace, database, [&](const std::vector<std::string>& keys) {
       for (const std::string& key : keys) {
         outlets.shared({.kind = ChangeKind::kOverwrite,

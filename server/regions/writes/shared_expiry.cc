@@ -29,7 +29,7 @@ bool SharedExpiry::work(bool caught_up, TimeSlice& time) {
     more = change.has_value() ? !make(*change, time) : time.over();
   }
   const int64_t until_ms = free_until_ms();
-  for (uint8_t database = 0; database < storage::kDatabaseCount && !more; ++database) {
+  for (int database = 0; database < storage::kLowDatabases && !more; ++database) {
     while (task_.regions().is_shared(database) && !more) {
       const storage::Entry* const entry = task_.keyspace().next_to_expire(database);
       if (entry == nullptr || entry->expiry_ms() > until_ms) break;

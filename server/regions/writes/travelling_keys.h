@@ -38,11 +38,15 @@ namespace kvorum::server {
          key == storage::kConflictsKey || key == storage::kConflictCountKey;
 }
 
-// Bit n stands for table n.
+// The table_bit() of each. A region has only the low databases to flush.
 [[nodiscard]] inline uint32_t tables_changed_by(const storage::Effect& effect) {
-  uint32_t tables = storage::replaced_databases(effect);
-  storage::for_each_changed_key(
-      effect, [&tables](int table, std::string_view /*key*/) { tables |= 1U << table; });
+  if (effect.database == storage::kAllDatabases) return storage::kLowDatabaseBits;
+  uint32_t tables = storage::replaces_databases(effect) ? storage::table_bit(effect.database) : 0;
+  if (effect.kind == storage::EffectKind::kSwapDatabases)
+    tables |= storage::table_bit(effect.other_database);
+  storage::for_each_changed_key(effect, [&tables](int table, std::string_view /*key*/) {
+    tables |= storage::table_bit(table);
+  });
   return tables;
 }
 

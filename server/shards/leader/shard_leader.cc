@@ -40,7 +40,7 @@ bool is_removed(const storage::ShardId& id, const storage::ShardMap* map) {
 
 shard_link::Figures shard_figures_of(const KeyChanges& changes, const OutgoingCopy* outgoing) {
   shard_link::Figures figures{.memory_bytes = changes.keyspace().live_bytes()};
-  for (int database = 0; database < storage::kDatabaseCount; ++database)
+  for (const int database : changes.keyspace().databases())
     figures.keys += changes.visible_keys(database);
   if (outgoing != nullptr) outgoing->add_progress(figures);
   return figures;

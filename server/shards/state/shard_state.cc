@@ -140,8 +140,8 @@ std::string ShardState::obstacle(bool of_several) const {
   if (task.options.shard_secret.empty()) return "it has no shard-secret";
   if (address_of(membership.members.front()).empty())
     return "it needs its own address in the option peers";
-  for (int database = 1; database < storage::kDatabaseCount; ++database) {
-    if (task.keyspace().size(database) > 0)
+  for (const int database : task.keyspace().databases()) {
+    if (database != 0 && task.keyspace().size(database) > 0)
       return base::concat("its database ", database, " has keys, and shards have only database 0");
   }
   return {};

@@ -187,7 +187,7 @@ void sample_clients(Node& node, const ProcessFigures& process, Sample& out) {
 
 void sample_keyspace(Node& node, Sample& out) {
   const storage::Keyspace& keyspace = node.keyspace();
-  for (int database = 0; database < storage::kDatabaseCount; ++database) {
+  for (const int database : keyspace.databases()) {
     if (database != 0 && keyspace.size(database) == 0) continue;
     const MetricLabels labels = {{"db", std::to_string(database)}};
     out.add("kvorum_keys", node.keys().changes().visible_keys(database), "Keys in the database.",

@@ -40,7 +40,7 @@ std::string unrest_in_figures(const server::RegionFigures& figures, const Region
 
 std::string unrest_in_contents(const Site& site, const Site& first, int64_t now_ms) {
   const storage::ModelContents& contents = site.log().contents();
-  for (size_t database = 0; database < storage::kDatabaseCount; ++database) {
+  for (size_t database = 0; database < storage::kLowDatabases; ++database) {
     const std::string text = first_difference(contents[database], first.log().contents()[database]);
     if (!text.empty()) {
       return base::concat("differs from ", first.name(), ": in database ", database, " ", text);
@@ -50,7 +50,7 @@ std::string unrest_in_contents(const Site& site, const Site& first, int64_t now_
       return base::concat("has not freed the due key ", key, " of database ", database);
     }
   }
-  for (size_t table = storage::kFirstBaseTable; table < contents.size(); ++table) {
+  for (size_t table = storage::kFirstBaseTable; table < storage::kEndOfTables; ++table) {
     if (!contents[table].empty()) return "has bases in its tables";
   }
   if (site.log().table().homes != first.log().table().homes) return "knows other homes";

@@ -60,7 +60,7 @@ class Replay {
   storage::Hlc until_{0};
   storage::ModelContents homes_;
   // Takes the place of the database in `homes_`, from its first change on.
-  std::array<std::optional<SharedKeys>, storage::kDatabaseCount> shared_;
+  std::array<std::optional<SharedKeys>, storage::kLowDatabases> shared_;
 };
 
 // The first key that differs in type, value or expiry; empty: none does.

@@ -18,10 +18,10 @@ std::vector<size_t> databases_written_by(const storage::Effect& effect) {
   std::vector<size_t> databases;
   const bool two = effect.kind == EffectKind::kMove || effect.kind == EffectKind::kCopy ||
                    effect.kind == EffectKind::kSwapDatabases;
-  for (size_t each = 0; each < storage::kDatabaseCount; ++each) {
+  for (int each = 0; each < storage::kLowDatabases; ++each) {
     if (effect.database == each || effect.database == storage::kAllDatabases ||
         (two && effect.other_database == each)) {
-      databases.push_back(each);
+      databases.push_back(static_cast<size_t>(each));
     }
   }
   return databases;

@@ -71,7 +71,7 @@ class RegionChecker {
   std::optional<storage::NoteReader> notes_;  // set once the region has its id
   storage::VersionVector has_;
   storage::VersionVector logged_;  // has_ without the copy
-  std::array<storage::RegionStamp, storage::kDatabaseCount> newest_home_write_{};
+  std::array<storage::RegionStamp, storage::kLowDatabases> newest_home_write_{};
   std::optional<Replay> stable_;  // as far as no older record can arrive
   ConflictModel conflicts_;
   int64_t next_comparison_us_ = 0;

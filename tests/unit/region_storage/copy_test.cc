@@ -16,7 +16,7 @@ using storage::ValueType;
 using testing::UnorderedElementsAre;
 
 constexpr uint8_t kSharedDatabase = 1;
-constexpr uint8_t kCurrentBases = storage::kFirstBaseTable + 1;
+constexpr int kCurrentBases = storage::kFirstBaseTable + 1;
 
 // The keys of the system database of a region whose database 1 is shared.
 std::vector<std::pair<std::string_view, std::string>> state_of_region(Hlc unchanged_until) {

@@ -109,7 +109,7 @@ RegionTable table_of_three() {
       {RegionId{2}, "us-1", {2}, {Hlc{50}, RegionId{1}}},
       {RegionId{300}, "us-1", {3}, {Hlc{60}, RegionId{1}}, true, true, {RegionId{1}, RegionId{2}}}};
   table.homes[4] = RegionId{2};
-  table.homes[kSystemDatabase] = RegionId{1};
+  table.homes[kShortOfSystem] = RegionId{1};
   table.copied = vector_with({{1, 55}});
   return table;
 }
@@ -136,7 +136,7 @@ TEST(RegionStateTest, TableThatContradictsItselfIsRefused) {
   const std::function<void(RegionTable&)> faults[] = {
       [](RegionTable& table) { table.self = RegionId{7}; },
       [](RegionTable& table) { table.homes[0] = RegionId{7}; },
-      [](RegionTable& table) { table.homes[kSystemDatabase] = kNoRegion; },
+      [](RegionTable& table) { table.homes[kShortOfSystem] = kNoRegion; },
       [](RegionTable& table) { table.stage = RegionStage{0}; },
       [](RegionTable& table) { table.regions[0].name = "e u"; },
       [](RegionTable& table) { table.regions[0].gone = true; },

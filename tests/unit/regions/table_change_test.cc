@@ -74,7 +74,7 @@ TEST_F(TableChange, WhatContradictsTheTableChangesNothing) {
   EXPECT_FALSE(admit(RegionId{5}, "no name"));
   EXPECT_FALSE(home(3, kSecond)) << "sharing is for good";
   EXPECT_FALSE(home(2, RegionId{9}));
-  EXPECT_FALSE(home(1U << kSystemDatabase, kNoRegion));
+  EXPECT_FALSE(home(table_bit(kSystemDatabase), kNoRegion));
   EXPECT_FALSE(remove(kSecond, kSecond));
   EXPECT_FALSE(remove(RegionId{9}, kSecond));
   EXPECT_FALSE(

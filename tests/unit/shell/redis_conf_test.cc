@@ -168,9 +168,11 @@ TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
 
 TEST_F(RedisConf, TooManyDatabasesStartWithAWarningThatNamesTheLimit) {
   ASSERT_EQ(start_with("databases 1025\n"), "");
-  EXPECT_EQ(value("databases"), "16");
+  EXPECT_EQ(value("databases"), "1025");
+  ASSERT_EQ(start_with("databases 1000000\n"), "");
+  EXPECT_EQ(value("databases"), "32768");
   EXPECT_THAT(command_line.notes.warnings,
-              ElementsAre("r.conf:1: databases: beyond the range of this option, using 16"));
+              ElementsAre("r.conf:1: databases: beyond the range of this option, using 32768"));
 }
 
 TEST_F(RedisConf, UserLinesAreKeptWithTheirOrigin) {

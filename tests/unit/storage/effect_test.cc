@@ -96,6 +96,10 @@ std::vector<Golden> golden_effects() {
        "\x0b\x00\x08\x07\x06\x05\x04\x03\x02\x01"s},
       {{.kind = EffectKind::kRegionNote, .value = "\x02"}, "\x0f\x00\x01\x02"s},
       {{.kind = EffectKind::kFlush, .database = kFirstBaseTable + 1}, "\x09\x12"s},
+      {{.kind = EffectKind::kDelete, .database = 16, .expired = true, .key = "k"},
+       "\x10\x1f\x10\x00\x01k"s},
+      {{.kind = EffectKind::kSwapDatabases, .database = 1024, .other_database = 32767},
+       "\x08\x1f\x00\x04\x1f\xff\x7f"s},
   };
 }
 
@@ -164,6 +168,8 @@ TEST(EffectTest, DatabasesOutOfRangeAreRefused) {
   EXPECT_FALSE(decodes("\x04\xff\x01k"s)) << "all databases is for flush alone";
   EXPECT_FALSE(decodes("\x06\x00\x10\x01k"s));
   EXPECT_FALSE(decodes("\x08\x00\xff"s));
+  EXPECT_FALSE(decodes("\x09\x1f\x0f\x00"s)) << "a low database has one encoding";
+  EXPECT_FALSE(decodes("\x04\x1f\x00\x80\x01k"s)) << "and so has the system database";
 }
 
 TEST(EffectTest, SplicesOutsideTheirNewLengthAreRefused) {

@@ -24,7 +24,10 @@ void expect_consistent(const Keyspace& keyspace) {
   // A second keyspace with the same contents, inserted in reverse order.
   Keyspace rebuilt(keyspace.hash_seed());
   const ModelContents contents = contents_of(keyspace);
-  for (int database = 0; database < kTableCount; ++database) {
+  size_t bytes = 0;
+  for (const int database : keyspace.databases()) bytes += keyspace.table_bytes(database);
+  EXPECT_EQ(keyspace.live_bytes(), bytes);
+  for (const int database : keyspace.tables()) {
     const ModelDatabase& model = contents[static_cast<size_t>(database)];
     size_t expires = 0;
     ExpiryMs first_ms = 0;
@@ -32,7 +35,7 @@ void expect_consistent(const Keyspace& keyspace) {
       const auto& [key, value] = *entry;
       Effect effect;
       effect.kind = EffectKind::kSet;
-      effect.database = static_cast<uint8_t>(database);
+      effect.database = database;
       effect.key = key;
       effect.value = value.value;
       effect.type = value.type;
@@ -101,8 +104,9 @@ ExpiryMs RandomEffects::expiry_ms() {
 
 OwnedEffect RandomEffects::next(const ModelContents& contents) {
   OwnedEffect effect;
-  effect.fields.database = static_cast<uint8_t>(below(3));
-  effect.fields.other_database = static_cast<uint8_t>(below(3));
+  constexpr int kDatabases[] = {0, kLowDatabases, kMaxDatabases - 1};
+  effect.fields.database = kDatabases[below(3)];
+  effect.fields.other_database = kDatabases[below(3)];
   effect.key = key();
   effect.other_key = key();
   const uint64_t dice = below(100);

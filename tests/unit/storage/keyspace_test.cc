@@ -45,7 +45,7 @@ Effect splice_effect(std::string_view key, uint64_t offset, std::string_view byt
   return effect;
 }
 
-Effect database_effect(EffectKind kind, uint8_t database, uint8_t other_database = 0) {
+Effect database_effect(EffectKind kind, int database, int other_database = 0) {
   Effect effect;
   effect.kind = kind;
   effect.database = database;
@@ -83,6 +83,26 @@ TEST_F(KeyspaceTest, AbsentKeyIsNull) {
   apply(set_effect("k", "v"));
   EXPECT_EQ(keyspace_.find(1, "k"), nullptr);
   EXPECT_EQ(keyspace_.find(0, "K"), nullptr);
+}
+
+TEST_F(KeyspaceTest, AHighDatabaseTakesMemoryOnlyWhileItHasKeys) {
+  const size_t unused = keyspace_.memory_bytes();
+  const std::vector<int> low = keyspace_.databases();
+  EXPECT_EQ(value("k", 1024), "(nil)");
+  EXPECT_EQ(keyspace_.databases(), low);
+  apply({.database = 1024, .key = "k", .value = "v"});
+  keyspace_.drop_empty_databases();
+  EXPECT_EQ(keyspace_.databases().back(), 1024);
+
+  Inverse inverse;
+  keyspace_.apply({.kind = EffectKind::kDelete, .database = 1024, .key = "k"}, stamp_at(2),
+                  inverse);
+  keyspace_.drop_empty_databases();
+  EXPECT_EQ(keyspace_.databases(), low);
+  EXPECT_EQ(keyspace_.memory_bytes(), unused);
+  keyspace_.undo(std::move(inverse));
+  EXPECT_EQ(value("k", 1024), "v");
+  expect_consistent(keyspace_);
 }
 
 TEST_F(KeyspaceTest, KeysMayBePrefetchedWhetherTheyAreThereOrNot) {

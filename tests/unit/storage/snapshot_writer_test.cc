@@ -73,6 +73,7 @@ TEST_F(SnapshotWriterTest, CutHoldsWhateverChangesOrIsTakenBackWhileItIsWritten)
       for (const OwnedEffect& effect : random.next_record(model, 6)) {
         keyspace.apply(effect.view(), stamp_at(hlc), inverse);
       }
+      if (random.below(2) == 0) keyspace.drop_empty_databases();
       keyspace.take_back(std::move(inverse));
       while (keyspace.reclaim(10)) {
       }
@@ -84,6 +85,28 @@ TEST_F(SnapshotWriterTest, CutHoldsWhateverChangesOrIsTakenBackWhileItIsWritten)
     expect_loads_as(blocks, cut);
     ASSERT_EQ(contents_of(keyspace), model);
   }
+}
+
+// The caller stops stepping while much is pending, so open blocks must not add up.
+TEST_F(SnapshotWriterTest, EntriesOfManyDatabasesThatChangeEarlyDoNotStayInOpenBlocks) {
+  const std::string value(20'000, 'v');
+  const auto set_all = [&] {
+    for (int database = 0; database < 300; ++database) {
+      Inverse inverse;
+      keyspace_.apply({.database = database, .key = "k", .value = value}, stamp_at(++hlc_),
+                      inverse);
+    }
+  };
+  set_all();
+  const ModelContents cut = contents_of(keyspace_);
+  SnapshotWriter writer(keyspace_, test_info(hlc_));
+  set_all();
+  std::vector<UnwrittenBlock> blocks = writer.take_blocks();
+  EXPECT_LE(writer.pending_bytes(), size_t{1} << 20);
+  for (UnwrittenBlock& block : all_blocks(writer)) blocks.push_back(std::move(block));
+  const auto loaded = load_snapshot(disk_, write_snapshot(disk_, blocks));
+  ASSERT_TRUE(loaded.ok()) << loaded.status();
+  EXPECT_TRUE(contents_of(**loaded) == cut);
 }
 
 TEST_F(SnapshotWriterTest, OnlyTheSystemDatabaseNeedsTheNewFormat) {

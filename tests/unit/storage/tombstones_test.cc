@@ -197,6 +197,20 @@ TEST_F(TombstonesTest, BlocksOfASnapshotRestoreTheTombstones) {
   EXPECT_EQ(copy.last_change(0, "a", nullptr), at(30));
 }
 
+TEST_F(TombstonesTest, HighDatabasesHaveMarksAndCountAsFlushedWithAllOthers) {
+  apply({{.kind = EffectKind::kFlush, .database = 3}}, at(20));
+  EXPECT_EQ(last_change("k", 500), horizon(10));
+  apply({{.kind = EffectKind::kFlush, .database = kAllDatabases}}, at(30));
+  apply({{.kind = EffectKind::kFlush, .database = 600}}, at(40));
+  apply({{.kind = EffectKind::kDelete, .database = 16, .key = "k"}}, at(50));
+  Tombstones copy(Hlc{0});
+  ASSERT_EQ(copy.load(tombstones().encode(SIZE_MAX)[0].bytes, Hlc{50}), tombstones().size());
+  EXPECT_EQ(copy.last_change(500, "k", nullptr), at(30));
+  EXPECT_EQ(copy.last_change(600, "k", nullptr), at(40));
+  EXPECT_EQ(copy.last_change(16, "k", nullptr), at(50));
+  EXPECT_EQ(copy.last_change(kSystemDatabase, "k", nullptr), horizon(10));
+}
+
 // docs/internals/snapshot-format.md, "Tombstones payload".
 TEST_F(TombstonesTest, TheBytesAreThoseOfTheDocument) {
   apply({merge_of(at(0x0203, 0x0405)), {.kind = EffectKind::kDelete, .database = 15, .key = "key"}},
