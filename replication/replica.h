@@ -87,6 +87,7 @@ struct Progress {
   storage::Lsn next{1};       // next record to send
   size_t inflight_bytes = 0;  // of the records that are sent and not yet acknowledged
   int64_t heard_us = 0;       // when its last message was received
+  int64_t since_us = 0;       // when this leader began to send to it
   int64_t acked_sent_us = 0;  // newest of our clock readings that it has sent back
   int64_t shortest_round_us = INT64_MAX;  // from an append to its answer
   bool active = false;                    // heard from within an election timeout
@@ -167,6 +168,9 @@ class Replica {
   // Part of a long append from the leader of `term` has arrived. It restarts the election timer,
   // but does not count for the lease.
   void heard_from_leader(storage::NodeId from, storage::Term term);
+  // A follower says that its answer waits for its disk. A new leader then waits longer for the
+  // first one, which needs the new term synced. It does not count for the lease.
+  void heard_alive(storage::NodeId from);
   // The leader of `term` has said, outside an append, that its log is committed up to here.
   void learn_commit(storage::Term term, storage::Lsn commit);
   // The connection on which this node's messages came has ended. If it is the leader, it has

@@ -58,7 +58,7 @@ void Replica::become_leader() {
 Progress Replica::new_progress(NodeId follower) const {
   Progress progress;
   progress.next = log_.last().lsn.next();
-  progress.heard_us = now_us_;
+  progress.heard_us = progress.since_us = now_us_;
   progress.acked_sent_us = kLongAgo;
   progress.counts = membership().is_voter(follower);
   return progress;
@@ -67,6 +67,15 @@ Progress Replica::new_progress(NodeId follower) const {
 Progress* Replica::progress_of(NodeId follower) {
   const auto found = progress_.find(follower);
   return found == progress_.end() ? nullptr : &found->second;
+}
+
+void Replica::heard_alive(NodeId from) {
+  constexpr int64_t kMostTimeouts = 10;  // or a stuck disk would keep a leader that commits nothing
+  Progress* const progress = leading() ? progress_of(from) : nullptr;
+  if (progress != nullptr && progress->acked_sent_us == kLongAgo &&
+      now_us_ - progress->since_us < kMostTimeouts * election_timeout_us()) {
+    progress->heard_us = now_us_;
+  }
 }
 
 void Replica::tick_leader() {

@@ -143,6 +143,8 @@ inline constexpr uint32_t kCountingVersion = 16;
 inline constexpr uint32_t kEarlyStartVersion = 16;
 // Since when there are more than 16 databases.
 inline constexpr uint32_t kHighDatabasesVersion = 16;
+// Since when a shard notes that its default user has a copied password.
+inline constexpr uint32_t kCopiedPasswordVersion = 16;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -258,6 +258,7 @@ class FailPointFileSystem final : public FileSystem {
     return files_.birthmark(path);
   }
   std::string change_time(const std::string& path) override { return files_.change_time(path); }
+  Times times_of(const std::string& path) override { return files_.times_of(path); }
   void watch_for_overwrite(const std::string& path) override { files_.watch_for_overwrite(path); }
   bool surely_not_overwritten(const std::string& path) override {
     return files_.surely_not_overwritten(path);

@@ -334,6 +334,17 @@ class PosixFileSystem final : public FileSystem {
     return base::concat(status.stx_btime.tv_sec, ".", status.stx_btime.tv_nsec);
   }
 
+  Times times_of(const std::string& path) override {
+    struct statx status {};
+    if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME | STATX_MTIME, &status) != 0) return {};
+    const auto ms_of = [&status](unsigned field, const statx_timestamp& time) -> uint64_t {
+      return (status.stx_mask & field) == 0
+                 ? 0
+                 : static_cast<uint64_t>(time.tv_sec) * 1000 + time.tv_nsec / 1'000'000;
+    };
+    return {ms_of(STATX_BTIME, status.stx_btime), ms_of(STATX_MTIME, status.stx_mtime)};
+  }
+
   std::string change_time(const std::string& path) override {
     struct stat status {};
     if (::stat(path.c_str(), &status) != 0) return {};

@@ -114,7 +114,7 @@ foreach(test IN ITEMS ${operating_tests} shards.FullReceiver
                       archive.Directory archive.Remote archive_s3.S3 archive_start.Optional
                       archive_store.Outages archive_store.Uploads archive_store.Week
                       recover.Finding recover.Recovering recover.Clusters
-                      databases.Many
+                      databases.Many declared.CopyWithDefaultOptions shards.Copies
                       option_dir.Secrets ctl.Members ctl.Ready memory_limit.UnderLoad
                       declared.Lists declared.Tool declared.Copy declared.EarlierCluster
                       memory_limit.CatchUp memory_limit.Changes memory_limit.SmallNode

@@ -46,6 +46,18 @@ class Lists(DeclaredTest):
         wait_for(lambda: self.addresses(self.nodes[0]) == [wanted], "the list is followed")
         self.check_no_write_is_lost()
 
+    def test_such_a_list_may_also_come_by_restarts(self):
+        self.make_nodes(3, *FOLLOW)
+        self.run_first(3)
+        wanted = f"localhost:{self.nodes[0].port}"
+        for node in self.nodes:
+            node.stop()
+        self.put(self.nodes, "peers", f"1={wanted}")
+        for node in self.nodes:
+            node.start()
+        wait_for(lambda: self.addresses(self.nodes[0]) == [wanted], "the list is followed")
+        self.assertEqual(self.nodes[0].ask("SET", "k", "v"), b"OK")
+
     def test_nodes_that_a_list_replaces_all_are_ready_until_a_new_one_votes(self):
         self.make_nodes(4, *FOLLOW)
         old, new = self.nodes[:3], self.nodes[3]
@@ -103,8 +115,10 @@ class Tool(DeclaredTest):
 
 
 class Copy(DeclaredTest):
+    FLAGS = FOLLOW
+
     def test_a_copy_with_the_same_secret_leaves_the_original_alone(self):
-        self.make_nodes(6, *FOLLOW)
+        self.make_nodes(6, *self.FLAGS)
         original, copies = self.nodes[:3], self.nodes[3:]
         self.run_first(3)
         original[0].ask("SET", "k", "original")
@@ -127,12 +141,32 @@ class Copy(DeclaredTest):
         self.put(copies, "peers", ",".join(peers))
         copies[2].start()
         wait_for(lambda: self.addresses(copies[0]) == wanted, "the copy has its own members")
+        copies[0].stop()
+        copies[0].start()
+        copies[0].wait_for_line("connected")
+        self.assertEqual(wait_for(lambda: copies[1].ask("GET", "k"), "it serves"), b"original")
         self.assertEqual(copies[1].ask("SET", "k", "copy", "GET"), b"original")
         self.assertEqual(original[2].ask("GET", "k"), b"original")
         self.check_no_write_is_lost()
         self.assertFalse(self.writer.unknown)
         for node in original:
             self.assertNotIn("refused the peer", node.log())
+
+
+class CopyWithDefaultOptions(Copy):
+    FLAGS = ()
+
+    def test_nodes_with_a_list_of_only_outdated_addresses_use_those_of_the_log(self):
+        self.make_nodes(3)
+        self.run_first(3)
+        logged = self.addresses(self.nodes[0])
+        for node in self.nodes:
+            node.stop()
+        self.put(self.nodes, "peers", ",".join(f"{i}=127.0.0.1:{free_port()}" for i in (1, 2, 3)))
+        for node in self.nodes:
+            node.start()
+        wait_for(lambda: self.nodes[0].ask("SET", "k", "v"), "it serves")
+        self.assertEqual(self.addresses(self.nodes[0]), logged)
 
 
 class EarlierCluster(DeclaredTest):

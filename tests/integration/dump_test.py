@@ -89,6 +89,23 @@ class Standalone(Dumps):
         wait_for(lambda: node.ask("LASTSAVE") != before, "LASTSAVE changes")
         self.assertEqual(self.keys_in_dump(node), 51)
 
+    def test_a_dump_that_is_copied_to_a_node_without_keys_stops_its_start(self):
+        node = self.after_redis()
+        dump = self.dump_of(node)
+        node.ask("FLUSHALL")
+        node.stop()
+        node.start()
+        wait_for(lambda: node.ask("DBSIZE") == 0, "the dump that it has imported stops no start")
+        node.stop()
+        dump.write_bytes(DUMP_OF_REDIS)
+        for _ in range(2):
+            node.start()
+            self.assertEqual(node.process.wait(30), 1)
+            self.assertIn("To restore that dump", node.log())
+        dump.unlink()
+        node.start()
+        wait_for(lambda: node.ask("DBSIZE") == 0, "it serves")
+
     def test_shutdown_save_writes_it(self):
         node = self.after_redis()
         with self.assertRaisesRegex(Exception, "closed"):

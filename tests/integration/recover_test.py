@@ -159,6 +159,14 @@ class Finding(ToolTest):
 
 
 class Recovering(ToolTest):
+    def test_nothing_is_written_unless_every_database_takes_writes(self):
+        source, target = self.node(), self.node("--databases", "2")
+        source.ask_all(["SET", "a", 1], ["SELECT", 5], ["SET", "b", 2])
+        words = ["recover", *self.present_of(source), address(target), "--match", "*"]
+        self.assertIn("a real run would fail", self.wal(*words, "--dry-run", code=2).stderr)
+        self.assertIn("nothing was written", self.wal(*words, code=2).stderr)
+        self.assertEqual(target.ask("DBSIZE"), 0)
+
     def test_all_types_and_databases_come_back_after_flushall(self):
         node = self.archiving_node()
         write_at_random(node, self.rng, 1000)

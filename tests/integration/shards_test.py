@@ -85,6 +85,59 @@ class ShardsTest(MigrationTest):
         return done.stdout
 
 
+class Copies(ShardsTest):
+    def copy_of(self, shard):
+        """Its nodes have other addresses, and are not started."""
+        copy = self.world.add_cluster(f"copy{len(self.world.all)}", len(shard.nodes))
+        copy.add_flags("--shard-secret", "secret", "--cluster-id", shard.name)
+        if len(shard.nodes) == 1:
+            copy.add_flags("--peers", self.peer_list(copy))
+        for node in shard.nodes:
+            node.stop()
+        for node, target in zip(shard.nodes, copy.nodes):
+            shutil.copytree(self.directory / node.name, self.directory / target.name)
+        return copy
+
+    def leaders_known_at(self, shard):
+        return [as_map(each)["leader"].decode() for each in shard.leader().ask("SHARD", "LIST")]
+
+    def test_copies_stop_and_can_become_a_deployment_of_their_own(self):
+        shards = self.candidate(3), self.candidate()
+        self.create(*shards)
+        shards[0].leader().ask("SET", "bar", "original")
+        copies = list(map(self.copy_of, shards))
+        for shard in shards:
+            shard.start()
+        for copy in copies:
+            copy.start()
+            wait_for(lambda: "this shard is a copy" in copy.leader().log(), "it has noticed")
+        with self.assertRaisesRegex(Refused, "^CLUSTERDOWN"):
+            copies[0].leader().ask("GET", "foo")
+        self.create(*copies)
+        self.assertEqual(copies[0].leader().ask("SET", "bar", "copy", "GET"), b"original")
+        for group in (shards, copies):
+            leaders = [address(shard.leader()) for shard in group]
+            wait_for(lambda: self.leaders_known_at(group[1]) == leaders, "each knows its own")
+
+    def test_a_shard_that_has_moved_goes_on_even_if_its_old_machine_returns(self):
+        old, other = self.candidate(), self.candidate()
+        self.create(old, other)
+        moved = self.copy_of(old)
+        moved.start()
+        wait_for(lambda: self.leaders_known_at(other)[0] == address(moved.nodes[0]), "it is known")
+        moved.leader().ask("SET", "bar", 1)
+        moved.nodes[0].stop()
+        other.nodes[0].stop()
+        old.start()
+        old.leader()
+        moved.start()
+        wait_for(lambda: moved.nodes[0].ask("INCR", "bar"), "it serves")
+        old.nodes[0].stop()
+        other.start()
+        wait_for(lambda: as_map(other.leader().ask("SHARD", "LIST")[0])["link"] == b"up", "linked")
+        self.assertNotIn("this shard is a copy", moved.nodes[0].log())
+
+
 class FullSender(ShardsTest):
     def test_a_large_key_is_overwritten_while_it_moves(self):
         # The copy must stay open while the receiver is stopped, or it keeps no old value alive.
@@ -122,6 +175,7 @@ class FullReceiver(ShardsTest):
             "--maxmemory-policy", "allkeys-lru")
         self.create(*shards)
         sender, receiver = (shard.leader() for shard in shards)
+        sender.ask("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
         sender.ask("BF.RESERVE", "bar", 0.01, 22_000_000)  # 29 MiB
         for first in range(0, 70_000, 500):
             receiver.ask("EVAL", f"for i = {first}, {first + 499} do "

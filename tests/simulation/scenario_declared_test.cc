@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <string>
 #include <vector>
@@ -40,9 +41,10 @@ class DeclaredStory : public Scenario {
     for (Endpoint id = 1; id <= count; ++id) ids.insert(id);
     return ids;
   }
-  void declare(const Ids& list, const Ids& at) {
+  // Any `name` leads to the same machines.
+  void declare(const Ids& list, const Ids& at, std::string_view name = "node") {
     std::vector<std::string> peers;
-    for (const Endpoint id : list) peers.push_back(base::concat(id, "=node-", id, ":7000"));
+    for (const Endpoint id : list) peers.push_back(base::concat(id, "=", name, "-", id, ":7000"));
     for (const Endpoint id : at) node(id).declare(peers);
   }
   const Ids& members() { return simulation().world().members.all; }
@@ -185,6 +187,8 @@ class ScenarioDeclaredSeedTest : public testing::TestWithParam<uint64_t> {
         us);
   }
 
+  void follow_drawn_lists();
+
   Random random{GetParam()};
   DeclaredStory story{3, GetParam(), /*clients=*/2};
   DeclaredStory::Ids list, kept;
@@ -213,6 +217,51 @@ TEST_P(ScenarioDeclaredSeedTest, OnlyUnlistedMembersLeaveAndTheOthersConverge) {
   story.expect_recovery();
 }
 
+// Lists may spell every address anew, leave most members out, or have none of them.
+void ScenarioDeclaredSeedTest::follow_drawn_lists() {
+  story.simulation().start_clients();
+  for (int round = 0; round < 2; ++round) {
+    const DeclaredStory::Ids members = story.members();
+    const bool all_new = members.size() <= 3 && random.one_in(3);
+    list.clear();
+    for (Endpoint id = 1; id <= DeclaredStory::kMachines; ++id) {
+      if (all_new ? !members.contains(id) : random.one_in(2)) list.insert(id);
+    }
+    // An empty node with a list of one would be a standalone one.
+    if (list.size() < 2) list.insert(*members.begin());
+    const std::string name = random.pick(std::array{"node", "alias", "other"});
+    kept.clear();
+    for (const Endpoint id : members) {
+      const bool restarts = random.one_in(2);
+      if (restarts) story.crash(id);
+      story.declare(list, {id}, name);
+      if (restarts) story.start(id);
+      run_checked(random.between(100'000, 3 * kSecondUs));
+    }
+    run_checked(3 * kSecondUs);
+    ASSERT_NE(story.leader(), 0U);
+    for (const Endpoint id : list) {
+      if (members.contains(id)) continue;
+      story.declare(list, {id}, name);
+      story.start(id);
+    }
+    story.expect_voters(list);
+    for (const Endpoint id : members) {
+      if (!list.contains(id)) story.crash(id);
+    }
+  }
+  story.expect_recovery();
+}
+
+TEST_P(ScenarioDeclaredSeedTest, NoListEndsTheQuorumWhetherItComesLiveOrByRestarts) {
+  follow_drawn_lists();
+}
+
+class DeclaredCampaignTest : public ScenarioDeclaredSeedTest {};
+
+TEST_P(DeclaredCampaignTest, NoListEndsTheQuorum) { follow_drawn_lists(); }
+
+INSTANTIATE_TEST_SUITE_P(Seeds, DeclaredCampaignTest, testing::Range<uint64_t>(5, 105));
 INSTANTIATE_TEST_SUITE_P(Seeds, ScenarioDeclaredSeedTest, testing::Range<uint64_t>(1, 5));
 
 }  // namespace

@@ -34,6 +34,18 @@ class ScenarioDiskTest : public ::testing::Test {
   Scenario story_;
 };
 
+// The next leader needs that follower, whose first answer waits for the sync of the new term.
+TEST_F(ScenarioDiskTest, ACleanStopTakesOneElectionThoughAFollowersSyncsAreSlow) {
+  const Endpoint old = story_.leader();
+  const storage::Term before = replica_of(story_, old).term();
+  make_slow(story_.follower(0), 7000);
+  ASSERT_EQ(story_.client(old).ask({"SET", "key", "value"}), "OK");
+  story_.node(old).stop_cleanly();
+  story_.run_ms(8000);
+  ASSERT_NE(story_.leader(), 0U);
+  EXPECT_EQ(replica_of(story_, story_.leader()).term().value(), before.value() + 1);
+}
+
 TEST_F(ScenarioDiskTest, ALeaderWhoseDiskIsSlowerThanTheOthersHandsOverOnce) {
   const Endpoint slow = story_.leader();
   make_slow(slow, 1000);

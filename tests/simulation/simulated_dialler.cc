@@ -24,7 +24,9 @@ void SimulatedDialler::tell(Slot slot, SimulatedNetwork::ConnectionId id,
 }
 
 Endpoint SimulatedDialler::target_of(Slot slot, const std::string& address) const {
-  if (kind_ == server::LinkKind::kPeer) return machine_.cluster_offset + slot;
+  // The slot of the node's own id is that of its StartProbe.
+  const Endpoint peer = machine_.cluster_offset + slot;
+  if (kind_ == server::LinkKind::kPeer && peer != machine_.id()) return peer;
   const size_t number_at = address.find('-') + 1;
   const auto target =
       base::parse_integer<Endpoint>(address.substr(number_at, address.find(':') - number_at));

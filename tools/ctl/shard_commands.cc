@@ -96,8 +96,9 @@ ShardList unwanted_shards(const WantedShards& shards) {
 }
 
 // A cache evicts to receive, and may then choose the keys that it has just got.
+// kAborted: that may happen to keys that were never evicted.
 absl::Status check_no_cache_receives(const Options& options, WantedShard& leaving) {
-  if (options.drops_keys || leaving.self().slots.empty()) return absl::OkStatus();
+  if (leaving.self().slots.empty()) return absl::OkStatus();
   const absl::StatusOr<resp::Reply> own = leaving.node.ask({"INFO", "memory"});
   if (!own.ok() || info_field(*own, "maxmemory_policy") != "noeviction") return own.status();
   for (const ListedShard& other : leaving.known) {
@@ -114,6 +115,18 @@ absl::Status check_no_cache_receives(const Options& options, WantedShard& leavin
   return absl::OkStatus();
 }
 
+Command set_policy(std::string policy) {
+  return {"CONFIG", "SET", "maxmemory-policy", std::move(policy)};
+}
+
+std::string end_eviction(const Options& options, const std::string& address) {
+  absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
+  const absl::Status status =
+      node.ok() ? node->ask(set_policy("noeviction")).status() : node.status();
+  return base::concat(address, status.ok() ? " has maxmemory-policy noeviction again"
+                                           : " may still have maxmemory-policy volatile-ttl");
+}
+
 // `shards` has only the one that leaves.
 absl::Status make_remove_steps(Procedure& run, WantedShards& shards, SlotMoves& moves) {
   WantedShard& leaving = shards.front();
@@ -125,14 +138,25 @@ absl::Status make_remove_steps(Procedure& run, WantedShards& shards, SlotMoves& 
   absl::StatusOr<NodeClient> other = NodeClient::open(run.options().login, staying->leader);
   absl::Status status = other.status();
   if (status.ok() && !moves.sent()) status = check_no_cache_receives(run.options(), leaving);
+  // A shard gives keys to a cache only if it may evict them too. This policy evicts the fewest.
+  const bool allows_eviction = absl::IsAborted(status) && run.options().drops_keys;
+  const Command evict = set_policy("volatile-ttl");
   const Command drain = {"SHARD", "DRAIN", leaving.id}, remove = {"SHARD", "REMOVE", leaving.id};
   const bool drains = leaving.state == "serving";
   Plan plan;
+  if (allows_eviction) {
+    status = absl::OkStatus();
+    plan.push_back(step_text(evict, leaving.node.address()));
+  }
   if (status.ok() && drains) status = moves.plan(shards, drain, /*is_next=*/true, plan);
   plan.push_back(step_text(remove, staying->leader));
   if (!status.ok() || !run.begin(plan)) return status;
 
-  if (drains) status = moves.act(shards, drain);
+  if (allows_eviction) {
+    run.on_failure("policy", std::bind_front(end_eviction, run.options(), leaving.node.address()));
+    status = run.send(leaving.node, evict);
+  }
+  if (status.ok() && drains) status = moves.act(shards, drain);
   return status.ok() ? run.send(*other, remove) : status;
 }
 

@@ -34,6 +34,7 @@ class ClusterClient {
   [[nodiscard]] absl::Status open();
   // By that node's clock, or by this machine's if the user may not run TIME.
   [[nodiscard]] int64_t unix_ms() const;
+  void say(std::string_view text) const { say_(text); }
   // Asks all nodes to keep the log that has this moment. Says which of them could not be asked.
   void keep(uint64_t lsn);
   // Gets a reply for each request, in any order. An error: none came for the timeout, or a login

@@ -136,6 +136,22 @@ absl::Status KeyBatch::tell_outcomes(absl::FunctionRef<void(const RecoveredKey&)
   return status;
 }
 
+// A RESTORE without a value changes nothing, but meets all that would refuse a real one. NOPERM may
+// be about this key alone.
+absl::Status check_takes_writes(ClusterClient& cluster, const EntriesByDatabase& chosen) {
+  for (const auto& [database, entries] : chosen) {
+    if (entries.empty()) continue;
+    KeyRequest probe{.words = {"RESTORE", entries.front()->key(), "0", ""}, .reply = {}};
+    if (absl::Status status = cluster.send(database, {&probe}); !status.ok()) return status;
+    const resp::Reply& reply = *probe.reply;
+    const bool of_key = has_error(reply, "NOPERM") && reply.text.find("key") != std::string::npos;
+    if (has_error(reply, "ERR DUMP payload") || has_error(reply, "BUSYKEY") || of_key) continue;
+    return absl::FailedPreconditionError(
+        base::concat("the cluster refuses writes to database ", database, ": ", reply.text));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status recover_keys(const storage::RestoredData& data, const RecoverOptions& options,
@@ -150,6 +166,11 @@ absl::Status recover_keys(const storage::RestoredData& data, const RecoverOption
   const EntriesByDatabase chosen = choose_keys(keyspace, options.keys, moment_ms, counts);
   if (counts.matched == 0) {
     return absl::NotFoundError("no key matches: check the pattern, or give an earlier moment");
+  }
+  if (absl::Status status = check_takes_writes(cluster, chosen); !status.ok()) {
+    if (!options.dry_run)
+      return {status.code(), base::concat("nothing was written: ", status.message())};
+    cluster.say(base::concat("a real run would fail: ", status.message()));
   }
   progress.begin("recover", counts.matched, base::Unit::kKeys);
   uint64_t done = 0;

@@ -49,10 +49,13 @@ Cluster::Cluster(Node& node)
       sessions_(node.host(), node.sessions()),
       versions_(*this, node.host(), clock_, log_, node.persistence(),
                 [this](uint32_t version) { version_noted(version); }),
-      member_links_(*this, links_, sessions_, versions_, node.host(), node.options().values(),
-                    clock_, log_, [this](NodeId peer) { return listener_->owes_replies(peer); }),
+      start_probe_(node.host(), identity_),
+      whereabouts_(*this, start_probe_),
+      member_links_(*this, links_, sessions_, versions_, whereabouts_, node.host(),
+                    node.options().values(), clock_, log_,
+                    [this](NodeId peer) { return listener_->owes_replies(peer); }),
       own_membership_(*this, member_links_, node.host(), [this] { removed_changed(); }),
-      handshake_(*this, links_, sessions_, member_links_, versions_, node.host(),
+      handshake_(*this, links_, sessions_, member_links_, whereabouts_, versions_, node.host(),
                  node.options().values(), clock_),
       leader_watch_(*this, sessions_, node.host(), clock_, log_),
       read_index_(
@@ -144,6 +147,7 @@ std::string Cluster::forming_waits_for() const {
 void Cluster::start(ClusterStart start) {
   identity_ = start.identity;
   save_birth_ = std::move(start.save_birth);
+  whereabouts_.note_process(handshake_.our_hello());
   if (start.birth.has_value()) handshake_.set_birth(*start.birth);
   if (birth_ != nullptr) {
     // Peers that have dialled us may have heard that we belong to no cluster. Closing the
@@ -266,6 +270,7 @@ void Cluster::tick() {
   succession_.tick();
   own_membership_.update();
   member_links_.tick();
+  start_probe_.tick();
   versions_.tick();
   leader_watch_.log_missing_leader();
   update_outage();

@@ -113,6 +113,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
 
   // --- The parts.
   VersionKeeper& versions() { return versions_; }
+  StartProbe& start_probe() { return start_probe_; }
+  uint64_t start_number() const { return handshake_.start_number(); }
   const LeaderWatch& leader_watch() const { return leader_watch_; }
   ReadIndex& read_index() { return read_index_; }
   const SnapshotTransfer& snapshots() const { return snapshots_; }
@@ -163,6 +165,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   // Each part may use those before it.
   PeerSessions sessions_;
   VersionKeeper versions_;
+  StartProbe start_probe_;
+  Whereabouts whereabouts_;
   MemberLinks member_links_;
   OwnMembership own_membership_;
   Handshake handshake_;

@@ -43,6 +43,14 @@ std::optional<replication::Membership> MemberWatch::next_membership() const {
   const replication::Replica& replica = cluster_.replica();
   if (!may_change_membership(replica).ok()) return std::nullopt;
   replication::Membership changed = replica.membership();
+  // A copy notes all its addresses at once, or a restart would dial the rest at the original's.
+  const bool notes_addresses = !options_.members_follow_peers,
+             is_copy = member_links_.may_be_copy();
+  const auto is_listed = [this](const replication::Member& member) {
+    return find_declared(member_links_.configured(), member.id) != nullptr;
+  };
+  if (notes_addresses && is_copy && std::ranges::all_of(changed.members, is_listed))
+    return with_declared_addresses(changed, member_links_.configured());
   for (replication::Member& member : changed.members) {
     if (member.id == replica.id()) continue;
     const peer::Hello* found = links_.hello_of(member.id);
@@ -53,7 +61,7 @@ std::optional<replication::Membership> MemberWatch::next_membership() const {
       return changed;
     }
     const std::string& address = links_.find(member.id)->best_address();
-    if (member.address != address && !options_.members_follow_peers) {
+    if (member.address != address && notes_addresses && !is_copy) {
       member.address = address;
       return changed;
     }

@@ -135,7 +135,12 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
       [&](const peer::Relay&) { listener_->receive(session, message); },
       [&](const peer::Gone&) { listener_->receive(session, message); },
       [&](const peer::Recall&) { listener_->receive(session, message); },
-      [](const peer::Alive&) {},  // it only has to be heard
+      [&](const peer::Alive&) {
+        if (!cluster_.started()) return;
+        parts_.driver.advance_time();
+        parts_.driver.replica().heard_alive(session.peer);
+        parts_.driver.do_ready();
+      },
   };
   std::visit(handlers, message);
 }

@@ -47,6 +47,11 @@ std::optional<peer::Hello> Handshake::receive(Session& session, resp::Arguments 
     session.writer().error("NOAUTH messages between nodes begin with REPLCONF HELLO");
     return std::nullopt;
   }
+  if (const auto start =
+          StartProbe::reply_to(arguments, cluster_.identity().instance, start_number_)) {
+    session.writer().integer(static_cast<int64_t>(*start));
+    return std::nullopt;
+  }
   // The rest of the transaction would run as a peer's before the host has checked the connection.
   if (session.inside.any()) {
     session.writer().error("ERR REPLCONF HELLO is not allowed inside a transaction");
@@ -103,6 +108,10 @@ bool Handshake::accept(Session& session, const peer::Hello& hello,
                        const std::optional<peer::Proof>& proof) {
   const peer::Hello ours = our_hello();
   if (proof.has_value() && proof->dialled() == ours.node) note_other_cluster(ours, hello);
+  if (cluster_.started() && hello.incarnation == ours.incarnation && hello.node != ours.node &&
+      cluster_.membership().find(hello.node) != nullptr) {
+    whereabouts_.note_process(hello);
+  }
   absl::Status status = check_dialler(ours, hello);
   // Whoever answers at another node's address could pass our challenge on, and the proof back.
   if (status.ok() && proof.has_value() && proof->dialled() != ours.node) {
@@ -180,6 +189,12 @@ absl::Status Handshake::check_dialler(const peer::Hello& ours, const peer::Hello
 absl::Status Handshake::check_unknown_node(const peer::Hello& theirs) const {
   if (cluster_.identity().incarnation == kNoIncarnation) return absl::OkStatus();
   const std::string id = std::to_string(theirs.node.value());
+  if (cluster_.started() && member_links_.may_be_copy() &&
+      cluster_.membership().find(theirs.node) != nullptr) {
+    return absl::FailedPreconditionError(
+        base::concat("node id ", id, " is missing in the peers of node ",
+                     cluster_.identity().node.value(), ", whose addresses are all new"));
+  }
   if (theirs.incarnation == kNoIncarnation) {
     return absl::FailedPreconditionError(
         base::concat("node id ", id, " is no member: MEMBER ADD lets it in"));

@@ -26,12 +26,13 @@ namespace kvorum::server {
 class Handshake {
  public:
   Handshake(const ClusterView& cluster, PeerLinks& links, PeerSessions& sessions,
-            const MemberLinks& member_links, VersionKeeper& versions, Host& host,
-            const Options& options, const TurnClock& clock)
+            const MemberLinks& member_links, Whereabouts& whereabouts, VersionKeeper& versions,
+            Host& host, const Options& options, const TurnClock& clock)
       : cluster_(cluster),
         links_(links),
         sessions_(sessions),
         member_links_(member_links),
+        whereabouts_(whereabouts),
         versions_(versions),
         host_(host),
         options_(options),
@@ -72,6 +73,7 @@ class Handshake {
   PeerLinks& links_;
   PeerSessions& sessions_;
   const MemberLinks& member_links_;
+  Whereabouts& whereabouts_;
   VersionKeeper& versions_;
   Host& host_;
   const Options& options_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "server/cluster/members/declared_change.h"
 #include "server/engine/options/cluster_options.h"
 
 namespace kvorum::server {
@@ -54,17 +53,16 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
       addresses.push_back(address);
     }
   };
-  const auto configured = parse_peers(options_.peers);
-  CHECK(configured.ok());  // checked at start and by CONFIG SET
-  // Declared addresses replace those of the log, so that a copy never dials its original.
-  const DeclaredList declared = options_.members_follow_peers ? *configured : DeclaredList();
+  const bool follows = options_.members_follow_peers;
   const auto add_members = [&](const replication::Membership& members) {
-    const bool moved = all_addresses_differ(members, declared);
+    // A node that joins has no data of an original, and may need the addresses that it is told.
+    const bool is_copy =
+        (follows || cluster_.started()) && whereabouts_.may_be_copy(members, configured_);
     for (const replication::Member& each : members.members) {
-      if (const PeerAddress* listed = find_declared(declared, each.id)) {
+      const PeerAddress* const listed = find_declared(configured_, each.id);
+      if (listed != nullptr && (follows || is_copy)) {
         add(each.id, listed->address);
-      } else if (!moved || links_.find(each.id) != nullptr) {
-        // A copy starts without links, so a member that has one is not of its original.
+      } else if (!is_copy) {
         add(each.id, each.address);
       }
     }
@@ -84,7 +82,7 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
   // Members may have come back with other addresses than those in the log.
   const bool member =
       cluster_.started() && cluster_.membership().find(cluster_.identity().node) != nullptr;
-  for (const PeerAddress& peer : *configured) {
+  for (const PeerAddress& peer : configured_) {
     if (!member || known.contains(peer.id)) add(peer.id, peer.address);
   }
   known.erase(cluster_.identity().node);
@@ -93,6 +91,10 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
 
 void MemberLinks::review() {
   reviewed_peers_ = options_.peers;
+  auto parsed = parse_peers(reviewed_peers_);
+  CHECK(parsed.ok());  // checked at start and by CONFIG SET
+  configured_ = *std::move(parsed);
+  if (cluster_.started()) whereabouts_.tick(configured_, clock_.monotonic_us());
   std::map<NodeId, std::vector<std::string>> known = known_addresses();
   for (const auto& [peer, link] : links_.all()) {
     if (!known.contains(peer)) closing_links_.try_emplace(peer, 0);
@@ -119,7 +121,8 @@ void MemberLinks::drop_nonmembers() {
 void MemberLinks::tick() {
   const replication::Replica& replica = cluster_.replica();
   // Also without a leader: the new addresses may be what it takes to elect one.
-  if (reviewed_peers_ != options_.peers) review();
+  if (reviewed_peers_ != options_.peers || whereabouts_.tick(configured_, clock_.monotonic_us()))
+    review();
   peers_check_.tick(clock_.monotonic_us(), newest_members_ ? newest_members_->lsn : Lsn{0});
   if (!replica.membership_committed()) return;
   if (std::exchange(reviewed_, replica.membership_lsn()) != replica.membership_lsn()) {

@@ -15,6 +15,7 @@
 #include "server/cluster/links/peer_sessions.h"
 #include "server/cluster/members/peers_check.h"
 #include "server/cluster/members/version_keeper.h"
+#include "server/cluster/members/whereabouts.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
@@ -29,12 +30,14 @@ class MemberLinks {
   using OwesReplies = std::function<bool(storage::NodeId peer)>;
 
   MemberLinks(const ClusterView& cluster, PeerLinks& links, PeerSessions& sessions,
-              const VersionKeeper& versions, Host& host, const Options& options,
-              const TurnClock& clock, RecordLog& log, OwesReplies owes_replies)
+              const VersionKeeper& versions, Whereabouts& whereabouts, Host& host,
+              const Options& options, const TurnClock& clock, RecordLog& log,
+              OwesReplies owes_replies)
       : cluster_(cluster),
         links_(links),
         sessions_(sessions),
         versions_(versions),
+        whereabouts_(whereabouts),
         options_(options),
         clock_(clock),
         log_(log),
@@ -45,6 +48,10 @@ class MemberLinks {
   PeerLink* member_link(storage::NodeId peer) const;
   // The peer was removed: its link is only kept for a moment.
   bool closing(storage::NodeId peer) const { return closing_links_.contains(peer); }
+
+  // See Whereabouts. REQUIRES: the cluster has started.
+  bool may_be_copy() const { return whereabouts_.may_be_copy(cluster_.membership(), configured_); }
+  DeclaredList configured() const { return configured_; }
 
   // Stores a membership that a peer has reported. False if it is not newer than the stored one.
   bool note(const peer::Members& members);
@@ -68,12 +75,14 @@ class MemberLinks {
   PeerLinks& links_;
   PeerSessions& sessions_;
   const VersionKeeper& versions_;
+  Whereabouts& whereabouts_;
   const Options& options_;
   const TurnClock& clock_;
   RecordLog& log_;
   const OwesReplies owes_replies_;
   PeersCheck peers_check_;
   std::vector<std::string> reviewed_peers_;  // the option `peers` that the links match
+  std::vector<PeerAddress> configured_;      // the same, parsed
   // Links to nodes that were removed, and when to close them; 0: the removal is not committed yet.
   std::map<storage::NodeId, int64_t> closing_links_;
   std::optional<peer::Members> newest_members_;

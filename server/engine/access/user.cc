@@ -132,7 +132,10 @@ void User::follow_if_same(std::string_view requirepass) {
   const bool same = requirepass.empty()
                         ? no_password_
                         : passwords_ == std::vector<PasswordHash>{hash_password(requirepass)};
-  if (!same) return;
+  if (same) follow_requirepass();
+}
+
+void User::follow_requirepass() {
   follows_requirepass_ = true;
   no_password_ = skips_sanitizing_ = false;
   passwords_.clear();

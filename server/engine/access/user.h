@@ -46,6 +46,7 @@ class User {
 
   // True if the password is each node's own option requirepass. A password rule ends that.
   [[nodiscard]] bool follows_requirepass() const { return follows_requirepass_; }
+  void follow_requirepass();  // in place of its passwords
   // Makes the user follow requirepass if its password already equals the option's value.
   void follow_if_same(std::string_view requirepass);
   // Returns a copy. If the user follows requirepass, the copy has that value as a fixed password.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
@@ -211,6 +212,12 @@ bool Users::remove(std::string_view name) {
   storage::append_row({.name = name}, storage::RowTail::kNothing, rows);
   change(rows);
   return true;
+}
+
+void Users::end_logins(std::string_view name) {
+  const std::optional<Row> row = row_of(name);
+  CHECK(row.has_value());
+  put_row(name, {host_.random() | 1, row->rules});
 }
 
 void Users::replace_all(const UserRules& users) {

@@ -76,6 +76,9 @@ class Users {
   void put(std::string_view name, std::string_view stored_rules);
   bool remove(std::string_view name);  // false: there is no such user
   void replace_all(const UserRules& users);
+  // Closes its connections at all nodes, as if it were removed and added. REQUIRES: it is in the
+  // log.
+  void end_logins(std::string_view name);
 
  private:
   struct Row {

@@ -24,7 +24,7 @@ size_t request_id_bytes(const storage::Keyspace& keyspace) {
        {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey, storage::kRegionTableKey,
         storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kRegionTimeKey,
         storage::kRegionVersionKey, storage::kRegionLeftKey, storage::kConflictsKey,
-        storage::kConflictCountKey, storage::kShardMapKey}) {
+        storage::kConflictCountKey, storage::kShardMapKey, storage::kCopiedPasswordKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

@@ -290,13 +290,13 @@ std::vector<Row> wal_rows() {
       {{"wal", "keep-bytes", "", kBytes, true, false, 0, kNoLimit, "",
         "Bytes of extra log to keep, with the snapshot before it."},
        &Options::keep_bytes},
-      {{"wal", "keep-undo-for", "", kSeconds, true, false, 0, kNoLimit, "",
+      {{"wal", "keep-moments-for", "", kSeconds, true, false, 0, kNoLimit, "",
         "Seconds for which a node without an archive keeps the snapshot and log that can undo the "
         "newest FLUSHALL or FLUSHDB, while the disk has room."},
-       &Options::keep_undo_for_s},
+       &Options::keep_moments_for_s},
       {{"wal", "keep-lsn", "", kInteger, true, false, 0, kNoLimit, "",
         "Setting this makes the node keep the snapshot and log that restore that lsn, for "
-        "keep-undo-for. It then reads 0 again."},
+        "keep-moments-for. It then reads 0 again."},
        &Options::keep_lsn},
       {{"wal", "max-uncommitted-bytes", "", kBytes, true, false, kMiB, kNoLimit, "",
         "Maximum log that is uncommitted, or waits for the leader's disk; above it, writes wait. "

@@ -164,7 +164,7 @@ struct Options {
   uint64_t segment_size = 64 << 20;
   uint64_t sector_size = 0;  // 0: what the device says
   int64_t keep_for_s = 0;
-  int64_t keep_undo_for_s = 86'400, keep_lsn = 0;
+  int64_t keep_moments_for_s = 86'400, keep_lsn = 0;
   uint64_t keep_bytes = 0;
   uint64_t max_uncommitted_bytes = 256 << 20;
   // [snapshot]

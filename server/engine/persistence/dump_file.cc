@@ -115,6 +115,13 @@ DumpOwner find_dump_owner(const DumpPlace& place) {
   return !own.empty() && checksum.value_or("") == own ? DumpOwner::kThisServer : DumpOwner::kOther;
 }
 
+bool has_dump_come_since(const DumpPlace& place, uint64_t unix_ms) {
+  const auto dump = place.files.times_of(path_beside_dump(place, place.name));
+  const auto lock = place.files.times_of(path_beside_dump(place, storage::kLockName));
+  return std::max(dump.created_ms, dump.written_ms) > unix_ms && lock.created_ms != 0 &&
+         lock.created_ms <= unix_ms && find_dump_owner(place) == DumpOwner::kOther;
+}
+
 absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(const DumpPlace& place,
                                                             const std::string& snapshot,
                                                             uint64_t max_bytes, DumpPace pace) {

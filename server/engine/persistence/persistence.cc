@@ -10,6 +10,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/dump.h"
+#include "server/engine/persistence/dump_file.h"
 #include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/region_fsync.h"
 #include "server/engine/persistence/sector_choice.h"
@@ -200,7 +201,24 @@ absl::Status Persistence::prepare_log(LoadedLog& result) {
   return absl::OkStatus();
 }
 
+// This is how a Redis is restored. Starting would make the dump look old to the next start.
+absl::Status Persistence::check_no_dump_waits(const LoadedLog& result) const {
+  const DumpPlace place{task_.host.file_system(), directory_.path, task_.options.dbfilename};
+  const bool is_empty =
+      task_.keyspace().keys_of_clients() == 0 && result.applied == result.log.last;
+  if (!is_empty || cluster().has_peers() || !task_.options.replicaof.empty() ||
+      !has_dump_come_since(place, result.time_ms)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(base::concat(
+      "it has no keys, and ", place.name,
+      " was put there since it was last used, but only a first "
+      "start imports. To restore that dump, discard kvorum's files (docs/migrate/importing.md, "
+      "Importing again). To start without keys, move the dump away"));
+}
+
 absl::Status Persistence::start_log(LoadedLog result) {
+  if (absl::Status status = check_no_dump_waits(result); !status.ok()) return status;
   if (absl::Status status = prepare_log(result); !status.ok()) return status;
   storage::FileSystem& files = task_.host.file_system();
   storage::WalOptions settings = wal_options(task_.options, task_.host, directory_, sector_bytes_);

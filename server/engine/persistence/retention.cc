@@ -96,7 +96,7 @@ void Retention::note_moments() {
   for (std::optional<KeptMoment>* moment : {&moments_.flush, &moments_.asked}) {
     if (!moment->has_value()) continue;
     const bool is_over =
-        (now_ms - (*moment)->since_unix_ms) / 1000 >= task_.options.keep_undo_for_s;
+        (now_ms - (*moment)->since_unix_ms) / 1000 >= task_.options.keep_moments_for_s;
     if (is_over || files_of_moment((*moment)->lsn).first_lsn == Lsn::max()) moment->reset();
   }
   if (!task_.options.archive.empty()) moments_.flush.reset();

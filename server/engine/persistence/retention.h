@@ -55,7 +55,7 @@ class Retention {
   // `keep-for`, `keep-bytes` or a follower that is far behind want, and at last copies that are
   // kept for people to read.
   void retire(uint64_t excess = 0);
-  // Keeps the data of this lsn for `keep-undo-for` from now on. False: it is gone already.
+  // Keeps the data of this lsn for `keep-moments-for` from now on. False: it is gone already.
   [[nodiscard]] bool keep_moment(storage::Lsn lsn);
   // For a disk that has too little room for the KeptMoments.
   void give_up_moments();

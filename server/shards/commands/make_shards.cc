@@ -77,6 +77,11 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
       .eviction = node.eviction(),
       .settings = settings_of_node(node),
       .make_durable = [&](storage::Lsn lsn) { return sync_on_majority(cluster, node.log(), lsn); },
+      .ask_start =
+          [&](const std::string& address) {
+            return cluster.start_probe().ask(address, cluster.identity().instance);
+          },
+      .own_start = cluster.start_number(),
       .on_slots_lost = [&] { tell_clients_of_loss(node); },
       .end_subscriptions =
           [&](const storage::SlotSet& slots) {

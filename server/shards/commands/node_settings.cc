@@ -9,6 +9,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/settings/edit_applier.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/password.h"
 #include "server/engine/access/user_comparison.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
@@ -17,6 +18,8 @@
 #include "server/engine/script_numbers.h"
 #include "server/engine/shared_options.h"
 #include "storage/keyspace/script_keys.h"
+#include "storage/keyspace/system_string.h"
+#include "storage/keyspace/users_key.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::server {
@@ -39,6 +42,8 @@ std::string digest_of_all(const SettingValues& values) {
   return digest_of_setting(pack_settings(values)).substr(0, kDigits);
 }
 
+std::string hex_hash_of(std::string_view text) { return hex_of_password(hash_password(text)); }
+
 class NodeSettings final : public OwnSettings {
  public:
   explicit NodeSettings(Node& node) : node_(node) {}
@@ -47,7 +52,8 @@ class NodeSettings final : public OwnSettings {
     return {users(password()), functions(), options(), replication()};
   }
   SettingDigests digests() override;
-  absl::Status take(const ShardSettings& wanted) override;
+  absl::Status take(const ShardSettings& wanted, OldLogins logins) override;
+  void follow_new_password() override;
   std::optional<std::string> find_weaker_user(const SettingValues& model) override;
   std::string missing_secret_error() override;
   bool members_agree() override { return members_share_password() || users("") == users("any"); }
@@ -64,7 +70,10 @@ class NodeSettings final : public OwnSettings {
   SettingValues options() const;
   SettingValues replication() const;
   absl::Status check_logins(const SettingValues& wanted) const;
-  void take_users(SettingValues wanted);
+  void take_users(SettingValues wanted, OldLogins logins);
+  std::string default_rules() const {
+    return node_.access().users().find(kDefaultUser)->stored_rules();
+  }
   void take_functions(const SettingValues& wanted);
   bool data_fits(const SettingValues& wanted) const;
   absl::Status take_options(const SettingValues& wanted);
@@ -168,12 +177,12 @@ std::string NodeSettings::missing_secret_error() {
 
 // --- Changing.
 
-absl::Status NodeSettings::take(const ShardSettings& wanted) {
+absl::Status NodeSettings::take(const ShardSettings& wanted, OldLogins logins) {
   if (!may_write_settings(node_)) return absl::UnavailableError("its leader cannot write its log");
   absl::Status status = take_replication(wanted.replication);
   if (absl::IsUnavailable(status)) return status;
   if (absl::Status kept = check_logins(wanted.users); kept.ok()) {
-    take_users(wanted.users);
+    take_users(wanted.users, logins);
   } else {
     status = std::move(kept);
   }
@@ -195,16 +204,45 @@ absl::Status NodeSettings::check_logins(const SettingValues& wanted) const {
       "SETUSER");
 }
 
-void NodeSettings::take_users(SettingValues wanted) {
-  if (!members_share_password()) return node_.access().users().replace_all(wanted);
-  if (wanted == users(password())) return;
+void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
+  const bool shared = members_share_password();
+  const SettingValues before = users(shared ? password() : ""), given = wanted;
+  if (shared && wanted == before) return;
   // So that a later change of requirepass still has its effect.
   std::string& rules = wanted[std::string(kDefaultUser)];
   User following = User::from_stored(rules);
-  following.follow_if_same(password());
+  if (shared) following.follow_if_same(password());
   if (following.with_own_password(password()).stored_text() == rules)
     rules = following.stored_text();
-  node_.access().users().replace_all(wanted);
+  Users& own = node_.access().users();
+  own.replace_all(wanted);
+  for (const auto& [name, old_rules] : before) {
+    if (logins == OldLogins::kEnd && given.contains(name) && given.at(name) != old_rules)
+      own.end_logins(name);
+  }
+  if (node_.cluster_status().version >= storage::kCopiedPasswordVersion &&
+      !User::from_stored(rules).follows_requirepass() &&
+      given.at(std::string(kDefaultUser)) != before.at(std::string(kDefaultUser))) {
+    node_.keys().changes().set_system_key(storage::kCopiedPasswordKey,
+                                          hex_hash_of(rules) + hex_hash_of(password()));
+  }
+}
+
+void NodeSettings::follow_new_password() {
+  const std::string_view note =
+      storage::system_string(node_.keyspace(), storage::kCopiedPasswordKey);
+  if (note.empty() || !may_write_settings(node_)) return;
+  // An ACL rule since then is the operator's word.
+  if (note.starts_with(hex_hash_of(default_rules()))) {
+    if (password().empty() || note.ends_with(hex_hash_of(password())) || !members_share_password())
+      return;
+    User user = User::from_stored(default_rules());
+    user.follow_requirepass();
+    node_.access().users().put(kDefaultUser, user.stored_text());
+  }
+  node_.keys().changes().set_system_key(storage::kCopiedPasswordKey, {});
+  node_.access().refresh();
+  node_.keys().changes().seal();
 }
 
 void NodeSettings::take_functions(const SettingValues& wanted) {

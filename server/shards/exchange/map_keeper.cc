@@ -76,6 +76,16 @@ bool MapKeeper::tick() {
   return true;
 }
 
+void MapKeeper::store_own_addresses() {
+  if (!may_change() || context_.task.log.record_open()) return;
+  const Shard& stored = state_.map()->shards[state_.map()->self];
+  const auto is_stored = [&](const ShardMember& member) {
+    return member.address.empty() || stored.has_member_at(member.address);
+  };
+  if (std::ranges::all_of(status_->sender.members, is_stored)) return;
+  change([this](ShardMap& map) { describe_self(status_->sender, map); });
+}
+
 Shard MapKeeper::describe_cluster() const {
   const ClusterView& cluster = context_.cluster;
   const auto& followers = cluster.replica().progress();

@@ -35,6 +35,8 @@ class MapKeeper {
   void add_shard(const storage::Shard& shard);
   // Logs what `edit` makes of the map. REQUIRES: this cluster has one.
   void change(absl::FunctionRef<void(storage::ShardMap&)> edit);
+  // Updates the addresses of this shard in its own map. REQUIRES: there is a map.
+  void store_own_addresses();
 
  private:
   [[nodiscard]] storage::Shard describe_cluster() const;

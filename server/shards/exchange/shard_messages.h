@@ -75,6 +75,7 @@ struct Needs {
   // The users' rules and the libraries' digests. No rules: only names are compared.
   SettingValues rules = {}, digests = {};
   bool shortest_numbers = false;  // script-numbers
+  bool no_eviction = false;
 };
 
 // Follows a Status that shows the attempt. The receiver answers when it is free.

@@ -72,9 +72,11 @@ void OrderExecutor::align(Pending& pending) const {
         welcomes && (parts_.state.map()->drained || kept_slots(*parts_.state.map()).any());
     if (welcomes) parts_.keeper.change([](storage::ShardMap& next) { next.drained = false; });
     const ShardSettings& settings = pending.order.settings;
-    status = keeps_own                ? absl::OkStatus()
-             : settings.users.empty() ? absl::FailedPreconditionError("the asked shard was removed")
-                                      : parts_.context.settings->take(settings);
+    status = keeps_own ? absl::OkStatus()
+             : settings.users.empty()
+                 ? absl::FailedPreconditionError("the asked shard was removed")
+                 : parts_.context.settings->take(settings,
+                                                 welcomes ? OldLogins::kEnd : OldLogins::kStay);
   }
   if (!absl::IsUnavailable(status)) {
     // A smaller cluster can still be added. The alarm tells of the options that it lacks.

@@ -150,13 +150,17 @@ void ShardLeader::announce() {
 bool ShardLeader::tick() {
   const bool sweeps = sweeper_.tick(incoming() != nullptr ? &incoming()->arrival() : nullptr);
   advance();
+  if (parts_.serving_map() != nullptr && keeper_.may_change())
+    context_.settings->follow_new_password();
   orders_.tick();
   relay_.tick();
   deployment_commands_.remove_if([](DeploymentCommand& each) { return !each.tick(); });
   const bool enrolled = enrols();
   if (enrolled) enrolment_->tick();
   if (enrolled && enrolment_->ended()) enrolment_ = nullptr;
-  if (std::exchange(addresses_of_, state_.changes()) != state_.changes() || enrolled)
+  const bool might_dial = std::exchange(may_dial_, copy_check_.tick());
+  if (std::exchange(addresses_of_, state_.changes()) != state_.changes() || enrolled ||
+      might_dial != may_dial_)
     choose_addresses();
   return sweeps || has_work();
 }
@@ -190,7 +194,7 @@ void ShardLeader::tell_status() {
 void ShardLeader::choose_addresses() {
   addresses_.clear();
   if (const storage::ShardMap* const map = state_.map();
-      map != nullptr && map->serves_with_others()) {
+      map != nullptr && map->serves_with_others() && may_dial_) {
     for (const storage::Shard& shard : map->shards) {
       if (&shard == &map->shards[map->self] || map->is_gone(shard)) continue;
       for (const storage::ShardMember& member : shard.members) addresses_.push_back(member.address);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "server/engine/log/log_fence.h"
+#include "server/shards/leader/copy_check.h"
 #include "server/shards/leader/deployment_command.h"
 #include "server/shards/leader/enrolment.h"
 #include "server/shards/leader/message_relay.h"
@@ -82,6 +83,7 @@ class ShardLeader {
   ShardLinks links_;
   MessageRelay relay_;
   const LeaderParts parts_{context_, state_, keeper_, links_};
+  CopyCheck copy_check_{parts_};
   MoveSender sender_{parts_};
   MoveReceiver receiver_{parts_};
   KeySweeper sweeper_{parts_};
@@ -92,6 +94,7 @@ class ShardLeader {
   std::unique_ptr<Enrolment> enrolment_;
   std::vector<std::string> addresses_;
   uint64_t addresses_of_ = 0;  // ShardState::changes()
+  bool may_dial_ = false;      // says copy_check_
   shard_link::Figures figures_;
   int64_t figures_due_us_ = 0;
 };

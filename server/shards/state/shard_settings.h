@@ -26,6 +26,9 @@ using SettingDigests = std::array<std::string, 4>;
 inline constexpr std::array<std::string_view, 4> kSettingParts = {"users", "functions", "options",
                                                                   "replication"};
 
+// What becomes of the connections of a user whose rules change.
+enum class OldLogins : uint8_t { kStay, kEnd };
+
 // This shard's own. REQUIRES: this node leads.
 class OwnSettings {
  public:
@@ -35,7 +38,10 @@ class OwnSettings {
   [[nodiscard]] virtual SettingDigests digests() = 0;
   // Replaces this shard's settings through its log. kUnavailable: call it again. kOutOfRange: it
   // has taken all but the options that do not fit its members.
-  [[nodiscard]] virtual absl::Status take(const ShardSettings& wanted) = 0;
+  [[nodiscard]] virtual absl::Status take(const ShardSettings& wanted, OldLogins logins) = 0;
+  // A password that take() has copied holds only until all members have a new requirepass.
+  // REQUIRES: the leader may write.
+  virtual void follow_new_password() = 0;
   // A user whom some member would allow more than these users do.
   [[nodiscard]] virtual std::optional<std::string> find_weaker_user(const SettingValues& model) = 0;
   // Why a member could not link with other shards as the leader; empty: none is known.

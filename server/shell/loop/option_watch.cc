@@ -11,6 +11,8 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/shared_options.h"
+#include "storage/keyspace/system_string.h"
+#include "storage/keyspace/users_key.h"
 
 namespace kvorum::server {
 namespace {
@@ -100,7 +102,9 @@ std::string OptionWatch::set(const OptionValues& values) {
   std::vector<std::string_view> command = {"config", "set"};
   for (const auto& [name, value] : values) command.insert(command.end(), {name, value});
   if (std::string error = node_.shared_options().refusal_of(command); !error.empty()) return error;
-  if (node_.shared_options().logged_password(command).has_value()) {
+  const bool is_copied =
+      !storage::system_string(node_.keyspace(), storage::kCopiedPasswordKey).empty();
+  if (!is_copied && node_.shared_options().logged_password(command).has_value()) {
     return "an ACL rule has given the user default other passwords";
   }
   const OptionChanges changes = read_option_changes(node_.options(), command, OptionScope::kNode);

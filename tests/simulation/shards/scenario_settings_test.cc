@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <string>
 
 #include "server/engine/access/access.h"
@@ -38,6 +39,47 @@ TEST(ShardSettingsTest, AnAddedShardGetsTodaysSettings) {
     EXPECT_EQ(b.ask("CONFIG GET max-clock-drift-ms") == "[max-clock-drift-ms 777]", nodes > 1);
     EXPECT_THAT(a.ask("SHARD LIST"), testing::ContainsRegex("link up.* differs \\]\\]$"));
   }
+}
+
+TEST(ShardSettingsTest, ConnectionsFromBeforeAShardGotItsPasswordEnd) {
+  ShardScenario story({1, 3});
+  RegionClient a = story.client(kA);
+  for (const char* command : {"SHARD CREATE", "ACL SETUSER default >new"})
+    EXPECT_EQ(a.ask(command), "OK");
+  std::deque<RegionClient> early;
+  for (const auto& node : story.site(kB).nodes())
+    EXPECT_EQ(early.emplace_back(story.federation(), node->id()).ask("PING"), "PONG");
+  EXPECT_EQ(a.ask("SHARD ADD node-21:7000"), "OK");
+  story.run_ms(500);
+  for (RegionClient& client : early) EXPECT_NE(client.ask("PING"), "PONG");
+  for (const auto& node : story.site(kB).nodes()) {
+    RegionClient client(story.federation(), node->id());
+    EXPECT_EQ(client.ask("AUTH new"), "OK");
+    EXPECT_EQ(client.ask("FLUSHALL"), "OK");
+  }
+}
+
+TEST(ShardSettingsTest, ACopiedPasswordHoldsUntilAllNodesHaveANewRequirepass) {
+  ShardScenario story({1, 3});
+  RegionClient a = story.client(kA);
+  for (const char* command :
+       {"SHARD CREATE", "CONFIG SET requirepass old", "SHARD ADD node-21:7000"})
+    EXPECT_EQ(a.ask(command), "OK");
+  for (const auto& node : story.site(kB).nodes()) {
+    EXPECT_EQ(story.ask(kB, "AUTH old"), "OK");
+    node->set_option("requirepass", "new");
+    story.run_ms(500);
+  }
+  EXPECT_THAT(story.ask(kB, "AUTH old"), StartsWith("-WRONGPASS"));
+  EXPECT_EQ(story.ask(kB, "AUTH new"), "OK");
+}
+
+TEST(ShardSettingsTest, KeysThatAreNeverEvictedDoNotMoveIntoACache) {
+  MoveScenario story({1, 1});
+  EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 50mb maxmemory-policy volatile-lru"), "OK");
+  EXPECT_THAT(story.move(), HasSubstr("may evict the moved keys"));
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory-policy volatile-lru"), "OK");
+  EXPECT_EQ(story.move(), story.kSuccess);
 }
 
 TEST(ShardSettingsTest, NoKeyMovesToWeakerProtection) {

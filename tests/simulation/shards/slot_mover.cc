@@ -29,8 +29,8 @@ Words SlotMover::draw_move(size_t slot) {
 }
 
 Words SlotMover::draw_deployment_command() {
-  Words words = {
-      "SHARD", random_.pick(std::array{"REBALANCE", "STOP", "DRAIN", "DRAIN", "REMOVE", "REMOVE"})};
+  Words words = {"SHARD", random_.pick(std::array{"REBALANCE", "STOP", "DRAIN", "DRAIN", "REMOVE",
+                                                  "REMOVE", "ALIGN"})};
   if (words[1] == "DRAIN" || words[1] == "REMOVE")
     words.push_back(address_of(any_node_of(federation_, random_).id()));
   return words;

@@ -1,5 +1,5 @@
 // An operator who moves the clients' slots back and forth all the time, cancels some moves, and
-// drains, removes and adds shards.
+// drains, removes, adds and aligns shards.
 #pragma once
 
 #include "tests/simulation/shards/ownership_checker.h"

@@ -43,9 +43,9 @@ TEST_F(RetentionTest, KeepsALogFromItsBeginningUntilASnapshotIsOldEnough) {
   EXPECT_GT(node->log().wal().oldest_lsn(), storage::Lsn{1}) << "the first one is old enough now";
 }
 
-class UndoRetentionTest : public NodeFixture {
+class KeptMomentTest : public NodeFixture {
  protected:
-  UndoRetentionTest() {
+  KeptMomentTest() {
     set_option("snapshot-interval", "0");
     set_option("segment-size", "1mb");
     restart();
@@ -75,7 +75,7 @@ class UndoRetentionTest : public NodeFixture {
   storage::Lsn before_{0};
 };
 
-TEST_F(UndoRetentionTest, AFlushCanBeUndoneForADayThroughRestartsAndSnapshots) {
+TEST_F(KeptMomentTest, AFlushCanBeUndoneForADayThroughRestartsAndSnapshots) {
   run({"FLUSHALL"});
   restart();
   write_and_snapshot();
@@ -95,7 +95,7 @@ TEST_F(UndoRetentionTest, AFlushCanBeUndoneForADayThroughRestartsAndSnapshots) {
   EXPECT_EQ(read_kept_moments(host.disk, options.values().data_dir).value(), KeptMoments());
 }
 
-TEST_F(UndoRetentionTest, ANewerFlushTakesItsPlace) {
+TEST_F(KeptMomentTest, ANewerFlushTakesItsPlace) {
   run({"FLUSHALL"});
   write_and_snapshot();
   run({"FLUSHALL"});
@@ -104,15 +104,15 @@ TEST_F(UndoRetentionTest, ANewerFlushTakesItsPlace) {
   EXPECT_EQ(snapshots().size(), 2u);
 }
 
-TEST_F(UndoRetentionTest, AnOptionTurnsItOff) {
-  run({"CONFIG", "SET", "keep-undo-for", "0"});
-  EXPECT_THAT(keep(before_), testing::HasSubstr("keep-undo-for is 0"));
+TEST_F(KeptMomentTest, AnOptionTurnsItOff) {
+  run({"CONFIG", "SET", "keep-moments-for", "0"});
+  EXPECT_THAT(keep(before_), testing::HasSubstr("keep-moments-for is 0"));
   run({"FLUSHALL"});
   write_and_snapshot();
   EXPECT_FALSE(can_restore());
 }
 
-TEST_F(UndoRetentionTest, ItGivesWayLongBeforeTheDiskIsFull) {
+TEST_F(KeptMomentTest, ItGivesWayLongBeforeTheDiskIsFull) {
   host.disk.set_capacity(100 << 20);
   run({"FLUSHALL"});
   int rounds = 0;
@@ -123,7 +123,7 @@ TEST_F(UndoRetentionTest, ItGivesWayLongBeforeTheDiskIsFull) {
   EXPECT_THAT(rounds, testing::AllOf(testing::Gt(4), testing::Lt(15)));
 }
 
-TEST_F(UndoRetentionTest, AnAskedMomentOutlastsRestartsAndLaterFlushes) {
+TEST_F(KeptMomentTest, AnAskedMomentOutlastsRestartsAndLaterFlushes) {
   run({"DEL", "wanted"});
   EXPECT_EQ(keep(before_), "+OK\r\n");
   EXPECT_EQ(options.values().keep_lsn, 0) << "CONFIG REWRITE would save it";
@@ -152,7 +152,7 @@ TEST(KeptMomentsTest, TheOldFileStaysIfTheNewOneCannotBeMade) {
   EXPECT_EQ(read_kept_moments(disk, "data").value(), old);
 }
 
-TEST_F(UndoRetentionTest, AMomentThatIsGoneIsRefusedAndDisplacesNothing) {
+TEST_F(KeptMomentTest, AMomentThatIsGoneIsRefusedAndDisplacesNothing) {
   run({"FLUSHALL"});
   write_and_snapshot();
   EXPECT_THAT(keep(snapshots().front().lsn.previous()), testing::HasSubstr("does not have"));

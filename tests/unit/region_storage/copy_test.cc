@@ -249,7 +249,7 @@ TEST_F(CopySourceTest, ItHasASnapshotTakenOnlyIfThereIsNoneThatIsNewEnough) {
 TEST_F(CopySourceTest, ItsFileIsNotReusedWhileItIsRead) {
   constexpr size_t kBytes = 14 * SnapshotCopy::kPartBytes;
   const storage::Lsn lsn = begin(kBytes);
-  ASSERT_TRUE(leads->options.set(*OptionTable::find("keep-undo-for"), "0").ok());
+  ASSERT_TRUE(leads->options.set(*OptionTable::find("keep-moments-for"), "0").ok());
   log_effects({{.database = 2, .key = "behind", .value = "it"}});
   const storage::Lsn cut = snapshot(*leads);
   const auto source =
