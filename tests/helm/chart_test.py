@@ -64,6 +64,13 @@ class Rendered:
     def job(self, name):
         return self.one("Job", f"kvorum-{name}")["spec"]["template"]
 
+    def hooks_of(self, event):
+        """In the order in which helm runs them."""
+        hooks = [each for each in self.objects
+                 if event in annotation(each, "helm.sh/hook").split(",")]
+        return sorted(hooks, key=lambda each: (int(annotation(each, "helm.sh/hook-weight")),
+                                               each["metadata"]["name"]))
+
     def flags_of(self, name):
         return arguments_of(self.one("StatefulSet", name)["spec"]["template"])
 
@@ -73,6 +80,10 @@ class Rendered:
     def one(self, kind, name=None):
         (found,) = [each for each in self.all(kind) if name in (None, each["metadata"]["name"])]
         return found
+
+
+def annotation(target, name):
+    return target["metadata"].get("annotations", {}).get(name, "")
 
 
 def arguments_of(pod):
@@ -214,7 +225,7 @@ class Chart(unittest.TestCase):
                           "hookAnnotations": {"sidecar": "no"}})
         pods = (chart.template, *chart.hooks)
         self.assertEqual([pod["metadata"]["annotations"]["sidecar"] for pod in pods],
-                         ["yes", "no", "no", "no"])
+                         ["yes", "no", "no", "no", "no"])
         for pod in pods:
             self.assertNotIn("runAsUser", pod["spec"]["securityContext"])
             self.assertTrue(pod["spec"]["securityContext"]["runAsNonRoot"])
@@ -500,10 +511,20 @@ class Shards(unittest.TestCase):
 
     def test_every_revision_empties_the_shards_that_it_lacks(self):
         for count, next_shard in ((0, 2), (1, 2), (3, 4)):
-            (pod,) = Rendered({"shards": count}).jobs("shrink")
-            self.assertEqual(option_sources(pod)[-1]["name"], f"kvorum-shard{next_shard}-peers")
-            lists = [each for each in arguments_of(pod) if each.startswith("1=")]
-            self.assertEqual(len(lists), next_shard - 1)
+            for pod in map(Rendered({"shards": count}).job, ("shrink", "drain")):
+                self.assertEqual(option_sources(pod)[-1]["name"], f"kvorum-shard{next_shard}-peers")
+                lists = [each for each in arguments_of(pod) if each.startswith("1=")]
+                self.assertEqual(len(lists), next_shard - 1)
+
+    def test_all_jobs_ask_before_any_acts(self):
+        chart = Rendered({"shards": 2})
+        for event, asks, acts in (("pre-upgrade", "members", "resize"),
+                                  ("pre-rollback", "rollback", "revert")):
+            names = [each["metadata"]["name"].removeprefix("kvorum-")
+                     for each in chart.hooks_of(event) if each["kind"] == "Job"]
+            self.assertCountEqual(names[-6:-3], [asks, f"shard2-{asks}", "shrink"])
+            self.assertCountEqual(names[-3:-1], [acts, f"shard2-{acts}"])
+            self.assertEqual(names[-1], "drain")
 
     def test_rebalancing_can_be_turned_off(self):
         for rebalance in (False, True):

@@ -22,6 +22,12 @@ from chart_test import ROOT, SKIPPED, Rendered
 PROGRAMS = Path(os.environ.get("KVORUM_PROGRAMS", ROOT / "build/release")).resolve()
 RESTART = {"podAnnotations": {"restart": "now"}}
 TLS = {"secretName": "certificate"}
+# Each Job that asks about the members, and the one that then acts.
+ACTS = {"members": "resize", "rollback": "revert"}
+
+
+def with_acting_jobs(*cases):
+    return [*cases, *((ACTS[name], *rest) for name, *rest in cases)]
 
 
 def write_certificate(folder):
@@ -36,7 +42,7 @@ def environment(container, installed):
     maps = [] if installed is None else Rendered(installed).all("ConfigMap")
     data = {each["metadata"]["name"]: each["data"] for each in maps}
     variables = {}
-    for each in container["env"]:
+    for each in container.get("env", []):
         if "value" in each:
             variables[each["name"]] = each["value"]
         elif "secretKeyRef" in each["valueFrom"]:
@@ -61,16 +67,20 @@ class Hooks(unittest.TestCase):
         return holder.getsockname()[1]
 
     @contextlib.contextmanager
-    def job(self, name, values, installed, more_users=b"", ports=None):
+    def job(self, name, values, installed, more_users=b"", ports=None, old_image=False,
+            leaving=None):
         """Yields the result. Paths lead into self.folder, and nodes' addresses to unused ports."""
         self.folder = folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        chart = Rendered({**values, "hookTimeoutSeconds": 1})
+        chart = Rendered({"hookTimeoutSeconds": 1, **values})
         for each in ("run/kvorum/options", "run/kvorum/users", "tmp", "data"):
             (folder / each).mkdir(parents=True)
         users = chart.one("Secret", "kvorum-new-users")["data"]["aclfile"]
         (folder / "run/kvorum/users/aclfile").write_bytes(base64.b64decode(users) + more_users)
         (folder / "rclone").write_text(f"#!/bin/sh\ntouch {folder}/rclone-ran\n")
         (folder / "rclone").chmod(0o755)
+        if old_image:
+            (folder / "kvorum-ctl").write_text('#!/bin/sh\n[ "$1" = --help ] || echo "ran $*"\n')
+            (folder / "kvorum-ctl").chmod(0o755)
         if values.get("tls") == TLS:
             write_certificate(folder / "run/kvorum/tls")
         (container,) = chart.job(name)["spec"]["containers"]
@@ -86,6 +96,8 @@ class Hooks(unittest.TestCase):
             variables["INSTALLED_PEERS"] = local(variables["INSTALLED_PEERS"])
             if name != "settings":
                 (folder / "run/kvorum/options/peers").write_text(variables["INSTALLED_PEERS"])
+        if leaving:
+            (folder / "run/kvorum/options/peers").write_text(local(leaving))
         command = list(map(local, container["command"] + container["args"]))
         if name == "settings":
             port = "--tls-port" if "--port=0" in command else "--port"
@@ -97,6 +109,65 @@ class Hooks(unittest.TestCase):
         finally:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 os.kill(int((folder / "pid").read_text()), signal.SIGKILL)
+
+    def start_cluster(self):
+        """Returns the ports and the processes of three nodes, by their ids."""
+        ports, nodes = {number: self.reserve_port() for number in "123"}, {}
+        peers = ",".join(f"{number}=127.0.0.1:{port}" for number, port in ports.items())
+        for number, port in ports.items():
+            folder = self.enterContext(tempfile.TemporaryDirectory())
+            nodes[number] = self.enterContext(subprocess.Popen(
+                [PROGRAMS / "kvorum-server", f"--id={number}", f"--port={port}", f"--peers={peers}",
+                 "--bind=127.0.0.1", "--cluster-secret=secret", "--members-follow-peers=yes",
+                 "--cluster-id=test", f"--data-dir={folder}/data"],
+                cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+            self.addCleanup(nodes[number].kill)
+        self.wait_for_members(ports, "123")
+        return ports, nodes
+
+    def wait_for_members(self, ports, numbers):
+        peers = ",".join(f"{number}=127.0.0.1:{ports[number]}" for number in numbers)
+        result = subprocess.run([PROGRAMS / "kvorum-ctl", "check", "--timeout", "30", peers],
+                                capture_output=True, text=True)
+        self.assertEqual(result.returncode, 0, result.stderr)
+
+    def test_the_members_change_only_in_the_job_that_acts(self):
+        for asks, acts in ACTS.items():
+            ports, _ = self.start_cluster()
+            for name, members in ((asks, "123"), (acts, "12")):
+                values = {"replicas": 2, "hookTimeoutSeconds": 40}
+                with self.job(name, values, {}, ports=ports) as result:
+                    self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+                    self.assertIn("plan: MEMBER REMOVE 3", result.stdout)
+                self.wait_for_members(ports, members)
+
+    def test_a_node_that_is_down_stops_restarts_when_asking_and_nothing_else(self):
+        ports, nodes = self.start_cluster()
+        nodes["1"].kill()
+        nodes["1"].wait()
+        # The Job that acts returns once the two others have a leader.
+        with self.job("resize", {"hookTimeoutSeconds": 30}, {}, ports=ports) as result:
+            self.assertIn("the members are 1=", result.stdout)
+        for values, status in ((RESTART, 1), ({}, 0)):
+            patient = {**values, "hookTimeoutSeconds": 5}
+            with self.job("members", patient, {}, ports=ports) as result:
+                self.assertIn("would leave no majority", result.stdout)
+                self.assertEqual(result.returncode, status)
+
+    def test_the_shrink_job_makes_a_dry_run(self):
+        ports, _ = self.start_cluster()
+        for name, is_dry in (("shrink", True), ("drain", False)):
+            with self.job(name, {}, {}, ports=ports, leaving="1=kvorum-shard2-1:6379") as result:
+                self.assertEqual(result.returncode, 0, result.stderr)
+                self.assertEqual("dry run" in result.stdout, is_dry)
+
+    def test_an_image_without_dry_runs_acts_only_in_the_job_that_acts(self):
+        for asks, acts in (*ACTS.items(), ("shrink", "drain")):
+            for name in (asks, acts):
+                with self.job(name, {}, {}, old_image=True) as result:
+                    self.assertEqual(result.returncode, 0, result.stderr)
+                    self.assertIn("not asked" if name == asks else "ran ", result.stdout)
+                    self.assertEqual("ran " in result.stdout, name == acts)
 
     def test_bad_settings_and_users_are_refused(self):
         for values, reason in (
@@ -147,7 +218,7 @@ class Hooks(unittest.TestCase):
                 self.assertEqual((result.returncode, result.stdout), (0, "no pod will restart\n"))
 
     def test_no_answer_refuses_only_an_upgrade_that_restarts_pods(self):
-        for name, values, installed, status in (
+        for name, values, installed, status in with_acting_jobs(
             ("members", RESTART, {}, 1),
             ("members", RESTART, None, 0),
             ("members", {**RESTART, "checks": {"restarts": False}}, {}, 0),
@@ -163,7 +234,7 @@ class Hooks(unittest.TestCase):
         threading.Thread(target=server.serve_forever).start()
         self.addCleanup(server.shutdown)
         ports = {"2": server.server_address[1]}
-        for name, values, status in (
+        for name, values, status in with_acting_jobs(
             ("rollback", RESTART, 1), ("rollback", {}, 0),
             ("members", {**RESTART, "checks": {"restarts": False}}, 0),
         ):
@@ -173,7 +244,7 @@ class Hooks(unittest.TestCase):
 
     def test_only_a_repair_that_removes_no_node_needs_no_leader(self):
         one = {"replicas": 1}
-        for name, values, installed, status in (
+        for name, values, installed, status in with_acting_jobs(
             ("rollback", {}, one, 0), ("members", {"checks": {"restarts": False}}, one, 0),
             ("rollback", one, {}, 1), ("members", {}, one, 1),
         ):

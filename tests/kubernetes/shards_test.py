@@ -13,7 +13,7 @@ class Shards(ShardsTest):
         with self.step("refused shrink"):
             self.node("kvorum-shard3-1").function_load(LIBRARY)
             self.release.refused_upgrade(shards=2)
-            self.assertRegex(self.namespace.kubectl("logs", "job/kvorum-shrink").stdout,
+            self.assertRegex(self.namespace.kubectl("logs", "job/kvorum-drain").stdout,
                              "could not move slots .*shop")
             self.check_slots(5461, 5461, 5462)
         with self.step("shrink"):

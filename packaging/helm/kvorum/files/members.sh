@@ -6,8 +6,16 @@ guard=no
 if [ -n "$INSTALLED_PEERS" ] && [ "$INSTALLED_PODS" != "$WANTED_PODS" ]; then
   guard=$CHECK_RESTARTS
 fi
-# An image of 0.5.0 lacks this flag.
-if [[ $guard = yes && $(kvorum-ctl --help) = *--before-restarts* ]]; then
+# An image of 0.5.0 lacks both flags, and one of 0.6.0 the first.
+help=$(kvorum-ctl --help) || exit
+if [[ $ONLY_ASKS = yes ]]; then
+  if [[ $help != *--dry-run* ]]; then
+    echo "not asked: this image has no --dry-run, so the Job that acts makes the checks"
+    exit 0
+  fi
+  set -- "$@" --dry-run
+fi
+if [[ $guard = yes && $help = *--before-restarts* ]]; then
   set -- "$@" --before-restarts
 fi
 # A rollback or repair may itself restore the leader or the login. If it removes no node, it goes on
@@ -20,13 +28,15 @@ fi
 trap 'kill $! 2>/dev/null && wait $!' EXIT
 while IFS= read -r "${brief_wait[@]}" line; do
   echo "$line"
-  if [[ $line = "the members are "* ]]; then
-    # All that kvorum-ctl has left to do is to wait until restarts are safe.
+  # A dry run does not print the first of these lines.
+  if [[ $line = "the members are "* || $line = "waiting: a restart of "* ||
+    $line = "waiting: could not ask how many voters "* ]]; then
+    # kvorum-ctl now waits until restarts are safe. Without the guard, that is its last step.
     [ "$guard" = yes ] || exit 0
     brief_wait=()
   fi
   # A leader has answered and objects, which even a repair must respect.
-  [[ $line != "waiting: a restart of "* && $line != *": ERR "* ]] || brief_wait=()
+  [[ $line != *": ERR "* ]] || brief_wait=()
   last_line=$line
   if [[ $guard = yes && $NEEDS_LEADER = yes && $line = "no leader answers"* ]]; then
     echo "refused: could not ask whether the pods can restart safely." \

@@ -2,7 +2,7 @@
 The `spec` of a pod that runs kvorum-ctl. Takes (list ROOT SUBCOMMAND ARGUMENT...).
 
 The nodes may be one tls.mode ahead of the hook, or behind it. So it uses TLS for `peers` and `only`,
-and plain text otherwise.
+and plain text otherwise. With `.asks`, it makes a dry run.
 */}}
 {{- define "kvorum.hookPodSpec" -}}
 {{- $root := first . -}}
@@ -17,6 +17,9 @@ containers:
       {{- include "kvorum.rolloutEnv" $root | nindent 6 }}
       - {name: CHECK_RESTARTS, value: {{ include "kvorum.text" (dig "checks" "restarts" true (omit $root.Values)) | quote }}}
       - {name: NEEDS_LEADER, value: {{ include "kvorum.text" $root.needsLeader | quote }}}
+      - {name: ONLY_ASKS, value: {{ include "kvorum.text" (not (empty $root.asks)) | quote }}}
+    {{- else if $root.asks }}
+    {{- include "kvorum.script" (list $root "ask.sh") | nindent 4 }}
     {{- else }}
     command: [kvorum-ctl]
     {{- end }}
@@ -55,13 +58,16 @@ volumes:
   {{- end }}
 {{- end -}}
 
-{{/* A Job that runs kvorum-ctl. Takes (list HOOKS ROOT SUBCOMMAND ARGUMENT...). */}}
+{{/*
+A Job that runs kvorum-ctl. Takes (list HOOKS ROOT NAME WEIGHT SUBCOMMAND ARGUMENT...).
+
+Before an upgrade or rollback, the Jobs up to weight 0 only ask, so that a refusal at one shard leaves
+all shards as they are. The members change at weight 1, and slots move at 2.
+*/}}
 {{- define "kvorum.hookJob" -}}
-{{- /* Slots move only when the other hooks have found no reason to refuse the upgrade. */ -}}
-{{- $weight := has (index . 2) (list "shrink" "rebalance") | ternary 1 0 -}}
-{{ include "kvorum.hookJobHead" (append (slice . 0 3) $weight) }}
+{{ include "kvorum.hookJobHead" (slice . 0 4) }}
   template:
-    {{- include "kvorum.jobTemplate" (rest .) | nindent 4 }}
+    {{- include "kvorum.jobTemplate" (prepend (slice . 4) (index . 1)) | nindent 4 }}
 {{- end -}}
 
 {{/* A Job without its pod template. Takes (list HOOKS ROOT NAME WEIGHT). */}}

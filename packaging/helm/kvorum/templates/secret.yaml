@@ -25,5 +25,5 @@ data:
 {{- /* The kubelet takes up to a minute to update the files. Make helm wait for the new password. */}}
 {{- define "kvorum.checkJob" -}}
 ---
-{{ include "kvorum.hookJob" (list "post-upgrade" . "check" "--timeout" .Values.hookTimeoutSeconds) }}
+{{ include "kvorum.hookJob" (list "post-upgrade" . "check" 0 "check" "--timeout" .Values.hookTimeoutSeconds) }}
 {{- end }}

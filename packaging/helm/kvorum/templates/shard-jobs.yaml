@@ -3,11 +3,14 @@
 
 {{- /*
 Empties the shards that helm is about to delete, or refuses the upgrade. It acts only if the next shard
-still has its ConfigMap. A rollback runs the hooks of its target, so every revision has this one.
+still has its ConfigMap. A rollback runs the hooks of its target, so every revision has these.
 */ -}}
 {{- $next := include "kvorum.shardName" (set (omit . "shard") "shard" (len $lists | add1)) -}}
-{{- $shrink := list (set (omit . "peersOf") "peersOf" $next) "shrink" "--leaving" "/run/kvorum/options/peers" -}}
-{{ include "kvorum.hookJob" (concat (list "pre-upgrade,pre-rollback") $shrink $arguments) }}
+{{- $root := set (omit .) "peersOf" $next -}}
+{{- $shrink := concat (list "shrink" "--leaving" "/run/kvorum/options/peers") $arguments -}}
+{{ include "kvorum.hookJob" (concat (list "pre-upgrade,pre-rollback" (set (omit $root) "asks" true) "shrink" 0) $shrink) }}
+---
+{{ include "kvorum.hookJob" (concat (list "pre-upgrade,pre-rollback" $root "drain" 2) $shrink) }}
 
 {{- if .Values.shards }}
 {{- /*
@@ -30,5 +33,5 @@ spec:
 
 {{- if and .Values.shards (dig "rebalance" true (omit .Values)) }}
 ---
-{{ include "kvorum.hookJob" (concat (list "post-install,post-upgrade,post-rollback" . "rebalance") $arguments) }}
+{{ include "kvorum.hookJob" (concat (list "post-install,post-upgrade,post-rollback" . "rebalance" 2 "rebalance") $arguments) }}
 {{- end }}
