@@ -37,10 +37,11 @@ def write_certificate(folder):
         (folder / f"node.{suffix}").rename(folder / f"tls.{suffix}")
 
 
-def environment(container, installed):
+def environment(container, installed, deleted=None):
     """`installed` has the values of the running release, or is None if there is none."""
     maps = [] if installed is None else Rendered(installed).all("ConfigMap")
     data = {each["metadata"]["name"]: each["data"] for each in maps}
+    data.pop(deleted, None)
     variables = {}
     for each in container.get("env", []):
         if "value" in each:
@@ -68,7 +69,7 @@ class Hooks(unittest.TestCase):
 
     @contextlib.contextmanager
     def job(self, name, values, installed, more_users=b"", ports=None, old_image=False,
-            leaving=None):
+            leaving=None, deleted=None):
         """Yields the result. Paths lead into self.folder, and nodes' addresses to unused ports."""
         self.folder = folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         chart = Rendered({"hookTimeoutSeconds": 1, **values})
@@ -84,7 +85,7 @@ class Hooks(unittest.TestCase):
         if values.get("tls") == TLS:
             write_certificate(folder / "run/kvorum/tls")
         (container,) = chart.job(name)["spec"]["containers"]
-        variables = environment(container, installed)
+        variables = environment(container, installed, deleted)
         ports = {number: self.reserve_port() for number in "123"} | (ports or {})
 
         def local(word):
@@ -216,6 +217,29 @@ class Hooks(unittest.TestCase):
         for installed in (None, values):
             with self.job("settings", values, installed) as result:
                 self.assertEqual((result.returncode, result.stdout), (0, "no pod will restart\n"))
+
+    def test_a_deleted_list_of_peers_turns_no_check_off(self):
+        for name, reason in (("settings", "must be a memory value"), ("members", "could not ask")):
+            values = {"settings": {"maxmemory": "1Gi"}}
+            with self.subTest(name), self.job(name, values, {}, deleted="kvorum-peers") as result:
+                self.assertEqual(result.returncode, 1)
+                self.assertIn(reason, result.stdout + result.stderr)
+
+    def test_an_image_that_cannot_check_restarts_says_so(self):
+        with self.job("resize", {**RESTART, "replicas": 2}, {}, old_image=True) as result:
+            self.assertIn("cannot check restarts", result.stdout)
+
+    def test_a_rollback_skips_a_stage_of_tls_only_if_the_cluster_is_down(self):
+        running, _ = self.start_cluster()
+        for mode, ports, old_image, status in (
+            ("accept", running, False, 0), ("peers", running, False, 1),
+            ("peers", running, True, 1), ("peers", None, False, 0),
+        ):
+            installed = {"tls": {**TLS, "mode": mode}}
+            with self.subTest((mode, ports, old_image)), self.job(
+                    "rollback", {}, installed, ports=ports, old_image=old_image) as result:
+                self.assertEqual(result.returncode, status, result.stdout + result.stderr)
+                self.assertEqual("one stage at a time" in result.stdout, status == 1)
 
     def test_no_answer_refuses_only_an_upgrade_that_restarts_pods(self):
         for name, values, installed, status in with_acting_jobs(

@@ -3,7 +3,7 @@
 # hooks. The node ends with the container. kvorum.rolloutEnv in _hooks.tpl explains the variables.
 
 # requirepass-overlap restarts no pod, but the image must still support it.
-if [[ -z $INSTALLED_PEERS ||
+if [[ -z $INSTALLED_PEERS$INSTALLED_PODS ||
   ($INSTALLED_PODS = "$WANTED_PODS" && $* != *--requirepass-overlap=*) ]]; then
   echo "no pod will restart"
   exit 0

@@ -18,6 +18,12 @@ containers:
       - {name: CHECK_RESTARTS, value: {{ include "kvorum.text" (dig "checks" "restarts" true (omit $root.Values)) | quote }}}
       - {name: NEEDS_LEADER, value: {{ include "kvorum.text" $root.needsLeader | quote }}}
       - {name: ONLY_ASKS, value: {{ include "kvorum.text" (not (empty $root.asks)) | quote }}}
+      {{- if and $root.asks $root.rollsBack }}
+      - {name: WANTED_TLS, value: {{ include "kvorum.tlsStage" $root | quote }}}
+      - name: INSTALLED_TLS
+        valueFrom:
+          configMapKeyRef: {name: {{ include "kvorum.shardName" $root }}-pods, key: tls-stage, optional: true}
+      {{- end }}
     {{- else if $root.asks }}
     {{- include "kvorum.script" (list $root "ask.sh") | nindent 4 }}
     {{- else }}
@@ -131,7 +137,8 @@ command:
 Tells a hook whether pods will restart. It needs no `lookup`, so it also holds for a rollback.
   WANTED_PODS      the checksum of this revision's pod template
   INSTALLED_PODS   the checksum of the installed one; unset if that is unknown
-  INSTALLED_PEERS  unset if the shard is not installed yet
+  INSTALLED_PEERS  the installed list of nodes
+The shard counts as installed if either of the last two is set, since a ConfigMap may have been deleted.
 */}}
 {{- define "kvorum.rolloutEnv" -}}
 - {name: WANTED_PODS, value: {{ include "kvorum.nodePodChecksum" . | quote }}}

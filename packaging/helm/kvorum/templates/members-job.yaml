@@ -12,7 +12,7 @@ in a rollback, or if Kubernetes reports that none is ready.
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.shardName" .) -}}
 {{- $knownDown := and $running (not (dig "status" "readyReplicas" 0 $running)) -}}
 {{- $upgrade := set (omit .) "needsLeader" (not $knownDown) -}}
-{{- $rollback := set (omit .) "needsLeader" false -}}
+{{- $rollback := set (set (omit .) "needsLeader" false) "rollsBack" true -}}
 ---
 {{ include "kvorum.hookJob" (concat (list "pre-upgrade" (set (omit $upgrade) "asks" true) "members" 0) $arguments) }}
 ---

@@ -40,12 +40,13 @@ spec:
         resources:
           requests: {storage: {{ quote .Values.persistence.size }}}
 ---
-# Tells the hooks of the next upgrade or rollback whether it restarts the pods.
+# Tells the hooks of the next upgrade or rollback whether it restarts the pods, and how.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   {{- include "kvorum.metadata" (list . "-pods") | nindent 2 }}
 data:
   checksum: {{ include "kvorum.nodePodChecksum" . | quote }}
+  tls-stage: {{ include "kvorum.tlsStage" . | quote }}
 {{- end }}
 {{ include "kvorum.forEachShard" (list . "kvorum.statefulSet") }}
