@@ -48,8 +48,9 @@ def helm(values, *arguments, chart=CHART):
 
 
 class Rendered:
-    def __init__(self, values, release="kvorum", chart=CHART):
-        result = helm(values, "template", release, chart=chart)
+    def __init__(self, values, release="kvorum", chart=CHART, result=None):
+        """Takes helm's `result`, if the caller has run it."""
+        result = result or helm(values, "template", release, chart=chart)
         assert result.returncode == 0, result.stderr
         self.objects = [each for each in yaml.safe_load_all(result.stdout) if each]
         self.template = self.all("StatefulSet")[0]["spec"]["template"]

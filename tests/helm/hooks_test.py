@@ -17,7 +17,7 @@ import time
 import unittest
 from pathlib import Path
 
-from chart_test import ROOT, SKIPPED, Rendered
+from chart_test import ROOT, SKIPPED, Rendered, annotation
 
 PROGRAMS = Path(os.environ.get("KVORUM_PROGRAMS", ROOT / "build/release")).resolve()
 RESTART = {"podAnnotations": {"restart": "now"}}
@@ -40,7 +40,8 @@ def write_certificate(folder):
 def environment(container, installed, deleted=None):
     """`installed` has the values of the running release, or is None if there is none."""
     maps = [] if installed is None else Rendered(installed).all("ConfigMap")
-    data = {each["metadata"]["name"]: each["data"] for each in maps}
+    data = {each["metadata"]["name"]: each["data"] for each in maps
+            if not annotation(each, "helm.sh/hook")}
     data.pop(deleted, None)
     variables = {}
     for each in container.get("env", []):

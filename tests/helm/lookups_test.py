@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from chart_test import CHART, SKIPPED, Rendered, helm
+from chart_test import CHART, SKIPPED, Rendered, annotation, helm
 from parent_chart import parent_chart
 
 KINDS = {
@@ -54,7 +54,7 @@ class Api(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Lookups(unittest.TestCase):
+class ApiTest(unittest.TestCase):
     def setUp(self):
         self.api = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Api))
         threading.Thread(target=self.api.serve_forever).start()
@@ -68,16 +68,22 @@ class Lookups(unittest.TestCase):
             "current-context": "test", "clusters": [{"name": "api", "cluster": {"server": server}}],
             "contexts": [{"name": "test", "context": {"cluster": "api"}}]}))
 
+    def render_upgrade(self, values, chart=CHART):
+        return helm(values, "template", "kvorum", "--is-upgrade", "--dry-run=server",
+                    "--disable-openapi-validation", f"--kubeconfig={self.config}", chart=chart)
+
+
+class Lookups(ApiTest):
     def install(self, values, ready, chart=CHART):
         rendered = Rendered(values, chart=chart)
         for each in rendered.all("StatefulSet"):
             each["status"] = {"readyReplicas": ready}
-        self.api.objects = rendered.objects
+        self.api.objects = [each for each in rendered.objects
+                            if not annotation(each, "helm.sh/hook")]
 
     def refusal(self, values, chart=CHART):
         """Empty if the upgrade is accepted."""
-        result = helm(values, "template", "kvorum", "--is-upgrade", "--dry-run=server",
-                      "--disable-openapi-validation", f"--kubeconfig={self.config}", chart=chart)
+        result = self.render_upgrade(values, chart)
         return result.stderr if result.returncode else ""
 
     def add_claims(self, *years):

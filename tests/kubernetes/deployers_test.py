@@ -4,6 +4,7 @@ import json
 import os
 
 from fixture import KubernetesTest
+from manual import CONTAINERS
 from namespace import run, wait_until
 from release import CHART
 
@@ -23,6 +24,8 @@ class Deployers(KubernetesTest):
             self.assertEqual(upgrade.returncode, 0, upgrade.stderr)
             wait_until("the last pod has it",
                        lambda: '"own"' in json.dumps(self.namespace.nodes().get("kvorum-3")))
+            # The chart cannot know that the password in the other Secret is the same.
+            self.shell.type(CONTAINERS["allow=yes"])
             self.release.helm("rollback", "1", "--wait")
             self.wait_for_voters(3)
         with self.step("scaled below a majority and back"):

@@ -3,7 +3,9 @@
 import redis
 
 from fixture import KubernetesTest
+from manual import CONTAINERS
 from namespace import is_ready, wait_until
+from release import CHART
 from writers import connect
 
 
@@ -34,6 +36,27 @@ class Upgrades(KubernetesTest):
         with self.step("password"):
             self.release.upgrade(auth={})
         self.assertRaises(redis.AuthenticationError, connect(address).get, "key")
+
+    def test_an_old_password_returns_only_after_a_failed_upgrade_or_if_allowed(self):
+        self.release.install(replicas=1)
+        first = self.release.password()
+        upgrade = self.release.helm(
+            "upgrade", CHART, "--reuse-values", "--atomic", "--timeout=40s",
+            "--set=auth.generation=2,readinessProbe.initialDelaySeconds=600", check=False)
+        self.assertIn("has been rolled back", upgrade.stderr)
+        self.assertEqual(self.release.password(), first)
+
+        self.release.upgrade(auth={"generation": 2})
+        second = self.release.password()
+        self.assertNotEqual(self.release.helm("rollback", "1", check=False).returncode, 0)
+        self.assertIn("would bring back its password",
+                      self.namespace.kubectl("logs", "job/kvorum-login").stdout)
+        self.assertEqual(self.release.password(), second)
+
+        self.shell.type(CONTAINERS["allow=yes"])
+        self.release.helm("rollback", "1")
+        self.assertEqual(self.release.password(), first)
+        self.assertNotIn("login-undo", self.namespace.kubectl("get", "configmaps").stdout)
 
     def refuse_typing_errors(self):
         def state():

@@ -41,7 +41,7 @@ clusterId: ""
 
 # The password of the user `default`, and the secret with which nodes authenticate each other.
 # Both are generated at the installation and kept over upgrades. Running nodes take new ones within
-# about a minute, without a restart. `helm rollback` brings back those of that revision.
+# about a minute, without a restart. `helm rollback` refuses to bring back old ones.
 auth:
   # With false, clients need no password. A change restarts the pods in turn.
   enabled: true

@@ -96,6 +96,29 @@ spec:
   activeDeadlineSeconds: {{ add $root.Values.hookTimeoutSeconds 45 }}
 {{- end -}}
 
+{{/*
+A marker is a ConfigMap that a hook leaves for later pods. It belongs to no revision, so a rollback does
+not restore it. It is written after all Jobs have succeeded. Takes (list ROOT SUFFIX HOOKS DATA).
+*/}}
+{{- define "kvorum.setMarker" -}}
+{{ include "kvorum.markerHead" (append (slice . 0 3) "before-hook-creation") }}
+data: {{ toJson (last .) }}
+{{- end -}}
+
+{{/* Helm deletes it itself, so no pod needs rights in Kubernetes. Takes (list ROOT SUFFIX HOOKS). */}}
+{{- define "kvorum.deleteMarker" -}}
+{{ include "kvorum.markerHead" (append . "before-hook-creation,hook-succeeded") }}
+{{- end -}}
+
+{{- define "kvorum.markerHead" -}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- $annotations := dict "helm.sh/hook" (index . 2) "helm.sh/hook-weight" "3" "helm.sh/hook-delete-policy" (last .) }}
+  {{- include "kvorum.metadata" (list (first .) (index . 1) dict $annotations) | nindent 2 }}
+{{- end -}}
+
 {{/* Takes (list ROOT SUBCOMMAND ARGUMENT...). */}}
 {{- define "kvorum.jobTemplate" -}}
 {{ include "kvorum.jobPodMetadata" (first .) }}

@@ -1,7 +1,8 @@
+{{- $data := dict }}
 {{- if not .Values.auth.existingSecret }}
 {{- $stored := lookup "v1" "Secret" .Release.Namespace (include "kvorum.name" .) }}
 {{- $storedGeneration := dig "metadata" "annotations" "kvorum/generation" "0" $stored | int }}
-{{- $data := dict "requirepass" (randAlphaNum 40 | b64enc) "cluster-secret" (randAlphaNum 40 | b64enc) }}
+{{- $data = dict "requirepass" (randAlphaNum 40 | b64enc) "cluster-secret" (randAlphaNum 40 | b64enc) }}
 {{- $storedData := pick ($stored.data | default dict) "requirepass" "cluster-secret" }}
 {{- if le (int .Values.auth.generation) $storedGeneration }}
   {{- $data = mergeOverwrite $data $storedData }}
@@ -21,6 +22,7 @@ data:
 {{ include "kvorum.forEachShard" (list . "kvorum.checkJob") }}
 {{- end }}
 {{- end }}
+{{ include "kvorum.loginGuard" (list . $data) }}
 
 {{- /* The kubelet takes up to a minute to update the files. Make helm wait for the new password. */}}
 {{- define "kvorum.checkJob" -}}
