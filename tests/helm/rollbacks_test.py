@@ -1,11 +1,18 @@
 """Series of upgrades and rollbacks. The test applies the objects and hooks in helm's order."""
 
+import http.server
+import os
 import shutil
+import socket
 import subprocess
 import sys
+import tempfile
+import threading
 import unittest
+from pathlib import Path
 
 from chart_test import SKIPPED, Rendered, annotation
+from hooks_test import PROGRAMS
 from lookups_test import ApiTest
 
 SHOP = ["shop on >first ~* +@all"]
@@ -132,6 +139,75 @@ class Logins(RollbackTest):
         first = self.upgrade({})
         self.delete(("ConfigMap", "kvorum-login"))
         self.assertIn("unknown", self.roll_back(first))
+
+
+class Health(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(self.server.status)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class Readiness(RollbackTest):
+    """The probe of node 1, which has no leader unless a test says so."""
+
+    def setUp(self):
+        super().setUp()
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.health = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Health))
+        self.health.status = 503
+        threading.Thread(target=self.health.serve_forever).start()
+        self.addCleanup(self.health.shutdown)
+        self.revision = self.upgrade({})
+        self.apply(self.revision, "rollback")
+
+    def port(self, state):
+        """It is `up`, `down`, or `silent` because its queue of connections is full."""
+        holder = self.enterContext(socket.socket())
+        holder.bind(("127.0.0.1", 0))
+        if state != "down":
+            holder.listen(0)
+        if state == "silent":
+            self.enterContext(socket.create_connection(holder.getsockname()))
+        return holder.getsockname()[1]
+
+    def is_ready(self, *others, metrics_port=None):
+        (self.folder / "peers").write_text(",".join(
+            f"{number}=127.0.0.1:{self.port(state)}"
+            for number, state in enumerate(("down", *others), 1)))
+        local = {"9121": str(metrics_port or self.health.server_port),
+                 "/run/kvorum/options/peers": f"{self.folder}/peers",
+                 "/tmp/was-ready": f"{self.folder}/was-ready"}
+        server = self.revision.server
+        command = [local.get(word, word) for word in server["readinessProbe"]["exec"]["command"]]
+        variables = {"POD_INDEX": "1", "PATH": f"{PROGRAMS}:{os.environ['PATH']}"}
+        return run(command, self.environment(server) | variables).returncode == 0
+
+    def test_a_rollback_goes_on_only_while_no_majority_can_form(self):
+        for others, ready in (
+            ("down down", True), ("down silent", True), ("down", True), ("up down down down", True),
+            ("up down", False), ("up up", False), ("up up down down", False),
+            ("silent silent", False), ("", False),
+        ):
+            with self.subTest(others):
+                self.assertEqual(self.is_ready(*others.split()), ready)
+
+    def test_a_node_that_does_not_run_is_not_ready(self):
+        self.assertFalse(self.is_ready("down", "down", metrics_port=self.port("down")))
+
+    def test_a_node_that_has_served_needs_a_leader(self):
+        self.health.status = 200
+        self.assertTrue(self.is_ready("up", "up"))
+        self.health.status = 503
+        self.assertFalse(self.is_ready("down", "down"))
+
+    def test_the_next_upgrade_waits_for_a_leader_again(self):
+        self.revision = self.upgrade({}, fails=True)
+        self.assertFalse(self.is_ready("down", "down"))
+        self.health.status = 200
+        self.assertTrue(self.is_ready("up", "up"))
 
 
 if __name__ == "__main__":

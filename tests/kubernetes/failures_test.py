@@ -45,8 +45,8 @@ class Failures(KubernetesTest):
         with self.step("rollback without a leader"):
             self.release.start_upgrade(settings={"maxmemory": "1Gi"}, checks={"settings": False})
             self.delete_all_pods()
+            # With --wait, Helm 4 gives up at the sight of the crashing pods that are next in line.
             self.release.helm("rollback", "1")
-            self.delete_all_pods()
             self.wait_for_voters(3)
 
     def kill_leader(self):

@@ -46,6 +46,10 @@ spec:
         {{- end }}
         # The Service spreads the clients over all nodes. Not a flag, which an image of 0.6.0 would refuse.
         - {name: KVORUM_CLIENT_SCOPE, value: cluster}
+        # For the readiness probe.
+        - name: ROLLED_BACK
+          valueFrom:
+            configMapKeyRef: {name: {{ $name }}-reverted, key: rolled-back, optional: true}
         {{- if $resources.limits.memory }}
         - name: MEMORY_LIMIT
           valueFrom:
@@ -138,7 +142,16 @@ livenessProbe:
   timeoutSeconds: 5
   failureThreshold: 6
 readinessProbe:
-  httpGet: {path: /ready, port: metrics}
+  exec:
+    command:
+      - bash
+      - -c
+      {{- /* Without its comments, so that a change to them restarts no pod. The kubelet takes $$ for $. */}}
+      - {{ regexReplaceAll "(?m)^ *#.*\n" (.Files.Get "files/ready.sh") "" | replace "$" "$$" | quote }}
+      - ready.sh
+      - "9121"
+      - /run/kvorum/options/peers
+      - /tmp/was-ready
   # An election takes no pod out of the Service.
   periodSeconds: 2
   timeoutSeconds: 2
