@@ -33,8 +33,8 @@ bool read_database(CommandContext& context, std::string_view text, int& database
                    std::string_view error) {
   int64_t value = 0;
   if (!read_integer_between(context, text, INT_MIN, INT_MAX, value, error)) return false;
-  if (value < 0 || value >= usable_databases(context.node.tasks())) {
-    return fail_with(context, refusal_of_database(context.node, value));
+  if (value < 0 || value >= usable_databases(context.node.tasks(), context.session)) {
+    return fail_with(context, refusal_of_database(context.node, context.session, value));
   }
   database = static_cast<int>(value);
   return true;

@@ -12,6 +12,7 @@
 #include "server/engine/session/command_traits.h"
 #include "server/engine/stats/slow_log.h"
 #include "storage/disk/sized_bytes.h"
+#include "storage/keyspace/databases.h"
 
 namespace kvorum::server {
 
@@ -92,7 +93,7 @@ void replay_monitored(Node& node, const Session& session, std::string_view entry
   std::string words(entry.substr(2));
   before_line(sequence, words);
   const auto low = static_cast<uint8_t>(entry[0]), rest = static_cast<uint8_t>(entry[1]);
-  node.monitors().add_line(session, low | rest >> 1 << 8, (rest & 1) != 0, words);
+  node.monitors().add_line(session, storage::database_of_bytes(low, rest), (rest & 1) != 0, words);
 }
 
 }  // namespace

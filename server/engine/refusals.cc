@@ -161,11 +161,11 @@ constexpr RefusalRule kRefusals[] = {
 
     // It has selected that database before the cluster was known, or became a region.
     {[](const Attempt& a) {
-       return a.session.database >= storage::kLowDatabases && !a.is(kSelects | kNoAuth) &&
-              lacks_high_databases(a.node.tasks());
+       return a.session.database >= storage::kLowDatabases &&
+              !a.is(kSelects | kNoAuth | kWhileSubscribed) && lacks_high_databases(a.node.tasks());
      },
      {},
-     [](const Attempt& a) { return refusal_of_database(a.node, a.session.database); }},
+     [](const Attempt& a) { return refusal_of_database(a.node, a.session, a.session.database); }},
 
     {[](const Attempt& a) { return a.session.multi.open && a.is(kNoMulti); },
      {.reason = "ERR Command not allowed inside a transaction"}},

@@ -9,11 +9,15 @@
 namespace kvorum::server {
 
 class Node;
+struct Session;
 
 [[nodiscard]] int usable_databases(const TaskContext& task);
-// Whatever this node's option says: a leader also serves the clients of other nodes.
+// A client of another node goes by that node's option, or the two would disagree on a SELECT.
+[[nodiscard]] int usable_databases(const TaskContext& task, const Session& session);
 [[nodiscard]] bool lacks_high_databases(const TaskContext& task);
 // The error for a database that usable_databases() leaves out.
-[[nodiscard]] std::string refusal_of_database(Node& node, int64_t database);
+[[nodiscard]] std::string refusal_of_database(Node& node, const Session& session, int64_t database);
+// "kvorum has 16 databases", and what would give it more.
+[[nodiscard]] std::string database_limit_text(const TaskContext& task);
 
 }  // namespace kvorum::server

@@ -59,7 +59,8 @@ absl::Status CommandReplay::take_command() {
         base::parse_integer<uint64_t>(arguments[1]).value_or(0) >= node_.databases();
     if (in_missing_database_) return absl::OkStatus();
   } else if (in_missing_database_ && !is_for_all_databases(*command)) {
-    return cannot_take(base::concat("it is for a database above ", node_.databases() - 1));
+    return cannot_take(base::concat("it is for a database above ", node_.databases() - 1,
+                                    " (see the option databases)"));
   }
   const std::string_view error = node_.run(*command, arguments);
   if (!error.empty()) return cannot_take(error, /*may_skip=*/!node_.met_limit());

@@ -148,7 +148,8 @@ absl::Status SourceReader::add_key(const Part& part, const storage::RdbKey& key)
   if (!value.unsupported.empty() || key.database >= node_.databases()) {
     ImportReport::Unsupported& found =
         report_.unsupported[value.unsupported.empty()
-                                ? base::concat("a database above ", node_.databases() - 1)
+                                ? base::concat("a database above ", node_.databases() - 1,
+                                               " (see the option databases)")
                                 : value.unsupported];
     if (found.keys++ == 0) found.first = key_place(key);
     return absl::OkStatus();

@@ -87,9 +87,10 @@ class FileSystem {
   virtual absl::StatusOr<std::string> birthmark(const std::string& path) = 0;
   // Differs after the file's contents, owner or times were changed. Empty: not known.
   virtual std::string change_time(const std::string& path) = 0;
-  // The Unix times at which the file was created and last written, in ms. 0: not known.
+  // The Unix times at which the file was created, last written, and last changed in any way, in ms.
+  // 0: not known.
   struct Times {
-    uint64_t created_ms = 0, written_ms = 0;
+    uint64_t created_ms = 0, written_ms = 0, changed_ms = 0;
   };
   virtual Times times_of(const std::string& /*path*/) { return {}; }
   // Prepares an empty file for surely_not_overwritten(), if the file system can do that.

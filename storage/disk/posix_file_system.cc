@@ -336,13 +336,15 @@ class PosixFileSystem final : public FileSystem {
 
   Times times_of(const std::string& path) override {
     struct statx status {};
-    if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME | STATX_MTIME, &status) != 0) return {};
+    if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME | STATX_MTIME | STATX_CTIME, &status) != 0)
+      return {};
     const auto ms_of = [&status](unsigned field, const statx_timestamp& time) -> uint64_t {
       return (status.stx_mask & field) == 0
                  ? 0
                  : static_cast<uint64_t>(time.tv_sec) * 1000 + time.tv_nsec / 1'000'000;
     };
-    return {ms_of(STATX_BTIME, status.stx_btime), ms_of(STATX_MTIME, status.stx_mtime)};
+    return {ms_of(STATX_BTIME, status.stx_btime), ms_of(STATX_MTIME, status.stx_mtime),
+            ms_of(STATX_CTIME, status.stx_ctime)};
   }
 
   std::string change_time(const std::string& path) override {

@@ -80,6 +80,15 @@ inline char* store_table(char* to, int table) {
   return take_little_endian(bytes, number) && finish_table(number, bytes, table);
 }
 
+// --- Two messages between nodes have a byte for a database, and another for a flag. The rest of a
+// high database's number stands above that flag.
+[[nodiscard]] constexpr char flag_with_high_byte(bool flag, int database) {
+  return static_cast<char>((database >> 8) * 2 + (flag ? 1 : 0));
+}
+[[nodiscard]] constexpr uint16_t database_of_bytes(uint8_t low, uint8_t flag_with_high) {
+  return static_cast<uint16_t>(flag_with_high / 2 * 256 + low);
+}
+
 // --- In a set of tables, each has the bit of its short number.
 inline constexpr uint32_t kLowDatabaseBits = (1U << kLowDatabases) - 1;
 inline constexpr uint32_t kAllDatabaseBits = kLowDatabaseBits | 1U << kShortOfHigh;

@@ -45,7 +45,12 @@ Tables::Shared& Tables::writable_other(int table) {
 }
 
 void Tables::set_last_written(int database) {
-  if (last_written_ != 0) other_high_bytes_ += other(last_written_)->memory_bytes();
+  if (last_written_ != 0) {
+    Shared& last = high_.at(last_written_);
+    // An emptied table keeps its partitions. Replace it, so that eviction frees that memory.
+    if (last->size() == 0) last = make_table();
+    other_high_bytes_ += last->memory_bytes();
+  }
   if (database != 0) other_high_bytes_ -= other(database)->memory_bytes();
   last_written_ = database;
 }

@@ -28,7 +28,8 @@ class Tables {
     return static_cast<unsigned>(table) < kLowDatabases ? low_[static_cast<unsigned>(table)]
                                                         : other(table);
   }
-  // Only the table of the last call may be changed: databases_bytes() relies on that.
+  // The result is valid until the next call for another high database, or drop_empty(). Both free
+  // its table if that is empty.
   [[gnu::always_inline]] Shared& writable(int table) {
     return static_cast<unsigned>(table) < kLowDatabases ? low_[static_cast<unsigned>(table)]
                                                         : writable_other(table);
@@ -38,9 +39,9 @@ class Tables {
 
   // The low databases, and the high ones in use; ascending.
   const std::vector<int>& databases() const { return databases_; }
-  // The memory of their tables. It takes no longer with many.
+  // The memory of their tables, in constant time.
   size_t databases_bytes() const;
-  // High databases without keys are no longer in use.
+  // Frees the tables of high databases without keys.
   void drop_empty();
 
   Graveyard& graveyard() const { return *graveyard_; }

@@ -12,8 +12,7 @@ namespace kvorum::storage {
 // A hash from each user's name to an 8-byte id followed by its ACL rules, with hashed passwords.
 inline constexpr std::string_view kUsersKey = "users";
 
-// A string while the default user has the password of another shard: the SHA-256 of its rules, and
-// of the leader's requirepass at that time, both in hex.
+// Exists while the default user has a password that was copied from another shard.
 inline constexpr std::string_view kCopiedPasswordKey = "copied-password";
 
 // Null if there are none.

@@ -68,7 +68,7 @@ struct RegionTable {
   [[nodiscard]] bool stopped() const { return stage > RegionStage::kMember; }
   [[nodiscard]] RegionId primary() const { return homes[kShortOfSystem]; }
   [[nodiscard]] bool is_shared(int database) const {
-    return homes[short_number(database)] == kNoRegion;
+    return database < kLowDatabases && homes[static_cast<size_t>(database)] == kNoRegion;
   }
 
   RandomId federation{};  // drawn by REGION CREATE; the same in all its regions

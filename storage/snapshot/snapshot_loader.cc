@@ -17,12 +17,6 @@ SnapshotLoader::SnapshotLoader(Keyspace& keyspace, const SnapshotReader& reader)
       total_keys_(reader.info().total_keys()) {
   CHECK_EQ(keyspace.hash_seed(), reader.info().hash_seed);
   for (const int table : keyspace.tables()) CHECK_EQ(keyspace.size(table), 0u);
-  // Even a count with a right checksum may be wrong: reserve no more than the file can hold.
-  uint64_t room = total_bytes_ / kMinEncodedEntryBytes;
-  for (const auto& [table, keys] : reader.info().keys) {
-    keyspace.reserve(table, std::min(keys, room));
-    room -= std::min(keys, room);
-  }
 }
 
 absl::Status SnapshotLoader::add(const SnapshotBlock& block) {
@@ -30,6 +24,11 @@ absl::Status SnapshotLoader::add(const SnapshotBlock& block) {
   if (block.kind == SnapshotBlockKind::kTombstones) {
     return checker_.check_tombstones(block,
                                      keyspace_.load_tombstones(block.payload, checker_.info().hlc));
+  }
+  if (block.kind == SnapshotBlockKind::kEntries && keyspace_.size(block.database) == 0) {
+    // Even a count with a right checksum may be wrong: reserve no more than the file can hold.
+    keyspace_.reserve(block.database, std::min(checker_.info().keys_in(block.database),
+                                               total_bytes_ / kMinEncodedEntryBytes));
   }
   return checker_.check(block, [&](const EncodedEntry& encoded) {
     EntryPtr entry = EntryAccess::make_of_type(

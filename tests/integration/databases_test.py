@@ -54,12 +54,26 @@ class Many(ToolTest):
         follower.ask("FLUSHALL")
         self.assertEqual(other.ask_all(["SELECT", 1024], ["DBSIZE"])[1], 0)
 
+    def test_a_client_has_the_databases_of_its_own_node(self):
+        cluster = self.world.add_cluster("mixed", 3)
+        for node, databases in zip(cluster.nodes, ("4", "16", "1025")):
+            node.command += ["--databases", databases]
+        cluster.start()
+        cluster.leader()
+        for node, database in zip(cluster.nodes, (3, 15, 1024)):
+            wait_for(lambda: node.ask("SET", "k", 0), "it serves")
+            replies = node.ask_all(["MULTI"], ["SELECT", database], ["SET", "k", database],
+                                   ["EXEC"], ["GET", "k"])
+            self.assertEqual((replies[-1], node.ask("GET", "k")), (b"%d" % database, b"0"))
+            with self.assertRaisesRegex(Refused, "out of range"):
+                node.ask("MOVE", "k", database + 1)
+
     def test_waiting_watching_events_and_monitor_at_a_follower(self):
         cluster = self.cluster(3, *MANY, "--notify-keyspace-events", "KEA")
         leader = cluster.leader()
         follower = next(node for node in cluster.nodes if node is not leader)
-        client, events, monitor = (self.enterContext(contextlib.closing(follower.endpoint.connect()))
-                                   for _ in range(3))
+        client, events, monitor = (
+            self.enterContext(contextlib.closing(follower.endpoint.connect())) for _ in range(3))
         events.command("SUBSCRIBE", "__keyevent@1024__:expired")
         monitor.command("MONITOR")
         client.command("SELECT", 1024)
@@ -81,7 +95,10 @@ class Many(ToolTest):
         for database in (100, 1000):
             node.ask_all(["SELECT", database], *(["SET", i, "v" * 10_000] for i in range(500)))
         self.assertGreater(int(node.info("stats")["evicted_keys"]), 500)
-        for database in (100, 1000):
+        for database in range(200, 400):
+            node.ask_all(["SELECT", database], ["SET", 0, "v"])
+        self.assertGreater(len(node.info("keyspace")), 20, "evicting a key frees its database")
+        for database in (100, 1000, *range(200, 400)):
             node.ask_all(["SELECT", database], ["DEL", *range(500)])
         wait_for(lambda: used_memory(node) <= unused + 10_000, "their tables are freed")
 

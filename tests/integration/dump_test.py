@@ -89,22 +89,43 @@ class Standalone(Dumps):
         wait_for(lambda: node.ask("LASTSAVE") != before, "LASTSAVE changes")
         self.assertEqual(self.keys_in_dump(node), 51)
 
-    def test_a_dump_that_is_copied_to_a_node_without_keys_stops_its_start(self):
+    def expect_refused_start(self, node):
+        for _ in range(2):  # a supervisor tries again
+            node.start()
+            self.assertEqual(node.process.wait(30), 1)
+        self.assertIn("To restore that dump", node.log())
+
+    def start_empty(self, node):
+        node.start()
+        wait_for(lambda: node.ask("DBSIZE") == 0, "it serves")
+        node.stop()
+
+    def test_a_dump_that_is_brought_to_a_node_without_keys_stops_its_start(self):
+        older = self.root / "older.rdb"
+        older.write_bytes(DUMP_OF_REDIS)
         node = self.after_redis()
         dump = self.dump_of(node)
         node.ask("FLUSHALL")
         node.stop()
-        node.start()
-        wait_for(lambda: node.ask("DBSIZE") == 0, "the dump that it has imported stops no start")
+        self.start_empty(node)  # beside the dump that it has imported
+        for bring in (lambda: dump.write_bytes(DUMP_OF_REDIS), lambda: older.replace(dump)):
+            time.sleep(0.02)  # the times of files are coarse
+            bring()
+            self.expect_refused_start(node)
+            dump.write_bytes(b"REDIS0009\xff" + bytes(8))
+            self.start_empty(node)
+
+    def test_so_does_its_own_backup(self):
+        node = self.after_redis()
+        dump = self.dump_of(node)
+        node.ask("SAVE")
+        backup = dump.read_bytes()
+        node.ask("FLUSHALL")
         node.stop()
-        dump.write_bytes(DUMP_OF_REDIS)
-        for _ in range(2):
-            node.start()
-            self.assertEqual(node.process.wait(30), 1)
-            self.assertIn("To restore that dump", node.log())
-        dump.unlink()
-        node.start()
-        wait_for(lambda: node.ask("DBSIZE") == 0, "it serves")
+        self.start_empty(node)
+        time.sleep(0.02)  # the times of files are coarse
+        dump.write_bytes(backup)
+        self.expect_refused_start(node)
 
     def test_shutdown_save_writes_it(self):
         node = self.after_redis()

@@ -236,7 +236,7 @@ class Recovering(ToolTest):
         sums = self.recover(source, target, code=2)
         self.assertEqual((sums["created"], sums["failed"]), (1200, 1))
         target.ask_all(["FLUSHALL"], ["CONFIG", "SET", "maxmemory", 1])
-        self.assertRegex(self.recover(source, target, code=2)["error"], "stopped early.*OOM")
+        self.assertRegex(self.recover(source, target, code=2)["error"], "nothing was written.*OOM")
 
     def test_users_and_tls(self):
         files, port = self.directory / "tls", free_port()
@@ -252,11 +252,15 @@ class Recovering(ToolTest):
         words += ["--user", "ann", "--cacert", files / "ca.crt", "--cert", files / "node.crt",
                   "--key", files / "node.key"]
         self.assertIn("WRONGPASS", self.wal(*words, code=2, KVORUM_PASSWORD="wrong").stderr)
+        self.assertRegex(self.wal(*words, code=2, KVORUM_PASSWORD="secret").stderr,
+                         "nothing was written.*database 1: NOPERM")
+        self.assertEqual(node.ask("DBSIZE"), 0)
+        node.ask("ACL", "SETUSER", "ann", "+select")
         self.assertRegex(self.wal(*words, code=2, KVORUM_PASSWORD="secret").stdout,
-                         'failed db 0 "b": NOPERM.*\nfailed db 1 "a1": NOPERM')
+                         'failed db 0 "b": NOPERM.*\ncreated db 1 "a1"')
         self.assertEqual(node.ask("KEYS", "*"), [b"a"])
-        node.ask("ACL", "SETUSER", "ann", "+select", "allkeys")
-        self.assertIn("2 created", self.wal(*words, KVORUM_PASSWORD="secret").stdout)
+        node.ask("ACL", "SETUSER", "ann", "allkeys")
+        self.assertIn("1 created", self.wal(*words, KVORUM_PASSWORD="secret").stdout)
 
 
 class Clusters(ToolTest):

@@ -106,8 +106,10 @@ class Copies(ShardsTest):
         self.create(*shards)
         shards[0].leader().ask("SET", "bar", "original")
         copies = list(map(self.copy_of, shards))
+        shards[0].nodes.pop(0)  # it stays down
         for shard in shards:
             shard.start()
+            shard.leader()
         for copy in copies:
             copy.start()
             wait_for(lambda: "this shard is a copy" in copy.leader().log(), "it has noticed")
@@ -118,6 +120,15 @@ class Copies(ShardsTest):
         for group in (shards, copies):
             leaders = [address(shard.leader()) for shard in group]
             wait_for(lambda: self.leaders_known_at(group[1]) == leaders, "each knows its own")
+
+    def test_a_node_that_is_left_over_from_a_move_stops_no_shard(self):
+        old, other = self.candidate(3), self.candidate()
+        self.create(old, other)
+        moved = self.copy_of(old)
+        old.nodes[0].start()
+        moved.start()
+        wait_for(lambda: self.leaders_known_at(other)[0] == address(moved.leader()), "it is known")
+        self.assertEqual(moved.leader().ask("SET", "bar", 1), b"OK")
 
     def test_a_shard_that_has_moved_goes_on_even_if_its_old_machine_returns(self):
         old, other = self.candidate(), self.candidate()
@@ -366,6 +377,7 @@ class Control(ShardsTest):
                                "--rename-command", "CONFIG", "")
         self.create(durable, cache)
         self.assertIn("may evict the moved keys", self.ctl("remove", [durable], code=1))
+        self.assertIn("may evict the moved keys", self.ctl("shrink", [cache], "--dry-run", code=1))
         self.check_slots([durable, cache], 8192, 8192)
         self.ctl("remove", [durable], "--drop-keys")
         self.check_slots([cache], 16384)

@@ -51,7 +51,7 @@ std::vector<int> MergeChecker::databases_of(const Effect& effect) {
   if (effect.database != storage::kAllDatabases) return {effect.database};
   std::vector<int> all(storage::kLowDatabases);
   std::iota(all.begin(), all.end(), 0);
-  all.push_back(kHighOtherDatabase);
+  all.insert(all.end(), std::begin(kHighOtherDatabases), std::end(kHighOtherDatabases));
   return all;
 }
 

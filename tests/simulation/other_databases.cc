@@ -114,7 +114,9 @@ CommandWords draw_read(Random& random) {
 
 int draw_other_database(Random& random, const Parameters& world) {
   const auto database = static_cast<int>(random.between(1, 3));
-  return database == 3 && world.seed % 4 < 2 && !world.begins_old() ? kHighOtherDatabase : database;
+  return database > 1 && world.seed % 4 < 2 && !world.begins_old()
+             ? kHighOtherDatabases[database - 2]
+             : database;
 }
 
 std::vector<CommandWords> draw_other_commands(Random& random, int database, const Parameters& world,

@@ -20,8 +20,8 @@ using CommandWords = std::vector<std::string>;
 std::vector<CommandWords> draw_other_commands(Random& random, int database, const Parameters& world,
                                               int64_t now_ms);
 
-// 1, 2, or else 3. Half of the worlds of the newest version have a high one in place of that.
+// 1, 2 or 3. Half of the worlds of the newest version have high ones in place of the last two.
 int draw_other_database(Random& random, const Parameters& world);
-inline constexpr int kHighOtherDatabase = 1024;
+inline constexpr int kHighOtherDatabases[] = {16, 1024};
 
 }  // namespace kvorum::simulation

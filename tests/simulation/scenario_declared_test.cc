@@ -259,7 +259,7 @@ TEST_P(ScenarioDeclaredSeedTest, NoListEndsTheQuorumWhetherItComesLiveOrByRestar
 
 class DeclaredCampaignTest : public ScenarioDeclaredSeedTest {};
 
-TEST_P(DeclaredCampaignTest, NoListEndsTheQuorum) { follow_drawn_lists(); }
+TEST_P(DeclaredCampaignTest, NoSeedBreaksAPromise) { follow_drawn_lists(); }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, DeclaredCampaignTest, testing::Range<uint64_t>(5, 105));
 INSTANTIATE_TEST_SUITE_P(Seeds, ScenarioDeclaredSeedTest, testing::Range<uint64_t>(1, 5));

@@ -93,8 +93,8 @@ TEST_F(ScenarioVersionTest, HighDatabasesWaitForVersion16) {
   EXPECT_THAT(client.ask({"EVAL", "redis.call('SELECT', 300)", "0"}), needs_it);
   ASSERT_EQ(client.ask({"MEMBER", "UPGRADE"}), "OK");
   ASSERT_TRUE(all_have(story, storage::newest_version()));
-  EXPECT_EQ(client.ask({"MOVE", "k", "300"}), "1");
   EXPECT_EQ(client.ask({"SELECT", "300"}), "OK");
+  EXPECT_EQ(client.ask({"SET", "k", "v"}), "OK");
   EXPECT_EQ(client.ask({"GETDEL", "k"}), "v");
   story.expect_recovery();
 }

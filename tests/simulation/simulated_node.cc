@@ -67,6 +67,7 @@ void SimulatedNode::set_options(server::OptionTable& table) const {
   }
   if (parameters.memory_limits)
     options.memory_limit = (192 + 32 * ((id_ + kernel_boots()) % 4)) << 20;
+  options.databases = storage::kMaxDatabases;
   options.maxmemory = parameters.maxmemory;
   options.maxmemory_policy = parameters.maxmemory_policy;
   options.write_timeout_ms = parameters.write_timeout_ms;
@@ -97,7 +98,6 @@ void SimulatedNode::set_cluster_options(server::Options& options) const {
   }
   if (!founder) options.peers.push_back(base::concat(id_, "=node-", id_, ":7000"));
   options.write_quorum = parameters.write_quorum;
-  options.databases = storage::kMaxDatabases;
   options.divergence = parameters.divergence;
   options.read_consistency = parameters.read_consistency;
   options.lease_based_reads = parameters.lease_based_reads;

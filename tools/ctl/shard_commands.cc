@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "base/text.h"
 #include "tools/ctl/attempts.h"
+#include "tools/ctl/cache_receivers.h"
 #include "tools/ctl/cluster_commands.h"
 #include "tools/ctl/node_client.h"
 #include "tools/ctl/slot_moves.h"
@@ -95,36 +96,11 @@ ShardList unwanted_shards(const WantedShards& shards) {
   return unwanted;
 }
 
-// A cache evicts to receive, and may then choose the keys that it has just got.
-// kAborted: that may happen to keys that were never evicted.
-absl::Status check_no_cache_receives(const Options& options, WantedShard& leaving) {
-  if (leaving.self().slots.empty()) return absl::OkStatus();
-  const absl::StatusOr<resp::Reply> own = leaving.node.ask({"INFO", "memory"});
-  if (!own.ok() || info_field(*own, "maxmemory_policy") != "noeviction") return own.status();
-  for (const ListedShard& other : leaving.known) {
-    if (other.id == leaving.id) continue;
-    absl::StatusOr<NodeClient> node = NodeClient::open(options.login, other.leader);
-    const auto theirs = node.ok() ? node->ask({"INFO", "memory"}) : node.status();
-    if (!theirs.ok()) return theirs.status();
-    const std::string policy = info_field(*theirs, "maxmemory_policy");
-    if (policy == "noeviction" || info_number(*theirs, "maxmemory") == 0) continue;
-    return absl::AbortedError(base::concat(
-        leaving.node.address(), " has maxmemory-policy noeviction, but ", other.leader, " has ",
-        policy, " and may evict the moved keys. Change that, or give --drop-keys"));
-  }
-  return absl::OkStatus();
-}
-
-Command set_policy(std::string policy) {
-  return {"CONFIG", "SET", "maxmemory-policy", std::move(policy)};
-}
-
-std::string end_eviction(const Options& options, const std::string& address) {
-  absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
-  const absl::Status status =
-      node.ok() ? node->ask(set_policy("noeviction")).status() : node.status();
-  return base::concat(address, status.ok() ? " has maxmemory-policy noeviction again"
-                                           : " may still have maxmemory-policy volatile-ttl");
+ShardList without(ShardList shards, const ShardList& leaving) {
+  std::erase_if(shards, [&](const ListedShard& each) {
+    return std::ranges::count(leaving, each.id, &ListedShard::id) > 0;
+  });
+  return shards;
 }
 
 // `shards` has only the one that leaves.
@@ -136,25 +112,30 @@ absl::Status make_remove_steps(Procedure& run, WantedShards& shards, SlotMoves& 
       leaving.known, [&](const ListedShard& each) { return each.id != leaving.id; });
   if (staying == leaving.known.end()) return absl::AbortedError("it is the only shard");
   absl::StatusOr<NodeClient> other = NodeClient::open(run.options().login, staying->leader);
-  absl::Status status = other.status();
-  if (status.ok() && !moves.sent()) status = check_no_cache_receives(run.options(), leaving);
-  // A shard gives keys to a cache only if it may evict them too. This policy evicts the fewest.
-  const bool allows_eviction = absl::IsAborted(status) && run.options().drops_keys;
-  const Command evict = set_policy("volatile-ttl");
+  if (!other.ok()) return other.status();
+  const Options& options = run.options();
+  const auto cache = moves.sent() ? std::optional<CacheReceiver>()
+                                  : find_cache_receiver(options, leaving.self(),
+                                                        without(leaving.known, {leaving.self()}));
+  if (!cache.ok()) return cache.status();
+  const std::optional<CacheReceiver>& receiver = *cache;
+  if (receiver.has_value() && !options.drops_keys)
+    return refuse_cache(leaving.self(), *receiver, ", or give --drop-keys");
   const Command drain = {"SHARD", "DRAIN", leaving.id}, remove = {"SHARD", "REMOVE", leaving.id};
   const bool drains = leaving.state == "serving";
   Plan plan;
-  if (allows_eviction) {
-    status = absl::OkStatus();
-    plan.push_back(step_text(evict, leaving.node.address()));
-  }
-  if (status.ok() && drains) status = moves.plan(shards, drain, /*is_next=*/true, plan);
+  // A shard gives keys to a cache only if its own policy allows their eviction.
+  if (receiver.has_value())
+    plan.push_back(step_text(set_policy(receiver->policy), leaving.node.address()));
+  absl::Status status =
+      drains ? moves.plan(shards, drain, /*is_next=*/true, plan) : absl::OkStatus();
   plan.push_back(step_text(remove, staying->leader));
   if (!status.ok() || !run.begin(plan)) return status;
 
-  if (allows_eviction) {
-    run.on_failure("policy", std::bind_front(end_eviction, run.options(), leaving.node.address()));
-    status = run.send(leaving.node, evict);
+  if (receiver.has_value()) {
+    run.on_failure("policy", std::bind_front(restore_policy, options, leaving.node.address(),
+                                             receiver->sender_policy));
+    status = run.send(leaving.node, set_policy(receiver->policy));
   }
   if (status.ok() && drains) status = moves.act(shards, drain);
   return status.ok() ? run.send(*other, remove) : status;
@@ -202,6 +183,17 @@ absl::Status check_may_leave(const Options& options, const PeerList& nodes,
   return check_serves_no_keys(options, nodes);
 }
 
+absl::Status check_no_cache_receives(const Options& options, const ShardList& leaving,
+                                     const ShardList& all) {
+  for (const ListedShard& sender : leaving) {
+    const auto cache = find_cache_receiver(options, sender, without(all, leaving));
+    if (!cache.ok()) return cache.status();
+    if (const std::optional<CacheReceiver>& receiver = *cache)
+      return refuse_cache(sender, *receiver);
+  }
+  return absl::OkStatus();
+}
+
 // The shards of a failed `helm upgrade` stay, so they must not go on losing their slots.
 std::string cancel_drain(const Options& options, const ShardList& drained) {
   const absl::Status status = keep_trying(kShortTimeout, [&] {
@@ -232,6 +224,8 @@ absl::Status make_shrink_steps(Procedure& run, WantedShards& shards, const PeerL
   const ShardList unwanted = unwanted_shards(shards);
   absl::Status status = check_joined(shards);
   if (status.ok()) status = check_may_leave(options, leaving, unwanted);
+  if (status.ok() && !moves.sent())
+    status = check_no_cache_receives(options, unwanted, shards.front().known);
   if (!status.ok() || unwanted.empty()) return status;
   NodeClient& node = shards.front().node;
   std::vector<Command> first_steps;

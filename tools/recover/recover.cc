@@ -139,15 +139,23 @@ absl::Status KeyBatch::tell_outcomes(absl::FunctionRef<void(const RecoveredKey&)
 // A RESTORE without a value changes nothing, but meets all that would refuse a real one. NOPERM may
 // be about this key alone.
 absl::Status check_takes_writes(ClusterClient& cluster, const EntriesByDatabase& chosen) {
+  constexpr size_t kMostProbes = 1000;  // so that every shard gets some
   for (const auto& [database, entries] : chosen) {
-    if (entries.empty()) continue;
-    KeyRequest probe{.words = {"RESTORE", entries.front()->key(), "0", ""}, .reply = {}};
-    if (absl::Status status = cluster.send(database, {&probe}); !status.ok()) return status;
-    const resp::Reply& reply = *probe.reply;
-    const bool of_key = has_error(reply, "NOPERM") && reply.text.find("key") != std::string::npos;
-    if (has_error(reply, "ERR DUMP payload") || has_error(reply, "BUSYKEY") || of_key) continue;
-    return absl::FailedPreconditionError(
-        base::concat("the cluster refuses writes to database ", database, ": ", reply.text));
+    std::vector<KeyRequest> probes(std::min(entries.size(), kMostProbes));
+    std::vector<KeyRequest*> requests;
+    for (size_t i = 0; i < probes.size(); ++i) {
+      probes[i].words = {"RESTORE", entries[i * entries.size() / probes.size()]->key(), "0", ""};
+      requests.push_back(&probes[i]);
+    }
+    if (absl::Status status = cluster.send(database, requests); !status.ok()) return status;
+    for (const KeyRequest& probe : probes) {
+      const resp::Reply reply = probe.reply.value_or(resp::Reply());
+      const bool of_key =
+          has_error(reply, "NOPERM") && reply.text.find("to access") != std::string::npos;
+      if (has_error(reply, "ERR DUMP payload") || has_error(reply, "BUSYKEY") || of_key) continue;
+      return absl::FailedPreconditionError(
+          base::concat("the cluster refuses writes to database ", database, ": ", reply.text));
+    }
   }
   return absl::OkStatus();
 }

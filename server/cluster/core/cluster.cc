@@ -50,7 +50,7 @@ Cluster::Cluster(Node& node)
       versions_(*this, node.host(), clock_, log_, node.persistence(),
                 [this](uint32_t version) { version_noted(version); }),
       start_probe_(node.host(), identity_),
-      whereabouts_(*this, start_probe_),
+      whereabouts_(*this, start_probe_, node.host()),
       member_links_(*this, links_, sessions_, versions_, whereabouts_, node.host(),
                     node.options().values(), clock_, log_,
                     [this](NodeId peer) { return listener_->owes_replies(peer); }),
@@ -94,8 +94,8 @@ Cluster::Cluster(Node& node)
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
                     node.options().values(), clock_, log_),
       declared_members_(
-          *this, driver_, standings_, succession_, node.host(), node.options().values(), clock_,
-          log_,
+          *this, driver_, standings_, succession_, whereabouts_, node.host(),
+          node.options().values(), clock_, log_,
           [this](const PeerAddress& added) { return with_member(added, /*stays_learner=*/false); }),
       keyspace_check_(*this, driver_, snapshots_, node.host(), clock_, log_, node.keys()),
       file_edits_(

@@ -114,7 +114,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   // --- The parts.
   VersionKeeper& versions() { return versions_; }
   StartProbe& start_probe() { return start_probe_; }
-  uint64_t start_number() const { return handshake_.start_number(); }
+  const Whereabouts& whereabouts() const { return whereabouts_; }
   const LeaderWatch& leader_watch() const { return leader_watch_; }
   ReadIndex& read_index() { return read_index_; }
   const SnapshotTransfer& snapshots() const { return snapshots_; }

@@ -51,7 +51,8 @@ void DeclaredMembers::read_list() {
 DeclaredFacts DeclaredMembers::facts() const {
   DeclaredFacts known{.leader = cluster_.identity().node,
                       .connected = {cluster_.identity().node},
-                      .min_voters = static_cast<size_t>(options_.min_replicas_to_write) + 1};
+                      .min_voters = static_cast<size_t>(options_.min_replicas_to_write) + 1,
+                      .may_be_copy = whereabouts_.may_be_copy(cluster_.membership(), list_)};
   for (const auto& [id, progress] : cluster_.replica().progress()) {
     if (progress.active && cluster_.ready_link(id) != nullptr) known.connected.insert(id);
   }

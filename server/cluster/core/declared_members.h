@@ -19,6 +19,7 @@
 #include "server/cluster/core/standings.h"
 #include "server/cluster/core/succession.h"
 #include "server/cluster/members/declared_change.h"
+#include "server/cluster/members/whereabouts.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/host/host.h"
 #include "server/engine/options/options.h"
@@ -31,12 +32,14 @@ class DeclaredMembers {
   using AddMember = std::function<absl::StatusOr<replication::Membership>(const PeerAddress&)>;
 
   DeclaredMembers(const ClusterView& cluster, ReplicaDriver& driver, Standings& standings,
-                  Succession& succession, Host& host, const Options& options,
-                  const TurnClock& clock, const RecordLog& log, AddMember add_member)
+                  Succession& succession, const Whereabouts& whereabouts, Host& host,
+                  const Options& options, const TurnClock& clock, const RecordLog& log,
+                  AddMember add_member)
       : cluster_(cluster),
         driver_(driver),
         standings_(standings),
         succession_(succession),
+        whereabouts_(whereabouts),
         host_(host),
         options_(options),
         clock_(clock),
@@ -69,6 +72,7 @@ class DeclaredMembers {
   ReplicaDriver& driver_;
   Standings& standings_;
   Succession& succession_;
+  const Whereabouts& whereabouts_;
   Host& host_;
   const Options& options_;
   const TurnClock& clock_;

@@ -135,12 +135,7 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
       [&](const peer::Relay&) { listener_->receive(session, message); },
       [&](const peer::Gone&) { listener_->receive(session, message); },
       [&](const peer::Recall&) { listener_->receive(session, message); },
-      [&](const peer::Alive&) {
-        if (!cluster_.started()) return;
-        parts_.driver.advance_time();
-        parts_.driver.replica().heard_alive(session.peer);
-        parts_.driver.do_ready();
-      },
+      [&](const peer::Alive&) { receive_alive(session); },
   };
   std::visit(handlers, message);
 }
@@ -169,6 +164,13 @@ void PeerDispatcher::receive_part(Session& session, const peer::Part& part) {
   if (whole == nullptr) return;
   handle_message(session, whole->arguments());
   whole->release();
+}
+
+void PeerDispatcher::receive_alive(const Session& session) {
+  if (!cluster_.started()) return;
+  parts_.driver.advance_time();
+  parts_.driver.replica().heard_alive(session.peer);
+  parts_.driver.do_ready();
 }
 
 void PeerDispatcher::receive_birth(Session& session, const peer::Birth& birth) {

@@ -76,6 +76,7 @@ class PeerDispatcher {
   void dispatch(Session& session, peer::Message& message);
   void receive_members(Session& session, const peer::Members& members);
   void receive_part(Session& session, const peer::Part& part);
+  void receive_alive(const Session& session);
   void receive_birth(Session& session, const peer::Birth& birth);
   void receive_chunk(Session& session, peer::SnapshotChunk& chunk);
   void receive_read_index(Session& session, const peer::ReadIndex& request);

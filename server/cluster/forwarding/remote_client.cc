@@ -249,6 +249,7 @@ void RemoteClient::describe(std::string_view bytes) {
   session.name = std::move(description.name);
   session.settings.no_touch = description.no_touch;
   session.settings.no_evict = description.no_evict;
+  session.proxy.databases = description.databases;
   command_names_ = std::move(description.command_names);
   node_.access().logins().log_in_remote(session, description.login);
   publisher_ = description.publisher;

@@ -40,6 +40,9 @@ void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t ol
     if (update_description() || command.sequence == 1) {
       described_.command_names =
           version_ >= storage::kCommandNamesVersion ? options_.command_names : CommandNames();
+      described_.databases = version_ >= storage::kHighDatabasesVersion
+                                 ? static_cast<uint16_t>(options_.databases)
+                                 : 0;
       packed.description = description = peer::pack_description(described_);
     }
   }

@@ -19,8 +19,8 @@ constexpr resp::ReplyLimits kProbeReplyLimits = {.max_depth = 1,
 
 }  // namespace
 
-StartProbe::Answer StartProbe::ask(std::string address, const storage::InstanceId& instance) {
-  questions_.push_back({std::move(address), instance, std::make_shared<Answer::element_type>()});
+StartProbe::Answer StartProbe::ask(std::string address) {
+  questions_.push_back({std::move(address), std::make_shared<Answer::element_type>()});
   return questions_.back().answer;
 }
 
@@ -31,35 +31,36 @@ void StartProbe::tick() {
     deadline_us_ = host_.monotonic_us() + kProbeTimeoutUs;
     channel_->dial(questions_.front().address, kProbeReplyLimits);
   } else if (host_.monotonic_us() >= deadline_us_) {
-    finish(0);
+    finish({});
   }
 }
 
 void StartProbe::connected() {
   std::string request;
-  resp::append_request(request,
-                       {"REPLCONF", "HELLO", kProbeWord, peer::hex(questions_.front().instance)});
+  resp::append_request(request, {"REPLCONF", "HELLO", kProbeWord, peer::hex(own_.incarnation)});
   channel_->send(std::move(request));
 }
 
 void StartProbe::received(std::string_view bytes) {
   const std::string error = channel_->read_replies(bytes, [this](const resp::Reply& reply) {
-    finish(reply.type == resp::Reply::Type::kInteger ? static_cast<uint64_t>(reply.integer) : 0);
+    const auto number =
+        static_cast<uint64_t>(reply.type == resp::Reply::Type::kInteger ? reply.integer : 0);
+    finish({number / 2, number % 2 == 1});
   });
-  if (!error.empty()) finish(0);
+  if (!error.empty()) finish({});
 }
 
-void StartProbe::finish(uint64_t start) {
+void StartProbe::finish(Found found) {
   channel_->hang_up();
-  *questions_.front().answer = start;
+  *questions_.front().answer = found;
   questions_.pop_front();
 }
 
-std::optional<uint64_t> StartProbe::reply_to(resp::Arguments hello,
-                                             const storage::InstanceId& own_instance,
-                                             uint64_t own_start) {
+std::optional<int64_t> StartProbe::reply_to(resp::Arguments hello, const storage::Identity& own,
+                                            Found self) {
   if (hello.size() != 4 || hello[2] != kProbeWord) return std::nullopt;
-  return hello[3] == peer::hex(own_instance) ? own_start : 0;
+  if (hello[3] != peer::hex(own.incarnation)) return 0;
+  return static_cast<int64_t>(2 * self.start + (self.has_leader ? 1 : 0));
 }
 
 }  // namespace kvorum::server

@@ -17,30 +17,31 @@ namespace kvorum::server {
 
 class StartProbe final : public ChannelListener {
  public:
-  // Gets the Hello::start of the process, or 0 if none answers that has this data directory.
-  using Answer = std::shared_ptr<std::optional<uint64_t>>;
+  struct Found {
+    uint64_t start = 0;  // its Hello::start; 0: no node of this cluster, or of a copy, has answered
+    bool has_leader = false;
+  };
+  using Answer = std::shared_ptr<std::optional<Found>>;  // empty until it has come
 
   StartProbe(Host& host, const storage::Identity& own) : host_(host), own_(own) {}
 
-  [[nodiscard]] Answer ask(std::string address, const storage::InstanceId& instance);
+  [[nodiscard]] Answer ask(std::string address);
   void tick();
 
   // At the asked node: the reply, if this HELLO is such a question.
-  [[nodiscard]] static std::optional<uint64_t> reply_to(resp::Arguments hello,
-                                                        const storage::InstanceId& own_instance,
-                                                        uint64_t own_start);
+  [[nodiscard]] static std::optional<int64_t> reply_to(resp::Arguments hello,
+                                                       const storage::Identity& own, Found self);
 
  private:
   struct Question {
     std::string address;
-    storage::InstanceId instance;
     Answer answer;
   };
 
   void connected() override;
   void received(std::string_view bytes) override;
-  void closed(std::string_view /*reason*/) override { finish(0); }
-  void finish(uint64_t start);
+  void closed(std::string_view /*reason*/) override { finish({}); }
+  void finish(Found found);
 
   Host& host_;
   const storage::Identity& own_;

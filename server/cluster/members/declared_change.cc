@@ -107,13 +107,8 @@ bool all_addresses_differ(const Membership& membership, DeclaredList list) {
 absl::StatusOr<DeclaredStep> next_declared_step(const Membership& membership, DeclaredList list,
                                                 const DeclaredFacts& facts) {
   const Member* leaving = first_to_leave(membership, list, facts);
-  // A copy reaches no unlisted member, as those belong to its original.
-  const bool reaches_unlisted = std::ranges::any_of(facts.connected, [&](storage::NodeId id) {
-    return id != facts.leader && find_declared(list, id) == nullptr;
-  });
   // After any other change, a copy would dial the leaving members of its original.
-  const bool leaves_first =
-      leaving != nullptr && all_addresses_differ(membership, list) && !reaches_unlisted;
+  const bool leaves_first = leaving != nullptr && facts.may_be_copy;
   if (!leaves_first) {
     const auto is_taken = [&](const PeerAddress& declared) {
       return leaving_member_has(membership, list, declared);

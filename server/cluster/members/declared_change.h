@@ -32,6 +32,7 @@ struct DeclaredFacts {
   storage::NodeId leader{0};
   std::set<storage::NodeId> connected;  // the leader too
   size_t min_voters = 1;                // for min-replicas-to-write
+  bool may_be_copy = false;             // see Whereabouts
 };
 
 struct DeclaredStep {

@@ -47,9 +47,9 @@ std::optional<peer::Hello> Handshake::receive(Session& session, resp::Arguments 
     session.writer().error("NOAUTH messages between nodes begin with REPLCONF HELLO");
     return std::nullopt;
   }
-  if (const auto start =
-          StartProbe::reply_to(arguments, cluster_.identity().instance, start_number_)) {
-    session.writer().integer(static_cast<int64_t>(*start));
+  const StartProbe::Found self{start_number_, cluster_.leader() != kNobody};
+  if (const auto reply = StartProbe::reply_to(arguments, cluster_.identity(), self)) {
+    session.writer().integer(*reply);
     return std::nullopt;
   }
   // The rest of the transaction would run as a peer's before the host has checked the connection.

@@ -42,6 +42,7 @@ enum ClientBit : uint64_t {
   kNoEvict = 1 << 2,
   kHasSizes = 1 << 3,
   kHasLogin = 1 << 4,
+  kHasDatabases = 1 << 5,
 };
 
 // Up to here it costs less to clear a string and write into it than to append piece by piece.
@@ -156,7 +157,8 @@ std::string pack_description(const ClientDescription& description) {
   std::string bytes;
   append_varint(bit_if(wanted.monitored, kIsMonitored) | bit_if(has_login, kHasLogin) |
                     bit_if(has_sizes, kHasSizes) | bit_if(description.no_touch, kNoTouch) |
-                    bit_if(description.no_evict, kNoEvict),
+                    bit_if(description.no_evict, kNoEvict) |
+                    bit_if(description.databases != 0, kHasDatabases),
                 bytes);
   append_varint(description.publisher, bytes);
   append_varint(static_cast<uint64_t>(wanted.slow_us) + 1, bytes);
@@ -167,6 +169,7 @@ std::string pack_description(const ClientDescription& description) {
     append_varint(static_cast<uint64_t>(wanted.reply_bytes) + 1, bytes);
   }
   if (has_login) append_login(description.login, bytes);
+  if (description.databases != 0) append_varint(description.databases, bytes);
   for (const auto& [name, command] : description.command_names) {
     append_sized(name, bytes);
     append_sized(command, bytes);
@@ -175,7 +178,7 @@ std::string pack_description(const ClientDescription& description) {
 }
 
 bool unpack_description(std::string_view bytes, ClientDescription& description) {
-  uint64_t bits = 0, slow = 0, request = 0, reply = 0;
+  uint64_t bits = 0, slow = 0, request = 0, reply = 0, databases = 0;
   std::string_view address, name;
   if (!take_varint(bytes, bits) || !take_varint(bytes, description.publisher) ||
       !take_varint(bytes, slow) || !take_sized(bytes, address) || !take_sized(bytes, name)) {
@@ -185,6 +188,10 @@ bool unpack_description(std::string_view bytes, ClientDescription& description) 
     return false;
   description.login = {};
   if ((bits & kHasLogin) && !take_login(bytes, description.login)) return false;
+  if ((bits & kHasDatabases) &&
+      (!take_varint(bytes, databases) || databases > storage::kMaxDatabases))
+    return false;
+  description.databases = static_cast<uint16_t>(databases);
   description.wanted = {static_cast<int64_t>(slow - 1), (bits & kIsMonitored) != 0,
                         static_cast<int64_t>(request - 1), static_cast<int64_t>(reply - 1)};
   description.no_touch = (bits & kNoTouch) != 0;

@@ -27,6 +27,7 @@ struct ClientDescription {
   bool no_touch = false, no_evict = false;
   CommandNames command_names = {};  // for its scripts; since storage::kCommandNamesVersion
   RemoteLogin login = {};           // since storage::kUsersVersion
+  uint16_t databases = 0;           // that its node has; since storage::kHighDatabasesVersion
 };
 [[nodiscard]] std::string pack_description(const ClientDescription& description);
 [[nodiscard]] bool unpack_description(std::string_view bytes, ClientDescription& description);

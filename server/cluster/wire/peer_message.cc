@@ -10,6 +10,7 @@
 #include "server/cluster/wire/peer_fields.h"
 #include "server/cluster/wire/peer_words.h"
 #include "storage/disk/byte_order.h"
+#include "storage/keyspace/databases.h"
 #include "storage/keyspace/effect.h"
 
 namespace kvorum::server::peer {
@@ -454,7 +455,7 @@ Message decode_used(FieldReader& fields, const storage::Incarnation&) {
   while (rest.size() >= kUsedKeyBytes && used.keys.size() < kMaxUsedKeys) {
     const auto byte = [&](size_t at) { return static_cast<uint8_t>(rest[at]); };
     used.keys.push_back({storage::load_little_endian<storage::HashPrefix>(rest.data()),
-                         static_cast<uint16_t>(byte(4) | byte(6) >> 1 << 8), byte(5),
+                         storage::database_of_bytes(byte(4), byte(6)), byte(5),
                          (byte(6) & 1) != 0});
     rest.remove_prefix(kUsedKeyBytes);
   }

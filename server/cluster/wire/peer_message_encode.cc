@@ -11,6 +11,7 @@
 #include "server/cluster/wire/peer_message.h"
 #include "server/cluster/wire/peer_words.h"
 #include "storage/disk/byte_order.h"
+#include "storage/keyspace/databases.h"
 
 namespace kvorum::server::peer {
 namespace {
@@ -287,7 +288,7 @@ struct Encode {
       storage::store_little_endian(to, key.prefix);
       to[4] = static_cast<char>(key.database);
       to[5] = static_cast<char>(key.frequency);
-      to[6] = static_cast<char>(key.database >> 8 << 1 | (key.raised ? 1 : 0));
+      to[6] = storage::flag_with_high_byte(key.raised, key.database);
       to += kUsedKeyBytes;
     }
     return encode_fields(kUsed, bytes);

@@ -38,8 +38,8 @@ void swapdb_command(CommandContext& context) {
     return;
   }
   for (const int64_t database : {first, second}) {
-    if (database < 0 || database >= usable_databases(context.node.tasks()))
-      return context.reply.error(refusal_of_database(context.node, database));
+    if (database < 0 || database >= usable_databases(context.node.tasks(), context.session))
+      return context.reply.error(refusal_of_database(context.node, context.session, database));
   }
   if (first != second) {
     context.keys.change(Effect{.kind = EffectKind::kSwapDatabases,

@@ -46,7 +46,8 @@ std::vector<Row> node_rows() {
         "Directory for the write-ahead log and snapshots; created if missing."},
        &Options::data_dir},
       {{"node", "databases", "", kInteger, false, false, 1, storage::kMaxDatabases, "",
-        "Number of databases. Give all nodes the same. Regions have at most 16."},
+        "Number of databases that this node's clients can select. "
+        "Regions have at most 16."},
        &Options::databases},
       {{"node", "protected-mode", "", kBoolean, true, false, 0, 1, "",
         "Accept only loopback clients while no password is set."},

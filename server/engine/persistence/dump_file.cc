@@ -7,9 +7,11 @@
 
 #include "base/text.h"
 #include "server/engine/persistence/rdb_copy.h"
+#include "storage/disk/sequential_file.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
+#include "storage/rdb/rdb_reader.h"
 #include "storage/snapshot/snapshot_file.h"
 
 namespace kvorum::server {
@@ -50,6 +52,19 @@ absl::Status keep_foreign_dump(const DumpPlace& place) {
   const absl::Status status =
       place.files.rename(path_beside_dump(place, place.name), path_beside_dump(place, kept));
   return status.ok() ? place.files.sync_directory(place.directory) : status;
+}
+
+bool has_keys(const DumpPlace& place) {
+  auto opened = place.files.open(path_beside_dump(place, place.name), storage::OpenMode::kRead);
+  if (!opened.ok()) return false;
+  const auto file = storage::SequentialFile::open(*std::move(opened));
+  if (!file.ok()) return false;
+  storage::RdbInput input(**file);
+  const auto reader = storage::RdbReader::open(input, place.name);
+  // A first value that is too long to read here is a key too.
+  constexpr uint64_t kMostBytes = 1 << 20;
+  storage::RdbKey key;
+  return reader.ok() && (*reader)->next(kMostBytes, key).value_or(true);
 }
 
 class DumpWriter final : public PartMaker {
@@ -115,11 +130,18 @@ DumpOwner find_dump_owner(const DumpPlace& place) {
   return !own.empty() && checksum.value_or("") == own ? DumpOwner::kThisServer : DumpOwner::kOther;
 }
 
-bool has_dump_come_since(const DumpPlace& place, uint64_t unix_ms) {
-  const auto dump = place.files.times_of(path_beside_dump(place, place.name));
-  const auto lock = place.files.times_of(path_beside_dump(place, storage::kLockName));
-  return std::max(dump.created_ms, dump.written_ms) > unix_ms && lock.created_ms != 0 &&
-         lock.created_ms <= unix_ms && find_dump_owner(place) == DumpOwner::kOther;
+bool was_dump_added_since(const DumpPlace& place, uint64_t unix_ms) {
+  const auto times_of = [&](std::string_view name) {
+    return place.files.times_of(path_beside_dump(place, name));
+  };
+  const auto dump = times_of(place.name), lock = times_of(storage::kLockName);
+  // A lock file that is newer than the log means that the whole directory was copied.
+  if (lock.created_ms == 0 || lock.created_ms > unix_ms) return false;
+  // This server notes its own dump after it has written it.
+  const uint64_t since_ms = std::max(unix_ms, times_of(storage::kDumpChecksumName).written_ms);
+  // mv changes only this time. So does chown -R, but that changes the lock's too.
+  const bool was_moved_in = dump.changed_ms > since_ms && lock.changed_ms <= unix_ms;
+  return (was_moved_in || std::max(dump.created_ms, dump.written_ms) > since_ms) && has_keys(place);
 }
 
 absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(const DumpPlace& place,

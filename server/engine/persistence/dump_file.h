@@ -21,9 +21,9 @@ struct DumpPlace {
 
 enum class DumpOwner : uint8_t { kNoFile, kThisServer, kOther };
 [[nodiscard]] DumpOwner find_dump_owner(const DumpPlace& place);
-// True if another server's dump was put there after this Unix time. Not if the whole directory was
-// copied since, as that makes all its files new.
-[[nodiscard]] bool has_dump_come_since(const DumpPlace& place, uint64_t unix_ms);
+// True if somebody has put a dump with keys there after this Unix time. Not if the whole directory
+// was copied or given a new owner since, as that makes all its files look new.
+[[nodiscard]] bool was_dump_added_since(const DumpPlace& place, uint64_t unix_ms);
 
 // How much is written between two syncs. The loop changes it meanwhile (BackgroundPace).
 using DumpPace = std::shared_ptr<std::atomic<uint64_t>>;

@@ -17,6 +17,7 @@
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session_token.h"
 #include "storage/keyspace/source_key.h"
+#include "storage/keyspace/users_key.h"
 #include "storage/log/trust.h"
 #include "storage/log/wal.h"
 
@@ -201,13 +202,18 @@ absl::Status Persistence::prepare_log(LoadedLog& result) {
   return absl::OkStatus();
 }
 
-// This is how a Redis is restored. Starting would make the dump look old to the next start.
+// Redis users restore by copying a dump into the directory. This refuses before a record is
+// written, or the next start would find the dump older than the log.
 absl::Status Persistence::check_no_dump_waits(const LoadedLog& result) const {
   const DumpPlace place{task_.host.file_system(), directory_.path, task_.options.dbfilename};
-  const bool is_empty =
-      task_.keyspace().keys_of_clients() == 0 && result.applied == result.log.last;
-  if (!is_empty || cluster().has_peers() || !task_.options.replicaof.empty() ||
-      !has_dump_come_since(place, result.time_ms)) {
+  const storage::Keyspace& keyspace = task_.keyspace();
+  // The error advises discarding kvorum's files, which would also lose these.
+  const bool holds_more = keyspace.has_functions() || storage::find_users(keyspace) != nullptr ||
+                          holds_region(keyspace) || !task_.options.shard_secret.empty();
+  const bool would_import = !cluster().has_peers() && task_.options.replicaof.empty() &&
+                            task_.options.appendonly != "yes";
+  if (keyspace.keys_of_clients() != 0 || result.applied != result.log.last || holds_more ||
+      !would_import || !was_dump_added_since(place, result.time_ms)) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(base::concat(

@@ -9,6 +9,7 @@
 #include "server/engine/stats/slow_log.h"
 #include "server/engine/stats/statistics.h"
 #include "storage/disk/sized_bytes.h"
+#include "storage/keyspace/databases.h"
 
 namespace kvorum::server {
 
@@ -80,8 +81,7 @@ void CallReport::add_measured(Measure measure, const Command& command, resp::Arg
 void CallReport::add_monitored(int database, bool from_script, std::string_view quoted_arguments) {
   std::string entry(1, kMonitorEntry);
   append_varint(sequence_, entry);
-  entry +=
-      {static_cast<char>(database), static_cast<char>(database >> 8 << 1 | (from_script ? 1 : 0))};
+  entry += {static_cast<char>(database), storage::flag_with_high_byte(from_script, database)};
   base::append_long(entry, quoted_arguments);
   add_detail(std::move(entry));
 }

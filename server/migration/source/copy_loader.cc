@@ -30,11 +30,12 @@ constexpr size_t kSourcePartBytes = size_t{256} << 10;
 
 class CopyEffects final : public PartMaker {
  public:
-  CopyEffects(std::unique_ptr<storage::SequentialFile> file, uint64_t databases, uint32_t version,
-              std::shared_ptr<CopyLoader::Rest> rest)
+  CopyEffects(std::unique_ptr<storage::SequentialFile> file, uint64_t databases,
+              std::string limit_text, uint32_t version, std::shared_ptr<CopyLoader::Rest> rest)
       : file_(std::move(file)),
         input_(*file_),
         databases_(databases),
+        limit_text_(std::move(limit_text)),
         version_(version),
         rest_(std::move(rest)) {}
 
@@ -69,7 +70,7 @@ class CopyEffects final : public PartMaker {
   std::string obstacle() const {
     const storage::TypeRow& type = type_row(key_.value.type);
     if (!key_.value.unsupported.empty()) return "it is " + shown_text(key_.value.unsupported);
-    if (key_.database >= databases_) return base::concat("kvorum has ", databases_, " databases");
+    if (key_.database >= databases_) return limit_text_;
     if (version_ >= type.version) return {};
     return base::concat(type.plural, " need version ", type.version, " of the cluster, which has ",
                         version_);
@@ -104,8 +105,8 @@ class CopyEffects final : public PartMaker {
       return absl::FailedPreconditionError("it has functions of a release candidate of Redis 7.0");
     }
     if (facts.stream_database >= databases_) {
-      return absl::FailedPreconditionError(base::concat(
-          "it writes database ", facts.stream_database, ", and kvorum has ", databases_));
+      return absl::FailedPreconditionError(
+          base::concat("it writes database ", facts.stream_database, ", and ", limit_text_));
     }
     *rest_ = {reader_->libraries(), reader_->scripts(), static_cast<int>(facts.stream_database),
               facts.module_parts > 0, facts.server};
@@ -115,6 +116,7 @@ class CopyEffects final : public PartMaker {
   const std::unique_ptr<storage::SequentialFile> file_;
   storage::RdbInput input_;
   const uint64_t databases_;
+  const std::string limit_text_;
   const uint32_t version_;  // of the format
   const std::shared_ptr<CopyLoader::Rest> rest_;
   std::unique_ptr<storage::RdbReader> reader_;
@@ -127,17 +129,18 @@ class CopyEffects final : public PartMaker {
 CopyLoader::CopyLoader(TaskContext& task, const std::string& path)
     : task_(task),
       rest_(std::make_shared<Rest>()),
-      parts_(
-          task.host,
-          [&files = task.host.file_system(), path, rest = rest_, databases = usable_databases(task),
-           version = task.regions().version_of_all(
-               task.cluster.status.version)]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
-            auto opened = files.open(path, storage::OpenMode::kRead);
-            if (!opened.ok()) return opened.status();
-            auto file = storage::SequentialFile::open(*std::move(opened));
-            if (!file.ok()) return file.status();
-            return std::make_unique<CopyEffects>(*std::move(file), databases, version, rest);
-          }) {}
+      parts_(task.host,
+             [&files = task.host.file_system(), path, rest = rest_,
+              databases = usable_databases(task), limit_text = database_limit_text(task),
+              version = task.regions().version_of_all(
+                  task.cluster.status.version)]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
+               auto opened = files.open(path, storage::OpenMode::kRead);
+               if (!opened.ok()) return opened.status();
+               auto file = storage::SequentialFile::open(*std::move(opened));
+               if (!file.ok()) return file.status();
+               return std::make_unique<CopyEffects>(*std::move(file), databases, limit_text,
+                                                    version, rest);
+             }) {}
 
 bool CopyLoader::load_some() {
   const std::optional<std::string> part = parts_.next();

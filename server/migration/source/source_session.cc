@@ -58,7 +58,7 @@ std::string SourceSession::run_one(resp::Arguments arguments) {
   if (error.empty()) return error;
   take_back();
   if (error.starts_with(kDatabaseOutOfRange)) {
-    error = base::concat("kvorum has ", usable_databases(node_.tasks()), " databases");
+    error = database_limit_text(node_.tasks());
   }
   constexpr size_t kLongestName = 64;
   return base::concat(shown_text(base::upper(arguments[0].substr(0, kLongestName))),

@@ -44,9 +44,10 @@ void Notices::received(Notice notice, std::span<const Neighbour> neighbours) {
   for (const Notice::Use& use : notice.uses) {
     const storage::Entry* const entry = keyspace.find(use.database, use.key);
     if (entry == nullptr) continue;
-    eviction_.usage().note_of_region(
-        keyspace, *entry,
-        {.database = static_cast<uint16_t>(use.database), .frequency = use.frequency, .raised = use.raised});
+    eviction_.usage().note_of_region(keyspace, *entry,
+                                     {.database = static_cast<uint16_t>(use.database),
+                                      .frequency = use.frequency,
+                                      .raised = use.raised});
   }
   pass_on(notice, neighbours);
   notice.uses = {};

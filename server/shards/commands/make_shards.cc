@@ -77,11 +77,8 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
       .eviction = node.eviction(),
       .settings = settings_of_node(node),
       .make_durable = [&](storage::Lsn lsn) { return sync_on_majority(cluster, node.log(), lsn); },
-      .ask_start =
-          [&](const std::string& address) {
-            return cluster.start_probe().ask(address, cluster.identity().instance);
-          },
-      .own_start = cluster.start_number(),
+      .ask_start = [&](const std::string& address) { return cluster.start_probe().ask(address); },
+      .is_own_process = [&](uint64_t start) { return cluster.whereabouts().knows_process(start); },
       .on_slots_lost = [&] { tell_clients_of_loss(node); },
       .end_subscriptions =
           [&](const storage::SlotSet& slots) {

@@ -9,7 +9,6 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/settings/edit_applier.h"
 #include "server/engine/access/access.h"
-#include "server/engine/access/password.h"
 #include "server/engine/access/user_comparison.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
@@ -17,9 +16,8 @@
 #include "server/engine/options/membership_options.h"
 #include "server/engine/script_numbers.h"
 #include "server/engine/shared_options.h"
+#include "server/shards/commands/copied_password.h"
 #include "storage/keyspace/script_keys.h"
-#include "storage/keyspace/system_string.h"
-#include "storage/keyspace/users_key.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::server {
@@ -42,8 +40,6 @@ std::string digest_of_all(const SettingValues& values) {
   return digest_of_setting(pack_settings(values)).substr(0, kDigits);
 }
 
-std::string hex_hash_of(std::string_view text) { return hex_of_password(hash_password(text)); }
-
 class NodeSettings final : public OwnSettings {
  public:
   explicit NodeSettings(Node& node) : node_(node) {}
@@ -53,7 +49,9 @@ class NodeSettings final : public OwnSettings {
   }
   SettingDigests digests() override;
   absl::Status take(const ShardSettings& wanted, OldLogins logins) override;
-  void follow_new_password() override;
+  void follow_new_password() override {
+    copied_password_.follow_new_requirepass([this] { return members_share_password(); });
+  }
   std::optional<std::string> find_weaker_user(const SettingValues& model) override;
   std::string missing_secret_error() override;
   bool members_agree() override { return members_share_password() || users("") == users("any"); }
@@ -71,15 +69,13 @@ class NodeSettings final : public OwnSettings {
   SettingValues replication() const;
   absl::Status check_logins(const SettingValues& wanted) const;
   void take_users(SettingValues wanted, OldLogins logins);
-  std::string default_rules() const {
-    return node_.access().users().find(kDefaultUser)->stored_rules();
-  }
   void take_functions(const SettingValues& wanted);
   bool data_fits(const SettingValues& wanted) const;
   absl::Status take_options(const SettingValues& wanted);
   absl::Status take_replication(const SettingValues& wanted);
 
   Node& node_;
+  CopiedPassword copied_password_{node_};
   // Users and libraries may be long, so they are hashed only when they have changed.
   std::tuple<uint64_t, std::string, storage::Stamp> hashed_;
   std::string users_digest_, functions_digest_;
@@ -217,32 +213,11 @@ void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
   Users& own = node_.access().users();
   own.replace_all(wanted);
   for (const auto& [name, old_rules] : before) {
-    if (logins == OldLogins::kEnd && given.contains(name) && given.at(name) != old_rules)
-      own.end_logins(name);
+    const auto now = given.find(name);
+    if (now == given.end() || now->second == old_rules) continue;
+    if (logins == OldLogins::kEnd || lets_more_in(now->second, old_rules)) own.end_logins(name);
   }
-  if (node_.cluster_status().version >= storage::kCopiedPasswordVersion &&
-      !User::from_stored(rules).follows_requirepass() &&
-      given.at(std::string(kDefaultUser)) != before.at(std::string(kDefaultUser))) {
-    node_.keys().changes().set_system_key(storage::kCopiedPasswordKey,
-                                          hex_hash_of(rules) + hex_hash_of(password()));
-  }
-}
-
-void NodeSettings::follow_new_password() {
-  const std::string_view note =
-      storage::system_string(node_.keyspace(), storage::kCopiedPasswordKey);
-  if (note.empty() || !may_write_settings(node_)) return;
-  // An ACL rule since then is the operator's word.
-  if (note.starts_with(hex_hash_of(default_rules()))) {
-    if (password().empty() || note.ends_with(hex_hash_of(password())) || !members_share_password())
-      return;
-    User user = User::from_stored(default_rules());
-    user.follow_requirepass();
-    node_.access().users().put(kDefaultUser, user.stored_text());
-  }
-  node_.keys().changes().set_system_key(storage::kCopiedPasswordKey, {});
-  node_.access().refresh();
-  node_.keys().changes().seal();
+  copied_password_.note(before.at(std::string(kDefaultUser)), rules);
 }
 
 void NodeSettings::take_functions(const SettingValues& wanted) {

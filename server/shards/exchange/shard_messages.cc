@@ -99,7 +99,7 @@ void append_needs(const Needs& needs, std::string& out) {
   append_sized(pack_settings(needs.rules), out);
   append_sized(pack_settings(needs.digests), out);
   append_sized(needs.shortest_numbers ? kShortestNumbers : "", out);
-  append_varint(needs.no_eviction ? 1 : 0, out);
+  append_varint(static_cast<uint8_t>(needs.most_eviction), out);
 }
 
 Needs read_needs(FieldReader& fields) {
@@ -112,7 +112,9 @@ Needs read_needs(FieldReader& fields) {
   needs.rules = read_later_settings(fields, /*of_users=*/true);
   needs.digests = read_later_settings(fields);
   needs.shortest_numbers = read_later_text(fields) == kShortestNumbers;
-  needs.no_eviction = read_later_flag(fields);
+  if (!fields.rest().empty())
+    needs.most_eviction =
+        storage::EvictionScope{fields.number(static_cast<uint8_t>(needs.most_eviction))};
   return needs;
 }
 

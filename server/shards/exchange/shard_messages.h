@@ -11,6 +11,7 @@
 
 #include "server/engine/session/message_id.h"
 #include "server/shards/state/shard_settings.h"
+#include "storage/shards/eviction_scope.h"
 #include "storage/shards/slot_moves.h"
 
 namespace kvorum::server::shard_link {
@@ -75,7 +76,7 @@ struct Needs {
   // The users' rules and the libraries' digests. No rules: only names are compared.
   SettingValues rules = {}, digests = {};
   bool shortest_numbers = false;  // script-numbers
-  bool no_eviction = false;
+  storage::EvictionScope most_eviction = storage::EvictionScope::kAllKeys;
 };
 
 // Follows a Status that shows the attempt. The receiver answers when it is free.

@@ -1,7 +1,11 @@
 // A shard whose nodes all have other addresses than its map says has moved, or is a copy. A copy
 // would take its original's place at the other shards, and send its own clients to them. So it
-// stops if the original answers at the old address. Belongs to the loop.
+// stops if a node with a leader still answers at an old address. Belongs to the loop.
 #pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
 
 #include "server/cluster/links/start_probe.h"
 #include "server/shards/moves/leader_parts.h"
@@ -16,11 +20,14 @@ class CopyCheck {
   bool tick();
 
  private:
-  // This node's address in the map, if `peers` has none of the map's. Otherwise empty.
-  [[nodiscard]] std::string former_address(const storage::ShardMap& map) const;
+  [[nodiscard]] bool has_new_addresses(const storage::Shard& stored) const;
+  // REQUIRES: all have answered.
+  void judge();
 
   const LeaderParts& parts_;
-  StartProbe::Answer found_;
+  std::map<std::string, StartProbe::Answer> answers_;  // by old address
+  int rounds_ = 0;
+  int64_t next_round_us_ = 0;
   bool passed_ = false;
 };
 

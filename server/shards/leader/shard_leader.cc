@@ -150,8 +150,7 @@ void ShardLeader::announce() {
 bool ShardLeader::tick() {
   const bool sweeps = sweeper_.tick(incoming() != nullptr ? &incoming()->arrival() : nullptr);
   advance();
-  if (parts_.serving_map() != nullptr && keeper_.may_change())
-    context_.settings->follow_new_password();
+  if (keeper_.may_change()) context_.settings->follow_new_password();
   orders_.tick();
   relay_.tick();
   deployment_commands_.remove_if([](DeploymentCommand& each) { return !each.tick(); });

@@ -94,7 +94,7 @@ class ShardLeader {
   std::unique_ptr<Enrolment> enrolment_;
   std::vector<std::string> addresses_;
   uint64_t addresses_of_ = 0;  // ShardState::changes()
-  bool may_dial_ = false;      // says copy_check_
+  bool may_dial_ = false;      // the last result of copy_check_.tick()
   shard_link::Figures figures_;
   int64_t figures_due_us_ = 0;
 };

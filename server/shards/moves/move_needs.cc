@@ -38,9 +38,11 @@ std::optional<storage::MoveFailure> find_unmet_setting(const ShardContext& conte
   if (script_numbers(context.task) != spelling_in(needs))
     return unmet_need("lacks the sender's script-numbers", spelling_in(needs), ": see CONFIG SET");
   const Options& options = context.task.options;
-  if (needs.no_eviction && options.maxmemory != 0 && options.maxmemory_policy != "noeviction") {
-    return unmet_need("may evict the moved keys, by the maxmemory-policy", options.maxmemory_policy,
-                      ", and the sender has noeviction: see SHARD ALIGN");
+  if (options.maxmemory != 0 &&
+      storage::eviction_scope(options.maxmemory_policy) > needs.most_eviction) {
+    return unmet_need(
+        "may evict the moved keys, which the sender would keep. Its maxmemory-policy is",
+        options.maxmemory_policy);
   }
   if (needs.rules.empty()) return std::nullopt;
   const std::optional<std::string> weaker = context.settings->find_weaker_user(needs.rules);
@@ -60,7 +62,7 @@ shard_link::Needs needs_of_sender(const ShardContext& context) {
   for (const auto& [name, code] : own.functions) needs.libraries.push_back(name);
   if (task.options.shard_allow_differences || needs.version < storage::kAlikeShardsVersion)
     return needs;
-  needs.no_eviction = task.options.maxmemory_policy == "noeviction";
+  needs.most_eviction = storage::eviction_scope(task.options.maxmemory_policy);
   needs.rules = std::move(own.users);
   for (const auto& [name, code] : own.functions) needs.digests[name] = digest_of_setting(code);
   return needs;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "server/cluster/links/start_probe.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/session/command_lookup.h"
@@ -30,9 +31,9 @@ struct ShardContext {
   // True if the log up to there is committed, and synced by a majority. If not, asks for the syncs.
   // REQUIRES: this node leads.
   std::function<bool(storage::Lsn)> make_durable;
-  // See StartProbe: which process with this node's data directory runs there, and this one's start.
-  std::function<std::shared_ptr<std::optional<uint64_t>>(const std::string& address)> ask_start;
-  uint64_t own_start = 0;
+  std::function<StartProbe::Answer(const std::string& address)> ask_start;
+  // True for the start of this node, and of the members that have connected to it.
+  std::function<bool(uint64_t start)> is_own_process;
   // These two end what this node's clients have open in slots that have left the shard.
   std::function<void()> on_slots_lost;
   std::function<void(const storage::SlotSet&)> end_subscriptions;

@@ -40,7 +40,6 @@ class OwnSettings {
   // has taken all but the options that do not fit its members.
   [[nodiscard]] virtual absl::Status take(const ShardSettings& wanted, OldLogins logins) = 0;
   // A password that take() has copied holds only until all members have a new requirepass.
-  // REQUIRES: the leader may write.
   virtual void follow_new_password() = 0;
   // A user whom some member would allow more than these users do.
   [[nodiscard]] virtual std::optional<std::string> find_weaker_user(const SettingValues& model) = 0;

@@ -98,7 +98,7 @@ std::string_view ShardState::key_refusal() const {
       return "CLUSTERDOWN This shard was restored from a backup, and serves no keys until SHARD "
              "CREATE";
     case ShardStage::kSuperseded:
-      return "CLUSTERDOWN This shard has old data: another one owns its slots now";
+      return "CLUSTERDOWN This shard has old data or is a copy: another one owns its slots now";
     case ShardStage::kLost:
       return "CLUSTERDOWN This cluster has the address of a shard, but not its data. To replace "
              "that shard, send SHARD DETACH to the other shards, then list all shards in SHARD "

@@ -11,8 +11,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/shared_options.h"
-#include "storage/keyspace/system_string.h"
-#include "storage/keyspace/users_key.h"
+#include "server/shards/commands/copied_password.h"
 
 namespace kvorum::server {
 namespace {
@@ -69,7 +68,8 @@ void OptionWatch::apply_changed_files(const absl::StatusOr<OptionValues>& files)
     if (!error.empty()) errors.insert(base::concat(name, ": ", error));
   }
   // After all files, because requirepass-overlap may have changed with it.
-  if (old_password != node_.options().values().requirepass)
+  // While a copied password is in force, the old requirepass was not valid, so it gets no overlap.
+  if (old_password != node_.options().values().requirepass && !has_copied_password(node_))
     node_.access().logins().keep_old_password(old_password);
   for (const std::string& error : errors) {
     if (errors_.contains(error)) continue;
@@ -102,9 +102,7 @@ std::string OptionWatch::set(const OptionValues& values) {
   std::vector<std::string_view> command = {"config", "set"};
   for (const auto& [name, value] : values) command.insert(command.end(), {name, value});
   if (std::string error = node_.shared_options().refusal_of(command); !error.empty()) return error;
-  const bool is_copied =
-      !storage::system_string(node_.keyspace(), storage::kCopiedPasswordKey).empty();
-  if (!is_copied && node_.shared_options().logged_password(command).has_value()) {
+  if (!has_copied_password(node_) && node_.shared_options().logged_password(command).has_value()) {
     return "an ACL rule has given the user default other passwords";
   }
   const OptionChanges changes = read_option_changes(node_.options(), command, OptionScope::kNode);

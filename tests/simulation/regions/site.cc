@@ -191,7 +191,7 @@ void Site::check_node(SimulatedNode& machine) {
   if (!first && world_.now_us() < checked->second + kNodeCheckIntervalUs) return;
   checked->second = world_.now_us();
   const storage::ModelContents held = storage::contents_of(machine.node()->keyspace());
-  for (size_t table = 0; table < held.size(); ++table) {
+  for (const size_t table : machine.node()->keyspace().tables()) {
     if (held[table] == log_.contents()[table]) continue;
     return world_.fail("node ", machine.id(), " does not hold what its log says up to lsn ",
                        committed().lsn.value(), ", in table ", table, ": ",

@@ -122,6 +122,7 @@ TEST(ShardMoveFaultTest, AnEmptyBloomFilterNeedsTheRoomOfItsBitmap) {
   ASSERT_EQ(story.ask(kA, "BF.RESERVE bar 0.01 2000000"), "OK");
   ASSERT_EQ(story.ask(kB, "SET foo kept"), "OK");
   for (const std::string policy : {"noeviction", "allkeys-lru"}) {
+    EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory-policy " + policy), "OK");
     EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 2mb maxmemory-policy " + policy), "OK");
     EXPECT_EQ(story.move(), "failed message the receiver has no room within maxmemory");
     EXPECT_EQ(story.ask(kB, "KEYS *"), "[foo]");
@@ -144,6 +145,7 @@ TEST(ShardMoveFaultTest, AReceiverThatDoesNotFitSaysWhy) {
     story.client(kB).ask(words);
   }
   EXPECT_EQ(story.ask(kB, "SET foo kept"), "OK");
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory-policy allkeys-lru"), "OK");
   EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 800kb maxmemory-policy allkeys-lru"), "OK");
   EXPECT_EQ(story.move(), "failed message the receiver has no room within maxmemory");
   EXPECT_EQ(story.ask(kB, "KEYS *"), "[foo]");

@@ -164,6 +164,7 @@ TEST(ShardReshapingTest, ADrainThatCannotFitEvictsNothingAndIsForgotten) {
   story.repeat(400, "'SET', '{bar}' .. i, string.rep('x', 1000)");
   story.repeat(800, "'SET', '{foo}' .. i, string.rep('x', 1000)", kB);
   story.repeat(100, "'EXPIRE', '{foo}' .. i, 900", kB);
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory-policy volatile-lru"), "OK");
   EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 1200kb maxmemory-policy volatile-lru"), "OK");
   story.ask(kA, "SHARD DRAIN node-11:7000");
   EXPECT_THAT(story.outcome(), HasSubstr("no room"));

@@ -74,11 +74,38 @@ TEST(ShardSettingsTest, ACopiedPasswordHoldsUntilAllNodesHaveANewRequirepass) {
   EXPECT_EQ(story.ask(kB, "AUTH new"), "OK");
 }
 
+TEST(ShardSettingsTest, ACopiedPasswordOutlastsARestartWithTheOldFiles) {
+  ShardScenario story({1, 1}, [](size_t site, server::Options& options) {
+    options.requirepass = site == kA ? "strong" : "weak";
+  });
+  RegionClient a = story.client(kA);
+  story.site(kB).leader()->set_option("requirepass", "temporary");
+  for (const char* command : {"AUTH strong", "SHARD CREATE", "SHARD ADD node-21:7000"})
+    EXPECT_EQ(a.ask(command), "OK");
+  SimulatedNode& node = *story.site(kB).leader();
+  node.crash();
+  node.start();
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kB, "AUTH strong"), "OK");
+}
+
+TEST(ShardSettingsTest, AligningAnOpenShardEndsItsConnections) {
+  MoveScenario story({1, 1});
+  RegionClient a = story.client(kA), early = story.client(kB);
+  EXPECT_EQ(early.ask("PING"), "PONG");
+  for (const char* command : {"ACL SETUSER default >new", "SHARD ALIGN"})
+    EXPECT_EQ(a.ask(command), "OK");
+  EXPECT_NE(early.ask("PING"), "PONG");
+}
+
 TEST(ShardSettingsTest, KeysThatAreNeverEvictedDoNotMoveIntoACache) {
   MoveScenario story({1, 1});
   EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory 50mb maxmemory-policy volatile-lru"), "OK");
   EXPECT_THAT(story.move(), HasSubstr("may evict the moved keys"));
   EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory-policy volatile-lru"), "OK");
+  EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory-policy allkeys-lru"), "OK");
+  EXPECT_THAT(story.move(), HasSubstr("may evict the moved keys"));
+  EXPECT_EQ(story.ask(kB, "CONFIG SET maxmemory-policy volatile-ttl"), "OK");
   EXPECT_EQ(story.move(), story.kSuccess);
 }
 

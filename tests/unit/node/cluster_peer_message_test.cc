@@ -297,8 +297,16 @@ TEST(PeerMessageTest, MalformedUsedKeysAreRefused) {
   EXPECT_EQ(error_of({"USED", most}), "no error");
   EXPECT_NE(error_of({"USED", most + most.substr(0, 7)}), "no error");
   EXPECT_NE(error_of({"USED", "abcd\017f"}), "no error");
-  EXPECT_NE(error_of({"USED", "abcd\020f\001"}), "no error");
-  EXPECT_NE(error_of({"USED", "abcd\017f\002"}), "no error");
+}
+
+TEST(PeerMessageTest, UsedKeysNameAnyDatabase) {
+  const std::string_view words[] = {"REPLCONF", "USED", "abcd\377f\377"};
+  const auto message = decode({}, words);
+  ASSERT_TRUE(message.ok()) << message.status();
+  const UsedKey& key = std::get<Used>(*message).keys.at(0);
+  EXPECT_EQ(key.database, storage::kMaxDatabases - 1);
+  EXPECT_TRUE(key.raised);
+  EXPECT_TRUE(encode(*message).ends_with("abcd\377f\377\r\n"));
 }
 
 TEST(PeerMessageTest, AnAppendCarriesItsRecordsAsTheyAre) {

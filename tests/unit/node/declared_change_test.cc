@@ -33,6 +33,7 @@ class DeclaredChangeTest : public testing::Test {
     set_members(letters);
     const std::vector<PeerAddress> list = *parse_peers(peers);
     if (equals_declared(membership, list)) return "equal";
+    facts.may_be_copy = is_copy;
     const auto next = next_declared_step(membership, list, facts);
     if (!next.ok()) return std::string(next.status().message());
     if (next->kind == DeclaredStep::Kind::kSetAddresses) return "addresses";
@@ -48,6 +49,7 @@ class DeclaredChangeTest : public testing::Test {
 
   replication::Membership membership;
   DeclaredFacts facts;
+  bool is_copy = false;
   const std::vector<std::string> three = {"1=n1:1", "2=n2:1", "3=n3:1"};
 };
 
@@ -97,6 +99,7 @@ TEST_F(DeclaredChangeTest, NoTwoMembersGetOneAddress) {
 
 TEST_F(DeclaredChangeTest, ACopyDropsTheOriginalsOtherMembersBeforeItTakesItsAddresses) {
   const std::vector<std::string> copy = {"1=c1:1", "2=c2:1", "3=c3:1", "6=c6:1"};
+  is_copy = true;
   EXPECT_EQ(step("Lvvd", copy), "remove 4");
   EXPECT_TRUE(all_addresses_differ(membership, *parse_peers(copy)));
   EXPECT_EQ(step("Lvd", {"1=c1:1", "2=c2:1", "4=c4:1", "5=c5:1"}), "remove 3");

@@ -151,7 +151,7 @@ TEST_F(SnapshotCopyTest, ValuesOfAllTypesAndSizesArriveInShortParts) {
 }
 
 TEST_F(SnapshotCopyTest, ASharedDatabaseIsCopiedAsOfTheMark) {
-  const auto save = [this](uint8_t table, std::string_view key, bool missing = false) {
+  const auto save = [this](int table, std::string_view key, bool missing = false) {
     put({.database = table,
          .key = storage::base_key(kSharedDatabase, key, missing),
          .value = "base"});

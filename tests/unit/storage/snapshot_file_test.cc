@@ -184,10 +184,10 @@ TEST_F(SnapshotFileTest, LengthIsCheckedBeforeMemoryIsTaken) {
 
 TEST_F(SnapshotFileTest, OtherVersionsSayWhichIsRead) {
   std::vector<UnwrittenBlock> blocks = cut();
-  blocks[0].bytes[0] = 4;
+  blocks[0].bytes[0] = 5;
   absl::Status status = load(write_snapshot(disk_, blocks));
   EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
-  EXPECT_THAT(std::string(status.message()), HasSubstr("reads versions up to 3"));
+  EXPECT_THAT(std::string(status.message()), HasSubstr("reads versions up to 4"));
   blocks[0].bytes[0] = 1;
   blocks[0].bytes[5] = 1;
   status = load(write_snapshot(disk_, blocks));

@@ -66,7 +66,7 @@ TEST(ArgumentsTest, FiltersAreChecked) {
   EXPECT_THAT(error({"dump", "a", "--before", "3", "--until", "3"}), HasSubstr("either"));
   EXPECT_THAT(error({"dump", "a", "--since", "4", "--until", "3"}), HasSubstr("after the end"));
   EXPECT_THAT(error({"dump", "a", "--kind", "set,del"}), HasSubstr("delete, flush"));
-  EXPECT_THAT(error({"dump", "a", "--db", "16"}), HasSubstr("from 0 to 15"));
+  EXPECT_THAT(error({"dump", "a", "--db", "32768"}), HasSubstr("from 0 to 32767"));
   EXPECT_THAT(error({"restore", "--match", "a"}), HasSubstr("no option --match"));
 }
 
