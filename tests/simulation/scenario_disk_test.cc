@@ -40,6 +40,7 @@ TEST_F(ScenarioDiskTest, ACleanStopTakesOneElectionThoughAFollowersSyncsAreSlow)
   const storage::Term before = replica_of(story_, old).term();
   make_slow(story_.follower(0), 7000);
   ASSERT_EQ(story_.client(old).ask({"SET", "key", "value"}), "OK");
+  story_.node(old).kept_down = true;
   story_.node(old).stop_cleanly();
   story_.run_ms(8000);
   ASSERT_NE(story_.leader(), 0U);

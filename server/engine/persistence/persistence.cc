@@ -10,14 +10,13 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/dump.h"
-#include "server/engine/persistence/dump_file.h"
 #include "server/engine/persistence/loader.h"
 #include "server/engine/persistence/region_fsync.h"
 #include "server/engine/persistence/sector_choice.h"
+#include "server/engine/persistence/start_checks.h"
 #include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session_token.h"
 #include "storage/keyspace/source_key.h"
-#include "storage/keyspace/users_key.h"
 #include "storage/log/trust.h"
 #include "storage/log/wal.h"
 
@@ -129,17 +128,7 @@ void Persistence::loaded(const absl::Status& status, LoadedLog result) {
                                                   directory_.path, ": ", outcome.message()));
     return task_.host.stopped(1);
   }
-  const storage::Keyspace& keyspace = task_.keyspace();
-  int highest = 0;
-  for (const int database : keyspace.databases()) {
-    if (keyspace.size(database) != 0) highest = database;
-  }
-  if (highest < task_.options.databases) return;
-  task_.host.log(LogLevel::kWarning,
-                 base::concat("database ", highest,
-                              " has keys that no client of this node can select: "
-                              "set databases to ",
-                              highest + 1, " or more"));
+  warn_of_keys_beyond_databases(task_);
 }
 
 // Decides whether this node still has all that it acknowledged, and acts on that.
@@ -202,29 +191,11 @@ absl::Status Persistence::prepare_log(LoadedLog& result) {
   return absl::OkStatus();
 }
 
-// Redis users restore by copying a dump into the directory. This refuses before a record is
-// written, or the next start would find the dump older than the log.
-absl::Status Persistence::check_no_dump_waits(const LoadedLog& result) const {
-  const DumpPlace place{task_.host.file_system(), directory_.path, task_.options.dbfilename};
-  const storage::Keyspace& keyspace = task_.keyspace();
-  // The error advises discarding kvorum's files, which would also lose these.
-  const bool holds_more = keyspace.has_functions() || storage::find_users(keyspace) != nullptr ||
-                          holds_region(keyspace) || !task_.options.shard_secret.empty();
-  const bool would_import = !cluster().has_peers() && task_.options.replicaof.empty() &&
-                            task_.options.appendonly != "yes";
-  if (keyspace.keys_of_clients() != 0 || result.applied != result.log.last || holds_more ||
-      !would_import || !was_dump_added_since(place, result.time_ms)) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(base::concat(
-      "it has no keys, and ", place.name,
-      " was put there since it was last used, but only a first "
-      "start imports. To restore that dump, discard kvorum's files (docs/migrate/importing.md, "
-      "Importing again). To start without keys, move the dump away"));
-}
-
 absl::Status Persistence::start_log(LoadedLog result) {
-  if (absl::Status status = check_no_dump_waits(result); !status.ok()) return status;
+  if (!cluster().has_peers()) {
+    absl::Status status = check_no_dump_was_added(task_, directory_.path, result);
+    if (!status.ok()) return status;
+  }
   if (absl::Status status = prepare_log(result); !status.ok()) return status;
   storage::FileSystem& files = task_.host.file_system();
   storage::WalOptions settings = wal_options(task_.options, task_.host, directory_, sector_bytes_);

@@ -190,7 +190,6 @@ class Persistence {
   SnapshotTaker& busy_taker() { return backup_.writing() ? backup_.taker() : taker_; }
   void load();
   void loaded(const absl::Status& status, LoadedLog result);
-  absl::Status check_no_dump_waits(const LoadedLog& result) const;
   absl::Status start_log(LoadedLog result);
   absl::Status judge_directory(LoadedLog& result);
   absl::Status prepare_log(LoadedLog& result);

@@ -104,6 +104,12 @@ TEST_F(KeptMomentTest, ANewerFlushTakesItsPlace) {
   EXPECT_EQ(snapshots().size(), 2u);
 }
 
+TEST_F(KeptMomentTest, ItIsAskedForAlone) {
+  EXPECT_THAT(run({"CONFIG", "SET", "maxmemory-samples", "7", "keep-lsn", "1"}),
+              testing::HasSubstr("set it alone"));
+  EXPECT_NE(options.values().maxmemory_samples, 7);
+}
+
 TEST_F(KeptMomentTest, AnOptionTurnsItOff) {
   run({"CONFIG", "SET", "keep-moments-for", "0"});
   EXPECT_THAT(keep(before_), testing::HasSubstr("keep-moments-for is 0"));
