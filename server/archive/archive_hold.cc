@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/persistence/cluster_storage.h"
-#include "server/engine/session/cluster_interface.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/engine/session/loop_participant.h"
+#include "server/engine/interfaces/loop_participant.h"
 
 namespace kvorum::server {
 

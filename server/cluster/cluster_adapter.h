@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "server/engine/session/cluster_interface.h"
+#include "server/engine/interfaces/cluster_interface.h"
 
 namespace kvorum::server {
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string_view>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/engine/session/session.h"
 #include "storage/values/value_type.h"
 

@@ -8,8 +8,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "server/engine/arguments.h"
+#include "server/engine/command/command.h"
 #include "server/engine/keys/key_access.h"
-#include "server/engine/session/command.h"
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/shared_change.h"
 #include "storage/values/collection.h"

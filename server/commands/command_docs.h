@@ -32,9 +32,9 @@
 
 #include "absl/status/statusor.h"
 #include "resp/reply_writer.h"
-#include "server/engine/session/command.h"
-#include "server/engine/session/command_categories.h"
-#include "server/engine/session/key_specs.h"
+#include "server/engine/command/command.h"
+#include "server/engine/command/command_categories.h"
+#include "server/engine/command/key_specs.h"
 
 namespace kvorum::server {
 

@@ -6,7 +6,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/check.h"
 #include "base/text.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -2,9 +2,9 @@
 // does not depend on notify-keyspace-events, which may differ between nodes. Belongs to the loop.
 #pragma once
 
+#include "server/engine/command/command.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
-#include "server/engine/session/command.h"
 #include "server/engine/session/transactions.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/values/collection_event.h"

@@ -1,7 +1,7 @@
 #include "server/commands/long_reply.h"
 
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 

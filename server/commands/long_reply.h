@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/long_work.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

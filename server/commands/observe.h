@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "server/engine/command/command.h"
 #include "server/engine/node.h"
-#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

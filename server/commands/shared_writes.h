@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "storage/keyspace/shared_change.h"
 
 namespace kvorum::server {

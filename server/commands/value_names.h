@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "storage/keyspace/entry.h"
 
 namespace kvorum::server {

@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "server/engine/session/command.h"
-#include "server/engine/session/numbers.h"
+#include "server/engine/command/command.h"
+#include "server/engine/command/numbers.h"
 #include "storage/keyspace/entry.h"
 
 namespace kvorum::server {

@@ -5,8 +5,8 @@
 #include <cstdint>
 
 #include "server/engine/host/host.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/options/options.h"
-#include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session.h"
 #include "server/engine/stats/statistics.h"
 

@@ -1,8 +1,8 @@
 #include "server/engine/script_numbers.h"
 
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
 

@@ -7,12 +7,12 @@
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/persistence.h"
-#include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {

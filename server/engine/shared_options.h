@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "resp/parser.h"
+#include "server/engine/command/command.h"
 #include "server/engine/option_changes.h"
 #include "server/engine/options/options_key.h"
-#include "server/engine/session/command.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {

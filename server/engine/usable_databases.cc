@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
-#include "server/engine/refusals.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "resp/parser.h"
+#include "server/engine/command/command.h"
 #include "server/engine/options/options.h"
-#include "server/engine/session/command.h"
 #include "server/import/import.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/effect.h"

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

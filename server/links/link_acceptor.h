@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/engine/session/session.h"
 #include "server/links/proven_channel.h"
 

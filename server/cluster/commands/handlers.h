@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "server/engine/command/command.h"
 #include "server/engine/session/client_pause.h"
-#include "server/engine/session/command.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {

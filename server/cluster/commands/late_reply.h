@@ -6,7 +6,7 @@
 #include <functional>
 
 #include "server/cluster/requests/node_requests.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -13,9 +13,9 @@
 #include "server/cluster/commands/sentinel_watch.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
-#include "server/engine/rights.h"
-#include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "server/cluster/core/cluster.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/node.h"
-#include "server/engine/session/cluster_interface.h"
 
 namespace kvorum::server {
 

@@ -5,9 +5,9 @@
 
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/route.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/interfaces/script_interface.h"
 #include "server/engine/node.h"
-#include "server/engine/session/command_traits.h"
-#include "server/engine/session/script_interface.h"
 
 namespace kvorum::server {
 

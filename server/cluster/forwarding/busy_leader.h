@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "server/cluster/wire/peer_message.h"
-#include "server/engine/session/cluster_interface.h"
+#include "server/engine/interfaces/cluster_interface.h"
 
 namespace kvorum::server {
 

@@ -16,8 +16,8 @@
 #include "server/cluster/forwarding/split_transaction.h"
 #include "server/cluster/wire/packed_commands.h"
 #include "server/engine/arguments.h"
+#include "server/engine/command/command_traits.h"
 #include "server/engine/replies/tracking.h"
-#include "server/engine/session/command_traits.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

@@ -12,7 +12,7 @@
 #include "server/cluster/forwarding/commit_fences.h"
 #include "server/cluster/forwarding/forwarded_client.h"
 #include "server/cluster/forwarding/own_commands.h"
-#include "server/engine/session/cluster_interface.h"
+#include "server/engine/interfaces/cluster_interface.h"
 
 namespace kvorum::server {
 

@@ -8,9 +8,9 @@
 #include "base/check.h"
 #include "server/cluster/forwarding/command_queue.h"
 #include "server/cluster/forwarding/forwarder.h"
+#include "server/engine/dispatch/row_choice.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/reply_gates.h"
-#include "server/engine/row_choice.h"
 #include "server/engine/session/transactions.h"
 
 namespace kvorum::server {

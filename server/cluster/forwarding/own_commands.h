@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

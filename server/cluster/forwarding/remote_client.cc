@@ -11,12 +11,12 @@
 #include "server/cluster/forwarding/split_transaction.h"
 #include "server/engine/access/access.h"
 #include "server/engine/client_memory.h"
-#include "server/engine/gate_choice.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/dispatch/gate_choice.h"
+#include "server/engine/interfaces/script_interface.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "server/engine/session/command_traits.h"
-#include "server/engine/session/script_interface.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {

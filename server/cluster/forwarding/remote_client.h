@@ -15,7 +15,7 @@
 #include "server/cluster/forwarding/forwarding_links.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_commands.h"
-#include "server/engine/dispatch.h"
+#include "server/engine/dispatch/dispatch.h"
 #include "server/engine/keys/key_prefetch.h"
 #include "server/engine/log/recorded_replies.h"
 #include "server/engine/session/session.h"

@@ -4,8 +4,8 @@
 
 #include <cstdint>
 
-#include "server/engine/request_ids.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
+#include "server/engine/dispatch/request_ids.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

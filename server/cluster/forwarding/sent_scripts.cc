@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "base/long_work.h"
-#include "server/engine/request_ids.h"
-#include "server/engine/session/command_lookup.h"
-#include "server/engine/session/script_interface.h"
+#include "server/engine/command/command_lookup.h"
+#include "server/engine/dispatch/request_ids.h"
+#include "server/engine/interfaces/script_interface.h"
 
 namespace kvorum::server {
 

@@ -7,8 +7,8 @@
 #include "base/text.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/access/user.h"
+#include "server/engine/command/command_traits.h"
 #include "server/engine/node.h"
-#include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 

@@ -5,8 +5,8 @@
 
 #include "base/freed_pages.h"
 #include "server/engine/access/logins.h"
-#include "server/engine/call_replay.h"
-#include "server/engine/session/cluster_interface.h"
+#include "server/engine/dispatch/call_replay.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {

@@ -4,9 +4,9 @@
 #include <cstdlib>
 
 #include "base/text.h"
+#include "server/engine/interfaces/shard_status.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
-#include "server/engine/session/shard_status.h"
 
 namespace kvorum::server {
 

@@ -7,9 +7,9 @@
 #include "server/cluster/links/challenge.h"
 #include "server/cluster/links/secrets.h"
 #include "server/cluster/wire/peer_words.h"
+#include "server/engine/interfaces/script_interface.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "server/engine/session/script_interface.h"
 
 namespace kvorum::server {
 

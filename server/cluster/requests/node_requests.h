@@ -14,7 +14,7 @@
 #include "server/cluster/requests/busy_nodes.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/peer_message.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

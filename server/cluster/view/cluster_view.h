@@ -12,8 +12,8 @@
 #include "server/cluster/links/peer_links.h"
 #include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/log/record_log.h"
-#include "server/engine/session/cluster_interface.h"
 #include "storage/log/identity.h"
 
 namespace kvorum::server {

@@ -11,8 +11,8 @@
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/users_to_load.h"
 #include "server/engine/node.h"
-#include "server/engine/users_to_load.h"
 #include "storage/disk/whole_file.h"
 #include "storage/keyspace/users_key.h"
 

@@ -9,9 +9,9 @@
 #include "server/commands/command_docs.h"
 #include "server/engine/access/password.h"
 #include "server/engine/arguments.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/dispatch/rights.h"
 #include "server/engine/replies/map_fields.h"
-#include "server/engine/rights.h"
-#include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

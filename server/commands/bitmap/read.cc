@@ -5,8 +5,8 @@
 #include "server/commands/bitmap/handlers.h"
 #include "server/commands/bitmap/offset.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 

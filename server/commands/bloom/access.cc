@@ -3,8 +3,8 @@
 #include <string>
 
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
-#include "server/engine/refusals.h"
 #include "storage/values/type_methods.h"
 
 namespace kvorum::server {

@@ -4,8 +4,8 @@
 
 #include <string_view>
 
+#include "server/engine/command/command.h"
 #include "server/engine/keys/key_access.h"
-#include "server/engine/session/command.h"
 #include "storage/types/filter/filter.h"
 
 namespace kvorum::server {

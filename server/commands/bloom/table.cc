@@ -1,6 +1,6 @@
 // The rows of the commands on Bloom filters; command.h says what each column is.
 #include "server/commands/bloom/handlers.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 namespace {

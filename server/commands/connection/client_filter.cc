@@ -11,8 +11,8 @@
 #include "server/commands/connection/client_line.h"
 #include "server/engine/access/access.h"
 #include "server/engine/arguments.h"
+#include "server/engine/command/numbers.h"
 #include "server/engine/node.h"
-#include "server/engine/session/numbers.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

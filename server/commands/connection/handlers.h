@@ -1,7 +1,7 @@
 // The handlers behind table.cc; the syntax of each stands where it is defined.
 #pragma once
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

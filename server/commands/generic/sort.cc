@@ -14,8 +14,8 @@
 #include "server/commands/long_reply.h"
 #include "server/commands/partial_sort.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

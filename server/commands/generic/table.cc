@@ -2,7 +2,7 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/commands/command_help.h"
 #include "server/commands/generic/handlers.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 namespace {

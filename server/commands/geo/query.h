@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "server/commands/geo/earth.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "storage/keyspace/entry.h"
 
 namespace kvorum::server {

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "server/engine/arguments.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -1,6 +1,6 @@
 // The rows of the hash commands; command.h says what each column is.
 #include "server/commands/hash/handlers.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 namespace {

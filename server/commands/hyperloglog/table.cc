@@ -1,6 +1,6 @@
 // The rows of the commands on HyperLogLogs; command.h says what each column is.
 #include "server/commands/hyperloglog/handlers.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "server/engine/refusals.h"
+#include "server/engine/dispatch/refusals.h"
 #include "storage/json/limits.h"
 
 namespace kvorum::server {

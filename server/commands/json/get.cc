@@ -4,8 +4,8 @@
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/target.h"
 #include "server/commands/long_reply.h"
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 #include "storage/json/layout.h"
 #include "storage/json/quoting.h"
 

@@ -3,7 +3,7 @@
 
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
-#include "server/engine/replayed_command.h"
+#include "server/engine/dispatch/replayed_command.h"
 
 namespace kvorum::server::documents {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 #include "storage/json/merge.h"
 
 namespace kvorum::server::documents {

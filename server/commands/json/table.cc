@@ -1,7 +1,7 @@
 // The rows of the JSON commands; command.h says what each column is.
 #include "server/commands/command_help.h"
 #include "server/commands/json/handlers.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 namespace documents {

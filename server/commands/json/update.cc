@@ -1,6 +1,6 @@
 #include "server/commands/json/update.h"
 
-#include "server/engine/replayed_command.h"
+#include "server/engine/dispatch/replayed_command.h"
 
 namespace kvorum::server::documents {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "server/commands/list/range.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "storage/keyspace/entry.h"
 
 namespace kvorum::server {

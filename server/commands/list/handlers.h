@@ -1,7 +1,7 @@
 // The handlers of the list commands, for table.cc. Each has its syntax above its definition.
 #pragma once
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -1,8 +1,8 @@
 // REPLCONF: what other nodes say goes to the cluster, what other clusters say to their connections.
 #include "server/cluster/commands/handlers.h"
 #include "server/commands/server/handlers.h"
+#include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
-#include "server/engine/rights.h"
 #include "server/migration/commands/handlers.h"
 #include "server/regions/commands/handlers.h"
 #include "server/shards/commands/handlers.h"

@@ -1,7 +1,7 @@
 // The rows of the commands for sources, replicas and the change stream; command.h says what each
 // column is.
 #include "server/commands/server/handlers.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/migration/commands/handlers.h"
 
 namespace kvorum::server {

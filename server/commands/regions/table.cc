@@ -1,6 +1,6 @@
 // The rows of REGION; command.h says what each column is.
 #include "server/commands/command_help.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/regions/commands/handlers.h"
 
 namespace kvorum::server {

@@ -1,7 +1,7 @@
 // The handlers of the commands for scripts and functions, by file.
 #pragma once
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -6,8 +6,8 @@
 #include "absl/status/status.h"
 #include "base/text.h"
 #include "server/commands/scripting/script_run.h"
+#include "server/engine/command/command.h"
 #include "server/engine/keys/key_access.h"
-#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

@@ -10,16 +10,16 @@
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/commands/scripting/scripts.h"
-#include "server/engine/call_accounting.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/dispatch/call_accounting.h"
+#include "server/engine/dispatch/refusals.h"
+#include "server/engine/dispatch/renamed_commands.h"
+#include "server/engine/dispatch/replayed_command.h"
+#include "server/engine/dispatch/rights.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
-#include "server/engine/refusals.h"
-#include "server/engine/renamed_commands.h"
-#include "server/engine/replayed_command.h"
 #include "server/engine/replies/monitor.h"
 #include "server/engine/replies/tracking.h"
-#include "server/engine/rights.h"
-#include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 

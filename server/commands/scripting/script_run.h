@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "server/commands/scripting/shebang.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

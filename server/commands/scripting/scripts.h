@@ -8,7 +8,7 @@
 #include "server/commands/scripting/script_pace.h"
 #include "server/commands/scripting/script_run.h"
 #include "server/commands/scripting/sha1.h"
-#include "server/engine/session/script_interface.h"
+#include "server/engine/interfaces/script_interface.h"
 
 namespace kvorum::server {
 

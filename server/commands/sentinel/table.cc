@@ -1,7 +1,7 @@
 // The rows of SENTINEL; command.h says what each column is.
 #include "server/cluster/commands/sentinel_handlers.h"
 #include "server/commands/command_help.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 namespace {

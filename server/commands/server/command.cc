@@ -6,10 +6,10 @@
 #include "server/commands/command_docs.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/renamed_commands.h"
 #include "server/engine/node.h"
 #include "server/engine/options/glob.h"
 #include "server/engine/options/redis_modules.h"
-#include "server/engine/renamed_commands.h"
 
 namespace kvorum::server {
 namespace {

@@ -7,11 +7,11 @@
 #include "server/commands/server/handlers.h"
 #include "server/commands/string/condition.h"
 #include "server/engine/arguments.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/command/key_places.h"
+#include "server/engine/dispatch/renamed_commands.h"
+#include "server/engine/dispatch/request_ids.h"
 #include "server/engine/node.h"
-#include "server/engine/renamed_commands.h"
-#include "server/engine/request_ids.h"
-#include "server/engine/session/command_traits.h"
-#include "server/engine/session/key_places.h"
 
 namespace kvorum::server {
 namespace {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "base/text.h"
 #include "server/commands/server/info_sections.h"
+#include "server/engine/command/command.h"
 #include "server/engine/host/host.h"
 #include "server/engine/keys/defragmenter.h"
 #include "server/engine/keys/eviction.h"
@@ -14,7 +15,6 @@
 #include "server/engine/node.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/tracking.h"
-#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 namespace {

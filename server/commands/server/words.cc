@@ -2,7 +2,7 @@
 #include "base/text.h"
 #include "server/commands/server/handlers.h"
 #include "server/engine/arguments.h"
-#include "server/engine/gate_choice.h"
+#include "server/engine/dispatch/gate_choice.h"
 #include "server/engine/node.h"
 #include "server/engine/options/version.h"
 #include "server/engine/replies/reply_gates.h"

@@ -1,6 +1,6 @@
 // The rows of the commands on sets; command.h says what each column is.
 #include "server/commands/set/handlers.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 namespace {

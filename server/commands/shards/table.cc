@@ -1,7 +1,7 @@
 // The rows of SHARD and CLUSTER; command.h says what each column is.
 #include "server/commands/command_help.h"
 #include "server/commands/generic/handlers.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/shards/commands/handlers.h"
 
 namespace kvorum::server {

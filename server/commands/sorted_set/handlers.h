@@ -2,7 +2,7 @@
 // definition.
 #pragma once
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "storage/values/row.h"
 
 namespace kvorum::server {

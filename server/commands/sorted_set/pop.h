@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "server/commands/sorted_set/member_reply.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -9,7 +9,7 @@
 #include "base/long_work.h"
 #include "server/commands/list/range.h"
 #include "server/engine/arguments.h"
-#include "server/engine/replayed_command.h"
+#include "server/engine/dispatch/replayed_command.h"
 
 namespace kvorum::server {
 

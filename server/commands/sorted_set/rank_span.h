@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/long_work.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "storage/values/elements.h"
 
 namespace kvorum::server {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "server/commands/collections.h"
-#include "server/engine/replayed_command.h"
+#include "server/engine/dispatch/replayed_command.h"
 
 namespace kvorum::server {
 

@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 #include "server/commands/collections.h"
+#include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
-#include "server/engine/refusals.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/key_waiters.h"
 #include "storage/disk/cluster_version.h"

@@ -9,8 +9,8 @@
 #include "server/commands/stream/handlers.h"
 #include "server/commands/stream/idempotence.h"
 #include "server/commands/stream/trim.h"
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 #include "storage/types/stream/stream_node.h"
 #include "storage/types/stream/stream_token.h"
 

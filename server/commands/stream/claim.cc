@@ -8,7 +8,7 @@
 #include "server/commands/stream/consumers.h"
 #include "server/commands/stream/handlers.h"
 #include "server/commands/stream/progress.h"
-#include "server/engine/replayed_command.h"
+#include "server/engine/dispatch/replayed_command.h"
 
 namespace kvorum::server {
 

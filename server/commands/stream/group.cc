@@ -5,7 +5,7 @@
 #include "server/commands/stream/consumers.h"
 #include "server/commands/stream/handlers.h"
 #include "server/commands/stream/removal.h"
-#include "server/engine/replayed_command.h"
+#include "server/engine/dispatch/replayed_command.h"
 
 namespace kvorum::server {
 

@@ -1,7 +1,7 @@
 // The handlers of the stream commands; table.cc has their rows. They run on the loop.
 #pragma once
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "storage/types/stream/stream_rows.h"
 
 namespace kvorum::server {

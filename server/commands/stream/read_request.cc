@@ -9,10 +9,10 @@
 
 #include "base/text.h"
 #include "server/commands/blocking.h"
-#include "server/engine/gate_choice.h"
+#include "server/engine/dispatch/gate_choice.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "server/engine/session/cluster_interface.h"
 
 namespace kvorum::server {
 

@@ -9,8 +9,8 @@
 #include "base/long_work.h"
 #include "server/commands/string/handlers.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 
 namespace kvorum::server {
 

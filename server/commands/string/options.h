@@ -7,7 +7,7 @@
 
 #include "server/commands/string/condition.h"
 #include "server/engine/arguments.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

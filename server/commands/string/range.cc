@@ -6,8 +6,8 @@
 #include "server/commands/string/handlers.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "server/engine/replayed_command.h"
 #include "storage/regions/change_values.h"
 
 namespace kvorum::server {

@@ -12,7 +12,7 @@
 #include "resp/parser.h"
 #include "server/engine/access/command_reach.h"
 #include "server/engine/access/user.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 #include "server/engine/access/selector.h"
-#include "server/engine/session/command_traits.h"
-#include "server/engine/session/key_places.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/command/key_places.h"
 
 namespace kvorum::server {
 

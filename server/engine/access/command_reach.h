@@ -9,8 +9,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "resp/parser.h"
-#include "server/engine/session/command.h"
-#include "server/engine/session/key_specs.h"
+#include "server/engine/command/command.h"
+#include "server/engine/command/key_specs.h"
 
 namespace kvorum::server {
 

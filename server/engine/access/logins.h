@@ -11,8 +11,8 @@
 
 #include "server/engine/access/users.h"
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/replies/monitor.h"
-#include "server/engine/session/cluster_interface.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

@@ -4,10 +4,10 @@
 #include <ranges>
 
 #include "base/text.h"
+#include "server/engine/command/command_categories.h"
+#include "server/engine/command/command_traits.h"
 #include "server/engine/options/glob.h"
 #include "server/engine/options/redis_modules.h"
-#include "server/engine/session/command_categories.h"
-#include "server/engine/session/command_traits.h"
 
 namespace kvorum::server {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/session/command.h"
-#include "server/engine/session/command_lookup.h"
+#include "server/engine/command/command.h"
+#include "server/engine/command/command_lookup.h"
 
 namespace kvorum::server {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "server/engine/access/user_files.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

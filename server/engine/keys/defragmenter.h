@@ -8,8 +8,8 @@
 
 #include "server/engine/host/allocator.h"
 #include "server/engine/host/memory_budget.h"
+#include "server/engine/interfaces/loop_participant.h"
 #include "server/engine/keys/task_context.h"
-#include "server/engine/session/loop_participant.h"
 #include "server/engine/stats/latency.h"
 #include "storage/keyspace/relocation_pass.h"
 

@@ -4,10 +4,10 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
+#include "server/engine/command/command.h"
 #include "server/engine/keys/hidden_fields.h"
 #include "server/engine/keys/told_expired.h"
 #include "server/engine/log/disk_writer.h"
-#include "server/engine/session/command.h"
 #include "storage/keyspace/changed_fields.h"
 #include "storage/keyspace/table.h"
 #include "storage/values/collection.h"

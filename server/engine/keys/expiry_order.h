@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "server/engine/session/shard_status.h"
+#include "server/engine/interfaces/shard_status.h"
 #include "storage/keyspace/expiry_place.h"
 
 namespace kvorum::storage {

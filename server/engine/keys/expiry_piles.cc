@@ -1,7 +1,7 @@
 #include "server/engine/keys/expiry_piles.h"
 
 #include "base/text.h"
-#include "server/engine/session/named_keys.h"
+#include "server/engine/command/named_keys.h"
 
 namespace kvorum::server {
 

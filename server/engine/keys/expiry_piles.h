@@ -4,9 +4,9 @@
 #pragma once
 
 #include "resp/parser.h"
+#include "server/engine/command/command.h"
 #include "server/engine/keys/expiry.h"
 #include "server/engine/keys/task_context.h"
-#include "server/engine/session/command.h"
 
 namespace kvorum::server {
 

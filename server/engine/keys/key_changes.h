@@ -9,13 +9,13 @@
 #include <string_view>
 
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/interfaces/migration_status.h"
+#include "server/engine/interfaces/region_interface.h"
+#include "server/engine/interfaces/shard_status.h"
 #include "server/engine/keys/running_command.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/replies/publications.h"
-#include "server/engine/session/migration_status.h"
 #include "server/engine/session/multi.h"
-#include "server/engine/session/region_interface.h"
-#include "server/engine/session/shard_status.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/keyspace.h"
 

@@ -5,9 +5,9 @@
 #include <functional>
 
 #include "server/engine/host/time_slice.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/keys/key_changes.h"
 #include "server/engine/options/options.h"
-#include "server/engine/session/cluster_interface.h"
 #include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {

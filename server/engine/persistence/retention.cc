@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/cluster_storage.h"
-#include "server/engine/session/cluster_interface.h"
 #include "storage/log/recovery_aside.h"
 #include "storage/log/segment_files.h"
 #include "storage/log/wal.h"

@@ -8,8 +8,8 @@
 
 #include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/interfaces/loop_participant.h"
 #include "server/engine/log/record_log.h"
-#include "server/engine/session/loop_participant.h"
 
 namespace kvorum::server {
 

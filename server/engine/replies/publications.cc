@@ -6,9 +6,9 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/engine/interfaces/shard_status.h"
 #include "server/engine/options/keyspace_events.h"
 #include "server/engine/replies/pubsub.h"
-#include "server/engine/session/shard_status.h"
 #include "storage/keyspace/effect.h"
 #include "storage/log/record_output.h"
 

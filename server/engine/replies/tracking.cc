@@ -5,12 +5,12 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/command/named_keys.h"
 #include "server/engine/log/record_applier.h"
 #include "server/engine/replies/recent_changes.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "server/engine/session/command_traits.h"
-#include "server/engine/session/named_keys.h"
 #include "storage/keyspace/changed_keys.h"
 
 namespace kvorum::server {

@@ -17,12 +17,12 @@
 #include <string_view>
 #include <vector>
 
+#include "server/engine/command/command.h"
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/options/options.h"
 #include "server/engine/replies/tracked_keys.h"
-#include "server/engine/session/cluster_interface.h"
-#include "server/engine/session/command.h"
 #include "server/engine/session/session.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/keyspace.h"

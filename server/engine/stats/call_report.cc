@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/long_work.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/engine/stats/slow_log.h"
 #include "server/engine/stats/statistics.h"
 #include "storage/disk/sized_bytes.h"

@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "server/engine/session/named_keys.h"
+#include "server/engine/command/named_keys.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/session_kind.h"
 #include "server/engine/stats/command_measures.h"

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/engine/stats/heavy_keys.h"
 
 namespace kvorum::server {

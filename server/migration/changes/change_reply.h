@@ -11,7 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "base/long_work.h"
 #include "server/engine/access/selector.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/engine/session/session.h"
 #include "server/migration/changes/change_position.h"
 #include "storage/changes/change.h"

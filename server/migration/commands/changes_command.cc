@@ -9,9 +9,9 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarded_client.h"
 #include "server/engine/arguments.h"
-#include "server/engine/refusals.h"
+#include "server/engine/dispatch/refusals.h"
+#include "server/engine/dispatch/rights.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "server/engine/rights.h"
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
 

@@ -6,8 +6,8 @@
 #include <span>
 #include <string_view>
 
-#include "server/engine/session/command.h"
-#include "server/engine/session/loop_participant.h"
+#include "server/engine/command/command.h"
+#include "server/engine/interfaces/loop_participant.h"
 
 namespace kvorum::server {
 

@@ -7,7 +7,7 @@
 
 #include "resp/request.h"
 #include "server/engine/arguments.h"
-#include "server/engine/gate_choice.h"
+#include "server/engine/dispatch/gate_choice.h"
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/replies/waiting_sessions.h"

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/arguments.h"
-#include "server/engine/sentinel_hello.h"
+#include "server/engine/dispatch/sentinel_hello.h"
 #include "server/engine/shown_text.h"
 
 namespace kvorum::server {

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "resp/request.h"
-#include "server/engine/sentinel_hello.h"
+#include "server/engine/dispatch/sentinel_hello.h"
 #include "server/migration/source/source_wire.h"
 
 namespace kvorum::server {

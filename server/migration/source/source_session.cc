@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 #include "server/engine/arguments.h"
-#include "server/engine/command_record.h"
-#include "server/engine/replayed_command.h"
+#include "server/engine/dispatch/command_record.h"
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/replies/monitor.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/waiting_sessions.h"

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "server/engine/session/command.h"
-#include "server/engine/session/region_interface.h"
+#include "server/engine/command/command.h"
+#include "server/engine/interfaces/region_interface.h"
 
 namespace kvorum::server {
 

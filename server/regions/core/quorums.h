@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "absl/container/btree_map.h"
+#include "server/engine/dispatch/request_ids.h"
 #include "server/engine/node.h"
-#include "server/engine/request_ids.h"
 #include "server/regions/links/links.h"
 #include "server/regions/merge/merger.h"
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/session/command_traits.h"
-#include "server/engine/session/named_keys.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/command/named_keys.h"
 
 namespace kvorum::server {
 

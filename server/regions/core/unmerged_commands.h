@@ -2,8 +2,8 @@
 // (docs/internals/region-protocol.md, Quorums). Belongs to the loop.
 #pragma once
 
+#include "server/engine/dispatch/request_ids.h"
 #include "server/engine/node.h"
-#include "server/engine/request_ids.h"
 #include "server/regions/merge/merger.h"
 
 namespace kvorum::server {

@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "absl/functional/function_ref.h"
-#include "server/engine/session/command.h"
-#include "server/engine/session/region_interface.h"
+#include "server/engine/command/command.h"
+#include "server/engine/interfaces/region_interface.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/keyspace/shared_change.h"
 

@@ -3,8 +3,8 @@
 
 #include <memory>
 
-#include "server/engine/session/command.h"
-#include "server/engine/session/shard_interface.h"
+#include "server/engine/command/command.h"
+#include "server/engine/interfaces/shard_interface.h"
 
 namespace kvorum::server {
 

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 #include "server/shards/leader/shard_outcome.h"
 
 namespace kvorum::server {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "server/engine/command/command.h"
 #include "server/engine/options/cluster_options.h"
-#include "server/engine/session/command.h"
 #include "storage/shards/slot_set.h"
 
 namespace kvorum::server {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/command/command_traits.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
-#include "server/engine/session/command_traits.h"
 #include "server/links/link_setting.h"
 #include "server/shards/state/slot_rules.h"
 #include "storage/keyspace/table.h"

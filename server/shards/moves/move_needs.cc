@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "server/engine/access/users.h"
+#include "server/engine/dispatch/stored_request.h"
 #include "server/engine/script_numbers.h"
-#include "server/engine/stored_request.h"
 
 namespace kvorum::server {
 

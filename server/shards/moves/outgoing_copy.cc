@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/engine/dispatch/stored_request.h"
 #include "server/engine/host/link_protocol.h"
-#include "server/engine/stored_request.h"
 #include "server/shards/moves/move_needs.h"
 #include "storage/shards/slot_keys.h"
 

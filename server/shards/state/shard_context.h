@@ -7,9 +7,9 @@
 
 #include "server/cluster/links/start_probe.h"
 #include "server/cluster/view/cluster_view.h"
+#include "server/engine/command/command_lookup.h"
+#include "server/engine/interfaces/shard_interface.h"
 #include "server/engine/keys/task_context.h"
-#include "server/engine/session/command_lookup.h"
-#include "server/engine/session/shard_interface.h"
 #include "server/shards/state/shard_settings.h"
 #include "storage/shards/slot_set.h"
 

@@ -5,8 +5,8 @@
 
 #include "base/long_work.h"
 #include "server/engine/arguments.h"
-#include "server/engine/session/key_places.h"
-#include "server/engine/session/named_keys.h"
+#include "server/engine/command/key_places.h"
+#include "server/engine/command/named_keys.h"
 #include "storage/keyspace/hash_slot.h"
 
 namespace kvorum::server {

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <optional>
 
-#include "server/engine/request_ids.h"
-#include "server/engine/session/refusal.h"
+#include "server/engine/command/refusal.h"
+#include "server/engine/dispatch/request_ids.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 

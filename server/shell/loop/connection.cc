@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
-#include "server/engine/busy_dispatch.h"
+#include "server/engine/dispatch/busy_dispatch.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/shell/loop/pipeline_prefetch.h"
 #include "server/shell/loop/server.h"

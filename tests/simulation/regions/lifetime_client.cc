@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/engine/session/region_interface.h"
+#include "server/engine/interfaces/region_interface.h"
 
 namespace kvorum::simulation {
 

@@ -1,6 +1,6 @@
 // What clients of a deployment see.
+#include "server/engine/command/command_traits.h"
 #include "server/engine/log/disk_writer.h"
-#include "server/engine/session/command_traits.h"
 #include "tests/simulation/shards/shard_scenario.h"
 
 namespace kvorum::simulation {

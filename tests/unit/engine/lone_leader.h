@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/loader.h"
-#include "server/engine/session/cluster_interface.h"
 
 namespace kvorum::server {
 

@@ -2,8 +2,8 @@
 // at the others.
 #include <set>
 
-#include "server/engine/gate_choice.h"
-#include "server/engine/session/script_interface.h"
+#include "server/engine/dispatch/gate_choice.h"
+#include "server/engine/interfaces/script_interface.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

@@ -1,6 +1,6 @@
 // Replies and messages that are lost with the leader, and taken from the log.
+#include "server/engine/interfaces/script_interface.h"
 #include "server/engine/log/recorded_replies.h"
-#include "server/engine/session/script_interface.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {

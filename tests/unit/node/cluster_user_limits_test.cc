@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "server/engine/session/command_categories.h"
+#include "server/engine/command/command_categories.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-#include "server/engine/session/command.h"
+#include "server/engine/command/command.h"
 
 namespace kvorum::server {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/text.h"
-#include "server/engine/session/command.h"
-#include "server/engine/session/command_traits.h"
+#include "server/engine/command/command.h"
+#include "server/engine/command/command_traits.h"
 
 namespace kvorum::server {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "server/engine/session/command_traits.h"
+#include "server/engine/command/command_traits.h"
 #include "tests/unit/node/node_fixture.h"
 #include "tests/unit/node/three_nodes.h"
 

@@ -1,7 +1,7 @@
 // Scripts and functions on one node. Their replies are compared with those of redis-server in
 // redis-tests/differential/scripts/scripting.txt.
 #include "server/commands/scripting/sha1.h"
-#include "server/engine/busy_dispatch.h"
+#include "server/engine/dispatch/busy_dispatch.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

@@ -1,6 +1,6 @@
 // SENTINEL, Sentinel's events, and real Sentinels. redis-tests/sentinel/ compares the replies with
 // those of real Sentinels, and has the client libraries.
-#include "server/engine/refusals.h"
+#include "server/engine/dispatch/refusals.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {

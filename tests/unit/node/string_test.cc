@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/session/named_keys.h"
+#include "server/engine/command/named_keys.h"
 #include "tests/unit/node/node_fixture.h"
 
 namespace kvorum::server {

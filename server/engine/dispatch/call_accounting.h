@@ -1,0 +1,24 @@
+// Records commands in the statistics, the slow log and the latency monitor. A forwarded command
+// goes into a CallReport, so that the client's own node counts it. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "server/engine/command/command.h"
+#include "server/engine/host/turn_clock.h"
+#include "server/engine/stats/latency.h"
+#include "server/engine/stats/statistics.h"
+
+namespace kvorum::server {
+
+// A handler has run, also inside a transaction or a script, and has written `reply`.
+void account_for_call(const CommandContext& context, int64_t duration_us, std::string_view reply);
+// `reply` is the error. `command` is null if there is no such command.
+void account_for_refusal(Statistics& statistics, const Session& session, const Command* command,
+                         std::string_view reply);
+// For LATENCY, if the command was slow enough.
+void sample_latency(LatencyMonitor& latency, const TurnClock& clock, const Command& command,
+                    int64_t duration_us);
+
+}  // namespace kvorum::server

@@ -1,0 +1,67 @@
+#include "server/engine/dispatch/command_record.h"
+
+#include <string>
+
+#include "server/engine/interfaces/cluster_interface.h"
+#include "server/engine/keys/key_access.h"
+#include "server/engine/log/record_log.h"
+#include "server/engine/log/recorded_replies.h"
+#include "server/engine/replies/publications.h"
+#include "server/engine/session/session.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/keyspace/script_keys.h"
+
+namespace kvorum::server {
+
+namespace {
+
+// Replies and messages together stay below this.
+constexpr size_t kRoomForOutputBytes = size_t{4} << 20;
+
+// True if the commit of a record implies this write quorum. A follower answers from the log as soon
+// as the record is committed, which only proves a majority, possibly after a voter was removed.
+bool commit_proves(replication::WriteQuorum quorum, size_t voters) {
+  return quorum.setting() == replication::WriteQuorum::kMajority ||
+         quorum.setting() <= (voters + 1) / 2;
+}
+
+// Not inlined, to keep plain writes fast. `named`: the record names its forwarded command.
+[[gnu::noinline]] storage::Position seal_with_output(RecordLog& log, Publications& publications,
+                                                     const ClusterStatus& cluster, Session& session,
+                                                     bool named) {
+  const bool has_room = log.open_bytes() <= storage::kMaxRecordPayloadBytes - kRoomForOutputBytes;
+  std::string replies, messages;
+  if (named) {
+    replies = session.proxy.reply_recorder->take_with(session.output.unsealed());
+    if (!has_room || !commit_proves(*session.settings.write_quorum, cluster.voters))
+      replies.clear();
+  }
+  if (has_room && cluster.version >= storage::kRecordOutputVersion && cluster.voters > 1) {
+    messages = publications.record_messages();
+  }
+  const storage::RecordOutput output{replies, messages};
+  return log.seal(named ? session.proxy.source : storage::RecordSource(), &output);
+}
+
+}  // namespace
+
+void open_record_if_published(const RecordLog& log, const Publications& publications,
+                              KeyAccess& keys, const Session& session) {
+  if (log.record_open() || !publications.any_message()) return;
+  if (session.proxy.source_version < storage::kSystemDatabaseVersion) return;
+  keys.change({.kind = storage::EffectKind::kSet,
+               .database = storage::kSystemDatabase,
+               .key = storage::kScriptRanKey});
+}
+
+storage::Position seal_command_record(RecordLog& log, Publications& publications,
+                                      const ClusterStatus& cluster, Session& session,
+                                      bool writing) {
+  // A read, or a command that goes on waiting, may delete an expired key. That record does not name
+  // the command, because the command may safely be executed again.
+  const bool named = session.proxy.client != nullptr && writing && !session.awaits_key_here();
+  if (!named && !publications.any()) return log.seal();
+  return seal_with_output(log, publications, cluster, session, named);
+}
+
+}  // namespace kvorum::server

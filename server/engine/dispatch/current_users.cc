@@ -1,0 +1,53 @@
+#include "server/engine/dispatch/current_users.h"
+
+#include "server/engine/access/access.h"
+#include "server/engine/access/password.h"
+#include "server/engine/dispatch/rights.h"
+#include "server/engine/node.h"
+#include "storage/disk/cluster_version.h"
+
+namespace kvorum::server {
+
+bool needs_newest_users(Node& node, const Session& session, const Command& command,
+                        resp::Arguments arguments) {
+  using namespace command_flag;
+  Logins& logins = node.access().logins();
+  if (session.proxy.client != nullptr) return false;  // its own node has seen to that
+  if (command.flags & kSetsUsers) return !logins.is_verified(session.login);
+  if (command.flags & kShowsUsers) return true;
+  const std::optional<GivenPassword> given = password_in(command, arguments);
+  return given.has_value() &&
+         !logins.accepts(given->user, {Evidence::kPassword, hash_password(given->password)});
+}
+
+Placement place_by_newest_users(Node& node, Session& session) {
+  using Kind = Placement::Kind;
+  const ClusterStatus& cluster = node.cluster_status();
+  if (!cluster.started || cluster.version < storage::kUsersVersion) return {Kind::kHere};
+  const Users& users = node.access().users();
+  const bool has_to_know = (users.in_log() || users.in_files()) &&
+                           !node.options().values().trust_stale_users &&
+                           !session.connection.unix_socket;
+  // A transaction of another node's client is queued in one go.
+  const bool may_wait = session.proxy.client == nullptr || !session.multi.open;
+  if (node.log().leading() && !(has_to_know && may_wait)) return {Kind::kHere};
+  if (session.forwarding.commands != 0) return {Kind::kRetryLater};
+  const Placement placement = node.cluster_interface().routing().catch_up(session);
+  return placement.kind == Kind::kRefused && !has_to_know ? Placement{Kind::kHere} : placement;
+}
+
+Placement place_by_trusted_users(Node& node, Session& session, const Command& command) {
+  // The only voter leads a moment after its start, and has all its users then: that is waited for.
+  const bool may_run = runs_with_stale_users(session, command);
+  if (may_run && (!node.cluster_status().only_voter || (command.flags & command_flag::kFromPeers)))
+    return {};
+  node.access().update_trust();
+  if (node.access().trusts_users_at(node.clock().monotonic_us())) return {};
+  if (session.forwarding.commands != 0) return {Placement::Kind::kRetryLater};
+  Placement placement = node.cluster_interface().routing().catch_up(session);
+  const bool outage = placement.refusal.kind == RefusalKind::kNoLeader;
+  if (placement.refusal && (may_run || (outage && serves_in_outage(command)))) return {};
+  return placement;
+}
+
+}  // namespace kvorum::server

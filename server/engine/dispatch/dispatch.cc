@@ -1,0 +1,587 @@
+#include "server/engine/dispatch/dispatch.h"
+
+#include <algorithm>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "server/engine/access/access.h"
+#include "server/engine/client_memory.h"
+#include "server/engine/command/command_traits.h"
+#include "server/engine/dispatch/call_accounting.h"
+#include "server/engine/dispatch/command_record.h"
+#include "server/engine/dispatch/current_users.h"
+#include "server/engine/dispatch/gate_choice.h"
+#include "server/engine/dispatch/growing_reply.h"
+#include "server/engine/dispatch/holds.h"
+#include "server/engine/dispatch/refusals.h"
+#include "server/engine/dispatch/renamed_commands.h"
+#include "server/engine/dispatch/replayed_command.h"
+#include "server/engine/dispatch/request_ids.h"
+#include "server/engine/dispatch/rights.h"
+#include "server/engine/dispatch/row_choice.h"
+#include "server/engine/dispatch/sentinel_hello.h"
+#include "server/engine/dispatch/transaction_undo.h"
+#include "server/engine/dispatch/uncommitted_settings.h"
+#include "server/engine/dispatch/watch_turns.h"
+#include "server/engine/interfaces/cluster_interface.h"
+#include "server/engine/interfaces/script_interface.h"
+#include "server/engine/keys/eviction.h"
+#include "server/engine/keys/expiry_piles.h"
+#include "server/engine/log/disk_writer.h"
+#include "server/engine/node.h"
+#include "server/engine/replies/monitor.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/tracking.h"
+#include "server/engine/replies/waiting_sessions.h"
+#include "server/engine/session/key_waiters.h"
+#include "server/engine/session/transactions.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/keyspace/script_keys.h"
+
+namespace kvorum::server {
+
+using storage::Lsn;
+using storage::Position;
+
+namespace {
+
+constexpr std::string_view kExpiredUnlogged =
+    "TRYAGAIN An expired key was met, the disk is full, and leadership is being handed over. Ask "
+    "again.";
+
+bool runs_scripts(Node& node, const Session& session, const Invocation& call) {
+  return has_flag(session, without_request_id(node.commands(), session, call).command,
+                  command_flag::kScript);
+}
+
+// False: the command writes, and has to wait until more has been evicted.
+bool evict_before(Node& node, const Session& session, const Command& command) {
+  using namespace command_flag;
+  if (session.multi.open && !(command.flags & kExec)) return true;  // only queued
+  if (!(command.flags & (kWrite | kReadOnly | kScript | kExec))) return true;
+  return node.eviction().make_room() || !writes(session, command);
+}
+
+bool meets_pile(Node& node, const Session& session, const Invocation& invocation) {
+  const Invocation inner = without_request_id(node.commands(), session, invocation);
+  return node.expiry_piles().delay(session, inner.command, inner.arguments);
+}
+
+// A cheap test that spares most commands the look-ups of uncommitted_settings.h.
+bool may_meet_uncommitted_settings(Node& node, const Session& session, const Command& command) {
+  using namespace command_flag;
+  return node.log().settings_may_be_uncommitted() || session.login.awaits_users ||
+         (command.flags & (kShowsOptions | kSetsUsers | kExec)) ||
+         (session.reads.wait.has_value() && node.log().leading());
+}
+
+void reply_discarded(Session& session, std::string_view error) {
+  if (error.starts_with("ERR ")) error.remove_prefix(4);
+  session.writer().error(base::concat("EXECABORT Transaction discarded because of: ", error));
+}
+
+// False where no other leader can take the command over, or its own node sees to that.
+bool may_go_to_next_leader(Node& node, const Session& session) {
+  return !node.cluster_status().only_voter && session.proxy.client == nullptr &&
+         node.log().leading();
+}
+
+// `unguarded`: it is a write whose reply cannot tell of its loss. Only the errors of later commands
+// can, so none of them is kept until it is committed.
+void keep_for_next_leader(const CommandContext& context, bool repeatable, bool unguarded) {
+  Session& session = context.session;
+  const RecordLog& log = context.node.log();
+  if (repeatable && may_go_to_next_leader(context.node, session) &&
+      std::max(session.write_elsewhere, session.unguarded_write) <= log.commit()) {
+    context.node.cluster_interface().forwarded().keep(session, context.command, context.arguments);
+  } else if (session.output.kept_bytes() != 0) {
+    session.output.forget_commands();
+  }
+  if (unguarded) session.unguarded_write = log.last();
+}
+
+auto prepare_undo_and_repeat(Node& node, Session& session, const Command& command) {
+  if ((command.flags & command_flag::kExec) && may_go_to_next_leader(node, session))
+    node.cluster_interface().forwarded().note_transaction(session);
+  return TransactionUndo::prepare(node, session, command);
+}
+
+// The command has met a limit while it ran: nothing of it remains but an error.
+void take_back(CommandContext& context, size_t reply_begin) {
+  const std::string_view error = context.keys.take_back();
+  if (has_uncommitted_options(context.node)) context.keys.depend_on(context.node.log().last().lsn);
+  context.session.output.drop_from(reply_begin);
+  if (context.command.flags & command_flag::kExec) return reply_discarded(context.session, error);
+  context.reply.error(error);
+}
+
+// What the messages and events of a command wait for, if it has made no record: what it has read,
+// and its client's earlier writes.
+[[gnu::noinline]] Position record_behind_messages(Node& node, const Session& session,
+                                                  const std::optional<Gate>& gate) {
+  RecordLog& log = node.log();
+  if (!log.leading()) return session.last_write;
+  // Without a lease another leader may have changed what was read. A message can only wait for a
+  // record, and the commit of a new one proves that there was no such change.
+  if (gate.has_value() && gate->read_us != INT64_MIN && node.publications().any_message() &&
+      !log.disk().full() && node.cluster_status().version >= storage::kSystemDatabaseVersion) {
+    node.keys().change({.kind = storage::EffectKind::kSet,
+                        .database = storage::kSystemDatabase,
+                        .key = storage::kScriptRanKey});
+    return log.seal();
+  }
+  return std::max(session.last_write, position_shown(node));
+}
+
+// MONITOR shows a command after it ran, as in Redis: SELECT with its new database, EXEC after the
+// commands that it ran.
+[[gnu::noinline]] void show_to_monitors(const CommandContext& context) {
+  Node& node = context.node;
+  if (node.monitors().shows(context.session) && !node.waits().tries_again(context.session) &&
+      !(context.command.flags & (command_flag::kSkipMonitor | command_flag::kAdmin))) {
+    node.monitors().feed(context.session, context.arguments);
+  }
+  // The line of a command that runs ahead is held with its reply.
+  if (!context.session.inside.any() && context.session.forwarding.commands == 0)
+    node.monitors().send();
+}
+
+}  // namespace
+
+Dispatch::Dispatch(Node& node)
+    : node_(node),
+      gates_(node.gates()),
+      waits_(node.waits()),
+      monitors_(node.monitors()),
+      tracking_(node.tracking()),
+      blocked_(node, *this) {}
+
+void Dispatch::options_changed() {
+  const Options& options = node_.options().values();
+  options_ask_for_regions_ = !options.region_name.empty() || !options.region_join.empty() ||
+                             options.region_read_quorum != "1" ||
+                             options.region_write_quorum != "1";
+  const uint64_t of_clients = limit_of_client_buffers(options);
+  longest_reply_bytes_ = options.memory_limit == 0 ? 0
+                         : of_clients == 0         ? options.memory_limit
+                                                   : std::max(of_clients, options.max_reply_bytes);
+}
+
+inline bool Dispatch::expects_regions(const Session& session) const {
+  return (options_ask_for_regions_ || session.regions.write_quorum.has_value()) &&
+         node_.keys().changes().regions().implementation != nullptr;
+}
+
+Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
+  const Execution execution = node_.options().values().command_names.empty()
+                                  ? execute_now(session, arguments)
+                                  : execute_renamed(session, arguments);
+  // The command is done, so what it waited for does not matter to the next one.
+  if (execution == Execution::kDone) {
+    if (session.reads.wait) session.reads.wait.reset();
+    session.regions.round = 0;
+  }
+  return execution;
+}
+
+[[gnu::noinline]] Execution Dispatch::execute_renamed(Session& session, resp::Arguments arguments) {
+  std::vector<std::string_view> copy;
+  const std::string error =
+      use_table_names(node_.commands(), node_.options().values(), session, arguments, copy);
+  if (error.empty()) return execute_now(session, arguments);
+  session.activity.last_interaction_us = node_.clock().monotonic_us();
+  return refuse_when_there_is_room(session, nullptr, other_refusal(error));
+}
+
+// --- The stages. Each check in them begins with a test that is cheap for a usual command.
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::authorise(Session& session,
+                                                                    const Command& command,
+                                                                    resp::Arguments arguments) {
+  if (may_meet_uncommitted_settings(node_, session, command)) [[unlikely]] {
+    const Placement placement = place_by_committed_settings(node_, session, command);
+    if (const auto waits = follow(placement, session, command)) return waits;
+  }
+  if (plainly_allowed(session, command, arguments)) return std::nullopt;
+  return deny_without_right(session, command, arguments);
+}
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::classify(Session& session,
+                                                                   const Command*& command,
+                                                                   resp::Arguments arguments) {
+  if (!(command->flags & kRowMayDiffer)) return std::nullopt;
+  if (runs_scripts(node_, session, {*command, arguments}) && node_.scripts().delays_scripts())
+    return come_again(session);
+  command = &choose_row(node_, session, *command, arguments);
+  return std::nullopt;
+}
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::admit(Session& session,
+                                                                const Command& command,
+                                                                resp::Arguments arguments,
+                                                                Refusal& refusal) {
+  // First, so that a full or paused shard still redirects.
+  if (node_.shard_status().checks_slots &&
+      node_.shards().is_misplaced(session, command, arguments, refusal)) {
+    // Several client libraries do not retry after -TRYAGAIN.
+    if (refusal.kind == RefusalKind::kTryAgain && node_.shard_status().awaits_slots)
+      return come_again(session);
+    if (refusal.kind == RefusalKind::kMoved && node_.shard_status().spreads_move)
+      return come_again(session);
+    return refuse_after_forwarded(session, command, refusal);
+  }
+  if (node_.options().values().maxmemory != 0 && !evict_before(node_, session, command)) {
+    return come_again(session);
+  }
+  find_refusal(node_, session, command, arguments, refusal);
+  if (refusal) return refuse_after_forwarded(session, command, refusal);
+  if (is_held(node_, session, command, arguments)) return come_again(session);
+  return std::nullopt;
+}
+
+[[gnu::always_inline]] inline Dispatch::Verdict Dispatch::place(Session& session,
+                                                                const Command& command,
+                                                                resp::Arguments arguments) {
+  if ((command.flags & kMayNeedNewestUsers) &&
+      needs_newest_users(node_, session, command, arguments)) {
+    if (const auto waits = follow(place_by_newest_users(node_, session), session, command))
+      return waits;
+  }
+  if (session.output.kept_are_in_doubt()) return come_again(session);
+  if (!node_.log().leading() || session.forwarding.commands != 0 || session.forwarding.watches) {
+    if (const auto elsewhere = send_elsewhere(session, command, arguments)) return elsewhere;
+  }
+  if (session.multi.open && !runs_inside_multi(command)) {
+    queue_in_transaction(session, command, arguments);
+    return Execution::kDone;
+  }
+  // It runs at this node, or not at all.
+  if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
+    if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;
+  }
+  if (node_.region_status().active || expects_regions(session)) [[unlikely]] {
+    if (const auto waits = place_in_region(session, command, arguments)) return waits;
+  }
+  if (node_.shard_status().alone_or_stopped) [[unlikely]] {
+    if (const auto refused = place_in_shard(session, command, arguments)) return refused;
+  }
+  if ((command.flags & (ExpiryPiles::kMayMeetPile | command_flag::kWatches)) &&
+      (meets_pile(node_, session, {command, arguments}) ||
+       waits_for_turn_to_watch(node_, session, command, arguments))) {
+    return come_again(session);
+  }
+  return std::nullopt;
+}
+
+Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
+  node_.clock().command_begins();
+  session.activity.last_interaction_us = node_.clock().monotonic_us();
+  Refusal refusal;
+  const Command* command = node_.commands().resolve(session, arguments, refusal.reason);
+  if (refusal) return refuse_when_there_is_room(session, command, refusal);
+  if (const Verdict ends = authorise(session, *command, arguments)) return *ends;
+  if (const Verdict ends = classify(session, command, arguments)) return *ends;
+  if (const Verdict ends = admit(session, *command, arguments, refusal)) return *ends;
+  if (const Verdict ends = place(session, *command, arguments)) return *ends;
+  run(session, *command, arguments);
+  return Execution::kDone;
+}
+
+// The way of a write from the command to the sealed gate. What comes after it, and what happens
+// when something fails on the way: docs/internals/architecture.md, The life of a write.
+void Dispatch::run(Session& session, const Command& command, resp::Arguments arguments) {
+  RecordLog& log = node_.log();
+  KeyAccess& keys = node_.keys();
+  if (&command != session.activity.last_command) {
+    session.activity.last_command = &command;
+    session.activity.last_statistics = &node_.statistics().commands[&command];
+  }
+  const int64_t begin_us = node_.clock().monotonic_us();
+  const bool writing = writes(session, command);  // EXEC forgets what it carried
+  const auto undo = command.flags & (command_flag::kExec | command_flag::kSetsOptions)
+                        ? prepare_undo_and_repeat(node_, session, command)
+                        : nullptr;
+
+  // The handler looks keys up, and changes them with KeyAccess::change: each effect is added to the
+  // open record and applied at once.
+  keys.command_begins(session);
+  if (log.settings_may_be_uncommitted() && shows_uncommitted_settings(node_, session, command)) {
+    keys.depend_on(log.last().lsn);
+  }
+  gates_.reply_begins(session);
+  CommandContext context{node_, keys, session, command, arguments, session.writer()};
+  call(context);
+  if (writing && session.proxy.client != nullptr) {
+    open_record_if_published(log, node_.publications(), keys, session);
+  }
+  keys.command_ended();
+
+  // The record gets its position and its checksum, and goes to the followers and to the disk at the
+  // end of this turn of the loop. A read makes one, too, if it has met an expired key.
+  const bool recorded = log.record_open();
+  const Position record = recorded ? seal_command_record(log, node_.publications(),
+                                                         node_.cluster_status(), session, writing)
+                                   : Position();
+  ReplyBasis& basis = keys.basis();
+  if (recorded) basis.dependency = record.lsn;
+
+  // The reply is sealed with a gate, and leaves when that opens: a write's when its record is on
+  // the disks of the write quorum (for MEMBER, REGION, CONFIG SET and ACL: of a majority), a read's
+  // when what it shows is certain.
+  const Position written = recorded && writing ? record : basis.made_record;
+  std::optional<Gate> gate = choose_gate(node_, session, command, written, recorded, begin_us);
+  if (node_.region_status().active) [[unlikely]]
+    wait_for_regions(node_, session, writing, written, gate);
+  if (basis.expired_unlogged && !recorded) answer_unlogged(session);
+  OutputKind kind = written.lsn != Lsn{0} ? OutputKind::kWrite : OutputKind::kRead;
+  if (node_.publications().any()) {
+    if (kind == OutputKind::kRead && node_.publications().any_message())
+      kind = OutputKind::kPublishingRead;
+    node_.publications().publish(recorded ? record : record_behind_messages(node_, session, gate),
+                                 &session);
+  }
+  if (session.waits_for == nullptr) session.apply_reply_mode();
+  const bool answered = session.output.has_unsealed();
+  const bool failed = undo != nullptr && session.output.unsealed().starts_with('-');
+  seal(session, gate, kind);
+  if (waits_.tries_again(session)) {
+    if (gate && answered) session.output.make_revocable();
+  } else if (session.output.gated() || !answered) {
+    keep_for_next_leader(context, answered && kind != OutputKind::kPublishingRead,
+                         writing && (!answered || (gate && gate->may_open_before_commit())));
+  }
+  if (undo != nullptr && answered) undo->follow_reply(node_, session, failed);
+  gates_.reply_ended(session);
+  // A waiter that is being tried again is still listed at its keys: the others come after it.
+  if (waits_.key_waiters().any_filled() && !waits_.tries_again(session) &&
+      !node_.scripts().delays_waiters()) {
+    blocked_.serve();
+  }
+}
+
+// A command that has run ahead of forwarded ones shows nothing of the keyspace, so it has no gate.
+void Dispatch::seal(Session& session, const std::optional<Gate>& gate, OutputKind kind) {
+  if (session.forwarding.commands != 0)
+    return node_.cluster_interface().forwarded().hold_reply(session);
+  gates_.seal(session, gate, kind);
+}
+
+void Dispatch::call(CommandContext& context) {
+  Session& session = context.session;
+  const Command& command = context.command;
+  const size_t reply_begin = session.output.buffer().size();
+  const int64_t begin_us = node_.clock().monotonic_us();
+  ++running_calls_;
+  if (longest_reply_bytes_ == 0) {
+    command.handler(context);
+  } else {
+    call_with_limited_reply(context);
+  }
+  context.keys.check_changes();
+  if (context.keys.refused() && !session.inside.any()) take_back(context, reply_begin);
+  ReplyBasis& basis = node_.keys().basis();
+  if (command.flags & command_flag::kKeyspaceWide) depend_on_all_it_shows(node_, command);
+  // Not INFO, which has to answer when nothing can be committed.
+  if ((command.flags & command_flag::kShowsOptions) && (command.flags & command_flag::kAdmin) &&
+      has_uncommitted_options(node_)) {
+    context.keys.depend_on(node_.log().last().lsn);
+  }
+  basis.reads |= (command.flags & (command_flag::kReadOnly | command_flag::kWrite)) != 0;
+  node_.clock().command_ended(node_.host().rough_monotonic_us());
+  if (monitors_.anyone() || session.proxy.call_report != nullptr) show_to_monitors(context);
+  if (tracking_.anyone()) tracking_.command_ran(context);
+  const int64_t duration_us = node_.clock().monotonic_us() - begin_us;
+  if (--running_calls_ == 0) node_.statistics().commands_us += static_cast<uint64_t>(duration_us);
+  account_for_call(context, duration_us,
+                   std::string_view(session.output.buffer()).substr(reply_begin));
+  // Every 1,024 us, for a pipeline whose commands are each too short to send a heartbeat.
+  if ((begin_us >> 10) != ((begin_us + duration_us) >> 10)) base::keep_alive();
+}
+
+void Dispatch::call_with_limited_reply(CommandContext& context) {
+  OutputQueue& output = context.session.output;
+  const size_t begin = output.buffer().size();
+  const bool has_limit = !context.session.settings.no_evict && !replays_source(node_);
+  GrowingReply limit(context.keys, output.buffer(),
+                     has_limit ? begin + longest_reply_bytes_ : SIZE_MAX);
+  context.reply.ask_after(begin + GrowingReply::kShortBytes, &limit);
+  context.command.handler(context);
+  const bool is_whole = context.reply.has_room(0);
+  context.reply.ask_after(SIZE_MAX, nullptr);
+  if (is_whole) return;
+  output.drop_from(begin);
+  context.reply.error(kReplyTooLong);
+  context.keys.refuse(kReplyTooLong);
+}
+
+Refusal Dispatch::refusal_of_place(const Session& session, const Command& command,
+                                   resp::Arguments arguments) {
+  if (node_.region_status().active) return node_.regions().refusal(session, command, arguments);
+  Refusal refusal;
+  const bool checked_by_exec = session.inside.transaction && !session.inside.script;
+  if (node_.shard_status().checks_slots && !checked_by_exec)
+    node_.shards().is_misplaced(session, command, arguments, refusal);
+  return refusal;
+}
+
+void Dispatch::call_inside(CommandContext& context) {
+  const Refusal refusal = refusal_of_place(context.session, context.command, context.arguments);
+  if (refusal) {
+    context.reply.error(refusal.text());
+    return context.keys.refuse(refusal.text());
+  }
+  context.keys.check_heap();
+  if (context.keys.refused()) return context.reply.error(kNoRoomToWork);
+  call(context);
+}
+
+void Dispatch::call_if_allowed(CommandContext& context) {
+  Session& session = context.session;
+  const std::string error = check_rights(node_, session, context.command, context.arguments);
+  if (error.empty()) return call_inside(context);
+  context.reply.error(error);
+  account_for_refusal(node_.statistics(), session, &context.command, base::concat("-", error));
+}
+
+// --- What must not run here and now.
+
+Execution Dispatch::come_again(Session& session) {
+  waits_.postpone(session);
+  return Execution::kComeAgain;
+}
+
+Dispatch::Verdict Dispatch::send_elsewhere(Session& session, const Command& command,
+                                           resp::Arguments arguments) {
+  if (!node_.cluster_status().started) return std::nullopt;
+  // The leader does not see the commands of a transaction that stay at this node.
+  if ((command.flags & command_flag::kExec) && any_queued_has(session, command_flag::kAdmin)) {
+    if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;
+  }
+  return follow(node_.cluster_interface().routing().place(session, command, arguments), session,
+                command);
+}
+
+Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
+                                   const Command& command) {
+  switch (placement.kind) {
+    case Placement::Kind::kHere:
+      return std::nullopt;
+    case Placement::Kind::kForwarded:
+      break;
+    case Placement::Kind::kRetryLater:
+      return come_again(session);
+    case Placement::Kind::kRetryWhenWoken:
+      session.postpone();
+      return Execution::kComeAgain;
+    case Placement::Kind::kRefused:
+      refuse(session, &command, placement.refusal);
+      break;
+  }
+  return Execution::kDone;
+}
+
+[[gnu::noinline]] Dispatch::Verdict Dispatch::place_in_region(Session& session,
+                                                              const Command& command,
+                                                              resp::Arguments arguments) {
+  return follow(node_.regions().place(session, command, arguments), session, command);
+}
+
+[[gnu::noinline]] Dispatch::Verdict Dispatch::place_in_shard(Session& session,
+                                                             const Command& command,
+                                                             resp::Arguments arguments) {
+  return follow(here_unless(node_.shards().guard(session, command, arguments)), session, command);
+}
+
+// A right that was granted through another node holds here at once: before a follower says no, it
+// catches up.
+[[gnu::noinline]] Dispatch::Verdict Dispatch::deny_without_right(Session& session,
+                                                                 const Command& command,
+                                                                 resp::Arguments arguments) {
+  const Denial denial = find_denial(node_, session, command, arguments);
+  if (!denial) return std::nullopt;
+  // The forwarded commands before it may grant the right.
+  if (session.forwarding.commands != 0) return come_again(session);
+  if (denial.reason != Denial::Reason::kNoLogin) {
+    if (const auto waits = follow(place_by_newest_users(node_, session), session, command))
+      return waits;
+  }
+  if (denial.reason == Denial::Reason::kNoLogin)
+    dismiss_sentinel(node_.migration_status(), session, arguments);
+  refuse(session, &command, other_refusal(deny(node_, session, command, denial)));
+  return Execution::kDone;
+}
+
+[[gnu::noinline]] Dispatch::Verdict Dispatch::wait_until_users_are_trusted(Session& session,
+                                                                           const Command& command) {
+  return follow(place_by_trusted_users(node_, session, command), session, command);
+}
+
+// The forwarded commands before it may remove the reason.
+Execution Dispatch::refuse_after_forwarded(Session& session, const Command& command,
+                                           const Refusal& refusal) {
+  if (session.forwarding.commands != 0) return come_again(session);
+  return refuse_when_there_is_room(session, &command, refusal);
+}
+
+Execution Dispatch::refuse_when_there_is_room(Session& session, const Command* command,
+                                              const Refusal& refusal) {
+  if (session.forwarding.held_output_bytes > kMaxHeldOutputBytes) return come_again(session);
+  // A client library keeps a connection that answers, even if all answers are errors.
+  if (refusal.kind == RefusalKind::kNoMember) session.close_when_sent();
+  refuse(session, command, refusal);
+  return Execution::kDone;
+}
+
+void Dispatch::refuse(Session& session, const Command* command, const Refusal& refusal) {
+  const std::string error = refusal.text();
+  if (session.multi.open) session.multi.broken = true;
+  const bool of_exec = command != nullptr && (command->flags & command_flag::kExec);
+  if (of_exec) {
+    // As in Redis, a refused EXEC discards the transaction.
+    node_.transactions().discard(session);
+    node_.cluster_interface().forwarded().unwatch(session);
+  }
+  // Cluster clients look for these codes at the beginning of the error.
+  if (of_exec && refusal.kind != RefusalKind::kMoved && refusal.kind != RefusalKind::kCrossSlot) {
+    reply_discarded(session, error);
+  } else {
+    session.writer().error(error);
+  }
+  node_.transactions().leave_queue(session);
+  tracking_.command_refused(session);
+  account_for_refusal(node_.statistics(), session, command, session.output.unsealed());
+  session.apply_reply_mode();
+  seal(session, refusal_gate(node_, command, refusal.kind), OutputKind::kRead);
+}
+
+Execution Dispatch::protocol_error(Session& session, std::string_view message) {
+  if (session.forwarding.commands != 0)
+    return come_again(session);  // what came before is answered first
+  ++node_.statistics().protocol_errors;
+  session.writer().error(base::concat("ERR ", message));
+  node_.statistics().count_error(session.output.unsealed());
+  session.close_when_sent();
+  std::optional<Gate> gate;
+  if (has_uncommitted_options(node_)) gate = last_record_gate(node_);  // for max-bulk-bytes
+  gates_.seal(session, gate, OutputKind::kRead);
+  return Execution::kDone;
+}
+
+void Dispatch::queue_in_transaction(Session& session, const Command& command,
+                                    resp::Arguments arguments) {
+  const std::string_view error = session.multi.add(command, arguments);
+  if (!error.empty()) return refuse(session, &command, other_refusal(error));
+  session.writer().simple_string("QUEUED");
+  session.apply_reply_mode();
+  seal(session, std::nullopt, OutputKind::kRead);
+}
+
+// The reply hides an expired key, but on a full disk no record deletes it. The next leader's clock
+// may be a little behind and show the key again. So the reply becomes an error.
+void Dispatch::answer_unlogged(Session& session) const {
+  if (node_.cluster_status().voters <= 1) return;
+  session.output.drop_unsealed();
+  session.writer().error(kExpiredUnlogged);
+}
+
+}  // namespace kvorum::server
