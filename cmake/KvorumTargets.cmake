@@ -122,13 +122,13 @@ endfunction()
 
 # kvorum_test(<target> <label> [<library to link>...])
 #
-# One GoogleTest executable from the folder's *_test.cc files; ctest knows each test by
-# `<target>.<suite>.<test>` and by its label. Nothing when the folder has no tests.
+# One GoogleTest executable from the *.cc files of the folder and those below; ctest knows each test
+# by `<target>.<suite>.<test>` and by its label. Nothing when the folder has no tests.
 #
 # Under a sanitizer, starting and ending a process takes longer than most tests. So there they run in
 # as many parts as there are files, each named `<target>.part_<number>`.
 function(kvorum_test target label)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   set(tests ${sources})
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
   if(NOT tests)
@@ -156,4 +156,25 @@ function(kvorum_test target label)
     DISCOVERY_MODE PRE_TEST
     DISCOVERY_TIMEOUT 60
     PROPERTIES LABELS ${label} TIMEOUT 300)
+endfunction()
+
+# kvorum_python_tests([PREFIX <text>] ENVIRONMENT <name>=<value>...)
+#
+# Each unittest class of the *_test.py files of the folder and those below is a test with the label
+# `integration`. ctest looks for them at each start: see tests/support/find_python_tests.py.
+function(kvorum_python_tests)
+  cmake_parse_arguments(PARSE_ARGV 0 arg "" "PREFIX" "ENVIRONMENT")
+  set(script ${CMAKE_CURRENT_BINARY_DIR}/python_tests.cmake)
+  list(JOIN arg_ENVIRONMENT "]] [[" variables)
+  file(
+    GENERATE
+    OUTPUT ${script}
+    CONTENT
+      "execute_process(
+  COMMAND [[${Python3_EXECUTABLE}]] -B [[${CMAKE_SOURCE_DIR}/tests/support/find_python_tests.py]]
+          [[${CMAKE_CURRENT_SOURCE_DIR}]] [[--prefix=${arg_PREFIX}]] [[${variables}]]
+  OUTPUT_VARIABLE tests COMMAND_ERROR_IS_FATAL ANY)
+cmake_language(EVAL CODE \"\${tests}\")
+")
+  set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${script})
 endfunction()
