@@ -5,7 +5,7 @@ import dataclasses
 import os
 import subprocess
 
-from migration_fixture import MigrationTest, Writer, wait_for
+from integration.migration_fixture import MigrationTest, Writer, wait_for
 
 
 class ContainerTest(MigrationTest):

@@ -10,9 +10,10 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from migration_fixture import MigrationTest, Refused, as_map, value_of, wait_for  # noqa: E402
+from integration.migration_fixture import (  # noqa: E402
+    MigrationTest, Refused, as_map, value_of, wait_for)
 
 EARLIER, CURRENT = os.environ["KVORUM_EARLIER_SERVER"], os.environ["KVORUM_SERVER"]
 

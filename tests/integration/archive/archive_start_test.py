@@ -1,0 +1,386 @@
+"""Servers that start from an archive by the option restore-from. KVORUM_SERVER names the
+program."""
+
+import shutil
+import signal
+import unittest
+import urllib.error
+import urllib.request
+
+from integration.persistence.lost_records_test import Region, Servers, wait_for, wal_tool
+
+from harness.servers import free_port
+
+RESTORING = "first start: restoring from"
+IGNORED = "restore-from is ignored"
+# The restore stands still before it writes its snapshot.
+STALLED = "snapshot.create=delay-600000"
+
+
+class Archives(Servers):
+    def begin(self, count):
+        """Nodes that archive, with 50 keys and a user."""
+        self.archive = self.root / "archive"
+        self.cluster = Region("archived", [self.node(name) for name in "abc"[:count]])
+        self.cluster.add_flags("--archive", str(self.archive), "--archive-interval", "1")
+        self.cluster.start()
+        self.expect_keys(0)
+        leader = self.cluster.leader()
+        wait_for(lambda: leader.ask("ACL", "SETUSER", "app", "on", ">pw", "+ping"), "it has a user")
+        self.write(leader)
+        self.archived_lsn = self.wait_until_archived()
+        self.cluster.add_flags("--restore-from", str(self.archive))
+        return self.cluster.nodes
+
+    def wait_until_archived(self):
+        lsn = int(self.cluster.leader().info("quorum")["commit_lsn"])
+
+        def archived():
+            info = self.cluster.leader().info("archive")
+            return info["archive_state"] == "current" and int(info["archive_lsn"]) >= lsn
+
+        wait_for(archived, f"lsn {lsn} is archived")
+        return lsn
+
+    def destroy(self, *nodes):
+        for node in nodes or self.cluster.nodes:
+            node.kill()
+            shutil.rmtree(self.root / node.name)
+
+    def expect_keys(self, count):
+        for node in self.cluster.nodes:
+            self.assertEqual(self.keys(node), count, node.name)
+
+    def expect_user(self):
+        for node in self.cluster.nodes:
+            wait_for(lambda: node.ask("AUTH", "app", "pw"), f"{node.name} has the user")
+
+    def expect_refusal(self, node, text, *flags):
+        usual, logged = node.command, len(node.log())
+        node.command = usual + list(flags)
+        node.start()
+        node.command = usual
+        self.assertEqual(node.process.wait(60), 1, node.log())
+        self.assertIn(text, node.log()[logged:])
+        node.kill()
+
+    def start_with(self, node, fail_points):
+        node.environment["KVORUM_FAIL_POINTS"] = fail_points
+        node.start()
+        node.environment.clear()
+
+    def start_and_die(self, node, fail_points):
+        self.start_with(node, fail_points)
+        self.assertEqual(node.process.wait(60), -signal.SIGKILL, fail_points)
+        node.kill()
+
+
+class Standalone(Archives):
+    def test_it_restores_once_and_then_keeps_its_data(self):
+        node, = self.begin(1)
+        self.destroy()
+        (self.root / node.name / "lost+found").mkdir(parents=True)
+        node.start()
+        self.expect_keys(50)
+        self.expect_user()
+        self.write(node, "new")
+        node.stop()
+        shutil.rmtree(self.archive)
+        node.start()
+        self.expect_keys(100)
+        self.assertEqual([node.wait_for_line(text) for text in (IGNORED, RESTORING)], [1, 1])
+
+    def test_it_restores_until_a_point(self):
+        node, = self.begin(1)
+        self.write(node, "unwanted")
+        self.wait_until_archived()
+        self.destroy()
+        self.expect_refusal(node, "is no point of a log", "--restore-until", "yesterday")
+        self.expect_refusal(node, "the archive ends with lsn", "--restore-until", "1000000")
+        self.expect_refusal(node, "--restore-history ", "--restore-history", "other")
+        node.command += ["--restore-until", str(self.archived_lsn)]
+        node.start()
+        self.expect_keys(50)
+
+    def test_a_killed_restore_is_done_again(self):
+        node, = self.begin(1)
+        node.kill()
+        node.command += ["--archive", ""]
+        for point in ("snapshot.create=kill", "snapshot.write=kill-half",
+                      "snapshot.rename=kill-after", "identity.rename=kill",
+                      "identity.rename=kill-after", "identity.rename:after:1=kill-after"):
+            self.destroy()
+            self.start_and_die(node, point)
+            node.start()
+            self.assertEqual(self.keys(node), 50, point)
+
+    def test_after_a_killed_restore_it_does_not_start_empty_without_the_option(self):
+        node, = self.begin(1)
+        self.destroy()
+        self.start_and_die(node, "snapshot.create=kill")
+        self.expect_refusal(node, "has not finished", "--restore-from", "")
+
+    def test_probes_are_answered_meanwhile_and_a_signal_ends_it(self):
+        def probe(path):
+            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+            try:
+                with opener.open(f"http://127.0.0.1:{port}/{path}", timeout=60) as response:
+                    return response.read()
+            except urllib.error.HTTPError as error:
+                with error:
+                    return error.read()
+
+        node, = self.begin(1)
+        self.destroy()
+        port = free_port()
+        node.command += ["--metrics-port", str(port)]
+        self.start_with(node, STALLED)
+        node.wait_for_line(RESTORING)
+        self.assertEqual([probe("live"), probe("ready")], [b"live\n", b"not ready: restoring\n"])
+        node.process.terminate()
+        self.assertEqual(node.process.wait(60), 1)
+        node.start()
+        self.expect_keys(50)
+
+    def test_a_missing_or_empty_archive_stops_the_start(self):
+        node, = self.begin(1)
+        self.destroy()
+        away = self.archive.rename(self.root / "away")
+        self.expect_refusal(node, "the archive cannot be restored")
+        self.archive.mkdir()
+        self.expect_refusal(node, "or an empty one")
+        away.replace(self.archive)
+        node.start()
+        self.expect_keys(50)
+
+    def test_it_shares_a_dir_but_takes_no_second_source(self):
+        node, = self.begin(1)
+        node.ask("SAVE")
+        shared = self.root / "shared"
+        shared.mkdir()
+        shutil.copy(self.root / node.name / "dump.rdb", shared)
+        (shared / "notes").write_text("of somebody else")
+        self.destroy()
+        at = node.command.index("--data-dir")
+        node.command[at:at + 2] = ["--dir", str(shared), "--bind", "127.0.0.1"]
+        self.expect_refusal(node, "two sources of data, restore-from and")
+        (shared / "dump.rdb").unlink()
+        self.expect_refusal(node, "restore-from and replicaof",
+                            "--replicaof", "127.0.0.1", str(node.port))
+        self.start_and_die(node, "identity.rename=kill")
+        node.start()
+        self.expect_keys(50)
+        self.assertEqual((shared / "notes").read_text(), "of somebody else")
+
+    def test_details_need_the_option_and_no_credential_shows(self):
+        node = self.node("a")
+        self.expect_refusal(node, "needs restore-from", "--restore-until", "5")
+        self.expect_refusal(node, "needs restore-from", "--restore-history", "5")
+        self.expect_refusal(node, "the archive cannot be restored", "--restore-from",
+                            f":local,pass=hunter2:{self.root}/missing")
+        self.assertNotIn("hunter2", node.log())
+
+
+class Optional(Archives):
+    def configure(self, count):
+        self.archive = self.root / "archive"
+        self.cluster = Region("archived", [self.node(name) for name in "abc"[:count]])
+        self.cluster.add_flags("--archive", str(self.archive), "--archive-interval", "1",
+                               "--restore-from", str(self.archive), "--restore-optional", "yes")
+        return self.cluster.nodes
+
+    def start_empty_and_then_restore(self):
+        self.cluster.start()
+        self.expect_keys(0)
+        self.write(self.cluster.leader())
+        self.wait_until_archived()
+        self.destroy()
+        self.cluster.start()
+        self.expect_keys(50)
+
+    def test_one_configuration_serves_every_start_of_a_cluster(self):
+        self.configure(3)
+        self.archive.mkdir()
+        self.start_empty_and_then_restore()
+
+    def test_it_starts_empty_only_if_the_store_says_that_it_has_nothing(self):
+        node, = self.configure(1)
+        self.expect_refusal(node, "to start empty, create it first")
+        self.expect_refusal(node, "not in rclone's configuration", "--restore-from", "mistyped:a")
+        unreadable = self.archive / ("history-" + "1" * 32)
+        unreadable.mkdir(parents=True)
+        self.expect_refusal(node, "the archive cannot be restored")
+        (unreadable / "snap-1.kvs").touch()
+        self.expect_refusal(node, "not an archive", "--restore-from", str(unreadable))
+        shutil.rmtree(unreadable)
+        self.expect_refusal(node, "the archive cannot be restored", "--restore-until", "5")
+        self.start_empty_and_then_restore()
+
+    def test_a_download_with_a_shortened_name_does_not_block_the_next_start(self):
+        node, = self.begin(1)
+        self.destroy()
+        self.start_and_die(node, "snapshot.create=kill")
+        (self.root / node.name / "log-0000000064-3-18bd.9e3f11aa.partial").touch()
+        node.start()
+        self.expect_keys(50)
+
+
+class Members(Archives):
+    def expect_restores(self, *counts):
+        wait_for(lambda: tuple(n.log().count(RESTORING) for n in self.cluster.nodes) == counts,
+                 f"the nodes have restored {counts} times")
+
+    def wait_for_voters(self):
+        wait_for(lambda: all(node.info("quorum").get("node_role") in ("leader", "follower")
+                             for node in self.cluster.nodes), "all nodes are voters")
+
+    def test_a_destroyed_cluster_comes_back_twice(self):
+        founder, _, _ = self.begin(3)
+        pid_file = self.root / "pid"
+        founder.command += ["--pidfile", str(pid_file)]
+        for times in (1, 2):
+            self.destroy()
+            self.cluster.start()
+            self.expect_keys(50 * times)
+            self.expect_user()
+            self.expect_restores(times, 0, 0)
+            self.assertEqual(int(pid_file.read_text()), founder.process.pid)
+            self.wait_for_voters()
+            self.write(self.cluster.leader(), f"round{times}-")
+            self.wait_until_archived()
+
+    def test_any_leader_uploads_the_origin_and_replaces_a_lost_one(self):
+        founder, *others = self.begin(3)
+        self.destroy()
+        earlier = set(self.archive.iterdir())
+        founder.command += ["--archive", ""]
+        self.cluster.start()
+        self.expect_keys(50)
+        self.wait_for_voters()
+        founder.stop()
+        wait_for(lambda: any(node.info("quorum")["node_role"] == "leader" for node in others),
+                 "another node leads")
+        self.write(self.cluster.leader(), "new")
+        self.wait_until_archived()
+        folder, = set(self.archive.iterdir()) - earlier
+        self.assertEqual(len(list(folder.glob("origin-*.kvo"))), 1)
+        folder.rename(self.root / "lost")
+        self.write(self.cluster.leader(), "more")
+        wait_for(lambda: list(folder.glob("snap-*.kvs")), "it uploads a new snapshot")
+        self.wait_until_archived()
+        self.destroy()
+        self.cluster.start()
+        self.expect_keys(150)
+
+    def test_a_wiped_node_joins_and_a_restarted_one_keeps_its_data(self):
+        lowest, second, _ = self.begin(3)
+        self.destroy(lowest)
+        second.stop()
+        self.cluster.start()
+        self.expect_keys(50)
+        self.write(self.cluster.leader(), "new")
+        self.expect_keys(100)
+        second.wait_for_line(IGNORED)
+        self.expect_restores(0, 0, 0)
+
+    def test_a_killed_founder_goes_on(self):
+        founder, *others = self.begin(3)
+        self.destroy()
+        for node in others:
+            node.start()
+        # The counts skip the identity that the founder writes before it asks its peers. The last
+        # point is after the restore, before the cluster is founded.
+        for point in ("identity.remove:after:1=kill-after", "snapshot.write=kill-half",
+                      "other.rename=kill-after", "identity.rename:after:2=kill-after"):
+            self.start_and_die(founder, point)
+        founder.start()
+        self.expect_keys(50)
+        self.expect_user()
+
+    def test_a_killed_founder_joins_nodes_that_have_their_data_again(self):
+        founder, *others = self.begin(3)
+        self.destroy(founder)
+        for node in others:
+            node.kill()
+            (self.root / node.name).rename(self.root / f"volume-{node.name}")
+            node.start()
+        self.start_and_die(founder, "snapshot.rename=kill-after")
+        logged = founder.log().count(RESTORING)  # the kill may come before the line is written
+        self.assertLessEqual(logged, 1)
+        self.assertTrue(list((self.root / founder.name).rglob("*.kvs")), "it has restored")
+        self.destroy(*others)
+        for node in others:
+            (self.root / f"volume-{node.name}").rename(self.root / node.name)
+        self.cluster.start()
+        self.expect_keys(50)
+        self.expect_restores(logged, 0, 0)
+
+    def test_a_missing_archive_founds_no_cluster(self):
+        founder, *others = self.begin(3)
+        self.destroy()
+        away = self.archive.rename(self.root / "away")
+        for node in others:
+            node.start()
+        self.expect_refusal(founder, "the archive cannot be restored")
+        away.rename(self.archive)
+        founder.start()
+        self.expect_keys(50)
+
+    def test_nobody_joins_a_founder_that_lacks_the_option(self):
+        founder, *others = self.begin(3)
+        self.destroy()
+        usual = founder.command
+        founder.command = usual + ["--restore-from", ""]
+        self.cluster.start()
+        for node in others:
+            node.wait_for_line("ALARM: an empty cluster was founded")
+        self.destroy(founder)
+        founder.command = usual
+        founder.start()
+        self.expect_keys(50)
+
+
+class Histories(Archives):
+    def test_a_restore_from_a_backup_keeps_the_digest_and_needs_a_choice_later(self):
+        node, = self.begin(1)
+        node.ask("BACKUP", str(self.root / "backup"))
+        digest = node.info("quorum")["digest"]
+        old, = self.archive.iterdir()
+        self.write(node, "unwanted")
+        self.write(node, "also unwanted")
+        self.wait_until_archived()
+        self.destroy()
+        result = wal_tool("restore", "--from", self.root / "backup", "--to", self.root / node.name)
+        self.assertEqual(result.returncode, 0, result.stdout)
+        node.start()
+        self.expect_keys(50)
+        self.assertEqual(node.info("quorum")["digest"], digest)
+        self.write(node, "new")
+        self.wait_until_archived()
+        self.destroy()
+        self.expect_refusal(node, "does not say which cluster it was restored from")
+        new, = set(self.archive.iterdir()) - {old}
+        self.cluster.add_flags("--restore-history", new.name.removeprefix("history-"))
+        node.start()
+        self.expect_keys(100)
+
+    def test_one_more_start_of_the_old_node_needs_no_choice(self):
+        node, = self.begin(1)
+        node.kill()
+        old = (self.root / node.name).rename(self.root / "old")
+        node.start()
+        self.expect_keys(50)
+        self.write(node, "new")
+        self.wait_until_archived()
+        self.destroy()
+        old.rename(self.root / node.name)
+        node.start()
+        self.expect_keys(50)
+        self.wait_until_archived()
+        self.destroy()
+        node.start()
+        self.expect_keys(100)
+
+
+if __name__ == "__main__":
+    unittest.main()
