@@ -403,7 +403,7 @@ bool Archiver::is_empty() const {
   if (!archive().is(Phase::kNeedsChain) || lead_->has_history || archive().tip().lsn != Lsn{0})
     return false;
   // The restore of a deployment needs every shard's slots, even those without keys.
-  if (const ShardStatus& shard = task_.changes.shards(); shard.has_map && !shard.alone_or_stopped)
+  if (const ShardStatus& shard = task_.features.shards; shard.has_map && !shard.alone_or_stopped)
     return false;
   return task_.keyspace().keys_of_clients() == 0 && !task_.keyspace().has_functions();
 }

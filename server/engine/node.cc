@@ -74,14 +74,14 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       tracking_(std::make_unique<Tracking>(options.values(), clock_, sessions_, log_, *gates_,
                                            *waits_, cluster_handle_)),
       keys_(
-          log_, clock_, {*transactions_, *key_waiters_, *tracking_, publications_}, statistics_,
-          client_pause_, [this] { return cluster_status().only_voter; },
+          log_, clock_, features_, {*transactions_, *key_waiters_, *tracking_, publications_},
+          statistics_, client_pause_, [this] { return cluster_status().only_voter; },
           MemoryGuard(host, options.values())),
       monitors_(std::make_unique<Monitors>(host, options.values(), log_, *gates_)),
       slow_log_(std::make_unique<SlowLog>(options.values())),
       latency_(options.values()),
-      tasks_(new TaskContext{host, options.values(), clock_, log_, keys_.changes(), publications_,
-                             statistics_, cluster_handle_, TurnBudget(host),
+      tasks_(new TaskContext{host, options.values(), clock_, log_, keys_.changes(), features_,
+                             publications_, statistics_, cluster_handle_, TurnBudget(host),
                              [this](WriteNeed need) { return may_write(need); }}),
       spare_time_(std::make_unique<SpareTime>(host)),
       active_expiry_(std::make_unique<ActiveExpiry>(*tasks_, keys_.expiry(), latency_)),
@@ -120,7 +120,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       describe_client_(parts.describe_client),
       run_id_(random_hex(host, 40)) {
   cluster_handle_.implementation = cluster_interface_.get();
-  keys_.changes().regions().implementation = regions_.get();
+  features_.regions.implementation = regions_.get();
   // Shards come first, as a region asks whether this cluster is one.
   participants_ = {shards_.get(), regions_.get(), migration_.get(), archiver_.get(),
                    defragmenter_.get()};

@@ -18,7 +18,7 @@
 #include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/interfaces/cluster_interface.h"
-#include "server/engine/interfaces/migration_status.h"
+#include "server/engine/interfaces/features.h"
 #include "server/engine/interfaces/shard_interface.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/log/record_log.h"
@@ -170,15 +170,18 @@ class Node {
 
   // --- The other regions. REQUIRES, for the first: NodeParts::make_regions was given.
   RegionInterface& regions() { return *regions_; }
-  const RegionStatus& region_status() const { return keys_.regions(); }
+  bool has_regions() const { return regions_ != nullptr; }
+  RegionStatus& region_status() { return features_.regions.status; }
+  const RegionStatus& region_status() const { return features_.regions.status; }
+  const ClockDoubt& clock_doubt() const { return features_.regions.doubt; }
 
   // --- The other shards. REQUIRES, for the first: NodeParts::make_shards was given.
   ShardInterface& shards() { return *shards_; }
-  ShardStatus& shard_status() { return keys_.changes().shards(); }
+  ShardStatus& shard_status() { return features_.shards; }
 
   // --- Sources and replicas. REQUIRES, for the first: NodeParts::make_migration was given.
   LoopParticipant& migration() { return *migration_; }
-  MigrationStatus& migration_status() { return keys_.changes().migration(); }
+  MigrationStatus& migration_status() { return features_.migration; }
 
   // REQUIRES: NodeParts::make_archiver was given.
   LoopParticipant& archiver() { return *archiver_; }
@@ -194,7 +197,7 @@ class Node {
   // What INFO replication, ROLE and HELLO tell clients.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }
   bool appears_as_redis_cluster() const {
-    return options_.values().emulate_redis_cluster || keys_.changes().shards().checks_slots;
+    return options_.values().emulate_redis_cluster || features_.shards.checks_slots;
   }
   // Its line of CLIENT LIST.
   std::string describe_client(const Session& session) const {
@@ -223,6 +226,7 @@ class Node {
   Host& host_;
   TurnClock clock_;
   Statistics statistics_;
+  Features features_;
   const std::unique_ptr<Transactions> transactions_;
   const std::unique_ptr<DiskWriter> disk_;
   const std::unique_ptr<RecordApplier> applier_;

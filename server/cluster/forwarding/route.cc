@@ -86,7 +86,7 @@ inline bool any_due(Node& node, int database) {
   const bool due =
       (key != nullptr && may_be_due(node, *key)) || (hash != nullptr && may_be_due(node, *hash));
   return due && !(node.keys().changes().hides_due(database) && knows_time(cluster_of(node)) &&
-                  !node.keys().changes().regions().doubt.refuses_keys());
+                  !node.clock_doubt().refuses_keys());
 }
 
 // Whether the command names such a key, and the key is here.

@@ -51,8 +51,8 @@ class ElementPattern {
     if (!varies_) return std::nullopt;
     const std::string_view name = field_;
     const std::string key = base::concat(before_, element, after_);
-    const bool needs_certainty = (context.command.flags & command_flag::kWrite) ||
-                                 context.keys.changes().regions().doubt.refuses_keys();
+    const bool needs_certainty =
+        (context.command.flags & command_flag::kWrite) || context.node.clock_doubt().refuses_keys();
     if (needs_certainty && !context.keys.check_expiry_is_known(context.session.database, key)) {
       return std::nullopt;
     }

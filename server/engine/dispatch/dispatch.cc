@@ -169,7 +169,7 @@ void Dispatch::options_changed() {
 
 inline bool Dispatch::expects_regions(const Session& session) const {
   return (options_ask_for_regions_ || session.regions.write_quorum.has_value()) &&
-         node_.keys().changes().regions().implementation != nullptr;
+         node_.has_regions();
 }
 
 Execution Dispatch::execute(Session& session, resp::Arguments arguments) {

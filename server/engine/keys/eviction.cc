@@ -115,7 +115,7 @@ size_t Eviction::used_bytes() const {
                      ? keyspace.kept_bytes() - bytes_of_ids_and_conflicts(keyspace)
                      : keyspace.live_bytes();
   if (keys_.changes().foreign_databases() == 0) return bytes;
-  if (keys_.changes().migration().follows_source()) return bytes - keyspace.live_bytes();
+  if (task_.features.migration.follows_source()) return bytes - keyspace.live_bytes();
   for (const int database : keyspace.databases()) {
     if (keys_.changes().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
   }
@@ -130,7 +130,7 @@ bool Eviction::has_candidates() const {
 
 // The sampler has gone once round the table, and met no other key.
 bool Eviction::has_only_hidden_candidates() const {
-  return keys_.changes().shards().visible != nullptr &&
+  return task_.features.shards.visible != nullptr &&
          hidden_in_a_row_ >= storage::KeySampler::population(keys_.keyspace(), only_expiring_);
 }
 
@@ -235,16 +235,16 @@ void Eviction::evict(int database, const Entry& entry) {
   if (shared && keys_.regions().common_version >= storage::kRegionEvictionVersion) {
     // If another region has changed the key meanwhile, it comes back.
     const std::string seen = storage::fingerprint(entry);
-    keys_.changes().regions()->change_shared(
+    task_.features.regions->change_shared(
         {.kind = storage::ChangeKind::kEvictIfSame,
          .effect = {.database = database, .key = key, .value = seen}});
   } else if (shared && (only_expiring_ || entry.expires_by(task_.clock.now_ms()))) {
     // If another region has renewed the key or made it last, it comes back.
-    keys_.changes().regions()->change_shared({.kind = storage::ChangeKind::kEvictIfDue,
-                                              .effect = {.kind = storage::EffectKind::kSetExpiry,
-                                                         .database = database,
-                                                         .key = key,
-                                                         .expiry_ms = entry.expiry_ms()}});
+    task_.features.regions->change_shared({.kind = storage::ChangeKind::kEvictIfDue,
+                                           .effect = {.kind = storage::EffectKind::kSetExpiry,
+                                                      .database = database,
+                                                      .key = key,
+                                                      .expiry_ms = entry.expiry_ms()}});
   } else {
     keys_.changes().apply({.kind = storage::EffectKind::kDelete,
                            .database = database,
@@ -257,7 +257,7 @@ void Eviction::evict(int database, const Entry& entry) {
 
 // Draws one large sample for the whole batch: that finds better victims than a small one per key.
 std::vector<SampledKey> Eviction::choose_victims() {
-  const ShardStatus& shards = keys_.changes().shards();
+  const ShardStatus& shards = task_.features.shards;
   // Any number of hidden keys may expire first, so among them a sample has to do.
   if (order_ == Order::kSoonestExpiry && shards.visible == nullptr)
     return soonest_to_expire(keys_.changes());

@@ -55,11 +55,12 @@ bool is_pile(const Entry& hash, DueFields due) {
   return hash.count_due_fields(due) > fields_per_slice(hash) && !hash.all_fields_due(due);
 }
 
-Expiry::Expiry(KeyChanges& changes, RunningCommand& running, RecordLog& log, const TurnClock& clock,
-               Publications& publications, Statistics& statistics, const ClientPause& pause,
-               Alone alone)
+Expiry::Expiry(KeyChanges& changes, RunningCommand& running, const Features& features,
+               RecordLog& log, const TurnClock& clock, Publications& publications,
+               Statistics& statistics, const ClientPause& pause, Alone alone)
     : changes_(changes),
       running_(running),
+      features_(features),
       log_(log),
       clock_(clock),
       publications_(publications),
@@ -104,20 +105,20 @@ bool Expiry::may_delete_expired() const {
 }
 
 bool Expiry::doubted(const Entry& entry) const {
-  const ClockDoubt& doubt = changes_.regions().doubt;
+  const ClockDoubt& doubt = features_.regions.doubt;
   return doubt.refuses_keys() && entry.stamp().hlc <= doubt.refuses_up_to &&
          due_only_by_clock(entry);
 }
 
 bool Expiry::may_still_live(const Entry& entry) const {
-  const storage::Hlc until = changes_.regions().doubt.hides_up_to;
+  const storage::Hlc until = features_.regions.doubt.hides_up_to;
   return until != storage::Hlc{0} && entry.stamp().hlc <= until && due_only_by_clock(entry);
 }
 
 // A plain write deletes it: Regions::names_doubted_key has refused those that name it to build on
 // it.
 bool Expiry::only_hides(int database, const Entry& entry) const {
-  if (hides_due(database) || changes_.shards().hides(database, entry.key())) return true;
+  if (hides_due(database) || features_.shards.hides(database, entry.key())) return true;
   if (!storage::is_of_clients(database) || !may_still_live(entry)) return false;
   const Session* session = running_.session;
   return session == nullptr || session->inside.any() ||
@@ -125,9 +126,9 @@ bool Expiry::only_hides(int database, const Entry& entry) const {
 }
 
 bool Expiry::due_only_by_clock(const Entry& entry) const {
-  const ClockDoubt& doubt = changes_.regions().doubt;
+  const ClockDoubt& doubt = features_.regions.doubt;
   if (entry.expires_by(clock_.due_ms())) {
-    return !entry.expires_by(doubt.due_ms) && !changes_.regions()->gave_expiry(entry);
+    return !entry.expires_by(doubt.due_ms) && !features_.regions->gave_expiry(entry);
   }
   return entry.has_due_fields(clock_.due_ms()) &&
          entry.count_due_fields({clock_.due_ms()}) > entry.count_due_fields({doubt.due_ms});
@@ -186,7 +187,7 @@ bool Expiry::expire_some() {
     while (expired_keys < kExpiredPerRecord && changes_.room_in_record() > 0) {
       const Entry* entry = key_order_.next(database, table->expiries(), clock_.due_ms());
       if (entry == nullptr || !expired(*entry)) break;
-      if (entry->expiry_ms() > changes_.regions().doubt.due_ms) break;
+      if (entry->expiry_ms() > features_.regions.doubt.due_ms) break;
       expire(database, *entry);
       ++expired_keys;
     }
@@ -301,7 +302,7 @@ bool Expiry::expire_some_fields() {
     const auto table = keyspace().table(database);
     while (work < kFieldsPerRecord && changes_.room_in_record() > 0) {
       const Entry* hash = field_order_.next(database, table->field_expiries(), clock_.due_ms());
-      DueFields due{std::min(clock_.due_ms(), changes_.regions().doubt.due_ms)};
+      DueFields due{std::min(clock_.due_ms(), features_.regions.doubt.due_ms)};
       if (hash == nullptr || !hash->has_due_fields(due.until_ms) || doubted(*hash)) break;
       // A hash that goes as a whole does so at once, and is freed in slices like any other.
       if (!hash->all_fields_due(due)) due.most = fields_per_slice(*hash);

@@ -39,8 +39,9 @@ class Expiry {
     std::vector<std::string> names;  // empty: all that were due
   };
 
-  Expiry(KeyChanges& changes, RunningCommand& running, RecordLog& log, const TurnClock& clock,
-         Publications& publications, Statistics& statistics, const ClientPause& pause, Alone alone);
+  Expiry(KeyChanges& changes, RunningCommand& running, const Features& features, RecordLog& log,
+         const TurnClock& clock, Publications& publications, Statistics& statistics,
+         const ClientPause& pause, Alone alone);
   ~Expiry();
 
   // --- What is due.
@@ -115,13 +116,14 @@ class Expiry {
 
   KeyChanges& changes_;
   RunningCommand& running_;
+  const Features& features_;
   RecordLog& log_;
   const TurnClock& clock_;
   Publications& publications_;
   Statistics& statistics_;
   const ClientPause& pause_;
   const Alone alone_;
-  ExpiryOrder key_order_{changes_.shards()}, field_order_{changes_.shards()};
+  ExpiryOrder key_order_{features_.shards}, field_order_{features_.shards};
   std::optional<std::vector<Removed>> noted_;
   const std::unique_ptr<ToldExpired> told_expired_;
   const std::unique_ptr<HiddenFields> hidden_fields_;

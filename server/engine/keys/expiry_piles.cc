@@ -24,8 +24,7 @@ bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Argu
   if (task_.changes.hides_due(database)) return false;  // no slice would come
   if (command.flags & command_flag::kRandomKey) {
     // No slice takes what only an unconfirmed clock calls expired.
-    if (task_.changes.regions().doubt.due_ms != INT64_MAX || !mostly_expired(database))
-      return false;
+    if (task_.features.regions.doubt.due_ms != INT64_MAX || !mostly_expired(database)) return false;
     if (take_slice()) expiry_.expire_some();
     return true;
   }
@@ -56,7 +55,7 @@ bool ExpiryPiles::mostly_expired(int database) {
   int alive = 0;
   for (int i = 0; i < kSample && alive < kAliveInSample; ++i) {
     const storage::Entry& entry = *keyspace.random_entry(database, task_.host.random());
-    if (!expiry_.gone(entry) || task_.changes.shards().hides(database, entry.key())) ++alive;
+    if (!expiry_.gone(entry) || task_.features.shards.hides(database, entry.key())) ++alive;
   }
   return alive < kAliveInSample;
 }

@@ -14,17 +14,19 @@ namespace kvorum::server {
 
 using storage::Entry;
 
-KeyAccess::KeyAccess(RecordLog& log, const TurnClock& clock, ChangeListeners listeners,
-                     Statistics& statistics, const ClientPause& pause, Expiry::Alone alone,
-                     MemoryGuard memory)
+KeyAccess::KeyAccess(RecordLog& log, const TurnClock& clock, const Features& features,
+                     ChangeListeners listeners, Statistics& statistics, const ClientPause& pause,
+                     Expiry::Alone alone, MemoryGuard memory)
     : log_(log),
       clock_(clock),
+      features_(features),
       transactions_(listeners.transactions),
       publications_(listeners.publications),
       statistics_(statistics),
       memory_(memory),
-      changes_(log, clock, running_, listeners),
-      expiry_(changes_, running_, log, clock, publications_, statistics, pause, std::move(alone)) {}
+      changes_(log, clock, running_, features, listeners),
+      expiry_(changes_, running_, features, log, clock, publications_, statistics, pause,
+              std::move(alone)) {}
 
 const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mode) {
   const Entry* entry = keyspace().find(database, key);
@@ -55,7 +57,7 @@ const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mod
 }
 
 bool KeyAccess::check_expiry_is_known(int database, std::string_view key) {
-  if (changes_.regions().doubt.due_ms == INT64_MAX) return true;
+  if (features_.regions.doubt.due_ms == INT64_MAX) return true;
   const Entry* entry = keyspace().find(database, key);
   if (entry == nullptr || !(expiry_.doubted(*entry) || expiry_.may_still_live(*entry))) return true;
   refuse(kExpiryUnknown.text());
@@ -109,9 +111,9 @@ std::string_view KeyAccess::take_back() {
 
 bool KeyAccess::change_shared(const storage::SharedChange& change) {
   running_.basis.changed = true;
-  if (!memory_.active()) return changes_.regions()->change_shared(change);
+  if (!memory_.active()) return features_.regions->change_shared(change);
   const int64_t before = bytes_of_table(keyspace(), change.effect);
-  const bool result = changes_.regions()->change_shared(change);
+  const bool result = features_.regions->change_shared(change);
   memory_.note_change(change.effect, bytes_of_table(keyspace(), change.effect) - before);
   return result;
 }

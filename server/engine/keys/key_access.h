@@ -36,9 +36,9 @@ enum class Lookup : uint8_t {
 
 class KeyAccess {
  public:
-  KeyAccess(RecordLog& log, const TurnClock& clock, ChangeListeners listeners,
-            Statistics& statistics, const ClientPause& pause, Expiry::Alone alone,
-            MemoryGuard memory);
+  KeyAccess(RecordLog& log, const TurnClock& clock, const Features& features,
+            ChangeListeners listeners, Statistics& statistics, const ClientPause& pause,
+            Expiry::Alone alone, MemoryGuard memory);
 
   storage::Keyspace& keyspace() { return changes_.keyspace(); }
   const storage::Keyspace& keyspace() const { return changes_.keyspace(); }
@@ -93,7 +93,7 @@ class KeyAccess {
     if (memory_.active()) return guarded_change(effect, /*notifies=*/true);
     changes_.apply_to_collection(effect);
   }
-  [[nodiscard]] const RegionStatus& regions() const { return changes_.regions().status; }
+  [[nodiscard]] const RegionStatus& regions() const { return features_.regions.status; }
   // The client's database is written by several regions. Where an effect would not say what the
   // command means, or there is none, the command then calls change_shared().
   [[nodiscard]] bool shared() const { return regions().is_shared(running_.session->database); }
@@ -182,6 +182,7 @@ class KeyAccess {
 
   RecordLog& log_;
   const TurnClock& clock_;
+  const Features& features_;
   Transactions& transactions_;
   Publications& publications_;
   Statistics& statistics_;

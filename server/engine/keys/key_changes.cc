@@ -16,18 +16,19 @@ using storage::Effect;
 using storage::EffectKind;
 
 KeyChanges::KeyChanges(RecordLog& log, const TurnClock& clock, const RunningCommand& running,
-                       ChangeListeners listeners)
+                       const Features& features, ChangeListeners listeners)
     : keyspace_(std::make_unique<storage::Keyspace>(0)),
       log_(log),
       clock_(clock),
       running_(running),
+      features_(features),
       listeners_(listeners) {
-  listeners.publications.skip_hidden_keys(shards_);
+  listeners.publications.skip_hidden_keys(features_.shards);
 }
 
 size_t KeyChanges::visible_keys(int database) const {
-  if (shards_.visible == nullptr || database != 0) return keyspace_->size(database);
-  return storage::keys_in_slots(*keyspace_, *shards_.visible);
+  if (features_.shards.visible == nullptr || database != 0) return keyspace_->size(database);
+  return storage::keys_in_slots(*keyspace_, *features_.shards.visible);
 }
 
 void KeyChanges::reset(uint64_t hash_seed) {

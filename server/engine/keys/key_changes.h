@@ -9,9 +9,7 @@
 #include <string_view>
 
 #include "server/engine/host/turn_clock.h"
-#include "server/engine/interfaces/migration_status.h"
-#include "server/engine/interfaces/region_interface.h"
-#include "server/engine/interfaces/shard_status.h"
+#include "server/engine/interfaces/features.h"
 #include "server/engine/keys/running_command.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/replies/publications.h"
@@ -36,7 +34,7 @@ struct ChangeListeners {
 class KeyChanges {
  public:
   KeyChanges(RecordLog& log, const TurnClock& clock, const RunningCommand& running,
-             ChangeListeners listeners);
+             const Features& features, ChangeListeners listeners);
 
   storage::Keyspace& keyspace() const { return *keyspace_; }
   // Begins with an empty keyspace that has the data directory's hash seed. REQUIRES: nothing is
@@ -44,31 +42,26 @@ class KeyChanges {
   void reset(uint64_t hash_seed);
   // Replaces the keyspace and returns the old one.
   std::unique_ptr<storage::Keyspace> replace(std::unique_ptr<storage::Keyspace> keyspace);
-  RegionHandle& regions() { return regions_; }
-  const RegionHandle& regions() const { return regions_; }
-  MigrationStatus& migration() { return migration_; }
-  const MigrationStatus& migration() const { return migration_; }
-  ShardStatus& shards() { return shards_; }
-  const ShardStatus& shards() const { return shards_; }
   // The number of keys, without those that ShardStatus::hides().
   [[nodiscard]] size_t visible_keys(int database) const;
   // The table_bit() of each database that another region or a source writes. Nothing in it is
   // evicted here.
   uint32_t foreign_databases() const {
-    return migration_.follows_source() ? storage::kAllDatabaseBits : regions_.status.foreign;
+    return features_.migration.follows_source() ? storage::kAllDatabaseBits
+                                                : features_.regions.status.foreign;
   }
   bool is_foreign(int database) const { return storage::has_table(foreign_databases(), database); }
   // True if expired keys and fields of this database are hidden instead of removed: another region
   // or the source may have extended the expiry.
   bool hides_due(int database) const {
-    return regions_.status.is_shared(database) || is_foreign(database);
+    return features_.regions.status.is_shared(database) || is_foreign(database);
   }
   void set_max_record_bytes(uint64_t bytes) { max_record_bytes_ = bytes; }
 
   // Applies the effect now and adds it to the open record. True if it has emptied a collection.
   bool apply(const storage::Effect& effect) {
-    if (regions_.status.active) [[unlikely]]
-      return regions_->change(effect);
+    if (features_.regions.status.active) [[unlikely]]
+      return features_.regions->change(effect);
     return apply_here(effect);
   }
   // Like apply(), but the effect is not sent to other regions.
@@ -104,10 +97,8 @@ class KeyChanges {
   RecordLog& log_;
   const TurnClock& clock_;
   const RunningCommand& running_;
+  const Features& features_;
   const ChangeListeners listeners_;
-  RegionHandle regions_;
-  MigrationStatus migration_;
-  ShardStatus shards_;
   uint64_t max_record_bytes_ = kMaxTransactionBytes;
 };
 

@@ -6,6 +6,7 @@
 
 #include "server/engine/host/time_slice.h"
 #include "server/engine/interfaces/cluster_interface.h"
+#include "server/engine/interfaces/features.h"
 #include "server/engine/keys/key_changes.h"
 #include "server/engine/options/options.h"
 #include "server/engine/stats/statistics.h"
@@ -22,13 +23,14 @@ struct WriteNeed {
 
 struct TaskContext {
   [[nodiscard]] storage::Keyspace& keyspace() const { return changes.keyspace(); }
-  [[nodiscard]] const RegionStatus& regions() const { return changes.regions().status; }
+  [[nodiscard]] const RegionStatus& regions() const { return features.regions.status; }
 
   Host& host;
   const Options& options;
   const TurnClock& clock;
   RecordLog& log;
   KeyChanges& changes;
+  Features& features;
   Publications& publications;
   Statistics& statistics;
   const ClusterHandle& cluster;

@@ -22,8 +22,8 @@ KeyTransfer::KeyTransfer(TaskContext& task, WaitingSessions& waits, Order order)
       order_(std::move(order)),
       fence_(task.log),
       heard_us_(task.clock.patience_us()) {
-  CHECK(task.log.leading() && !task.changes.migration().holds_writes);
-  task.changes.migration().holds_writes = task.changes.migration().delays_leaving = true;
+  CHECK(task.log.leading() && !task.features.migration.holds_writes);
+  task.features.migration.holds_writes = task.features.migration.delays_leaving = true;
 }
 
 void KeyTransfer::connected() {
@@ -66,7 +66,7 @@ void KeyTransfer::stop_sending(std::string_view error) {
 
 void KeyTransfer::release(Step step) {
   if (!released()) {
-    task_.changes.migration().holds_writes = false;
+    task_.features.migration.holds_writes = false;
     waits_.wake_all();
   }
   step_ = step;

@@ -67,12 +67,12 @@ std::unique_ptr<RegionInterface> make_regions(Node& node) {
 }
 
 void note_region_join_set(Node& node) {
-  if (node.keys().changes().regions().implementation == nullptr) return;
+  if (!node.has_regions()) return;
   regions_of(node).note_join_option_set();
 }
 
 void region_link_command(CommandContext& context) {
-  if (context.keys.changes().regions().implementation == nullptr) {
+  if (!context.node.has_regions()) {
     return context.reply.error("ERR this node has no regions");
   }
   regions_of(context.node).connections().handle(context);

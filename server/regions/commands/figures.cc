@@ -49,8 +49,8 @@ void add_leader_figures(RegionLeader& leader, RegionFigures& figures) {
 }  // namespace
 
 bool waits_to_be_region(Node& node) {
-  return node.keys().changes().regions().implementation != nullptr &&
-         !node.region_status().active && !regions_of(node).refusal_without_table({}).empty();
+  return node.has_regions() && !node.region_status().active &&
+         !regions_of(node).refusal_without_table({}).empty();
 }
 
 std::optional<RegionFigures> region_figures(Node& node) {

@@ -161,7 +161,7 @@ void Regions::refresh() {
   const bool restored =
       self != nullptr && (self->incarnation != node_.log().disk().identity().incarnation ||
                           (node_.cluster_status().only_voter && lacks_backlog()));
-  RegionStatus& status = node_.keys().changes().regions().status;
+  RegionStatus& status = node_.region_status();
   if (std::exchange(restored_, restored) != restored || table_changed) {
     status = {.active = table_.has_value(), .members = table_ ? table_->count() : 0};
     refusals_ = table_ ? RegionRefusals(*table_, restored_) : RegionRefusals();

@@ -34,7 +34,7 @@ void RegionTime::follow_log(const storage::RegionTable* table) {
   alone_ = table == nullptr ||
            (!joining && std::count_if(table->regions.begin(), table->regions.end(), remains) < 2);
   if (table == nullptr) {
-    task_.changes.regions().doubt = {};
+    task_.features.regions.doubt = {};
     return log.builder().set_stamp_offset(0);
   }
   for (const storage::Region& each : table->regions) {
@@ -102,9 +102,9 @@ void RegionTime::doubt_keys() {
     doubted_offset_us_ = own_offset_us;
   }
   const storage::Hlc none{0}, until = doubted_until_.value_or(none);
-  task_.changes.regions().doubt = {.due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
-                                   .hides_up_to = log.leading() ? until : none,
-                                   .refuses_up_to = in_doubt() ? until : none};
+  task_.features.regions.doubt = {.due_ms = is_range() ? vote_.earliest_us() / 1000 : INT64_MAX,
+                                  .hides_up_to = log.leading() ? until : none,
+                                  .refuses_up_to = in_doubt() ? until : none};
 }
 
 // After a step of the time, the expiries from before it are those of another clock.

@@ -85,7 +85,7 @@ std::string_view ShardState::key_refusal() const {
     // It may be a wiped shard, and would take writes for every slot.
     const bool waits = has_secret && task.keyspace().keys_of_clients() == 0 &&
                        !task.cluster->storage().keyspace_dropped() &&
-                       !task.changes.migration().follows_source();
+                       !task.features.migration.follows_source();
     return waits ? "CLUSTERDOWN This cluster has shard-secret, and is not a shard yet: see SHARD "
                    "CREATE and SHARD ADD"
                  : "";
@@ -133,7 +133,7 @@ std::string ShardState::obstacle(bool of_several) const {
   }
   // These three write keys without asking who owns their slots.
   if (task.regions().active) return "it is a region";
-  if (task.changes.migration().follows_source())
+  if (task.features.migration.follows_source())
     return "it follows a source: end that by REPLICAOF NO ONE";
   if (membership.divergence == replication::Divergence::kMerge) return "it has divergence merge";
   if (!of_several) return {};

@@ -173,7 +173,7 @@ void Site::check_time(SimulatedNode& machine) {
   const auto time_ms = static_cast<int64_t>(log.time_ms());
   const auto stamp_ms = static_cast<int64_t>(storage::HybridLogicalClock::wall_ms(log.last_hlc()));
   // After a long stop, stamps wait for the first write of a client.
-  const bool stamps_wait = node.keys().changes().regions().doubt.refuses_keys();
+  const bool stamps_wait = node.clock_doubt().refuses_keys();
   const int64_t least_ms = stamps_wait ? time_ms : std::min(time_ms, stamp_ms);
   if (least_ms >= before.true_us / 1000 - kMarginMs &&
       std::max(time_ms, stamp_ms) <= true_us / 1000 + kMarginMs)

@@ -22,7 +22,7 @@ class FakeRegion final : public RegionInterface {
   void keyspace_changed() override {
     const storage::Entry* entry =
         node_.keyspace().find(storage::kSystemDatabase, storage::kRegionTableKey);
-    RegionStatus& status = node_.keys().changes().regions().status;
+    RegionStatus& status = node_.region_status();
     status.active = entry != nullptr;
     status.backlog_from = storage::Lsn::max();
     if (entry == nullptr) return;

@@ -82,7 +82,7 @@ class SharingNode : public NodeFixture {
   }
   void TestBody() override {}
 
-  RegionStatus& status() { return node->keys().changes().regions().status; }
+  RegionStatus& status() { return node->region_status(); }
   std::vector<std::string>& items() { return static_cast<ListingRegions&>(node->regions()).items; }
   std::string say(const std::string& line) {
     std::istringstream text(line);
