@@ -142,7 +142,7 @@ class ClusterAdapter final : public ClusterOwner {
   }
 
   void log_persisted(Position durable, const storage::HardState& saved) override {
-    cluster_.log_persisted(durable, saved);
+    cluster_.write_path().written(durable, saved);
   }
   // Other voters may still commit the records that they were sent. The lost records may include the
   // one that made another node a voter, so this asks before and after.
@@ -176,7 +176,7 @@ class ClusterAdapter final : public ClusterOwner {
   }
   void end_turn() override {
     forwarding_.end_turn();
-    cluster_.end_turn();
+    cluster_.write_path().advance();
     sentinel_watch_.look();
   }
   void options_changed() override { cluster_.options_changed(); }

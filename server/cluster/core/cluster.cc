@@ -23,16 +23,8 @@
 
 namespace kvorum::server {
 
-using storage::HardState;
 using storage::NodeId;
 using storage::Position;
-
-namespace {
-
-// Records applied in one turn of a follower's loop.
-constexpr size_t kAppliedPerTurn = 2000;
-
-}  // namespace
 
 Cluster::Cluster(Node& node)
     : ClusterView(
@@ -42,7 +34,7 @@ Cluster::Cluster(Node& node)
            .refused = [this](NodeId peer,
                              std::string_view error) { own_membership_.link_refused(peer, error); },
            .lost = [this](NodeId peer) { link_lost(peer); },
-           .room = [this] { end_turn(); },
+           .room = [this] { write_path_.advance(); },
            .showed_secret = [this](NodeId peer) { return handshake_.showed_secret(peer); },
            .secrets = [&node] { return cluster_secrets(node.options().values()); }}),
       node_(node),
@@ -65,7 +57,8 @@ Cluster::Cluster(Node& node)
           [this](NodeId follower) { return message_sender_.last_unconfirmed_by(follower); }),
       shipper_(
           node.host(), node.options().values(), log_, node.statistics(),
-          [this](NodeId peer) { return member_links_.member_link(peer); }, [this] { end_turn(); }),
+          [this](NodeId peer) { return member_links_.member_link(peer); },
+          [this] { write_path_.advance(); }),
       snapshots_(*this, member_links_, node.host(), node.options().values(), clock_, log_,
                  node.keys(), node.persistence(), node.statistics(),
                  {.sent = std::bind_front(&Cluster::snapshot_sent, this),
@@ -88,6 +81,10 @@ Cluster::Cluster(Node& node)
       silence_watch_(*this, requests_, clock_),
       pause_(*this, requests_, clock_, node.client_pause()),
       driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, *this),
+      write_path_(
+          node, *this,
+          {driver_, snapshots_, read_index_, orphan_merge_, orphan_offer_, *subscriber_reports_,
+           message_sender_, message_receiver_, [this] { region_changed(); }}),
       standings_(*this, driver_, node.options().values(), clock_),
       snapshot_turns_(*this, standings_, clock_),
       succession_(*this, driver_, standings_, snapshots_, node.host(), clock_, log_),
@@ -287,7 +284,7 @@ void Cluster::tick() {
   driver_.replica().compacted(
       std::min(log_.wal().oldest_lsn().previous(), log_.recent().base().lsn));
   driver_.update_status();
-  end_turn();
+  write_path_.advance();
 }
 
 void Cluster::tick_as_leader() {
@@ -305,50 +302,7 @@ void Cluster::tick_as_leader() {
   snapshots_.serve();
 }
 
-void Cluster::apply_committed() {
-  if (snapshots_.keyspace_dropped()) return;
-  const auto must_wait = [this] { return node_.persistence().writes_wait_for_memory(); };
-  // A held message comes after the keyspace events of its record, and before those of the next one.
-  // So apply up to that record, deliver the message, and repeat until a record is not reached.
-  const uint64_t budget_end = log_.applied().lsn.value() + kAppliedPerTurn;
-  storage::Lsn next_message{0};
-  do {
-    next_message = message_receiver_.deliver_due();
-    if (log_.applied().lsn.value() >= budget_end) return;
-    log_.apply_some(budget_end - log_.applied().lsn.value(), must_wait, next_message);
-  } while (log_.applied().lsn == next_message);
-}
-
-void Cluster::end_turn() {
-  if (!started()) return;
-  driver_.propose_sealed();
-  driver_.do_ready();
-  subscriber_reports_->end_turn();  // before records take all room on the links
-  if (leads()) {
-    driver_.ship();
-    if (replica().has_ready()) driver_.do_ready();  // shipping leaves the status as it is
-  }
-  apply_committed();
-  // Before the next write, which has to be synced if a region has begun.
-  if (node_.region_status().active != region_ && !log_.record_open()) region_changed();
-  read_index_.end_turn();
-  message_receiver_.end_turn();
-  message_sender_.end_turn();
-  log_.recent().trim(node_.options().values().backlog_size + snapshots_.wanted_record_bytes(),
-                     std::min({log_.commit().lsn, log_.applied().lsn, log_.wal().written().lsn,
-                               snapshots_.needs_records_after()}));
-  log_.disk().start_write();
-}
-
 // --- What the log reports.
-
-void Cluster::log_persisted(Position durable, const HardState& saved) {
-  if (!started()) return;
-  driver_.propose_sealed();
-  driver_.replica().persisted(durable, saved);
-  driver_.report_sync();
-  end_turn();
-}
 
 void Cluster::log_tail_lost(Position kept) {
   driver_.log_tail_lost(kept);
@@ -392,14 +346,6 @@ void Cluster::role_changed() {
   node_.waits().wake_all();
 }
 
-void Cluster::progressed() {
-  apply_committed();
-  read_index_.serve();
-  orphan_merge_.serve();
-  orphan_offer_.step();
-  node_.open_gates();
-}
-
 void Cluster::update_outage() {
   if (!leader_watch_.update_outage()) return;
   // Others may still commit what was executed here, but nobody knows when: the replies that wait
@@ -435,7 +381,7 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   subscriber_reports_->link_ready(peer);
   message_receiver_.link_ready(peer, hello.start);
   listener_->link_ready(peer);
-  end_turn();
+  write_path_.advance();
 }
 
 void Cluster::link_lost(NodeId peer) {
@@ -459,7 +405,7 @@ void Cluster::version_noted(uint32_t version) {
 
 void Cluster::snapshot_sent(NodeId follower, storage::Position cut) {
   driver_.replica().snapshot_done(follower, true, cut);
-  end_turn();
+  write_path_.advance();
 }
 
 void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
@@ -491,7 +437,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
     driver_.replica().remember_terms(info.term_ends);
   }
   node_.keyspace().keep_tombstones(keeps_tombstones(), log_.applied_hlc());
-  end_turn();
+  write_path_.advance();
 }
 
 // --- Peers.

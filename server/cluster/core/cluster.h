@@ -18,6 +18,7 @@
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/snapshot_turns.h"
 #include "server/cluster/core/succession.h"
+#include "server/cluster/core/write_path.h"
 #include "server/cluster/leadership/leader_watch.h"
 #include "server/cluster/leadership/read_index.h"
 #include "server/cluster/links/peer_sessions.h"
@@ -85,12 +86,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   // The readings of this node's clocks. Returns the cluster's time of day.
   int64_t read_clocks(int64_t monotonic_us, int64_t wall_us);
   void tick();
-  // Proposes the records that this turn has sealed, sends them to the followers, and does what the
-  // replica wants.
-  void end_turn();
 
   // --- What the log reports.
-  void log_persisted(storage::Position durable, const storage::HardState& saved);
   void log_tail_lost(storage::Position kept);
   // A snapshot is durable, and its cut is a record that is no longer in the log: a full disk has
   // cut it off. It was committed and applied here, and other nodes have it on disk. The log begins
@@ -129,6 +126,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   ClusterPause& pause() { return pause_; }
   ReplicaDriver& driver() { return driver_; }
   const ReplicaDriver& driver() const { return driver_; }
+  WritePath& write_path() { return write_path_; }
   DeclaredMembers& declared_members() { return declared_members_; }
   Succession& succession() { return succession_; }
   KeyspaceCheck& keyspace_check() { return keyspace_check_; }
@@ -141,13 +139,12 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void update_keep_recent();
   void region_changed();
   void tick_as_leader();
-  void apply_committed();
 
   // What the parts report.
   void leadership_ended() override;
   void membership_changed() override;
   void role_changed() override;
-  void progressed() override;
+  void progressed() override { write_path_.open_gates(); }
   void update_outage();
   void removed_changed();
   void link_ready(storage::NodeId peer, const peer::Hello& hello);
@@ -185,6 +182,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   SilenceWatch silence_watch_;
   ClusterPause pause_;
   ReplicaDriver driver_;
+  WritePath write_path_;
   Standings standings_;
   SnapshotTurns snapshot_turns_;
   Succession succession_;

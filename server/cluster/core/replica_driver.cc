@@ -184,7 +184,11 @@ void ReplicaDriver::log_tail_lost(Position kept) {
 // --- Outputs.
 
 void ReplicaDriver::do_ready() {
-  if (in_ready_) return;
+  if (carry_out_decisions()) listener_.progressed();
+}
+
+bool ReplicaDriver::carry_out_decisions() {
+  if (in_ready_) return false;
   in_ready_ = true;
   bool moved = false;
   while (replica_->has_ready()) {
@@ -213,7 +217,7 @@ void ReplicaDriver::do_ready() {
   in_ready_ = false;
   // Also if nothing was ready: a hand-over may have timed out, or an answer has settled the time.
   if (moved || cluster_.status() != node_.cluster_status()) update_status();
-  if (moved) listener_.progressed();
+  return moved;
 }
 
 void ReplicaDriver::update_status() {

@@ -86,6 +86,8 @@ class ReplicaDriver {
   void propose_sealed();
   // Carries out the replica's pending output: log changes, messages, commits and role changes.
   void do_ready();
+  // The same without Listener::progressed(). True if there was output, and that call is due.
+  [[nodiscard]] bool carry_out_decisions();
   // Sends the followers what they may be sent now. REQUIRES: this node leads.
   void ship();
   void begin_leading();

@@ -79,6 +79,7 @@ class ClusterView {
   const replication::Membership& membership() const { return replica_->membership(); }
   int64_t heartbeat_us() const { return replica_->heartbeat_us(); }
   int64_t election_timeout_us() const { return replica_->election_timeout_us(); }
+  bool is_region() const { return region_; }
   // True if orphans (records that a deposed leader had to drop) are merged, not only saved. Never
   // in a multi-region setup: other regions would take a merged orphan for a new write.
   bool merges() const { return membership().merges() && !region_; }
