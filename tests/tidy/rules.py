@@ -128,6 +128,7 @@ ARROWS = {
         "base/",
         "resp/",
         "storage/shards/eviction_scope.h",
+        "storage/shards/link_probe.h",
         "storage/shards/slot_set.h",
         "tools/client/",
         "tools/ctl/",

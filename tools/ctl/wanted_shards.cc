@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/shards/link_probe.h"
 
 namespace kvorum::ctl {
 
@@ -46,13 +47,11 @@ absl::Status keep_trying_shards(Procedure& run,
   });
 }
 
-// SHARD CREATE has no dry run. But it looks at its list only after it has checked its own cluster
-// and linked to the listed ones, and it always refuses a list that has one cluster twice.
 absl::Status check_can_link(WantedShard& asked, const WantedShard& other) {
   const bool has_leader = other.is_shard() && !other.self().leader.empty();
   const std::string& address = has_leader ? other.self().leader : other.node.address();
   const absl::Status status = asked.node.ask({"SHARD", "CREATE", address, address}).status();
-  const bool has_linked = base::view(status.message()).ends_with("must include this cluster");
+  const bool has_linked = base::view(status.message()).ends_with(storage::kListLacksThisCluster);
   return has_linked ? absl::OkStatus() : status;
 }
 

@@ -72,8 +72,7 @@ void ClusterClient::keep(uint64_t lsn) {
     const auto reply = node.ok() ? (*node)->ask({"CONFIG", "SET", "keep-lsn", std::to_string(lsn)})
                                  : node.status();
     // A node that lacks the moment is not the source.
-    if (reply.ok() && (!has_error(*reply) || reply->text.ends_with("the data of that lsn")))
-      continue;
+    if (reply.ok() && (!has_error(*reply) || has_error(*reply, "NOLSN"))) continue;
     if (!reply.ok()) nodes_.erase(address);
     say_(base::concat(address, " was not told to keep lsn ", lsn, " (",
                       reply.ok() ? reply->text : std::string(reply.status().message()),

@@ -115,8 +115,8 @@ void fail_over_as_leader(CommandContext& context) {
   context.reply.ok();
 }
 
-// `reply`: the leader's, to FAILOVER.
-void write_as_sentinel(const std::string& reply, Session& session) {
+// `reply`: to plain FAILOVER, from a released build. Those refuse only with ERR and these words.
+void translate_older_reply(const std::string& reply, Session& session) {
   if (reply.starts_with("-ERR FAILOVER requires")) {
     session.writer().error(kNoGoodReplica);
   } else if (reply.starts_with("-ERR FAILOVER")) {  // under way, or it is no longer the leader
@@ -126,16 +126,21 @@ void write_as_sentinel(const std::string& reply, Session& session) {
   }
 }
 
-// By plain FAILOVER, which a leader with an older build knows too.
 void fail_over_as_follower(CommandContext& context) {
   Cluster& cluster = cluster_of(context.node);
-  if (cluster.requests().link_to(cluster.leader()) == nullptr) {
+  NodeRequests& requests = cluster.requests();
+  if (requests.link_to(cluster.leader()) == nullptr) {
     return context.reply.error("ERR the leader has an older build; send FAILOVER there");
   }
-  const std::string_view words[] = {"FAILOVER"};
-  const auto call = cluster.requests().ask(cluster.leader(), words, resp::Protocol::kResp2);
-  cluster.requests().relay_answer(
-      context.session, call, context.node.options().values().write_timeout_ms, write_as_sentinel);
+  const int64_t wait_ms = context.node.options().values().write_timeout_ms;
+  if (cluster.link_since(cluster.leader(), peer::Request::kSentinelFailoverSince) == nullptr) {
+    const std::string_view words[] = {"FAILOVER"};
+    const auto call = requests.ask(cluster.leader(), words, resp::Protocol::kResp2);
+    return requests.relay_answer(context.session, call, wait_ms, translate_older_reply);
+  }
+  const std::string_view words[] = {"SENTINEL", "FAILOVER", ""};
+  const auto call = requests.ask(cluster.leader(), words, resp::Protocol::kResp2);
+  requests.relay_answer(context.session, call, wait_ms);
 }
 
 }  // namespace
@@ -159,9 +164,13 @@ void sentinel_ckquorum_command(CommandContext& context) {
 
 // SENTINEL FAILOVER name
 void sentinel_failover_command(CommandContext& context) {
-  if (!may_speak_of_master(context)) return;
-  if (cluster_of(context.node).leads()) {
+  Cluster& cluster = cluster_of(context.node);
+  const bool passed_on = cluster.requests().serves(context.session);  // the name was checked there
+  if (!passed_on && !may_speak_of_master(context)) return;
+  if (cluster.leads()) {
     fail_over_as_leader(context);
+  } else if (passed_on) {
+    context.reply.error(kFailoverInProgress);
   } else if (names_leader(context.node)) {
     fail_over_as_follower(context);
   } else if (leader_is_expected(context.node)) {

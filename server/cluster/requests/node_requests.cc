@@ -18,9 +18,9 @@ using storage::NodeId;
 namespace {
 
 // They touch no keys, so they need nothing of Dispatch but their handler.
-constexpr std::string_view kRequestedCommands[] = {"client|kill", "client|list",   "client|unblock",
-                                                   "failover",    "function|kill", "function|stats",
-                                                   "replicaof",   "script|kill"};
+constexpr std::string_view kRequestedCommands[] = {
+    "client|kill",    "client|list", "client|unblock", "failover",         "function|kill",
+    "function|stats", "replicaof",   "script|kill",    "sentinel|failover"};
 
 }  // namespace
 
@@ -66,9 +66,7 @@ bool NodeRequests::pass_on(CommandContext& context, NodeId to, int64_t more_ms) 
   if (context.session.inside.any()) return true;
   constexpr int64_t kLongestMs = 3'600'000;
   const int64_t wait_ms = node_.options().values().write_timeout_ms + std::min(more_ms, kLongestMs);
-  relay_answer(context.session, call, wait_ms, [](const std::string& reply, Session& session) {
-    session.output.buffer().append(reply);
-  });
+  relay_answer(context.session, call, wait_ms);
   return true;
 }
 
@@ -79,7 +77,9 @@ void NodeRequests::relay_answer(Session& client, const std::shared_ptr<const Cal
   blocked->deadline_us = node_.clock().monotonic_us() + 1000 * wait_ms;
   blocked->on_timeout = [to = call->to](Session& session) { reply_timeout(session, to); };
   blocked->try_finish = [call, write, give_up = blocked->on_timeout](Session& session) {
-    if (call->reply.has_value()) {
+    if (call->reply.has_value() && write == nullptr) {
+      session.output.buffer().append(*call->reply);
+    } else if (call->reply.has_value()) {
       write(*call->reply, session);
     } else if (call->lost) {
       give_up(session);

@@ -56,10 +56,11 @@ class NodeRequests final : private SessionOwner {
   // plus `more_ms`. In a transaction, which cannot wait, the caller replies. Replies with an error
   // and returns false if the command is too long to send. REQUIRES: link_to(to).
   bool pass_on(CommandContext& context, storage::NodeId to, int64_t more_ms = 0);
-  // Blocks the client until `write` can give it the answer; -TIMEOUT if that is lost or late.
+  // Blocks the client until it can be given the answer, as it is or by `write`; -TIMEOUT if that is
+  // lost or late.
   using WriteReply = void (*)(const std::string& reply, Session& session);
   void relay_answer(Session& client, const std::shared_ptr<const Call>& call, int64_t wait_ms,
-                    WriteReply write);
+                    WriteReply write = nullptr);
   static void reply_timeout(Session& client, storage::NodeId silent);
   void receive(const Session& from, const peer::Answer& answer);
 

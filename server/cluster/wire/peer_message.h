@@ -353,6 +353,7 @@ struct OrphansAck {
 // An operator's command that concerns the receiver, such as SCRIPT KILL (node_requests.h).
 struct Request {
   static constexpr uint32_t kSince = 8;  // as are Answer, Pause and Busy
+  static constexpr uint32_t kSentinelFailoverSince = 16;
   static constexpr size_t kMaxWords = 64;
   static constexpr size_t kMaxWordBytes = 256;
 

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
+#include "storage/shards/link_probe.h"
 
 namespace kvorum::server {
 
@@ -150,8 +151,7 @@ bool Enrolment::request_statuses() {
 bool Enrolment::plan_creation() {
   if (!plan_.shards.empty()) return true;
   const auto is_own = [this](const ListedCluster& each) { return is_own_address(each.address); };
-  if (std::ranges::none_of(request_.listed, is_own))
-    return fail("the list must include this cluster");
+  if (std::ranges::none_of(request_.listed, is_own)) return fail(storage::kListLacksThisCluster);
   const auto plan = plan_deployment(request_.listed, random_id(parts_.task.host));
   if (!plan.ok()) return fail(base::view(plan.status().message()));
   plan_ = *plan;

@@ -161,7 +161,7 @@ TEST(KeptMomentsTest, TheOldFileStaysIfTheNewOneCannotBeMade) {
 TEST_F(KeptMomentTest, AMomentThatIsGoneIsRefusedAndDisplacesNothing) {
   run({"FLUSHALL"});
   write_and_snapshot();
-  EXPECT_THAT(keep(snapshots().front().lsn.previous()), testing::HasSubstr("does not have"));
+  EXPECT_THAT(keep(snapshots().front().lsn.previous()), testing::StartsWith("-NOLSN "));
   write_and_snapshot();
   EXPECT_TRUE(can_restore());
 }
