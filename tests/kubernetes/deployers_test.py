@@ -26,7 +26,11 @@ class Deployers(KubernetesTest):
                        lambda: '"own"' in json.dumps(self.namespace.nodes().get("kvorum-3")))
             # The chart cannot know that the password in the other Secret is the same.
             self.shell.type(CONTAINERS["allow=yes"])
-            self.release.helm("rollback", "1", "--wait")
+            # Helm has deleted the Secret of revision 1, so its Jobs cannot log in.
+            self.assertNotEqual(self.release.helm("rollback", "1", check=False).returncode, 0)
+            self.assertIn("roll back with --no-hooks",
+                          self.namespace.kubectl("logs", "job/kvorum-rollback").stdout)
+            self.release.helm("rollback", "1", "--wait", "--no-hooks")
             self.wait_for_voters(3)
         with self.step("scaled below a majority and back"):
             self.namespace.kubectl("scale", "statefulset/kvorum", "--replicas=1")

@@ -177,7 +177,10 @@ absl::Status change_members(const Options& options) {
   }
   if (status.ok())
     status = run.keep_trying([&] { return make_member_steps(run, options.nodes, addresses); });
-  if (status.ok() && !options.dry_run) say("the members are " + peer_list_text(options.nodes));
+  if (status.ok()) {
+    say(base::concat("the members ", options.dry_run ? "would be " : "are ",
+                     peer_list_text(options.nodes)));
+  }
   if (status.ok() && only_restarts) status = wait_for_safe_restarts(run, addresses);
   return run.finish(status);
 }

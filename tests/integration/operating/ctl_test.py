@@ -100,6 +100,8 @@ class Members(ContainerTest):
         self.assertIn("a restart of node 3 would leave no majority",
                       self.ctl(*shrink, "--timeout", "2", code=1))
         self.run_first(5)
+        # The chart's Job ends at this line if no pod will restart.
+        self.assertIn("the members would be", self.ctl(*shrink, "--dry-run"))
         self.assertIn("the members are", self.ctl(*shrink))
 
     def test_a_node_that_waited_for_peers_says_why_it_cannot_start_alone(self):

@@ -45,9 +45,8 @@ while IFS= read -r "${brief_wait[@]}" line; do
   if [[ $tls_refusal && $line != "waiting: "* && $line != "no leader answers"* ]]; then
     refuse "$tls_refusal"
   fi
-  # A dry run does not print the first of these lines.
-  if [[ $line = "the members are "* || $line = "waiting: a restart of "* ||
-    $line = "waiting: could not ask how many voters "* ]]; then
+  if [[ $line = "the members are "* || $line = "the members would be "* ||
+    $line = "waiting: a restart of "* || $line = "waiting: could not ask how many voters "* ]]; then
     # kvorum-ctl now waits until restarts are safe. Without the guard, that is its last step.
     [[ -z $tls_refusal ]] || refuse "$tls_refusal"
     [ "$guard" = yes ] || exit 0
