@@ -50,7 +50,7 @@ void ProgressChecker::run() {
   keep_minority_down(random);
   simulation_.heal();
   if (wait_for_majority() && demand_writes("after the faults") &&
-      (random.one_in(2) || kill_leader_inside_write())) {
+      (random.one_in(2) || kill_leader_inside_write()) && demand_links()) {
     demand_lasting_terms(random);
     // Those that were away return with an older timing in their logs.
     if (random.one_in(6)) simulation_.nemesis().lengthen_timing();
@@ -149,6 +149,25 @@ bool ProgressChecker::kill_leader_inside_write() {
   writer.stop();
   leader->heal_disk();
   return wait_for_majority() && demand_writes("after the leader's restart");
+}
+
+// Writes need only the leader's links. A hand-over fails if its target lacks one to a majority.
+bool ProgressChecker::demand_links() {
+  const auto has_links = [&](SimulatedNode* from) {
+    return std::ranges::all_of(up_, [&](SimulatedNode* to) {
+      const std::set<Endpoint>& voters = simulation_.world().members.voters;
+      if (from == to || !voters.contains(from->id()) || !voters.contains(to->id())) return true;
+      const storage::NodeId peer{static_cast<uint32_t>(to->id())};
+      return from->loaded() && cluster_of(*from->node()).ready_link(peer) != nullptr;
+    });
+  };
+  if (simulation_.run_until([&] { return std::ranges::all_of(up_, has_links); }, kReconnectUs))
+    return true;
+  if (!simulation_.world().verdict.failed() && has_majority()) {
+    simulation_.world().fail("a majority has its data, and its voters do not all connect in ",
+                             kReconnectUs / 1000, " ms", simulation_.what_is_missing());
+  }
+  return false;
 }
 
 // In some worlds the preferred voter gets a disk that takes about half a timeout for a write.

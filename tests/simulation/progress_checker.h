@@ -29,6 +29,7 @@ class ProgressChecker {
   bool has_majority() const;
   bool demand_writes(std::string_view when);
   bool kill_leader_inside_write();
+  bool demand_links();
   void demand_lasting_terms(Random& random);
   int64_t timeout_us() const;
   uint64_t newest_term() const;
