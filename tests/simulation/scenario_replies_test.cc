@@ -317,7 +317,7 @@ TEST_F(ScenarioRepliesTest, WaitAofCountsOnlyFollowersThatHaveSynced) {
   ASSERT_EQ(client.ask({"SET", "k", "v"}), "OK");
   story.run_ms(100);
   const storage::Lsn lsn = story.node(leader).node()->log().last().lsn;
-  client.ask({"WAITAOF", "1", "2", "1000"});
+  EXPECT_EQ(client.ask({"WAITAOF", "1", "2", "1000"}), "[1 2]");
   for (int i = 0; i < 2; ++i) {
     EXPECT_GE(story.node(story.follower(i)).node()->log().wal().synced().lsn, lsn);
   }

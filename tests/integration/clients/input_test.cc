@@ -88,7 +88,8 @@ TEST_F(InputTest, ClientInputIsEscapedInTheLog) {
   const std::unique_ptr<Client> client = server_.connect();
   EXPECT_EQ(client->ask({"AUTH", "secret"}), "OK");
   EXPECT_EQ(server_.stop(SIGTERM), (Exit{0, 0}));
-  EXPECT_THAT(server_.log(), AllOf(Not(HasSubstr("\x1b[2J")), Not(HasSubstr("secret"))));
+  EXPECT_THAT(server_.log(), AllOf(HasSubstr("expected '$', got '\\x1b'"), Not(HasSubstr("\x1b")),
+                                   Not(HasSubstr("secret"))));
 }
 
 TEST_F(InputTest, InputBeforeAuthIsLimited) {

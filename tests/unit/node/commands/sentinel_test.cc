@@ -213,7 +213,13 @@ TEST_F(SentinelOfThree, FailoverAtAnyNodeIsPublishedOnceAtEach) {
   }
 }
 
-TEST_F(SentinelOfThree, FailoverSaysWhyItDoesNotBegin) {
+// The parameter is the format version of the builds. Older ones are asked by plain FAILOVER.
+class SentinelFailover : public SentinelOfThree, public testing::WithParamInterface<uint32_t> {};
+
+INSTANTIATE_TEST_SUITE_P(Builds, SentinelFailover, testing::Values(15, storage::newest_version()));
+
+TEST_P(SentinelFailover, SaysWhyItDoesNotBegin) {
+  builds = {{1, GetParam()}, {2, GetParam()}, {3, GetParam()}};
   start_three();
   EXPECT_THAT(all_replies(send(*asked, {{"MULTI"}, kFailover, {"EXEC"}})), HasSubstr("EXECABORT"));
   held = {{leads->id, third->id}};
