@@ -13,9 +13,9 @@ add_test(NAME tidy.planted_violations_are_found
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py)
 list(APPEND tests tidy.planted_violations_are_found)
 
-foreach(name IN ITEMS test_script build_progress)
-  add_test(NAME tidy.${name} COMMAND ${Python3_EXECUTABLE}
-                                     ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
+foreach(module IN ITEMS test_script_test build_progress_test)
+  string(REGEX REPLACE "_test$" "" name ${module})
+  add_test(NAME tidy.${name} COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${module}.py)
   list(APPEND tests tidy.${name})
 endforeach()
 

@@ -538,6 +538,24 @@ def planted_bugs(files):
             yield Violation(file.path, 1, f"there is no scenario {bug.scenario}")
 
 
+# Their runners look for every *_test.py.
+SEARCHED_FOR_TESTS = ["tests/integration/", "tests/monitoring/", "tests/helm/", "tests/manual/",
+                      "tests/kubernetes/"]
+
+
+def unlisted_tests(files):
+    """A Python test outside the folders that are searched is named by a program beside it."""
+    runners = [file for file in files if file.is_python() or file.path.endswith("CMakeLists.txt")]
+    for file in files:
+        if not file.path.endswith("_test.py") or below(file.path, SEARCHED_FOR_TESTS):
+            continue
+        name = re.compile(rf"\b{os.path.basename(file.path).removesuffix('.py')}\b")
+        top = "/".join(file.path.split("/")[: 2 if file.path.startswith("tests/") else 1])
+        beside = (each for each in runners if each.path.startswith(top + "/") and each != file)
+        if not any(name.search(each.text) for each in beside):
+            yield Violation(file.path, 1, f"never runs: no program or CMake file in {top} names it")
+
+
 def lint_exemptions(files):
     """A file that is moved or removed takes its exemption from the linters along."""
     paths = {file.path for file in files}
@@ -592,6 +610,7 @@ RULES = {
         anchors,
         log_lines,
         planted_bugs,
+        unlisted_tests,
         lint_exemptions,
         shell_syntax,
         formatting,

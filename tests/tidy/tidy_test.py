@@ -55,6 +55,12 @@ class Tidy(unittest.TestCase):
     def test_a_clean_tree_has_no_violation(self):
         self.expect_clean({})
 
+    def test_a_python_test_that_nothing_runs(self):
+        test = {"tests/chaos/new_test.py": "import unittest\n"}
+        self.expect_found(test, "tests/chaos/new_test.py", 1, "unlisted_tests")
+        self.expect_clean({**test, "tests/chaos/CMakeLists.txt": "add_test(new_test.py)\n"})
+        self.expect_clean({"tests/integration/shards/new_test.py": "import unittest\n"})
+
     def test_the_exit_status_tells(self):
         for text, names, status in [
             ("int a;\n", [], 0),
