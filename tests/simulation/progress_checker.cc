@@ -157,7 +157,7 @@ bool ProgressChecker::demand_links() {
     return std::ranges::all_of(up_, [&](SimulatedNode* to) {
       const std::set<Endpoint>& voters = simulation_.world().members.voters;
       if (from == to || !voters.contains(from->id()) || !voters.contains(to->id())) return true;
-      const storage::NodeId peer{static_cast<uint32_t>(to->id())};
+      const storage::NodeId peer{static_cast<uint16_t>(to->id())};
       return from->loaded() && cluster_of(*from->node()).ready_link(peer) != nullptr;
     });
   };
