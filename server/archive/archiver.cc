@@ -202,7 +202,8 @@ void Archiver::close() {
     task_.host.log(
         LogLevel::kWarning,
         base::concat("stopping before the archive is complete: it may lack records up to lsn ",
-                     std::max(answered, task_.log.commit().lsn).value()));
+                     std::max(answered, task_.log.commit().lsn).value(),
+                     ". Keep this data directory"));
   }
   log_.jobs->cancel();
   bulk_.jobs->cancel();
@@ -329,7 +330,7 @@ void Archiver::log_gap(Lsn after, std::string_view reason) {
   lead_->gap_logged = true;
   task_.host.log(LogLevel::kError,
                  base::concat("ALARM: the archive has a gap after lsn ", after.value(),
-                              ", and begins anew with a snapshot: ", reason));
+                              ", and continues with a new snapshot: ", reason));
 }
 
 void Archiver::note_gap(std::string_view reason) {
@@ -500,7 +501,8 @@ void Archiver::check_and_prune(bool sets_outcome) {
         archive().objects_lost(now_us());
         lead_->due_snapshot.reset();
         task_.host.log(LogLevel::kError,
-                       "ALARM: objects are missing from the archive; it gets a new snapshot");
+                       "ALARM: objects are missing from the archive; it gets a new snapshot. Check "
+                       "its mount, or the bucket's lifecycle rules");
       },
       sets_outcome);
 }

@@ -46,8 +46,8 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
       return absl::OkStatus();
     }
     host_.log(LogLevel::kInfo,
-              "a restored data directory: its cluster is founded anew when all other nodes "
-              "are up with empty ones");
+              "a restored data directory: waiting for all other nodes to start with empty "
+              "directories, to form a new cluster");
   } else if (!lists_others(options_)) {
     return absl::FailedPreconditionError(
         base::concat(directory_->path,
@@ -106,7 +106,7 @@ void Admission::born(const peer::Birth& birth, bool learner) {
   }
   host_.log(LogLevel::kInfo, learner ? "joining an existing cluster: this node is a learner "
                                        "until it has caught up"
-                                     : "the cluster is born");
+                                     : "the new cluster is formed, with this node as a voter");
   birth_ = birth;
   cluster_.birth_durable();
   load_();
@@ -176,8 +176,9 @@ void Admission::start(LoadedLog result, bool newborn) {
 void Admission::warn_of_standalone_data(const replication::Membership& membership) const {
   if (!lists_others(options_) || birth_.has_value() || membership.members.size() != 1) return;
   host_.log(LogLevel::kWarning,
-            "this directory has the data of a standalone node, which joins no cluster: MEMBER "
-            "ADD here grows it into one; a new member needs an empty directory");
+            "this directory has the data of a standalone node, so this node does not join its "
+            "peers. To grow it into a cluster, send it MEMBER ADD; to join a cluster, start it "
+            "with an empty directory");
 }
 
 // The founding record is the first in every log of the cluster, and is committed from the

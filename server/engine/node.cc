@@ -328,9 +328,9 @@ void Node::on_tail_lost(Position kept, const absl::Status& reason) {
 }
 
 void Node::on_fatal(const absl::Status& reason) {
-  host_.log(LogLevel::kError,
-            base::concat("the log cannot be written, nothing more can be promised: ",
-                         reason.message(), "; stopping"));
+  host_.log(
+      LogLevel::kError,
+      base::concat("the log cannot be written; check the disk: ", reason.message(), "; stopping"));
   host_.stopped(1);
 }
 

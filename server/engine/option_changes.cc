@@ -321,7 +321,8 @@ std::string config_set_failure(std::string_view name, std::string_view reason) {
 
 void warn_without_meaning(Host& host, const OptionChanges& changes) {
   for (const std::string_view name : changes.without_meaning) {
-    host.log(LogLevel::kWarning, base::concat("CONFIG SET: no meaning here: ", name));
+    host.log(LogLevel::kWarning,
+             base::concat("CONFIG SET: this option has no effect in kvorum: ", name));
   }
 }
 

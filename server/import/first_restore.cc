@@ -102,7 +102,8 @@ absl::Status cannot_restore(const absl::Status& status) {
 void log_restore_report(Host& host, const Options& options, const storage::RestoreReport& report) {
   const std::string reached = storage::time_text(report.unix_ms);
   for (const std::string& damage : report.passed_over) {
-    host.log(LogLevel::kWarning, base::concat("the restore has passed over ", damage));
+    host.log(LogLevel::kWarning,
+             base::concat("the restore has skipped a damaged or incomplete object: ", damage));
   }
   if (!report.history_warning.empty()) {
     host.log(LogLevel::kWarning, with_server_flags(report.history_warning));

@@ -107,8 +107,8 @@ absl::Status FirstStart::run(base::Progress& progress) {
                   "Redis's files away from the others");
   }
   const std::string_view why = &path == &found_.dump
-                                   ? "it counts only with appendonly yes"
-                                   : "with appendonly yes only append-only files count";
+                                   ? "it is imported only with appendonly yes"
+                                   : "with appendonly yes only append-only files are imported";
   if (path.empty()) return refuse(other, why);
   if (!options_.restore_from.empty()) {
     return absl::FailedPreconditionError(
@@ -190,7 +190,7 @@ absl::Status FirstStart::import(const std::string& path, base::Progress& progres
       source.ok() ? import_source(files_, *source, import, progress, report) : source.status();
   progress.clear();
   for (const std::string& line : report.unsupported_lines()) {
-    host_.log(LogLevel::kError, base::concat("the import cannot take this: ", line));
+    host_.log(LogLevel::kError, base::concat("the import does not support this: ", line));
   }
   if (!status.ok()) {
     std::string message = base::concat("Redis's data cannot be imported: ", status.message());

@@ -48,7 +48,7 @@ void log_start_report(const OptionTable& options, const std::string& config_file
   for (const std::string& name : notes.without_meaning) {
     names += base::concat(names.empty() ? "" : ", ", name);
   }
-  if (!names.empty()) write_log_at_any_level("these directives have no meaning here: " + names);
+  if (!names.empty()) write_log_at_any_level("these directives have no effect in kvorum: " + names);
   for (const std::string& warning : notes.warnings) write_log(LogLevel::kWarning, warning);
 }
 

@@ -416,7 +416,7 @@ void RecoveryReader::Implementation::note_tail(const TailScan& scan, const Recov
     message = base::concat(
         segment().path, ": torn tail at offset ", position_, ": ", row.reason,
         "; the log ends with lsn ", result_.last.lsn.value(), "; ", scan.torn_end - position_,
-        options_.read_only ? " bytes do not count" : " bytes are put aside in ",
+        options_.read_only ? " bytes are ignored" : " bytes are put aside in ",
         options_.read_only ? "" : torn_file_name(segment().number, position_), "; ",
         unacknowledged ? "none of it was acknowledged" : kMayHaveBeenSynced);
   } else if (bytes_left > 0 && scan.at != AtEnd::kZeros && !result_.clean_stop) {
@@ -473,7 +473,7 @@ absl::Status RecoveryReader::Implementation::end_damaged(const std::string& reas
   const Lsn limit = history_.limit(index_);
   const std::optional<size_t> next = history_.superseder(index_);
   if (joined_ && next.has_value() && result_.last.lsn.next() >= limit) {
-    log(base::concat(reason, "; nothing there counts any more"));
+    log(base::concat(reason, "; that part is not needed, as later records have replaced it"));
     // Skip to the segment that supersedes the damage: it continues after this older record.
     const LogHistory::Place* place = history_.at(limit.previous());
     if (place != nullptr) {
@@ -495,7 +495,7 @@ absl::Status RecoveryReader::Implementation::end_damaged(const std::string& reas
 // Takes everything after `offset` out of the log: notes what it still tells (the claim, votes, the
 // membership), and has the files put aside.
 void RecoveryReader::Implementation::take_out_rest(uint64_t offset, const std::string& reason) {
-  log(base::concat(reason, replaced_ ? "; the snapshot counts, the log begins again after it"
+  log(base::concat(reason, replaced_ ? "; the snapshot is used, and the log begins again after it"
                                      : "; the log ends before it, other members have the rest"));
   if (!replaced_) {
     result_.damaged = true;

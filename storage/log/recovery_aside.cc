@@ -44,7 +44,9 @@ absl::Status keep_copies(FileSystem& files, const std::string& directory,
     absl::Status status =
         copy_range(files, join_path(directory, segment_file_name(segment)), copy, begin, end);
     if (!absl::IsResourceExhausted(status)) return status;
-    if (log != nullptr) log(base::concat("no room to keep a copy: ", status.message()));
+    if (log != nullptr)
+      log(base::concat("no room to keep a copy of the discarded part of the log: ",
+                       status.message()));
     status = files.remove(copy);
     return absl::IsNotFound(status) ? absl::OkStatus() : status;
   };

@@ -98,8 +98,8 @@ absl::Status check_unbegun(FileSystem& files, const RecoveryOptions& options,
   list.start_unreadable =
       row.verdict == Verdict::kTornTail || (segment.file_bytes > 0 && scan->at != AtEnd::kLeftover);
   if (list.start_unreadable && options.log != nullptr) {
-    options.log(
-        base::concat(segment.path, ": no valid start, so it is passed over; ", kMayHaveBeenSynced));
+    options.log(base::concat(segment.path, ": no valid start, so this segment is skipped; ",
+                             kMayHaveBeenSynced));
   }
   return absl::OkStatus();
 }

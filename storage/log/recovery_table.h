@@ -55,8 +55,8 @@ struct RecoveryRow {
 
 // What is said with every torn tail. No frame can say that it was synced itself.
 inline constexpr std::string_view kMayHaveBeenSynced =
-    "whether it was synced and acknowledged is not known: a power cut during a write leaves this, "
-    "and so does later damage";
+    "whether it was synced and acknowledged is not known: the cause is a power cut during a write, "
+    "or later damage to the disk";
 
 std::span<const RecoveryRow> recovery_rows();
 

@@ -20,7 +20,7 @@ constexpr std::string_view kNoLogYet =
 
 constexpr std::array<TrustRow, 15> kTrustRows = {{
     {kStandalone, Lack::kEverything, kEither, kEither, Trust::kRefused,
-     "was used before and holds no log and no snapshot: nobody else has what they held; put the "
+     "was used before and holds no log and no snapshot, and no other node has the data: put the "
      "files back, or begin anew with an empty directory"},
     {kStandalone, Lack::kSynced, kEither, kEither, Trust::kRefused,
      "lacks records that were synced: put the files back, or let kvorum-wal restore make a new "
@@ -33,7 +33,8 @@ constexpr std::array<TrustRow, 15> kTrustRows = {{
     {kStandalone, Lack::kNothing, kEither, Kept::kOnDisk, Trust::kWhole, ""},
 
     {kMember, Lack::kEverything, kEither, kEither, Trust::kNewInstance,
-     "was used before and holds no log and no snapshot: what they held comes from the other nodes"},
+     "was used before and holds no log and no snapshot: this node gets the data from the other "
+     "nodes"},
     {kMember, Lack::kSynced, kEither, kEither, Trust::kDamaged, "lacks records that were synced"},
     {kMember, Lack::kLastWrites, kEither, kEither, Trust::kDoubtful,
      "lacks its last writes, which may have been acknowledged"},

@@ -94,7 +94,7 @@ void DeclaredMembers::hand_over_if_list_is_old() {
   if (!std::exchange(was_outvoted_, voter != storage::kNobody) || !was_outvoted_) return;
   if (!succession_.handing_over() && succession_.hand_over({.to = voter}).ok())
     host_.log(LogLevel::kInfo,
-              "a majority has other peers than this node, and gets the leadership");
+              "handing leadership over: the option peers of a majority differs from this node's");
 }
 
 absl::Status DeclaredMembers::check_agreement(const DeclaredFacts& known) const {
@@ -109,9 +109,10 @@ absl::Status DeclaredMembers::check_agreement(const DeclaredFacts& known) const 
     if (cluster_.membership().is_voter(id)) ++agreeing_voters;
   }
   if (agreeing_voters > cluster_.voters() / 2 && agreeing > differing) return absl::OkStatus();
-  return absl::FailedPreconditionError(base::concat(
-      "only ", agreeing, " of ", cluster_.membership().members.size(),
-      " members are connected and have the leader's peers, with members-follow-peers"));
+  return absl::FailedPreconditionError(
+      base::concat("only ", agreeing, " of ", cluster_.membership().members.size(),
+                   " members are connected, have members-follow-peers on, and list the same peers "
+                   "as the leader"));
 }
 
 absl::StatusOr<Membership> DeclaredMembers::next_membership() {
@@ -141,7 +142,8 @@ void DeclaredMembers::note_wait(std::string_view reason) {
   }
   if (waits_for_.empty() || !log_wait_at_us_.has_value() || now_us < *log_wait_at_us_) return;
   log_wait_at_us_.reset();
-  host_.log(LogLevel::kWarning, base::concat("the members do not follow peers: ", waits_for_));
+  host_.log(LogLevel::kWarning,
+            base::concat("the members do not match the option peers yet: ", waits_for_));
 }
 
 absl::Status DeclaredMembers::check_command(NodeId id, std::optional<std::string_view> address) {

@@ -71,8 +71,8 @@ void KeyspaceCheck::act_on_verdict() {
   if (verdict->split) {
     host_.log(LogLevel::kError,
               base::concat("ALARM: the keyspaces differ at lsn ", verdict->lsn.value(),
-                           " and no digest has a majority: nobody discards anything, an operator "
-                           "must decide (docs/operate/troubleshooting.md)"));
+                           " and no digest has a majority: no node is repaired automatically, so "
+                           "choose which data to keep (docs/operate/troubleshooting.md)"));
     return;
   }
   for (const NodeId node : verdict->differing) {

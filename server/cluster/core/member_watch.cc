@@ -22,7 +22,7 @@ void MemberWatch::log_wrong_clocks() {
     host_.log(LogLevel::kError,
               base::concat("ALARM: the wall clock of node ", member.id.value(), " is ",
                            std::abs(ahead_us) / 1000, " ms ", ahead_us > 0 ? "ahead of" : "behind",
-                           " the cluster's time of day: correct it"));
+                           " the cluster time: correct that node's clock"));
   }
 }
 

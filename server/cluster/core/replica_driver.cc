@@ -61,14 +61,16 @@ void ReplicaDriver::start(ClusterStart start) {
 
 void ReplicaDriver::warn_of_damage() const {
   if (!doubted_ || replica_->may_waive_doubt()) return;
-  host_.log(LogLevel::kError,
-            base::concat(
-                "ALARM: damage has cut this node's log at lsn ", log_.last().lsn.value(),
-                cluster_.only_voter()
-                    ? ", and no other voter has what it had acknowledged after that: "
-                      "it will not lead without that"
-                    : ", and with it perhaps a change of members: it votes only for "
-                      "a node that knows of that change, or has what this node had acknowledged"));
+  host_.log(
+      LogLevel::kError,
+      base::concat(
+          "ALARM: damage has cut this node's log at lsn ", log_.last().lsn.value(),
+          cluster_.only_voter()
+              ? ", and acknowledged writes after it may be lost. As the only voter, this node will "
+                "not become the leader: start all nodes, and restore the cluster if none is "
+                "elected (docs/operate/troubleshooting.md, A majority is lost for good)"
+              : ", and a change of members may be lost with it. This node votes only for a node "
+                "that has that change or the lost records: start all nodes"));
 }
 
 // --- Inputs.

@@ -73,7 +73,8 @@ void Succession::tick() {
   if (handing_over() || !cluster_.leads()) return;
   standings_.hand_over_ended();
   host_.log(LogLevel::kWarning,
-            "leadership could not be handed over in time: this node goes on leading");
+            "leadership could not be handed over in time: this node stays the leader; see the "
+            "other nodes' logs");
 }
 
 HandOver::Excluded Succession::excluded_targets() const {
@@ -104,8 +105,7 @@ void Succession::hand_over_if_disk_is_bad() {
   if (slow) disk_watch_.handed_over(now_us);
   host_.log(LogLevel::kWarning,
             slow
-                ? base::concat("the disk is slow or stuck, those of the other nodes are not (a "
-                               "write has taken ",
+                ? base::concat("the disk is slow or stuck at this node only (a write has taken ",
                                (now_us - started_us) / 1000, " ms so far): handing leadership over")
                 : "the disk is full: handing leadership over");
 }

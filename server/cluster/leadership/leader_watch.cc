@@ -65,8 +65,8 @@ void LeaderWatch::log_election() {
       break;
     case Role::kPreCandidate:
       line += cluster_.replica().campaigns_early() ? "the leader's connection has ended"
-                                                   : "no leader heard of";
-      line += ", asking whether an election would be won";
+                                                   : "no message from a leader";
+      line += ", starting a pre-vote";
       break;
     case Role::kCandidate:
       line += "campaigning";
@@ -96,8 +96,10 @@ void LeaderWatch::log_missing_leader() {
   const int64_t limit_us = std::max(kLeaderlessUs, 4 * cluster_.election_timeout_us());
   if (leaderless_us_ != 0 || cluster_.removed() || now_us - leader_lost_us_ < limit_us) return;
   leaderless_us_ = leader_lost_us_;
-  host_.log(LogLevel::kError, base::concat("ALARM: no leader heard of for ", limit_us / 1'000'000,
-                                           " s; silent voters: ", silent_voters()));
+  host_.log(LogLevel::kError,
+            base::concat("ALARM: no leader for ", limit_us / 1'000'000,
+                         " s: check the other nodes and the network. Voters that do not answer: ",
+                         silent_voters()));
 }
 
 void LeaderWatch::update_cannot_elect() {

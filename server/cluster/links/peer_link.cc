@@ -45,7 +45,7 @@ void PeerLink::tick(int64_t now_us) {
       return;
     case State::kReady:
       if (now_us - ready_at_us_ >= kProvenAfterUs) backoff_.reset();
-      if (stuck_) fail("it reads nothing of what is sent");
+      if (stuck_) fail("it does not read what this node sends, and may be hung; reconnecting");
       return;
   }
 }
@@ -110,7 +110,7 @@ void PeerLink::received(std::string_view bytes) {
 // After the answer to HELLO only an error may come: why the peer is about to hang up.
 void PeerLink::answer(const resp::Reply& reply) {
   if (reply.type == resp::Reply::Type::kError) return refused(reply.text);
-  if (state_ == State::kReady) return fail("it answers a message that needs no answer");
+  if (state_ == State::kReady) return fail("it sent an unexpected reply");
   if (step_ == Step::kAskedForChallenge && reply.text.starts_with(peer::kChallenge)) {
     return prove(std::string_view(reply.text).substr(peer::kChallenge.size()));
   }
@@ -172,7 +172,8 @@ bool PeerLink::needs_proof() const {
 void PeerLink::wait_for_older_build() {
   const uint32_t version = identity_.hello.cluster_version;
   if (version >= storage::kChallengeVersion) {
-    return fail(base::concat("the cluster has version ", version, ", and its build is older"));
+    return fail(base::concat("the cluster has version ", version,
+                             ", and its build is older: upgrade that node"));
   }
   constexpr std::string_view kReason = "it has an older build, which has to connect first";
   const size_t address = address_;
@@ -191,11 +192,13 @@ absl::Status PeerLink::check(const resp::Reply& reply, peer::Hello& theirs) {
   const absl::StatusOr<peer::Message> message = peer::decode({}, fields);
   if (!message.ok() || !std::holds_alternative<peer::Hello>(*message)) {
     return absl::InvalidArgumentError(
-        base::concat("its answer to HELLO is none: ",
+        base::concat("its answer to HELLO is invalid: ",
                      message.ok() ? "another message" : base::view(message.status().message())));
   }
   if (needs_proof() && !(step_ == Step::kProved && proof_->proves_answer(fields))) {
-    return absl::UnauthenticatedError("its answer does not prove the cluster's secret");
+    return absl::UnauthenticatedError(
+        "its answer does not prove the cluster's secret: check its cluster-secret, and which "
+        "server has that address");
   }
   theirs = std::get<peer::Hello>(*message);
   absl::Status status = peer::check_answer(identity_.hello, theirs, identity_.peer);

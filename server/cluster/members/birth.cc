@@ -165,8 +165,8 @@ void Birth::become(const peer::Birth& birth, bool as_learner) {
   state_ = State::kSaving;
   birth_ = birth;
   host_.log(LogLevel::kInfo,
-            base::concat("joins cluster incarnation ", peer::hex(birth.incarnation), " as a ",
-                         as_learner ? "learner" : "voter"));
+            base::concat("this node joins cluster incarnation ", peer::hex(birth.incarnation),
+                         " as a ", as_learner ? "learner" : "voter"));
   if (events_.born) events_.born(*birth_, as_learner);
 }
 
@@ -180,9 +180,10 @@ absl::Status Birth::received(const peer::Birth& birth) {
           "its cluster and this one have grown from two copies of one data directory, and cannot "
           "be joined");
     }
-    return absl::FailedPreconditionError(base::concat("cluster incarnation ",
-                                                      peer::hex(birth_->incarnation), " here, ",
-                                                      peer::hex(birth.incarnation), " offered"));
+    return absl::FailedPreconditionError(
+        base::concat("cluster incarnation ", peer::hex(birth_->incarnation), " here, ",
+                     peer::hex(birth.incarnation),
+                     " offered: two clusters use the same cluster-id; check peers on both"));
   }
   if (restored()) {
     outdated_ |= birth.incarnation == settings_.incarnation && has_grown(birth);
@@ -231,8 +232,9 @@ absl::Status Birth::refuse_empty_cluster() {
 absl::Status Birth::check_peers(const replication::Membership& founding) const {
   const std::string here = ids(settings_.seed), there = ids(founding);
   if (here == there) return absl::OkStatus();
-  return absl::FailedPreconditionError(base::concat("peers ", here, " are configured here, ", there,
-                                                    " where the cluster was founded"));
+  return absl::FailedPreconditionError(
+      base::concat("peers ", here, " are configured here, ", there,
+                   " where the cluster was founded: give all nodes the same peers"));
 }
 
 void Birth::durable() {
@@ -249,8 +251,8 @@ void Birth::offer(NodeId node, const Peer& peer) {
   if (unborn(*peer.hello) && peer.member_instance == peer.hello->instance) {
     host_.log(LogLevel::kWarning,
               base::concat("node ", node.value(), ", instance ", peer::hex(peer.hello->instance),
-                           ", was a member and says it never was: its data directory was restored "
-                           "from a backup; start it with an empty one"));
+                           ", is a member, but its data directory was restored from a backup made "
+                           "before it joined: start that node with an empty directory"));
     return;
   }
   if (events_.send) events_.send(node, *birth_);

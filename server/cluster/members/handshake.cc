@@ -148,12 +148,11 @@ void Handshake::note_other_cluster(const peer::Hello& ours, const peer::Hello& t
   if (cluster_.membership().members != empty_founders_) return;
   if (!hears_other_cluster()) {
     host_.log(LogLevel::kError,
-              base::concat("ALARM: there are two clusters with this cluster id: node ",
-                           theirs.node.value(),
-                           " of the other one takes this node for a member, so this one serves no "
-                           "clients. To join the other cluster, restart this cluster's nodes with "
-                           "empty directories while the other is up. If the other is obsolete, "
-                           "stop it instead"));
+              base::concat(
+                  "ALARM: there are two clusters with this cluster id: node ", theirs.node.value(),
+                  " of the other one lists this node as a member, so this one serves no clients. "
+                  "To join the other cluster, restart this cluster's nodes with empty directories "
+                  "while the other is up. If the other is obsolete, stop it instead"));
   }
   other_cluster_until_us_ = clock_.monotonic_us() + 3 * PeerLink::kMaxBackoffUs;
 }

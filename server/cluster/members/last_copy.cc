@@ -25,7 +25,10 @@ void stop_with_last_copy(Host& host, const std::string& directory, storage::Node
            base::concat("ALARM: the cluster lacks committed records that this node has, up to lsn ",
                         commit.lsn.value(), " of term ", commit.term.value(), ": node ",
                         leader.value(), " leads without them. ", how_to_save(directory),
-                        marked.ok() ? "" : ". Do not start it before: ", marked.message()));
+                        marked.ok() ? ""
+                                    : ". Do not restart this node until they are saved, as the "
+                                      "file last-copy could not be written: ",
+                        marked.message()));
   host.stopped(1);
 }
 

@@ -25,8 +25,8 @@ void OwnMembership::update() {
   cluster_.set_removed(removed);
   if (removed) {
     host_.log(LogLevel::kWarning,
-              "this node is no member of its cluster any more: it answers neither reads nor writes "
-              "and does not campaign (docs/operate/operations.md, Removing a node)");
+              "this node is no longer a member of its cluster: it refuses reads and writes "
+              "(docs/operate/operations.md, Removing a node)");
   } else {
     host_.log(LogLevel::kInfo, "this node is a member of its cluster again");
   }
@@ -61,10 +61,9 @@ void OwnMembership::link_refused(NodeId peer, std::string_view error) {
   if (waits_for_add_ || error.find("MEMBER ADD") == std::string_view::npos) return;
   waits_for_add_ = true;
   host_.log(LogLevel::kWarning,
-            base::concat("node ", peer.value(), " is a member of a cluster that knows no node ",
-                         cluster_.identity().node.value(), ": MEMBER ADD ",
-                         cluster_.identity().node.value(),
-                         " <host:port>, said to any of its members, lets it in"));
+            base::concat("node ", peer.value(), " belongs to a cluster that has no member ",
+                         cluster_.identity().node.value(), ": to add this node, send MEMBER ADD ",
+                         cluster_.identity().node.value(), " <host:port> to any member"));
 }
 
 }  // namespace kvorum::server

@@ -64,7 +64,8 @@ void VersionKeeper::write() {
       retry_us_ = clock_.monotonic_us() + kRetryIntervalUs;
       host_.log(LogLevel::kWarning,
                 base::concat("version ", version,
-                             " cannot be noted in the data directory: ", status.message()));
+                             " cannot be saved in the data directory, so the upgrade waits: ",
+                             status.message()));
       return;
     }
     on_noted_(version);

@@ -40,8 +40,9 @@ void Whereabouts::warn_if_stranded(int64_t now_us) {
   for (const replication::Member& member : cluster_.membership().members)
     logged += base::concat(logged.empty() ? "" : ",", member.id.value(), "=", member.address);
   host_.log(LogLevel::kWarning,
-            base::concat("this node may be a copy, as all addresses in peers differ from its log. "
-                         "If it is, start the other copies. Only if it is not, set peers to ",
+            base::concat("this node may be a copy, as all addresses in peers differ from the "
+                         "members in its log. If you copied the cluster, start the other copied "
+                         "nodes. Only if you did not, set peers to ",
                          logged));
 }
 

@@ -37,8 +37,9 @@ void OrphanOffer::start() {
           }
           std::sort(files_.begin(), files_.end());
         } else {
-          host_.log(LogLevel::kError, base::concat("orphaned records cannot be looked for: ",
-                                                   found->status().message()));
+          host_.log(LogLevel::kError,
+                    base::concat("cannot search the data directory for orphaned records: ",
+                                 found->status().message()));
         }
         step();
       });
@@ -193,17 +194,17 @@ void OrphanOffer::file_done() {
       },
       [this, renamed] {
         busy_ = false;
-        const std::string told = base::concat(merged_, " merged, ", lost_,
-                                              " older than what is there or merged before, ", kept_,
-                                              " that cannot be merged");
+        const std::string told =
+            base::concat(merged_, " merged, ", lost_, " outdated or already merged, ", kept_,
+                         " that cannot be merged");
         if (renamed->ok()) {
           host_.log(LogLevel::kWarning,
-                    base::concat("the leader has judged the orphaned records of ", files_.front(),
-                                 ": ", told, "; they are kept in ", **renamed));
+                    base::concat("the leader has processed the orphaned records of ",
+                                 files_.front(), ": ", told, "; they are kept in ", **renamed));
         } else {
           host_.log(LogLevel::kError,
-                    base::concat("the leader has judged the orphaned records of ", files_.front(),
-                                 ": ", told,
+                    base::concat("the leader has processed the orphaned records of ",
+                                 files_.front(), ": ", told,
                                  "; the file could not be renamed, and is offered again at "
                                  "the next start: ",
                                  renamed->status().message()));

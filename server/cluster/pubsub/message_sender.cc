@@ -307,7 +307,7 @@ void MessageSender::count_lost(NodeId peer, uint64_t messages) {
   if (lost == 0) {
     host_.log(LogLevel::kWarning,
               base::concat("published messages are lost for the subscribers of node ", peer.value(),
-                           ": its link is down, or takes nothing"));
+                           ": that node is unreachable or hung"));
   }
   lost += messages;
 }

@@ -58,7 +58,10 @@ bool SecretCheck::is_proven(const Question& question) const {
 void SecretCheck::disconnect(NodeId node) {
   sessions_.close_where([node](NodeId each) { return each == node; });
   const auto link = cluster_.links().find(node);
-  if (link != cluster_.links().end()) link->second->reconnect("it has to prove the secret again");
+  if (link != cluster_.links().end())
+    link->second->reconnect(
+        "it has not proved that it knows the current cluster-secret; reconnecting. If that fails, "
+        "give it the new secret");
 }
 
 }  // namespace kvorum::server

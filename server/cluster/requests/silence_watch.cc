@@ -56,13 +56,17 @@ void SilenceWatch::tick() {
 
 void SilenceWatch::check(NodeId node, Contact& contact, PeerLink& link) {
   const int64_t now_us = contact.checked_us = clock_.patience_us();
-  if (contact.redial_requested) return link.reconnect("it receives nothing of what is sent");
+  if (contact.redial_requested)
+    return link.reconnect(
+        "it reports that this node's messages do not reach it; reconnecting. Check firewalls and "
+        "proxies");
   if (now_us - std::max(contact.silent_since_us, contact.asked_us) < limit_us() / 2) return;
   const bool overdue = now_us - contact.silent_since_us >= limit_us();
   // Our own connection may deliver nothing either. But a leader keeps it: a paused follower still
   // gets the published messages that wait there, and one that runs sends REDIAL.
   if (overdue && !cluster_.leads() && !std::exchange(contact.redialled, true)) {
-    return link.reconnect("nothing arrives from it");
+    return link.reconnect(
+        "it has stopped answering; reconnecting. Check that node and the network");
   }
   contact.asked_us = now_us;
   const std::string_view words[] = {overdue ? kRedialRequest : kPingRequest};

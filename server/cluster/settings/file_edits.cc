@@ -48,7 +48,8 @@ void FileEdits::start() {
   const auto stored = decode_settings_read(bytes.value_or(""), cluster_.identity().instance);
   if (!stored.has_value() && !absl::IsNotFound(bytes.status())) {
     node_.host().log(LogLevel::kWarning,
-                     base::concat("edits of this node's files cannot be noticed at this start: ",
+                     base::concat("cannot detect edits of this node's configuration files at this "
+                                  "start; apply any with ACL LOAD or CONFIG SET: ",
                                   bytes.ok() ? "settings-read is damaged, or from a copy"
                                              : base::view(bytes.status().message())));
   }

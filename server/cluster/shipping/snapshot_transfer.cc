@@ -299,8 +299,9 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
   dropped_ = false;
   if (keyspace_only) {
     if (!loaded) {
-      host_.log(LogLevel::kWarning, base::concat("the snapshot at lsn ", cut.value(),
-                                                 " has come too late, asking for another one"));
+      host_.log(LogLevel::kWarning,
+                base::concat("the snapshot at lsn ", cut.value(),
+                             " is already outdated: asking the leader for a newer one"));
       return persistence_.snapshot_refused(path);
     }
     wanted_ = Lsn{0};

@@ -172,7 +172,8 @@ bool ScriptRun::exceeds_memory_limit() {
 
 void ScriptRun::become_busy() {
   Node& node = context_.node;
-  node.host().log(LogLevel::kWarning, base::concat("a script keeps this node busy: ", name_));
+  node.host().log(LogLevel::kWarning, base::concat("a script keeps this node busy: ", name_,
+                                                   "; SCRIPT KILL or FUNCTION KILL ends it"));
   // While the script runs this node learns of no changes, so the clients' caches may go stale. That
   // holds for a leader too: it may be replaced without noticing.
   if (!node.cluster_status().only_voter) node.tracking().invalidate_all();

@@ -44,8 +44,9 @@ void Access::drop_subscribers() {
   if (dropped == 0) return;
   task_.host.log(
       LogLevel::kWarning,
-      base::concat("this node has no leader, and cannot tell whether rights still hold: ", dropped,
-                   " subscribers are disconnected"));
+      base::concat(
+          "this node has no leader, and cannot tell whether ACL permissions have changed: ",
+          dropped, " subscribers are disconnected"));
 }
 
 bool Access::needs_read_index_each_heartbeat() const {
@@ -62,10 +63,9 @@ void Access::tick(bool may_write) {
   }
   if (has_users() && task_.cluster.status.members > 1 && task_.options.cluster_secret.empty() &&
       !std::exchange(told_no_secret_, true)) {
-    task_.host.log(
-        LogLevel::kWarning,
-        "there are users and no cluster-secret: any client can pose as a node, and needs no "
-        "right then");
+    task_.host.log(LogLevel::kWarning,
+                   "there are users and no cluster-secret: any client can pose as a node and "
+                   "bypass the ACL. Set cluster-secret on all nodes");
   }
   if (!users_.in_files() || users_.in_log() || !users_.known()) return;
   if (may_write && task_.cluster.status.version >= storage::kUsersVersion) return seed();
@@ -75,11 +75,12 @@ void Access::tick(bool may_write) {
   if (std::exchange(told_unseeded_, true)) return;
   task_.host.log(
       LogLevel::kWarning,
-      base::concat("the users of the configuration are not in the log, and hold only at this "
-                   "node: ",
-                   task_.cluster.status.version < storage::kUsersVersion
-                       ? task_.cluster->how_to_upgrade()
-                       : "give the leader the same ones, or say FAILOVER"));
+      base::concat(
+          "the users of the configuration are not in the log, and apply only at this node: ",
+          task_.cluster.status.version < storage::kUsersVersion
+              ? task_.cluster->how_to_upgrade()
+              : "configure the same users at the leader, or hand leadership to this node with "
+                "FAILOVER TO"));
 }
 
 void Access::seed() {

@@ -165,8 +165,8 @@ void Users::set_mark(bool marked) {
         if (status->ok() || !marked) return;
         marked_ = false;  // the next change tries again
         host_.log(LogLevel::kWarning,
-                  base::concat("cannot note that the log has users; while the next start loads, "
-                               "those of the configuration hold: ",
+                  base::concat("cannot create the file has-users in the data directory, so the "
+                               "configuration's users will apply while the next start loads: ",
                                status->message()));
       });
 }

@@ -62,7 +62,9 @@ void TransactionUndo::undo_options(Node& node) const {
   }
   if (const std::string error = node.shared_options().set_own(values); !error.empty()) {
     node.host().log(LogLevel::kWarning,
-                    base::concat("The options of a failed command stay in force: ", error));
+                    base::concat("cannot roll back the options that a failed command has set; "
+                                 "correct them with CONFIG SET: ",
+                                 error));
   }
 }
 

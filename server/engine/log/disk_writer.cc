@@ -54,12 +54,12 @@ void DiskWriter::save_orphans(const Orphans& orphans) {
 void DiskWriter::orphans_written(const Orphans& orphans, const absl::StatusOr<std::string>& path) {
   const std::string which = base::concat(
       "records from lsn ", orphans.first.lsn.value(), " of term ", orphans.first.term.value(),
-      " on are not known to be committed, the leader has others in "
-      "their place: ");
+      " onwards are orphaned, as the leader has other records in their place: ");
   if (absl::IsResourceExhausted(path.status())) {
     if (unsaved_.empty()) {
       host_.log(LogLevel::kError,
-                base::concat(which, "this node waits for room to keep them in a file: ",
+                base::concat(which,
+                             "this node waits for room on the disk to save them; free some space: ",
                              path.status().message()));
     }
     unsaved_.push_back(orphans);

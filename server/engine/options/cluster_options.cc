@@ -191,16 +191,17 @@ std::vector<std::string> cluster_warnings(const Options& options) {
   const auto quorum = replication::WriteQuorum::parse(options.write_quorum);
   if (options.divergence == "merge" && quorum->needed(peers->size()) >= peers->size() / 2 + 1) {
     warnings.push_back(
-        "divergence is merge, and every write is answered by a majority: nothing that was answered "
-        "is ever dropped, and nothing is merged");
+        "divergence merge has no effect: with a write-quorum of a majority or more, no "
+        "acknowledged write is lost");
   }
   if (peers->size() > 1 && options.port == 0 && options.tls_port != 0 && !dials_with_tls(options)) {
     warnings.push_back(
-        "this node takes only TLS, but connects to its peers without: set tls-replication");
+        "this node takes only TLS, but connects to its peers without TLS: set tls-replication");
   }
   if (!all_loopback && options.cluster_secret.empty()) {
     warnings.push_back(
-        "the cluster has no secret: anybody who reaches this port can pose as one of its nodes");
+        "the cluster has no secret: anybody who reaches this port can pose as one of its nodes. "
+        "Set cluster-secret on all nodes");
   }
   return warnings;
 }

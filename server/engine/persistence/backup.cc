@@ -72,8 +72,8 @@ void Backup::run_blocking(std::function<absl::Status()> work,
 
 void Backup::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
   if (absl::IsAborted(outcome.status)) {
-    host_.log(LogLevel::kInfo,
-              base::concat("backup ", directory_, ": ", outcome.status.message(), ", begun again"));
+    host_.log(LogLevel::kInfo, base::concat("backup ", directory_, ": ", outcome.status.message(),
+                                            "; starting again"));
     return begin_waiting();
   }
   stage_ = Stage::kFinishing;

@@ -467,9 +467,8 @@ bool Persistence::cancel_save() {
   const bool had_snapshot = std::exchange(snapshot_requested_, false) || taker_.cancel();
   if (!had_snapshot && !had_dump) return false;
   cancelled_ = true;
-  if (had_snapshot)
-    task_.host.log(LogLevel::kInfo, "the snapshot is given up, as a client has asked");
-  if (had_dump) task_.host.log(LogLevel::kInfo, "the dump is given up, as a client has asked");
+  if (had_snapshot) task_.host.log(LogLevel::kInfo, "the snapshot was cancelled by a client");
+  if (had_dump) task_.host.log(LogLevel::kInfo, "the dump was cancelled by a client");
   return true;
 }
 

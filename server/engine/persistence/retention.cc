@@ -325,8 +325,9 @@ void Retention::finish(Job& job) {
   if (job.log != nullptr) job.status.Update(task_.log.wal().finish(std::move(job.log)));
   give_back(std::move(job.spare));
   for (const std::string& name : job.removed_copies) {
-    task_.host.log(LogLevel::kWarning, base::concat("little room is left on the disk: ", name,
-                                                    ", a copy for people to read, is removed"));
+    task_.host.log(LogLevel::kWarning,
+                   base::concat("little room is left on the disk: ", name,
+                                ", which was kept only for inspection, is removed"));
   }
   if (job.status.ok()) return;
   task_.host.log(LogLevel::kWarning,

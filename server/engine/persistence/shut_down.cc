@@ -37,7 +37,9 @@ void ShutDown::tick() {
   if (!in_progress_ || closing_log_) return;
   if (snapshot_ && persistence_.save_in_progress()) return;
   if (snapshot_ && !persistence_.last_snapshot_written() && !force_) {
-    host_.log(LogLevel::kError, "not stopping: the snapshot asked for could not be written");
+    host_.log(LogLevel::kError,
+              "not stopping: the final snapshot could not be written. To stop without it, send "
+              "SHUTDOWN NOSAVE");
     in_progress_ = false;
     return;
   }

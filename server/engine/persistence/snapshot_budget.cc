@@ -28,7 +28,8 @@ void SnapshotBudget::watch(const SnapshotTaker& taker, absl::FunctionRef<bool()>
     if (now_us < next_log_us_) return;
     next_log_us_ = now_us + kLogIntervalUs;
     task_.host.log(LogLevel::kWarning,
-                   "little is left of memory-limit: writes wait while a snapshot is written");
+                   "little is left of memory-limit: writes wait while a snapshot is written. If "
+                   "this is frequent, lower maxmemory or raise memory-limit");
   }
 }
 

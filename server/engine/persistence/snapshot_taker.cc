@@ -157,7 +157,8 @@ void SnapshotTaker::publish_when_logged() {
 }
 
 void SnapshotTaker::finish_abandoned() {
-  finish(absl::AbortedError(cancelled_ ? "its keys had to be freed" : "records in it were undone"));
+  finish(absl::AbortedError(cancelled_ ? "it was cancelled to free the memory of its keys"
+                                       : "writes in it were rolled back"));
 }
 
 void SnapshotTaker::finish(absl::Status status) {

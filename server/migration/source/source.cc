@@ -155,7 +155,7 @@ void Source::end() {
       LogLevel::kInfo,
       base::concat("this cluster no longer follows ", state.address,
                    whole ? base::concat(", and takes writes after its offset ", state.offset)
-                         : ", and has removed the part of its copy"));
+                         : ", and has removed the incomplete copy"));
 }
 
 void Source::finish_switch() {

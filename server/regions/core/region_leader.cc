@@ -300,7 +300,7 @@ void RegionLeader::watch_others() {
           base::concat("absent ", region.name),
           base::concat("no record of region '", region.name, "' has arrived for ",
                        duration_in_words(ledger_.silent_us(region.id) / 1'000'000),
-                       ": it is down, or no path of links leads to it",
+                       ": it is down or unreachable; check it and region-sources",
                        removes ? "; a removal waits for it, unless it is removed too" : ""),
           kLastsUs);
     }

@@ -120,7 +120,7 @@ bool Regions::has_lost_its_region() const {
 
 std::string Regions::loss_in_words() const {
   return base::concat("has lost the data of region '", lost_name_, "', which '", lost_name_told_by_,
-                      "' still counts: REGION REMOVE it there, and set region-join here");
+                      "' still lists: REGION REMOVE it there, and set region-join here");
 }
 
 // --- What the log says.

@@ -73,8 +73,8 @@ void DirectoryCheck::tick(const std::vector<Link*>& links) {
   if (passed_) return alarms_.end("copy");
   if (!has_waited_since(began_us_)) return;
   alarms_.raise("copy", base::concat("this data directory is a copy, and region '", name,
-                                     "' has not confirmed that it lacks nothing: bring that region "
-                                     "back, or REGION REMOVE it here"));
+                                     "' has not confirmed that the copy is up to date: bring that "
+                                     "region back, or REGION REMOVE it here"));
 }
 
 void DirectoryCheck::save() {

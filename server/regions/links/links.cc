@@ -279,8 +279,8 @@ void Links::check_sender(Contact& contact) {
   const std::string_view ours = contact.ours.name, theirs = contact.theirs->name;
   const auto lost = [](std::string_view who, std::string_view witness) {
     return base::concat("region '", who, "' has lost records that it had committed, as '", witness,
-                        "' shows: its data was restored or rolled back. It has to be removed, and "
-                        "to join anew");
+                        "' shows: its data was restored or rolled back. REGION REMOVE it in "
+                        "another region, then let it join again");
   };
   switch (sender.fault()) {
     case Fault::kNone:

@@ -199,8 +199,8 @@ void RegionTime::raise_alarms(const storage::RegionTable& table, RegionAlarms& a
     alarms.raise(
         "own clock",
         base::concat("this region's clock is ", distance_in_words(own_ahead_us),
-                     " the last time that it was sure of, and no other region has "
-                     "confirmed it: keys that expire in between are refused",
+                     " its last trusted time, and no other region has confirmed it: commands on "
+                     "keys that expire in between are refused",
                      alone_ ? "; correct the clock, or restart this node if it is right" : ""),
         kLastsUs);
   } else if (vote_.agreed() && std::abs(own_ahead_us) > ClockVote::kToleranceUs) {

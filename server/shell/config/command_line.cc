@@ -153,7 +153,7 @@ absl::StatusOr<CommandLine> read_command_line(std::span<const std::string_view> 
   if (machine == Machine::kContainer && !options.values().protected_mode &&
       options.is_default(bind) && !options.has_origin(bind)) {
     result.notes.warnings.emplace_back(
-        "protected-mode no: only the loopback addresses are served; for others give bind");
+        "protected-mode no: only the loopback addresses are served; set bind to serve others");
   }
   return result;
 }

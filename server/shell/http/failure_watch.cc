@@ -60,9 +60,10 @@ void FailureWatch::watch_readers(int64_t now_us) {
   const auto judge = [this](const char* reader, int64_t behind_us, int64_t limit_us, bool& lags) {
     const bool lagged = std::exchange(lags, behind_us >= limit_us);
     if (lags && !lagged) {
-      node_.host().log(LogLevel::kWarning,
-                       base::concat("a reader of the log lags: a ", reader, " is ",
-                                    behind_us / 1'000'000, " s behind"));
+      node_.host().log(
+          LogLevel::kWarning,
+          base::concat("a reader of the log lags: a ", reader, " is ", behind_us / 1'000'000,
+                       " s behind; find it in INFO replication or CLIENT LIST"));
     } else if (lagged && !lags) {
       node_.host().log(LogLevel::kInfo,
                        base::concat("the lagging ", reader, " has caught up or left"));
@@ -104,9 +105,10 @@ void FailureWatch::judge_memory() {
   const bool low = memory.has_value() && memory->used_ratio() >= threshold;
   if (std::exchange(findings_.memory_low, low) == low) return;
   if (low) {
-    node_.host().log(LogLevel::kWarning,
-                     base::concat("memory is near the cgroup's limit: ", memory->used_bytes, " of ",
-                                  memory->limit_bytes, " bytes are in use"));
+    node_.host().log(
+        LogLevel::kWarning,
+        base::concat("memory is near the cgroup's limit: ", memory->used_bytes, " of ",
+                     memory->limit_bytes, " bytes are in use. Raise the limit or lower maxmemory"));
   } else {
     node_.host().log(LogLevel::kInfo, "memory is no longer near the cgroup's limit");
   }

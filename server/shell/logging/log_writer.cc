@@ -213,7 +213,8 @@ bool LogWriter::Sink::reopen_if_requested() {
     log_own_line(LogLevel::kInfo, "the log file was reopened");
   } else {
     log_own_line(LogLevel::kError,
-                 base::concat("the log goes on in the old file: ", status.message()));
+                 base::concat("cannot reopen log-file, so logging continues in the old file: ",
+                              status.message()));
   }
   return status.ok();
 }

@@ -189,7 +189,8 @@ void Server::look_at_open_files() {
       clients_beside(own_files(options()) + IoThreads::open_files(io_threads_.started()), wanted);
   if (room < wanted && room != client_room_) {
     log(LogLevel::kWarning, base::concat("the system's limit of open files leaves room for ", room,
-                                         " clients, not for the ", wanted, " of maxclients"));
+                                         " clients, not for the ", wanted,
+                                         " of maxclients: raise ulimit -n, or lower maxclients"));
   }
   client_room_ = room;
 }
@@ -355,7 +356,7 @@ void Server::handle_signal(int number) {
 
 void Server::stop_for(int number) {
   if (signalled_ && node_->shut_down().in_progress()) {
-    log(LogLevel::kWarning, "asked twice to stop: leaving at once");
+    log(LogLevel::kWarning, "got a second signal to stop: exiting at once");
     stopped(1);
     return;
   }
@@ -503,8 +504,8 @@ void Server::log_cross_protocol(const Session& session) {
   if (last_http_log_us_ != 0 && now_us - last_http_log_us_ < kHttpLogIntervalUs) return;
   last_http_log_us_ = now_us;
   log_client(LogLevel::kWarning, session,
-             "possible security attack: it sends POST or Host: lines, as a browser made to speak "
-             "to this port would; closed");
+             "possible security attack: it sends POST or Host: lines, as in an HTTP request from a "
+             "browser; closed");
 }
 
 void Server::show_loading(const LoadingProgress& progress) {

@@ -249,7 +249,7 @@ void Listeners::pause(int error) {
   const int64_t now_us = host_.monotonic_us();
   if (pause_logged_us_ != 0 && now_us - pause_logged_us_ < kPauseLogIntervalUs) return;
   pause_logged_us_ = now_us;
-  host_.log(LogLevel::kWarning, base::concat("new connections have to wait: ",
+  host_.log(LogLevel::kWarning, base::concat("cannot accept new connections for now: ",
                                              uv_strerror(uv_translate_sys_error(error))));
 }
 

@@ -93,7 +93,7 @@ void Service::begin(ServicePhase phase) {
     write_pid_file();
     if (manager_ == "no" && options_.supervised != "no" && options_.supervised != "auto") {
       write_log(LogLevel::kWarning,
-                base::concat("the service manager is not in the environment: supervised ",
+                base::concat("no service manager was found in the environment: supervised ",
                              options_.supervised, " has no effect"));
     }
     notify_systemd("STATUS=Loading\n");

@@ -53,9 +53,9 @@ void stop_for_signal(Node& node, int number) {
     return std::ranges::count(base::split(words, " "), word) != 0;
   };
   if (has("safe") && !has("force") && majority_needs_node(node)) {
-    return node.host().log(
-        LogLevel::kError,
-        "not stopping: without this node, too few voters are left for a majority");
+    return node.host().log(LogLevel::kError,
+                           "not stopping: without this node, too few voters are left for a "
+                           "majority. Start the other voters, or send SHUTDOWN");
   }
   node.host().log(LogLevel::kInfo, base::concat("got signal ", number, ", stopping"));
   node.shut_down().begin(has("save") && node.loaded(), has("force"));

@@ -60,7 +60,7 @@ TEST_F(ClusterMembersTest, ARemovedNodeThatComesBackDisturbsNobody) {
   const uint64_t term = cluster_->info_number(leads, "quorum", "term");
   cluster_->node(gone).launch();
   ASSERT_TRUE(wait_until_told(gone)) << cluster_->logs();
-  EXPECT_TRUE(cluster_->node(gone).logs("no member of its cluster any more"));
+  EXPECT_TRUE(cluster_->node(gone).logs("no longer a member of its cluster"));
   EXPECT_FALSE(eventually([&] { return cluster_->info_number(leads, "quorum", "term") != term; },
                           kMemberQuietMs));
   EXPECT_EQ(cluster_->ask(leads, {"SET", "key", "value"}), "OK");

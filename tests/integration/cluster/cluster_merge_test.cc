@@ -46,13 +46,12 @@ TEST_F(ClusterMergeTest, WritesAnsweredByTheOldLeaderAloneAreMergedUnlessOlder) 
   ASSERT_NO_FATAL_FAILURE(write_apart(kKeys));
   cluster_->network().heal();
   ASSERT_TRUE(eventually([&] {
-    return cluster_->node(old_).log().find("the leader has judged the orphaned records") !=
+    return cluster_->node(old_).log().find("the leader has processed the orphaned records") !=
            std::string::npos;
   })) << cluster_->logs();
-  EXPECT_THAT(
-      cluster_->node(old_).log(),
-      HasSubstr("2000 merged, 2 older than what is there or merged before, 1 that cannot be "
-                "merged"));
+  EXPECT_THAT(cluster_->node(old_).log(),
+              HasSubstr("2000 merged, 2 outdated or already merged, 1 that cannot be "
+                        "merged"));
   expect_equal_keyspaces();
   for (int node = 1; node <= 3; ++node) {
     EXPECT_EQ(cluster_->ask(node, {"GET", "key:0"}), "alone");

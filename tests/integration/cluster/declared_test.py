@@ -137,7 +137,7 @@ class Copy(DeclaredTest):
         self.put(copies, "peers", ",".join(peers[:2]))
         for copy in copies[:2]:
             copy.start()
-        copies[0].wait_for_line("no leader heard of")
+        copies[0].wait_for_line("no message from a leader")
         self.put(copies, "peers", ",".join(peers))
         copies[2].start()
         wait_for(lambda: self.addresses(copies[0]) == wanted, "the copy has its own members")

@@ -62,7 +62,7 @@ TEST_F(RedisStartTest, AppendonlyNoForgetsNothingAndARewrittenFileStartsAgain) {
   launch({KVORUM_SERVER, conf_});
   ASSERT_TRUE(logs("Ready to accept connections")) << read_file(root_.file("err"));
   EXPECT_TRUE(logs("appendonly no does not turn the log off"));
-  EXPECT_TRUE(logs("these directives have no meaning here: hz, rdbchecksum\n"));
+  EXPECT_TRUE(logs("these directives have no effect in kvorum: hz, rdbchecksum\n"));
   EXPECT_EQ(ask({"SET", "k", "v"}), "OK");
   EXPECT_EQ(ask({"CONFIG", "SET", "timeout", "77"}), "OK");
   EXPECT_EQ(ask({"CONFIG", "REWRITE"}), "OK");
@@ -127,7 +127,7 @@ TEST_F(RedisStartTest, DurabilityAndDirectivesWithoutMeaningAreLoggedAtAnyLevel)
   write_conf("appendfsync everysec\nhz 10\n");
   launch({KVORUM_SERVER, conf_, "--loglevel", "warning"});
   EXPECT_TRUE(logs("a power cut may lose the last second")) << read_file(root_.file("err"));
-  EXPECT_TRUE(logs("these directives have no meaning here: hz\n"));
+  EXPECT_TRUE(logs("these directives have no effect in kvorum: hz\n"));
 }
 
 TEST_F(RedisStartTest, AnOptionalAddressThatIsMissingIsLogged) {

@@ -180,7 +180,7 @@ class BadCertificate(Servers):
             wait_for(lambda: alarm_is(raised), f"the alarm is {raised}")
         (own / "node.crt").write_text("broken")
         wait_for(lambda: alarm_is(1), "the failed reload shows")
-        self.assertEqual(node.wait_for_line("own authorities refuse"), 1)
+        self.assertEqual(node.wait_for_line("CA certificates do not verify"), 1)
 
 
 class ByRestarts(unittest.TestCase):

@@ -54,8 +54,7 @@ class DiskFailureTest : public ::testing::Test {
     load_.join();
     EXPECT_EQ(exit, (Exit{1, 0})) << server_.log();
     EXPECT_THAT(server_.log(), HasSubstr(message));
-    EXPECT_THAT(server_.log(),
-                HasSubstr("the log cannot be written, nothing more can be promised"));
+    EXPECT_THAT(server_.log(), HasSubstr("the log cannot be written; check the disk"));
     EXPECT_GT(load_.answered(), 0U);
     ASSERT_TRUE(server_.start()) << server_.log() << server_.error();
     EXPECT_EQ(load_.check(server_.port()), "") << fail_point << "\n" << server_.log();

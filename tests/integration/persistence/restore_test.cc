@@ -286,7 +286,7 @@ TEST_F(RestoreClusterTest, ARestoredDirectoryFoundsNoSecondCluster) {
     return cluster_->node(2).log().find("cluster incarnation") != std::string::npos;
   })) << cluster_->logs();
   ASSERT_NE(cluster_->wait_for_leader(), 0) << cluster_->logs();
-  EXPECT_THAT(cluster_->node(1).log(), Not(HasSubstr("the cluster is born")));
+  EXPECT_THAT(cluster_->node(1).log(), Not(HasSubstr("the new cluster is formed")));
   // With an empty directory it may join.
   cluster_->kill(1);
   cluster_->node(1).wipe();

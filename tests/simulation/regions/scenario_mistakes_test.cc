@@ -155,7 +155,7 @@ TEST(RegionMistakeTest, RecordsTakeAnyPathAndWithoutOneThereIsAnAlarm) {
   EXPECT_EQ(story.ask(kB, "REGION REMOVE a"), "OK");
   story.node(kA).crash();
   EXPECT_EQ(story.ask(kB, "INCR n"), "2");
-  EXPECT_THAT(await_alarm(story, kB, "no path"), HasSubstr("region 'c'"));
+  EXPECT_THAT(await_alarm(story, kB, "down or unreachable"), HasSubstr("region 'c'"));
   EXPECT_EQ(story.ask(kC, "GET n"), "1");
   story.site(kB).adjust = [](server::Options& options) {
     options.region_sources = {address_of(endpoint_of(kC, 1))};

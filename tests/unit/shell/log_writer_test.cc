@@ -204,7 +204,8 @@ TEST_F(LogWriterTest, ANewFileThatCannotBeOpenedLeavesTheOldOne) {
   writer.write(LogLevel::kInfo, "kept");
   while (text_of(file("moved/log")).find("kept\n") == std::string::npos) {
   }
-  EXPECT_THAT(messages_of(file("moved/log")), HasSubstr("error the log goes on in the old file: "));
+  EXPECT_THAT(messages_of(file("moved/log")),
+              HasSubstr("error cannot reopen log-file, so logging continues in the old file: "));
 }
 
 TEST_F(LogWriterTest, AFileRotatesAtItsSizeAndSoManyAreKept) {

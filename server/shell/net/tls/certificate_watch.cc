@@ -74,11 +74,9 @@ void CertificateWatch::use(Loaded loaded) {
   host_.log(LogLevel::kInfo, base::concat("TLS certificates loaded: serial ", own.serial,
                                           " is valid until ", utc_text(own.expires_at_s)));
   if (!current_.contexts->distrust.empty()) {
-    host_.log(
-        LogLevel::kWarning,
-        base::concat(
-            "this node's own authorities refuse its certificate, and so may the other nodes: ",
-            current_.contexts->distrust));
+    host_.log(LogLevel::kWarning, base::concat("this node's CA certificates do not verify its own "
+                                               "certificate, so other nodes may refuse it: ",
+                                               current_.contexts->distrust));
   }
   warn_of_expiry();
 }

@@ -18,7 +18,9 @@ TEST_F(PeerLinkTest, AnAnswerOfAnEarlierHandshakeProvesNothing) {
   dial();
   challenge();
   link.received(recorded);
-  EXPECT_EQ(link.last_error(), "its answer does not prove the cluster's secret");
+  EXPECT_EQ(link.last_error(),
+            "its answer does not prove the cluster's secret: check its cluster-secret, and which "
+            "server has that address");
 }
 
 TEST_F(PeerLinkTest, OnlyARefusalWithAProofIsReported) {

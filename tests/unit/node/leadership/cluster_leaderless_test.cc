@@ -36,8 +36,9 @@ TEST_F(LeaderlessTest, AnAlarmNamesTheVotersThatAreSilent) {
   run_ms(4500);
   EXPECT_EQ(lines_with(last, "ALARM"), 0);
   run_ms(2000);
-  EXPECT_THAT(last.host.log_lines,
-              Contains("ALARM: no leader heard of for 5 s; silent voters:" + gone));
+  EXPECT_THAT(last.host.log_lines, Contains("ALARM: no leader for 5 s: check the other nodes and "
+                                            "the network. Voters that do not answer:" +
+                                            gone));
   run_ms(20'000);
   EXPECT_EQ(lines_with(last, "ALARM"), 1);
 
@@ -57,7 +58,10 @@ TEST_F(LeaderlessTest, VotersThatAnswerAreNotNamed) {
   held.push_back({other.id, deaf.id});
   run_ms(7000);
   const auto alarm = [](const std::string& silent) {
-    return Contains("ALARM: no leader heard of for 5 s; silent voters: " + silent);
+    return Contains(
+        "ALARM: no leader for 5 s: check the other nodes and the network. Voters that do not "
+        "answer: " +
+        silent);
   };
   EXPECT_THAT(other.host.log_lines, alarm(std::to_string(gone.value())));
   EXPECT_THAT(deaf.host.log_lines,

@@ -138,7 +138,7 @@ TEST_F(PeerLinkTest, AnErrorOrNonsenseForAnAnswerIsAFailure) {
   EXPECT_EQ(link.last_error(), "it refuses: \"NOAUTH wrong cluster secret\"");
   dial();
   link.received("+OK\r\n");
-  EXPECT_THAT(std::string(link.last_error()), HasSubstr("its answer to HELLO is none"));
+  EXPECT_THAT(std::string(link.last_error()), HasSubstr("its answer to HELLO is invalid"));
   dial();
   link.received("HTTP/1.1 400 Bad Request\r\n");
   EXPECT_THAT(std::string(link.last_error()), HasSubstr("not RESP"));

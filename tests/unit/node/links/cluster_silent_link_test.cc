@@ -60,7 +60,7 @@ TEST_F(SilentLinkTest, APausedFollowerGetsTheMessagesThatWaitedForIt) {
   members.push_back(std::move(paused));
   run_ms(1000);
   EXPECT_EQ(listener.take(), message("m"));
-  EXPECT_FALSE(has_logged(*asked, "nothing arrives from it"));
+  EXPECT_FALSE(has_logged(*asked, "it has stopped answering"));
 }
 
 }  // namespace

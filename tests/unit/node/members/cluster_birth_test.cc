@@ -306,7 +306,8 @@ TEST(BirthTest, ANodeConfiguredWithOtherPeersIsRefused) {
   EXPECT_NE(world.incarnation(1), kUnborn);
   EXPECT_EQ(world.incarnation(2), kUnborn);
   EXPECT_EQ(std::string(world.last_refusal.message()),
-            "peers 1 2 3 4 are configured here, 1 2 where the cluster was founded");
+            "peers 1 2 3 4 are configured here, 1 2 where the cluster was founded: give all nodes "
+            "the same peers");
 }
 
 TEST(BirthTest, ADamagedOfferIsRefused) {

@@ -111,7 +111,8 @@ TEST_F(GrowthTest, ANodeWithOtherDataKeepsItAndDoesNotJoin) {
   Member& second = start_standalone(2);
   EXPECT_EQ(say(second, {"SET", "k", "other"}), kOk);
   restart(second, "test", "secret", kPeers);
-  EXPECT_THAT(second.host.log_lines, Contains(HasSubstr("a new member needs an empty directory")));
+  EXPECT_THAT(second.host.log_lines,
+              Contains(HasSubstr("to join a cluster, start it with an empty directory")));
   EXPECT_EQ(configure(), kOk);
   EXPECT_EQ(add(), kOk);
   run_ms(1000);

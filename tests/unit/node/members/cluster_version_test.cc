@@ -281,8 +281,9 @@ TEST_F(VersionTest, AFailedWriteOfTheVersionIsTriedAgain) {
     return absl::ResourceExhaustedError("full");
   });
   EXPECT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}), kOk);
-  EXPECT_THAT(full.host.log_lines,
-              Contains("version 2 cannot be noted in the data directory: full"));
+  EXPECT_THAT(
+      full.host.log_lines,
+      Contains("version 2 cannot be saved in the data directory, so the upgrade waits: full"));
   EXPECT_EQ(directory_version(full), 2u);
 }
 

@@ -95,8 +95,10 @@ TEST_F(MemoryBudgetTest, ABackupLetsFlushedKeysGoAndSaysWhy) {
     tick_with_heap(70);
   }
   EXPECT_EQ(take(asking), kOk);
-  EXPECT_THAT(host.log_lines,
-              testing::Contains("backup /backup: its keys had to be freed, begun again"));
+  EXPECT_THAT(
+      host.log_lines,
+      testing::Contains(
+          "backup /backup: it was cancelled to free the memory of its keys; starting again"));
 }
 
 TEST_F(MemoryBudgetTest, KeysThatTheLogFlushesAreFreedWhileItIsReplayed) {

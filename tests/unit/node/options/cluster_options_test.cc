@@ -154,7 +154,7 @@ TEST(ClusterOptionsTest, AnotherPortThanThePeersUseIsOnlyAWarning) {
 TEST(ClusterOptionsTest, MergingWithAMajorityWriteQuorumIsAWarning) {
   Options options = three_nodes();
   options.divergence = "merge";
-  EXPECT_THAT(cluster_warnings(options), ElementsAre(HasSubstr("nothing is merged")));
+  EXPECT_THAT(cluster_warnings(options), ElementsAre(HasSubstr("divergence merge has no effect")));
   options.write_quorum = "1";
   EXPECT_THAT(cluster_warnings(options), IsEmpty());
 }

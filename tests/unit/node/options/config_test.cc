@@ -67,7 +67,8 @@ TEST_F(ConfigCommands, AFixedParameterMayBeSetToItsOwnValue) {
 TEST_F(ConfigCommands, WhatHasNoMeaningHereIsTakenAsInAFileAndLogged) {
   EXPECT_EQ(run({"CONFIG", "SET", "rdbchecksum", "no", "timeout", "10"}), kOk);
   EXPECT_EQ(options.values().timeout_s, 10);
-  EXPECT_THAT(host.log_lines.back(), testing::EndsWith("CONFIG SET: no meaning here: rdbchecksum"));
+  EXPECT_THAT(host.log_lines.back(),
+              testing::EndsWith("CONFIG SET: this option has no effect in kvorum: rdbchecksum"));
   EXPECT_THAT(run({"CONFIG", "SET", "masterauht", "x"}), StartsWith("-ERR Unknown option"));
   EXPECT_THAT(run({"CONFIG", "SET", "cluster-replica-no-failover", "yes"}),
               HasSubstr("has no such setting"));

@@ -223,7 +223,7 @@ TEST_F(BackupTest, ABackupWhoseRecordsWereUndoneIsTakenAgain) {
   host.disk.set_fault(nullptr);
   EXPECT_EQ(answer(session), "+OK\r\n");
   EXPECT_THAT(host.log_lines,
-              testing::Contains("backup /backup: records in it were undone, begun again"));
+              testing::Contains("backup /backup: writes in it were rolled back; starting again"));
   start_on("/backup");
   EXPECT_EQ(run({"GET", "k"}), "$4\r\nkept\r\n");
 }

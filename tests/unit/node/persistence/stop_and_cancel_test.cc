@@ -60,15 +60,15 @@ TEST_F(CancelledSnapshot, TheLogNamesOnlyTheDumpIfTheSnapshotIsDone) {
   }
   cancel();
   EXPECT_EQ(snapshots_in_the_end(), 1U);
-  EXPECT_THAT(host.log_lines, Contains(StartsWith("the dump is given up")));
-  EXPECT_THAT(host.log_lines, Not(Contains(StartsWith("the snapshot is given up"))));
+  EXPECT_THAT(host.log_lines, Contains(StartsWith("the dump was cancelled")));
+  EXPECT_THAT(host.log_lines, Not(Contains(StartsWith("the snapshot was cancelled"))));
 }
 
 TEST_F(CancelledSnapshot, TheLogNamesOnlyTheSnapshotIfThereIsNoDump) {
   run({"BGREWRITEAOF"});
   cancel();
-  EXPECT_THAT(host.log_lines, Contains(StartsWith("the snapshot is given up")));
-  EXPECT_THAT(host.log_lines, Not(Contains(StartsWith("the dump is given up"))));
+  EXPECT_THAT(host.log_lines, Contains(StartsWith("the snapshot was cancelled")));
+  EXPECT_THAT(host.log_lines, Not(Contains(StartsWith("the dump was cancelled"))));
 }
 
 TEST_F(CancelledSnapshot, SaveAndShutdownSaveDoNotReportSuccess) {
