@@ -9,6 +9,12 @@ namespace {
 
 using Member = ClusterState::Member;
 
+// MEMBER LIST says "lost" of a node that does not answer, which reads as if its data were gone.
+std::string state_in_words(const Member& member) {
+  if (member.state == "lost") return "not answering";
+  return member.state;
+}
+
 const Member* find_member(const ClusterState& cluster, int64_t id) {
   const auto found = std::ranges::find(cluster.members, id, &Member::id);
   return found == cluster.members.end() ? nullptr : &*found;
@@ -22,7 +28,7 @@ std::vector<std::string> unfit_nodes(const ClusterState& cluster, const PeerList
     if (member != nullptr && member->is_online_voter()) continue;
     phrases.push_back(base::concat("node ", id, " is ",
                                    member == nullptr           ? "not a member"
-                                   : member->state != "online" ? member->state
+                                   : member->state != "online" ? state_in_words(*member)
                                                                : "not yet a voter"));
   }
   return phrases;
@@ -105,7 +111,7 @@ absl::Status check_restarts(const ClusterState& cluster) {
   for (const Member& member : cluster.members) {
     if (member.role == "learner" || member.is_online_voter() || member.id > last_online) continue;
     --remaining;
-    reasons += base::concat("; node ", member.id, " is ", member.state);
+    reasons += base::concat("; node ", member.id, " is ", state_in_words(member));
   }
   const bool majority = remaining > voters / 2;
   if (reasons.empty()) return absl::OkStatus();

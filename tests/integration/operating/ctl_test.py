@@ -34,10 +34,10 @@ class Members(ContainerTest):
         self.nodes[2].stop()
         wait_for(lambda: str(self.nodes[0].ask("MEMBER", "LIST")).count("lost") == 2,
                  "two are lost")
-        self.assertIn("node 2 is lost; node 3 is lost",
+        self.assertIn("node 2 is not answering; node 3 is not answering",
                       self.ctl("members", "--timeout", "2", self.peer_list(3), code=1))
         self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 5)
-        self.assertIn("node 2 is lost", self.ctl("check", "--timeout", "0", code=1))
+        self.assertIn("node 2 is not answering", self.ctl("check", "--timeout", "0", code=1))
 
     def test_a_list_that_is_too_short_adds_no_node(self):
         self.make_nodes(4, "--write-quorum", "3")
@@ -60,7 +60,7 @@ class Members(ContainerTest):
         self.run_first(3)
         self.nodes[0].stop()
         wait_for(lambda: "lost" in str(self.nodes[1].ask("MEMBER", "LIST")), "one is lost")
-        self.assertIn("would leave no majority; node 1 is lost",
+        self.assertIn("would leave no majority; node 1 is not answering",
                       self.ctl("members", "--timeout", "2", self.peer_list(3), code=1))
         wrong_login = ["--user", "nobody", "--timeout", "0"]
         self.assertIn("WRONGPASS", self.ctl("members", *wrong_login, self.peer_list(3), code=1))
@@ -88,7 +88,7 @@ class Members(ContainerTest):
         self.run_first(5)
         self.nodes[0].stop()
         wait_for(lambda: "lost" in str(self.nodes[1].ask("MEMBER", "LIST")), "one is lost")
-        self.assertIn("would leave no write quorum; node 1 is lost",
+        self.assertIn("would leave no write quorum; node 1 is not answering",
                       self.ctl("members", "--timeout", "2", self.peer_list(5), code=1))
 
     def test_restarts_after_a_shrink_count_only_the_nodes_that_stay(self):

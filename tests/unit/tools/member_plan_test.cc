@@ -60,7 +60,7 @@ TEST(MemberPlanTest, ARefusalNamesItsCause) {
   EXPECT_EQ(
       next_step("Ldcvv", 3),
       "no node is removed: of the 3 nodes that would remain, 2 must be reachable and have the "
-      "data; node 2 is lost; node 3 is not yet a voter");
+      "data; node 2 is not answering; node 3 is not yet a voter");
   EXPECT_THAT(next_step("Lvvvv", 3, 4), HasSubstr("need 4 voters, and 3 would remain"));
   EXPECT_THAT(next_step("Lvdvv", 3, 3), HasSubstr("3 must be reachable"));
   EXPECT_THAT(next_step("Lvv", 1), HasSubstr("cannot shrink to one node"));
@@ -78,7 +78,7 @@ TEST(MemberPlanTest, RestartsWaitOnlyForNodesThatWouldCostTheMajority) {
     EXPECT_TRUE(check_restarts(cluster_of(letters)).ok()) << letters;
   }
   EXPECT_EQ(check_restarts(cluster_of("dLv")).message(),
-            "a restart of node 3 would leave no majority; node 1 is lost");
+            "a restart of node 3 would leave no majority; node 1 is not answering");
   EXPECT_FALSE(check_restarts(cluster_of("dLdvv")).ok());
 }
 
