@@ -90,7 +90,8 @@ absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderK
                           base::Progress& progress) {
   if (storage::loads_source(keyspace)) {
     return absl::FailedPreconditionError(
-        "at that point the data is only a part of a source's copy");
+        "at that point the copy from the migration's source was not complete: choose another "
+        "moment");
   }
   ExportedEntries entries(keyspace, scratch);
   storage::RdbWriter writer(reader);

@@ -475,9 +475,9 @@ int Tool::restore_or_export() {
                           " and ", done->records, " records"));
   if (!done->history.empty()) print_line("the history was " + done->history);
   if (done->commit < done->position.lsn) {
-    print_line(base::concat("the log calls only lsn ", done->commit.value(),
-                            " and what is before committed; what is after may never have been "
-                            "answered"));
+    print_line(base::concat("the log marks records as committed only up to lsn ",
+                            done->commit.value(),
+                            "; later writes may never have been acknowledged"));
   }
   return kGood;
 }

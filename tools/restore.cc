@@ -88,13 +88,13 @@ absl::Status Restore::identify() {
   identity_ = *identity;
   if (!is_member(identity_)) {
     return absl::FailedPreconditionError(
-        base::concat(options_.from, ": never a member of a cluster; there is nothing in it"));
+        base::concat(options_.from, ": has no data, as its node never joined a cluster"));
   }
   const std::string birth = storage::join_path(options_.from, kBirthName);
   alone_ = absl::IsNotFound(files_.open(birth, storage::OpenMode::kRead).status());
   if (alone_ && options_.rejoin) {
-    return absl::FailedPreconditionError(base::concat(
-        options_.from, ": of a node alone; there is no cluster that it could come back to"));
+    return absl::FailedPreconditionError(
+        base::concat(options_.from, ": belongs to a standalone node, so --rejoin does not apply"));
   }
   return absl::OkStatus();
 }
@@ -142,7 +142,7 @@ absl::Status Restore::load() {
   if (alone_) report_.commit = report_.position.lsn;
   if (report_.position.lsn == storage::Lsn{0}) {
     return absl::NotFoundError(
-        base::concat(options_.from, ": nothing happened until ", options_.until.text()));
+        base::concat(options_.from, ": has no record up to ", options_.until.text()));
   }
   return absl::OkStatus();
 }

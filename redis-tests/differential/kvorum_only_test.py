@@ -73,7 +73,7 @@ def client_consistency(player: Player) -> Optional[str]:
                 '-"ERR the consistency must be LINEARIZABLE, SESSION or PREFIX"'
             ),
             f"CLIENT TOKEN {token}": '+"OK"',
-            "CLIENT TOKEN x": '-"ERR this is no token that CLIENT TOKEN has given"',
+            "CLIENT TOKEN x": '-"ERR invalid token: use one that CLIENT TOKEN has returned"',
             # As redis-server answers CLIENT PAUSE 1 ALL x.
             "CLIENT TOKEN x y": (
                 "-\"ERR unknown subcommand or wrong number of arguments for 'TOKEN'. "

@@ -90,7 +90,7 @@ class ClusterAdapter final : public ClusterOwner {
   }
   std::string how_to_upgrade() override {
     const std::string members = cluster_.versions().held_back_by(cluster_.membership());
-    if (members.empty()) return "say MEMBER UPGRADE";
+    if (members.empty()) return "send MEMBER UPGRADE";
     return base::concat("MEMBER UPGRADE is held back by ", members);
   }
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
@@ -246,13 +246,13 @@ Placement ClusterAdapter::catch_up(Session& session) {
     case Route::kBehind:
       return {Kind::kRefused,
               {RefusalKind::kTryAgain,
-               "This node is behind, and cannot tell whether the user's rights still hold. "
+               "This node is behind, and cannot tell whether the user's permissions have changed. "
                "Ask again."}};
     default:
-      return {Kind::kRefused,
-              {RefusalKind::kNoLeader,
-               "Without a leader this node cannot tell whether the user's rights still "
-               "hold"}};
+      return {
+          Kind::kRefused,
+          {RefusalKind::kNoLeader,
+           "Without a leader this node cannot tell whether the user's permissions have changed"}};
   }
 }
 
@@ -353,7 +353,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kBehind:
       return {Kind::kRefused,
               {RefusalKind::kTryAgain,
-               "What the read has to see has not come to this node in time. Ask again."}};
+               "This node did not catch up with the leader in time for this read. Ask again."}};
     case Route::kLeaderless:
       break;
   }

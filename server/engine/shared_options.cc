@@ -222,7 +222,8 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
     return error;
   // It acts at this node, and the other options may go to the leader.
   for (size_t i = 2; arguments.size() > 4 && i < arguments.size(); i += 2) {
-    if (is_word(arguments[i], "keep-lsn")) return config_set_failure("keep-lsn", "set it alone");
+    if (is_word(arguments[i], "keep-lsn"))
+      return config_set_failure("keep-lsn", "set it in a CONFIG SET without other options");
   }
   const ClusterStatus& cluster = node_.cluster_status();
   // Only this node's value would change, and the log may be about to replace that.
@@ -290,7 +291,8 @@ std::string SharedOptions::set_own(const OptionValues& changes) {
   if (const auto asked = lasting.extract("keep-lsn"); !asked.empty() && asked.mapped() != "0") {
     const storage::Lsn lsn{base::parse_integer<uint64_t>(asked.mapped()).value_or(0)};
     if (node_.options().values().keep_moments_for_s == 0)
-      return config_set_failure("keep-lsn", "keep-moments-for is 0, so this node keeps no moment");
+      return config_set_failure(
+          "keep-lsn", "keep-moments-for is 0, so this node keeps no earlier data for recovery");
     if (!node_.cluster_status().started || !node_.persistence().keep_moment(lsn))
       return base::concat("NOLSN This node does not have the data of lsn ", lsn.value());
   }

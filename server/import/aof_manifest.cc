@@ -37,7 +37,7 @@ std::string_view parse_manifest_line(std::string line, ManifestEntry& entry) {
   if (entry.file.find_first_of(std::string_view("/\0", 2)) != std::string::npos) {
     return "a path in place of a file's name";
   }
-  if (entry.type != "b" && entry.type != "i" && entry.type != "h") return "no known type";
+  if (entry.type != "b" && entry.type != "i" && entry.type != "h") return "unknown file type";
   return {};
 }
 

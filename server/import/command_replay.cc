@@ -75,7 +75,7 @@ absl::Status CommandReplay::cannot_take(std::string_view why, bool may_skip) {
   const std::string name = shown_text(base::upper(reader_.arguments()[0].substr(0, kMaxNameBytes)));
   const auto describe = [&] {
     return base::concat(path_, ": offset ", reader_.offset(), ": ", name,
-                        " cannot be taken: ", shown_text(why));
+                        " cannot be imported: ", shown_text(why));
   };
   if (!may_skip) return absl::FailedPreconditionError(describe());
   if (!rules_.skip_unsupported) {

@@ -78,7 +78,7 @@ absl::StatusOr<ImportSource> source_in(storage::FileSystem& files, const std::st
   }
   if (found.size() > 1) {
     return absl::FailedPreconditionError(base::concat(directory, ": has both ", found[0], " and ",
-                                                      found[1], "; name the one that counts"));
+                                                      found[1], "; name the one to import"));
   }
   return source_at(files, found.front());
 }

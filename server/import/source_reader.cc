@@ -217,14 +217,14 @@ absl::Status SourceReader::read_behind_dump(const Part& part) {
   const uint64_t end = input.offset();
   if (report_.facts.unchecked || storage::RdbReader::recognizes(rest)) {
     return absl::DataLossError(
-        base::concat(part.name, ": offset ", end, ": there is more behind the end"));
+        base::concat(part.name, ": offset ", end, ": unexpected data after the end of the dump"));
   }
   // All of it, as gzip's checksum comes last.
   while (!input.peek(1).empty() && input.skip(input.peek(1).size())) {
   }
   if (!input.status().ok()) return input.status_in(part.name);
   report_.warn(base::concat(part.name, ": offset ", end, ": the ", input.offset() - end,
-                            " bytes behind the end are left out"));
+                            " bytes after the end of the dump are left out"));
   return absl::OkStatus();
 }
 

@@ -150,7 +150,7 @@ bool RdbInput::take_string_head(Encoding& encoding, uint64_t& length) {
   encoding = Encoding::kPlain;
   if (first < kEncodedString) return take_length_after(first, length);
   const uint8_t kind = first - kEncodedString;
-  if (kind > 3) return refuse("a string in an encoding that nobody has defined");
+  if (kind > 3) return refuse("a string in an unknown encoding");
   encoding = static_cast<Encoding>(kind + 1);
   return true;
 }

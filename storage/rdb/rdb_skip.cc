@@ -41,7 +41,7 @@ bool skip_module_parts(RdbInput& input) {
         skipped = input.skip_string();
         break;
       default:
-        return input.refuse("a module's value with a part that nobody has defined");
+        return input.refuse("a module's value with a part of an unknown type");
     }
     if (!skipped) return false;
   }

@@ -64,7 +64,7 @@ bool RowBuilder::add_row(const Row& row) {
 }
 
 bool RowBuilder::finish() {
-  if (held_count_ != 0) return refuse("a name without what belongs to it");
+  if (held_count_ != 0) return refuse("a field or member without its value, score or expiry");
   return !has_duplicates() || refuse("the same name twice");
 }
 

@@ -67,7 +67,7 @@ absl::Status ArchiveRestore::begin_with_snapshot(const ArchivePoint& point) {
   const auto span = std::ranges::find(spans, point.span);
   return absl::DataLossError(base::concat(
       report_.passed_over.front(),
-      span == spans.begin() ? "; there is no sound snapshot before it"
+      span == spans.begin() ? "; there is no undamaged snapshot before it"
                             : last_whole_text(span[-1]->last().lsn, span[-1]->last_ms())));
 }
 

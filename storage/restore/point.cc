@@ -123,7 +123,7 @@ absl::StatusOr<Point> parse_point(std::string_view text) {
   if (point.lsn.has_value() || point.unix_ms.has_value()) return point;
   return absl::InvalidArgumentError(
       base::concat("'", text,
-                   "' is no point of a log: give an lsn, a time with its zone as "
+                   "' is not an lsn or a time: give an lsn, a time with its zone as "
                    "2026-11-21T10:00:00Z, or Unix milliseconds"));
 }
 

@@ -26,7 +26,7 @@ absl::Status SnapshotChecker::check(const SnapshotBlock& block,
     const uint64_t offset = block.end_offset - in_memory.size() - in_file.size();
     const bool whole = file ? take_entry(in_file, entry, buffer) : take_entry(in_memory, entry);
     if (whole && entry.fields.stamp.hlc > info_.hlc) {
-      return damaged(offset, "an entry newer than the cut");
+      return damaged(offset, "an entry newer than the snapshot");
     }
     const bool is_new = whole && take(entry);
     if (file && !file->status().ok()) {

@@ -283,7 +283,8 @@ TEST_F(ScenarioMergeTest, AReplacedWriteIsOfUnknownOutcome) {
       [this] { return story_.leader() != 0 && story_.leader() != old_; }, 2'000'000));
   story_.reconnect();
   const std::string answer = client.ask({"PING"}, 5000);
-  EXPECT_TRUE(answer.starts_with("-TIMEOUT The leader changed and is offered")) << answer;
+  EXPECT_TRUE(answer.starts_with("-TIMEOUT The leader changed, and the new leader may still merge"))
+      << answer;
   story_.run_ms(1000);
   expect_everywhere("key", "cut off");
 }

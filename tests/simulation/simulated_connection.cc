@@ -69,7 +69,7 @@ void SimulatedConnection::execute_buffered() {
       }
     }
     if (peer_limits_ && !base::equal_ignoring_case(parser_.arguments()[0], "replconf")) {
-      node.protocol_error(*session_, "Protocol error: a node says nothing but REPLCONF");
+      node.protocol_error(*session_, "Protocol error: a node may send only REPLCONF");
       break;
     }
     if (node.execute(*session_, parser_.arguments()) == server::Execution::kComeAgain) {

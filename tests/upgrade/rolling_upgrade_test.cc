@@ -196,7 +196,7 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
   EXPECT_NE(before, newest);
   EXPECT_EQ(before, std::to_string(earlier_version_));
   EXPECT_TRUE(all_have(before)) << cluster_->logs();
-  expect_new_types_refused(2, "say MEMBER UPGRADE");
+  expect_new_types_refused(2, "send MEMBER UPGRADE");
   EXPECT_EQ(cluster_->ask(2, {"MEMBER", "UPGRADE"}), "OK") << cluster_->logs();
   EXPECT_TRUE(all_have(newest)) << cluster_->logs();
   write_new_types(2);

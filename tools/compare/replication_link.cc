@@ -46,8 +46,8 @@ void ReplicationLink::check() {
   }
   if (!is_replica(of_copy, copy_is_kvorum_)) {
     return copy_.fail(is_replica(of_source, source_is_kvorum_)
-                          ? "it follows nobody, but the source does: name the source first"
-                          : "it follows nobody: send it REPLICAOF first");
+                          ? "it is not a replica, but the source is: swap the two addresses"
+                          : "it is not a replica: send it REPLICAOF first");
   }
   if (of_copy["source_phase"] == "loading" || of_copy["master_sync_in_progress"] == "1" ||
       (!copy_is_kvorum_ && of_copy["master_link_status"] != "up")) {
@@ -110,8 +110,8 @@ void ReplicationLink::wait_for_copy(const std::function<void()>& meanwhile) {
     if (Clock::now() - moved_at >= timeout_) {
       const std::string trouble = copy_.info("replication")["source_trouble"];
       return copy_.fail(base::concat(
-          "it has stood still for ", timeout_.count(), " s at offset ", reached, " of ", wanted,
-          trouble.empty() ? "; see its INFO replication" : ": " + shown(trouble)));
+          "it has made no progress for ", timeout_.count(), " s at offset ", reached, " of ",
+          wanted, trouble.empty() ? "; see its INFO replication" : ": " + shown(trouble)));
     }
     meanwhile();
     std::this_thread::sleep_for(pause);

@@ -170,7 +170,8 @@ absl::Status recover_keys(const storage::RestoredData& data, const RecoverOption
   const storage::Keyspace& keyspace = *data.keyspace;
   if (storage::loads_source(keyspace)) {
     return absl::FailedPreconditionError(
-        "at that point the data is only a part of a source's copy");
+        "at that point the copy from the migration's source was not complete: choose another "
+        "moment");
   }
   const auto moment_ms = static_cast<storage::ExpiryMs>(data.report.unix_ms);
   const EntriesByDatabase chosen = choose_keys(keyspace, options.keys, moment_ms, counts);

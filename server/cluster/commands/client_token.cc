@@ -49,7 +49,8 @@ void give_token(CommandContext& context, bool (*reply_token)(Node&, Session&)) {
       node.clock().monotonic_us() + node.options().values().write_timeout_ms * int64_t{1000};
   const auto give_up = [](Session& session) {
     session.writer().error(
-        "TRYAGAIN What this connection has seen was not confirmed in time. Ask again.");
+        "TRYAGAIN The writes that this connection has seen were not committed in time for a token. "
+        "Ask again.");
   };
   blocked->try_finish = [&node, reply_token, give_up](Session& session) {
     if (reply_token(node, session)) return true;
@@ -65,7 +66,9 @@ void take_cluster_token(CommandContext& context, std::string_view token) {
   if (!position.ok()) {
     context.reply.error(base::concat("ERR ", position.status().message()));
   } else if (contradicts(context.node, *position)) {
-    context.reply.error("ERR the token is of another history of this cluster");
+    context.reply.error(
+        "ERR the token is of another history of this cluster: it names a write that was lost or "
+        "rolled back");
   } else {
     context.session.reads.see(*position);
     context.reply.ok();

@@ -69,7 +69,8 @@ bool may_overwrite_file(CommandContext& context, bool of_users) {
   const SettingKind kind = of_users ? kUserSettings : kOptionSettings;
   if (!cluster_of(context.node).file_edits().has_pending(kind)) return true;
   context.reply.error(
-      "TRYAGAIN The file has an edit that the cluster has not taken yet, and that would be lost");
+      "TRYAGAIN The file has an edit that the cluster has not applied yet, and saving would "
+      "overwrite it");
   return false;
 }
 

@@ -198,9 +198,9 @@ void member_upgrade_command(CommandContext& context) {
     return go_on_with_upgrade(node, reply, begun);
   };
   blocked->on_timeout = [&node](Session& session) {
-    session.writer().error(base::concat("TIMEOUT version ", node.host().newest_version(),
-                                        " is not in force yet. Ask again: it is as soon as every "
-                                        "member has noted it (INFO quorum)"));
+    session.writer().error(base::concat(
+        "TIMEOUT version ", node.host().newest_version(),
+        " is not in force yet, as not every member has saved it. Ask again, or see INFO quorum"));
   };
   node.waits().block(context.session, std::move(blocked));
 }

@@ -68,7 +68,7 @@ constexpr std::string_view kCannotLead = "ERR this node cannot become the leader
 
 // Empty: it can ask the leader to hand over.
 std::string_view why_not_take_over(Cluster& cluster, const Session& session) {
-  if (session.inside.any()) return "a transaction cannot wait for that";
+  if (session.inside.any()) return "the command is inside a transaction";
   if (!cluster.replica().is_voter()) return "it is not a voter";
   if (cluster.ready_link(cluster.leader()) == nullptr) return "it is not connected to a leader";
   if (cluster.requests().link_to(cluster.leader()) == nullptr) {

@@ -15,8 +15,7 @@ constexpr int kMaxLosses = 3;
 constexpr std::string_view kLostTooOften =
     "CLUSTERDOWN The leader was lost each time this command was sent; it has had no effect";
 constexpr std::string_view kLostWhileBusy =
-    "CLUSTERDOWN The leader was lost after this script had been under way for long; it has had no "
-    "effect";
+    "CLUSTERDOWN The leader was lost while this long script was running; it has had no effect";
 
 }  // namespace
 

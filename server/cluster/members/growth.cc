@@ -29,7 +29,8 @@ absl::StatusOr<replication::Membership> first_membership(const Options& options,
     return absl::FailedPreconditionError(base::concat(
         "this is a standalone node; before it can grow, CONFIG SET has to give it ", missing));
   }
-  if (!lists_itself(options)) return absl::FailedPreconditionError("peers lacks this node");
+  if (!lists_itself(options))
+    return absl::FailedPreconditionError("the option peers does not list this node");
   const replication::Membership configured = configured_membership(options);
   if (configured.write_quorum.needed(1) > 1) {
     return absl::FailedPreconditionError(

@@ -196,7 +196,7 @@ absl::Status Handshake::check_unknown_node(const peer::Hello& theirs) const {
   }
   if (theirs.incarnation == kNoIncarnation) {
     return absl::FailedPreconditionError(
-        base::concat("node id ", id, " is no member: MEMBER ADD lets it in"));
+        base::concat("node id ", id, " is not a member: add it with MEMBER ADD"));
   }
   // The leader that this node follows is a member, even if that membership has not arrived here
   // yet.
@@ -204,7 +204,8 @@ absl::Status Handshake::check_unknown_node(const peer::Hello& theirs) const {
     return absl::OkStatus();
   }
   if (!cluster_.started() || !cluster_.replica().membership_committed()) {
-    return absl::FailedPreconditionError(base::concat("node id ", id, " is perhaps no member"));
+    return absl::FailedPreconditionError(
+        base::concat("node id ", id, " is not known here as a member"));
   }
   return absl::NotFoundError(base::concat("node id ", id, " is no member of the cluster"));
 }

@@ -116,12 +116,14 @@ void client_pause_command(CommandContext& context) {
 void client_quorum_command(CommandContext& context) {
   const auto quorum = replication::WriteQuorum::parse(base::lower(context.arguments[2]));
   if (!quorum.has_value()) {
-    context.reply.error("ERR the quorum must be a number from 1, MAJORITY or ALL");
+    context.reply.error("ERR the quorum must be a positive number, MAJORITY or ALL");
     return;
   }
   const size_t voters = context.node.cluster_status().voters;
   if (quorum->needed(voters) > voters) {
-    context.reply.error(base::concat("ERR the cluster has ", voters, " voters"));
+    context.reply.error(base::concat("ERR a quorum of ", quorum->text(),
+                                     " cannot be reached: the cluster has only ", voters,
+                                     voters == 1 ? " voter" : " voters"));
     return;
   }
   context.session.settings.write_quorum = *quorum;

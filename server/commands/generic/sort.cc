@@ -193,8 +193,8 @@ bool sort_replayed(CommandContext& context, const SortOptions& options, ValueTyp
   sort_range(options, elements, 0, elements.size());
   return !replays_source(context.node) || !ties_show(context, options, elements, begin, end) ||
          fail_with(context,
-                   "ERR with BY and ALPHA, only the source knows the order of members with equal "
-                   "weights");
+                   "ERR cannot replay the source's SORT: with BY and ALPHA, the order of members "
+                   "with equal weights is undefined");
 }
 
 std::vector<Sorted> load_elements(const Elements& elements, uint64_t rank, uint64_t count) {

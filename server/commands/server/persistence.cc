@@ -51,7 +51,7 @@ void save_command(CommandContext& context) {
     if (dumps ? persistence.dump().outcome().ok() : persistence.last_snapshot_written()) {
       session.writer().ok();
     } else if (!persistence.last_snapshot_written()) {
-      session.writer().error("ERR the snapshot could not be written, the log says why");
+      session.writer().error("ERR the snapshot could not be written: see the server log");
     } else {
       session.writer().error(base::concat("ERR the dump could not be written: ",
                                           persistence.dump().outcome().message()));

@@ -141,8 +141,8 @@ bool check_source_limits(CommandContext& context, const Elements& elements,
       const bool behind = is_behind(place.row().name, cut);
       if (passed && !behind) {
         return fail_with(context,
-                         "ERR the scores differ, so the names are out of order, and only the "
-                         "source knows which it has found");
+                         "ERR cannot replay the source's command: the scores differ, so the order "
+                         "of names is undefined");
       }
       passed = behind;
     }

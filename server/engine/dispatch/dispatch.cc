@@ -46,8 +46,8 @@ using storage::Position;
 namespace {
 
 constexpr std::string_view kExpiredUnlogged =
-    "TRYAGAIN An expired key was met, the disk is full, and leadership is being handed over. Ask "
-    "again.";
+    "TRYAGAIN An expired key cannot be deleted, as the disk is full; leadership is being handed "
+    "over. Ask again.";
 
 bool runs_scripts(Node& node, const Session& session, const Invocation& call) {
   return has_flag(session, without_request_id(node.commands(), session, call).command,

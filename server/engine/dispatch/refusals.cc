@@ -199,7 +199,7 @@ constexpr RefusalRule kRefusals[] = {
               !a.node.access().users().in_log();
      },
      {RefusalKind::kTryAgain,
-      "The users of this node are not in the log yet: give the leader the same ones"}},
+      "The users of this node are not in the log yet: configure the same users at the leader"}},
 
     // The leader does not know this node's users, and would let the script do anything.
     {[](const Attempt& a) {

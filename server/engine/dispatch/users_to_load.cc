@@ -15,7 +15,8 @@ absl::StatusOr<UserRules> users_in_attachment(std::string_view attachment) {
   if (attachment.starts_with('-'))
     return absl::InvalidArgumentError(std::string(attachment.substr(1)));
   std::optional<UserRules> users = unpack_users(attachment.substr(1));
-  if (!users.has_value()) return absl::InvalidArgumentError("the users have arrived damaged");
+  if (!users.has_value())
+    return absl::InvalidArgumentError("the users that were forwarded to the leader are malformed");
   return *std::move(users);
 }
 

@@ -43,7 +43,8 @@ void Dump::step() {
   }
   if (stage_ == Stage::kAwaitsSnapshot) {
     if (persistence_.loads_source()) {
-      outcome_.Update(absl::UnavailableError("the data is only a part of a source's copy"));
+      outcome_.Update(
+          absl::UnavailableError("the copy from the migration's source is not complete yet"));
     }
     if (!persistence_.snapshot_in_progress()) write_file();
   }

@@ -19,14 +19,15 @@ constexpr int64_t kUnauthenticatedOutputLogIntervalUs = 60'000'000;
 constexpr OutputQueue::Errors kDiskFullErrors = {
     "-MISCONF Errors writing to the WAL: No space left on device. The command was not "
     "executed.\r\n",
-    "-TRYAGAIN What was read has been undone: the disk is full. Ask again.\r\n"};
+    "-TRYAGAIN The command read a write that was rolled back: the disk is full. Ask again.\r\n"};
 // Another leader's records replaced those that were waited for: the commands have changed nothing.
 constexpr OutputQueue::Errors kReplacedErrors = {
     "-TRYAGAIN The leader changed and the command was not executed. Ask again.\r\n",
-    "-TRYAGAIN What was read has been undone: the leader changed. Ask again.\r\n"};
+    "-TRYAGAIN The command read a write that was rolled back: the leader changed. Ask again.\r\n"};
 // The same, but the records are offered to that leader, which may merge them.
 constexpr OutputQueue::Errors kOfferedErrors = {
-    "-TIMEOUT The leader changed and is offered the write, to merge it: outcome unknown.\r\n",
+    "-TIMEOUT The leader changed, and the new leader may still merge the write: outcome "
+    "unknown.\r\n",
     kReplacedErrors.read, /*write_may_take_effect=*/true};
 constexpr OutputQueue::Errors kLeadershipLostErrors = {
     "",

@@ -47,7 +47,7 @@ std::string encode_token(const storage::Incarnation& incarnation, storage::Posit
 absl::StatusOr<storage::Position> decode_token(const storage::Incarnation& incarnation,
                                                std::string_view token) {
   const absl::Status no_token =
-      absl::InvalidArgumentError("this is no token that CLIENT TOKEN has given");
+      absl::InvalidArgumentError("invalid token: use one that CLIENT TOKEN has returned");
   constexpr size_t kMaxTokenBytes = 128, kTokenFields = 5;
   const auto fields = base::split(token.substr(0, kMaxTokenBytes), "-");
   if (fields.size() != kTokenFields) return no_token;

@@ -151,8 +151,9 @@ void switch_over(CommandContext& context, std::string_view id, int64_t offset) {
   const SourceState& state = *migration_of(node).source().state();
   if (state.phase != SourcePhase::kFollowing || state.id != id || state.offset != offset) {
     return context.reply.error(
-        base::concat("ERR this cluster does not have all of that server: it is at ", state.id, " ",
-                     state.offset));
+        base::concat("ERR this cluster does not have all writes of that server: its replication id "
+                     "and offset are ",
+                     state.id, " ", state.offset));
   }
   migration_of(node).source().switch_check().ask(state.address);
   feed_old_source(context, offset, node.log().last().lsn, OldSource::kSwitches);

@@ -70,7 +70,7 @@ std::string Source::obstacle(std::string_view address) const {
       keys == 0 ? " keys, but functions" : " keys",
       has_switched ? ". To return to the old server with them, writes must be paused: see "
                      "docs/migrate/migrating.md, Go back"
-                   : ": FLUSHALL and FUNCTION FLUSH, if nobody needs them");
+                   : ": if they are not needed, send FLUSHALL and FUNCTION FLUSH");
 }
 
 // Once the move has stopped or its source is gone, the operator is giving it up, and the Sentinels

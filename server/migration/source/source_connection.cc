@@ -116,7 +116,7 @@ void SourceConnection::judge_history() {
     case SourceHistory::kOurReplica:
       return fail(std::string(kIsOurReplica), kFinal);
     case SourceHistory::kCatchesUp:
-      return fail("it is a replica that has less than this cluster so far");
+      return fail("it is a replica that is still behind this cluster");
     case SourceHistory::kUnrelated:
       return stop("it has restarted, or is another server");
     case SourceHistory::kLacksWrites:
@@ -139,7 +139,7 @@ void SourceConnection::judge_history() {
     case SourceHistory::kPromoted:
       takes_copy_ = allows_new_copy_;
       if (takes_copy_) return;
-      return fail("it has to give a new copy", kFinal);  // only for this link: the next takes it
+      return fail("a new full copy is needed", kFinal);  // only for this link: the next takes it
     case SourceHistory::kBacklogGone:
       return stop("its repl-backlog-size is too small");
   }

@@ -171,7 +171,7 @@ void SourceLink::tick() {
     connection_->tick();
     if (connection_->input_paused() && stalled_us() > kLinkGivenUpUs) {
       lose_connection(
-          {.text = "this node has hung up until it has room for what the source sends"});
+          {.text = "this node has disconnected until it has room for the source's data"});
     }
     return look_at_connection();
   }

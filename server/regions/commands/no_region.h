@@ -16,9 +16,10 @@ namespace kvorum::server {
                                    ? "it has left, and ignores region-join until REGION JOIN"
                                    : regions.obstacle_to_joining();
   context.reply.error(base::concat(
-      "ERR this cluster is no region: ",
-      obstacle.empty() ? "REGION CREATE makes it the first one, region-join a further one"
-                       : obstacle));
+      "ERR this cluster is not a region: ",
+      obstacle.empty()
+          ? "send REGION CREATE to make it the first one, or set region-join to join others"
+          : obstacle));
   return true;
 }
 

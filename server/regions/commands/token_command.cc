@@ -69,7 +69,7 @@ void await_token(CommandContext& context, std::function<bool(Session&)> finish) 
   blocked->try_finish = std::move(finish);
   blocked->on_timeout = [](Session& session) {
     session.writer().error(
-        "TRYAGAIN What the token names has not come to this region in time. Ask again.");
+        "TRYAGAIN The token's writes have not reached this region in time. Ask again.");
   };
   node.waits().block(context.session, std::move(blocked));
 }
@@ -85,7 +85,7 @@ const storage::RegionTable* serving_table(Node& node, Session& session) {
   if (regions.table() != nullptr && regions.refusals().of_all_keys().empty())
     return regions.table();
   session.writer().error(regions.table() == nullptr
-                             ? "ERR the token is of a region, and this cluster is none"
+                             ? "ERR the token is from a region, and this cluster is not a region"
                              : regions.refusals().of_all_keys());
   return nullptr;
 }
@@ -119,7 +119,7 @@ class TokenWait {
     const storage::RegionTable* const table = serving_table(node_, session);
     if (table == nullptr) return true;
     if (federation_ != federation_number(*table)) {
-      session.writer().error("ERR the token is of a region that has nothing to do with this one");
+      session.writer().error("ERR the token is from an unrelated region");
       return true;
     }
     const RecordLog& log = node_.log();
@@ -154,7 +154,7 @@ class TokenWait {
 void take_region_token(CommandContext& context) {
   const std::optional<RegionToken> token = decode_region_token(context.arguments[2]);
   if (!token.has_value())
-    return context.reply.error("ERR this is no token that CLIENT TOKEN has given");
+    return context.reply.error("ERR invalid token: use one that CLIENT TOKEN has returned");
   if (decode_token(context.node.log().disk().identity().incarnation, token->local).ok()) {
     return take_cluster_token(context, token->local);
   }

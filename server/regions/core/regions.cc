@@ -299,7 +299,7 @@ std::string Regions::refusal_without_table(const RegionSession& session) const {
   }
   if (options.region_join.empty()) {
     if (has_quorum) {
-      return "LOADING This cluster has region quorums, and is no region yet: set region-join to "
+      return "LOADING This cluster has region quorums, and is not a region yet: set region-join to "
              "the primary, or run REGION CREATE if there is no other region";
     }
     return has_lost_its_region() ? "LOADING This cluster " + loss_in_words() : "";

@@ -51,7 +51,7 @@ std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
     }
   }
   if (joiner_.has_users && storage::find_users(task_.keyspace()) == nullptr) {
-    return refuse("it has users, and the primary has none to put in their place");
+    return refuse("it has users and the primary has none, so joining would remove them");
   }
   if (const Region* const known = table.find(joiner_.name)) {
     if (known->incarnation != joiner_.incarnation || ledger_.progress().has_joined(known->id) ||

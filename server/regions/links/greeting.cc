@@ -35,8 +35,9 @@ std::optional<link::Refusal> judge_greeting(const storage::RegionTable& table, b
     return refuse(table_committed ? Cause::kRemoved : Cause::kNotYet, "that region was removed");
   }
   if (theirs.id == ours.id) {
-    return refuse(Cause::kOther,
-                  "two clusters are that region, so one is a copy: stop it, or REGION LEAVE there");
+    return refuse(
+        Cause::kOther,
+        "two clusters claim to be that region, so one is a copy: stop it, or REGION LEAVE there");
   }
   if (region->incarnation != theirs.incarnation || region->name != theirs.name) {
     return refuse(Cause::kOther, "another cluster has joined by that name");

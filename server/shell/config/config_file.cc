@@ -167,7 +167,7 @@ absl::Status apply_table(const std::string& file, const toml::table& table, Opti
     if (section == nullptr) {
       return at(
           file, key.source(),
-          base::concat("'", key.str(), "' stands in no section; sections are ", section_list()));
+          base::concat("'", key.str(), "' is outside any section; sections are ", section_list()));
     }
     if (!known_section(key.str())) {
       return at(file, key.source(),

@@ -109,7 +109,7 @@ absl::StatusOr<std::vector<std::string>> SystemConfigFiles::match(
   std::vector<std::string> paths(names.begin(), names.end());
   ::globfree(&found);
   if (result == 0 || result == GLOB_NOMATCH) return paths;
-  return absl::UnavailableError("a directory on the way cannot be read");
+  return absl::UnavailableError("a directory in the path cannot be read");
 }
 
 absl::StatusOr<std::string> SystemConfigFiles::find_directory(const std::string& path) const {

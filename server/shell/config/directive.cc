@@ -41,7 +41,7 @@ absl::Status for_each_directive(std::string_view text, std::string_view file,
       return absl::InvalidArgumentError(base::concat(file, ":", number, ": ", reason));
     };
     if (line.find('\0') != std::string_view::npos) {
-      return error("the line has a zero byte: this is no text, or UTF-16; save it as UTF-8");
+      return error("the line has a zero byte: the file is binary or UTF-16; save it as UTF-8");
     }
     const size_t first = line.find_first_not_of(" \t\r\n\v\f");
     if (first == std::string_view::npos || line[first] == '#') continue;

@@ -21,8 +21,8 @@ constexpr UnsupportedRow kUnsupportedRows[] = {
     {"import-mode", "no", "kvorum cannot hold back expiry and eviction"},
     {"rdma-port", "0", "kvorum has no RDMA"},
     {"sentinel", "",
-     "kvorum is no Sentinel, and needs none: set sentinel-name on every node, and give clients the "
-     "nodes as their Sentinels"},
+     "kvorum does not run as a Sentinel, and needs none: set sentinel-name on every node, and give "
+     "clients the nodes as their Sentinels"},
     {"socket-mark-id", "0",
      "kvorum does not mark its sockets, so rules for the mark would not apply"},
     {"check-system", "", "kvorum has no such test"},

@@ -55,8 +55,10 @@ class RedisRewriter {
       return status;
     // The file has been deleted or edited, or an include now begins at another `dir`.
     if (strict && reader.command_names() != renamed_) {
-      return absl::InvalidArgumentError(base::concat(
-          name_, " is left as it is: it would not have the rename-command lines of the start"));
+      return absl::InvalidArgumentError(
+          base::concat(name_,
+                       " is left as it is: its rename-command lines would differ from those that "
+                       "the node started with"));
     }
     OptionSet differing;
     for (const Option& option : OptionTable::options()) {

@@ -64,7 +64,7 @@ bool most_members_are_foreign(const Cluster& cluster) {
 std::string_view why_region_is_not_ready(Node& node) {
   const std::optional<RegionFigures> region =
       node.region_status().active ? region_figures(node) : std::nullopt;
-  if (!region.has_value() && waits_to_be_region(node)) return "it is no region yet";
+  if (!region.has_value() && waits_to_be_region(node)) return "it is not a region yet";
   if (!region.has_value() || region->state == "member") return {};
   if (region->state == "joining") return "its region is joining";
   if (region->state == "removed") return "its region was removed";

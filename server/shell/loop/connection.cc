@@ -359,7 +359,7 @@ bool Connection::may_execute(resp::Arguments arguments) {
     server_.log_client(LogLevel::kWarning, *session_,
                        base::concat("closed: another ", link != nullptr ? link->noun : "node",
                                     " sent a client's command"));
-    server_.node().protocol_error(*session_, "Protocol error: a node says nothing but REPLCONF");
+    server_.node().protocol_error(*session_, "Protocol error: a node may send only REPLCONF");
     return false;
   }
   if (speaker.kind == Speaker::kGreetingNode || speaker.kind == Speaker::kLink) {

@@ -82,7 +82,7 @@ void OptionWatch::apply_changed_files(const absl::StatusOr<OptionValues>& files)
 std::string OptionWatch::apply(const Option& option, const OptionValues& files) {
   if (!option.changeable || is_shared(option) || is_membership_option(option.name) ||
       node_.shared_options().has_clusters_value(option.name)) {
-    return "it takes a restart";
+    return "this option needs a restart";
   }
   const std::string name(option.name), previous = previous_secret_of(option);
   const std::string before = node_.options().get(option);

@@ -130,9 +130,9 @@ int Server::run(absl::Status& status) {
 absl::Status Server::open() {
   look_at_open_files();
   if (client_room_ == 0) {
-    return absl::ResourceExhaustedError(
-        base::concat("the system allows fewer than ", own_files(options()) + 1,
-                     " open files: too few for the log, the peers and one client"));
+    return absl::ResourceExhaustedError(base::concat(
+        "the system allows fewer than ", own_files(options()) + 1,
+        " open files: too few for the log, the peers and one client; raise ulimit -n"));
   }
   for (const std::string& warning : cluster_warnings(options())) {
     log(LogLevel::kWarning, warning);

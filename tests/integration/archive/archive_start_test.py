@@ -95,7 +95,7 @@ class Standalone(Archives):
         self.write(node, "unwanted")
         self.wait_until_archived()
         self.destroy()
-        self.expect_refusal(node, "is no point of a log", "--restore-until", "yesterday")
+        self.expect_refusal(node, "is not an lsn or a time", "--restore-until", "yesterday")
         self.expect_refusal(node, "the archive ends with lsn", "--restore-until", "1000000")
         self.expect_refusal(node, "--restore-history ", "--restore-history", "other")
         node.command += ["--restore-until", str(self.archived_lsn)]

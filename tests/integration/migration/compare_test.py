@@ -305,10 +305,10 @@ class Mistakes(CompareTest):
         self.check_fails("the copy has to be HOST:PORT", source, "7000")
         self.check_fails("unknown option '--password'", source, copy, "--password=secret")
         self.check_fails("cannot connect: Connection refused", source, f"127.0.0.1:{free_port()}")
-        self.check_fails("it follows nobody: send it REPLICAOF", source, copy)
+        self.check_fails("it is not a replica: send it REPLICAOF", source, copy)
         self.follow(copy, source)
         self.check_fails("the same server", copy, copy)
-        self.check_fails("name the source first", copy, source)
+        self.check_fails("swap the two addresses", copy, source)
         self.check_fails("its data is not from the source", other, copy)
         source.process.send_signal(signal.SIGSTOP)
         self.check_fails("no answer for 1 s", source, copy, "--timeout", 1)
@@ -320,7 +320,7 @@ class Mistakes(CompareTest):
         source.ask_all(["ACL", "SETUSER", "default", "-psync", "-sync"],
                        ["CLIENT", "KILL", "TYPE", "replica"], ["SET", "k", "v"])
         wait_for(lambda: replication(copy)["master_link_status"] == "down", "the link is down")
-        self.check_fails("it has stood still for 2 s", source, copy, "--timeout", 2)
+        self.check_fails("it has made no progress for 2 s", source, copy, "--timeout", 2)
 
     def test_users_passwords_and_tls(self):
         files, ports = self.directory / "tls", (free_port(), free_port())

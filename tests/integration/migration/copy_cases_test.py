@@ -66,7 +66,7 @@ class FromSource(CaseTest):
         self.check_equal(self.copy, self.source)
         self.run_all(self.source, ["SET", "w_a", 2],
                      ["SORT", "s", "BY", "w_*", "ALPHA", "STORE", "tied"])
-        self.wait_for_trouble(self.copy, "only the source knows the order")
+        self.wait_for_trouble(self.copy, "cannot replay the source's SORT")
         self.assertEqual(self.copy.ask("EXISTS", "tied"), 0)
 
     def test_a_group_has_read_as_many_entries_as_at_the_source(self):

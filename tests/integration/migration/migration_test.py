@@ -221,7 +221,7 @@ class Obstacles(MigrationTest):
         node.stop()
         run = subprocess.run([os.environ["KVORUM_WAL"], "export", self.directory / node.name,
                               self.directory / "part.rdb"], capture_output=True, check=False)
-        self.assertIn(b"only a part of a source's copy", run.stderr)
+        self.assertIn(b"the migration's source was not complete", run.stderr)
         self.assertEqual(list(self.directory.glob("part.rdb*")), [])
 
     def test_a_source_that_has_restarted_empty_deletes_nothing(self):

@@ -146,7 +146,7 @@ class Users(Files):
         wait_for(lambda: accepts(first, "admin", "key"), "it takes logins")
         for login in [("app", "old"), ("gone", "pw"), ()]:
             self.assertFalse(accepts(first, *login))
-        with self.assertRaisesRegex(Exception, "has an edit that the cluster has not taken"):
+        with self.assertRaisesRegex(Exception, "has an edit that the cluster has not applied"):
             admin(first, "ACL", "SAVE")
         others[0].start()
         wait_for(lambda: accepts(others[0], "app", "new"), "the edit arrives")

@@ -338,7 +338,7 @@ TEST_F(KvorumWalTest, RestoreRefusesWhatItCannotDo) {
   refused(from + root_ + "/new --until 4", 2, "the log ends with lsn 3, before 4");
   refused(from + root_ + "/new --until 1970-01-01T00:00:00Z", 2,
           "goes back to lsn 1, of 1970-01-01T00:16:40.000Z, and not to 1970-01-01T00:00:00.000Z");
-  refused(from + root_ + "/new --rejoin", 2, "of a node alone");
+  refused(from + root_ + "/new --rejoin", 2, "belongs to a standalone node");
   refused("--from " + root_ + "/nothing --to " + root_ + "/new", 2, "no such directory");
   EXPECT_TRUE(std::filesystem::is_empty(root_ + "/new")) << "and left nothing behind";
   damage(segment_, 1024 + 300);  // in the second record of three

@@ -173,7 +173,7 @@ TEST_F(ArchiveRestoreTest, ADamagedSnapshotIsReplacedByAnEarlierOne) {
   EXPECT_EQ(restore(), "30 keys from 5");
   EXPECT_THAT(report_.passed_over, testing::ElementsAre(HasSubstr(later.name())));
   disk_.flip_bit(path_of(first_snapshot_), 1, 0);
-  EXPECT_THAT(restore(), HasSubstr("there is no sound snapshot before it"));
+  EXPECT_THAT(restore(), HasSubstr("there is no undamaged snapshot before it"));
 }
 
 TEST_F(ArchiveRestoreTest, ANewerFormatIsRefused) {

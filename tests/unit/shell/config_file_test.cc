@@ -88,7 +88,7 @@ TEST(ConfigFileTest, AnUnknownSectionListsTheKnownOnes) {
 }
 
 TEST(ConfigFileTest, AKeyOutsideOfSectionsIsRefused) {
-  EXPECT_NE(error_of("port = 7000\n").find("node.toml:1: 'port' stands in no section"),
+  EXPECT_NE(error_of("port = 7000\n").find("node.toml:1: 'port' is outside any section"),
             std::string::npos);
 }
 

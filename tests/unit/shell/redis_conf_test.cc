@@ -162,7 +162,7 @@ TEST_F(RedisConf, WhatProtectsDataOrAccessIsNeverIgnored) {
     const std::string name = line.substr(0, line.find(' '));
     EXPECT_THAT(start_with("port 1\n" + line), StartsWith("r.conf:2: " + name + ": "));
   }
-  EXPECT_THAT(start({"--sentinel"}), StartsWith("--sentinel: kvorum is no Sentinel"));
+  EXPECT_THAT(start({"--sentinel"}), StartsWith("--sentinel: kvorum does not run as a Sentinel"));
   EXPECT_EQ(start_with("cluster-enabled yes\nemulate-redis-cluster yes\n"), "");
 }
 

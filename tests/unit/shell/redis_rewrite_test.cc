@@ -82,7 +82,8 @@ TEST_F(RedisRewrite, RulesOfFlagsDoNotPileUpOverRestarts) {
 
 TEST_F(RedisRewrite, RenamedCommandsAreNeverLost) {
   const std::string error =
-      "r.conf is left as it is: it would not have the rename-command lines of the start";
+      "r.conf is left as it is: its rename-command lines would differ from those that the node "
+      "started with";
   std::filesystem::create_directory("a");
   std::filesystem::create_directory("b");
   put("a/more.conf", "rename-command FLUSHALL \"\"\n");

@@ -248,7 +248,7 @@ TEST(RdbValue, TheErrorSaysWhereAndWhatIsWrong) {
             "offset 4: a score that is no number");
   EXPECT_EQ(take_of("\x0b\x03\x01\x02\x03"sv), "offset 2: a damaged collection");
   EXPECT_EQ(take_of("\x63"sv), "offset 0: a value of type 99, which is not known");
-  EXPECT_EQ(take_of("\0\xc4"sv), "offset 1: a string in an encoding that nobody has defined");
+  EXPECT_EQ(take_of("\0\xc4"sv), "offset 1: a string in an unknown encoding");
 }
 
 // A few bytes that would become gigabytes.

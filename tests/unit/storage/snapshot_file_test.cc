@@ -168,7 +168,7 @@ TEST_F(SnapshotFileTest, ContradictoryContentsAreRefused) {
 
   blocks = cut();
   blocks[1].bytes[7] = '\x7f';
-  refused(std::move(blocks), "newer than the cut");
+  refused(std::move(blocks), "newer than the snapshot");
 }
 
 TEST_F(SnapshotFileTest, LengthIsCheckedBeforeMemoryIsTaken) {

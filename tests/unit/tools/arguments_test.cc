@@ -45,7 +45,7 @@ TEST(ArgumentsTest, TheErrorNamesTheWrongArgument) {
   EXPECT_THAT(error({"restore", "--from", "a", "--to", "b", "c"}), HasSubstr("takes no 'c'"));
   EXPECT_THAT(error({"restore", "--from", "a", "--to"}), HasSubstr("--to needs a value"));
   EXPECT_THAT(error({"restore", "--from", "a", "--to", "b", "--until", "noon"}),
-              HasSubstr("'noon' is no point of a log"));
+              HasSubstr("'noon' is not an lsn or a time"));
   EXPECT_THAT(error({"verify", "a", "--match", "*"}), HasSubstr("verify has no option --match"));
   EXPECT_THAT(error({"verify", "a", "--dry-run"}), HasSubstr("it is for import, recover"));
   EXPECT_EQ(parse_arguments({"import", "-", "b"})->paths, (std::vector<std::string>{"-", "b"}));

@@ -247,7 +247,7 @@ TEST_F(FirstStartTest, DataThatHasLostItsIdentityIsNotReplaced) {
 TEST_F(FirstStartTest, WhatCannotBeTakenStopsItAndSaysHowToGoOn) {
   disk().set_contents("d/appendonly.aof", aof_of("SET k v;CF.ADD f x"));
   const std::string error = imported();
-  EXPECT_THAT(error, HasSubstr("d/appendonly.aof: offset 27: CF.ADD cannot be taken"));
+  EXPECT_THAT(error, HasSubstr("d/appendonly.aof: offset 27: CF.ADD cannot be imported"));
   EXPECT_THAT(error, HasSubstr("kvorum-wal import --skip-unsupported d/appendonly.aof d"));
   EXPECT_THAT(*disk().list("d"), ElementsAre("appendonly.aof"));
 }

@@ -201,12 +201,13 @@ TEST_F(ImportCommandsTest, EveryCutLeavesWholeCommandsAndTransactions) {
 TEST_F(ImportCommandsTest, ACommandThatCannotBeTakenIsNamedWithItsPlace) {
   const absl::Status status = replay("SET a x;topk.add secret $ 1");
   EXPECT_TRUE(absl::IsFailedPrecondition(status));
-  EXPECT_EQ(status.message(),
-            "old/file: offset 27: TOPK.ADD cannot be taken: kvorum has no such command for data; "
-            "--skip-unsupported imports the rest");
+  EXPECT_EQ(
+      status.message(),
+      "old/file: offset 27: TOPK.ADD cannot be imported: kvorum has no such command for data; "
+      "--skip-unsupported imports the rest");
   expect_nothing_is_left();
   EXPECT_THAT(replay("SET a x;MULTI;INCR a;EXEC").ToString(),
-              HasSubstr("offset 42: INCR cannot be taken: ERR value is not an integer"));
+              HasSubstr("offset 42: INCR cannot be imported: ERR value is not an integer"));
   EXPECT_THAT(replay("SET a").ToString(), HasSubstr("wrong number of arguments"));
   EXPECT_THAT(replay("SELECT 16;SET a 1").ToString(), HasSubstr("a database above 15"));
 }
@@ -216,7 +217,7 @@ TEST_F(ImportCommandsTest, NoCommandReachesTheServer) {
        {"SHUTDOWN", "CONFIG SET port 1", "BGSAVE", "INFO", "WAIT 1 0", "SCRIPT KILL",
         "FUNCTION STATS", "SUBSCRIBE c", "MEMBER LIST", "ONCE id SET a 1",
         "EVAL redis.call('INFO') 0"}) {
-    EXPECT_THAT(replay(command).ToString(), HasSubstr("cannot be taken")) << command;
+    EXPECT_THAT(replay(command).ToString(), HasSubstr("cannot be imported")) << command;
   }
 }
 
@@ -276,7 +277,7 @@ TEST_F(ImportCommandsTest, OfRedissDirectoryTheOnlyKindOfFileIsTaken) {
   ASSERT_TRUE(import_path("old").ok());
   EXPECT_EQ(report_.keys(), 1U);
   disk_.set_contents("old/dump.rdb", dump_of(""));
-  EXPECT_THAT(import_path("old").ToString(), HasSubstr("name the one that counts"));
+  EXPECT_THAT(import_path("old").ToString(), HasSubstr("name the one to import"));
 }
 
 TEST(AofManifestTest, WhatIsWrongIsNamedWithItsLine) {
@@ -289,7 +290,7 @@ TEST(AofManifestTest, WhatIsWrongIsNamedWithItsLine) {
   EXPECT_EQ(error("file b seq 2 type i\n"), "line 2: seq is out of order");
   EXPECT_EQ(error("file a seq 3 type i\n"), "line 2: the same file twice");
   EXPECT_EQ(error("file ../b seq 3 type i\n"), "line 2: a path in place of a file's name");
-  EXPECT_EQ(error("file b seq 3 type x\n"), "line 2: no known type");
+  EXPECT_EQ(error("file b seq 3 type x\n"), "line 2: unknown file type");
   EXPECT_EQ(error("file b seq x type i\n"), "line 2: no file, or no valid seq");
   EXPECT_EQ(error("file \"b seq 3 type i\n"), "line 2: not pairs of a name and a value");
   EXPECT_EQ(error("file b seq 1 type b\nfile c seq 2 type b\n"), "line 3: a second base file");

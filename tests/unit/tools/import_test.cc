@@ -163,7 +163,7 @@ TEST_F(ImportTest, WhatFollowsTheEndIsPassedOverIfTheChecksumIsRight) {
     EXPECT_THAT(report_.warnings, testing::IsEmpty());
   }
   ASSERT_TRUE(import_bytes(checked + "more").ok());
-  EXPECT_THAT(report_.warnings, testing::ElementsAre(HasSubstr("the 4 bytes behind the end")));
+  EXPECT_THAT(report_.warnings, testing::ElementsAre(HasSubstr("the 4 bytes after the end")));
   EXPECT_TRUE(absl::IsDataLoss(import_bytes(dump_of(kKeys) + "more")));
   EXPECT_TRUE(absl::IsDataLoss(import_bytes(checked + checked)));
 }

@@ -149,7 +149,7 @@ void TlsHandshakes::work() {
 void TlsHandshakes::step(Pending& pending) {
   if (pending.stream == nullptr) {
     // After a long wait many have given up. A signature for each would make the others give up too.
-    if (has_hung_up(pending.socket)) return fail(pending, "it has left before the handshake");
+    if (has_hung_up(pending.socket)) return fail(pending, "it disconnected before the handshake");
     if (certificates_.contexts() == nullptr) return fail(pending, "this node has no certificate");
     pending.stream = std::make_unique<TlsStream>(certificates_.contexts());
     ++streams_;
@@ -158,7 +158,7 @@ void TlsHandshakes::step(Pending& pending) {
     std::array<char, 16 * 1024> input;
     const ssize_t bytes = ::recv(pending.socket, input.data(), input.size(), MSG_DONTWAIT);
     if (bytes < 0 && errno == EAGAIN) return wait_for_socket(pending);
-    if (bytes <= 0) return fail(pending, "it has left during the handshake");
+    if (bytes <= 0) return fail(pending, "it disconnected during the handshake");
     pending.stream->feed({input.data(), static_cast<size_t>(bytes)});
     const TlsStream::Handshake result = pending.stream->handshake(pending.output);
     if (result == TlsStream::Handshake::kFailed) {

@@ -205,9 +205,10 @@ TEST_F(ClientCommands, QuorumOfALoneNodeIsOne) {
     EXPECT_EQ(run({"CLIENT", "QUORUM", good}), "+OK\r\n") << good;
     EXPECT_EQ(run({"SET", "key", "value"}), "+OK\r\n") << good;
   }
-  EXPECT_EQ(run({"CLIENT", "QUORUM", "2"}), "-ERR the cluster has 1 voters\r\n");
+  EXPECT_EQ(run({"CLIENT", "QUORUM", "2"}),
+            "-ERR a quorum of 2 cannot be reached: the cluster has only 1 voter\r\n");
   EXPECT_EQ(run({"CLIENT", "QUORUM", "few"}),
-            "-ERR the quorum must be a number from 1, MAJORITY or ALL\r\n");
+            "-ERR the quorum must be a positive number, MAJORITY or ALL\r\n");
 }
 
 class PausedWrites : public NodeFixture {};

@@ -81,7 +81,7 @@ TEST_F(VersionTest, ACommandThatNeedsANewerOneSaysWhoHoldsItBack) {
   EXPECT_EQ(say(follower(), {"SADD", "s", "m"}),
             needs + "MEMBER UPGRADE is held back by node 3 (its build knows version 3)\r\n");
   ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
-  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), needs + "say MEMBER UPGRADE\r\n");
+  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), needs + "send MEMBER UPGRADE\r\n");
   EXPECT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
   EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), ":1\r\n");
 }

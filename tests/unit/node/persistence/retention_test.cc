@@ -106,7 +106,7 @@ TEST_F(KeptMomentTest, ANewerFlushTakesItsPlace) {
 
 TEST_F(KeptMomentTest, ItIsAskedForAlone) {
   EXPECT_THAT(run({"CONFIG", "SET", "maxmemory-samples", "7", "keep-lsn", "1"}),
-              testing::HasSubstr("set it alone"));
+              testing::HasSubstr("set it in a CONFIG SET without other options"));
   EXPECT_NE(options.values().maxmemory_samples, 7);
 }
 

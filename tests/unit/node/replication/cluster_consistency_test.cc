@@ -264,11 +264,12 @@ TEST_F(ConsistencyTest, ForeignAndDamagedTokensAreRefused) {
   const Lsn committed = asked_->node->log().commit().lsn;
   const auto incarnation = cluster_of(*leads_->node).identity().incarnation;
   EXPECT_EQ(ask(client, {"CLIENT", "TOKEN", "garbage"}),
-            "-ERR this is no token that CLIENT TOKEN has given\r\n");
+            "-ERR invalid token: use one that CLIENT TOKEN has returned\r\n");
   EXPECT_EQ(ask(client, {"CLIENT", "TOKEN", encode_token({}, {Term{1}, Lsn{1}})}),
             "-ERR the token is of another cluster\r\n");
   EXPECT_EQ(ask(client, {"CLIENT", "TOKEN", encode_token(incarnation, {Term{99}, committed})}),
-            "-ERR the token is of another history of this cluster\r\n");
+            "-ERR the token is of another history of this cluster: it names a write that was lost "
+            "or rolled back\r\n");
   EXPECT_THAT(ask(client, {"CLIENT", "TOKEN", "a", "b"}), StartsWith("-ERR"));
   EXPECT_EQ(client.session().reads.seen, Position());
 }

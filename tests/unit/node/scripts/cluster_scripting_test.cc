@@ -213,7 +213,7 @@ TEST_F(ClusterScriptingTest, ScriptThatWasOutForLongIsNotSentAgain) {
   run_ms(5000);
   kill(*old_);
   wait_until_settled();
-  EXPECT_THAT(client_->take(), EndsWith("for long; it has had no effect\r\n"));
+  EXPECT_THAT(client_->take(), EndsWith("long script was running; it has had no effect\r\n"));
   EXPECT_EQ(plain.take(), ":1\r\n");
 }
 
