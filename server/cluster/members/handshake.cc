@@ -148,12 +148,11 @@ void Handshake::note_other_cluster(const peer::Hello& ours, const peer::Hello& t
   if (cluster_.membership().members != empty_founders_) return;
   if (!hears_other_cluster()) {
     host_.log(LogLevel::kError,
-              base::concat("ALARM: there are two clusters with this cluster id: node ",
-                           theirs.node.value(),
-                           " of the other one takes this node for a member, so this one serves no "
-                           "clients. To join the other cluster, restart this cluster's nodes with "
-                           "empty directories while the other is up. If the other is obsolete, "
-                           "stop it instead"));
+              base::concat(
+                  "ALARM: there are two clusters with this cluster id: node ", theirs.node.value(),
+                  " of the other one lists this node as a member, so this one serves no clients. "
+                  "To join the other cluster, restart this cluster's nodes with empty directories "
+                  "while the other is up. If the other is obsolete, stop it instead"));
   }
   other_cluster_until_us_ = clock_.monotonic_us() + 3 * PeerLink::kMaxBackoffUs;
 }
@@ -197,7 +196,7 @@ absl::Status Handshake::check_unknown_node(const peer::Hello& theirs) const {
   }
   if (theirs.incarnation == kNoIncarnation) {
     return absl::FailedPreconditionError(
-        base::concat("node id ", id, " is no member: MEMBER ADD lets it in"));
+        base::concat("node id ", id, " is not a member: add it with MEMBER ADD"));
   }
   // The leader that this node follows is a member, even if that membership has not arrived here
   // yet.
@@ -205,7 +204,8 @@ absl::Status Handshake::check_unknown_node(const peer::Hello& theirs) const {
     return absl::OkStatus();
   }
   if (!cluster_.started() || !cluster_.replica().membership_committed()) {
-    return absl::FailedPreconditionError(base::concat("node id ", id, " is perhaps no member"));
+    return absl::FailedPreconditionError(
+        base::concat("node id ", id, " is not known here as a member"));
   }
   return absl::NotFoundError(base::concat("node id ", id, " is no member of the cluster"));
 }

@@ -81,7 +81,7 @@ TEST_F(VersionTest, ACommandThatNeedsANewerOneSaysWhoHoldsItBack) {
   EXPECT_EQ(say(follower(), {"SADD", "s", "m"}),
             needs + "MEMBER UPGRADE is held back by node 3 (its build knows version 3)\r\n");
   ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
-  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), needs + "say MEMBER UPGRADE\r\n");
+  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), needs + "send MEMBER UPGRADE\r\n");
   EXPECT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
   EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), ":1\r\n");
 }
@@ -281,8 +281,9 @@ TEST_F(VersionTest, AFailedWriteOfTheVersionIsTriedAgain) {
     return absl::ResourceExhaustedError("full");
   });
   EXPECT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}), kOk);
-  EXPECT_THAT(full.host.log_lines,
-              Contains("version 2 cannot be noted in the data directory: full"));
+  EXPECT_THAT(
+      full.host.log_lines,
+      Contains("version 2 cannot be saved in the data directory, so the upgrade waits: full"));
   EXPECT_EQ(directory_version(full), 2u);
 }
 
