@@ -67,6 +67,7 @@ set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_WAL=$<TARGET_FILE
              KVORUM_COMPARE=$<TARGET_FILE:kvorum-compare> KVORUM_CTL=$<TARGET_FILE:kvorum-ctl>
              KVORUM_LINK_PROXY=$<TARGET_FILE:kvorum_link_proxy>
              KVORUM_SANITIZED=${sanitized}
+             KVORUM_HOST_NAMES_LIBRARY=$<TARGET_FILE:kvorum_host_names>
              KVORUM_QUOTA_LIBRARY=$<TARGET_FILE:kvorum_quota>
              KVORUM_SYSLOG_LIBRARY=$<TARGET_FILE:kvorum_syslog>
              KVORUM_CLOCK_LIBRARY=$<TARGET_FILE:kvorum_shifted_clock>)

@@ -25,11 +25,14 @@ namespace kvorum::client {
 namespace {
 
 constexpr char kDownPayload[] = "kvorum/down";
+constexpr char kUnresolvedPayload[] = "kvorum/unresolved";
 
-absl::Status marked_as_down(absl::Status status) {
-  status.SetPayload(kDownPayload, absl::Cord());
+absl::Status marked(absl::Status status, const char* payload) {
+  status.SetPayload(payload, absl::Cord());
   return status;
 }
+
+absl::Status marked_as_down(absl::Status status) { return marked(std::move(status), kDownPayload); }
 
 absl::Status system_failure(int error) {
   return absl::UnavailableError(std::generic_category().message(error));
@@ -66,6 +69,10 @@ absl::Status load_tls_files(SSL_CTX* context, const ServerOptions& server) {
 
 bool is_down(const absl::Status& status) { return status.GetPayload(kDownPayload).has_value(); }
 
+bool is_unresolved(const absl::Status& status) {
+  return status.GetPayload(kUnresolvedPayload).has_value();
+}
+
 absl::Status prefixed(std::string_view prefix, const absl::Status& status) {
   absl::Status result(status.code(), base::concat(prefix, status.message()));
   status.ForEachPayload(
@@ -88,6 +95,7 @@ Connection::~Connection() {
 absl::Status Connection::open(const ServerOptions& server) {
   if (const absl::Status status = connect(server); !status.ok()) {
     const auto error = absl::UnavailableError(base::concat("cannot connect: ", status.message()));
+    if (is_unresolved(status)) return marked(error, kUnresolvedPayload);
     return is_down(status) ? marked_as_down(error) : error;
   }
   const int on = 1;
@@ -103,7 +111,8 @@ absl::Status Connection::connect(const ServerOptions& server) {
   addrinfo* first = nullptr;
   if (const int error = ::getaddrinfo(server.host.c_str(), server.port.c_str(), &hints, &first)) {
     const absl::Status status = absl::UnavailableError(::gai_strerror(error));
-    return error == EAI_NONAME || error == EAI_NODATA ? marked_as_down(status) : status;
+    return error == EAI_NONAME || error == EAI_NODATA ? marked_as_down(status)
+                                                      : marked(status, kUnresolvedPayload);
   }
   const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> all(first, ::freeaddrinfo);
   // Of a name's addresses, one that is silent says most: the server may run there.

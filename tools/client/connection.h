@@ -20,6 +20,8 @@ namespace kvorum::client {
 // connections, or the name does not exist. After a timeout or a TLS error the server may be
 // running.
 [[nodiscard]] bool is_down(const absl::Status& status);
+// Whether the name server has failed to say if the name exists.
+[[nodiscard]] bool is_unresolved(const absl::Status& status);
 // The same code and payloads, with `prefix` before the message.
 [[nodiscard]] absl::Status prefixed(std::string_view prefix, const absl::Status& status);
 

@@ -160,14 +160,19 @@ absl::Status change_members(const Options& options) {
   if (only_restarts) {
     const auto patience_end =
         std::chrono::steady_clock::now() + (present->empty() ? seconds(0) : kShortTimeout);
+    // Nothing is installed yet without that file. A name server that has no way out of its network
+    // fails for the names of such nodes, where others say that they do not exist.
+    const auto is_absent = [&](const absl::Status& error) {
+      return is_out_of_service(error) || (present->empty() && client::is_unresolved(error));
+    };
     absl::Status reached;
     status = run.keep_trying([&] {
       reached = reach_cluster(options.login, addresses).status();
       const bool stays_down =
-          is_out_of_service(reached) && std::chrono::steady_clock::now() >= patience_end;
+          is_absent(reached) && std::chrono::steady_clock::now() >= patience_end;
       return stays_down ? absl::OkStatus() : reached;
     });
-    if (is_out_of_service(reached) && !absl::IsCancelled(status)) {
+    if (is_absent(reached) && !absl::IsCancelled(status)) {
       say(base::concat("no leader answers, so the members stay as they are: ", reached.message()));
       return absl::OkStatus();
     }

@@ -1,7 +1,9 @@
 """kvorum-ctl with real servers; see container_fixture.py."""
 
+import os
 import subprocess
 import unittest
+from unittest import mock
 
 from integration.container_fixture import ContainerTest
 from integration.migration_fixture import free_port, wait_for
@@ -90,6 +92,18 @@ class Members(ContainerTest):
         wait_for(lambda: "lost" in str(self.nodes[1].ask("MEMBER", "LIST")), "one is lost")
         self.assertIn("would leave no write quorum; node 1 is not answering",
                       self.ctl("members", "--timeout", "2", self.peer_list(5), code=1))
+
+    def test_a_failed_name_lookup_passes_only_for_nodes_that_are_not_installed(self):
+        self.make_nodes(1)
+        names = self.directory / "names"
+        names.write_text("new-1 !\n")
+        self.enterContext(mock.patch.dict(os.environ, KVORUM_HOST_NAMES=str(names),
+                                          LD_PRELOAD=os.environ["KVORUM_HOST_NAMES_LIBRARY"]))
+        members = ("members", "--timeout", "1", "1=new-1:6379")
+        (self.options_of(self.nodes[0]) / "peers").unlink(missing_ok=True)
+        self.assertIn("no leader answers", self.ctl(*members))
+        self.put(self.nodes, "peers", "1=new-1:6379")
+        self.assertIn("could not ask new-1:6379", self.ctl(*members, code=1))
 
     def test_restarts_after_a_shrink_count_only_the_nodes_that_stay(self):
         self.make_nodes(5)
