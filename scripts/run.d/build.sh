@@ -1,5 +1,5 @@
 #!/bin/bash
-# Sourced by scripts/run: its build, and the progress line.
+# Sourced by scripts/run: the build of the server, and the progress line.
 
 # Prints "planned STEP" for each step, then Ninja's "[3/75] STEP" as each one ends, then "built".
 build() {
@@ -7,7 +7,7 @@ build() {
   cmake --preset release -UBUILD_TESTING || return
   # With the full path, Ninja skips its check of build.ninja. A dry run would stop at that check,
   # and Ninja 1.12 would count it as a step that never ends.
-  local what=(-C build/release -f "$PWD/build/release/build.ninja" kvorum-server kvorum-wal)
+  local what=(-C build/release -f "$PWD/build/release/build.ninja" kvorum-server)
   NINJA_STATUS='planned ' ninja -n "${what[@]}" || true
   NINJA_STATUS='[%f/%t] ' ninja -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}" "${what[@]}" || return
   echo built

@@ -133,7 +133,8 @@ class ManualTest(unittest.TestCase):
     def checkout(self):
         """A machine in whose home scripts/run finds everything built. RunScriptTest builds."""
         machine = self.machine(9)
-        for name in ("scripts/run", "scripts/run.d/build.sh", "scripts/certificates"):
+        parts = [f"scripts/run.d/{path.name}" for path in (ROOT / "scripts/run.d").iterdir()]
+        for name in ("scripts/run", *parts, "scripts/certificates"):
             machine.write(name, (ROOT / name).read_text(), 0o700)
         for name in ("scripts/install-dependencies", "/usr/local/sbin/cmake",
                      "/usr/local/sbin/ninja"):

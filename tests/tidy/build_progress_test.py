@@ -13,15 +13,16 @@ cmake_minimum_required(VERSION 3.25)
 project(small CXX)
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
-foreach(target kvorum-server kvorum-wal)
+foreach(target kvorum-server library)
   file(GLOB sources CONFIGURE_DEPENDS ${target}*.cc)
   add_library(${target} OBJECT ${sources})
 endforeach()
+add_dependencies(kvorum-server library)
 """
 # Like the source that names the commit: every build checks it, and few change it.
 UNCHANGED_SOURCE = """
 add_custom_target(check COMMAND test -e commit.cc || touch commit.cc BYPRODUCTS commit.cc)
-target_sources(kvorum-wal PRIVATE ${CMAKE_BINARY_DIR}/commit.cc)
+target_sources(library PRIVATE ${CMAKE_BINARY_DIR}/commit.cc)
 """
 PRESETS = """{"version": 6,
   "configurePresets": [{"name": "release", "generator": "Ninja", "binaryDir": "build/release"}]}
@@ -35,7 +36,7 @@ class BuildProgress(unittest.TestCase):
     def write_project(self, addition=""):
         (self.directory / "CMakeLists.txt").write_text(PROJECT + addition)
         (self.directory / "CMakePresets.json").write_text(PRESETS)
-        for target, sources in (("kvorum-server", 2), ("kvorum-wal", 8)):
+        for target, sources in (("kvorum-server", 2), ("library", 8)):
             for number in range(sources):
                 (self.directory / f"{target}{number}.cc").touch()
 
@@ -68,9 +69,9 @@ class BuildProgress(unittest.TestCase):
     def test_a_failed_build_fails_and_logs_its_cause(self):
         for cause, addition in (
                 ("no_such_command", "no_such_command()"),
-                ("no-such-input", "set_source_files_properties(kvorum-wal0.cc PROPERTIES "
+                ("no-such-input", "set_source_files_properties(library0.cc PROPERTIES "
                                   "SKIP_UNITY_BUILD_INCLUSION ON OBJECT_DEPENDS no-such-input)"),
-                ("no-such-flag", "target_compile_options(kvorum-wal PRIVATE -fno-such-flag)")):
+                ("no-such-flag", "target_compile_options(library PRIVATE -fno-such-flag)")):
             with self.subTest(cause):
                 self.write_project(addition)
                 # "!" demands a failure. As in scripts/run, it also turns off set -e.
