@@ -13,6 +13,7 @@ from namespace import run, wait_until
 from writers import Writers, answers, connect
 
 HOST = "127.0.0.1"
+PLAIN, OPTIMISED = "packaging/container/plain-package", "scripts/package"
 
 
 def check_health(stop):
@@ -40,10 +41,21 @@ class Docker(unittest.TestCase):
         threading.Thread(target=check_health, args=[stop]).start()
         self.addCleanup(stop.set)
 
-    def test_one_container_and_a_cluster_that_grows_shrinks_and_is_recreated(self):
-        # tests/package runs the real script, which needs a compiler and a network.
+    def let_only_this_make_a_package(self, script):
+        """tests/package runs the real scripts, which need a compiler and a network."""
         podman.write_package(self.shell.home / "kvorum_1.deb")
-        self.shell.write_script("scripts/package", 'install -D -t "$1" /src/*.deb')
+        for each in (PLAIN, OPTIMISED):
+            self.shell.write_script(each, "exit 1")
+        self.shell.write_script(script, 'install -D -t "$1" /src/*.deb')
+
+    def test_an_argument_asks_for_the_optimised_package(self):
+        self.let_only_this_make_a_package(OPTIMISED)
+        build = CONTAINERS.lines("docker build")[0]
+        self.shell.type(f"{build} --build-arg OPTIMIZE=yes")
+        self.assertIn("kvorum", self.shell.type("docker run --rm kvorum:local --version"))
+
+    def test_one_container_and_a_cluster_that_grows_shrinks_and_is_recreated(self):
+        self.let_only_this_make_a_package(PLAIN)
         self.shell.type(CONTAINERS["docker build"])
         wait_until("the container answers", lambda: answers(connect(HOST, password="example")))
 

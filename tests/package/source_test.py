@@ -4,7 +4,7 @@ import unittest
 
 import cluster
 from booted import BootedTest
-from common import run
+from common import run, work
 from manual import INSTALLATION, PERFORMANCE
 from packages import packages, source_tree
 from systems import System
@@ -30,6 +30,18 @@ class WithoutPackageTest(BootedTest):
         for command in ("SET k v", "CONFIG SET timeout 77", "CONFIG REWRITE",
                         "BACKUP /var/backups/kvorum/monday"):
             self.assertEqual(self.ask("-s", cluster.SOCKET, *command.split()), "OK")
+
+
+class PlainPackageTest(unittest.TestCase):
+    def test_the_default_of_the_image_has_the_files_of_the_optimised_package(self):
+        def files_of(package):
+            return {line.split()[5] for line in run("dpkg-deb", "--contents", package).splitlines()}
+
+        optimised = packages()[0]
+        with source_tree() as source:
+            run("packaging/container/plain-package", work() / "plain", cwd=source)
+        [plain] = (work() / "plain").iterdir()
+        self.assertEqual(files_of(plain), files_of(optimised))
 
 
 class BenchTest(unittest.TestCase):
