@@ -13,11 +13,12 @@ cmake_minimum_required(VERSION 3.25)
 project(small CXX)
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
-foreach(target kvorum-server library)
+foreach(target program library)
   file(GLOB sources CONFIGURE_DEPENDS ${target}*.cc)
   add_library(${target} OBJECT ${sources})
 endforeach()
-add_dependencies(kvorum-server library)
+add_custom_target(kvorum-server)
+add_dependencies(kvorum-server program library)
 """
 # Like the source that names the commit: every build checks it, and few change it.
 UNCHANGED_SOURCE = """
@@ -36,7 +37,7 @@ class BuildProgress(unittest.TestCase):
     def write_project(self, addition=""):
         (self.directory / "CMakeLists.txt").write_text(PROJECT + addition)
         (self.directory / "CMakePresets.json").write_text(PRESETS)
-        for target, sources in (("kvorum-server", 2), ("library", 8)):
+        for target, sources in (("program", 2), ("library", 8)):
             for number in range(sources):
                 (self.directory / f"{target}{number}.cc").touch()
 

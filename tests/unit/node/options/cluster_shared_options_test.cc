@@ -345,7 +345,7 @@ TEST_F(SharedOptionsTest, AFollowerWithRenamedCommandsSendsNoScriptToALeaderThat
 TEST_F(SharedOptionsTest, TheAskedNodeWarnsOfWhatHasNoMeaning) {
   begin();
   EXPECT_EQ(say(follower(), {"CONFIG", "SET", "rdbchecksum", "no", "maxmemory", "7000000"}), kOk);
-  EXPECT_THAT(follower().host.log_lines, Contains(EndsWith("no meaning here: rdbchecksum")));
+  EXPECT_THAT(follower().host.log_lines, Contains(EndsWith("no effect in kvorum: rdbchecksum")));
 }
 
 TEST(SharedOptionList, HasNoSecretAndNothingThatNeedsARestart) {
