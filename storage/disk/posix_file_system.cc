@@ -407,6 +407,11 @@ class PosixFileSystem final : public FileSystem {
 
   absl::StatusOr<std::unique_ptr<FileLock>> lock(const std::string& path) override {
     auto descriptor = open_descriptor(path, O_RDWR | O_CREAT, "open lock file");
+    if (absl::IsPermissionDenied(descriptor.status())) {
+      return absl::PermissionDeniedError(base::concat(descriptor.status().message(),
+                                                      "; this program's user (uid ", ::geteuid(),
+                                                      ") must be able to write to that directory"));
+    }
     if (!descriptor.ok()) return descriptor.status();
     if (::flock(descriptor->get(), LOCK_EX | LOCK_NB) != 0) {
       return error_status(errno, "lock", path);

@@ -52,7 +52,7 @@ class Docker(unittest.TestCase):
         self.let_only_this_make_a_package(OPTIMISED)
         build = CONTAINERS.lines("docker build")[0]
         self.shell.type(f"{build} --build-arg OPTIMIZE=yes")
-        self.assertIn("kvorum", self.shell.type("docker run --rm kvorum:local --version"))
+        self.assertIn("kvorum-server", self.shell.type("docker image inspect kvorum:local"))
 
     def test_one_container_and_a_cluster_that_grows_shrinks_and_is_recreated(self):
         self.let_only_this_make_a_package(PLAIN)

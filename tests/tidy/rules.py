@@ -538,16 +538,21 @@ def planted_bugs(files):
             yield Violation(file.path, 1, f"there is no scenario {bug.scenario}")
 
 
-# Their runners look for every *_test.py.
-SEARCHED_FOR_TESTS = ["tests/integration/", "tests/monitoring/", "tests/helm/", "tests/manual/",
-                      "tests/kubernetes/"]
+# The runners of these folders look for every *_test.py. The first run each file as a program.
+FOUND_PROGRAMS = re.compile(r"tests/((integration|monitoring)/.*|helm/[^/]*)")
+FOUND_MODULES = re.compile(r"tests/(manual|kubernetes)/[^/]*")
 
 
 def unlisted_tests(files):
-    """A Python test outside the folders that are searched is named by a program beside it."""
+    """A Python test outside the folders that are searched is named by a program beside it. One
+    that is run as a program calls unittest."""
     runners = [file for file in files if file.is_python() or file.path.endswith("CMakeLists.txt")]
     for file in files:
-        if not file.path.endswith("_test.py") or below(file.path, SEARCHED_FOR_TESTS):
+        if not file.path.endswith("_test.py") or FOUND_MODULES.fullmatch(file.path):
+            continue
+        if FOUND_PROGRAMS.fullmatch(file.path):
+            if not re.search(r"\bmain\(", file.text):
+                yield Violation(file.path, 1, "would always pass: it never calls unittest.main()")
             continue
         name = re.compile(rf"\b{os.path.basename(file.path).removesuffix('.py')}\b")
         top = "/".join(file.path.split("/")[: 2 if file.path.startswith("tests/") else 1])

@@ -59,7 +59,9 @@ class Tidy(unittest.TestCase):
         test = {"tests/chaos/new_test.py": "import unittest\n"}
         self.expect_found(test, "tests/chaos/new_test.py", 1, "unlisted_tests")
         self.expect_clean({**test, "tests/chaos/CMakeLists.txt": "add_test(new_test.py)\n"})
-        self.expect_clean({"tests/integration/shards/new_test.py": "import unittest\n"})
+        found = "tests/integration/shards/new_test.py"
+        self.expect_clean({found: "import unittest\n\nunittest.main()\n"})
+        self.expect_found({found: "import unittest\n"}, found, 1, "unlisted_tests")
 
     def test_the_exit_status_tells(self):
         for text, names, status in [

@@ -136,8 +136,8 @@ absl::Status KeyBatch::tell_outcomes(absl::FunctionRef<void(const RecoveredKey&)
   return status;
 }
 
-// A RESTORE without a value changes nothing, but meets all that would refuse a real one. NOPERM is
-// about single keys, unless all get it.
+// A RESTORE without a value changes nothing, but meets all that would refuse a real one. NOPERM may
+// be about this key alone, which only Redis's words tell.
 absl::Status check_takes_writes(ClusterClient& cluster, const EntriesByDatabase& chosen) {
   constexpr size_t kMostProbes = 1000;  // so that every shard gets some
   for (const auto& [database, entries] : chosen) {
@@ -148,12 +148,10 @@ absl::Status check_takes_writes(ClusterClient& cluster, const EntriesByDatabase&
       requests.push_back(&probes[i]);
     }
     if (absl::Status status = cluster.send(database, requests); !status.ok()) return status;
-    const bool some_allowed = std::ranges::any_of(probes, [](const KeyRequest& probe) {
-      return probe.reply.has_value() && !has_error(*probe.reply, "NOPERM");
-    });
     for (const KeyRequest& probe : probes) {
       const resp::Reply reply = probe.reply.value_or(resp::Reply());
-      const bool of_key = some_allowed && has_error(reply, "NOPERM");
+      const bool of_key =
+          has_error(reply, "NOPERM") && reply.text.find("to access") != std::string::npos;
       if (has_error(reply, "ERR DUMP payload") || has_error(reply, "BUSYKEY") || of_key) continue;
       return absl::FailedPreconditionError(
           base::concat("the cluster refuses writes to database ", database, ": ", reply.text));

@@ -29,7 +29,8 @@ void WritePath::advance() {
   if (commit()) open_gates();
   ship();
   apply();
-  send_reads_and_messages();
+  follow_region();
+  ask_leader_and_publish();
   write();
 }
 
@@ -83,8 +84,14 @@ void WritePath::apply() {
   } while (log.applied().lsn == next_message);
 }
 
+// Before the write: if the applied records have made this cluster a region, it has to be synced.
+void WritePath::follow_region() {
+  if (node_.region_status().active != cluster_.is_region() && !node_.log().record_open())
+    parts_.region_changed();
+}
+
 // One question to the leader for all reads that wait, and the pub/sub messages that are due.
-void WritePath::send_reads_and_messages() {
+void WritePath::ask_leader_and_publish() {
   parts_.read_index.end_turn();
   parts_.message_receiver.end_turn();
   parts_.message_sender.end_turn();
@@ -93,9 +100,6 @@ void WritePath::send_reads_and_messages() {
 // All queued records go to the disk as one batch. written() follows when it is synced.
 void WritePath::write() {
   RecordLog& log = node_.log();
-  // A region's writes have to be synced, from this one on.
-  if (node_.region_status().active != cluster_.is_region() && !log.record_open())
-    parts_.region_changed();
   log.recent().trim(node_.options().values().backlog_size + parts_.snapshots.wanted_record_bytes(),
                     std::min({log.commit().lsn, log.applied().lsn, log.wal().written().lsn,
                               parts_.snapshots.needs_records_after()}));

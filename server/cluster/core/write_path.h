@@ -56,7 +56,8 @@ class WritePath {
   [[nodiscard]] bool commit();
   void ship();
   void apply();
-  void send_reads_and_messages();
+  void follow_region();
+  void ask_leader_and_publish();
   void write();
 
   Node& node_;

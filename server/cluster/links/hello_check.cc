@@ -8,8 +8,10 @@
 namespace kvorum::server::peer {
 namespace {
 
-absl::Status mismatch(std::string_view what, std::string_view here, std::string_view there) {
-  return absl::FailedPreconditionError(base::concat(what, " ", here, " here, ", there, " there"));
+absl::Status mismatch(std::string_view what, std::string_view here, std::string_view there,
+                      std::string_view advice = {}) {
+  return absl::FailedPreconditionError(
+      base::concat(what, " ", here, " here, ", there, " there", advice));
 }
 
 // If their version is newer than ours, they decide: only they know how old a version they still
@@ -40,7 +42,8 @@ absl::Status check_cluster(const Hello& ours, const Hello& theirs) {
   const storage::Incarnation unborn{};
   if (theirs.incarnation != ours.incarnation && theirs.incarnation != unborn &&
       ours.incarnation != unborn) {
-    return mismatch(kOtherIncarnation, hex(ours.incarnation), hex(theirs.incarnation));
+    return mismatch(kOtherIncarnation, hex(ours.incarnation), hex(theirs.incarnation),
+                    ": the data directories are of two clusters. Check peers and data-dir");
   }
   return absl::OkStatus();
 }

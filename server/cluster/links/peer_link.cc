@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "server/cluster/links/hello_check.h"
 #include "server/cluster/wire/peer_fields.h"
+#include "server/engine/shown_text.h"
 
 namespace kvorum::server {
 namespace {
@@ -158,7 +159,7 @@ void PeerLink::refused(std::string_view error) {
     const bool believed = proven.has_value() || !needs_proof();
     if (believed && events_.refused) events_.refused(error);
   }
-  fail(base::concat("it refuses: ", peer::quoted(error)));
+  fail(base::concat("it refuses: \"", shown_text(error), "\""));
 }
 
 // Without a secret there is nothing to prove, and an older build answers the first HELLO.

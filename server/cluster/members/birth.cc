@@ -283,7 +283,8 @@ std::string Birth::waiting_for() const {
     if (!peer.linked) down += base::concat(" ", member.id.value());
     lowest = std::min(lowest, member.id);
   }
-  if (!down.empty()) return base::concat("peers", down, " to be up");
+  const bool several = down.rfind(' ') != 0;
+  if (!down.empty()) return base::concat(several ? "peers" : "peer", down, " to be up");
   if (restored()) return "this node to found the cluster";
   return base::concat("node ", lowest.value(), " to found the cluster");
 }

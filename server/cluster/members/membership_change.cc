@@ -59,8 +59,9 @@ absl::Status check_remaining(const Replica& replica, const Membership& changed) 
   const size_t up = reachable(replica, changed);
   if (voters == 0) return refused("it is the last voter");
   if (up < voters / 2 + 1) {
-    return refused("of the ", voters, " voters that would remain only ", up,
-                   " can be reached, and that is no majority");
+    return refused(
+        "of the ", voters, " voters that would remain only ", up,
+        " can be reached, and that is no majority: start the others, or remove them first");
   }
   // With one voter left its clock alone decides when keys expire.
   const int64_t ahead_ms = voters > 1 ? 0 : replica.clock_ahead_us(changed.voters()[0]) / 1000;

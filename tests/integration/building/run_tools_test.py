@@ -158,6 +158,13 @@ class ToolsInTheBackground(unittest.TestCase):
         self.assertEqual(self.events(), ["cmake", SERVER, TOOLS, "tools ended"] * 2)
         self.expect_serving(port)
 
+    def test_one_node_starts_without_waiting_for_the_build(self):
+        port = free_port()
+        self.start("only", "scripts/run", "--single", "--only", "1", "--port", str(port),
+                   "--data", "only")
+        self.wait_until(lambda: (self.home / "only/node-1/identity").exists())
+        self.assertEqual(self.events(), ["cmake", SERVER, TOOLS])
+
     def test_the_other_scripts_wait_for_the_build(self):
         names = ("test", "lint", "chaos")
         processes = [self.start(name, f"scripts/{name}") for name in names]

@@ -138,8 +138,10 @@ class Copy(DeclaredTest):
         for copy in copies[:2]:
             copy.start()
         copies[0].wait_for_line("no message from a leader")
-        self.put(copies, "peers", ",".join(peers))
+        self.put(copies[2:], "peers", ",".join(peers))
         copies[2].start()
+        copies[0].wait_for_line("node id 3 is missing in the peers of node 1")
+        self.put(copies, "peers", ",".join(peers))
         wait_for(lambda: self.addresses(copies[0]) == wanted, "the copy has its own members")
         copies[0].stop()
         copies[0].start()
@@ -155,6 +157,20 @@ class Copy(DeclaredTest):
 
 class CopyWithDefaultOptions(Copy):
     FLAGS = ()
+
+    def test_a_node_that_reaches_no_old_address_warns_and_names_them(self):
+        self.make_nodes(4)
+        self.run_first(3)
+        logged = self.peer_list(3)
+        for node in self.nodes[:3]:
+            node.stop()
+        copy = self.nodes[3]
+        shutil.copytree(self.directory / self.nodes[0].name, self.directory / copy.name)
+        copy.command += ["--id", "1"]
+        self.put([copy], "peers", f"1=127.0.0.1:{copy.port},2=127.0.0.1:{free_port()}")
+        copy.start()
+        copy.wait_for_line("this node may be a copy")
+        self.assertIn(logged, copy.log())
 
     def test_nodes_with_a_list_of_only_outdated_addresses_use_those_of_the_log(self):
         self.make_nodes(3)

@@ -85,7 +85,8 @@ TEST_F(PeerLinkTest, RefusesAnUnexpectedNodeAndNamesBothValues) {
   wrong.incarnation = {0xbb};
   EXPECT_EQ(refused(wrong),
             "cluster incarnation aa000000000000000000000000000000 here, "
-            "bb000000000000000000000000000000 there");
+            "bb000000000000000000000000000000 there: the data directories are of two clusters. "
+            "Check peers and data-dir");
   wrong = hello_of(2);
   wrong.instance = hello_of(1).instance;
   EXPECT_THAT(refused(wrong), HasSubstr("instance 01"));

@@ -63,7 +63,7 @@ TEST(BirthTest, NobodyFoundsWhileOneIsMissing) {
   world.settle();
   EXPECT_EQ(world.incarnation(1), kUnborn);
   EXPECT_FALSE(saving(world, 1));
-  EXPECT_EQ(world.node(1).process->waiting_for(), "peers 3 to be up");
+  EXPECT_EQ(world.node(1).process->waiting_for(), "peer 3 to be up");
   world.start(3);
   world.settle();
   EXPECT_TRUE(world.born_whole());

@@ -54,7 +54,7 @@ TEST(FoundingAnewTest, ARestoredNodeFoundsNothingWhileOneIsMissing) {
   world.start(2);
   world.settle();
   EXPECT_FALSE(world.node(1).saving.has_value());
-  EXPECT_EQ(world.node(1).process->waiting_for(), "peers 3 to be up");
+  EXPECT_EQ(world.node(1).process->waiting_for(), "peer 3 to be up");
   EXPECT_EQ(world.incarnation(2), kUnborn);
 }
 
