@@ -187,10 +187,11 @@ class CborReader {
     return true;
   }
 
+  // The exact value: Redis picks a narrow width by itself wherever that loses nothing.
   bool real(uint64_t bits, FloatWidth width) {
-    const std::optional<double> number = shortest_at_width(float_of_bits(bits, width), width);
-    if (number) append_double(out_, *number);
-    return number.has_value();
+    const double number = float_of_bits(bits, width);
+    if (std::isfinite(number)) append_double(out_, number);
+    return std::isfinite(number);
   }
 
   bool typed_array(uint64_t tag) {

@@ -15,6 +15,9 @@ struct FloatFormat {
   int min_exponent, max_exponent;
 };
 
+// By FloatWidth.
+constexpr FloatFormat kFloatFormats[] = {{8, -126, 127}, {11, -14, 15}, {24, -126, 127}};
+
 // Infinite on overflow.
 double round_to_format(double value, const FloatFormat& format) {
   const int last_bit = std::max(std::ilogb(value), format.min_exponent) - format.bits + 1;
@@ -99,8 +102,7 @@ void append_double(std::string& out, double value) {
 std::optional<double> shortest_at_width(double value, FloatWidth width) {
   if (!std::isfinite(value)) return std::nullopt;
   if (width == FloatWidth::kFp64) return value;
-  constexpr FloatFormat kFormats[] = {{8, -126, 127}, {11, -14, 15}, {24, -126, 127}};
-  const FloatFormat& format = kFormats[static_cast<size_t>(width)];
+  const FloatFormat& format = kFloatFormats[static_cast<size_t>(width)];
   const double rounded = round_to_format(value, format);
   if (std::isinf(rounded)) return std::nullopt;
   constexpr auto kScientific = std::chars_format::scientific;
@@ -109,11 +111,21 @@ std::optional<double> shortest_at_width(double value, FloatWidth width) {
     const auto single = static_cast<float>(rounded);
     return to_double({buffer, std::to_chars(buffer, std::end(buffer), single, kScientific).ptr});
   }
+  if (rounded == std::trunc(rounded)) return rounded;
   for (int decimals = 0;; ++decimals) {
     char* end = std::to_chars(buffer, std::end(buffer), rounded, kScientific, decimals).ptr;
     const double candidate = to_double({buffer, end});
     if (round_to_format(candidate, format) == rounded) return candidate;
   }
+}
+
+bool is_shown_as(double exact, double shown) {
+  for (size_t width = 0; width < std::size(kFloatFormats); ++width) {
+    if (round_to_format(exact, kFloatFormats[width]) == exact &&
+        shortest_at_width(exact, static_cast<FloatWidth>(width)) == shown)
+      return true;
+  }
+  return false;
 }
 
 absl::StatusOr<std::string> calculate(std::string_view a, Operation operation, std::string_view b) {

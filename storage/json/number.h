@@ -25,8 +25,11 @@ void append_double(std::string& out, double value);
 
 enum class FloatWidth : uint8_t { kBf16, kFp16, kFp32, kFp64 };
 
-// The shortest decimal that, at this width, is the same number as `value`. Nothing on overflow.
+// The shortest decimal that, at this width, is the same number as `value`; at 16 bits a whole
+// number keeps all its digits. Redis shows the elements of an array so. Nothing on overflow.
 [[nodiscard]] std::optional<double> shortest_at_width(double value, FloatWidth width);
+// Whether `exact` fits into 16 or 32 bits, and Redis then shows it as `shown`.
+[[nodiscard]] bool is_shown_as(double exact, double shown);
 
 enum class Operation : uint8_t { kAdd, kMultiply, kPower };
 

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "storage/json/members.h"
+#include "storage/json/number.h"
 #include "storage/json/scanner.h"
 #include "storage/json/text.h"
 
@@ -92,33 +93,47 @@ std::string contrast_lists(std::string_view what, std::string_view name_field, c
   return {};
 }
 
-// Names the first place where two normalised JSON values differ. An empty text is a missing value.
-// REQUIRES: they differ.
+// Redis 8.8 keeps an array's numbers in 16 or 32 bits if they fit, and shows fewer digits then.
+bool is_same_element(std::string_view one, std::string_view other) {
+  const auto is_real = [](std::string_view text) {
+    return !text.empty() && json::kind_of(text) == json::Kind::kNumber && !json::is_integer(text);
+  };
+  if (!is_real(one) || !is_real(other)) return false;
+  const double a = json::to_double(one), b = json::to_double(other);
+  return json::is_shown_as(a, b) || json::is_shown_as(b, a);
+}
+
+// Names the first place where two normalised JSON values differ; empty if there is none. An empty
+// text is a missing value.
 std::string contrast_json(const std::string& path, std::string_view source, std::string_view copy) {
+  if (source == copy) return {};
+  std::string difference;
   if (source.starts_with('[') && copy.starts_with('[')) {
     json::Children one(source), other(copy);
-    for (size_t index = 0;; ++index) {
+    for (size_t index = 0; difference.empty(); ++index) {
       const std::string_view left = one.next() ? one.value() : "";
       const std::string_view right = other.next() ? other.value() : "";
-      if (!left.empty() && json::equal_documents(left, right)) continue;
-      return contrast_json(base::concat(path, "[", index, "]"), left, right);
+      if (left.empty() && right.empty()) break;
+      if (left == right || is_same_element(left, right)) continue;
+      difference = contrast_json(base::concat(path, "[", index, "]"), left, right);
     }
+    return difference;
   }
   if (source.starts_with('{') && copy.starts_with('{')) {
     std::array members = {json::Members(source), json::Members(copy)};
-    const auto value = [&](size_t side, std::string_view name) {
-      const json::Members::Member* member = members[side].find(name);
-      return member == nullptr ? std::string_view() : member->value;
-    };
-    for (const json::Members& each : members) {
-      for (const json::Members::Member& member : each.in_order()) {
-        const std::string_view left = value(kSource, member.name),
-                               right = value(kCopy, member.name);
-        if (json::equal_documents(left, right)) continue;
+    for (const size_t side : {kSource, kCopy}) {
+      for (const json::Members::Member& member : members[side].in_order()) {
+        const json::Members::Member* const other = members[1 - side].find(member.name);
+        if (other != nullptr && (side == kCopy || other->value == member.value)) continue;
+        const std::string_view others = other == nullptr ? "" : other->value;
         const std::string name = shown(member.name.substr(1, member.name.size() - 2));
-        return contrast_json(base::concat(path, "[", name, "]"), left, right);
+        difference = contrast_json(base::concat(path, "[", name, "]"),
+                                   side == kSource ? member.value : others,
+                                   side == kSource ? others : member.value);
+        if (!difference.empty()) return difference;
       }
     }
+    return {};
   }
   const auto excerpt = [](std::string_view text) {
     return text.empty() ? "none" : shown(text, kShownValueBytes);
@@ -423,7 +438,6 @@ std::string Judge::document() const {
       return "cannot read the document: " + shown(base::view(text.status().message()));
     texts[side] = *std::move(text);
   }
-  if (json::equal_documents(texts[kSource], texts[kCopy])) return {};
   return contrast_json("$", texts[kSource], texts[kCopy]);
 }
 

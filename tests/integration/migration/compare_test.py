@@ -69,6 +69,9 @@ DOCUMENTS = [
     ("member", '{"a":1}', '{"a":1,"b":2}', 'value at $["b"]: none at the source, "2" in the copy'),
     ("order", "[1,2]", "[2,1]", 'value at $[0]: "1" at the source, "2" in the copy'),
     ("shorter", "[1,2]", "[1]", 'value at $[1]: "2" at the source, none in the copy'),
+    ("narrow", "[0.1,100.06]", "[0.10000000149011612,100.0625]", None),  # as Redis 8.8 shows them
+    ("rounded", "[8190.0]", "[8192.0]",
+     'value at $[0]: "8190.0" at the source, "8192.0" in the copy'),
     ("number", "3", "3.0", 'value at $: "3" at the source, "3.0" in the copy'),
 ]
 

@@ -98,7 +98,7 @@ TEST(JsonNumbers, OnlyArraysOfNumbersAreRounded) {
             "[[3.14,2.0,0.0],[],1.23456]");
   EXPECT_EQ(shown(normalize("[3.14159265]", {FloatWidth::kFp32})), "[3.1415927]");
   EXPECT_EQ(shown(normalize("[257,1e-60]", {FloatWidth::kBf16})), "[256.0,0.0]");
-  EXPECT_EQ(shown(normalize("[65519]", {FloatWidth::kFp16})), "[65500.0]");
+  EXPECT_EQ(shown(normalize("[65519]", {FloatWidth::kFp16})), "[65504.0]");
   EXPECT_EQ(shown(normalize("[65520]", {FloatWidth::kFp16})),
             "value out of range for F16 at line 1 column 7");
 }
@@ -121,12 +121,21 @@ TEST(JsonNumbers, OverflowIsAnError) {
   EXPECT_EQ(shown(calculate("1e308", Operation::kMultiply, "10")), "result is not a number");
 }
 
+// Redis 8.8 stores these in 16 or 32 bits without being asked.
+TEST(JsonCbor, NarrowNumbersKeepTheirValue) {
+  EXPECT_EQ(from_cbor("d8544400704156"), "[8192.0,100.0625]");
+  EXPECT_EQ(from_cbor("da00010000428047"), "[65536.0]");
+  EXPECT_EQ(from_cbor("d85548cdcccc3d0000004d"), "[0.10000000149011612,134217728.0]");
+  EXPECT_TRUE(is_shown_as(100.0625, 100.06) && is_shown_as(0.10000000149011612, 0.1));
+  EXPECT_FALSE(is_shown_as(8192, 8190) || is_shown_as(0.1000001, 0.1));
+}
+
 TEST(JsonCbor, ReadsTypedArraysAndOpenContainers) {
   EXPECT_EQ(from_cbor("bf61619f20f93e00ffff"), R"({"a":[-1,1.5]})");
   EXPECT_EQ(from_cbor("d84042ff01"), "[255,1]");
   EXPECT_EQ(from_cbor("d84d44feff0001"), "[-2,256]");
-  EXPECT_EQ(from_cbor("d85444662e00c0"), "[0.1,-2.0]");
-  EXPECT_EQ(from_cbor("d85544cdcccc3d"), "[0.1]");
+  EXPECT_EQ(from_cbor("d85444662e00c0"), "[0.0999755859375,-2.0]");
+  EXPECT_EQ(from_cbor("d85544cdcccc3d"), "[0.10000000149011612]");
   EXPECT_EQ(from_cbor("da0001000042c03f"), "[1.5]");
 }
 
