@@ -35,6 +35,7 @@
 #include "server/engine/stats/hot_keys.h"
 #include "server/engine/stats/slow_log.h"
 #include "storage/log/wal.h"
+#include "storage/types/document/document_indexes.h"
 
 namespace kvorum::server {
 
@@ -77,6 +78,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
           log_, clock_, features_, {*transactions_, *key_waiters_, *tracking_, publications_},
           statistics_, client_pause_, [this] { return cluster_status().only_voter; },
           MemoryGuard(host, options.values())),
+      document_indexes_(std::make_unique<storage::DocumentIndexes>()),
       monitors_(std::make_unique<Monitors>(host, options.values(), log_, *gates_)),
       slow_log_(std::make_unique<SlowLog>(options.values())),
       latency_(options.values()),
@@ -95,7 +97,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       access_(std::make_unique<Access>(
           *tasks_,
           Access::Parts{keys_, sessions_, *pubsub_, *monitors_, *tracking_, parts.find_command})),
-      eviction_(std::make_unique<Eviction>(*tasks_, keys_)),
+      eviction_(std::make_unique<Eviction>(*tasks_, keys_, *document_indexes_)),
       persistence_(std::make_unique<Persistence>(
           *tasks_, Persistence::Events{[this] { refresh_clock(); },
                                        [this] { return shut_down_->in_progress(); }})),

@@ -31,6 +31,10 @@
 #include "server/engine/stats/statistics.h"
 #include "storage/keyspace/keyspace.h"
 
+namespace kvorum::storage {
+class DocumentIndexes;
+}
+
 namespace kvorum::server {
 
 class Access;
@@ -143,6 +147,7 @@ class Node {
   KeyAccess& keys() { return keys_; }
   storage::Keyspace& keyspace() { return keys_.keyspace(); }
   const storage::Keyspace& keyspace() const { return keys_.keyspace(); }
+  storage::DocumentIndexes& document_indexes() { return *document_indexes_; }
   WaitingSessions& waits() { return *waits_; }
   const WaitingSessions& waits() const { return *waits_; }
   Monitors& monitors() { return *monitors_; }
@@ -239,6 +244,7 @@ class Node {
   const std::unique_ptr<WaitingSessions> waits_;
   const std::unique_ptr<Tracking> tracking_;
   KeyAccess keys_;
+  const std::unique_ptr<storage::DocumentIndexes> document_indexes_;
   const std::unique_ptr<Monitors> monitors_;
   const std::unique_ptr<SlowLog> slow_log_;
   LatencyMonitor latency_;

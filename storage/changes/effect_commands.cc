@@ -177,6 +177,8 @@ void EffectCommands::add_rename_move_or_copy(const Effect& effect) {
   if (from && to) {
     if (renames) return out_.send({"RENAME", effect.key, key});
     if (moves) return out_.send({"MOVE", key, out_.text(database)});
+    if (out_.for_server() && !type_row(effect.type).redis_can_copy)
+      return out_.send({"EVAL", kCopyScript, "2", effect.key, key, out_.text(database)});
     out_.send({"COPY", effect.key, key, "DB", out_.text(database), "REPLACE"});
   } else if (to) {
     out_.change.database = database;

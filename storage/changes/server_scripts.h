@@ -18,6 +18,13 @@ if size > length then
   redis.call('SET', key, redis.call('GET', key):sub(1, length), 'KEEPTTL')
 end)";
 
+// database: as COPY with REPLACE, for a type that Redis cannot copy. kvorum can, with less memory.
+inline constexpr std::string_view kCopyScript = R"(local from, to = KEYS[1], KEYS[2]
+if type(redis.pcall('COPY', from, to, 'DB', ARGV[1], 'REPLACE')) == 'number' then return end
+local dump, expiry = redis.call('DUMP', from), redis.call('PEXPIRETIME', from)
+redis.call('SELECT', ARGV[1])
+redis.call('RESTORE', to, string.format('%d', math.max(expiry, 0)), dump, 'REPLACE', 'ABSTTL'))";
+
 // first last count: repeats an LREM that has removed `count` elements, from rank `first` to rank
 // `last`. The log has neither the element nor the direction, so they are found out here.
 inline constexpr std::string_view kRemoveEqualScript = R"(local key = KEYS[1]

@@ -145,6 +145,10 @@ inline constexpr uint32_t kEarlyStartVersion = 16;
 inline constexpr uint32_t kHighDatabasesVersion = 16;
 // Since when a shard notes that its default user has a copied password.
 inline constexpr uint32_t kCopiedPasswordVersion = 16;
+// Since when a change of a document can have several edits, and all their verbs.
+inline constexpr uint32_t kDocumentEditsVersion = 16;
+// Since when a Bloom filter can have more than 512 MiB, and the effect of its COPY names its type.
+inline constexpr uint32_t kLargeFiltersVersion = 16;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -20,6 +20,10 @@ constexpr size_t max_scanned_bytes(size_t document_bytes) {
   return (size_t{64} << 20) + 32 * document_bytes;
 }
 
+inline constexpr size_t kMaxPatternBytes = 4096;
+// A string's length times the instructions of a pattern. Nothing can interrupt one search.
+inline constexpr size_t kMaxSearchWork = size_t{1} << 25;
+
 // Is asked before so many bytes are allocated. False ends the work with no_memory_error().
 using MayAllocate = std::function<bool(size_t bytes)>;
 inline bool any_memory(size_t /*bytes*/) { return true; }

@@ -1,36 +1,9 @@
 #include "storage/json/location.h"
 
-#include <vector>
-
 #include "base/text.h"
 #include "storage/json/limits.h"
-#include "storage/json/scanner.h"
 
 namespace kvorum::json {
-namespace {
-
-// An array or object that a scan has entered, and the child that it has reached.
-struct OpenContainer {
-  bool is_object;
-  size_t child;  // where it begins, with its name
-  size_t index = 0;
-};
-
-void scan_containers(std::string_view text, size_t at, std::vector<OpenContainer>& open) {
-  for (base::LongLoop loop; at < text.size() && open.size() <= kMaxDepth; loop.step()) {
-    const char c = text[at];
-    at = c == '"' ? string_end(text, at) : at + 1;
-    if (opens(c)) open.push_back({c == '{', at});
-    if (open.empty()) return;
-    if (closes(c)) open.pop_back();
-    if (c == ',') {
-      open.back().child = at;
-      ++open.back().index;
-    }
-  }
-}
-
-}  // namespace
 
 bool is_portable_name(std::string_view name) {
   return name.size() > 2 && name.find('\\') == name.npos;
@@ -44,26 +17,30 @@ void append_name_to_path(std::string& path, std::string_view name) {
                                                                 : base::concat("[", name, "]");
 }
 
-Location common_ancestor(std::string_view document, size_t first, size_t last) {
-  std::vector<OpenContainer> around_first;
-  scan_containers(document.substr(0, first), 0, around_first);
-  std::vector<OpenContainer> around_last = around_first;
-  scan_containers(document.substr(0, last), first, around_last);
+Children& Locator::children_for(size_t level, size_t container, size_t offset) {
+  if (level == levels_.size() || levels_[level].container() != container ||
+      levels_[level].begin() > offset) {
+    levels_.erase(levels_.begin() + static_cast<ptrdiff_t>(level), levels_.end());
+    levels_.emplace_back(document_, container);
+  }
+  return levels_[level];
+}
 
-  Location location;
-  for (size_t i = 0; i < std::min(around_first.size(), around_last.size()); ++i) {
-    const OpenContainer& container = around_first[i];
-    if (container.child != around_last[i].child) break;
-    if (container.is_object) {
-      const size_t colon = string_end(document, container.child);
-      const std::string_view name = between(document, container.child, colon);
-      if (!is_portable_name(name)) break;
-      append_name_to_path(location.path, name);
-      location.begin = colon + 1;
+Location Locator::common_ancestor(size_t first, size_t last) {
+  Location location = {.end = document_.text.size()};
+  for (size_t level = 0; location.begin < first && level < kMaxDepth; ++level) {
+    Children& child = children_for(level, location.begin, first);
+    if (!child.find_offset(first) || child.begin() > first || child.end() <= last) break;
+    location.number = child.count() - 1;
+    if (document_.text[location.begin] == '[') {
+      location.path += base::concat("[", location.number, "]");
+    } else if (is_portable_name(child.name())) {
+      append_name_to_path(location.path, child.name());
     } else {
-      location.path += base::concat("[", container.index, "]");
-      location.begin = container.child;
+      break;
     }
+    location.begin = child.begin();
+    location.end = child.end();
   }
   return location;
 }

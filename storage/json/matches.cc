@@ -1,8 +1,10 @@
 #include "storage/json/matches.h"
 
-#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "absl/container/node_hash_map.h"
+#include "storage/json/comparison.h"
+#include "storage/json/patterns.h"
 #include "storage/json/quoting.h"
-#include "storage/json/text.h"
 
 namespace kvorum::json {
 namespace {
@@ -10,21 +12,11 @@ namespace {
 // Visiting a value or testing a condition counts as scanning this many bytes.
 constexpr size_t kVisitBytes = 8;
 
-// Only numbers and strings have an order.
-std::partial_ordering compare_values(std::string_view a, std::string_view b) {
-  const Kind kind = kind_of(a);
-  if (a.empty() || b.empty() || kind != kind_of(b)) return std::partial_ordering::unordered;
-  if (kind == Kind::kNumber) return compare_numbers(a, b);
-  if (kind == Kind::kString) return unquote(a) <=> unquote(b);
-  return equal_documents(a, b) ? std::partial_ordering::equivalent
-                               : std::partial_ordering::unordered;
-}
-
 // Finds the ends of matches only after the last step, so that a deep path scans no byte twice.
 class Evaluator {
  public:
-  Evaluator(std::string_view document, const MayAllocate& may_allocate)
-      : document_(document), may_allocate_(may_allocate) {}
+  Evaluator(const Document& document, const MayAllocate& may_allocate)
+      : document_(document), text_(document.text), may_allocate_(may_allocate) {}
 
   absl::StatusOr<Matches> run(std::span<const Step> steps) {
     Matches matches = follow(Match(), steps);
@@ -35,28 +27,32 @@ class Evaluator {
   }
 
  private:
-  struct Found {
-    bool exists = false;
-    std::string_view value = {};  // empty unless there is exactly one
-  };
+  using Values = absl::InlinedVector<std::string_view, 1>;
 
-  bool within_limits() const {
-    return status_.ok() && scanned_ <= max_scanned_bytes(document_.size());
-  }
+  bool within_limits() const { return status_.ok() && scanned_ <= max_scanned_bytes(text_.size()); }
   bool charge(size_t bytes) {
     loop_.step_over(bytes);
     scanned_ += bytes + kVisitBytes;
     return within_limits();
   }
-  bool advance(Children& children) {
+  // `move` goes to another child, or returns false. An index does not make it cheaper: the limit
+  // should not depend on what a node has in memory.
+  template <class Move>
+  bool advance(Children& children, const Move& move) {
     if (!within_limits()) return false;
     const size_t before = children.scanned_bytes();
-    const bool more = children.next();
-    return charge(children.scanned_bytes() - before) && more;
+    const bool found = move();
+    return charge(children.scanned_bytes() - std::min(before, children.scanned_bytes())) && found;
+  }
+  bool advance(Children& children) {
+    return advance(children, [&] { return children.next(); });
+  }
+  bool advance_to(Children& children, size_t number) {
+    return advance(children, [&] { return children.find_number(number); });
   }
   void find_end(Match& match) {
-    match.end = static_cast<uint32_t>(match.depth == 0 ? document_.size()
-                                                       : value_end(document_, match.begin));
+    match.end =
+        static_cast<uint32_t>(match.depth == 0 ? text_.size() : document_.value_end(match.begin));
     charge(match.end - match.begin);
   }
   void add(const Match& match, Matches& out) {
@@ -83,7 +79,7 @@ class Evaluator {
   }
 
   void apply(const Step& step, const Match& parent, Matches& out) {
-    if (!opens(byte_at(document_, parent.begin)) || parent.depth >= kMaxDepth) return;
+    if (!opens(byte_at(text_, parent.begin)) || parent.depth >= kMaxDepth) return;
     for (const Selector& selector : step.selectors) {
       if (!charge(0)) return;
       select(selector, parent, out);
@@ -95,18 +91,19 @@ class Evaluator {
   }
 
   void select(const Selector& selector, const Match& parent, Matches& out) {
-    const bool is_array = document_[parent.begin] == '[';
+    const bool is_array = text_[parent.begin] == '[';
     if (selector.type == Selector::kIndex || selector.type == Selector::kSlice) {
       if (is_array) select_by_index(selector, parent, out);
       return;
     }
-    if (selector.type == Selector::kName && is_array) return;
-    for (Children children(document_, parent.begin); advance(children);) {
+    Children children(document_, parent.begin);
+    if (selector.type == Selector::kName) {
+      if (!is_array && advance(children, [&] { return children.find_name(selector.name); }))
+        add(begin_of_child(parent, children), out);
+      return;
+    }
+    while (advance(children)) {
       const Match child = begin_of_child(parent, children);
-      if (selector.type == Selector::kName) {
-        if (children.name() == selector.name) return add(child, out);
-        continue;
-      }
       held_ += out.size();
       const bool selected = selector.type == Selector::kAll || holds(selector.condition[0], child);
       held_ -= out.size();
@@ -115,78 +112,87 @@ class Evaluator {
   }
 
   void select_by_index(const Selector& selector, const Match& array, Matches& out) {
-    int64_t size = 0;
-    if (selector.start < 0 || selector.end < 0) {
-      for (Children children(document_, array.begin); advance(children);) ++size;
-    }
-    const auto from_start = [size](int64_t index) {
-      return index < 0 ? std::max<int64_t>(index + size, -1) : index;
+    Children all(document_, array.begin);
+    if (selector.start < 0 || selector.end < 0) advance_to(all, SIZE_MAX);
+    if (!selector.clamps && selector.start < -static_cast<int64_t>(all.count())) return;
+    const auto from_start = [&all](int64_t index) {
+      return static_cast<size_t>(
+          index < 0 ? std::max<int64_t>(index + static_cast<int64_t>(all.count()), 0) : index);
     };
-    const int64_t first = std::max<int64_t>(from_start(selector.start), 0);
-    const int64_t last = selector.type == Selector::kIndex ? from_start(selector.start)
-                                                           : from_start(selector.end) - 1;
+    const size_t first = from_start(selector.start);
+    const size_t end = selector.type == Selector::kIndex ? first + 1 : from_start(selector.end);
     Children children(document_, array.begin);
-    for (int64_t i = 0; i <= last && advance(children); ++i) {
-      if (i >= first && (i - first) % selector.stride == 0)
-        add(begin_of_child(array, children), out);
-    }
+    for (size_t i = first; i < end && advance_to(children, i);
+         i += static_cast<size_t>(selector.stride))
+      add(begin_of_child(array, children), out);
   }
 
+  // A comparison holds if it does for any values of its two sides. != is the opposite of ==.
   bool holds(const Condition& condition, const Match& current) {
     if (!charge(0)) return false;
     const auto part_holds = [&](const Condition& part) { return holds(part, current); };
     if (condition.type == Condition::kOr) return std::ranges::any_of(condition.parts, part_holds);
     if (condition.type == Condition::kAnd) return std::ranges::all_of(condition.parts, part_holds);
-    const Found left = evaluate(condition.left, current);
-    if (condition.type == Condition::kExists) return left.exists;
-    const Found right = evaluate(condition.right, current);
-    if (!charge(left.value.size() + right.value.size())) return false;
-    const std::partial_ordering order = compare_values(left.value, right.value);
-    switch (condition.type) {
-      case Condition::kEqual:
-        return order == 0;
-      case Condition::kLess:
-        return order < 0;
-      case Condition::kAtMost:
-        return order <= 0;
-      case Condition::kGreater:
-        return order > 0;
-      case Condition::kAtLeast:
-        return order >= 0;
-      default:
-        return order != 0;
+    const bool compares = condition.type != Condition::kExists;
+    Values own_left, own_right;
+    const Values& left = evaluate(condition.left, current, compares, own_left);
+    if (!compares) return !left.empty();
+    held_ += own_left.size();
+    const Values& right = evaluate(condition.right, current, compares, own_right);
+    held_ -= own_left.size();
+    const bool negates = condition.type == Condition::kUnequal;
+    for (const std::string_view a : left) {
+      for (const std::string_view b : right) {
+        if (!charge(a.size() + b.size())) return false;
+        if (holds_for(negates ? Condition::kEqual : condition.type, a, b)) return !negates;
+      }
     }
+    return negates;
   }
 
-  Found evaluate(const Operand& operand, const Match& current) {
-    if (!operand.literal.empty()) return {true, operand.literal};
+  bool holds_for(Condition::Type type, std::string_view a, std::string_view b) {
+    if (type != Condition::kMatches) return compare(a, type, b);
+    if (kind_of(a) != Kind::kString || kind_of(b) != Kind::kString) return false;
+    const absl::StatusOr<bool> found =
+        patterns_.search(b, unquote(a), [this](size_t work) { return charge(work); });
+    status_.Update(found.status());
+    return found.value_or(false);
+  }
+
+  // Returns `own`, or what is kept of a path from the root. The values are empty unless they are
+  // `wanted`, which saves scanning them.
+  const Values& evaluate(const Operand& operand, const Match& current, bool wanted, Values& own) {
+    if (!operand.literal.empty()) return own = {operand.literal};
     if (const auto known = from_root_.find(&operand); known != from_root_.end())
       return known->second;
     Matches matches = follow(operand.from_root ? Match() : current, operand.steps);
-    Found found = {!matches.empty()};
-    if (matches.size() == 1) {
-      find_end(matches[0]);
-      found.value = matches[0].in(document_);
+    if (matches.size() > 1 && !may_allocate_(matches.size() * sizeof(own[0])))
+      status_ = no_memory_error();
+    Values& values = operand.from_root ? from_root_[&operand] : own;
+    for (size_t i = 0; i < matches.size() && within_limits(); ++i) {
+      if (wanted) find_end(matches[i]);
+      values.push_back(matches[i].in(text_));
     }
-    if (operand.from_root) from_root_[&operand] = found;
-    return found;
+    return values;
   }
 
-  const std::string_view document_;
+  const Document document_;
+  const std::string_view text_;
   const MayAllocate& may_allocate_;
   size_t scanned_ = 0;
   size_t held_ = 0;  // matches of earlier steps and outer conditions, which share kMaxMatches
   absl::Status status_;
   // Evaluating "$.limit" again for each element would take quadratic time.
-  absl::flat_hash_map<const Operand*, Found> from_root_;
+  absl::node_hash_map<const Operand*, Values> from_root_;
+  Patterns patterns_;
   base::LongLoop loop_;
 };
 
 }  // namespace
 
-absl::StatusOr<Matches> find_matches(std::string_view document, std::span<const Step> steps,
+absl::StatusOr<Matches> find_matches(const Document& document, std::span<const Step> steps,
                                      const MayAllocate& may_allocate) {
-  if (document.size() > kMaxTextBytes) return too_long_error();
+  if (document.text.size() > kMaxTextBytes) return too_long_error();
   return Evaluator(document, may_allocate).run(steps);
 }
 
@@ -210,6 +216,12 @@ Match begin_of_child(const Match& parent, const Children& children) {
           .name_begin = static_cast<uint32_t>(children.name_begin()),
           .parent = parent.begin,
           .depth = parent.depth + 1};
+}
+
+Match whole_child(const Match& parent, Children& children) {
+  Match child = begin_of_child(parent, children);
+  child.end = static_cast<uint32_t>(children.end());
+  return child;
 }
 
 }  // namespace kvorum::json

@@ -27,7 +27,7 @@ using Matches = std::vector<Match>;
 // In the order of the selectors; ".." visits a value before its children. A value may be matched
 // twice. Fails past kMaxMatches or max_scanned_bytes(). The matches' own bytes count as scanned, so
 // the caller may scan each once more. The root is found without scanning.
-absl::StatusOr<Matches> find_matches(std::string_view document, std::span<const Step> steps,
+absl::StatusOr<Matches> find_matches(const Document& document, std::span<const Step> steps,
                                      const MayAllocate& may_allocate = any_memory);
 
 // In the document's order, without repeats and without those inside another.
@@ -35,5 +35,6 @@ absl::StatusOr<Matches> find_matches(std::string_view document, std::span<const 
 
 // The current one of the children of `parent`, still without its `end`.
 [[nodiscard]] Match begin_of_child(const Match& parent, const Children& children);
+[[nodiscard]] Match whole_child(const Match& parent, Children& children);
 
 }  // namespace kvorum::json

@@ -26,8 +26,9 @@ class PathParser {
     Path path;
     path.legacy = !text_.starts_with("$.") && !text_.starts_with("$[");
     if (!path.legacy) ++at_;
-    if (peek() != '.' && peek() != '[' && !step(path.steps.emplace_back())) return error_;
+    if (!starts_step() && !step(path.steps.emplace_back())) return error_;
     if (steps(path.steps) && at_ < text_.size()) fail("expected '.' or '['");
+    path.has_escaped_pattern = has_escaped_pattern_;
     if (!error_.ok()) return error_;
     return path;
   }
@@ -56,8 +57,13 @@ class PathParser {
   }
   bool count_part() { return ++parts_ <= kMaxPathParts || fail("too many parts"); }
 
+  bool starts_step() {
+    skip_blanks();
+    return peek() == '.' || peek() == '[';
+  }
+
   bool steps(std::vector<Step>& out) {
-    while (peek() == '.' || peek() == '[') {
+    while (starts_step()) {
       out.emplace_back().descends = take(".") && take(".");
       if (!step(out.back())) return false;
     }
@@ -65,7 +71,7 @@ class PathParser {
   }
 
   bool step(Step& out) {
-    if (!take("[")) return count_part() && bare_selector(out.selectors.emplace_back());
+    if (!take_token("[")) return count_part() && bare_selector(out.selectors.emplace_back());
     do {
       if (!count_part() || !selector(out.selectors.emplace_back())) return false;
     } while (take_token(","));
@@ -105,7 +111,8 @@ class PathParser {
   bool take_integer(int64_t& out) {
     skip_blanks();
     const auto [end, error] = std::from_chars(text_.data() + at_, text_.data() + text_.size(), out);
-    if (error != std::errc()) return false;
+    if (error == std::errc::invalid_argument) return false;
+    if (error != std::errc()) out = peek() == '-' ? INT64_MIN : INT64_MAX;
     at_ = static_cast<size_t>(end - text_.data());
     return true;
   }
@@ -165,13 +172,19 @@ class PathParser {
       out.type = type;
       return operand(out.right);
     }
-    if (text_.substr(at_).starts_with("=~")) return fail("=~ is not supported");
-    return out.left.literal.empty() || fail("expected a comparison");
+    if (!take("=~")) return true;
+    out.type = Condition::kMatches;
+    if (!operand(out.right)) return false;
+    has_escaped_pattern_ |= out.right.literal.find_first_of("\\'") != std::string::npos;
+    return true;
   }
 
   bool operand(Operand& out) {
     out.from_root = take_token("$");
-    if (out.from_root || take("@")) return steps(out.steps);
+    if (out.from_root || take("@")) {
+      const bool lacks_dot = !starts_step() && (fits_bare_name(peek()) || peek() == '*');
+      return (!lacks_dot || step(out.steps.emplace_back())) && steps(out.steps);
+    }
     if (peek() == '"' || peek() == '\'') return string(out.literal);
     const size_t begin = at_;
     while (fits_bare_name(peek()) || peek() == '.') ++at_;
@@ -181,6 +194,7 @@ class PathParser {
 
   const std::string_view text_;
   size_t at_ = 0, parts_ = 0, depth_ = 0;
+  bool has_escaped_pattern_ = false;
   absl::Status error_;
   base::LongLoop loop_;
 };

@@ -20,7 +20,8 @@ struct Selector {
   std::string name;   // as normalised text, with quotes
   int64_t start = 0;  // of a slice, or the index
   int64_t end = INT64_MAX;
-  int64_t stride = 1;                // positive
+  bool clamps = true;  // an index before the beginning is the first element; not in Valkey
+  int64_t stride = 1;  // positive
   std::vector<Condition> condition;  // one, for kCondition
 };
 
@@ -36,7 +37,18 @@ struct Operand {
 };
 
 struct Condition {
-  enum Type : uint8_t { kOr, kAnd, kExists, kEqual, kUnequal, kLess, kAtMost, kGreater, kAtLeast };
+  enum Type : uint8_t {
+    kOr,
+    kAnd,
+    kExists,
+    kEqual,
+    kUnequal,
+    kLess,
+    kAtMost,
+    kGreater,
+    kAtLeast,
+    kMatches
+  };
   Type type = kExists;
   std::vector<Condition> parts;  // of kOr and kAnd
   Operand left, right;
@@ -45,6 +57,8 @@ struct Condition {
 struct Path {
   bool legacy = false;
   std::vector<Step> steps;
+  // A pattern of =~ has a backslash or a quote. Redis 8.8 then matches nothing; 8.10 does.
+  bool has_escaped_pattern = false;
 
   bool is_root() const { return steps.empty(); }
   // Only single names and indexes, so it has at most one match.

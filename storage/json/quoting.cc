@@ -52,4 +52,16 @@ std::string unquote(std::string_view quoted) {
   }
 }
 
+size_t unquoted_size(std::string_view quoted) {
+  const std::string_view text = between(quoted, 1, quoted.size() - 1);
+  size_t size = text.size();
+  base::LongLoop loop;
+  for (size_t at = text.find('\\'); at != text.npos; at = text.find('\\', at), loop.step()) {
+    const size_t bytes = std::min<size_t>(byte_at(text, at + 1) == 'u' ? 6 : 2, text.size() - at);
+    size -= bytes - 1;
+    at += bytes;
+  }
+  return size;
+}
+
 }  // namespace kvorum::json

@@ -10,5 +10,6 @@ namespace kvorum::json {
 void append_quoted(std::string& out, std::string_view bytes);
 // The opposite of append_quoted(). Stays in bounds on any bytes.
 [[nodiscard]] std::string unquote(std::string_view quoted);
+[[nodiscard]] size_t unquoted_size(std::string_view quoted);
 
 }  // namespace kvorum::json

@@ -1,5 +1,7 @@
 #include "storage/json/scanner.h"
 
+#include "storage/json/index.h"
+
 namespace kvorum::json {
 
 Kind kind_of(std::string_view value) {
@@ -39,13 +41,21 @@ size_t value_end(std::string_view text, size_t begin) {
     while (at < text.size() && text[at] != ',' && !closes(text[at])) ++at;
     return at;
   }
-  for (size_t depth = 1; at < text.size(); base::keep_alive()) {
+  size_t open = 1;
+  return close_brackets(text, at, open);
+}
+
+size_t close_brackets(std::string_view text, size_t at, size_t& open) {
+  for (size_t depth = open; at < text.size(); open = depth, base::keep_alive()) {
     const size_t stop = std::min(text.size(), at + base::kStretchBytes);
     while (at < stop) {
       const char c = text[at];
       at = c == '"' ? string_end(text, at) : at + 1;
       if (opens(c)) ++depth;
-      if (closes(c) && --depth == 0) return at;
+      if (closes(c) && --depth == 0) {
+        open = 0;
+        return at;
+      }
     }
   }
   return at;
@@ -63,23 +73,75 @@ size_t depth_of(std::string_view values) {
   return deepest;
 }
 
-size_t count_children(std::string_view value) {
-  size_t count = 0;
-  for (Children children(value); children.next();) ++count;
-  return count;
+size_t Document::value_end(size_t begin) const {
+  return index == nullptr ? json::value_end(text, begin) : index->value_end(text, begin);
+}
+
+size_t count_children(const Document& document, size_t container) {
+  Children children(document, container);
+  static_cast<void>(children.find_number(SIZE_MAX));
+  return children.count();
 }
 
 bool Children::next() {
-  const char before = byte_at(text_, end());
+  const std::string_view text = document_.text;
+  const char before = byte_at(text, end());
   if (begin_ == container_ ? !opens(before) : before != ',') return false;
   loop_.step_over(end_ - begin_);
   const size_t name = end_ + 1;
-  if (closes(byte_at(text_, name))) return false;
-  const size_t value = text_[container_] == '{' ? string_end(text_, name) + 1 : name;
-  if (value >= text_.size()) return false;
+  if (closes(byte_at(text, name))) return false;
+  const size_t value = text[container_] == '{' ? string_end(text, name) + 1 : name;
+  if (value >= text.size()) return false;
   name_begin_ = name;
   begin_ = value;
+  ++count_;
   return true;
+}
+
+void Children::go_before(ChildPlace place) {
+  begin_ = end_ = place.offset - 1;
+  count_ = place.number;
+}
+
+void Children::skip_ahead_to(ChildPlace place) {
+  if (place.number > count_) go_before(place);
+}
+
+bool Children::find_number(size_t number) {
+  if (document_.index != nullptr && number > count_)
+    skip_ahead_to(document_.index->place_by_number(container_, number));
+  while (count_ <= number) {
+    if (!next()) return false;
+  }
+  return true;
+}
+
+bool Children::find_offset(size_t offset) {
+  if (count_ > 0 && end() > offset) return true;
+  if (document_.index != nullptr)
+    skip_ahead_to(document_.index->place_by_offset(container_, offset));
+  while (next()) {
+    if (end() > offset) return true;
+  }
+  return false;
+}
+
+bool Children::has_name_table() const {
+  return document_.index != nullptr && document_.index->make_name_table(document_.text, container_);
+}
+
+bool Children::find_name(std::string_view wanted) {
+  const auto find_before = [&](size_t stop) {
+    while (next() && name_begin_ < stop) {
+      if (name() == wanted) return true;
+    }
+    return false;
+  };
+  if (!has_name_table()) return find_before(SIZE_MAX);
+  return document_.index->search_name(container_, wanted, [&](ChildPlace first, size_t stop) {
+    go_before(first);
+    return find_before(stop);
+  });
 }
 
 }  // namespace kvorum::json

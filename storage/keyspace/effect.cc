@@ -19,6 +19,7 @@ constexpr int kEventShift = 2;  // the event is above
 constexpr uint8_t kEvictionKind = 13;  // a delete with Effect::evicted
 constexpr uint8_t kSpliceWithEventKind = 14;
 constexpr uint8_t kExpiryKind = 16;  // a delete with Effect::expired
+constexpr uint8_t kTypedCopyKind = 17;
 
 constexpr size_t kHlcBytes = 8;
 constexpr size_t kOriginBytes = 2;
@@ -75,7 +76,8 @@ size_t body_size(const Effect& effect) {
     case EffectKind::kMove:
       return stored_table_bytes(effect.other_database) + string_size(effect.key);
     case EffectKind::kCopy:
-      return stored_table_bytes(effect.other_database) + string_size(effect.key) +
+      return (effect.type != ValueType::kString ? 1 : 0) +
+             stored_table_bytes(effect.other_database) + string_size(effect.key) +
              string_size(effect.other_key);
     case EffectKind::kSwapDatabases:
       return stored_table_bytes(effect.other_database);
@@ -126,6 +128,10 @@ char* store_body(char* kind, char* to, const Effect& effect) {
     case EffectKind::kMove:
       return store_string(store_table(to, effect.other_database), effect.key);
     case EffectKind::kCopy:
+      if (effect.type != ValueType::kString) {
+        store_byte(kind, kTypedCopyKind);
+        to = store_byte(to, static_cast<uint8_t>(effect.type));
+      }
       to = store_string(store_table(to, effect.other_database), effect.key);
       return store_string(to, effect.other_key);
     case EffectKind::kSwapDatabases:
@@ -223,6 +229,12 @@ bool take_variant(std::string_view& bytes, uint8_t kind, Effect& effect) {
     effect.kind = EffectKind::kDelete;
     (kind == kEvictionKind ? effect.evicted : effect.expired) = true;
     return true;
+  }
+  if (uint8_t type = 0; kind == kTypedCopyKind) {
+    if (!take_byte(bytes, type)) return false;
+    effect.kind = EffectKind::kCopy;
+    effect.type = static_cast<ValueType>(type);
+    return effect.type != ValueType::kString && is_known(effect.type);
   }
   if (kind != kSpliceWithEventKind) return true;
   uint8_t event = 0;

@@ -49,7 +49,8 @@ class Entry {
   // The elements of a collection. REQUIRES: type() is one. Valid until the entry changes.
   // `hash_seed`: the keyspace's.
   Elements elements(uint64_t hash_seed) const;
-  // REQUIRES: `Value` is the CompoundValue of type(). Valid until the entry changes.
+  // REQUIRES: `Value` is the CompoundValue of type(), or a LargeString. Valid until the entry
+  // changes.
   template <class Value>
   const Value& as() const {
     return *static_cast<const Value*>(large());

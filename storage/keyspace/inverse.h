@@ -40,10 +40,10 @@ class Inverse {
     kReplace,  // entry was put in the place of old_entry
     kRemove,   // old_entry was taken out; entry has its large value now, or is null
     kSplice,   // entry's large string was changed in place
-    kEdit,    // the same by a Replacement; splice.length bytes have taken the place of splice.bytes
-    kChange,  // entry's large collection was changed in place
-    kSwap,    // database changed places with the one whose number is in `prefix`
-    kFlush,   // database had another table
+    kEdit,     // the same by Replacements; splice.bytes is for LargeString::undo_replace()
+    kChange,   // entry's large collection was changed in place
+    kSwap,     // database changed places with the one whose number is in `prefix`
+    kFlush,    // database had another table
   };
   // Kept apart, so that steps without it stay small.
   struct Aside {

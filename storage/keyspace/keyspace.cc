@@ -180,7 +180,7 @@ const Entry* Keyspace::undo_step(Inverse::Step& step) {
       if (step.kind == Inverse::StepKind::kSplice) {
         static_cast<LargeString&>(value).splice(splice.offset, splice.bytes, splice.length);
       } else if (step.kind == Inverse::StepKind::kEdit) {
-        static_cast<LargeString&>(value).replace({splice.offset, splice.length, splice.bytes});
+        static_cast<LargeString&>(value).undo_replace(splice.bytes);
       } else if (step.aside->rows != nullptr) {
         static_cast<Collection&>(value).put_range_back(
             static_cast<const Collection&>(*step.aside->rows), step.aside->change);

@@ -211,10 +211,11 @@ bool Keyspace::Applier::apply_edit() {
   const HashPrefix prefix = key_prefix();
   Entry* entry = find_key(prefix);
   if (entry == nullptr || entry->type() != effect_.type) return false;
-  const Replacement edit = methods_of(effect_.type).replacement_of(effect_.value);
+  const Replacements edits = methods_of(effect_.type).replacements_of(effect_.value);
   const std::string_view old = entry->string();
-  if (edit.offset > old.size() || edit.removed > old.size() - edit.offset) return false;
-  const size_t length = old.size() - edit.removed + edit.bytes.size();
+  const std::optional<size_t> size = size_after(old.size(), edits);
+  if (!size.has_value()) return false;
+  const size_t length = *size;
   if (length == 0) {
     take(prefix);
     return true;
@@ -225,15 +226,13 @@ bool Keyspace::Applier::apply_edit() {
     put(effect_.database, prefix,
         EntryAccess::make({effect_.key, effect_.type, entry->raw() || effect_.raw,
                            entry->expiry_ms(), stamp_, &keyspace_.pool_},
-                          replaced(old, edit)));
+                          replaced(old, edits)));
     return false;
   }
   const auto replace = [&](LargeValue& value, Inverse::Aside& aside) {
     auto& string = static_cast<LargeString&>(value);
-    aside.splice = {edit.offset,
-                    base::copy_of_long(string.view().substr(edit.offset, edit.removed)),
-                    edit.bytes.size()};
-    string.replace(edit);
+    aside.splice.bytes = string.undo_of_replace(edits);
+    string.replace(edits);
   };
   inverse_.add_splice(Inverse::StepKind::kEdit, effect_.database, prefix, entry,
                       change_large(prefix, *entry, replace));

@@ -16,8 +16,8 @@ constexpr uint8_t kLength14Bits = 0x40;
 constexpr uint8_t kLength32Bits = 0x80;
 constexpr uint8_t kLength64Bits = 0x81;
 constexpr uint8_t kEncodedString = 0xc0;
-// Far above what Redis lets a string have. A few megabytes could ask for more.
-constexpr uint64_t kMaxUnpackedBytes = uint64_t{1} << 30;
+// The longest value, such as a Bloom filter's bitmap. Some megabytes could ask for more.
+constexpr uint64_t kMaxUnpackedBytes = uint64_t{3} << 30;
 // No value may be as long. Where the input's length is not known, this keeps a damaged length from
 // bringing all the rest into memory.
 constexpr uint64_t kMaxTakenBytes = uint64_t{1} << 32;

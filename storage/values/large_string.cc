@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
+#include "storage/disk/sized_bytes.h"
 #include "storage/values/allocation_size.h"
 #include "storage/values/digest.h"
 #include "storage/values/relocation.h"
@@ -68,6 +69,7 @@ LargeValue::Reference LargeString::clone() const {
   base::copy_long(copy->data_, view());
   copy->size_ = size_;
   copy->hash_ = hash_;
+  copy->index_ = std::move(index_);
   return copy;
 }
 
@@ -77,6 +79,7 @@ LargeValue::Reference LargeString::relocate(Relocation& relocation) {
   moved->size_ = size_;
   moved->capacity_ = capacity_;
   moved->hash_ = hash_;
+  moved->index_ = std::move(index_);
   moved->data_ = std::exchange(data_, nullptr);
   return moved;
 }
@@ -134,26 +137,101 @@ void LargeString::splice(size_t offset, std::string_view bytes, size_t new_lengt
   hash_ += hash_long(view(), begin, end);
 }
 
-void LargeString::replace(const Replacement& replacement) {
-  const auto [offset, removed, bytes] = replacement;
-  CHECK(!shared() && offset <= size_ && removed <= size_ - offset);
-  const size_t new_length = size_ - removed + bytes.size();
-  const size_t begin = offset - offset % kValueChunkBytes;
-  const size_t end = new_length == size_ ? offset + removed : std::max(size_, new_length);
-  hash_ -= hash_long(view(), begin, end);
-  if (new_length > capacity_) reserve(new_length);  // rounded up to a size class
-  move_long(data_ + offset + bytes.size(), data_ + offset + removed, size_ - offset - removed);
-  base::copy_long(data_ + offset, bytes);
-  size_ = new_length;
-  hash_ += hash_long(view(), begin, end);
+// The chunks whose bytes are replaced or moved, each once. They lie at the same offsets before and
+// after the change, as the bytes between them stay where they are.
+uint64_t LargeString::hash_of_changed(std::span<const Replacement> all) const {
+  uint64_t sum = 0;
+  size_t hashed = 0, shift = 0;  // wraps around if the text becomes shorter
+  base::LongLoop loop;
+  for (size_t i = 0; i < all.size(); ++i, loop.step(8)) {
+    const size_t begin = std::max<size_t>(hashed, all[i].offset - all[i].offset % kValueChunkBytes);
+    while ((shift += all[i].bytes.size() - all[i].removed) != 0 && i + 1 < all.size()) ++i;
+    const size_t end = shift != 0 ? size_ : all[i].offset + all[i].removed;
+    if (end <= begin) continue;
+    sum += hash_long(view(), begin, end);
+    hashed = (end + kValueChunkBytes - 1) / kValueChunkBytes * kValueChunkBytes;
+  }
+  return sum;
 }
 
-std::string replaced(std::string_view text, const Replacement& replacement) {
+// What moves left goes first to last, and what moves right last to first. So nothing is overwritten
+// before it has moved.
+void LargeString::move_kept_bytes(std::span<const Replacement> all, size_t new_size) {
+  const auto move_after = [&](size_t i, int64_t shift) {
+    const size_t from = all[i].offset + all[i].removed;
+    const size_t end = i + 1 < all.size() ? all[i + 1].offset : size_;
+    move_long(data_ + from + shift, data_ + from, end - from);
+  };
+  const auto growth = [&](size_t i) {
+    return std::ssize(all[i].bytes) - static_cast<int64_t>(all[i].removed);
+  };
+  int64_t shift = 0;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if ((shift += growth(i)) < 0) move_after(i, shift);
+  }
+  for (size_t i = all.size(); i-- > 0; shift -= growth(i)) {
+    if (shift > 0) move_after(i, shift);
+  }
+  size_ = new_size;
+}
+
+void LargeString::replace(std::span<const Replacement> all) {
+  const std::optional<size_t> new_size = size_after(size_, all);
+  CHECK(!shared() && new_size.has_value());
+  hash_ -= hash_of_changed(all);
+  if (*new_size > capacity_) reserve(*new_size);  // rounded up to a size class
+  move_kept_bytes(all, *new_size);
+  size_t shift = 0;
+  for (const auto& [offset, removed, bytes] : all) {
+    base::copy_long(data_ + (offset + shift), bytes);
+    shift += bytes.size() - removed;
+  }
+  hash_ += hash_of_changed(all);
+  if (index_ != nullptr) index_->follow(view(), all);
+}
+
+std::string LargeString::undo_of_replace(std::span<const Replacement> all) const {
+  std::string undo;
+  size_t shift = 0;
+  for (const auto& [offset, removed, bytes] : all) {
+    append_varint(offset + shift, undo);
+    append_varint(bytes.size(), undo);
+    append_varint(removed, undo);
+    base::append_long(undo, view().substr(offset, removed));
+    shift += bytes.size() - removed;
+  }
+  return undo;
+}
+
+void LargeString::undo_replace(std::string_view undo) {
+  Replacements all;
+  while (!undo.empty()) {
+    Replacement& each = all.emplace_back();
+    CHECK(take_varint(undo, each.offset) && take_varint(undo, each.removed) &&
+          take_sized(undo, each.bytes));
+  }
+  replace(all);
+}
+
+std::optional<size_t> size_after(size_t size, std::span<const Replacement> all) {
+  size_t result = size;
+  for (const auto& [offset, removed, bytes] : all) {
+    if (offset > size || removed > size - offset) return std::nullopt;
+    result += bytes.size() - removed;
+  }
+  return result;
+}
+
+std::string replaced(std::string_view text, std::span<const Replacement> all) {
   std::string result;
-  base::reserve_long(result, text.size() - replacement.removed + replacement.bytes.size());
-  base::append_long(result, text.substr(0, replacement.offset));
-  base::append_long(result, replacement.bytes);
-  base::append_long(result, text.substr(replacement.offset + replacement.removed));
+  base::reserve_long(result, size_after(text.size(), all).value_or(0));
+  size_t at = 0;
+  for (const auto& [offset, removed, bytes] : all) {
+    base::append_long(result, text.substr(at, offset - at));
+    base::append_long(result, bytes);
+    at = offset + removed;
+  }
+  base::append_long(result, text.substr(at));
   return result;
 }
 

@@ -5,9 +5,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
+#include "absl/container/inlined_vector.h"
 #include "storage/values/large_value.h"
 
 namespace kvorum::storage {
@@ -19,8 +22,21 @@ struct Replacement {
   std::string_view bytes = {};
 };
 
-// REQUIRES: the removed bytes are within `text`.
-[[nodiscard]] std::string replaced(std::string_view text, const Replacement& replacement);
+// In ascending order, without overlaps. All offsets are those of the old text.
+using Replacements = absl::InlinedVector<Replacement, 1>;
+
+// The length of a text of `size` bytes after them. Nothing if one is outside it.
+[[nodiscard]] std::optional<size_t> size_after(size_t size, std::span<const Replacement> all);
+// REQUIRES: size_after() has a value.
+[[nodiscard]] std::string replaced(std::string_view text, std::span<const Replacement> all);
+
+// What readers have found out about a string's contents, to save time. It is never stored.
+class StringIndex {
+ public:
+  virtual ~StringIndex() = default;
+  // The string has become `text` by these.
+  virtual void follow(std::string_view text, std::span<const Replacement> all) = 0;
+};
 
 class LargeString final : public LargeValue {
  public:
@@ -57,18 +73,29 @@ class LargeString final : public LargeValue {
   // REQUIRES: !shared(), offset + bytes.size() <= new_length, `bytes` is not part of this string.
   void splice(size_t offset, std::string_view bytes, size_t new_length);
   [[nodiscard]] Undo undo_of_splice(size_t offset, size_t size, size_t new_length) const;
-  // REQUIRES: !shared(), the removed bytes are within this string, and the new ones are not.
-  void replace(const Replacement& replacement);
+  // Moves each byte at most once. REQUIRES: !shared(), size_after() has a value, and the new bytes
+  // are not part of this string.
+  void replace(std::span<const Replacement> all);
+  // What undo_replace() needs to take them back.
+  [[nodiscard]] std::string undo_of_replace(std::span<const Replacement> all) const;
+  void undo_replace(std::string_view undo);
+
+  // Only the loop uses it, so it may be set while the string is shared. It goes to a clone, as that
+  // is made to be changed.
+  [[nodiscard]] std::shared_ptr<StringIndex>& index() const { return index_; }
 
  private:
   LargeString() = default;
   ~LargeString() override;
   void reserve(size_t capacity);
+  [[nodiscard]] uint64_t hash_of_changed(std::span<const Replacement> all) const;
+  void move_kept_bytes(std::span<const Replacement> all, size_t new_size);
 
   size_t size_ = 0;
   size_t capacity_ = 0;
   uint64_t hash_ = 0;
   char* data_ = nullptr;
+  mutable std::shared_ptr<StringIndex> index_;
 };
 
 }  // namespace kvorum::storage

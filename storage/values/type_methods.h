@@ -58,7 +58,7 @@ struct TypeMethods {
   bool (*is_value)(std::string_view bytes);
   bool (*is_change)(std::string_view bytes);
   // The first for ValueForm::kBytes, the second for kCompound; the other one is null.
-  Replacement (*replacement_of)(std::string_view change);
+  Replacements (*replacements_of)(std::string_view change);
   const CompoundMethods* compound;
 
   bool (*reads_rdb)(RdbTag tag);

@@ -33,7 +33,10 @@ struct TypeRow {
   CollectionEvent event_of_adding = CollectionEvent::kNone;
   // If the type numbers its own events, their names from 1 on. There is room for 32.
   std::span<const std::string_view> events = {};
-  std::string_view encoding = {};        // for OBJECT ENCODING, unless it is built in
+  std::string_view encoding = {};  // for OBJECT ENCODING, unless it is built in
+  // If some values need a later version than the type: the one of this value.
+  uint32_t (*version_of)(std::string_view value) = nullptr;
+  bool redis_can_copy = true;            // by COPY
   const TypeMethods* methods = nullptr;  // null if it is built in
 };
 
@@ -43,6 +46,11 @@ extern const std::array<const TypeRow*, kValueTypeCount> kTypeTable;
 // REQUIRES: is_known(type), as for all that follows.
 [[nodiscard]] inline const TypeRow& type_row(ValueType type) {
   return *kTypeTable[static_cast<size_t>(type)];
+}
+// The first format version that can hold this value.
+[[nodiscard]] inline uint32_t version_of_value(ValueType type, std::string_view value) {
+  const TypeRow& row = type_row(type);
+  return row.version_of == nullptr ? row.version : row.version_of(value);
 }
 [[nodiscard]] inline bool has_rows(ValueType type) {
   return type != ValueType::kString && type_row(type).form != ValueForm::kBytes;

@@ -4,12 +4,15 @@
 // Input: a path, a line feed, then the text or CBOR.
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/check.h"
 #include "storage/json/cbor.h"
 #include "storage/json/editor.h"
+#include "storage/json/index.h"
 #include "storage/json/layout.h"
 #include "storage/json/merge.h"
 #include "storage/json/syntax_error.h"
@@ -23,13 +26,27 @@ bool is_normalized(std::string_view text) {
   return again.ok() && *again == text;
 }
 
+constexpr IndexSizes kSmallIndex = {16, 4};
+
+// The index is made for the editor's text, and has to fit the result.
 void check_edit(Editor& editor, bool valid) {
-  const absl::StatusOr<std::optional<Edit>> edit = editor.finish();
-  if (!edit.ok() || !edit->has_value()) return;
-  std::string text(editor.document());
-  CHECK((*edit)->offset + (*edit)->removed <= text.size());
-  (*edit)->apply_to(text);
-  CHECK(!valid || (is_normalized(text) && is_plain_path((*edit)->path)));
+  const absl::StatusOr<Edits> edits = editor.finish();
+  if (!edits.ok() || edits->empty()) return;
+  std::string text(editor.document().text);
+  Index index(text, std::make_shared<IndexMemory>(), kSmallIndex);
+  std::vector<Index::Change> changes;
+  for (auto edit = edits->rbegin(); edit != edits->rend(); ++edit) {
+    CHECK(edit->offset + edit->removed <= editor.document().text.size());
+    text.replace(edit->offset, edit->removed, edit->bytes);
+    changes.insert(changes.begin(), {edit->offset, edit->removed, edit->bytes.size()});
+    CHECK(!valid || (is_normalized(text) && parse_path(edit->path).ok()));
+  }
+  if (!valid || !index.follow(text, changes)) return;
+  const Path all = parse_path("$..[-1,'a','b']").value();
+  const auto indexed = find_matches({text, &index}, all.steps),
+             scanned = find_matches(text, all.steps);
+  CHECK(!indexed.ok() || !scanned.ok() ||
+        std::ranges::equal(*indexed, *scanned, {}, &Match::end, &Match::end));
 }
 
 void check_document(std::string_view text, std::string_view path_text, bool valid) {
@@ -37,18 +54,20 @@ void check_document(std::string_view text, std::string_view path_text, bool vali
   CHECK(!valid || normalize(spaced).value_or("") == text);
   const absl::StatusOr<Path> path = parse_path(path_text);
   if (!path.ok()) return;
-  const absl::StatusOr<Matches> matches = find_matches(text, path->steps);
+  Index index(text, std::make_shared<IndexMemory>(), kSmallIndex);
+  const Document document(text, text.size() % 2 == 0 ? &index : nullptr);
+  const absl::StatusOr<Matches> matches = find_matches(document, path->steps);
   if (!matches.ok()) return;
-  Editor removing(text), changing(text);
+  Editor removing(document), changing(document);
   if (!path->is_root()) removing.remove(outermost(*matches));
-  for (const Match& match : *matches) {
+  for (const Match& match : outermost(*matches)) {
     const std::string_view value = match.in(text);
     if (kind_of(value) == Kind::kArray) {
       changing.append_to_array(match, "[1],2");
     } else if (kind_of(value) == Kind::kString) {
       changing.append_to_string(match, R"("\n")");
     } else {
-      changing.replace(match, merge_patch(value, R"({"a":null,"b":{"c":1}})"));
+      merge_patch(changing, match, R"({"a":null,"b":{"c":1}})");
     }
   }
   check_edit(removing, valid);

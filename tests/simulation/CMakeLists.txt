@@ -15,8 +15,8 @@ add_compile_options(-O1)
 add_library(kvorum_simulation STATIC ${simulation_sources})
 kvorum_build_together(kvorum_simulation ${simulation_sources})
 target_include_directories(kvorum_simulation PUBLIC ${CMAKE_SOURCE_DIR})
-target_link_libraries(kvorum_simulation PUBLIC kvorum_commands kvorum_test_support)
-
+target_link_libraries(kvorum_simulation PUBLIC kvorum_commands kvorum_test_support
+                                               nlohmann_json::nlohmann_json)
 
 if(KVORUM_FUZZ)
   return()

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "tests/simulation/model_module_types.h"
 
 namespace kvorum::simulation {
 
@@ -32,6 +33,8 @@ storage::ExpiryMs time_at(const Command& command, size_t index) {
 std::optional<ValueType> type_changed_by(std::string_view name) {
   if (name == "SETRANGE" || name == "TRUNCATE" || name == "SETBIT") return ValueType::kString;
   if (name == "SADD" || name == "SREM") return ValueType::kSet;
+  if (name.starts_with("JSON.")) return ValueType::kDocument;
+  if (name.starts_with("BF.")) return ValueType::kFilter;
   if (name.starts_with('H')) return ValueType::kHash;
   if (name.starts_with('Z')) return ValueType::kSortedSet;
   if (name.starts_with('X')) return ValueType::kStream;
@@ -111,7 +114,8 @@ bool change_named(ModelCollection& elements, const Command& command) {
 }
 
 bool has_elements(ValueType type) {
-  return type != ValueType::kString && type != ValueType::kStream;
+  return type != ValueType::kString && type != ValueType::kStream && type != ValueType::kDocument &&
+         type != ValueType::kFilter;
 }
 
 }  // namespace
@@ -188,6 +192,12 @@ bool ChangeModel::apply_to_key(Database& database, const std::string& key, const
   if (value.type != *type) return false;
   if (*type == ValueType::kStream) return true;
   if (*type == ValueType::kString) return change_string(value.text, command);
+  if (!has_elements(*type)) {
+    const bool done = *type == ValueType::kDocument ? change_model_document(value.text, command)
+                                                    : change_model_filter(value.text, command);
+    if (value.text.empty()) database.erase(key);
+    return done;
+  }
   const bool done = *type == ValueType::kList ? change_list(value.elements, command)
                                               : change_named(value.elements, command);
   if (value.elements.empty()) database.erase(key);
@@ -201,9 +211,10 @@ void ChangeModel::copy_key(const storage::ModelContents& contents, size_t databa
   if (found == contents[database].end()) return;
   const storage::ModelEntry& entry = found->second;
   Value& value = databases_[database][key] = {.type = entry.type, .expiry_ms = entry.expiry_ms};
-  if (entry.type == storage::ValueType::kString) value.text = entry.value;
   if (change_commands::has_elements(entry.type)) {
     value.elements = storage::parse_rows(entry.type, entry.value);
+  } else if (entry.type != storage::ValueType::kStream) {
+    value.text = entry.value;
   }
 }
 

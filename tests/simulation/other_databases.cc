@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "tests/simulation/collection_commands.h"
+#include "tests/simulation/model_module_types.h"
 
 namespace kvorum::simulation {
 
@@ -89,6 +90,24 @@ CommandWords draw_of_collection(Random& random, const Parameters& world, int64_t
   }
 }
 
+CommandWords draw_of_module_type(Random& random, const Parameters& world) {
+  const bool of_filter = random.one_in(4);
+  const auto draw = [&] {
+    return (of_filter ? "filter" : "document") + std::to_string(random.below(2));
+  };
+  const std::string key = draw();
+  switch (random.below(30)) {
+    case 0:
+      return {"COPY", key, draw(), "DB", draw_database(random, world), "REPLACE"};
+    case 1:
+      return {"RENAME", key, draw()};
+    case 2:
+      return {"PEXPIRE", key, std::to_string(random.between(-10, 4000))};
+    default:
+      return of_filter ? draw_filter_command(random, key) : draw_document_command(random, key);
+  }
+}
+
 CommandWords draw_read(Random& random) {
   switch (random.below(8)) {
     case 0:
@@ -126,7 +145,9 @@ std::vector<CommandWords> draw_other_commands(Random& random, int database, cons
   const bool transaction = random.one_in(3);
   if (transaction) commands.push_back({"MULTI"});
   for (size_t count = 1 + random.below(kLongestPipeline); count > 0; --count) {
-    if (!world.collections.empty() && random.one_in(2)) {
+    if (world.has_module_types() && !random.one_in(4)) {
+      commands.push_back(draw_of_module_type(random, world));
+    } else if (!world.collections.empty() && random.one_in(2)) {
       commands.push_back(draw_of_collection(random, world, now_ms));
     } else {
       commands.push_back(random.one_in(4) ? draw_read(random) : draw_write(random, world, here));

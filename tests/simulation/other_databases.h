@@ -1,6 +1,7 @@
 // Commands of the kinds that the checked keys leave out: on whole databases, moving keys, scans,
-// long values, messages. They use three databases besides 0, whose contents no client checks. Their
-// effects have to be the same on every node, and an undo has to leave no trace of them.
+// long values, documents, filters, messages. They use three databases besides 0, whose contents no
+// client checks. Their effects have to be the same on every node, and an undo has to leave no trace
+// of them.
 #pragma once
 
 #include <cstdint>

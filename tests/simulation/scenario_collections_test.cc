@@ -77,6 +77,18 @@ TEST_F(ScenarioCollectionsTest, UndoBringsBackADocumentAndAFilter) {
   story_.expect_recovery();
 }
 
+TEST_F(ScenarioCollectionsTest, TheIndexOfALongDocumentFollowsAnUndo) {
+  std::string text = R"({"list":[0)";
+  for (int i = 1; i < 5000; ++i) text += "," + std::to_string(i);
+  text += R"(],"a":1,"b":2})";
+  ASSERT_EQ(ask({"JSON.SET", "document", "$", text}), "OK");
+  ASSERT_NO_FATAL_FAILURE(expect_undone({{"JSON.ARRTRIM", "document", "$.list", "100", "-100"},
+                                         {"JSON.MERGE", "document", "$", R"({"a":null,"c":3})"}}));
+  EXPECT_EQ(ask({"JSON.GET", "document", "$.list[2500,-1]"}), "[2500,4999]");
+  EXPECT_EQ(ask({"JSON.GET", "document", "a"}), "1");
+  story_.expect_recovery();
+}
+
 TEST_F(ScenarioCollectionsTest, UndoBringsBackAStreamWithItsPendingEntries) {
   for (const char* id : {"1-1", "1-2", "1-3"}) ASSERT_EQ(ask({"XADD", "s", id, "f", "v"}), id);
   ASSERT_EQ(ask({"XGROUP", "CREATE", "s", "g", "0"}), "OK");

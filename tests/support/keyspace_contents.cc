@@ -23,9 +23,10 @@ std::string value_after_change(const Effect& effect, std::string value) {
   if (effect.type == ValueType::kFilter)
     return value.empty() ? value : model_filter_rows(value, effect.value);
   if (effect.type != ValueType::kDocument) return change_rows(effect.type, value, effect.value);
-  DocumentEdit edit;
-  CHECK(decode_document_edit(effect.value, edit));
-  if (!value.empty()) value.replace(edit.offset, edit.removed, edit.bytes);
+  DocumentEdits edits;
+  CHECK(decode_document_edits(effect.value, edits));
+  for (auto edit = edits.rbegin(); edit != edits.rend() && !value.empty(); ++edit)
+    value.replace(edit->offset, edit->removed, edit->bytes);
   return value;
 }
 

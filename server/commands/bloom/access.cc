@@ -5,10 +5,34 @@
 #include "server/engine/arguments.h"
 #include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/values/type_methods.h"
 
 namespace kvorum::server {
 namespace {
+
+// Without memory-limit nothing else keeps one short command from taking all the machine's memory,
+// at every node and again at each start.
+bool fits_machine(Node& node, uint64_t bytes) {
+  const uint64_t maxmemory = node.options().values().maxmemory;
+  const uint64_t machine = node.host().process_figures().total_system_bytes;
+  return (maxmemory == 0 || bytes <= maxmemory) &&
+         (machine == 0 || node.keyspace().memory_bytes() + bytes <= machine / 4 * 3);
+}
+
+// The filter has `before` bytes of bitmaps, and is about to get `more`.
+void check_growth(CommandContext& context, uint64_t before, uint64_t more) {
+  if (more == 0 || before + more <= storage::kMaxSmallFilterBytes) return;
+  Node& node = context.node;
+  if (node.region_status().version_of_all(node.cluster_status().version) <
+      storage::kLargeFiltersVersion) {
+    context.keys.refuse(
+        "ERR a Bloom filter of more than 512 MiB needs format version 16 in all nodes and regions");
+  } else if (!node.clock().replays() && !fits_machine(node, more)) {
+    context.keys.refuse(
+        "OOM the Bloom filter would not fit into maxmemory or the machine's memory");
+  }
+}
 
 const storage::Filter* apply_to_filter(CommandContext& context, storage::EffectKind kind,
                                        std::string_view value, storage::FilterEvent event) {
@@ -19,6 +43,10 @@ const storage::Filter* apply_to_filter(CommandContext& context, storage::EffectK
                                .key = context.arguments[1],
                                .value = value};
   const uint64_t bytes = methods_of(effect.type).compound->reserved_bytes(effect);
+  const storage::Filter* const old =
+      bytes == 0 ? nullptr : filter_of(context.keys.keyspace().find(effect.database, effect.key));
+  check_growth(context, old == nullptr ? 0 : old->header().total(&storage::FilterLayer::bytes),
+               bytes);
   if (context.keys.refused() || !context.keys.has_room(bytes)) return nullptr;
   context.keys.change_collection(effect);
   if (context.keys.refused()) return nullptr;

@@ -34,7 +34,7 @@ const storage::Filter* make_filter(CommandContext& context, const NewFilter& wan
   const auto layer = FilterLayer::plan(static_cast<uint64_t>(wanted.capacity),
                                        std::min(wanted.error, kHighestError) / (scales ? 2 : 1));
   if (!layer.has_value()) {
-    context.reply.error("ERR could not create filter: it would be larger than 512 MiB");
+    context.reply.error("ERR could not create filter: it would be larger than 3 GiB");
     return nullptr;
   }
   return create_filter(context,
@@ -88,7 +88,7 @@ class FilterAdder {
     if (gathered_ == 0) return false;
     const size_t last = filter_->header().layers.size() - 1;
     for (uint64_t index = 0; index < last_layer().hashes; ++index) {
-      const uint32_t bit = item.bit(last_layer(), index);
+      const uint64_t bit = item.bit(last_layer(), index);
       if (!filter_->has_bit(last, bit) && !gathered_bits_.contains(bit)) return false;
     }
     return true;
@@ -109,7 +109,7 @@ class FilterAdder {
         FilterLayer::plan(last_layer().capacity * header.expansion, last_layer().error / 2);
     if (!layer.has_value() || !header.has_room_for(*layer)) {
       context_.keys.refuse(
-          "ERR problem inserting into filter: it would have more than 512 MiB or 1024 layers");
+          "ERR problem inserting into filter: it would have more than 3 GiB or 1024 layers");
       return false;
     }
     std::string change(1, static_cast<char>(FilterChange::kAddLayer));
@@ -130,7 +130,7 @@ class FilterAdder {
   const storage::Filter* filter_;  // null once the command is refused
   std::string change_{static_cast<char>(FilterChange::kAddItems)};
   uint64_t gathered_ = 0;                        // items in change_
-  absl::flat_hash_set<uint32_t> gathered_bits_;  // theirs, in the last layer
+  absl::flat_hash_set<uint64_t> gathered_bits_;  // theirs, in the last layer
 };
 
 void add_several_to_filter(CommandContext& context, const NewFilter& wanted, size_t first_item) {

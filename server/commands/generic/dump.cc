@@ -77,7 +77,8 @@ bool read_restore_expiry(CommandContext& context, bool absolute, ExpiryMs& expir
 }
 
 uint32_t version_that_holds(const RdbValue& value) {
-  return value.fields_expire ? storage::kFieldExpiryVersion : type_row(value.type).version;
+  return value.fields_expire ? storage::kFieldExpiryVersion
+                             : version_of_value(value.type, value.bytes);
 }
 
 bool read_payload(CommandContext& context, RdbValue& value) {

@@ -9,6 +9,8 @@
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/values/type_table.h"
 
 namespace kvorum::server {
 
@@ -140,11 +142,17 @@ void copy_command(CommandContext& context) {
   const Entry* target = node.keys().lookup_in(options.database, to, Lookup::kWrite);
   const HeldType before = held_type(target);
   if (before && !options.replace) return context.reply.integer(0);
-  node.keys().change(Effect{.kind = EffectKind::kCopy,
-                            .database = database,
-                            .other_database = options.database,
-                            .key = from,
-                            .other_key = to});
+  Effect copy = {.kind = EffectKind::kCopy,
+                 .database = database,
+                 .other_database = options.database,
+                 .key = from,
+                 .other_key = to};
+  // The effect then names the type, so that a replica is sent something else than COPY.
+  if (!storage::type_row(*type).redis_can_copy &&
+      node.region_status().version_of_all(node.cluster_status().version) >=
+          storage::kLargeFiltersVersion)
+    copy.type = *type;
+  node.keys().change(copy);
   node.keys().notify('n', "new", to, options.database);
   node.keys().notify('g', "copy_to", to, options.database);
   notify_overwritten(node.publications(), before, *type, to, options.database);

@@ -19,12 +19,6 @@ storage::Effect document_effect(const CommandContext& context, storage::EffectKi
           .value = value};
 }
 
-void log_document_edit(CommandContext& context, std::string_view key,
-                       const storage::DocumentEdit& edit, storage::DocumentEvent event) {
-  context.keys.change_collection(document_effect(context, storage::EffectKind::kChange, key,
-                                                 encode_document_edit(edit), event));
-}
-
 }  // namespace
 
 bool is_document(const storage::Entry* entry) {
@@ -43,24 +37,18 @@ void set_document(CommandContext& context, std::string_view key, const storage::
   context.keys.change_collection(set);
 }
 
-void edit_document(CommandContext& context, std::string_view key, const storage::Entry& document,
-                   const storage::DocumentEdit& edit, storage::DocumentEvent event) {
-  const std::string_view text = document.string();
-  CHECK(edit.offset <= text.size() && edit.removed <= text.size() - edit.offset);
-  const size_t length = text.size() - edit.removed + edit.bytes.size();
-  CHECK(length <= json::kMaxTextBytes);
-  if (length > storage::kMaxInlineValueBytes) return log_document_edit(context, key, edit, event);
-  set_document(context, key, &document,
-               storage::replaced(text, {edit.offset, edit.removed, edit.bytes}), event);
+void edit_document(CommandContext& context, std::string_view key,
+                   std::span<const storage::DocumentEdit> edits, storage::DocumentEvent event) {
+  context.keys.change_collection(document_effect(context, storage::EffectKind::kChange, key,
+                                                 encode_document_edits(edits), event));
 }
 
 // An edit, unlike a delete, tells the other nodes its event.
 void delete_document(CommandContext& context, std::string_view key,
                      const storage::Entry& document) {
-  log_document_edit(
-      context, key,
-      {.removed = document.string().size(), .verb = storage::DocumentEdit::Verb::kDelete},
-      storage::DocumentEvent::kDel);
+  const storage::DocumentEdit all = {.removed = document.string().size(),
+                                     .verb = storage::DocumentEdit::Verb::kDelete};
+  edit_document(context, key, {&all, 1}, storage::DocumentEvent::kDel);
 }
 
 }  // namespace kvorum::server

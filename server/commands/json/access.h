@@ -2,6 +2,7 @@
 // Entry::string(). Belongs to the loop.
 #pragma once
 
+#include <span>
 #include <string_view>
 
 #include "server/engine/command/command.h"
@@ -21,9 +22,9 @@ namespace kvorum::server {
 // limits.
 void set_document(CommandContext& context, std::string_view key, const storage::Entry* old,
                   std::string_view text, storage::DocumentEvent event);
-// Logs a short result whole. REQUIRES: the same of the result.
-void edit_document(CommandContext& context, std::string_view key, const storage::Entry& document,
-                   const storage::DocumentEdit& edit, storage::DocumentEvent event);
+// REQUIRES: the same of the result.
+void edit_document(CommandContext& context, std::string_view key,
+                   std::span<const storage::DocumentEdit> edits, storage::DocumentEvent event);
 void delete_document(CommandContext& context, std::string_view key, const storage::Entry& document);
 
 }  // namespace kvorum::server

@@ -25,8 +25,8 @@ void insert_elements(CommandContext& context, std::optional<int64_t> index, resp
                      storage::DocumentEvent event) {
   std::string values;
   if (!read_elements(context, texts, values)) return;
-  const auto change = [&](json::Editor& editor, const json::Match& array, std::string_view old) {
-    const int64_t size = length_of(old);
+  const auto change = [&](json::Editor& editor, const json::Match& array, std::string_view) {
+    const int64_t size = length_of(editor.document(), array);
     int64_t place = index.value_or(size);
     if (place < 0) place += size;
     if (place < 0 || place > size) {
@@ -34,7 +34,8 @@ void insert_elements(CommandContext& context, std::optional<int64_t> index, resp
     } else if (place == size) {
       editor.append_to_array(array, values);
     } else {
-      editor.insert_before(json::element_at(editor.document(), array, place), values);
+      editor.insert_before(json::element_at(editor.document(), array, static_cast<size_t>(place)),
+                           values);
     }
     return size + std::ssize(texts);
   };
@@ -61,13 +62,13 @@ void json_arrpop_command(CommandContext& context) {
   int64_t index = -1;
   if (!check_argument_count(context, 4)) return;
   if (context.arguments.size() == 4 && !read_integer(context, context.arguments[3], index)) return;
-  const auto change = [&](json::Editor& editor, const json::Match& array, std::string_view old) {
-    const int64_t size = length_of(old);
+  const auto change = [&](json::Editor& editor, const json::Match& array, std::string_view) {
+    const int64_t size = length_of(editor.document(), array);
     if (size == 0) return std::string_view();
     const json::Match element =
-        json::element_at(editor.document(), array, nearest_index(index, size));
+        json::element_at(editor.document(), array, static_cast<size_t>(nearest_index(index, size)));
     editor.remove({element});
-    return element.in(editor.document());
+    return element.in(editor.document().text);
   };
   Update<std::string_view> update(context);
   if (!update.prepare(path_argument(context), json::Kind::kArray, change)) return;
@@ -82,16 +83,16 @@ void json_arrtrim_command(CommandContext& context) {
   int64_t start = 0, stop = 0;
   if (!read_integer(context, context.arguments[3], start)) return;
   if (!read_integer(context, context.arguments[4], stop)) return;
-  const auto change = [&](json::Editor& editor, const json::Match& array, std::string_view old) {
-    const int64_t size = length_of(old);
+  const auto change = [&](json::Editor& editor, const json::Match& array, std::string_view) {
+    const int64_t size = length_of(editor.document(), array);
     if (size == 0) return size;
     const int64_t first = nearest_index(start, size), last = nearest_index(stop, size);
     if (start >= size || first > last) {
       editor.replace(array, "[]");
       return int64_t{0};
     }
-    editor.keep_range(array, json::element_at(editor.document(), array, first),
-                      json::element_at(editor.document(), array, last));
+    editor.keep_range(array, static_cast<size_t>(first), static_cast<size_t>(last),
+                      static_cast<size_t>(size));
     return last - first + 1;
   };
   update_lengths(context, context.arguments[2], json::Kind::kArray,

@@ -43,6 +43,13 @@ bool check_text_size(CommandContext& context, uint64_t bytes, uint64_t more) {
   return context.keys.has_room(bytes + 2 * more);  // the output gets a copy
 }
 
+// The root needs no index.
+bool match_in(CommandContext& context, const storage::Entry& entry, const json::Path& path,
+              json::Matches& matches) {
+  return match_path(context, path.is_root() ? entry.string() : open_document(context, entry), path,
+                    matches);
+}
+
 // Appends the matches as an array. False after an error reply.
 bool append_matches(CommandContext& context, std::string_view document,
                     const json::Matches& matches, std::string& out) {
@@ -59,8 +66,9 @@ bool append_matches(CommandContext& context, std::string_view document,
 }
 
 // Several paths give an object with a member for each. False after an error reply.
-bool text_at_paths(CommandContext& context, std::string_view document,
+bool text_at_paths(CommandContext& context, const storage::Entry& entry,
                    const std::vector<NamedPath>& paths, std::string& out) {
+  const std::string_view document = entry.string();
   const bool legacy = std::ranges::all_of(paths, [](const auto& one) { return one.path.legacy; });
   std::set<std::string_view> seen;
   base::LongLoop loop;
@@ -73,7 +81,7 @@ bool text_at_paths(CommandContext& context, std::string_view document,
       out += ':';
     }
     json::Matches matches;
-    if (!match_path(context, document, named.path, matches)) return false;
+    if (!match_in(context, entry, named.path, matches)) return false;
     if (!legacy) {
       if (!append_matches(context, document, matches, out)) return false;
       continue;
@@ -104,7 +112,7 @@ bool read_get_arguments(CommandContext& context, json::Layout& layout,
       *option = context.arguments[++i];
     } else if (!is_word(word, "NOESCAPE")) {
       paths.push_back({word, {}});
-      if (!take_result(context, json::parse_path(word), paths.back().path)) return false;
+      if (!read_path(context, word, paths.back().path)) return false;
     }
   }
   if (paths.empty()) paths.push_back({".", *json::parse_path(".")});
@@ -112,10 +120,11 @@ bool read_get_arguments(CommandContext& context, json::Layout& layout,
 }
 
 // One element of JSON.MGET's reply. Past a limit it is an error.
-void reply_text_at_path(CommandContext& context, std::string_view document,
+void reply_text_at_path(CommandContext& context, const storage::Entry& entry,
                         const json::Path& path) {
+  const std::string_view document = entry.string();
   json::Matches matches;
-  if (!match_path(context, document, path, matches)) return;
+  if (!match_in(context, entry, path, matches)) return;
   if (path.legacy)
     return matches.empty() ? context.reply.null() : context.reply.bulk(matches[0].in(document));
   std::string text;
@@ -137,7 +146,7 @@ void json_get_command(CommandContext& context) {
   if (whole) return reply_whole_document(context, *entry, first == ".");
 
   std::string text;
-  if (!text_at_paths(context, entry->string(), paths, text)) return;
+  if (!text_at_paths(context, *entry, paths, text)) return;
   if (layout.is_compact()) return context.reply.bulk(text);
   if (!check_text_size(context, 0, json::laid_out_bytes(text, layout))) return;
   context.reply.bulk(json::lay_out(text, layout));
@@ -146,7 +155,7 @@ void json_get_command(CommandContext& context) {
 // JSON.MGET key [key ...] path
 void json_mget_command(CommandContext& context) {
   json::Path path;
-  if (!take_result(context, json::parse_path(context.arguments.back()), path)) return;
+  if (!read_path(context, context.arguments.back(), path)) return;
   const resp::Arguments keys = context.arguments.subspan(1, context.arguments.size() - 2);
   context.reply.array(keys.size());
   LongReply room(context);
@@ -156,7 +165,7 @@ void json_mget_command(CommandContext& context) {
     const storage::Entry* entry = context.keys.lookup(key, Lookup::kRead);
     if (is_document(entry)) {
       loop.step_over(entry->string().size());
-      reply_text_at_path(context, entry->string(), path);
+      reply_text_at_path(context, *entry, path);
     } else {
       context.reply.null();
     }

@@ -9,7 +9,7 @@
 namespace kvorum::server::documents {
 namespace {
 
-using Describe = absl::FunctionRef<void(std::string_view value)>;
+using Describe = absl::FunctionRef<void(const Target& target, const json::Match& match)>;
 
 // For "key [path]".
 bool find_inspected(CommandContext& context, Target& target) {
@@ -29,14 +29,14 @@ void describe_matches(CommandContext& context, const Target& target, std::option
     base::LongLoop loop;
     for (const json::Match& match : target.matches) {
       if (!room.make_room()) return;
-      const std::string_view value = match.in(target.text);
+      const std::string_view value = target.value_of(match);
       loop.step_over(value.size());
-      fits(value) ? describe(value) : context.reply.null();
+      fits(value) ? describe(target, match) : context.reply.null();
     }
   } else if (target.matches.empty()) {
     fail_at_path(context, target.path_text);
-  } else if (const std::string_view value = target.matches[0].in(target.text); fits(value)) {
-    describe(value);
+  } else if (const std::string_view value = target.value_of(target.matches[0]); fits(value)) {
+    describe(target, target.matches[0]);
   } else {
     context.reply.error(base::concat("WRONGTYPE wrong type of path value - expected ",
                                      kind_name(*kind), " but found ", type_name(value)));
@@ -54,8 +54,9 @@ void describe_kind(CommandContext& context, json::Kind kind, Describe describe) 
 }
 
 void reply_lengths(CommandContext& context, json::Kind kind) {
-  describe_kind(context, kind,
-                [&](std::string_view value) { context.reply.integer(length_of(value)); });
+  describe_kind(context, kind, [&](const Target& target, const json::Match& match) {
+    context.reply.integer(length_of(target.document, match));
+  });
 }
 
 void reply_as_resp(CommandContext& context, std::string_view value, size_t depth, LongReply& room) {
@@ -76,7 +77,8 @@ void reply_as_resp(CommandContext& context, std::string_view value, size_t depth
 
 int64_t index_in_array(std::string_view array, std::string_view wanted, int64_t start,
                        int64_t stop) {
-  const int64_t size = length_of(array), first = nearest_index(start, size);
+  const int64_t size = static_cast<int64_t>(json::count_children(array)),
+                first = nearest_index(start, size);
   const int64_t end = stop <= 0 ? stop + size : stop;
   json::Children children(array);
   for (int64_t i = 0; i < end && children.next(); ++i) {
@@ -94,8 +96,9 @@ void json_type_command(CommandContext& context) {
   if (context.reply.protocol() == resp::Protocol::kResp3) context.reply.array(1);
   if (target.entry == nullptr || (target.path.legacy && target.matches.empty()))
     return context.reply.null();
-  describe_matches(context, target, std::nullopt,
-                   [&](std::string_view value) { context.reply.bulk(type_name(value)); });
+  describe_matches(context, target, std::nullopt, [&](const Target&, const json::Match& match) {
+    context.reply.bulk(type_name(target.value_of(match)));
+  });
 }
 
 // JSON.STRLEN key [path]
@@ -110,7 +113,8 @@ void json_objlen_command(CommandContext& context) { reply_lengths(context, json:
 // JSON.OBJKEYS key [path]
 void json_objkeys_command(CommandContext& context) {
   LongReply room(context);
-  describe_kind(context, json::Kind::kObject, [&](std::string_view object) {
+  describe_kind(context, json::Kind::kObject, [&](const Target& target, const json::Match& match) {
+    const std::string_view object = target.value_of(match);
     context.reply.array(json::count_children(object));
     for (json::Children children(object); children.next() && room.make_room();) {
       context.reply.bulk(json::unquote(children.name()));
@@ -124,8 +128,9 @@ void json_resp_command(CommandContext& context) {
   if (!find_inspected(context, target)) return;
   if (target.entry == nullptr) return context.reply.null();
   LongReply room(context);
-  describe_matches(context, target, std::nullopt,
-                   [&](std::string_view value) { reply_as_resp(context, value, 0, room); });
+  describe_matches(context, target, std::nullopt, [&](const Target&, const json::Match& match) {
+    reply_as_resp(context, target.value_of(match), 0, room);
+  });
 }
 
 // JSON.ARRINDEX key path value [start [stop]]
@@ -139,9 +144,10 @@ void json_arrindex_command(CommandContext& context) {
   Target target;
   if (!find_target(context, arguments[2], Lookup::kRead, target)) return;
   if (target.entry == nullptr) return context.reply.error(kNoDocument);
-  describe_matches(context, target, json::Kind::kArray, [&](std::string_view array) {
-    context.reply.integer(index_in_array(array, wanted, start, stop));
-  });
+  describe_matches(
+      context, target, json::Kind::kArray, [&](const Target&, const json::Match& array) {
+        context.reply.integer(index_in_array(target.value_of(array), wanted, start, stop));
+      });
 }
 
 // JSON.DEBUG MEMORY key [path]
@@ -150,8 +156,9 @@ void json_debug_memory_command(CommandContext& context) {
   Target target;
   if (!find_target(context, path_argument(context, 3), Lookup::kRead, target, 2)) return;
   if (target.entry == nullptr && target.path.legacy) return context.reply.integer(0);
-  describe_matches(context, target, std::nullopt,
-                   [&](std::string_view value) { context.reply.integer(std::ssize(value)); });
+  describe_matches(context, target, std::nullopt, [&](const Target&, const json::Match& match) {
+    context.reply.integer(match.end - match.begin);
+  });
 }
 
 }  // namespace kvorum::server::documents

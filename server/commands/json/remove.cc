@@ -10,7 +10,7 @@ namespace {
 
 // A match inside another does not count.
 bool find_outermost(CommandContext& context, Target& target) {
-  if (!match_path(context, target.text, target.path, target.matches)) return false;
+  if (!match_target(context, target)) return false;
   target.matches = json::outermost(std::move(target.matches));
   return true;
 }
@@ -36,29 +36,20 @@ bool read_key_and_path(CommandContext& context, Target& target) {
          read_target(context, path_argument(context), Lookup::kWrite, target);
 }
 
-// Both return how many values they have removed; nothing after an error.
-std::optional<int64_t> remove_matches(CommandContext& context, Target& target,
-                                      json::Editor& editor) {
-  if (!find_outermost(context, target)) return std::nullopt;
-  if (!target.matches.empty()) editor.remove(target.matches);
+// Both return how many values they have removed.
+int64_t remove_matches(const Target& target, json::Editor& editor) {
+  editor.remove(target.matches);
   return std::ssize(target.matches);
 }
 
-// A list of millions of children might not fit into a full node, so their parents are emptied.
-std::optional<int64_t> remove_all_children(CommandContext& context, Target& target,
-                                           json::Editor& editor) {
-  target.path.steps.pop_back();
-  if (!find_outermost(context, target)) return std::nullopt;
+int64_t empty_matches(const Target& target, json::Editor& editor) {
   int64_t count = 0;
   base::LongLoop loop;
   for (const json::Match& match : target.matches) {
     loop.step();
-    const std::string_view value = match.in(target.text);
-    const json::Kind kind = json::kind_of(value);
-    if ((kind != json::Kind::kArray && kind != json::Kind::kObject) ||
-        json::is_empty_container(value))
-      continue;
-    count += static_cast<int64_t>(json::count_children(value));
+    const std::string_view value = target.value_of(match);
+    if (!json::opens(json::byte_at(value, 0)) || json::is_empty_container(value)) continue;
+    count += length_of(target.document, match);
     editor.replace(match, cleared(value));
   }
   return count;
@@ -76,21 +67,22 @@ void json_del_command(CommandContext& context) {
     delete_document(context, key, *target.entry);
     return context.reply.integer(1);
   }
-  json::Editor editor(target.text, working_memory_of(context));
-  const std::optional<int64_t> count = means_all_children(target.path)
-                                           ? remove_all_children(context, target, editor)
-                                           : remove_matches(context, target, editor);
-  std::optional<json::Edit> edit;
-  if (!count.has_value() || !take_result(context, editor.finish(), edit)) return;
-  if (!edit.has_value()) return context.reply.integer(0);
+  // A list of millions of children might not fit into a full node, so their parents are emptied.
+  const bool empties = means_all_children(target.path);
+  if (empties) target.path.steps.pop_back();
+  if (!find_outermost(context, target)) return;
+  json::Editor editor(target.document, working_memory_of(context));
+  const int64_t count = empties ? empty_matches(target, editor) : remove_matches(target, editor);
+  json::Edits edits;
+  if (!take_result(context, editor.finish(edit_rules(context)), edits)) return;
   // Valkey keeps a root that has become empty.
-  if (edit->replaces_root() && json::is_empty_container(edit->bytes) &&
+  if (!edits.empty() && edits[0].replaces_root() && json::is_empty_container(edits[0].bytes) &&
       !replays_valkey(context.node)) {
     delete_document(context, key, *target.entry);
   } else {
-    store_edit(context, key, target.entry, *edit, storage::DocumentEvent::kDel);
+    store_edits(context, key, target.entry, edits, storage::DocumentEvent::kDel);
   }
-  context.reply.integer(*count);
+  context.reply.integer(count);
 }
 
 // JSON.CLEAR key [path]
@@ -99,20 +91,19 @@ void json_clear_command(CommandContext& context) {
   if (!read_key_and_path(context, target)) return;
   if (target.entry == nullptr) return context.reply.error(kNoDocument);
   if (!find_outermost(context, target)) return;
-  json::Editor editor(target.text, working_memory_of(context));
+  json::Editor editor(target.document, working_memory_of(context));
   int64_t count = 0;
   base::LongLoop loop;
   for (const json::Match& match : target.matches) {
     loop.step();
-    const std::string_view value = match.in(target.text), empty = cleared(value);
+    const std::string_view value = target.value_of(match), empty = cleared(value);
     if (empty == value) continue;
     editor.replace(match, empty);
     ++count;
   }
-  std::optional<json::Edit> edit;
-  if (!take_result(context, editor.finish(), edit)) return;
-  if (edit)
-    store_edit(context, context.arguments[1], target.entry, *edit, storage::DocumentEvent::kClear);
+  json::Edits edits;
+  if (!take_result(context, editor.finish(edit_rules(context)), edits)) return;
+  store_edits(context, context.arguments[1], target.entry, edits, storage::DocumentEvent::kClear);
   context.reply.integer(count);
 }
 

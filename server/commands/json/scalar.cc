@@ -1,6 +1,7 @@
 // Commands that change booleans, numbers and strings.
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
+#include "storage/json/quoting.h"
 
 namespace kvorum::server::documents {
 namespace {
@@ -81,10 +82,10 @@ void json_strappend_command(CommandContext& context) {
   std::string tail;
   if (!check_argument_count(context, 4) || !read_operand(context, json::Kind::kString, tail))
     return;
-  const int64_t added = length_of(tail);
+  const int64_t added = static_cast<int64_t>(json::unquoted_size(tail));
   const auto change = [&](json::Editor& editor, const json::Match& match, std::string_view old) {
     editor.append_to_string(match, tail);
-    return length_of(old) + added;
+    return static_cast<int64_t>(json::unquoted_size(old)) + added;
   };
   const std::string_view path = context.arguments.size() == 4 ? context.arguments[2] : ".";
   update_lengths(context, path, json::Kind::kString, storage::DocumentEvent::kStrAppend, change);

@@ -1,7 +1,7 @@
 // Commands that write a value at a path, and may create a key or a member.
 #include <algorithm>
-#include <deque>
-#include <map>
+#include <set>
+#include <vector>
 
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
@@ -52,7 +52,12 @@ void replace_matches(json::Editor& editor, json::Matches matches, const Assignme
   matches.erase(std::unique(matches.begin(), matches.end(), same), matches.end());
   for (std::span<const json::Match> rest = matches; !rest.empty();) {
     const json::Match& outer = rest.front();
-    editor.replace(outer, merged(editor.document(), rest, assignment.value));
+    if (rest.size() > 1 && rest[1].begin < outer.end) {
+      editor.replace(outer, merged(editor.document().text, rest, assignment.value));
+    } else {
+      json::merge_patch(editor, outer, assignment.value);
+      rest = rest.subspan(1);
+    }
   }
 }
 
@@ -69,39 +74,39 @@ void add_at_path(json::Editor& editor, const Assignment& assignment) {
   const json::Selector& last = steps.back().selectors[0];
   if (last.type == json::Selector::kIndex)
     return editor.fail(absl::OutOfRangeError("array index out of range"));
-  if (json::kind_of(parents->front().in(editor.document())) == json::Kind::kObject) {
+  if (json::kind_of(parents->front().in(editor.document().text)) == json::Kind::kObject) {
     editor.add_member(parents->front(), last.name, assignment.value);
   }
 }
 
-// `document` is empty for a missing key. No edit: a condition failed, or the parent is missing.
-absl::StatusOr<std::optional<json::Edit>> edit_for(CommandContext& context,
-                                                   std::string_view document,
-                                                   Assignment&& assignment) {
-  const bool is_new = document.empty();
-  if (is_new && !assignment.may_add) return std::optional<json::Edit>();
+// `entry` is null for a missing key. No edit: a condition failed, or the parent is missing.
+absl::StatusOr<json::Edits> edits_for(CommandContext& context, const storage::Entry* entry,
+                                      Assignment&& assignment) {
+  const bool is_new = entry == nullptr;
+  json::Edits edits;
+  if (is_new && !assignment.may_add) return edits;
   if (assignment.path.is_root() && (is_new || (assignment.may_replace && !assignment.merges))) {
-    return std::optional(
-        json::Edit{.removed = document.size(), .bytes = std::move(assignment.value)});
+    edits.push_back(
+        {.removed = is_new ? 0 : entry->string().size(), .bytes = std::move(assignment.value)});
+    return edits;
   }
   if (is_new) return absl::NotFoundError("new objects must be created at the root");
+  json::Editor editor(open_document(context, *entry), working_memory_of(context));
   absl::StatusOr<json::Matches> matches =
-      json::find_matches(document, assignment.path.steps, working_memory_of(context));
+      json::find_matches(editor.document(), assignment.path.steps, working_memory_of(context));
   if (!matches.ok()) return matches.status();
-  json::Editor editor(document, working_memory_of(context));
   if (matches->empty()) {
     if (assignment.may_add) add_at_path(editor, assignment);
   } else if (assignment.may_replace) {
     replace_matches(editor, *std::move(matches), assignment);
   }
-  return editor.finish();
+  return editor.finish(edit_rules(context));
 }
 
 // Reads the path and the value after the key at `key_index`.
 bool read_assignment(CommandContext& context, size_t key_index, const json::TextOptions& options,
                      Assignment& assignment) {
-  return take_result(context, json::parse_path(context.arguments[key_index + 1]),
-                     assignment.path) &&
+  return read_path(context, context.arguments[key_index + 1], assignment.path) &&
          read_value(context, context.arguments[key_index + 2], assignment.value, options);
 }
 
@@ -116,11 +121,10 @@ void assign(CommandContext& context, Assignment&& assignment, storage::DocumentE
   const std::string_view key = context.arguments[1];
   const storage::Entry* entry = nullptr;
   if (!find_document(context, key, Lookup::kWrite, entry)) return;
-  const std::string_view document = entry == nullptr ? "" : entry->string();
-  std::optional<json::Edit> edit;
-  if (!take_result(context, edit_for(context, document, std::move(assignment)), edit)) return;
-  if (!edit) return context.reply.null();
-  store_edit(context, key, changed_document(context, entry, context.arguments[2]), *edit, event);
+  json::Edits edits;
+  if (!take_result(context, edits_for(context, entry, std::move(assignment)), edits)) return;
+  if (edits.empty()) return context.reply.null();
+  store_edits(context, key, changed_document(context, entry, context.arguments[2]), edits, event);
   context.reply.ok();
 }
 
@@ -132,29 +136,15 @@ std::optional<json::FloatWidth> float_width_named(std::string_view word) {
   return std::nullopt;
 }
 
-// A document as the earlier parts of a JSON.MSET leave it. It is copied only if it is named again.
-class Draft {
- public:
-  explicit Draft(const storage::Entry* entry) : text_(entry == nullptr ? "" : entry->string()) {}
-
-  // REQUIRES: the edit is one of text(), and outlives the draft.
-  void add(const json::Edit& edit) { pending_ = &edit; }
-  std::string_view text() {
-    if (pending_ == nullptr) return text_;
-    if (copy_.empty()) copy_ = base::copy_of_long(text_);
-    std::exchange(pending_, nullptr)->apply_to(copy_);
-    return text_ = copy_;
-  }
-
- private:
-  std::string_view text_;
-  std::string copy_;
-  const json::Edit* pending_ = nullptr;
+// One key, path and value of JSON.MSET.
+struct MsetPart {
+  json::Edits edits;
+  // Instead, if an earlier part has the same key: its edits depend on what that one leaves.
+  std::optional<Assignment> later;
 };
 
-// One edit for each key of JSON.MSET, in order.
-bool prepare_all_edits(CommandContext& context, std::deque<std::optional<json::Edit>>& edits) {
-  std::map<std::string_view, Draft> drafts;
+bool prepare_parts(CommandContext& context, std::vector<MsetPart>& parts) {
+  std::set<std::string_view> keys;
   uint64_t bytes = 0;
   base::LongLoop loop;
   for (size_t i = 1; i < context.arguments.size(); i += 3) {
@@ -164,17 +154,16 @@ bool prepare_all_edits(CommandContext& context, std::deque<std::optional<json::E
     if (!read_assignment(context, i, {}, assignment) ||
         !find_document(context, key, Lookup::kWrite, entry))
       return false;
-    Draft& draft = drafts.try_emplace(key, entry).first->second;
-    loop.step_over(draft.text().size() + assignment.value.size());
-    std::optional<json::Edit>& edit = edits.emplace_back();
-    if (!take_result(context, edit_for(context, draft.text(), std::move(assignment)), edit))
+    loop.step_over((entry == nullptr ? 0 : entry->string().size()) + assignment.value.size());
+    MsetPart& part = parts.emplace_back();
+    if (!keys.insert(key).second) {
+      part.later = std::move(assignment);
+      continue;
+    }
+    if (!take_result(context, edits_for(context, entry, std::move(assignment)), part.edits))
       return false;
-    // Redis applies the other parts, and passes the whole command on.
-    if (!edit && context.node.clock().replays()) continue;
-    if (!edit) return fail_at_path(context, context.arguments[i + 1]);
-    bytes += edit->bytes.size();
+    for (const json::Edit& edit : part.edits) bytes += edit.bytes.size();
     if (bytes > context.keys.room_in_record()) return fail_with(context, kRecordTooLong);
-    draft.add(*edit);
   }
   return true;
 }
@@ -214,16 +203,21 @@ void json_merge_command(CommandContext& context) {
 // JSON.MSET key path value [key path value ...]
 void json_mset_command(CommandContext& context) {
   if (context.arguments.size() % 3 != 1) return reply_wrong_arity(context);
-  std::deque<std::optional<json::Edit>> edits;
-  if (!prepare_all_edits(context, edits)) return;
+  std::vector<MsetPart> parts;
+  if (!prepare_parts(context, parts)) return;
   base::LongLoop loop;
-  for (size_t i = 0; i < edits.size(); ++i) {
-    if (!edits[i]) continue;
+  for (size_t i = 0; i < parts.size() && !context.keys.refused(); ++i) {
     const std::string_view key = context.arguments[1 + 3 * i];
     const storage::Entry* entry = context.keys.lookup(key, Lookup::kWrite);
-    loop.step_over(edits[i]->offset + edits[i]->bytes.size());
-    store_edit(context, key, changed_document(context, entry, context.arguments[2 + 3 * i]),
-               *edits[i], storage::DocumentEvent::kMset);
+    loop.step_over(entry == nullptr ? 0 : entry->string().size());
+    if (parts[i].later.has_value()) {
+      auto edits = edits_for(context, entry, *std::move(parts[i].later));
+      // Only a refusal takes the earlier parts back.
+      if (!edits.ok()) return context.keys.refuse(base::concat("ERR ", edits.status().message()));
+      parts[i].edits = *std::move(edits);
+    }
+    store_edits(context, key, changed_document(context, entry, context.arguments[2 + 3 * i]),
+                std::exchange(parts[i].edits, {}), storage::DocumentEvent::kMset);
   }
   context.reply.ok();
 }

@@ -1,7 +1,9 @@
 #include "server/commands/json/target.h"
 
+#include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
 #include "storage/json/quoting.h"
+#include "storage/types/document/document_indexes.h"
 
 namespace kvorum::server::documents {
 
@@ -26,7 +28,29 @@ json::MayAllocate working_memory_of(CommandContext& context) {
   return [&keys = context.keys](size_t bytes) { return keys.has_room(bytes); };
 }
 
-bool match_path(CommandContext& context, std::string_view document, const json::Path& path,
+bool read_path(CommandContext& context, std::string_view text, json::Path& path) {
+  if (!take_result(context, json::parse_path(text), path)) return false;
+  if (!context.node.clock().replays()) return true;
+  if (path.has_escaped_pattern) {
+    return fail_with(context,
+                     "ERR versions of Redis differ in what =~ matches if its pattern has a "
+                     "backslash or a quote, so this command cannot be replayed");
+  }
+  // Only plain paths are taken from Valkey.
+  for (json::Step& step : path.steps) step.selectors[0].clamps = !replays_valkey(context.node);
+  return true;
+}
+
+json::Document open_document(CommandContext& context, const storage::Entry& entry) {
+  return context.node.document_indexes().open(entry);
+}
+
+bool match_target(CommandContext& context, Target& target) {
+  target.document = open_document(context, *target.entry);
+  return match_path(context, target.document, target.path, target.matches);
+}
+
+bool match_path(CommandContext& context, const json::Document& document, const json::Path& path,
                 json::Matches& matches) {
   return take_result(context, json::find_matches(document, path.steps, working_memory_of(context)),
                      matches);
@@ -52,16 +76,14 @@ bool find_document(CommandContext& context, std::string_view key, Lookup mode,
 bool read_target(CommandContext& context, std::string_view path, Lookup mode, Target& target,
                  size_t key_index) {
   target.path_text = path;
-  if (!take_result(context, json::parse_path(path), target.path)) return false;
-  if (!find_document(context, context.arguments[key_index], mode, target.entry)) return false;
-  if (target.entry != nullptr) target.text = target.entry->string();
-  return true;
+  return read_path(context, path, target.path) &&
+         find_document(context, context.arguments[key_index], mode, target.entry);
 }
 
 bool find_target(CommandContext& context, std::string_view path, Lookup mode, Target& target,
                  size_t key_index) {
   return read_target(context, path, mode, target, key_index) &&
-         (target.entry == nullptr || match_path(context, target.text, target.path, target.matches));
+         (target.entry == nullptr || match_target(context, target));
 }
 
 std::string_view kind_name(json::Kind kind) {
@@ -82,10 +104,11 @@ std::string_view type_name(std::string_view value) {
   return kind == json::Kind::kNumber && json::is_integer(value) ? "integer" : kind_name(kind);
 }
 
-int64_t length_of(std::string_view value) {
+int64_t length_of(const json::Document& document, const json::Match& match) {
+  const std::string_view value = match.in(document.text);
   const bool is_string = json::kind_of(value) == json::Kind::kString;
-  return static_cast<int64_t>(is_string ? json::unquote(value).size()
-                                        : json::count_children(value));
+  return static_cast<int64_t>(is_string ? json::unquoted_size(value)
+                                        : json::count_children(document, match.begin));
 }
 
 int64_t nearest_index(int64_t index, int64_t size) {

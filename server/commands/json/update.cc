@@ -1,28 +1,39 @@
 #include "server/commands/json/update.h"
 
 #include "server/engine/dispatch/replayed_command.h"
+#include "server/engine/node.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server::documents {
 
-void store_edit(CommandContext& context, std::string_view key, const storage::Entry* entry,
-                const json::Edit& edit, storage::DocumentEvent event) {
+json::EditRules edit_rules(const CommandContext& context) {
+  const uint32_t version =
+      context.node.region_status().version_of_all(context.node.cluster_status().version);
+  // A short document is made anew for each change anyway.
+  return {.whole_bytes = storage::kMaxInlineValueBytes,
+          .only_simple = version < storage::kDocumentEditsVersion};
+}
+
+void store_edits(CommandContext& context, std::string_view key, const storage::Entry* entry,
+                 const json::Edits& edits, storage::DocumentEvent event) {
+  if (edits.empty()) return;
+  storage::DocumentEdits stored;
+  uint64_t added = 0, removed = 0;
+  for (const json::Edit& edit : edits) {
+    stored.push_back({edit.offset, edit.removed, edit.bytes, edit.verb, edit.path,
+                      edit.operand_offset, edit.operand_size});
+    added += edit.bytes.size();
+    removed += edit.removed;
+  }
   // As for a string: clients could not read a longer one, or write it back.
-  if (entry != nullptr && edit.bytes.size() > edit.removed &&
-      entry->string().size() - edit.removed + edit.bytes.size() > longest_string(context.node))
+  if (entry != nullptr && added > removed &&
+      entry->string().size() - removed + added > longest_string(context.node))
     context.keys.refuse("ERR the document would be longer than max-bulk-bytes");
   // Refuse early, before the text is copied into the record.
-  if (edit.bytes.size() > context.keys.room_in_record()) context.keys.refuse(kRecordTooLong);
+  if (added > context.keys.room_in_record()) context.keys.refuse(kRecordTooLong);
   if (context.keys.refused()) return;
-  if (edit.replaces_root()) return set_document(context, key, entry, edit.bytes, event);
-  storage::DocumentEdit stored = {.offset = edit.offset,
-                                  .removed = edit.removed,
-                                  .bytes = edit.bytes,
-                                  .path = edit.path,
-                                  .operand_offset = edit.operand_offset,
-                                  .operand_size = edit.bytes.size() - edit.operand_offset};
-  if (edit.verb == json::Edit::Verb::kDelete) stored.verb = storage::DocumentEdit::Verb::kDelete;
-  if (edit.verb == json::Edit::Verb::kAppend) stored.verb = storage::DocumentEdit::Verb::kAppend;
-  edit_document(context, key, *entry, stored, event);
+  if (edits[0].replaces_root()) return set_document(context, key, entry, edits[0].bytes, event);
+  edit_document(context, key, stored, event);
 }
 
 }  // namespace kvorum::server::documents

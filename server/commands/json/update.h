@@ -11,9 +11,11 @@
 
 namespace kvorum::server::documents {
 
-// `entry` may be null if the edit replaces the root.
-void store_edit(CommandContext& context, std::string_view key, const storage::Entry* entry,
-                const json::Edit& edit, storage::DocumentEvent event);
+// For the cluster's format version.
+[[nodiscard]] json::EditRules edit_rules(const CommandContext& context);
+// Does nothing without edits. `entry` may be null if one replaces the root.
+void store_edits(CommandContext& context, std::string_view key, const storage::Entry* entry,
+                 const json::Edits& edits, storage::DocumentEvent event);
 
 // Call prepare(), reply, then store(): the results may be views of the old text.
 template <class Result>
@@ -29,10 +31,10 @@ class Update {
     if (target_.entry == nullptr) return fail_with(context_, kNoDocument);
     if (!context_.keys.has_room(target_.matches.size() * sizeof(results_[0]))) return false;
     results_.resize(target_.matches.size());
-    json::Editor editor(target_.text, working_memory_of(context_));
+    json::Editor editor(target_.document, working_memory_of(context_));
     base::LongLoop loop;
     for (size_t i = 0; i < results_.size() && editor.ok(); ++i) {
-      const std::string_view value = target_.matches[i].in(target_.text);
+      const std::string_view value = target_.value_of(target_.matches[i]);
       loop.step_over(value.size());
       if (json::kind_of(value) != kind) continue;
       last_ = &results_[i].emplace(change(editor, target_.matches[i], value));
@@ -40,7 +42,7 @@ class Update {
     if (is_legacy() && last_ == nullptr) {
       return fail_at_path(context_, path, lack_of(kind));
     }
-    return take_result(context_, editor.finish(), edit_);
+    return take_result(context_, editor.finish(edit_rules(context_)), edits_);
   }
 
   bool is_legacy() const { return target_.path.legacy; }
@@ -63,7 +65,7 @@ class Update {
   }
 
   void store(storage::DocumentEvent event) {
-    if (edit_) store_edit(context_, context_.arguments[1], target_.entry, *edit_, event);
+    store_edits(context_, context_.arguments[1], target_.entry, edits_, event);
   }
 
  private:
@@ -71,7 +73,7 @@ class Update {
   Target target_;
   std::vector<std::optional<Result>> results_;
   const Result* last_ = nullptr;
-  std::optional<json::Edit> edit_;
+  json::Edits edits_;
 };
 
 // A whole command whose results are the new lengths.

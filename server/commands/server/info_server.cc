@@ -18,6 +18,7 @@
 #include "server/engine/session/session.h"
 #include "server/engine/session/session_kind.h"
 #include "server/engine/session/transactions.h"
+#include "storage/types/document/document_indexes.h"
 
 namespace kvorum::server {
 namespace {
@@ -193,6 +194,7 @@ void write_memory_section(Node& node, InfoLines& lines) {
   lines.add("mem_clients_normal", buffers.client_bytes);
   lines.add("mem_cluster_links", buffers.link_bytes + node.cluster_interface().queued_link_bytes());
   lines.add("mem_aof_buffer", node.log().uncommitted_bytes());
+  lines.add("mem_json_indexes", node.document_indexes().memory_bytes());
   lines.add("mem_allocator", process.allocator);
   lines.add("active_defrag_running", node.defragmenter().effort_percent());
   lines.add("lazyfree_pending_objects", node.keyspace().unreclaimed());

@@ -6,6 +6,7 @@
 #include "server/engine/client_memory.h"
 #include "server/engine/host/host.h"
 #include "server/engine/node.h"
+#include "storage/types/document/document_indexes.h"
 
 namespace kvorum::server {
 namespace {
@@ -122,7 +123,8 @@ void memory_usage_command(CommandContext& context) {
     context.reply.null();
     return;
   }
-  context.reply.integer(static_cast<int64_t>(entry->memory_bytes() + kTableSlotBytes));
+  context.reply.integer(static_cast<int64_t>(entry->memory_bytes() + kTableSlotBytes +
+                                             storage::DocumentIndexes::memory_bytes_of(*entry)));
 }
 
 }  // namespace kvorum::server

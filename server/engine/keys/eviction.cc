@@ -13,6 +13,7 @@
 #include "storage/keyspace/table.h"
 #include "storage/regions/region_state.h"
 #include "storage/regions/resolve.h"
+#include "storage/types/document/document_indexes.h"
 
 namespace kvorum::server {
 
@@ -61,9 +62,10 @@ size_t bytes_of_ids_and_conflicts(const storage::Keyspace& keyspace) {
 
 }  // namespace
 
-Eviction::Eviction(TaskContext& task, KeyAccess& keys)
+Eviction::Eviction(TaskContext& task, KeyAccess& keys, storage::DocumentIndexes& document_indexes)
     : task_(task),
       keys_(keys),
+      document_indexes_(document_indexes),
       random_(static_cast<uint64_t>(task_.options.id)),
       usage_(random_, task_.options),
       sampler_(random_) {}
@@ -114,7 +116,7 @@ size_t Eviction::used_bytes() const {
   size_t bytes = order_ == Order::kNone
                      ? keyspace.kept_bytes() - bytes_of_ids_and_conflicts(keyspace)
                      : keyspace.live_bytes();
-  if (keys_.changes().foreign_databases() == 0) return bytes;
+  if (keys_.changes().foreign_databases() == 0) return bytes + document_indexes_.memory_bytes();
   if (task_.features.migration.follows_source()) return bytes - keyspace.live_bytes();
   for (const int database : keyspace.databases()) {
     if (keys_.changes().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
@@ -151,6 +153,9 @@ bool Eviction::make_room() {
 bool Eviction::tick() {
   evict_slice(task_.options.maxmemory);
   count_exceeded_time();
+  // A follower makes indexes for its own readers, and the leader cannot leave room for many.
+  const uint64_t maxmemory = task_.options.maxmemory;
+  document_indexes_.set_limit(maxmemory == 0 ? SIZE_MAX : maxmemory / 32);
   return unfinished_;
 }
 

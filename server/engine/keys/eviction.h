@@ -15,11 +15,15 @@
 #include "storage/disk/types.h"
 #include "storage/keyspace/key_sampler.h"
 
+namespace kvorum::storage {
+class DocumentIndexes;
+}
+
 namespace kvorum::server {
 
 class Eviction {
  public:
-  Eviction(TaskContext& task, KeyAccess& keys);
+  Eviction(TaskContext& task, KeyAccess& keys, storage::DocumentIndexes& document_indexes);
 
   void options_changed();
   KeyUsage& usage() { return usage_; }
@@ -100,6 +104,7 @@ class Eviction {
 
   TaskContext& task_;
   KeyAccess& keys_;
+  storage::DocumentIndexes& document_indexes_;
   base::RandomNumbers random_;
   KeyUsage usage_;
   storage::KeySampler sampler_;

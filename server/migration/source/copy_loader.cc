@@ -71,9 +71,10 @@ class CopyEffects final : public PartMaker {
     const storage::TypeRow& type = type_row(key_.value.type);
     if (!key_.value.unsupported.empty()) return "it is " + shown_text(key_.value.unsupported);
     if (key_.database >= databases_) return limit_text_;
-    if (version_ >= type.version) return {};
-    return base::concat(type.plural, " need version ", type.version, " of the cluster, which has ",
-                        version_);
+    const uint32_t needed = version_of_value(key_.value.type, key_.value.bytes);
+    if (version_ >= needed) return {};
+    return base::concat(type.plural, needed > type.version ? " of this size" : "", " need version ",
+                        needed, " of the cluster, which has ", version_);
   }
 
   absl::StatusOr<bool> next_key() {

@@ -1,10 +1,14 @@
-// A JSON document is stored as its compact text, and changed by replacing one range of it.
+// A JSON document is stored as its compact text, and changed by replacing ranges of it.
 // docs/internals/wal-format.md, "Documents", has the bytes. Pure, any thread.
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
+
+#include "absl/container/inlined_vector.h"
+#include "storage/json/edit.h"
 
 namespace kvorum::storage {
 
@@ -26,8 +30,9 @@ enum class DocumentEvent : uint8_t {
   kArrTrim = 14,
 };
 
+// A json::Edit, as a view.
 struct DocumentEdit {
-  enum class Verb : uint8_t { kSet = 1, kDelete = 2, kAppend = 3 };
+  using Verb = json::Verb;
 
   // `bytes` take the place of `removed` bytes from `offset` on.
   uint64_t offset = 0;
@@ -36,14 +41,17 @@ struct DocumentEdit {
 
   // The same edit as a command, for readers of the log that do not have the document.
   Verb verb = Verb::kSet;
-  std::string_view path = "$";  // a JSONPath of names and indexes
-  // Where the command's value lies in `bytes`. Of kAppend: the values, with commas between them.
-  uint64_t operand_offset = 0;
+  std::string_view path = "$";
+  uint64_t operand_offset = 0;  // in `bytes`
   uint64_t operand_size = 0;
 };
 
-[[nodiscard]] std::string encode_document_edit(const DocumentEdit& edit);
-// False if the bytes are no edit. Its strings point into them.
-[[nodiscard]] bool decode_document_edit(std::string_view change, DocumentEdit& edit);
+// At least one, ordered as json::Edits.
+using DocumentEdits = absl::InlinedVector<DocumentEdit, 1>;
+
+// More than one, a verb above kAppend and a slice need kDocumentEditsVersion.
+[[nodiscard]] std::string encode_document_edits(std::span<const DocumentEdit> edits);
+// False if the bytes are no edits. Their strings point into them.
+[[nodiscard]] bool decode_document_edits(std::string_view change, DocumentEdits& edits);
 
 }  // namespace kvorum::storage

@@ -3,6 +3,7 @@
 #include "storage/changes/command_builder.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/json/cbor.h"
+#include "storage/json/location.h"
 #include "storage/json/scanner.h"
 #include "storage/json/text.h"
 #include "storage/keyspace/effect.h"
@@ -26,23 +27,25 @@ bool is_document_text(std::string_view text) {
 }
 
 bool is_document_edit(std::string_view change) {
-  DocumentEdit edit;
-  return decode_document_edit(change, edit);
+  DocumentEdits edits;
+  return decode_document_edits(change, edits);
 }
 
-DocumentEdit edit_in(std::string_view change) {
-  DocumentEdit edit;
-  CHECK(decode_document_edit(change, edit));
-  return edit;
+DocumentEdits edits_in(std::string_view change) {
+  DocumentEdits edits;
+  CHECK(decode_document_edits(change, edits));
+  return edits;
 }
 
 std::string_view operand_of(const DocumentEdit& edit) {
   return edit.bytes.substr(edit.operand_offset, edit.operand_size);
 }
 
-Replacement replacement_in_document(std::string_view change) {
-  const DocumentEdit edit = edit_in(change);
-  return {edit.offset, edit.removed, edit.bytes};
+Replacements replacements_in_document(std::string_view change) {
+  Replacements all;
+  for (const DocumentEdit& edit : edits_in(change))
+    all.push_back({edit.offset, edit.removed, edit.bytes});
+  return all;
 }
 
 bool is_rdb_document(RdbTag tag) {
@@ -79,36 +82,75 @@ base::Steps add_whole_document(std::string_view key, ByteRange text, CommandBuil
   return {};
 }
 
-void add_document_edit(const Effect& effect, CommandBuilder& out) {
-  const DocumentEdit edit = edit_in(effect.value);
+void send_with_elements(std::string_view elements, CommandBuilder& out) {
+  for (size_t at = 0, end = 0; at < elements.size(); at = end + 1) {
+    end = json::value_end(elements, at);
+    out.add(json::between(elements, at, end));
+  }
+  out.send();
+}
+
+// Valkey has no JSON.MERGE, so each is a JSON.SET.
+void send_new_members(std::string_view key, const DocumentEdit& edit, CommandBuilder& out) {
+  const std::string_view members = operand_of(edit);
+  for (size_t at = 0, end = 0; at < members.size(); at = end + 1) {
+    const size_t colon = json::string_end(members, at);
+    const std::string_view name = json::between(members, at, colon);
+    end = json::value_end(members, colon + 1);
+    if (!json::is_portable_name(name)) continue;  // no leader logs that
+    std::string path(edit.path);
+    json::append_name_to_path(path, name);
+    out.send({"JSON.SET", key, path, json::between(members, colon + 1, end)});
+  }
+}
+
+void send_edit(std::string_view key, const DocumentEdit& edit, CommandBuilder& out) {
   const std::string_view operand = operand_of(edit);
   switch (edit.verb) {
     case DocumentEdit::Verb::kSet:
-      return out.send({"JSON.SET", effect.key, edit.path, operand});
+      return out.send({"JSON.SET", key, edit.path, operand});
     case DocumentEdit::Verb::kDelete:
-      return out.send({"JSON.DEL", effect.key, edit.path});
+      return out.send({"JSON.DEL", key, edit.path});
     case DocumentEdit::Verb::kAppend:
-      out.begin({"JSON.ARRAPPEND", effect.key, edit.path});
-      for (size_t at = 0, end = 0; at < operand.size(); at = end + 1) {
-        end = json::value_end(operand, at);
-        out.add(json::between(operand, at, end));
-      }
-      return out.send();
+      out.begin({"JSON.ARRAPPEND", key, edit.path});
+      return send_with_elements(operand, out);
+    case DocumentEdit::Verb::kInsert: {
+      const size_t bracket = std::min(edit.path.rfind('['), edit.path.size());
+      out.begin({"JSON.ARRINSERT", key, edit.path.substr(0, bracket),
+                 json::between(edit.path, bracket + 1, edit.path.size() - 1)});
+      return send_with_elements(operand, out);
+    }
+    case DocumentEdit::Verb::kExtendString:
+      return out.send({"JSON.STRAPPEND", key, edit.path, base::concat("\"", operand, "\"")});
+    case DocumentEdit::Verb::kAddMembers:
+      return send_new_members(key, edit, out);
   }
+}
+
+void add_document_edit(const Effect& effect, CommandBuilder& out) {
+  const DocumentEdits edits = edits_in(effect.value);
+  base::LongLoop loop;
+  for (auto edit = edits.rbegin(); edit != edits.rend(); ++edit, loop.step())
+    send_edit(effect.key, *edit, out);
 }
 
 std::string describe_document(const Effect& effect) {
   if (effect.kind == EffectKind::kSet) return quoted_bytes(effect.value);
-  const DocumentEdit edit = edit_in(effect.value);
-  if (edit.verb == DocumentEdit::Verb::kDelete) return "delete " + quoted_bytes(edit.path);
-  return base::concat(edit.verb == DocumentEdit::Verb::kSet ? "set " : "append to ",
-                      quoted_bytes(edit.path), " ", quoted_bytes(operand_of(edit)));
+  // By DocumentEdit::Verb.
+  constexpr std::string_view kVerbs[] = {"set ",           "delete ", "append to ",
+                                         "insert before ", "extend ", "add to "};
+  const DocumentEdits edits = edits_in(effect.value);
+  const DocumentEdit& first = edits.front();
+  std::string text =
+      base::concat(kVerbs[static_cast<size_t>(first.verb) - 1], quoted_bytes(first.path));
+  if (first.verb != DocumentEdit::Verb::kDelete) text += " " + quoted_bytes(operand_of(first));
+  return edits.size() == 1 ? text : base::concat(text, " and ", edits.size() - 1, " more");
 }
 
 constexpr TypeMethods kDocumentMethods = {
     .is_value = is_document_text,
     .is_change = is_document_edit,
-    .replacement_of = replacement_in_document,
+    .replacements_of = replacements_in_document,
     .compound = nullptr,
     .reads_rdb = is_rdb_document,
     .take_rdb = take_rdb_document,

@@ -146,8 +146,8 @@ void Filter::set_word(PagedBitmap& bitmap, uint64_t begin, uint64_t within, uint
   bitmap.set_word(within, word);
 }
 
-void Filter::flip_bit(uint32_t bit) {
-  const uint64_t within = uint64_t{bit} / 64 * 8;
+void Filter::flip_bit(uint64_t bit) {
+  const uint64_t within = bit / 64 * 8;
   PagedBitmap& bitmap = bitmaps_.back();
   set_word(bitmap, bitmap_bytes_ - header_.layers.back().bytes, within,
            bitmap.word(within) ^ uint64_t{1} << bit % 64);
@@ -157,15 +157,15 @@ void Filter::add_items(std::string_view items, std::string* undo) {
   FilterLayer& layer = header_.layers.back();
   const size_t begin = undo == nullptr ? 0 : undo->size();
   if (undo != nullptr) {
-    undo->reserve(begin + 1 + (layer.hashes + 2) * sizeof(uint32_t));
+    undo->reserve(begin + 1 + (layer.hashes + 2) * sizeof(uint64_t));
     *undo += static_cast<char>(FilterChange::kTakeItems);
   }
-  uint32_t count = 0;
+  uint64_t count = 0;
   base::LongLoop loop;
   for (std::string_view text; take_sized(items, text); ++count, loop.step(layer.hashes)) {
     const FilterItem item(text);
     for (uint64_t index = 0; index < layer.hashes; ++index) {
-      const uint32_t bit = item.bit(layer, index);
+      const uint64_t bit = item.bit(layer, index);
       if (has_bit(bitmaps_.size() - 1, bit)) continue;
       flip_bit(bit);
       if (undo != nullptr) append_little_endian(bit, *undo);
@@ -178,7 +178,7 @@ void Filter::add_items(std::string_view items, std::string* undo) {
 }
 
 void Filter::take_items(std::string_view step) {
-  uint32_t number = 0;
+  uint64_t number = 0;
   for (base::LongLoop loop; take_little_endian(step, number) && !step.empty(); loop.step())
     flip_bit(number);
   header_.layers.back().items -= number;

@@ -18,8 +18,8 @@ class FilterItem {
  public:
   explicit FilterItem(std::string_view item);
   // REQUIRES: index < layer.hashes.
-  [[nodiscard]] uint32_t bit(const FilterLayer& layer, uint64_t index) const {
-    return static_cast<uint32_t>((first_ + index * stride_) % (8 * layer.bytes));
+  [[nodiscard]] uint64_t bit(const FilterLayer& layer, uint64_t index) const {
+    return (first_ + index * stride_) % (8 * layer.bytes);
   }
 
  private:
@@ -32,8 +32,8 @@ class Filter final : public CompoundValue {
   static Reference create(std::string_view rows);
 
   [[nodiscard]] const FilterHeader& header() const { return header_; }
-  [[nodiscard]] bool has_bit(size_t layer, uint32_t bit) const {
-    return (bitmaps_[layer].word(size_t{bit} / 64 * 8) >> bit % 64 & 1) != 0;
+  [[nodiscard]] bool has_bit(size_t layer, uint64_t bit) const {
+    return (bitmaps_[layer].word(bit / 64 * 8) >> bit % 64 & 1) != 0;
   }
   [[nodiscard]] bool contains(const FilterItem& item) const;
   // Where an offset that counts through all layers lies.
@@ -71,7 +71,7 @@ class Filter final : public CompoundValue {
   // `begin`: the offset of the bitmap among all.
   void set_word(PagedBitmap& bitmap, uint64_t begin, uint64_t within, uint64_t word);
   // In the last layer.
-  void flip_bit(uint32_t bit);
+  void flip_bit(uint64_t bit);
 
   FilterHeader header_;
   std::vector<PagedBitmap> bitmaps_;  // one for each layer

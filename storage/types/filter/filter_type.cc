@@ -50,6 +50,11 @@ uint64_t bytes_of_new_bitmaps(const Effect& effect) {
   return kind == FilterChange::kAddLayer && take_filter_layer(rest, layer) ? layer.bytes : 0;
 }
 
+uint32_t version_of_filter(std::string_view rows) {
+  const bool is_large = take_header_row(rows)->total(&FilterLayer::bytes) > kMaxSmallFilterBytes;
+  return is_large ? kLargeFiltersVersion : kModuleTypesVersion;
+}
+
 base::Steps add_whole_filter(std::string_view key, ByteRange value, CommandBuilder& out) {
   RowRuns runs(ValueType::kFilter, value);
   for (std::string_view rows; !(rows = runs.next()).empty(); co_await std::suspend_always()) {
@@ -107,7 +112,7 @@ constexpr CompoundMethods kFilterCompound = {
 constexpr TypeMethods kFilterMethods = {
     .is_value = is_filter,
     .is_change = is_filter_change,
-    .replacement_of = nullptr,
+    .replacements_of = nullptr,
     .compound = &kFilterCompound,
     .reads_rdb = is_rdb_filter,
     .take_rdb = take_rdb_filter,
@@ -131,6 +136,8 @@ constinit const TypeRow kFilterType = {
     .event_of_adding = kChunkLoaded,
     .events = kFilterEvents,
     .encoding = "raw",
+    .version_of = version_of_filter,
+    .redis_can_copy = false,
     .methods = &kFilterMethods,
 };
 

@@ -23,7 +23,7 @@ bool is_rdb_filter(RdbTag tag) { return tag.module_id == kFilterModuleId; }
 
 bool take_rdb_filter(RdbInput& input, RdbTag /*tag*/, uint64_t max_bytes, RdbValue& value) {
   constexpr std::string_view kOld = "a Bloom filter with the options of an old RedisBloom";
-  constexpr std::string_view kLarge = "a Bloom filter of more than 512 MiB or 1024 layers";
+  constexpr std::string_view kLarge = "a Bloom filter of more than 3 GiB or 1024 layers";
   constexpr std::string_view kDamaged = "a Bloom filter whose sizes do not agree";
   const auto take = [&input](auto&... parts) { return (rdb_module::take(input, parts) && ...); };
   FilterHeader header;

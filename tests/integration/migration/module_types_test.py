@@ -2,13 +2,14 @@
 migration_fixture.py."""
 
 import json
+import re
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from integration.migration.changes_test import read_on, replay
 from integration.migration.generated_commands import FUTURE_MS
 from integration.persistence.lost_records_test import wal_tool
-from integration.migration_fixture import Refused, as_map, contents, encode_command, wait_for
+from integration.migration_fixture import ROOT, Refused, as_map, contents, encode_command, wait_for
 from integration.shards.shards_test import ShardsTest, address, keys_at
 
 # One fits in its entry. The last is longer than the pieces in which other values are copied.
@@ -17,6 +18,7 @@ PADDINGS = {"{b}short": 0, "{b}long": 20_000, "{b}huge": 1_500_000}
 CAPACITIES = {"{b}layers": 10, "{b}large": 2_000_000}
 SLOT = 3300  # of {b}
 ITEMS_PER_EDIT = 200
+SCRIPTS = ROOT / "storage/changes/server_scripts.h"
 
 
 def document(padding, edits):
@@ -165,6 +167,21 @@ class Survival(ModuleTypesTest):
         copy.ask("REPLICAOF", "NO", "ONE")
         self.restart(copy)
         self.check(copy)
+
+    def test_a_filter_is_copied_at_a_replica_that_lacks_copy(self):
+        """Redis has COPY, but not for a filter. A user without the right gets an error too."""
+        source, replica = self.node(), self.node()
+        self.follow(replica, source)
+        source.ask_all(["BF.ADD", "f", "a"], ["PEXPIREAT", "f", FUTURE_MS],
+                       ["COPY", "f", "g", "DB", 2])
+        wait_for(lambda: replica.ask_all(["SELECT", 2], ["BF.EXISTS", "g", "a"])[1], "it arrives")
+        self.assertIn(b"cmdstat_eval:", replica.ask("INFO", "commandstats"))
+
+        script = re.search(r'kCopyScript = R"\((.*?)\)";', SCRIPTS.read_text(), re.DOTALL)[1]
+        source.ask("ACL", "SETUSER", "u", "on", "nopass", "~*", "+@all", "-copy")
+        replies = source.ask_all(["AUTH", "u", "x"], ["EVAL", script, 2, "f", "h", 3],
+                                 ["SELECT", 3], ["BF.EXISTS", "h", "a"], ["PEXPIRETIME", "h"])
+        self.assertEqual(replies[3:], [1, FUTURE_MS])
 
     def test_a_slot_move(self):
         shards = self.candidate(3), self.candidate()

@@ -32,6 +32,29 @@ TEST_F(BloomCommands, AnItemSetsTheBitsThatItSetsInRedis) {
   EXPECT_THAT(bits, testing::ElementsAre(172, 257, 462, 539, 752, 829, 1034, 1119));
 }
 
+TEST_F(BloomCommands, AFilterAbove512MebibytesHasBitsAbove32AndMustFit) {
+  set_option("maxmemory", "100mb");
+  EXPECT_THAT(ask("BF.RESERVE k 0.001 300000000"), testing::StartsWith("-OOM "));
+  set_option("maxmemory", "0");
+  check("BF.RESERVE k 0.001 300000000 -> +OK");
+  const storage::FilterLayer layer = filter("k").header().layers[0];
+  const uint64_t empty = filter("k").hash();
+  run({"CLIENT", "ROLLBACK", "ON"});
+  check("MULTI -> +OK\nBF.MADD k" + numbers(0, 20) + " -> +QUEUED\nINCR k -> +QUEUED");
+  EXPECT_THAT(ask("EXEC"), testing::StartsWith("-EXECABORT"));
+  EXPECT_EQ(filter("k").hash(), empty);
+  ask("BF.MADD k" + numbers(0, 20));
+  int high = 0;
+  for (int item = 0; item < 20; ++item) {
+    for (uint64_t index = 0; index < layer.hashes; ++index) {
+      const uint64_t bit = storage::FilterItem(base::concat(item)).bit(layer, index);
+      EXPECT_TRUE(filter("k").has_bit(0, bit));
+      high += bit > UINT32_MAX ? 1 : 0;
+    }
+  }
+  EXPECT_GT(high, 5);
+}
+
 TEST_F(BloomCommands, BadArgumentsMakeNoKey) {
   check(R"(
     BF.RESERVE k x 1 -> -ERR bad error rate
@@ -39,7 +62,7 @@ TEST_F(BloomCommands, BadArgumentsMakeNoKey) {
     BF.RESERVE k 0.1 0 -> -ERR capacity must be in the range [1, 1073741824]
     BF.RESERVE k 0.1 1 EXPANSION -> -ERR no expansion
     BF.RESERVE k 0.1 1 EXPANSION 2 NONSCALING -> -Nonscaling filters cannot expand
-    BF.RESERVE k 1e-9 1000000000 -> -ERR could not create filter: it would be larger than 512 MiB
+    BF.RESERVE k 1e-9 1000000000 -> -ERR could not create filter: it would be larger than 3 GiB
     BF.INSERT k NOCREATE ITEMS a -> -ERR not found
     BF.INSERT k ERROR 2 ITEMS a -> -Bad error rate
     BF.INSERT k CAPACITY 5 ITEMS -> -ERR wrong number of arguments for 'bf.insert' command
@@ -116,7 +139,7 @@ TEST_F(BloomCommands, RestoreNamesTheLimitThatASoundDumpExceeds) {
 }
 
 TEST_F(BloomCommands, GrowthPastALimitChangesNothing) {
-  check("BF.RESERVE k 0.01 20000 EXPANSION 32768 -> +OK");
+  check("BF.RESERVE k 1e-9 20000 EXPANSION 32768 -> +OK");
   EXPECT_THAT(ask("BF.MADD k" + numbers(0, 21'000)), testing::StartsWith("-ERR problem inserting"));
   check("BF.CARD k -> :0");
   set_option("memory-limit", "128mb");

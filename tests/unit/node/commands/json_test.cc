@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "storage/types/document/document_indexes.h"
 #include "tests/unit/node/scripted_fixture.h"
 
 namespace kvorum::server {
@@ -51,10 +52,12 @@ TEST_F(JsonCommands, GetShapesItsReplyByTheKindOfPath) {
   EXPECT_EQ(run({"EVAL", "return #redis.call('JSON.GET', KEYS[1], '$')", "1", "k"}), ":21\r\n");
 }
 
-TEST_F(JsonCommands, MsetChangesAllOrNothing) {
+TEST_F(JsonCommands, MsetSkipsAMissingParentAndChangesNothingAtAnError) {
   check(R"(
     JSON.MSET a $ {} b $ 1 a $.x [1] a $.x[0] 2 -> +OK
-    JSON.MSET b $ 2 a $.y.z 1 -> -ERR Path '$.y.z' does not exist
+    JSON.MSET b $ 0 a $.y.z 1 b $ 1 -> +OK
+    JSON.MSET b $ 2 a $.x[7] 1 -> -ERR array index out of range
+    JSON.MSET b $ 2 a $.x [] a $.x[0] 1 -> -ERR array index out of range
     JSON.MSET b $ 2 c $ x -> -ERR expected value at line 1 column 1
     JSON.MSET b $ 2 c -> -ERR wrong number of arguments for 'json.mset' command
     JSON.MGET a b c . -> *3 {"x":[2]} 1 nil)");
@@ -200,9 +203,13 @@ TEST_F(JsonCommands, AQuotedNameMayHaveAnyCharacter) {
   check(R"(JSON.GET k -> {"\t\"ä":1})");
 }
 
-TEST_F(JsonCommands, AReplayedMsetSkipsWhatRedisHasSkipped) {
+TEST_F(JsonCommands, APatternThatVersionsOfRedisReadDifferentlyIsNotReplayed) {
+  check(R"(JSON.SET k $ ["t1","t2","u3",0] -> +OK
+    JSON.DEL k $[?(@=~"\\w2")] -> :1)");
   node->clock().set_replays(true);
-  check("JSON.MSET k $ {} k $.no.such 1 k $.x 2 -> +OK\nJSON.GET k x -> 2");
+  EXPECT_THAT(ask(R"(JSON.DEL k $[?(@=~"\\d")])"), testing::HasSubstr("cannot be replayed"));
+  check(R"(JSON.DEL k $[?(@=~"^t")] -> :1
+    JSON.GET k -> ["u3",0])");
 }
 
 TEST_F(JsonCommands, ADumpHasTheBytesOfRedis) {
@@ -212,11 +219,93 @@ TEST_F(JsonCommands, ADumpHasTheBytesOfRedis) {
               testing::HasSubstr("\n\x07\x81\x45\xe2\x52\x38\xdf\x91\x2c\x03\x05\x07{\"a\":1}\0"s));
 }
 
-TEST_F(JsonCommands, ASmallEditOfALongDocumentMakesAShortRecord) {
-  ASSERT_EQ(run({"JSON.SET", "k", "$", R"({"n":9,"s":")" + std::string(1 << 20, 'x') + "\"}"}),
-            kOk);
-  node->keys().changes().set_max_record_bytes(150);
-  check("JSON.NUMINCRBY k $.n 1 -> [10]\nJSON.STRLEN k s -> :1048576");
+class LongDocuments : public ScriptedFixture {
+ protected:
+  void set_long(const std::string& key, int size = 5000) {
+    std::string list = "[0", map = R"({"first":1)";
+    for (int i = 1; i < size; ++i) {
+      list += base::concat(R"(,{"id":)", i, R"(,"on":true})");
+      map += base::concat(",\"m", i, R"(":{"v":"some words"})");
+    }
+    const std::string text = base::concat(R"({"n":9,"list":)", list, R"(],"map":)", map,
+                                          R"(},"s":")", std::string(100'000, 'x'), "\"}");
+    ASSERT_EQ(run({"JSON.SET", key, "$", text}), kOk);
+  }
+  size_t index_bytes() { return node->document_indexes().memory_bytes(); }
+};
+
+TEST_F(LongDocuments, EveryEditMakesAShortRecord) {
+  set_long("k");
+  node->keys().changes().set_max_record_bytes(300);
+  check(R"(
+    JSON.NUMINCRBY k $.n 1 -> [10]
+    JSON.STRAPPEND k s "y\n" -> :100002
+    JSON.ARRINSERT k list 2 7 8 -> :5002
+    JSON.ARRTRIM k list 1000 -1001 -> :3002
+    JSON.ARRPOP k list 0 -> {"id":998,"on":true}
+    JSON.TOGGLE k $.list[0,-1].on -> *2 :0 :0
+    JSON.DEL k $.list[?(@.id>2000)] -> :1999
+    JSON.DEL k $.map['m1','m2','m4999'] -> :3
+    JSON.CLEAR k $..m77 -> :1
+    JSON.MERGE k $ {"v":1} -> +OK
+    JSON.MERGE k $ {"gone":null} -> +OK
+    JSON.MERGE k $ {"n":null,"map":{"m3":{"v":0},"a":1,"b":{"c":null}}} -> +OK
+    JSON.MSET k $.v 2 k $.map.a 3 -> +OK)");
+  const std::string_view expected = R"(
+    JSON.OBJKEYS k -> *4 list map s v
+    JSON.ARRLEN k list -> :1002
+    JSON.OBJLEN k map -> :4999
+    JSON.GET k $.list[0,-1] -> [{"id":999,"on":false},{"id":2000,"on":true}]
+    JSON.GET k $.map['m2','m3','m77','a','b'] -> [{"v":0},{},3,{}])";
+  check(expected);
+  restart();
+  check(expected);
+}
+
+TEST_F(LongDocuments, AMergeThatChangesNothingIsStillAWrite) {
+  set_long("k");
+  const storage::Lsn before = node->log().last().lsn;
+  check(R"(JSON.MERGE k $.map {} -> +OK)");
+  EXPECT_EQ(node->log().last().lsn, before.next());
+}
+
+TEST_F(LongDocuments, AnIndexCountsAsMemoryAndGoesWithItsDocument) {
+  set_long("k");
+  const size_t used = node->used_bytes();
+  const std::string usage = ask("MEMORY USAGE k");
+  EXPECT_EQ(ask("JSON.GET k").size(), node->keyspace().find(0, "k")->string().size());
+  EXPECT_EQ(index_bytes(), 0u);
+  check("JSON.GET k map.m4000.v -> \"some words\"");
+  const size_t bytes = index_bytes();
+  EXPECT_GT(bytes, 0u);
+  EXPECT_EQ(node->used_bytes(), used + bytes);
+  EXPECT_EQ(std::stoul(ask("MEMORY USAGE k").substr(1)), std::stoul(usage.substr(1)) + bytes);
+  EXPECT_THAT(ask("INFO memory"), testing::HasSubstr(base::concat("mem_json_indexes:", bytes)));
+  check(R"(
+    COPY k other -> :1
+    JSON.ARRPOP k list 0 -> 0
+    JSON.ARRLEN other list -> :5000
+    JSON.ARRLEN k list -> :4999
+    DEL k other -> :2)");
+  tick();
+  EXPECT_EQ(index_bytes(), 0u);
+}
+
+TEST_F(LongDocuments, IndexesThatAreNotUsedMakeRoom) {
+  set_option("maxmemory", "8mb");
+  tick();
+  for (int i = 0; i < 20; ++i) {
+    set_long(base::concat(i));
+    check(base::concat("JSON.TYPE ", i, " map.m4000 -> object\nJSON.TYPE 0 map.m1 -> object"));
+    tick();
+    ASSERT_LE(index_bytes(), (8u << 20) / 32);
+  }
+  const auto bytes_of = [&](std::string_view key) {
+    return storage::DocumentIndexes::memory_bytes_of(*node->keyspace().find(0, key));
+  };
+  EXPECT_GT(bytes_of("0"), 0u);
+  EXPECT_EQ(bytes_of("1"), 0u);
+  EXPECT_GT(bytes_of("19"), 0u);
 }
 
 TEST_F(JsonCommands, SearchIsRefusedByNameAndRulesMayNameIt) {

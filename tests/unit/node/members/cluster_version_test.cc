@@ -102,6 +102,27 @@ TEST_F(VersionTest, DocumentsAndFiltersNeedVersion15) {
   for (const auto& words : writes) EXPECT_EQ(say(follower(), words), kOk);
 }
 
+TEST_F(VersionTest, SeparateEditsAndLargeFiltersNeedVersion16) {
+  builds = {{3, 15}};
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  const std::string text = R"({"a":1,"s":")" + std::string(20'000, 'x') + R"(","b":1})";
+  ASSERT_EQ(say(follower(), {"JSON.SET", "d", "$", text}), kOk);
+  const auto logs_little = [&] {
+    const uint64_t before = follower().node->statistics().replication_input_bytes;
+    EXPECT_EQ(say(follower(), {"JSON.SET", "d", "$['a','b']", "22"}), kOk);
+    run_ms(50);
+    return follower().node->statistics().replication_input_bytes - before < 1000;
+  };
+  EXPECT_FALSE(logs_little());
+  EXPECT_THAT(say(follower(), {"BF.RESERVE", "f", "0.001", "300000000"}),
+              HasSubstr("needs format version 16"));
+  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
+  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
+  run_ms(200);
+  EXPECT_TRUE(logs_little());
+}
+
 TEST_F(VersionTest, SegmentsBeginEarlyOnlyFromVersion16) {
   builds = {{3, 15}};
   start(3, {{"fsync", "everysec"}, {"segment-size", "64kb"}});

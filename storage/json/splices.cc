@@ -1,0 +1,169 @@
+#include "storage/json/splices.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "storage/json/location.h"
+
+namespace kvorum::json {
+namespace {
+
+// Each further edit becomes a command, with a name and a key, and takes memory until it is logged.
+constexpr size_t kBytesOfAnEdit = 64;
+
+std::string_view bytes_of(const Splices& splices, const Splice& splice) {
+  return between(splices.new_bytes, splice.bytes_begin, splice.bytes_end);
+}
+
+// Makes an edit for each splice, as long as they fit into the room.
+class SeparateEdits {
+ public:
+  SeparateEdits(const Splices& splices, Locator& locator, size_t room,
+                const MayAllocate& may_allocate)
+      : splices_(splices),
+        text_(splices.document.text),
+        locator_(locator),
+        room_(room),
+        may_allocate_(may_allocate) {}
+
+  // Empty if they do not fit, or a path is not portable.
+  Edits make() {
+    base::LongLoop loop;
+    for (const Splice& splice : splices_.all) {
+      loop.step(16);
+      if (!add_splice(splice)) return {};
+    }
+    return std::move(edits_);
+  }
+
+ private:
+  bool add(Edit edit) {
+    const size_t bytes =
+        edit.bytes.size() + edit.path.size() + (edits_.empty() ? 0 : kBytesOfAnEdit);
+    if (bytes > room_ || !may_grow(edits_, 1, may_allocate_)) return false;
+    room_ -= bytes;
+    edits_.push_back(std::move(edit));
+    return true;
+  }
+
+  bool add_splice(const Splice& splice) {
+    const bool of_elements = splice.verb == Verb::kInsert ||
+                             (splice.verb == Verb::kDelete && text_[splice.subject] == '[');
+    const size_t named = of_elements ? first_child_of(splice) : splice.subject;
+    Location location = locator_.common_ancestor(named, named);
+    if (location.begin != named) return false;
+    if (splice.verb == Verb::kDelete && !of_elements) return remove_members(splice, location.path);
+
+    const std::string_view bytes = bytes_of(splices_, splice);
+    if (!may_allocate_(bytes.size() + location.path.size())) return false;
+    Edit edit = {splice.begin, splice.end - splice.begin, base::copy_of_long(bytes), splice.verb,
+                 std::move(location.path)};
+    const bool adds_at_end = splice.verb == Verb::kAppend || splice.verb == Verb::kAddMembers;
+    if (adds_at_end && bytes.starts_with(',')) edit.operand_offset = 1;
+    if (splice.verb == Verb::kAddMembers && !name_members(edit)) return false;
+    edit.operand_size = bytes.size() - edit.operand_offset - (splice.verb == Verb::kInsert ? 1 : 0);
+    if (splice.children > 1)
+      edit.path.insert(edit.path.size() - 1, base::concat(":", location.number + splice.children));
+    return add(std::move(edit));
+  }
+
+  size_t first_child_of(const Splice& splice) const {
+    return splice.begin + (byte_at(text_, splice.begin) == ',' ? 1 : 0);
+  }
+
+  // A single one is a JSON.SET of its own.
+  static bool name_members(Edit& edit) {
+    const std::string_view bytes = edit.bytes;
+    base::LongLoop loop;
+    for (size_t at = edit.operand_offset; at < bytes.size(); loop.step()) {
+      const size_t colon = string_end(bytes, at), end = value_end(bytes, colon + 1);
+      const std::string_view name = between(bytes, at, colon);
+      if (!is_portable_name(name)) return false;
+      if (at == edit.operand_offset && end == bytes.size() && colon < end) {
+        append_name_to_path(edit.path, name);
+        edit.verb = Verb::kSet;
+        edit.operand_offset = colon + 1;
+      }
+      at = end + 1;
+    }
+    return true;
+  }
+
+  // Each takes the comma on the same side, so the text is valid after each of them.
+  bool remove_members(const Splice& splice, const std::string& object_path) {
+    const size_t comma_after = byte_at(text_, splice.end - 1) == ',' ? 1 : 0;
+    Children member(splices_.document, splice.subject);
+    member.go_before({.offset = first_child_of(splice)});
+    size_t at = splice.begin;
+    while (member.count() < splice.children && member.next()) {
+      if (!is_portable_name(member.name())) return false;
+      const size_t end = member.end() + comma_after;
+      Edit edit = {.offset = at, .removed = end - at, .verb = Verb::kDelete, .path = object_path};
+      append_name_to_path(edit.path, member.name());
+      if (!add(std::move(edit))) return false;
+      at = end;
+    }
+    return at == splice.end;
+  }
+
+  const Splices& splices_;
+  const std::string_view text_;
+  Locator& locator_;
+  size_t room_;
+  const MayAllocate& may_allocate_;
+  Edits edits_;
+};
+
+// The value at this location with all splices, which is `size` long.
+Edit set_of(const Splices& splices, Location location, size_t size) {
+  Edit edit = {.offset = location.begin,
+               .removed = location.end - location.begin,
+               .path = std::move(location.path)};
+  edit.bytes.reserve(size);
+  size_t at = location.begin;
+  for (const Splice& splice : splices.all) {
+    base::append_long(edit.bytes, between(splices.document.text, at, splice.begin));
+    base::append_long(edit.bytes, bytes_of(splices, splice));
+    at = splice.end;
+  }
+  base::append_long(edit.bytes, between(splices.document.text, at, location.end));
+  edit.operand_size = edit.bytes.size();
+  return edit;
+}
+
+}  // namespace
+
+absl::StatusOr<Edits> edits_of(const Splices& splices, const EditRules& rules,
+                               const MayAllocate& may_allocate) {
+  const size_t old_size = splices.document.text.size();
+  size_t size = old_size;
+  for (const Splice& splice : splices.all)
+    size = size + (splice.bytes_end - splice.bytes_begin) - (splice.end - splice.begin);
+  if (size > kMaxTextBytes) return too_long_error();
+
+  Edits edits;
+  Location ancestor = {.end = old_size};
+  Locator locator(splices.document);
+  const bool is_whole = size <= rules.whole_bytes;
+  const bool is_single = splices.all.size() == 1 && splices.all[0].children <= 1;
+  if (!is_whole && is_single) {
+    edits = SeparateEdits(splices, locator, SIZE_MAX, may_allocate).make();
+    if (!edits.empty() && (!rules.only_simple || edits[0].verb <= Verb::kAppend)) return edits;
+    edits.clear();
+  }
+  if (!is_whole) {
+    const auto [first, last] = std::ranges::minmax_element(splices.all, {}, &Splice::subject);
+    ancestor = locator.common_ancestor(first->subject, last->subject);
+  }
+  const size_t set_size = size - std::min(size, old_size - (ancestor.end - ancestor.begin));
+  if (!is_whole && !is_single && !rules.only_simple) {
+    edits = SeparateEdits(splices, locator, set_size + ancestor.path.size(), may_allocate).make();
+    if (!edits.empty()) return edits;
+  }
+  if (!may_allocate(set_size)) return no_memory_error();
+  edits.push_back(set_of(splices, std::move(ancestor), set_size));
+  return edits;
+}
+
+}  // namespace kvorum::json
