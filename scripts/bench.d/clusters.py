@@ -10,7 +10,7 @@ POLL_S = 0.01
 
 
 class Cluster:
-    """`template` is a server's command line, as Server has it. All sync each write."""
+    """`template` is a server's command line, as Server has it."""
 
     def __init__(self, workspace, name, template, build_dir):
         self.name = name
@@ -35,10 +35,10 @@ class Cluster:
         for i, server in enumerate(self.servers, 1):
             server.more_flags = ["--id", str(i), "--cluster-id", "bench", "--peers", peers]
 
-    def start(self):
+    def start(self, durability="always"):
         begin = time.monotonic()
         for server in self.servers:
-            server.launch("always")
+            server.launch(durability)
         for server in self.servers:
             server.wait_until_ready(begin + READY_LIMIT_S)
         self.wait_until_complete()

@@ -12,13 +12,18 @@ from servers import REDIS_SERVER, BenchError
 PROGRAMS = ("redis-server", "valkey-server")
 
 
-def name_of(program: Path) -> Optional[str]:
-    """Such as "Valkey 9.1.0". None: it does not run, or is neither Redis nor Valkey."""
+def version_text(program: Path) -> str:
+    """What it prints for --version; empty if it does not run."""
     try:
-        said = subprocess.run([program, "--version"], stdin=subprocess.DEVNULL, text=True,
+        return subprocess.run([program, "--version"], stdin=subprocess.DEVNULL, text=True,
                               capture_output=True, errors="replace", timeout=10, check=False).stdout
     except (OSError, subprocess.TimeoutExpired):
-        return None
+        return ""
+
+
+def name_of(program: Path) -> Optional[str]:
+    """Such as "Valkey 9.1.0". None: it does not run, or is neither Redis nor Valkey."""
+    said = version_text(program)
     found = re.match(r"(Redis server|Valkey server|Server) v=(\S+)", said)  # the last: Valkey 7.2
     if found is None:
         return None

@@ -70,6 +70,7 @@ class Bench:
     scale: Scale
     main_only: bool = False  # sections leave out the loads that the main table does not need
     details: dict = field(default_factory=dict)
+    peer_folders: list[Path] = field(default_factory=list)  # for peers that few sections need
 
     def server(self, index, name=None):
         return Server(self.workspace, name or self.names[index], self.templates[index],

@@ -68,6 +68,17 @@ class Client:
             for _ in batch:
                 self._reply()
 
+    def exchange(self, requests: bytes, until: bytes) -> bytes:
+        """Returns the replies unparsed, once they end with `until`. Parsing can take longer than
+        the server does."""
+        self._socket.sendall(requests)
+        replies = b""
+        while not replies.endswith(until):
+            if not (more := self._file.read1()):
+                raise ConnectionError("the server closed the connection")
+            replies += more
+        return replies
+
     def _reply(self):
         line = self._file.readline()
         if not line.endswith(b"\r\n"):

@@ -11,6 +11,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts" / "bench.d"))
 
+import kvrocks  # noqa: E402
 import peers  # noqa: E402
 import sweep_chart  # noqa: E402
 from comparison import compare  # noqa: E402
@@ -63,6 +64,15 @@ class FindingPeers(InFolder):
         for path in (self.folder / "missing", self.program("other", "memcached 1.6")):
             with self.assertRaisesRegex(BenchError, path.name):
                 peers.find([str(path)], [])
+
+    def test_the_first_kvrocks_that_gives_its_version_is_found(self):
+        self.program("a/kvrocks", "something else")
+        self.program("b/kvrocks", "kvrocks version 2.14.0")
+        self.program("c/kvrocks", "kvrocks version 2.15.0")
+        workspace = Workspace(self.folder)
+        folders = [self.folder / name for name in ("missing", "a", "b", "c")]
+        self.assertEqual(kvrocks.find(workspace, folders).name, "Kvrocks 2.14.0")
+        self.assertIsNone(kvrocks.find(workspace, folders[:2]))
 
     def test_kvorum_peers_comes_before_path_and_an_empty_entry_is_no_folder(self):
         self.assertEqual(peers.folders_to_search({"PATH": "/c::", "KVORUM_PEERS": "/a:/b"}),
