@@ -183,7 +183,7 @@ std::string describe_string_event(const Effect& effect) {
 std::string describe(const Effect& effect) {
   const std::string from = place(effect.database, effect.key);
   if (const auto state = describe_region_state(effect)) return "set " + from + ": " + *state;
-  if (!is_built_in(effect.type)) {
+  if (!is_built_in(effect.type) && effect.kind != EffectKind::kCopy) {
     const std::string_view event = event_name(effect);
     return base::concat(name_of(effect.kind), " ", from, event.empty() ? "" : " by ", event,
                         effect.expiry_ms == 0 ? std::string() : " expiry " + expiry(effect), ": ",

@@ -15,9 +15,10 @@ void Editor::add_member(const Match& object, std::string_view name, std::string_
       {comma_for(object), name, ":", value});
 }
 
-void Editor::add_members(const Match& object, std::string_view members) {
+void Editor::add_members(const Match& object, std::string_view members, size_t count) {
   check_depth(object.depth + 1, members);
-  add({Verb::kAddMembers, object.begin, object.end - 1, object.end - 1},
+  add({Verb::kAddMembers, object.begin, object.end - 1, object.end - 1,
+       static_cast<uint32_t>(count)},
       {members.empty() ? "" : comma_for(object), members});
 }
 
@@ -37,9 +38,13 @@ void Editor::insert_before(const Match& element, std::string_view values) {
 }
 
 void Editor::keep_range(const Match& array, size_t first, size_t last, size_t size) {
-  const auto element = [&](size_t index) { return element_at(document_, array, index); };
-  if (first > 0) remove_run(element(0), element(first - 1).end, first);
-  if (last + 1 < size) remove_run(element(last + 1), array.end - 1, size - last - 1);
+  if (first > 0) remove_elements(array, 0, first);
+  if (last + 1 < size) remove_elements(array, last + 1, size);
+}
+
+void Editor::remove_elements(const Match& array, size_t first, size_t end) {
+  remove_run(element_at(document_, array, first), element_at(document_, array, end - 1).end,
+             end - first);
 }
 
 void Editor::remove(const Matches& matches) {

@@ -27,14 +27,16 @@ class Editor {
   void replace(const Match& match, std::string_view value);
   // REQUIRES: the object has no member of this name, which is given with its quotes.
   void add_member(const Match& object, std::string_view name, std::string_view value);
-  // The same for members with commas between them. Even none are a change.
-  void add_members(const Match& object, std::string_view members);
+  // The same for so many members with commas between them. An empty list still counts as a change.
+  void add_members(const Match& object, std::string_view members, size_t count);
   void append_to_string(const Match& string, std::string_view quoted);
   // `values` have commas between them.
   void append_to_array(const Match& array, std::string_view values);
   void insert_before(const Match& element, std::string_view values);
   // Removes the array's elements before the index `first` and after `last`. It has `size`.
   void keep_range(const Match& array, size_t first, size_t last, size_t size);
+  // From the index `first` to before `end`. REQUIRES: there are such elements, at least one.
+  void remove_elements(const Match& array, size_t first, size_t end);
   // REQUIRES: the matches are as outermost() returns them, and none is the root. Children of the
   // same value are removed in the same call.
   void remove(const Matches& matches);

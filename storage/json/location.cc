@@ -6,7 +6,7 @@
 namespace kvorum::json {
 
 bool is_portable_name(std::string_view name) {
-  return name.size() > 2 && name.find('\\') == name.npos;
+  return name.size() > 2 && name[1] != ' ' && name.find('\\') == name.npos;
 }
 
 void append_name_to_path(std::string& path, std::string_view name) {

@@ -17,7 +17,7 @@ struct Location {
 };
 
 // Whether other servers find a member of this name, given with its quotes, by a path. They differ
-// in how they read escapes and empty names.
+// in how they read escapes, a leading blank and empty names.
 [[nodiscard]] bool is_portable_name(std::string_view name);
 // REQUIRES: is_portable_name(name).
 void append_name_to_path(std::string& path, std::string_view name);

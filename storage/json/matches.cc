@@ -35,8 +35,8 @@ class Evaluator {
     scanned_ += bytes + kVisitBytes;
     return within_limits();
   }
-  // `move` goes to another child, or returns false. An index does not make it cheaper: the limit
-  // should not depend on what a node has in memory.
+  // `move` goes to another child, or returns false. What an index skips counts too, so that
+  // the limit is about the same with and without one.
   template <class Move>
   bool advance(Children& children, const Move& move) {
     if (!within_limits()) return false;

@@ -73,13 +73,17 @@ void merge_members(Editor& editor, const Match& target, std::string_view patch) 
   Members changes(patch);
   Matches removed;
   for (const Patched& each : take_patched(document, target, changes)) {
-    each.patch == "null" ? removed.push_back(each.member)
-                         : merge_members(editor, each.member, each.patch);
+    if (each.patch == "null") {
+      removed.push_back(each.member);
+    } else {
+      merge_members(editor, each.member, each.patch);
+    }
   }
   std::string added;
+  size_t count = 0;
   for (const Members::Member& change : changes.in_order()) {
     if (change.value == "null") continue;
-    if (!added.empty()) added += ',';
+    if (count++ > 0) added += ',';
     added.append(change.name) += ':';
     append_merged(added, "", change.value);
   }
@@ -87,14 +91,14 @@ void merge_members(Editor& editor, const Match& target, std::string_view patch) 
   if (!removed.empty() && removed.size() == count_children(document, target.begin))
     return editor.replace(target, base::concat("{", added, "}"));
   editor.remove(removed);
-  if (!added.empty()) editor.add_members(target, added);
+  if (!added.empty()) editor.add_members(target, added, count);
 }
 
 }  // namespace
 
 void merge_patch(Editor& editor, const Match& target, std::string_view patch) {
   merge_members(editor, target, patch);
-  if (!editor.has_changes()) editor.add_members(target, "");
+  if (!editor.has_changes()) editor.add_members(target, "", 0);
 }
 
 std::string merge_patch(std::string_view target, std::string_view patch) {

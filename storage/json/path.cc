@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "base/text.h"
+#include "storage/json/patterns.h"
 #include "storage/json/quoting.h"
 #include "storage/json/scanner.h"
 #include "storage/json/text.h"
@@ -28,7 +29,7 @@ class PathParser {
     if (!path.legacy) ++at_;
     if (!starts_step() && !step(path.steps.emplace_back())) return error_;
     if (steps(path.steps) && at_ < text_.size()) fail("expected '.' or '['");
-    path.has_escaped_pattern = has_escaped_pattern_;
+    path.has_doubtful_pattern = has_doubtful_pattern_;
     if (!error_.ok()) return error_;
     return path;
   }
@@ -175,7 +176,7 @@ class PathParser {
     if (!take("=~")) return true;
     out.type = Condition::kMatches;
     if (!operand(out.right)) return false;
-    has_escaped_pattern_ |= out.right.literal.find_first_of("\\'") != std::string::npos;
+    has_doubtful_pattern_ |= out.right.literal.empty() || !is_portable_pattern(out.right.literal);
     return true;
   }
 
@@ -194,7 +195,7 @@ class PathParser {
 
   const std::string_view text_;
   size_t at_ = 0, parts_ = 0, depth_ = 0;
-  bool has_escaped_pattern_ = false;
+  bool has_doubtful_pattern_ = false;
   absl::Status error_;
   base::LongLoop loop_;
 };

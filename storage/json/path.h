@@ -57,8 +57,8 @@ struct Condition {
 struct Path {
   bool legacy = false;
   std::vector<Step> steps;
-  // A pattern of =~ has a backslash or a quote. Redis 8.8 then matches nothing; 8.10 does.
-  bool has_escaped_pattern = false;
+  // A pattern of =~ may match other strings in Redis: see is_portable_pattern().
+  bool has_doubtful_pattern = false;
 
   bool is_root() const { return steps.empty(); }
   // Only single names and indexes, so it has at most one match.

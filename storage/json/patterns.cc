@@ -33,14 +33,28 @@ bool is_malformed(RE2::ErrorCode error) {
 
 }  // namespace
 
+bool is_portable_pattern(std::string_view quoted) {
+  static const RE2 kDoubtful(R"([\\']|\[\^?\]?[^\]]*(\[|&&|--|~~)|\{[^0-9]|\{[0-9,]*[^0-9,}])");
+  return quoted.size() <= kMaxPatternBytes &&
+         !RE2::PartialMatch({quoted.data(), quoted.size()}, kDoubtful);
+}
+
 struct Patterns::Compiled {
   explicit Compiled(std::string_view quoted)
-      : quoted(quoted), expression(unquote(quoted), pattern_options()) {}
+      : quoted(quoted), expression(unquote(quoted), pattern_options()) {
+    // A class such as \pL has a thousand instructions for UTF-8, of which few run at a time.
+    RE2::Options bytewise = pattern_options();
+    bytewise.set_encoding(RE2::Options::EncodingLatin1);
+    const RE2 narrow(expression.pattern(), bytewise);
+    width = std::min(instructions(),
+                     narrow.ok() ? static_cast<size_t>(narrow.ProgramSize()) : SIZE_MAX);
+  }
 
   size_t instructions() const { return static_cast<size_t>(std::max(expression.ProgramSize(), 1)); }
 
   const std::string quoted;
   const RE2 expression;
+  size_t width;  // about how many instructions run for one byte, at worst
 };
 
 Patterns::Patterns() = default;
@@ -63,7 +77,7 @@ absl::StatusOr<bool> Patterns::search(std::string_view quoted_pattern, std::stri
     return absl::InvalidArgumentError(
         base::concat("RE2 does not take this pattern of =~: ", expression.error()));
   }
-  const size_t work = text.size() * (*known)->instructions();
+  const size_t work = text.size() * (*known)->width;
   if (work > kMaxSearchWork)
     return absl::OutOfRangeError("a string is too long for so large a pattern of =~");
   return may_work(work) && RE2::PartialMatch({text.data(), text.size()}, expression);

@@ -13,6 +13,11 @@
 
 namespace kvorum::json {
 
+// Whether the pattern, given as a JSON string, surely matches the same in Redis. With a backslash
+// or a quote, Redis 8.8 matches nothing and 8.10 knows more of Unicode. Its classes can be nested
+// and combined, and it refuses a brace that is no repetition.
+[[nodiscard]] bool is_portable_pattern(std::string_view quoted);
+
 // Keeps the last few patterns compiled.
 class Patterns {
  public:

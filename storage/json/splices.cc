@@ -11,6 +11,8 @@ namespace {
 
 // Each further edit becomes a command, with a name and a key, and takes memory until it is logged.
 constexpr size_t kBytesOfAnEdit = 64;
+// A replica takes some tenths of a second for that.
+constexpr size_t kMostMovedBytes = size_t{2} << 30;
 
 std::string_view bytes_of(const Splices& splices, const Splice& splice) {
   return between(splices.new_bytes, splice.bytes_begin, splice.bytes_end);
@@ -38,9 +40,12 @@ class SeparateEdits {
   }
 
  private:
-  bool add(Edit edit) {
-    const size_t bytes =
-        edit.bytes.size() + edit.path.size() + (edits_.empty() ? 0 : kBytesOfAnEdit);
+  // A reader of the log gets so many commands, and each moves the text behind it.
+  bool add(Edit edit, size_t commands = 1) {
+    const size_t bytes = edit.bytes.size() + commands * (edit.path.size() + kBytesOfAnEdit) -
+                         (edits_.empty() ? kBytesOfAnEdit : 0);
+    if (edit.bytes.size() != edit.removed) moved_ += commands * (text_.size() - edit.offset);
+    if (moved_ > kMostMovedBytes) return false;
     if (bytes > room_ || !may_grow(edits_, 1, may_allocate_)) return false;
     room_ -= bytes;
     edits_.push_back(std::move(edit));
@@ -63,6 +68,8 @@ class SeparateEdits {
     if (adds_at_end && bytes.starts_with(',')) edit.operand_offset = 1;
     if (splice.verb == Verb::kAddMembers && !name_members(edit)) return false;
     edit.operand_size = bytes.size() - edit.operand_offset - (splice.verb == Verb::kInsert ? 1 : 0);
+    if (splice.verb == Verb::kAddMembers)
+      return add(std::move(edit), std::max<size_t>(splice.children, 1));
     if (splice.children > 1)
       edit.path.insert(edit.path.size() - 1, base::concat(":", location.number + splice.children));
     return add(std::move(edit));
@@ -111,6 +118,7 @@ class SeparateEdits {
   const std::string_view text_;
   Locator& locator_;
   size_t room_;
+  size_t moved_ = 0;
   const MayAllocate& may_allocate_;
   Edits edits_;
 };

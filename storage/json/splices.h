@@ -17,7 +17,7 @@ struct Splice {
   Verb verb;
   uint32_t subject;       // where the value begins that it changes; of children, their container
   uint32_t begin, end;    // in the document
-  uint32_t children = 0;  // of kDelete: how many neighbours go
+  uint32_t children = 0;  // how many neighbours kDelete removes, or kAddMembers adds
   uint32_t bytes_begin = 0, bytes_end = 0;  // in Splices::new_bytes
 };
 
@@ -35,8 +35,8 @@ struct EditRules {
   bool only_simple = false;
 };
 
-// One edit for each splice. Or one that sets the closest value around them all: if that is shorter,
-// or if one has a name in its path that is not portable (location.h).
+// One edit for each splice. Or one that sets the closest value around them all: if that is shorter
+// or much quicker to replay, or if one has a name in its path that is not portable (location.h).
 absl::StatusOr<Edits> edits_of(const Splices& splices, const EditRules& rules,
                                const MayAllocate& may_allocate);
 

@@ -117,6 +117,7 @@ absl::Status load_libraries(std::string_view payload, uint64_t max_bytes,
       return absl::DataLossError("given type is not a function");
     }
     std::string_view code;
+    input.expect_value_of(max_bytes);
     if (!input.take_string(code) || code.size() + sizeof(std::string) > max_bytes) {
       return absl::DataLossError("Failed loading library payload");
     }

@@ -172,6 +172,8 @@ bool RdbInput::take_compressed(std::string_view& text) {
   if (size > packed_size * kMaxLzfGain || size > kMaxUnpackedBytes) {
     return refuse("a compressed string that would be too long");
   }
+  // A packed collection may be longer than its value, but not by that much.
+  if (size / 4 > max_value_bytes_ + (1 << 18)) return refuse(kRdbValueTooLarge);
   if (size > unpacked_capacity_) {
     unpacked_.reset(new char[size]);
     unpacked_capacity_ = size;

@@ -5,6 +5,7 @@
 // One thread at a time. With a file it blocks on the disk.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -78,6 +79,10 @@ class RdbInput {
 
   // Says why what was taken last is refused. False, for the caller to return.
   bool refuse(std::string_view why);
+  // So that a short input cannot ask for much more memory than its value may take.
+  void expect_value_of(uint64_t max_bytes) {
+    max_value_bytes_ = std::min(max_bytes, kAnyValueBytes);
+  }
   // For a flaw that Redis passes over when it loads a file. In a file it is noted, and the result
   // is true; in a single value it is refused. `flaw` is a constant.
   bool tolerate(std::string_view flaw);
@@ -89,6 +94,8 @@ class RdbInput {
   [[nodiscard]] absl::Status status_in(std::string_view path, std::string_view where = {}) const;
 
  private:
+  static constexpr uint64_t kAnyValueBytes = uint64_t{1} << 32;
+
   enum class Encoding : uint8_t { kPlain, kInt8, kInt16, kInt32, kLzf };
 
   // What is in front of a string: how it is written, and its length where it is plain.
@@ -118,6 +125,7 @@ class RdbInput {
   std::array<char, 12> digits_{};
   std::unique_ptr<char[]> unpacked_;
   size_t unpacked_capacity_ = 0;
+  uint64_t max_value_bytes_ = kAnyValueBytes;
   base::LongLoop loop_;
   std::string_view flaw_;
   absl::Status status_;

@@ -317,6 +317,7 @@ bool take_field_names(RdbInput& input, RdbFieldNames& names) {
 bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_bytes,
                 RdbValue& value, const RdbFieldNames& names) {
   value = RdbValue();
+  input.expect_value_of(max_bytes);
   const auto read = [&](ValueType of) { return CollectionReader(input, of, max_bytes, value); };
   const auto read_with_expiry = [&] {
     return CollectionReader(input, ValueType::kHash, max_bytes, value, /*with_expiry=*/true);

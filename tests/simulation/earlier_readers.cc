@@ -18,7 +18,8 @@ constexpr uint8_t kEffects = 1, kMembership = 3, kLastKind = 4;
 constexpr uint8_t kVersionedForm = 3;   // of a membership
 constexpr uint32_t kNone = UINT32_MAX;  // no known build does
 constexpr uint8_t kExpiryFlag = 2, kAllFlags = 3;
-constexpr uint8_t kHashType = 1, kSortedSetType = 4, kStreamType = 5, kFilterType = 7;
+constexpr uint8_t kHashType = 1, kSortedSetType = 4, kStreamType = 5, kDocumentType = 6,
+                  kFilterType = 7;
 constexpr uint8_t kFlush = 9, kDatabases = 16, kEveryDatabase = 0xff;
 
 // What follows an effect's kind and database. s: a string; v: a varint; d: a database; 8, 2: so
@@ -26,8 +27,8 @@ constexpr uint8_t kFlush = 9, kDatabases = 16, kEveryDatabase = 0xff;
 // is there since version 4, and so are types other than 0 and flags of theirs.
 constexpr std::array<std::string_view, 13> kEffectFields = {
     "", "tss", "svvs", "s8", "s", "ss", "ds", "dss", "d", "", "82", "8", "tss"};
-constexpr uint8_t kSetEffect = 1, kSplice = 2, kDelete = 4, kChange = 12, kEvict = 13,
-                  kSpliceWithEvent = 14, kExpiredDelete = 16;
+constexpr uint8_t kSetEffect = 1, kSplice = 2, kDelete = 4, kCopy = 7, kChange = 12, kEvict = 13,
+                  kSpliceWithEvent = 14, kExpiredDelete = 16, kCopyWithType = 17;
 // What stands at the end of a record whose flags say so.
 constexpr uint8_t kHasTime = 1, kHasSource = 2, kHasReplies = 4, kHasMessages = 8;
 constexpr size_t kTimeBytes = 8, kSourceBytes = 16;
@@ -107,6 +108,8 @@ uint32_t version_of_due_fields(std::string_view value) {
 // version 4 would read such a row, and keep it for ever.
 uint32_t version_of_collection(uint8_t kind, uint8_t type, std::string_view value) {
   constexpr uint8_t kPut = 1, kExchange = 3, kTakeDue = 5, kLongName = 0xf0;
+  // Version 16 has brought several edits of a document, and the verbs after the third.
+  if (type == kDocumentType && kind == kChange && value.substr(0, 1) > "\3") return 16;
   if (type > kStreamType) return 15;  // documents and filters
   if (type == kStreamType) return version_of_stream(kind, value);
   uint8_t change = kPut;
@@ -150,6 +153,11 @@ bool take_effect(std::string_view& bytes, uint32_t& version) {
   if (kind == kEvict || kind == kExpiredDelete) {
     version = std::max(version, kind == kEvict ? 6u : 12u);
     kind = kDelete;
+  }
+  if (kind == kCopyWithType) {
+    version = std::max(version, 16u);
+    kind = kCopy;
+    if (!skip(bytes, 1)) return false;
   }
   if (kind == kSpliceWithEvent) {
     kind = kSplice;

@@ -147,7 +147,7 @@ void copy_command(CommandContext& context) {
                  .other_database = options.database,
                  .key = from,
                  .other_key = to};
-  // The effect then names the type, so that a replica is sent something else than COPY.
+  // The effect then names the type, so that a replica is sent something other than COPY.
   if (!storage::type_row(*type).redis_can_copy &&
       node.region_status().version_of_all(node.cluster_status().version) >=
           storage::kLargeFiltersVersion)

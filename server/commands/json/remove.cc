@@ -15,12 +15,17 @@ bool find_outermost(CommandContext& context, Target& target) {
   return true;
 }
 
-// Whether the path means all children of some values, none of which is inside another. REQUIRES: it
-// is not the root.
-bool means_all_children(const json::Path& path) {
-  if (std::ranges::any_of(path.steps, &json::Step::descends)) return false;
+// Takes the last step off the path if it means all children, or neighbouring elements, of values
+// that are not inside each other. A list of millions of them might not fit into a full node.
+// REQUIRES: it is not the root.
+std::optional<json::Selector> take_range_step(json::Path& path) {
+  if (std::ranges::any_of(path.steps, &json::Step::descends)) return std::nullopt;
   const std::vector<json::Selector>& last = path.steps.back().selectors;
-  return last.size() == 1 && last[0].type == json::Selector::kAll;
+  const bool is_slice = last[0].type == json::Selector::kSlice && last[0].stride == 1;
+  if (last.size() != 1 || (last[0].type != json::Selector::kAll && !is_slice)) return std::nullopt;
+  json::Selector range = last[0];
+  path.steps.pop_back();
+  return range;
 }
 
 std::string_view cleared(std::string_view value) {
@@ -36,10 +41,28 @@ bool read_key_and_path(CommandContext& context, Target& target) {
          read_target(context, path_argument(context), Lookup::kWrite, target);
 }
 
-// Both return how many values they have removed.
+// These return how many values they have removed.
 int64_t remove_matches(const Target& target, json::Editor& editor) {
   editor.remove(target.matches);
   return std::ssize(target.matches);
+}
+
+int64_t remove_slices(const Target& target, const json::Selector& slice, json::Editor& editor) {
+  int64_t count = 0;
+  base::LongLoop loop;
+  for (const json::Match& array : target.matches) {
+    loop.step_over(array.end - array.begin);
+    if (json::kind_of(target.value_of(array)) != json::Kind::kArray) continue;
+    const int64_t size = length_of(target.document, array);
+    const auto from_start = [size](int64_t index) {
+      return std::clamp<int64_t>(index < 0 ? index + size : index, 0, size);
+    };
+    const int64_t first = from_start(slice.start), end = from_start(slice.end);
+    if (first >= end) continue;
+    editor.remove_elements(array, static_cast<size_t>(first), static_cast<size_t>(end));
+    count += end - first;
+  }
+  return count;
 }
 
 int64_t empty_matches(const Target& target, json::Editor& editor) {
@@ -67,12 +90,13 @@ void json_del_command(CommandContext& context) {
     delete_document(context, key, *target.entry);
     return context.reply.integer(1);
   }
-  // A list of millions of children might not fit into a full node, so their parents are emptied.
-  const bool empties = means_all_children(target.path);
-  if (empties) target.path.steps.pop_back();
+  const std::optional<json::Selector> range = take_range_step(target.path);
   if (!find_outermost(context, target)) return;
   json::Editor editor(target.document, working_memory_of(context));
-  const int64_t count = empties ? empty_matches(target, editor) : remove_matches(target, editor);
+  const int64_t count = !range.has_value() ? remove_matches(target, editor)
+                        : range->type == json::Selector::kAll
+                            ? empty_matches(target, editor)
+                            : remove_slices(target, *range, editor);
   json::Edits edits;
   if (!take_result(context, editor.finish(edit_rules(context)), edits)) return;
   // Valkey keeps a root that has become empty.

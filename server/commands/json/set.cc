@@ -1,6 +1,6 @@
 // Commands that write a value at a path, and may create a key or a member.
 #include <algorithm>
-#include <set>
+#include <map>
 #include <vector>
 
 #include "server/commands/json/handlers.h"
@@ -8,6 +8,7 @@
 #include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
 #include "storage/json/merge.h"
+#include "storage/values/large_string.h"
 
 namespace kvorum::server::documents {
 namespace {
@@ -79,19 +80,20 @@ void add_at_path(json::Editor& editor, const Assignment& assignment) {
   }
 }
 
-// `entry` is null for a missing key. No edit: a condition failed, or the parent is missing.
-absl::StatusOr<json::Edits> edits_for(CommandContext& context, const storage::Entry* entry,
-                                      Assignment&& assignment) {
-  const bool is_new = entry == nullptr;
+// `text` is empty for a missing key; `entry`, if it is that one's, gives the index. No edit: a
+// condition failed, or the parent is missing.
+absl::StatusOr<json::Edits> edits_for(CommandContext& context, std::string_view text,
+                                      const storage::Entry* entry, Assignment&& assignment) {
+  const bool is_new = text.empty();
   json::Edits edits;
   if (is_new && !assignment.may_add) return edits;
   if (assignment.path.is_root() && (is_new || (assignment.may_replace && !assignment.merges))) {
-    edits.push_back(
-        {.removed = is_new ? 0 : entry->string().size(), .bytes = std::move(assignment.value)});
+    edits.push_back({.removed = text.size(), .bytes = std::move(assignment.value)});
     return edits;
   }
   if (is_new) return absl::NotFoundError("new objects must be created at the root");
-  json::Editor editor(open_document(context, *entry), working_memory_of(context));
+  json::Editor editor(entry == nullptr ? text : open_document(context, *entry),
+                      working_memory_of(context));
   absl::StatusOr<json::Matches> matches =
       json::find_matches(editor.document(), assignment.path.steps, working_memory_of(context));
   if (!matches.ok()) return matches.status();
@@ -101,6 +103,11 @@ absl::StatusOr<json::Edits> edits_for(CommandContext& context, const storage::En
     replace_matches(editor, *std::move(matches), assignment);
   }
   return editor.finish(edit_rules(context));
+}
+
+absl::StatusOr<json::Edits> edits_for(CommandContext& context, const storage::Entry* entry,
+                                      Assignment&& assignment) {
+  return edits_for(context, entry == nullptr ? "" : entry->string(), entry, std::move(assignment));
 }
 
 // Reads the path and the value after the key at `key_index`.
@@ -143,8 +150,42 @@ struct MsetPart {
   std::optional<Assignment> later;
 };
 
+// A document as the earlier parts leave it.
+struct Draft {
+  size_t first_part;
+  std::optional<std::string> text = {};  // made when it is needed
+};
+
+void apply_edits(const json::Edits& edits, std::string_view text, Draft& draft) {
+  storage::Replacements all;
+  for (const json::Edit& edit : edits) all.push_back({edit.offset, edit.removed, edit.bytes});
+  draft.text = storage::replaced(text, all);
+}
+
+// An error of a later part is found only after the earlier ones are written, and a refusal takes
+// those back. In a transaction it would undo more, so there the part is first tried on a copy.
+bool rehearse(CommandContext& context, const storage::Entry* entry, const json::Edits& first,
+              Draft& draft, Assignment assignment) {
+  const std::string_view stored = entry == nullptr ? "" : entry->string();
+  if (!context.keys.has_room(2 * (draft.text ? draft.text->size() : stored.size()))) return false;
+  if (!draft.text) apply_edits(first, stored, draft);
+  json::Edits edits;
+  if (!take_result(context, edits_for(context, *draft.text, nullptr, std::move(assignment)), edits))
+    return false;
+  apply_edits(edits, *draft.text, draft);
+  return true;
+}
+
+// Redis finds all paths before it writes, and has skipped a part whose parent was missing then.
+bool source_has_skipped(CommandContext& context, const storage::Entry* entry,
+                        Assignment assignment) {
+  if (!context.node.clock().replays() || entry == nullptr) return false;
+  const auto edits = edits_for(context, entry, std::move(assignment));
+  return edits.ok() && edits->empty();
+}
+
 bool prepare_parts(CommandContext& context, std::vector<MsetPart>& parts) {
-  std::set<std::string_view> keys;
+  std::map<std::string_view, Draft> drafts;
   uint64_t bytes = 0;
   base::LongLoop loop;
   for (size_t i = 1; i < context.arguments.size(); i += 3) {
@@ -156,7 +197,12 @@ bool prepare_parts(CommandContext& context, std::vector<MsetPart>& parts) {
       return false;
     loop.step_over((entry == nullptr ? 0 : entry->string().size()) + assignment.value.size());
     MsetPart& part = parts.emplace_back();
-    if (!keys.insert(key).second) {
+    if (const auto [draft, is_first] = drafts.try_emplace(key, Draft{i / 3}); !is_first) {
+      if (source_has_skipped(context, entry, assignment)) continue;
+      const json::Edits& first = parts[draft->second.first_part].edits;
+      if (context.session.inside.any() && !context.node.clock().replays() &&
+          !rehearse(context, entry, first, draft->second, assignment))
+        return false;
       part.later = std::move(assignment);
       continue;
     }
@@ -212,7 +258,6 @@ void json_mset_command(CommandContext& context) {
     loop.step_over(entry == nullptr ? 0 : entry->string().size());
     if (parts[i].later.has_value()) {
       auto edits = edits_for(context, entry, *std::move(parts[i].later));
-      // Only a refusal takes the earlier parts back.
       if (!edits.ok()) return context.keys.refuse(base::concat("ERR ", edits.status().message()));
       parts[i].edits = *std::move(edits);
     }

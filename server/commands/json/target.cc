@@ -31,10 +31,10 @@ json::MayAllocate working_memory_of(CommandContext& context) {
 bool read_path(CommandContext& context, std::string_view text, json::Path& path) {
   if (!take_result(context, json::parse_path(text), path)) return false;
   if (!context.node.clock().replays()) return true;
-  if (path.has_escaped_pattern) {
+  if (path.has_doubtful_pattern) {
     return fail_with(context,
-                     "ERR versions of Redis differ in what =~ matches if its pattern has a "
-                     "backslash or a quote, so this command cannot be replayed");
+                     "ERR this pattern of =~ may have matched other strings at the source, so "
+                     "the command cannot be replayed");
   }
   // Only plain paths are taken from Valkey.
   for (json::Step& step : path.steps) step.selectors[0].clamps = !replays_valkey(context.node);

@@ -9,6 +9,7 @@
 #include "server/regions/state/stored_state.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/regions/table_change.h"
+#include "storage/types/filter/filter_header.h"
 
 namespace kvorum::server {
 
@@ -44,8 +45,13 @@ std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
   for (size_t number = 0; number < storage::kValueTypeCount; ++number) {
     const auto type = static_cast<storage::ValueType>(number);
     for (int database = 0; database < storage::kLowDatabases; ++database) {
-      if (joiner_.version >= type_row(type).version || !task_.keyspace().has_type(database, type))
-        continue;
+      // Without looking at each key, any filter of so large a database may be a large one.
+      const bool may_be_large =
+          type_row(type).version_of != nullptr && task_.keyspace().size(database) != 0 &&
+          task_.keyspace().table(database)->memory_bytes() > storage::kMaxSmallFilterBytes &&
+          task_.cluster.status.version >= storage::kLargeFiltersVersion;
+      const uint32_t needed = may_be_large ? storage::kLargeFiltersVersion : type_row(type).version;
+      if (joiner_.version >= needed || !task_.keyspace().has_type(database, type)) continue;
       return refuse("it has version ", joiner_.version, ", which cannot hold the ",
                     type_row(type).plural, " of database ", database, ": upgrade it");
     }

@@ -31,6 +31,11 @@ json::Document DocumentIndexes::open(const Entry& document) {
   std::shared_ptr<StringIndex>& slot = document.as<LargeString>().index();
   auto* attached = static_cast<Attached*>(slot.get());
   if (attached == nullptr || !attached->index.has_value()) {
+    // Making an index takes longer than a scan. If they do not all fit, most would be dropped
+    // unused.
+    constexpr uint64_t kScansForAnIndex = 32;
+    const bool crowded = memory_bytes() > memory_->limit_bytes / 4 * 3;
+    if (crowded && ++misses_ % kScansForAnIndex != 0) return text;
     // Its place in the queue is taken last, so that it cannot be dropped here.
     auto made = std::make_shared<Attached>();
     made->index.emplace(text, memory_);
@@ -58,7 +63,11 @@ void DocumentIndexes::drop_unused(size_t kept) {
     loop.step();
     const std::shared_ptr<Attached> oldest = queue_.front().lock();
     if (oldest == nullptr) continue;
-    std::exchange(oldest->used, false) ? queue_.push_back(oldest) : oldest->index.reset();
+    if (std::exchange(oldest->used, false)) {
+      queue_.push_back(oldest);
+    } else {
+      oldest->index.reset();
+    }
   }
 }
 

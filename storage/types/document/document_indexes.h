@@ -1,9 +1,10 @@
 // Gives long documents an index (storage/json/index.h) when they are first searched, and limits the
-// memory of all. An index hangs on its document's string, follows its edits, and goes with it. It
-// is this node's own: no record or snapshot has it. Belongs to the loop.
+// memory of all. An index is attached to its document's string, follows its edits, and goes with
+// it. It is this node's own: no record or snapshot has it. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <memory>
 
@@ -40,6 +41,7 @@ class DocumentIndexes {
   const std::shared_ptr<json::IndexMemory> memory_;
   std::deque<std::weak_ptr<Attached>> queue_;  // the next to be dropped comes first
   size_t next_purge_size_ = 0;
+  uint64_t misses_ = 0;
 };
 
 }  // namespace kvorum::storage

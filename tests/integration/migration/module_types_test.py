@@ -177,6 +177,8 @@ class Survival(ModuleTypesTest):
         wait_for(lambda: replica.ask_all(["SELECT", 2], ["BF.EXISTS", "g", "a"])[1], "it arrives")
         self.assertIn(b"cmdstat_eval:", replica.ask("INFO", "commandstats"))
 
+        self.assertRegex(self.run_wal("dump", self.directory / source.name), 'copy .*"f".*"g"')
+
         script = re.search(r'kCopyScript = R"\((.*?)\)";', SCRIPTS.read_text(), re.DOTALL)[1]
         source.ask("ACL", "SETUSER", "u", "on", "nopass", "~*", "+@all", "-copy")
         replies = source.ask_all(["AUTH", "u", "x"], ["EVAL", script, 2, "f", "h", 3],

@@ -76,6 +76,7 @@ TEST(JsonPath, PatternsMatchAnywhereInStrings) {
 TEST(JsonPath, NoPatternTakesLong) {
   const auto text = [](size_t size) { return base::concat("[\"", std::string(size, 'a'), "!\"]"); };
   EXPECT_EQ(selected(text(100'000), "$[?(@=~'^(a+)+$')]"), "");
+  EXPECT_EQ(selected(text(100'000), R"($[?(@=~'^\\pL+x')])"), "");
   EXPECT_EQ(selected(text(100'000), "$[?(@=~'[ab]*a[ab]{900}c')]"),
             "a string is too long for so large a pattern of =~");
   EXPECT_EQ(selected(text(1), base::concat("$[?(@=~'", std::string(5000, 'a'), "')]")),

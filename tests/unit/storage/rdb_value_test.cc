@@ -254,6 +254,10 @@ TEST(RdbValue, TheErrorSaysWhereAndWhatIsWrong) {
 // A few bytes that would become gigabytes.
 TEST(RdbValue, NoMemoryIsTakenForWhatIsNotThere) {
   EXPECT_THAT(take_of(from_hex("00c3018000ffffff00")), HasSubstr("would be too long"));
+  // Well-formed, and 264 MB when unpacked: one byte, then a million times 264 more.
+  std::string packed = from_hex("00c380002dc6c2800fbc52010061");
+  for (int i = 0; i < 1'000'000; ++i) packed += "\xe0\xff\0"sv;
+  EXPECT_THAT(take_of(packed), HasSubstr(std::string(kRdbValueTooLarge)));
   EXPECT_THAT(take_of(from_hex("00817fffffffffffffff")), HasSubstr("cut short"));
   EXPECT_THAT(take_of(from_hex("0481ffffffffffffffff")), HasSubstr("cut short"));
 }

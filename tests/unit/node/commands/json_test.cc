@@ -63,6 +63,35 @@ TEST_F(JsonCommands, MsetSkipsAMissingParentAndChangesNothingAtAnError) {
     JSON.MGET a b c . -> *3 {"x":[2]} 1 nil)");
 }
 
+TEST_F(JsonCommands, AnErrorOfMsetLeavesTheRestOfATransaction) {
+  check(R"(
+    JSON.SET k $ {"a":1,"r":[]} -> +OK
+    MULTI -> +OK
+    JSON.MSET k $.a 2 k $.r[9] 3 -> +QUEUED
+    JSON.MSET k $.r [1] k $.r[0] 4 k $.b 5 -> +QUEUED
+    EXEC -> *2 -ERR array index out of range +OK
+    JSON.GET k -> {"a":1,"r":[4],"b":5})");
+}
+
+TEST_F(JsonCommands, AReplayedMsetFindsItsPathsBeforeItWritesAsInRedis) {
+  check("JSON.SET k $ {} -> +OK");
+  node->clock().set_replays(true);
+  check(R"(JSON.MSET k $.n {} k $.n.b 2 k $.c 3 -> +OK
+    JSON.GET k -> {"n":{},"c":3})");
+}
+
+TEST_F(JsonCommands, ASliceOfMillionsOfElementsIsDeleted) {
+  std::string zeros = "[1";
+  for (int i = 0; i < 4'400'000; ++i) zeros += ",0";
+  ASSERT_EQ(run({"JSON.SET", "k", "$", zeros + ",2,3]"}), kOk);
+  check(R"(
+    JSON.DEL k $[1:-2] -> :4400000
+    JSON.DEL k $[5:] -> :0
+    JSON.GET k -> [1,2,3]
+    JSON.DEL k $[-9:9] -> :3
+    EXISTS k -> :0)");
+}
+
 TEST_F(JsonCommands, MergeClearAndDelete) {
   check(R"(
     JSON.MERGE k $ {"a":{"a":1},"b":2,"c":"s"} -> +OK
@@ -208,6 +237,9 @@ TEST_F(JsonCommands, APatternThatVersionsOfRedisReadDifferentlyIsNotReplayed) {
     JSON.DEL k $[?(@=~"\\w2")] -> :1)");
   node->clock().set_replays(true);
   EXPECT_THAT(ask(R"(JSON.DEL k $[?(@=~"\\d")])"), testing::HasSubstr("cannot be replayed"));
+  for (const char* pattern : {"$[0]", "'[a-z&&[^a]]'", "'a{'"})
+    EXPECT_THAT(ask(base::concat("JSON.DEL k $[?(@=~", pattern, ")]")),
+                testing::HasSubstr("cannot be replayed"));
   check(R"(JSON.DEL k $[?(@=~"^t")] -> :1
     JSON.GET k -> ["u3",0])");
 }
@@ -296,7 +328,11 @@ TEST_F(LongDocuments, IndexesThatAreNotUsedMakeRoom) {
   tick();
   for (int i = 0; i < 20; ++i) {
     set_long(base::concat(i));
-    check(base::concat("JSON.TYPE ", i, " map.m4000 -> object\nJSON.TYPE 0 map.m1 -> object"));
+    // Once the room is short, it takes up to 32 reads until an index is made.
+    for (const int key : {i, 0}) {
+      for (int read = 0; read < 32; ++read)
+        check(base::concat("JSON.TYPE ", key, " map.m4000 -> object"));
+    }
     tick();
     ASSERT_LE(index_bytes(), (8u << 20) / 32);
   }
