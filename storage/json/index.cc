@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <ranges>
 #include <utility>
 
 namespace kvorum::json {
@@ -147,9 +146,9 @@ bool Index::search_name(size_t object, std::string_view name,
 // fit the new text well enough to scan the changed segments again.
 bool Index::follow(std::string_view text, std::span<const Change> changes) {
   if (changes.size() > kMostFollowedChanges) return false;
-  for (const Change& change : changes | std::views::reverse) {
-    if (!encloses(root_, change.offset, change.removed)) return false;
-    move_offsets(change);
+  for (auto change = changes.rbegin(); change != changes.rend(); ++change) {
+    if (!encloses(root_, change->offset, change->removed)) return false;
+    move_offsets(*change);
   }
   size_t shift = 0;  // wraps around if the text has become shorter
   for (const Change& change : changes) {

@@ -169,11 +169,9 @@ void sentinel_failover_command(CommandContext& context) {
   if (!passed_on && !may_speak_of_master(context)) return;
   if (cluster.leads()) {
     fail_over_as_leader(context);
-  } else if (passed_on) {
-    context.reply.error(kFailoverInProgress);
-  } else if (names_leader(context.node)) {
+  } else if (!passed_on && names_leader(context.node)) {
     fail_over_as_follower(context);
-  } else if (leader_is_expected(context.node)) {
+  } else if (passed_on || leader_is_expected(context.node)) {
     context.reply.error(kFailoverInProgress);
   } else {
     answer_no_leader(context.node, context.session);
