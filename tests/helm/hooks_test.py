@@ -153,7 +153,9 @@ class Hooks(unittest.TestCase):
         for values, status in ((RESTART, 1), ({}, 0)):
             patient = {**values, "hookTimeoutSeconds": 5}
             with self.job("members", patient, {}, ports=ports) as result:
-                self.assertIn("would leave no majority", result.stdout)
+                self.assertIn("the members would be 1=", result.stdout)
+                # An upgrade that restarts no pod does not wait until restarts are safe.
+                self.assertEqual("would leave no majority" in result.stdout, values == RESTART)
                 self.assertEqual(result.returncode, status)
 
     def test_the_shrink_job_makes_a_dry_run(self):

@@ -394,9 +394,11 @@ class Copies(ContainerTest):
         node.ask("JSON.SET", "many", "$", f"[{'1,' * 3_000_000}1]")
         for name, *value in (("SET", 2), ("NUMINCRBY", 1), ("CLEAR",), ("TYPE",)):
             self.expect_no_room(f"JSON.{name}", "many", "$[*]", *value)
-        self.expect_no_room("JSON.DEL", "many", "$[1:]")
+        self.expect_no_room("JSON.DEL", "many", "$[1::2]")
         self.assertEqual(node.ask("JSON.GET", "many", "$[-1]"), b"[1]")
-        self.assertEqual(node.ask("JSON.DEL", "many", "$[*]"), 3_000_001)
+        # Neighbours go in one piece, without a list of the matches.
+        self.assertEqual(node.ask("JSON.DEL", "many", "$[1:1000001]"), 1_000_000)
+        self.assertEqual(node.ask("JSON.DEL", "many", "$[*]"), 2_000_001)
         self.assertLess(peak_mb(node), LIMIT_MB)
 
     def test_unions_need_room_for_their_members(self):
