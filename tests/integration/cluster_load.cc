@@ -221,7 +221,8 @@ std::string ClusterLoad::Writer::check_keys(Client& client, uint64_t begin, uint
       question.push_back(key(*next));
     }
     const std::optional<Reply> reply = client.command(question);
-    if (!reply || reply->elements.size() + 1 != question.size()) return "not answered";
+    if (!reply) return "not answered";
+    if (reply->elements.size() + 1 != question.size()) return "MGET got: " + reply->text;
     for (size_t i = 0; i < reply->elements.size(); ++i) {
       const Reply& value = reply->elements[i];
       if (there ? value.text == std::to_string(first[static_cast<ptrdiff_t>(i)]) : value.is_nil()) {

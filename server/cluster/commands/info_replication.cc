@@ -39,7 +39,8 @@ void write_sync(Node& node, InfoLines& lines) {
 void write_leader_link(Node& node, InfoLines& lines) {
   const Cluster& cluster = cluster_of(node);
   const HostAndPort leader = address_of(cluster.leader_address());
-  const bool up = cluster.leader() != NodeId{0};
+  // In an outage the node refuses commands, even if it hears a leader that it cannot reach.
+  const bool up = cluster.leader() != NodeId{0} && !cluster.outage();
   const bool syncing = cluster.snapshots().receiving();
   lines.add("master_host", std::string_view(leader.host));
   lines.add("master_port", leader.port);

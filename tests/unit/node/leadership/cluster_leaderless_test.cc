@@ -68,6 +68,26 @@ TEST_F(LeaderlessTest, VotersThatAnswerAreNotNamed) {
               alarm(std::to_string(gone.value()) + " " + std::to_string(other.id.value())));
 }
 
+// After a partition, the leader's link may be back before the follower's own.
+TEST_F(LeaderlessTest, TheLinkIsShownAsUpOnlyWhenReadsAreServed) {
+  Member& away = follower();
+  const NodeId leads = leader()->id;
+  TestClient& client = connect(away);
+  isolate(away);
+  run_ms(10'000);
+  heal();
+  separated.push_back({away.id, leads});
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*away.node).leader() == leads; }));
+  EXPECT_THAT(ask(client, {"GET", "k"}), testing::StartsWith("-CLUSTERDOWN"));
+  EXPECT_THAT(ask(client, {"INFO", "replication"}), HasSubstr("master_link_status:down"));
+
+  heal();
+  ASSERT_TRUE(wait_for([&] {
+    return ask(client, {"INFO", "replication"}).find("master_link_status:up") != std::string::npos;
+  }));
+  EXPECT_EQ(ask(client, {"GET", "k"}), "$-1\r\n");
+}
+
 TEST_F(LeaderlessTest, AnElectionIsNoAlarm) {
   kill(*leader());
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr; }));
