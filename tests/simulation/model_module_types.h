@@ -9,8 +9,7 @@
 
 namespace kvorum::simulation {
 
-// Documents have all three sizes: within the entry, outside
-// it, and with an index.
+// Documents have all three sizes: within the entry, outside it, and with an index.
 std::vector<std::string> draw_document_command(Random& random, const std::string& key);
 std::vector<std::string> draw_filter_command(Random& random, const std::string& key);
 

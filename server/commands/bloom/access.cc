@@ -24,10 +24,10 @@ bool fits_machine(Node& node, uint64_t bytes) {
 void check_growth(CommandContext& context, uint64_t before, uint64_t more) {
   if (more == 0 || before + more <= storage::kMaxSmallFilterBytes) return;
   Node& node = context.node;
-  if (node.region_status().version_of_all(node.cluster_status().version) <
-      storage::kLargeFiltersVersion) {
-    context.keys.refuse(
-        "ERR a Bloom filter of more than 512 MiB needs format version 16 in all nodes and regions");
+  const std::string error = version_refusal(node, "ERR a Bloom filter of more than 512 MiB",
+                                            storage::kLargeFiltersVersion);
+  if (!error.empty()) {
+    context.keys.refuse(error);
   } else if (!node.clock().replays() && !fits_machine(node, more)) {
     context.keys.refuse(
         "OOM the Bloom filter would not fit into maxmemory or the machine's memory");

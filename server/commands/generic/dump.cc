@@ -98,9 +98,11 @@ bool read_payload(CommandContext& context, RdbValue& value) {
         needs_version(context.node, "ERR 'restore' of this value", version_that_holds(value)));
   } else if (const std::string error = type_refusal(context.node, value.type); !error.empty()) {
     context.reply.error(error);
-  } else if (context.node.region_status().version_of_all(context.node.cluster_status().version) <
-             version_of_value(value.type, value.bytes)) {
-    context.reply.error("ERR a value of this size needs a newer format version in every region");
+  } else if (const std::string too_large =
+                 version_refusal(context.node, "ERR a value of this size",
+                                 version_of_value(value.type, value.bytes));
+             !too_large.empty()) {
+    context.reply.error(too_large);
   } else {
     if (value.type == ValueType::kStream &&
         context.node.cluster_status().version < storage::kStreamExtrasVersion) {

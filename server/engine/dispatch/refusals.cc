@@ -235,14 +235,19 @@ std::string needs_version(Node& node, std::string_view what, uint32_t version) {
                       node.cluster_interface().how_to_upgrade());
 }
 
+std::string version_refusal(Node& node, std::string_view what, uint32_t version) {
+  const uint32_t own = node.cluster_status().version;
+  if (node.region_status().version_of_all(own) >= version) return {};
+  if (own < version) return needs_version(node, what, version);
+  return base::concat(what, " needs version ", version,
+                      " in every region: upgrade the others, and let them reach the primary");
+}
+
 std::string type_refusal(Node& node, storage::ValueType type) {
   const storage::TypeRow& row = type_row(type);
-  const uint32_t own = node.cluster_status().version;
-  if (node.region_status().version_of_all(own) >= row.version) return {};
-  const std::string what = base::concat("ERR storing ", row.plural);
-  if (own < row.version) return needs_version(node, what, row.version);
-  return base::concat(what, " needs version ", row.version,
-                      " in every region: upgrade the others, and let them reach the primary");
+  // Asked first, so that an accepted write builds no text.
+  if (node.region_status().version_of_all(node.cluster_status().version) >= row.version) return {};
+  return version_refusal(node, base::concat("ERR storing ", row.plural), row.version);
 }
 
 std::string_view write_refusal(Node& node, const Session& session) {

@@ -31,7 +31,9 @@ inline constexpr std::string_view kLoadsSource =
 
 // An error text: `what` needs this format version, and how to upgrade the cluster to it.
 [[nodiscard]] std::string needs_version(Node& node, std::string_view what, uint32_t version);
-// The error if a node or a region could not read a value of this type yet; otherwise empty.
+// That error, or one that names the regions, unless all have the version; then it is empty.
+[[nodiscard]] std::string version_refusal(Node& node, std::string_view what, uint32_t version);
+// The same for storing a value of this type.
 [[nodiscard]] std::string type_refusal(Node& node, storage::ValueType type);
 
 }  // namespace kvorum::server

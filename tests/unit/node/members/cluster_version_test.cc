@@ -116,7 +116,7 @@ TEST_F(VersionTest, SeparateEditsAndLargeFiltersNeedVersion16) {
   };
   EXPECT_FALSE(logs_little());
   EXPECT_THAT(say(follower(), {"BF.RESERVE", "f", "0.001", "300000000"}),
-              HasSubstr("needs format version 16"));
+              HasSubstr("512 MiB needs version 16 of the cluster, which has 15"));
   ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
   ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
   run_ms(200);
