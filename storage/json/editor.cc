@@ -57,14 +57,14 @@ void Editor::remove(const Matches& matches) {
 
 // One of the commas around them goes too.
 void Editor::remove_run(const Match& first, size_t end, size_t count) {
-  Splice splice = {Verb::kDelete, first.parent, first.name_begin, static_cast<uint32_t>(end),
-                   static_cast<uint32_t>(count)};
-  if (byte_at(document_.text, splice.end) == ',') {
-    ++splice.end;
-  } else if (byte_at(document_.text, splice.begin - 1) == ',') {
-    --splice.begin;
+  TextChange change = {Verb::kDelete, first.parent, first.name_begin, static_cast<uint32_t>(end),
+                       static_cast<uint32_t>(count)};
+  if (byte_at(document_.text, change.end) == ',') {
+    ++change.end;
+  } else if (byte_at(document_.text, change.begin - 1) == ',') {
+    --change.begin;
   }
-  add(splice);
+  add(change);
 }
 
 bool Editor::expect_text(size_t bytes) {
@@ -75,21 +75,21 @@ bool Editor::expect_text(size_t bytes) {
 
 absl::StatusOr<Edits> Editor::finish(const EditRules& rules) {
   if (!ok()) return status_;
-  if (splices_.empty()) return Edits();
+  if (changes_.empty()) return Edits();
   sort_and_drop_covered();
-  return edits_of({document_, splices_, new_bytes_}, rules, may_allocate_);
+  return edits_of({document_, changes_, new_bytes_}, rules, may_allocate_);
 }
 
-void Editor::add(Splice splice, std::initializer_list<std::string_view> parts) {
+void Editor::add(TextChange change, std::initializer_list<std::string_view> parts) {
   loop_.step();
-  splice.bytes_begin = static_cast<uint32_t>(new_bytes_.size());
+  change.bytes_begin = static_cast<uint32_t>(new_bytes_.size());
   for (const std::string_view part : parts) {
     if (!expect_text(part.size())) return;
     base::append_long(new_bytes_, part);
   }
-  splice.bytes_end = static_cast<uint32_t>(new_bytes_.size());
-  if (ok() && !may_grow(splices_, 1, may_allocate_)) fail(no_memory_error());
-  if (ok()) splices_.push_back(splice);
+  change.bytes_end = static_cast<uint32_t>(new_bytes_.size());
+  if (ok() && !may_grow(changes_, 1, may_allocate_)) fail(no_memory_error());
+  if (ok()) changes_.push_back(change);
 }
 
 void Editor::check_depth(size_t depth, std::string_view values) {
@@ -102,17 +102,17 @@ std::string_view Editor::comma_for(const Match& container) const {
 
 void Editor::sort_and_drop_covered() {
   // Where two begin at the same byte, the one that changes the outer value comes first.
-  const auto earlier = [this](const Splice& a, const Splice& b) {
+  const auto earlier = [this](const TextChange& a, const TextChange& b) {
     loop_.step();
     return a.begin != b.begin ? a.begin < b.begin : a.subject < b.subject;
   };
-  if (!std::ranges::is_sorted(splices_, earlier)) std::ranges::sort(splices_, earlier);
+  if (!std::ranges::is_sorted(changes_, earlier)) std::ranges::sort(changes_, earlier);
   size_t last = 0;
-  for (const Splice& splice : splices_) {
-    if (splice.begin >= splices_[last].end && earlier(splices_[last], splice))
-      splices_[++last] = splice;
+  for (const TextChange& change : changes_) {
+    if (change.begin >= changes_[last].end && earlier(changes_[last], change))
+      changes_[++last] = change;
   }
-  splices_.resize(last + 1);
+  changes_.resize(last + 1);
 }
 
 Match element_at(const Document& document, const Match& array, size_t index) {

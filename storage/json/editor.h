@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "storage/json/matches.h"
-#include "storage/json/splices.h"
+#include "storage/json/text_changes.h"
 
 namespace kvorum::json {
 
@@ -22,7 +22,7 @@ class Editor {
       : document_(document), may_allocate_(std::move(may_allocate)) {}
 
   const Document& document() const { return document_; }
-  bool has_changes() const { return !splices_.empty(); }
+  bool has_changes() const { return !changes_.empty(); }
 
   void replace(const Match& match, std::string_view value);
   // REQUIRES: the object has no member of this name, which is given with its quotes.
@@ -52,7 +52,7 @@ class Editor {
   absl::StatusOr<Edits> finish(const EditRules& rules = {});
 
  private:
-  void add(Splice splice, std::initializer_list<std::string_view> parts = {});
+  void add(TextChange change, std::initializer_list<std::string_view> parts = {});
   // Neighbours, from `first` to the one that ends at `end`.
   void remove_run(const Match& first, size_t end, size_t count);
   void check_depth(size_t depth, std::string_view values);
@@ -61,7 +61,7 @@ class Editor {
 
   const Document document_;
   const MayAllocate may_allocate_;
-  std::vector<Splice> splices_;
+  std::vector<TextChange> changes_;
   std::string new_bytes_;
   absl::Status status_;
   base::LongLoop loop_;

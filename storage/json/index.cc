@@ -10,7 +10,7 @@ namespace {
 // With more, a new index is made about as quickly.
 constexpr size_t kMostFollowedChanges = 256;
 // A shorter object is scanned.
-constexpr size_t kLeastSegmentsForNames = 4;
+constexpr size_t kLeastBlocksForNames = 4;
 
 // The first part inside that ends after the offset.
 auto part_from(auto& parts, size_t offset) {
@@ -22,24 +22,24 @@ bool encloses(const Part& part, size_t offset, size_t size) {
   return part.begin < offset && offset + size < part.end();
 }
 
-// How many segments begin at the offset or before it.
-size_t segments_up_to(const Part& part, size_t offset) {
-  const auto after = std::ranges::upper_bound(part.segments, offset, {}, &Segment::offset);
-  return static_cast<size_t>(after - part.segments.begin());
+// How many blocks begin at the offset or before it.
+size_t blocks_up_to(const Part& part, size_t offset) {
+  const auto after = std::ranges::upper_bound(part.blocks, offset, {}, &Block::offset);
+  return static_cast<size_t>(after - part.blocks.begin());
 }
 
 ChildPlace first_child(const Part& part, size_t begin, size_t place) {
-  return {begin + part.segments[place].offset, part.segments[place].number};
+  return {begin + part.blocks[place].offset, part.blocks[place].number};
 }
 
 // Where the next one begins, or the closing bracket is.
-size_t segment_end(const Part& part, size_t place) {
-  return place + 1 < part.segments.size() ? part.segments[place + 1].offset : part.size - 1;
+size_t block_end(const Part& part, size_t place) {
+  return place + 1 < part.blocks.size() ? part.blocks[place + 1].offset : part.size - 1;
 }
 
 void note_places_from(Part& part, size_t place) {
-  for (; part.names != nullptr && place < part.segments.size(); ++place)
-    part.names->places[part.segments[place].id] = static_cast<uint32_t>(place);
+  for (; part.names != nullptr && place < part.blocks.size(); ++place)
+    part.names->places[part.blocks[place].id] = static_cast<uint32_t>(place);
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ Index::Placed Index::next_part(size_t from) const {
 
 const Part* Index::container_at(size_t begin) const {
   const Placed next = next_part(begin);
-  return next.begin == begin && !next.part->segments.empty() ? next.part : nullptr;
+  return next.begin == begin && !next.part->blocks.empty() ? next.part : nullptr;
 }
 
 size_t Index::value_end(std::string_view text, size_t begin) const {
@@ -91,30 +91,30 @@ size_t Index::value_end(std::string_view text, size_t begin) const {
 ChildPlace Index::place_by_number(size_t container, size_t number) const {
   const Part* const part = container_at(container);
   if (part == nullptr) return {container + 1, 0};
-  const auto after = std::ranges::upper_bound(part->segments, number, {}, &Segment::number);
-  return first_child(*part, container, static_cast<size_t>(after - part->segments.begin()) - 1);
+  const auto after = std::ranges::upper_bound(part->blocks, number, {}, &Block::number);
+  return first_child(*part, container, static_cast<size_t>(after - part->blocks.begin()) - 1);
 }
 
 ChildPlace Index::place_by_offset(size_t container, size_t offset) const {
   const Part* const part = container_at(container);
   if (part == nullptr || offset <= container) return {container + 1, 0};
-  return first_child(*part, container, segments_up_to(*part, offset - container) - 1);
+  return first_child(*part, container, blocks_up_to(*part, offset - container) - 1);
 }
 
 // --- Names.
 
 bool Index::make_name_table(std::string_view text, size_t object) {
   auto* const part = const_cast<Part*>(container_at(object));
-  if (part == nullptr || part->segments.size() < kLeastSegmentsForNames) return false;
+  if (part == nullptr || part->blocks.size() < kLeastBlocksForNames) return false;
   if (part->names != nullptr) return true;
-  const size_t names = count_children({text, this}, object), segments = part->segments.size();
+  const size_t names = count_children({text, this}, object), blocks = part->blocks.size();
   if (bytes_ + NameTable::bytes_for(names) > memory_->limit_bytes) return false;
   const size_t before = part->own_memory_bytes();
   part->names =
-      std::make_unique<Part::Names>(Part::Names{NameTable(names), std::vector<uint32_t>(segments)});
-  for (uint32_t id = 0; id < segments; ++id) part->segments[id].id = id;
+      std::make_unique<Part::Names>(Part::Names{NameTable(names), std::vector<uint32_t>(blocks)});
+  for (uint32_t id = 0; id < blocks; ++id) part->blocks[id].id = id;
   note_places_from(*part, 0);
-  add_names(text, *part, object, 0, segments);
+  add_names(text, *part, object, 0, blocks);
   count_memory(before, part->own_memory_bytes());
   return part->names != nullptr;
 }
@@ -124,8 +124,8 @@ void Index::add_names(std::string_view text, Part& object, size_t begin, size_t 
   Children member({text, this}, begin);
   member.go_before(first_child(object, begin, first));
   for (size_t place = first; member.next();) {
-    if (member.name_begin() >= begin + segment_end(object, place) && ++place == last) return;
-    if (!object.names->table.add(member.name(), object.segments[place].id))
+    if (member.name_begin() >= begin + block_end(object, place) && ++place == last) return;
+    if (!object.names->table.add(member.name(), object.blocks[place].id))
       return object.names.reset();
   }
 }
@@ -135,15 +135,15 @@ bool Index::search_name(size_t object, std::string_view name,
   const Part& part = *container_at(object);
   return part.names->table.search(name, [&](uint32_t id) {
     const size_t place = part.names->places[id];
-    return place < part.segments.size() && part.segments[place].id == id &&
-           look(first_child(part, object, place), object + segment_end(part, place));
+    return place < part.blocks.size() && part.blocks[place].id == id &&
+           look(first_child(part, object, place), object + block_end(part, place));
   });
 }
 
 // --- Following edits.
 
 // First all offsets are moved, and what the changes touch is forgotten. Only then does the index
-// fit the new text well enough to scan the changed segments again.
+// fit the new text well enough to scan the changed blocks again.
 bool Index::follow(std::string_view text, std::span<const Change> changes) {
   if (changes.size() > kMostFollowedChanges) return false;
   for (auto change = changes.rbegin(); change != changes.rend(); ++change) {
@@ -165,14 +165,14 @@ void Index::move_offsets(const Change& change) {
     const size_t end = offset + change.removed;
     part->size += shift;
 
-    // A segment is joined to the one before if the comma between them goes.
-    const size_t kept = segments_up_to(*part, offset), behind = segments_up_to(*part, end);
-    const auto segment = [&](size_t place) {
-      return part->segments.begin() + static_cast<ptrdiff_t>(place);
+    // A block is joined to the one before if the comma between them goes.
+    const size_t kept = blocks_up_to(*part, offset), behind = blocks_up_to(*part, end);
+    const auto block = [&](size_t place) {
+      return part->blocks.begin() + static_cast<ptrdiff_t>(place);
     };
-    part->segments.erase(segment(kept), segment(behind));
+    part->blocks.erase(block(kept), block(behind));
     if (behind != kept) note_places_from(*part, kept);
-    for (auto later = segment(kept); shift != 0 && later != part->segments.end(); ++later)
+    for (auto later = block(kept); shift != 0 && later != part->blocks.end(); ++later)
       later->offset += shift;
 
     auto later = part_from(part->parts, offset);
@@ -200,26 +200,25 @@ bool Index::scan_again(std::string_view text, size_t offset, size_t added) {
     begin += inner->begin;
     part = &*inner;
   }
-  if (part->segments.empty()) return true;  // a string
+  if (part->blocks.empty()) return true;  // a string
   const size_t before = part->own_memory_bytes();
-  const bool fits =
-      scan_segment(text, *part, begin, segments_up_to(*part, offset - begin) - 1, depth);
+  const bool fits = scan_block(text, *part, begin, blocks_up_to(*part, offset - begin) - 1, depth);
   count_memory(before, part->own_memory_bytes());
   return fits;
 }
 
-bool Index::scan_segment(std::string_view text, Part& part, size_t begin, size_t place,
-                         size_t depth) {
-  const size_t stop = segment_end(part, place);
-  auto slot = part_from(part.parts, part.segments[place].offset);
+bool Index::scan_block(std::string_view text, Part& part, size_t begin, size_t place,
+                       size_t depth) {
+  const size_t stop = block_end(part, place);
+  auto slot = part_from(part.parts, part.blocks[place].offset);
   const auto slots_end = part_from(part.parts, stop);
   std::vector<Part> known(std::make_move_iterator(slot), std::make_move_iterator(slots_end));
   for (Part& inner : known) inner.begin += static_cast<uint32_t>(begin);
 
   PartScanner scanner(text, sizes_, std::move(known));
-  std::vector<Segment> cuts;
+  std::vector<Block> cuts;
   const PartScanner::Passed passed =
-      scanner.pass_children(begin, part.segments[place], begin + stop, depth, cuts);
+      scanner.pass_children(begin, part.blocks[place], begin + stop, depth, cuts);
   count_memory(0, scanner.new_memory_bytes());
   if (passed.end != begin + stop || !scanner.has_met_all_known()) return false;
 
@@ -230,16 +229,16 @@ bool Index::scan_segment(std::string_view text, Part& part, size_t begin, size_t
   while (slot != slots_end && found != found_end) *slot++ = *found++;
   part.parts.insert(part.parts.erase(slot, slots_end), found, found_end);
 
-  const auto next = part.segments.begin() + static_cast<ptrdiff_t>(place) + 1;
+  const auto next = part.blocks.begin() + static_cast<ptrdiff_t>(place) + 1;
   const auto more =
-      static_cast<uint32_t>(next == part.segments.end() ? 0 : passed.number - next->number);
-  for (auto later = next; more != 0 && later != part.segments.end(); ++later) later->number += more;
-  for (Segment& cut : cuts) {
+      static_cast<uint32_t>(next == part.blocks.end() ? 0 : passed.number - next->number);
+  for (auto later = next; more != 0 && later != part.blocks.end(); ++later) later->number += more;
+  for (Block& cut : cuts) {
     if (part.names == nullptr) break;
     cut.id = static_cast<uint32_t>(part.names->places.size());
     part.names->places.push_back(0);
   }
-  part.segments.insert(next, cuts.begin(), cuts.end());
+  part.blocks.insert(next, cuts.begin(), cuts.end());
   if (!cuts.empty()) note_places_from(part, place + 1);
   if (part.names != nullptr) add_names(text, part, begin, place, place + 1 + cuts.size());
   return true;

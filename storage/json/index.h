@@ -45,13 +45,13 @@ class Index {
 
   // True if the object has a table now.
   bool make_name_table(std::string_view text, size_t object);
-  // Calls `look` with each segment that may have the name, until that returns true. `stop` is where
-  // the segment ends. REQUIRES: make_name_table().
+  // Calls `look` with each block that may have the name, until that returns true. `stop` is where
+  // the block ends. REQUIRES: make_name_table().
   bool search_name(size_t object, std::string_view name,
                    absl::FunctionRef<bool(ChildPlace first, size_t stop)> look) const;
 
   // Follows the changes of an Editor, or their undo, in ascending order; `text` is the result. That
-  // takes time for the segments that they touch, and for those behind a change of length. False:
+  // takes time for the blocks that they touch, and for those behind a change of length. False:
   // the index is of no further use.
   [[nodiscard]] bool follow(std::string_view text, std::span<const Change> changes);
 
@@ -67,8 +67,8 @@ class Index {
   const Part* container_at(size_t begin) const;
   void move_offsets(const Change& change);
   bool scan_again(std::string_view text, size_t offset, size_t added);
-  bool scan_segment(std::string_view text, Part& part, size_t begin, size_t place, size_t depth);
-  // Of the segments from `first` to before `last`. Drops the table if it is full.
+  bool scan_block(std::string_view text, Part& part, size_t begin, size_t place, size_t depth);
+  // Of the blocks from `first` to before `last`. Drops the table if it is full.
   void add_names(std::string_view text, Part& object, size_t begin, size_t first, size_t last);
   void count_memory(size_t before, size_t after);
 

@@ -15,7 +15,7 @@ constexpr size_t kSkipCost = 32;
 }  // namespace
 
 size_t Part::own_memory_bytes() const {
-  const size_t bytes = segments.capacity() * sizeof(Segment) + parts.capacity() * sizeof(Part);
+  const size_t bytes = blocks.capacity() * sizeof(Block) + parts.capacity() * sizeof(Part);
   if (names == nullptr) return bytes;
   return bytes + names->table.memory_bytes() + names->places.capacity() * sizeof(uint32_t);
 }
@@ -32,10 +32,10 @@ PartScanner::Passed PartScanner::pass_value(size_t begin, size_t depth) {
 
   const bool is_container = opens(byte_at(text_, begin)) && depth < kMaxDepth;
   const auto first_inner = std::ssize(found_);
-  std::vector<Segment> segments;
+  std::vector<Block> blocks;
   Passed passed;
   if (is_container) {
-    passed = pass_children(begin, {1, 0}, SIZE_MAX, depth, segments);
+    passed = pass_children(begin, {1, 0}, SIZE_MAX, depth, blocks);
     passed.end = std::min(passed.end + 1, text_.size());
     ++passed.cost;
   } else {
@@ -44,10 +44,10 @@ PartScanner::Passed PartScanner::pass_value(size_t begin, size_t depth) {
   }
   if (passed.cost < sizes_.part_bytes && depth > 0) return passed;
 
-  if (is_container) segments.insert(segments.begin(), {1, 0});
-  segments.shrink_to_fit();
+  if (is_container) blocks.insert(blocks.begin(), {1, 0});
+  blocks.shrink_to_fit();
   Part part = {static_cast<uint32_t>(begin), static_cast<uint32_t>(passed.end - begin),
-               std::move(segments)};
+               std::move(blocks)};
   part.parts.assign(std::make_move_iterator(found_.begin() + first_inner),
                     std::make_move_iterator(found_.end()));
   for (Part& inner : part.parts) inner.begin -= part.begin;
@@ -57,13 +57,13 @@ PartScanner::Passed PartScanner::pass_value(size_t begin, size_t depth) {
   return {passed.end, kSkipCost};
 }
 
-PartScanner::Passed PartScanner::pass_children(size_t container, const Segment& from, size_t stop,
-                                               size_t depth, std::vector<Segment>& cuts) {
+PartScanner::Passed PartScanner::pass_children(size_t container, const Block& from, size_t stop,
+                                               size_t depth, std::vector<Block>& cuts) {
   const bool is_object = byte_at(text_, container) == '{';
   size_t at = container + from.offset, number = from.number, cost = 0, cost_at_cut = 0;
   while (at < std::min(stop, text_.size()) && !closes(text_[at])) {
-    // Without the second rule, each insertion would push one child into a segment of its own.
-    if (cost - cost_at_cut >= sizes_.segment_bytes && stop - at >= sizes_.segment_bytes / 2) {
+    // Without the second rule, each insertion would push one child into a block of its own.
+    if (cost - cost_at_cut >= sizes_.block_bytes && stop - at >= sizes_.block_bytes / 2) {
       cuts.push_back({static_cast<uint32_t>(at - container), static_cast<uint32_t>(number)});
       cost_at_cut = cost;
     }

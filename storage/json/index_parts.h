@@ -15,22 +15,22 @@ namespace kvorum::json {
 // Both count the bytes that have to be scanned, so not those of the parts inside. Tests use small
 // ones.
 struct IndexSizes {
-  size_t part_bytes = 2048;    // a value that takes so many is a part
-  size_t segment_bytes = 512;  // a segment ends after so many
+  size_t part_bytes = 2048;  // a value that takes so many is a part
+  size_t block_bytes = 512;  // a block ends after so many
 };
 
 // Some neighbouring children of an array or object.
-struct Segment {
+struct Block {
   uint32_t offset;  // of the first one, with its name, from the container's bracket
   uint32_t number;  // of the first one
-  uint32_t id = 0;  // stays when other segments come and go; only with Part::names
+  uint32_t id = 0;  // stays when other blocks come and go; only with Part::names
 };
 
 // A long value.
 struct Part {
   struct Names {
     NameTable table;
-    std::vector<uint32_t> places;  // in `segments`, by id; any number for a segment that is gone
+    std::vector<uint32_t> places;  // in `blocks`, by id; any number for a block that is gone
   };
 
   size_t end() const { return size_t{begin} + size; }
@@ -40,8 +40,8 @@ struct Part {
 
   uint32_t begin = 0;  // from the beginning of the part around it
   uint32_t size = 0;
-  std::vector<Segment> segments = {};  // an array or object has at least one
-  std::vector<Part> parts = {};        // the outermost ones inside, in order
+  std::vector<Block> blocks = {};  // an array or object has at least one
+  std::vector<Part> parts = {};    // the outermost ones inside, in order
   std::unique_ptr<Names> names = {};
 };
 
@@ -60,9 +60,9 @@ class PartScanner {
 
   // At depth 0 it is always a part.
   Passed pass_value(size_t begin, size_t depth);
-  // From the beginning of `from` to `stop` or the closing bracket. Adds further segments to `cuts`.
-  Passed pass_children(size_t container, const Segment& from, size_t stop, size_t depth,
-                       std::vector<Segment>& cuts);
+  // From the beginning of `from` to `stop` or the closing bracket. Adds further blocks to `cuts`.
+  Passed pass_children(size_t container, const Block& from, size_t stop, size_t depth,
+                       std::vector<Block>& cuts);
 
   bool has_met_all_known() const { return next_known_ == known_.size(); }
   std::vector<Part>& found() { return found_; }

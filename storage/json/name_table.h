@@ -1,4 +1,4 @@
-// Says in which segments of a long object a name may be (index.h). Nothing is ever removed, so the
+// Says in which blocks of a long object a name may be (index.h). Nothing is ever removed, so the
 // caller looks at the text. One thread.
 #pragma once
 
@@ -19,10 +19,10 @@ class NameTable {
   static size_t bytes_for(size_t names) { return slots_for(names) * sizeof(uint32_t); }
   size_t memory_bytes() const { return slots_.size() * sizeof(uint32_t); }
 
-  // False if the table is full, or the segment's id is too high.
-  [[nodiscard]] bool add(std::string_view name, uint32_t segment);
-  // Calls `look` with each segment that may have the name, until that returns true.
-  bool search(std::string_view name, absl::FunctionRef<bool(uint32_t segment)> look) const;
+  // False if the table is full, or the block's id is too high.
+  [[nodiscard]] bool add(std::string_view name, uint32_t block);
+  // Calls `look` with each block that may have the name, until that returns true.
+  bool search(std::string_view name, absl::FunctionRef<bool(uint32_t block)> look) const;
 
  private:
   struct Probe {
@@ -34,7 +34,7 @@ class NameTable {
   Probe probe_for(std::string_view name) const;
   size_t after(size_t slot) const { return slot + 1 == slots_.size() ? 0 : slot + 1; }
 
-  // Open addressing. A slot is 0, or has some bits of the name's hash above the segment's id.
+  // Open addressing. A slot is 0, or has some bits of the name's hash above the block's id.
   std::vector<uint32_t> slots_;
   size_t used_ = 0;
 };

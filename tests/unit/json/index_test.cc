@@ -65,7 +65,7 @@ TEST_F(JsonIndex, TakesAFewPercentAndANameTableOnlyWithinTheLimit) {
   EXPECT_LT(index_.memory_bytes(), bytes + 8 * 20'000);
 }
 
-TEST_F(JsonIndex, InsertingAtOnePlaceMakesNoTinySegments) {
+TEST_F(JsonIndex, InsertingAtOnePlaceMakesNoTinyBlocks) {
   const size_t bytes = index_.memory_bytes(), place = text_.find("[0") + 1;
   for (int i = 0; i < 5000; ++i) {
     const Index::Change change = {place, 0, 2};

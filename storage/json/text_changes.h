@@ -13,17 +13,18 @@
 
 namespace kvorum::json {
 
-struct Splice {
+// Replaces one range of the text. It has no path yet, unlike an Edit.
+struct TextChange {
   Verb verb;
   uint32_t subject;       // where the value begins that it changes; of children, their container
   uint32_t begin, end;    // in the document
   uint32_t children = 0;  // how many neighbours kDelete removes, or kAddMembers adds
-  uint32_t bytes_begin = 0, bytes_end = 0;  // in Splices::new_bytes
+  uint32_t bytes_begin = 0, bytes_end = 0;  // in TextChanges::new_bytes
 };
 
-struct Splices {
+struct TextChanges {
   Document document;
-  std::span<const Splice> all;  // at least one, in ascending order, without overlaps
+  std::span<const TextChange> all;  // at least one, in ascending order, without overlaps
   std::string_view new_bytes;
 };
 
@@ -35,9 +36,9 @@ struct EditRules {
   bool only_simple = false;
 };
 
-// One edit for each splice. Or one that sets the closest value around them all: if that is shorter
+// One edit for each change. Or one that sets the closest value around them all: if that is shorter
 // or much quicker to replay, or if one has a name in its path that is not portable (location.h).
-absl::StatusOr<Edits> edits_of(const Splices& splices, const EditRules& rules,
+absl::StatusOr<Edits> edits_of(const TextChanges& changes, const EditRules& rules,
                                const MayAllocate& may_allocate);
 
 }  // namespace kvorum::json

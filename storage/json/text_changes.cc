@@ -1,4 +1,4 @@
-#include "storage/json/splices.h"
+#include "storage/json/text_changes.h"
 
 #include <algorithm>
 #include <utility>
@@ -14,17 +14,17 @@ constexpr size_t kBytesOfAnEdit = 64;
 // A replica takes some tenths of a second for that.
 constexpr size_t kMostMovedBytes = size_t{2} << 30;
 
-std::string_view bytes_of(const Splices& splices, const Splice& splice) {
-  return between(splices.new_bytes, splice.bytes_begin, splice.bytes_end);
+std::string_view bytes_of(const TextChanges& changes, const TextChange& change) {
+  return between(changes.new_bytes, change.bytes_begin, change.bytes_end);
 }
 
-// Makes an edit for each splice, as long as they fit into the room.
+// Makes an edit for each change, as long as they fit into the room.
 class SeparateEdits {
  public:
-  SeparateEdits(const Splices& splices, Locator& locator, size_t room,
+  SeparateEdits(const TextChanges& changes, Locator& locator, size_t room,
                 const MayAllocate& may_allocate)
-      : splices_(splices),
-        text_(splices.document.text),
+      : changes_(changes),
+        text_(changes.document.text),
         locator_(locator),
         room_(room),
         may_allocate_(may_allocate) {}
@@ -32,9 +32,9 @@ class SeparateEdits {
   // Empty if they do not fit, or a path is not portable.
   Edits make() {
     base::LongLoop loop;
-    for (const Splice& splice : splices_.all) {
+    for (const TextChange& change : changes_.all) {
       loop.step(16);
-      if (!add_splice(splice)) return {};
+      if (!add_change(change)) return {};
     }
     return std::move(edits_);
   }
@@ -52,31 +52,31 @@ class SeparateEdits {
     return true;
   }
 
-  bool add_splice(const Splice& splice) {
-    const bool of_elements = splice.verb == Verb::kInsert ||
-                             (splice.verb == Verb::kDelete && text_[splice.subject] == '[');
-    const size_t named = of_elements ? first_child_of(splice) : splice.subject;
+  bool add_change(const TextChange& change) {
+    const bool of_elements = change.verb == Verb::kInsert ||
+                             (change.verb == Verb::kDelete && text_[change.subject] == '[');
+    const size_t named = of_elements ? first_child_of(change) : change.subject;
     Location location = locator_.common_ancestor(named, named);
     if (location.begin != named) return false;
-    if (splice.verb == Verb::kDelete && !of_elements) return remove_members(splice, location.path);
+    if (change.verb == Verb::kDelete && !of_elements) return remove_members(change, location.path);
 
-    const std::string_view bytes = bytes_of(splices_, splice);
+    const std::string_view bytes = bytes_of(changes_, change);
     if (!may_allocate_(bytes.size() + location.path.size())) return false;
-    Edit edit = {splice.begin, splice.end - splice.begin, base::copy_of_long(bytes), splice.verb,
+    Edit edit = {change.begin, change.end - change.begin, base::copy_of_long(bytes), change.verb,
                  std::move(location.path)};
-    const bool adds_at_end = splice.verb == Verb::kAppend || splice.verb == Verb::kAddMembers;
+    const bool adds_at_end = change.verb == Verb::kAppend || change.verb == Verb::kAddMembers;
     if (adds_at_end && bytes.starts_with(',')) edit.operand_offset = 1;
-    if (splice.verb == Verb::kAddMembers && !name_members(edit)) return false;
-    edit.operand_size = bytes.size() - edit.operand_offset - (splice.verb == Verb::kInsert ? 1 : 0);
-    if (splice.verb == Verb::kAddMembers)
-      return add(std::move(edit), std::max<size_t>(splice.children, 1));
-    if (splice.children > 1)
-      edit.path.insert(edit.path.size() - 1, base::concat(":", location.number + splice.children));
+    if (change.verb == Verb::kAddMembers && !name_members(edit)) return false;
+    edit.operand_size = bytes.size() - edit.operand_offset - (change.verb == Verb::kInsert ? 1 : 0);
+    if (change.verb == Verb::kAddMembers)
+      return add(std::move(edit), std::max<size_t>(change.children, 1));
+    if (change.children > 1)
+      edit.path.insert(edit.path.size() - 1, base::concat(":", location.number + change.children));
     return add(std::move(edit));
   }
 
-  size_t first_child_of(const Splice& splice) const {
-    return splice.begin + (byte_at(text_, splice.begin) == ',' ? 1 : 0);
+  size_t first_child_of(const TextChange& change) const {
+    return change.begin + (byte_at(text_, change.begin) == ',' ? 1 : 0);
   }
 
   // A single one is a JSON.SET of its own.
@@ -98,12 +98,12 @@ class SeparateEdits {
   }
 
   // Each takes the comma on the same side, so the text is valid after each of them.
-  bool remove_members(const Splice& splice, const std::string& object_path) {
-    const size_t comma_after = byte_at(text_, splice.end - 1) == ',' ? 1 : 0;
-    Children member(splices_.document, splice.subject);
-    member.go_before({.offset = first_child_of(splice)});
-    size_t at = splice.begin;
-    while (member.count() < splice.children && member.next()) {
+  bool remove_members(const TextChange& change, const std::string& object_path) {
+    const size_t comma_after = byte_at(text_, change.end - 1) == ',' ? 1 : 0;
+    Children member(changes_.document, change.subject);
+    member.go_before({.offset = first_child_of(change)});
+    size_t at = change.begin;
+    while (member.count() < change.children && member.next()) {
       if (!is_portable_name(member.name())) return false;
       const size_t end = member.end() + comma_after;
       Edit edit = {.offset = at, .removed = end - at, .verb = Verb::kDelete, .path = object_path};
@@ -111,10 +111,10 @@ class SeparateEdits {
       if (!add(std::move(edit))) return false;
       at = end;
     }
-    return at == splice.end;
+    return at == change.end;
   }
 
-  const Splices& splices_;
+  const TextChanges& changes_;
   const std::string_view text_;
   Locator& locator_;
   size_t room_;
@@ -123,54 +123,54 @@ class SeparateEdits {
   Edits edits_;
 };
 
-// The value at this location with all splices, which is `size` long.
-Edit set_of(const Splices& splices, Location location, size_t size) {
+// The value at this location with all changes, which is `size` long.
+Edit set_of(const TextChanges& changes, Location location, size_t size) {
   Edit edit = {.offset = location.begin,
                .removed = location.end - location.begin,
                .path = std::move(location.path)};
   edit.bytes.reserve(size);
   size_t at = location.begin;
-  for (const Splice& splice : splices.all) {
-    base::append_long(edit.bytes, between(splices.document.text, at, splice.begin));
-    base::append_long(edit.bytes, bytes_of(splices, splice));
-    at = splice.end;
+  for (const TextChange& change : changes.all) {
+    base::append_long(edit.bytes, between(changes.document.text, at, change.begin));
+    base::append_long(edit.bytes, bytes_of(changes, change));
+    at = change.end;
   }
-  base::append_long(edit.bytes, between(splices.document.text, at, location.end));
+  base::append_long(edit.bytes, between(changes.document.text, at, location.end));
   edit.operand_size = edit.bytes.size();
   return edit;
 }
 
 }  // namespace
 
-absl::StatusOr<Edits> edits_of(const Splices& splices, const EditRules& rules,
+absl::StatusOr<Edits> edits_of(const TextChanges& changes, const EditRules& rules,
                                const MayAllocate& may_allocate) {
-  const size_t old_size = splices.document.text.size();
+  const size_t old_size = changes.document.text.size();
   size_t size = old_size;
-  for (const Splice& splice : splices.all)
-    size = size + (splice.bytes_end - splice.bytes_begin) - (splice.end - splice.begin);
+  for (const TextChange& change : changes.all)
+    size = size + (change.bytes_end - change.bytes_begin) - (change.end - change.begin);
   if (size > kMaxTextBytes) return too_long_error();
 
   Edits edits;
   Location ancestor = {.end = old_size};
-  Locator locator(splices.document);
+  Locator locator(changes.document);
   const bool is_whole = size <= rules.whole_bytes;
-  const bool is_single = splices.all.size() == 1 && splices.all[0].children <= 1;
+  const bool is_single = changes.all.size() == 1 && changes.all[0].children <= 1;
   if (!is_whole && is_single) {
-    edits = SeparateEdits(splices, locator, SIZE_MAX, may_allocate).make();
+    edits = SeparateEdits(changes, locator, SIZE_MAX, may_allocate).make();
     if (!edits.empty() && (!rules.only_simple || edits[0].verb <= Verb::kAppend)) return edits;
     edits.clear();
   }
   if (!is_whole) {
-    const auto [first, last] = std::ranges::minmax_element(splices.all, {}, &Splice::subject);
+    const auto [first, last] = std::ranges::minmax_element(changes.all, {}, &TextChange::subject);
     ancestor = locator.common_ancestor(first->subject, last->subject);
   }
   const size_t set_size = size - std::min(size, old_size - (ancestor.end - ancestor.begin));
   if (!is_whole && !is_single && !rules.only_simple) {
-    edits = SeparateEdits(splices, locator, set_size + ancestor.path.size(), may_allocate).make();
+    edits = SeparateEdits(changes, locator, set_size + ancestor.path.size(), may_allocate).make();
     if (!edits.empty()) return edits;
   }
   if (!may_allocate(set_size)) return no_memory_error();
-  edits.push_back(set_of(splices, std::move(ancestor), set_size));
+  edits.push_back(set_of(changes, std::move(ancestor), set_size));
   return edits;
 }
 
