@@ -162,8 +162,10 @@ void apply_edits(const json::Edits& edits, std::string_view text, Draft& draft) 
   draft.text = storage::replaced(text, all);
 }
 
-// An error of a later part is found only after the earlier ones are written, and a refusal takes
-// those back. In a transaction it would undo more, so there the part is first tried on a copy.
+// A part that repeats a key can fail after the earlier parts are written. Outside a transaction or
+// script, KeyAccess::refuse() takes those back. Inside one, it would also undo the other commands,
+// so there the part is first tried on a copy. Doing that everywhere would make each such part copy
+// the document and scan it without an index.
 bool rehearse(CommandContext& context, const storage::Entry* entry, const json::Edits& first,
               Draft& draft, Assignment assignment) {
   const std::string_view stored = entry == nullptr ? "" : entry->string();
@@ -258,6 +260,7 @@ void json_mset_command(CommandContext& context) {
     loop.step_over(entry == nullptr ? 0 : entry->string().size());
     if (parts[i].later.has_value()) {
       auto edits = edits_for(context, entry, *std::move(parts[i].later));
+      // Takes the earlier parts back: see rehearse().
       if (!edits.ok()) return context.keys.refuse(base::concat("ERR ", edits.status().message()));
       parts[i].edits = *std::move(edits);
     }
