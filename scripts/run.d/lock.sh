@@ -1,6 +1,7 @@
 #!/bin/bash
 # Sourced by the scripts that build. Two builds in one directory would overwrite each other's files,
-# and scripts/run builds in the background.
+# and scripts/run builds in the background. Python scripts run it instead, from the repository's
+# root, with the arguments of with_build_lock.
 
 # with_build_lock PRESET COMMAND...: runs COMMAND when no other script builds in build/PRESET.
 with_build_lock() {
@@ -15,3 +16,5 @@ with_build_lock() {
     "$@" 9>&- # or a compiler cache's daemon would keep the lock
   } 9>>"$directory.lock"
 }
+
+[[ ${BASH_SOURCE[0]} != "$0" ]] || with_build_lock "$@"
