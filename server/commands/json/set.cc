@@ -1,5 +1,6 @@
 // Commands that write a value at a path, and may create a key or a member.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "server/commands/json/update.h"
 #include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
+#include "storage/json/location.h"
 #include "storage/json/merge.h"
 #include "storage/values/large_string.h"
 
@@ -148,6 +150,7 @@ struct MsetPart {
   json::Edits edits;
   // Instead, if an earlier part has the same key: its edits depend on what that one leaves.
   std::optional<Assignment> later;
+  std::optional<size_t> places_in_redis;  // of `later`, if Redis's command is replayed
 };
 
 // A document as the earlier parts leave it.
@@ -178,15 +181,55 @@ bool rehearse(CommandContext& context, const storage::Entry* entry, const json::
   return true;
 }
 
-// Redis finds all paths before it writes, and has skipped a part whose parent was missing then.
-bool source_has_skipped(CommandContext& context, const storage::Entry* entry,
-                        Assignment assignment) {
-  if (!context.node.clock().replays() || entry == nullptr) return false;
-  const auto edits = edits_for(context, entry, std::move(assignment));
-  return edits.ok() && edits->empty();
+// A hash of the places that the path matches, or 0 if there are none.
+absl::StatusOr<size_t> hash_of_places(CommandContext& context, const storage::Entry& entry,
+                                      const json::Path& path) {
+  const json::Document document = open_document(context, entry);
+  auto matches = json::find_matches(document, path.steps, working_memory_of(context));
+  if (!matches.ok()) return matches.status();
+  json::Locator locator(document);
+  size_t hash = 0;
+  base::LongLoop loop;
+  for (const json::Match& match : json::outermost(*std::move(matches))) {
+    loop.step(16);
+    const std::string place = locator.common_ancestor(match.begin, match.begin).path;
+    hash = (hash * 31 + std::hash<std::string>()(place)) | 1;
+  }
+  return hash;
+}
+
+// Redis finds all paths before it writes, unlike Valkey and kvorum. It has skipped a part whose
+// parent was missing then.
+bool prepare_as_in_redis(CommandContext& context, const storage::Entry& entry, MsetPart& part) {
+  const auto edits = edits_for(context, &entry, Assignment(*part.later));
+  if (edits.ok() && edits->empty()) {
+    part.later.reset();
+    return true;
+  }
+  return take_result(context, hash_of_places(context, entry, part.later->path),
+                     part.places_in_redis.emplace());
+}
+
+absl::StatusOr<json::Edits> later_edits(CommandContext& context, const storage::Entry* entry,
+                                        MsetPart& part) {
+  Assignment& assignment = *part.later;
+  if (part.places_in_redis.has_value() && entry != nullptr) {
+    const size_t before = *part.places_in_redis;
+    const absl::StatusOr<size_t> now = hash_of_places(context, *entry, assignment.path);
+    if (!now.ok()) return now.status();
+    // Redis neither replaces a member that an earlier part has added, nor adds one that it removed.
+    assignment.may_add = before == 0;
+    assignment.may_replace = before != 0;
+    if (*now != before && !(assignment.path.is_plain() && (before == 0 || *now == 0))) {
+      return absl::FailedPreconditionError(
+          "an earlier part changes what a later path matches, so the command cannot be replayed");
+    }
+  }
+  return edits_for(context, entry, std::move(assignment));
 }
 
 bool prepare_parts(CommandContext& context, std::vector<MsetPart>& parts) {
+  const bool replays = context.node.clock().replays();
   std::map<std::string_view, Draft> drafts;
   uint64_t bytes = 0;
   base::LongLoop loop;
@@ -200,12 +243,14 @@ bool prepare_parts(CommandContext& context, std::vector<MsetPart>& parts) {
     loop.step_over((entry == nullptr ? 0 : entry->string().size()) + assignment.value.size());
     MsetPart& part = parts.emplace_back();
     if (const auto [draft, is_first] = drafts.try_emplace(key, Draft{i / 3}); !is_first) {
-      if (source_has_skipped(context, entry, assignment)) continue;
       const json::Edits& first = parts[draft->second.first_part].edits;
-      if (context.session.inside.any() && !context.node.clock().replays() &&
+      if (context.session.inside.any() && !replays &&
           !rehearse(context, entry, first, draft->second, assignment))
         return false;
       part.later = std::move(assignment);
+      if (replays && entry != nullptr && !replays_valkey(context.node) &&
+          !prepare_as_in_redis(context, *entry, part))
+        return false;
       continue;
     }
     if (!take_result(context, edits_for(context, entry, std::move(assignment)), part.edits))
@@ -259,7 +304,7 @@ void json_mset_command(CommandContext& context) {
     const storage::Entry* entry = context.keys.lookup(key, Lookup::kWrite);
     loop.step_over(entry == nullptr ? 0 : entry->string().size());
     if (parts[i].later.has_value()) {
-      auto edits = edits_for(context, entry, *std::move(parts[i].later));
+      auto edits = later_edits(context, entry, parts[i]);
       // Takes the earlier parts back: see rehearse().
       if (!edits.ok()) return context.keys.refuse(base::concat("ERR ", edits.status().message()));
       parts[i].edits = *std::move(edits);

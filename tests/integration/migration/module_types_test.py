@@ -269,6 +269,14 @@ class FromValkey(ModuleTypesTest):
         self.assertEqual(keys_at(node), {
             b"k": (b'{"n":5,"on":false,"s":"ab","list":[7,2]}', FUTURE_MS), b"text": (b'"ab"', -1)})
 
+    def test_a_part_of_mset_sees_the_earlier_ones_only_in_valkey(self):
+        lines = 'JSON.SET k $ {"n":1}', "JSON.MSET k $.n {} k $.n.b 2 k $.x 1 k $.x 2"
+        for server, document in ((self.VALKEY, b'{"n":{"b":2},"x":2}'),
+                                 (self.REDIS, b'{"n":{},"x":1}')):
+            with self.subTest(document):
+                node = self.imported(self.append_only_file(server, *lines))
+                self.assertEqual(keys_at(node), {b"k": (document, -1)})
+
     def test_other_commands_and_paths_stop_the_import_by_name(self):
         for line in ("JSON.ARRTRIM k $ 1 -1", "JSON.CLEAR k", "JSON.DEL k $[*]",
                      "JSON.MSET k $[0] 1 k $..* 2", "BF.ADD filter item"):

@@ -77,7 +77,21 @@ TEST_F(JsonCommands, AReplayedMsetFindsItsPathsBeforeItWritesAsInRedis) {
   check("JSON.SET k $ {} -> +OK");
   node->clock().set_replays(true);
   check(R"(JSON.MSET k $.n {} k $.n.b 2 k $.c 3 -> +OK
-    JSON.GET k -> {"n":{},"c":3})");
+    JSON.GET k -> {"n":{},"c":3}
+    JSON.MSET k $.x 1 k $.x 2 k $.n.b 4 -> +OK
+    JSON.GET k -> {"n":{"b":4},"c":3,"x":1}
+    JSON.MSET k $.n {} k $.n.b 5 k $.c 6 k $.c 7 -> +OK
+    JSON.GET k -> {"n":{},"c":7,"x":1})");
+}
+
+TEST_F(JsonCommands, AnMsetThatChangesItsOwnMatchesIsNotReplayed) {
+  check(R"(JSON.SET k $ [{"s":0,"t":0},{"s":1,"t":0}] -> +OK)");
+  node->clock().set_replays(true);
+  check(R"(JSON.MSET k $[0].s 10 k $[*].t 2 -> +OK
+    JSON.GET k -> [{"s":10,"t":2},{"s":1,"t":2}])");
+  EXPECT_THAT(ask("JSON.MSET k $[?(@.s==1)].s 3 k $[?(@.s==1)].t 4"),
+              testing::HasSubstr("cannot be replayed"));
+  EXPECT_THAT(ask("JSON.MSET k $ [1,2,3] k $[-1] 4"), testing::HasSubstr("cannot be replayed"));
 }
 
 TEST_F(JsonCommands, ASliceOfMillionsOfElementsIsDeleted) {
