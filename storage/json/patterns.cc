@@ -31,6 +31,23 @@ bool is_malformed(RE2::ErrorCode error) {
          error == RE2::ErrorRepeatArgument;
 }
 
+size_t instructions_of(const RE2& expression) {
+  return static_cast<size_t>(std::max(expression.ProgramSize(), 1));
+}
+
+// About how many instructions run for one byte, at worst. A class such as \pL has a thousand, of
+// which few run at a time. So the rest is measured with a single letter in its place.
+size_t width_of(const RE2& expression) {
+  constexpr size_t kInstructionsForOneThatRuns = 64;
+  static const RE2 kUnicodeClass(R"(\\[pP]([A-Z]|\{\^?[A-Za-z_]+\}))");
+  const size_t all = instructions_of(expression);
+  std::string pattern = expression.pattern();
+  if (RE2::GlobalReplace(&pattern, kUnicodeClass, "\u0100") == 0) return all;
+  const RE2 without_classes(pattern, pattern_options());
+  const size_t rest = without_classes.ok() ? std::min(all, instructions_of(without_classes)) : all;
+  return rest + (all - rest) / kInstructionsForOneThatRuns;
+}
+
 }  // namespace
 
 bool is_portable_pattern(std::string_view quoted) {
@@ -41,20 +58,15 @@ bool is_portable_pattern(std::string_view quoted) {
 
 struct Patterns::Compiled {
   explicit Compiled(std::string_view quoted)
-      : quoted(quoted), expression(unquote(quoted), pattern_options()) {
-    // A class such as \pL has a thousand instructions for UTF-8, of which few run at a time.
-    RE2::Options bytewise = pattern_options();
-    bytewise.set_encoding(RE2::Options::EncodingLatin1);
-    const RE2 narrow(expression.pattern(), bytewise);
-    width = std::min(instructions(),
-                     narrow.ok() ? static_cast<size_t>(narrow.ProgramSize()) : SIZE_MAX);
-  }
+      : quoted(quoted),
+        expression(unquote(quoted), pattern_options()),
+        width(width_of(expression)) {}
 
-  size_t instructions() const { return static_cast<size_t>(std::max(expression.ProgramSize(), 1)); }
+  size_t instructions() const { return instructions_of(expression); }
 
   const std::string quoted;
   const RE2 expression;
-  size_t width;  // about how many instructions run for one byte, at worst
+  const size_t width;
 };
 
 Patterns::Patterns() = default;

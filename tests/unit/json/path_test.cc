@@ -77,8 +77,10 @@ TEST(JsonPath, NoPatternTakesLong) {
   const auto text = [](size_t size) { return base::concat("[\"", std::string(size, 'a'), "!\"]"); };
   EXPECT_EQ(selected(text(100'000), "$[?(@=~'^(a+)+$')]"), "");
   EXPECT_EQ(selected(text(100'000), R"($[?(@=~'^\\pL+x')])"), "");
-  EXPECT_EQ(selected(text(100'000), "$[?(@=~'[ab]*a[ab]{900}c')]"),
-            "a string is too long for so large a pattern of =~");
+  for (const char* last : {"c", R"(\\p{Greek})", R"([^\\x00-\\xff])"}) {
+    EXPECT_EQ(selected(text(100'000), base::concat("$[?(@=~'[ab]*a[ab]{900}", last, "')]")),
+              "a string is too long for so large a pattern of =~");
+  }
   EXPECT_EQ(selected(text(1), base::concat("$[?(@=~'", std::string(5000, 'a'), "')]")),
             "a pattern of =~ is longer than 4096 bytes");
   std::string patterns = "[0";
