@@ -2,14 +2,17 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <vector>
 
 #include "server/commands/json/handlers.h"
 #include "server/commands/json/update.h"
 #include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
+#include "storage/json/index.h"
 #include "storage/json/location.h"
 #include "storage/json/merge.h"
+#include "storage/types/document/document_indexes.h"
 #include "storage/values/large_string.h"
 
 namespace kvorum::server::documents {
@@ -82,10 +85,11 @@ void add_at_path(json::Editor& editor, const Assignment& assignment) {
   }
 }
 
-// `text` is empty for a missing key; `entry`, if it is that one's, gives the index. No edit: a
-// condition failed, or the parent is missing.
-absl::StatusOr<json::Edits> edits_for(CommandContext& context, std::string_view text,
+// The text is empty for a missing key. `entry`, if the text is that one's, gives the index. No
+// edit: a condition failed, or the parent is missing.
+absl::StatusOr<json::Edits> edits_for(CommandContext& context, const json::Document& document,
                                       const storage::Entry* entry, Assignment&& assignment) {
+  const std::string_view text = document.text;
   const bool is_new = text.empty();
   json::Edits edits;
   if (is_new && !assignment.may_add) return edits;
@@ -94,7 +98,7 @@ absl::StatusOr<json::Edits> edits_for(CommandContext& context, std::string_view 
     return edits;
   }
   if (is_new) return absl::NotFoundError("new objects must be created at the root");
-  json::Editor editor(entry == nullptr ? text : open_document(context, *entry),
+  json::Editor editor(entry == nullptr ? document : open_document(context, *entry),
                       working_memory_of(context));
   absl::StatusOr<json::Matches> matches =
       json::find_matches(editor.document(), assignment.path.steps, working_memory_of(context));
@@ -109,7 +113,8 @@ absl::StatusOr<json::Edits> edits_for(CommandContext& context, std::string_view 
 
 absl::StatusOr<json::Edits> edits_for(CommandContext& context, const storage::Entry* entry,
                                       Assignment&& assignment) {
-  return edits_for(context, entry == nullptr ? "" : entry->string(), entry, std::move(assignment));
+  const std::string_view text = entry == nullptr ? "" : entry->string();
+  return edits_for(context, text, entry, std::move(assignment));
 }
 
 // Reads the path and the value after the key at `key_index`.
@@ -156,28 +161,51 @@ struct MsetPart {
 // A document as the earlier parts leave it.
 struct Draft {
   size_t first_part;
-  std::optional<std::string> text = {};  // made when it is needed
+  // Both are made when they are needed.
+  std::optional<std::string> text = {};
+  std::unique_ptr<json::Index> index = {};
 };
 
-void apply_edits(const json::Edits& edits, std::string_view text, Draft& draft) {
+std::string edited(std::string_view text, const json::Edits& edits) {
   storage::Replacements all;
   for (const json::Edit& edit : edits) all.push_back({edit.offset, edit.removed, edit.bytes});
-  draft.text = storage::replaced(text, all);
+  return storage::replaced(text, all);
+}
+
+void edit_draft(const json::Edits& edits, Draft& draft) {
+  if (edits.empty()) return;
+  if (edits.size() == 1) {
+    draft.text->replace(edits[0].offset, edits[0].removed, edits[0].bytes);
+  } else {
+    draft.text = edited(*draft.text, edits);
+  }
+  if (draft.index == nullptr) return;
+  std::vector<json::Index::Change> changes;
+  changes.reserve(edits.size());
+  for (const json::Edit& edit : edits)
+    changes.push_back({edit.offset, edit.removed, edit.bytes.size()});
+  if (edits[0].replaces_root() || !draft.index->follow(*draft.text, changes)) draft.index.reset();
 }
 
 // A part that repeats a key can fail after the earlier parts are written. Outside a transaction or
 // script, KeyAccess::refuse() takes those back. Inside one, it would also undo the other commands,
-// so there the part is first tried on a copy. Doing that everywhere would make each such part copy
-// the document and scan it without an index.
+// so there the part is first tried on a copy. Doing that everywhere would make each such command
+// copy and scan the whole document.
 bool rehearse(CommandContext& context, const storage::Entry* entry, const json::Edits& first,
               Draft& draft, Assignment assignment) {
   const std::string_view stored = entry == nullptr ? "" : entry->string();
   if (!context.keys.has_room(2 * (draft.text ? draft.text->size() : stored.size()))) return false;
-  if (!draft.text) apply_edits(first, stored, draft);
+  if (!draft.text) {
+    draft.text = edited(stored, first);
+  } else if (!draft.index && draft.text->size() >= storage::DocumentIndexes::kLeastIndexedBytes) {
+    // Only from the third part on: making an index takes longer than one scan.
+    draft.index = std::make_unique<json::Index>(*draft.text, std::make_shared<json::IndexMemory>());
+  }
+  const json::Document document(*draft.text, draft.index.get());
   json::Edits edits;
-  if (!take_result(context, edits_for(context, *draft.text, nullptr, std::move(assignment)), edits))
+  if (!take_result(context, edits_for(context, document, nullptr, std::move(assignment)), edits))
     return false;
-  apply_edits(edits, *draft.text, draft);
+  edit_draft(edits, draft);
   return true;
 }
 

@@ -308,6 +308,22 @@ TEST_F(LongDocuments, EveryEditMakesAShortRecord) {
   check(expected);
 }
 
+TEST_F(LongDocuments, EachPartOfMsetInATransactionSeesTheEarlierOnes) {
+  set_long("k");
+  const std::string parts =
+      "JSON.MSET k $.n 10 k $.s 0 k $.map.m9 [] k $.list[1,4000] [1] k $.map.x [2] "
+      "k $.map.x[0] 3 k $.list[4000][0] 4";
+  check(base::concat("MULTI -> +OK\n", parts, " k $.map.m9[0] 5 -> +QUEUED\n", parts,
+                     " -> +QUEUED\nEXEC -> *2 -ERR array index out of range +OK"));
+  check(R"(
+    JSON.GET k $.list[1,4000] -> [[1],[4]]
+    JSON.GET k $.map['m9','x'] -> [[],[3]]
+    MULTI -> +OK
+    JSON.MSET k $.n 1 k $.n 2 k $.n 3 k $ [0] k $[0] 6 -> +QUEUED
+    EXEC -> *1 +OK
+    JSON.GET k -> [6])");
+}
+
 TEST_F(LongDocuments, AMergeThatChangesNothingIsStillAWrite) {
   set_long("k");
   const storage::Lsn before = node->log().last().lsn;
