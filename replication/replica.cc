@@ -142,6 +142,7 @@ void Replica::persisted(Position durable, const HardState& saved) {
   if (role_ == Role::kCandidate) count_votes();
   if (leading()) {
     advance_commit();
+    hand_over_as_caretaker();
   } else if (leader_ != kNobody && durable_match().lsn > acknowledged_) {
     acknowledge();
     count_commit();
@@ -290,6 +291,7 @@ void Replica::restart_election_timer() {
   early_timeout_us_.reset();
   timeout_us_ =
       timeout_us + static_cast<int64_t>(next_random(random_) % static_cast<uint64_t>(timeout_us));
+  if (is_witness(id_)) timeout_us_ += timeout_us;  // after all data nodes
 }
 
 bool Replica::only_voter() const { return is_voter() && membership().voter_count() == 1; }

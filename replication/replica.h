@@ -112,7 +112,7 @@ struct Progress {
 // Whether a voter could take leadership over within moments.
 enum class Readiness : uint8_t {
   kReady,
-  kAway,    // not heard from, needs a snapshot, or is no voter
+  kAway,    // not heard from, needs a snapshot, is a witness, or is no voter
   kBehind,  // it lacks many committed records
 };
 
@@ -239,7 +239,8 @@ class Replica {
 
   // --- Leadership transfer.
   // Sends TimeoutNow to `to` once it has the whole log. False if this node is not leading, or `to`
-  // is no other voter. The target has an election timeout to catch up, and one more to campaign.
+  // is no other data voter. The target has an election timeout to catch up, and one more to
+  // campaign.
   bool transfer(storage::NodeId to);
   // True if a recent transfer to `to`, by any leader, has not made it the leader. The back-off
   // doubles with each failure.
@@ -272,6 +273,15 @@ class Replica {
   // Larger for the member that had better lead.
   int64_t preference(storage::NodeId member) const;
 
+  // --- Witnesses (docs/internals/witness.md). No vote or commit depends on who is one.
+  // This node too, if it is one. A witness that is elected hands over as soon as it can.
+  void set_witnesses(std::set<storage::NodeId> witnesses);
+  bool is_witness(storage::NodeId node) const { return witnesses_.contains(node); }
+  bool has_witness() const;  // among the members in force
+  // Those among the members in force, or among the voters of `membership` that are none.
+  std::vector<storage::NodeId> witnesses() const;
+  std::vector<storage::NodeId> data_voters(const Membership& membership) const;
+
   // --- Out.
   bool has_ready() const;
   Ready ready();
@@ -289,6 +299,10 @@ class Replica {
   storage::NodeId leader() const { return leader_; }  // 0: unknown
   storage::HardState hard_state() const { return hard_; }
   storage::Position commit() const { return commit_; }
+  // Follower: its log has all that the leader has called committed so far.
+  bool has_leaders_commit() const {
+    return commit_.term == term() && commit_.lsn >= leader_commit_;
+  }
   // Whether this record of any leader is committed: false if another one was committed in its
   // place. nullopt: not known yet, or not any more.
   std::optional<bool> committed(storage::Position record) const;
@@ -526,6 +540,10 @@ class Replica {
   void announce_transfer();
   void send_timeout_now(storage::NodeId to);
 
+  // --- replica_witness.cc
+  void campaign_for_newer_log(const Message& request);
+  void hand_over_as_caretaker();
+
   const storage::NodeId id_;
   const storage::InstanceId instance_;
   const bool newborn_;
@@ -535,6 +553,7 @@ class Replica {
   storage::Term term_of_time_{0};  // of the leader whose time of day this node has taken last
   bool may_campaign_ = true;
   std::map<storage::NodeId, uint32_t> priorities_;
+  std::set<storage::NodeId> witnesses_;
   std::map<storage::NodeId, TransferBackoff> backoffs_;
   bool has_last_copy_ = false;
   uint64_t random_;
@@ -545,7 +564,7 @@ class Replica {
   int64_t wall_us_ = 0;  // 0: not known
   ClusterTime time_;
   int64_t timer_us_ = 0;                // when the election timer was started
-  int64_t timeout_us_ = 0;              // how long it runs: random in [T, 2T)
+  int64_t timeout_us_ = 0;              // how long it runs: random in [T, 2T), for a witness T more
   int64_t adopted_timeout_us_ = 0;      // T
   storage::Lsn timeout_changed_at_{0};  // the record by which this leader has last changed T
   // After connection_ended(): how long after timer_us_ this node campaigns early.

@@ -1,6 +1,7 @@
 // Elections: pre-vote, votes, stickiness, early campaigns, doubtful voters, the target of a
 // transfer.
 #include <algorithm>
+#include <utility>
 
 #include "replication/replica.h"
 
@@ -129,8 +130,9 @@ void Replica::tick_election() {
 void Replica::connection_ended(NodeId from) {
   if (from != leader_ || role_ != Role::kFollower || early_timeout_us_.has_value() || !may_lead())
     return;
+  if (is_witness(id_)) return;
   const auto before = std::ranges::count_if(
-      membership().voters(), [this](NodeId voter) { return voter < id_ && voter != leader_; });
+      data_voters(membership()), [this](NodeId voter) { return voter < id_ && voter != leader_; });
   const int64_t earliest_us = std::max(election_timeout_us(), now_us_ - timer_us_);
   early_timeout_us_ = earliest_us + before * stagger_us();
   timeout_us_ += (2 * election_timeout_us() - timeout_us_) / 2;
@@ -152,11 +154,13 @@ void Replica::tick_early_campaign() {
 }
 
 // This node has granted the pre-vote. If both went on, they might split the vote, which costs a
-// whole timeout. Of two that ask each other, the one with the newer log goes on, or else the lower
-// id.
+// whole timeout. Of two that ask each other, the one with the newer log goes on, or else a data
+// node before a witness, or else the lower id.
 void Replica::give_way_to(const Message& request) {
   early_timeout_us_.reset();
-  const bool comes_first = request.position > log_.last() || request.from < id_;
+  const bool comes_first =
+      request.position > log_.last() ||
+      std::pair(is_witness(request.from), request.from) < std::pair(is_witness(id_), id_);
   if (role_ == Role::kPreCandidate && comes_first) step_down();
 }
 
@@ -246,6 +250,7 @@ void Replica::step_vote_request(const Message& message) {
     restart_election_timer();
   }
   send(std::move(reply));
+  campaign_for_newer_log(message);
 }
 
 void Replica::step_vote_reply(const Message& message, const InstanceId& instance) {
@@ -308,7 +313,7 @@ void Replica::step_timeout_now(const Message& message) {
   if (role_ != Role::kFollower || message.from != leader_ || leader_ == kNobody) return;
   // No wait after a restart here: that leader has given up its lease, so it does not matter what
   // this node acknowledged before.
-  if (may_lead()) begin_election(true, false);
+  if (may_lead() && !is_witness(id_)) begin_election(true, false);
 }
 
 }  // namespace kvorum::replication

@@ -86,7 +86,11 @@ void Replica::tick_leader() {
   if (!quorum_heard()) return step_down();
   if (may_step_down_after_removal()) return step_down_after_removal();
   if (now_us_ >= transfer_until_us_) abort_transfer();
-  if (now_us_ - heartbeat_sent_us_ >= heartbeat_us()) send_heartbeats();
+  hand_over_as_caretaker();
+  if (now_us_ - heartbeat_sent_us_ < heartbeat_us()) return;
+  send_heartbeats();
+  // A caretaker's target may have been unable to campaign for a moment, as after a snapshot.
+  if (is_witness(id_) && transfer_announced()) send_timeout_now(transfer_to_);
 }
 
 void Replica::propose(Position last, const Membership* membership) {
@@ -234,6 +238,7 @@ void Replica::step_ack(const Message& message, const InstanceId& instance) {
   want_commit_news();
   continue_transfer();
   advance_commit();
+  hand_over_as_caretaker();
 }
 
 void Replica::step_reject(const Message& message, const InstanceId& instance) {
@@ -390,15 +395,15 @@ bool Replica::may_step_down_after_removal() const {
   return leading() && handed_out_commit_ == log_.last() && !transfer_held_ && !is_voter();
 }
 
-// 4.2.2: its own removal is committed, so this leader steps down. It tells the voter that has most
-// of the log to campaign at once, rather than after an election timeout.
+// 4.2.2: its own removal is committed, so this leader steps down. It tells the data voter that has
+// most of the log to campaign at once, rather than after an election timeout.
 void Replica::step_down_after_removal() {
-  const auto best =
-      std::max_element(progress_.begin(), progress_.end(), [](const auto& one, const auto& other) {
-        if (one.second.counts != other.second.counts) return other.second.counts;
-        return one.second.match < other.second.match;
-      });
-  if (best != progress_.end() && best->second.counts) send_timeout_now(best->first);
+  const auto can_lead = [this](const auto& row) {
+    return row.second.counts && !is_witness(row.first);
+  };
+  const auto best = std::ranges::max_element(
+      progress_, {}, [&](const auto& row) { return std::pair(can_lead(row), row.second.match); });
+  if (best != progress_.end() && can_lead(*best)) send_timeout_now(best->first);
   step_down();
 }
 

@@ -80,7 +80,7 @@ Readiness Replica::readiness(NodeId follower) const {
   // wait.
   constexpr uint64_t kFewRecords = 10'000;
   const auto found = progress_.find(follower);
-  if (found == progress_.end()) return Readiness::kAway;
+  if (found == progress_.end() || is_witness(follower)) return Readiness::kAway;
   const Progress& progress = found->second;
   const bool snapshot = progress.state == Progress::State::kSnapshot;
   if (!progress.counts || !progress.active || snapshot) return Readiness::kAway;
@@ -134,7 +134,7 @@ void Replica::note_transfer(NodeId to) {
 
 bool Replica::transfer(NodeId to) {
   const Progress* target = leading() ? progress_of(to) : nullptr;
-  if (target == nullptr || !target->counts) return false;
+  if (target == nullptr || !target->counts || is_witness(to)) return false;
   note_transfer(to);
   transfer_to_ = to;
   transfer_since_us_ = now_us_;

@@ -32,6 +32,12 @@ replication::Membership lone_membership(const Options& options, const storage::I
 absl::Status Admission::admit(storage::DataDirectory& directory, std::function<void()> load) {
   directory_ = &directory;
   load_ = std::move(load);
+  if (options_.witness && directory_->identity.restored) {
+    return absl::FailedPreconditionError(base::concat(
+        directory_->path,
+        ": a restored data directory founds a cluster, which a witness cannot do; restore it at a "
+        "data node, and start the witness with an empty directory"));
+  }
   if (storage::is_member(directory_->identity)) {
     absl::Status usable = check_last_copy(host_.file_system(), directory_->path);
     if (!usable.ok()) return usable;

@@ -44,6 +44,9 @@ class Admission final : public ClusterStorage {
   std::optional<storage::Lsn> leaders_archive_hold() const override {
     return cluster_.standings().leaders_archive_hold();
   }
+  std::optional<uint64_t> announced_data_bytes() const override {
+    return cluster_.witnesses().announced_data_bytes();
+  }
   std::vector<storage::Lsn> follower_positions() const override;
   Supplement backup_supplement() const override;
 

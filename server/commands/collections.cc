@@ -44,11 +44,10 @@ bool refuse_long_removal(CommandContext& context, uint64_t record_bytes) {
 }
 
 bool must_log_range(const CommandContext& context, uint64_t bytes) {
-  const uint32_t version = context.node.cluster_status().version;
   // Other regions may have other elements there, so a shared database needs the names.
   const uint64_t open = context.node.log().open_bytes();
   return open + bytes > (open + context.keys.room_in_record()) / 4 && !context.keys.shared() &&
-         context.node.region_status().version_of_all(version) >= storage::kRangeChangesVersion;
+         context.node.version_of_all() >= storage::kRangeChangesVersion;
 }
 
 Elements elements_of(const CommandContext& context, const Entry* entry, ValueType type) {

@@ -199,7 +199,13 @@ class Node {
   // True if this node is one of several and not their leader, also while it loads or the cluster
   // forms.
   bool follows() const { return loaded() ? !log_.leading() : lists_others(options_.values()); }
-  // What INFO replication, ROLE and HELLO tell clients.
+  // It has no keys in memory, and never executes commands on them (docs/internals/witness.md).
+  bool is_witness() const { return options_.values().witness; }
+  // The newest version that this cluster and all other regions have.
+  uint32_t version_of_all() const {
+    return region_status().version_of_all(cluster_status().version);
+  }
+  // What INFO replication, ROLE and HELLO tell the clients of a data node.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }
   bool appears_as_redis_cluster() const {
     return options_.values().emulate_redis_cluster || features_.shards.checks_slots;

@@ -149,6 +149,10 @@ inline constexpr uint32_t kCopiedPasswordVersion = 16;
 inline constexpr uint32_t kDocumentEditsVersion = 16;
 // Since when a Bloom filter can have more than 512 MiB, and the effect of its COPY names its type.
 inline constexpr uint32_t kLargeFiltersVersion = 16;
+// Since when a member can be a witness.
+inline constexpr uint32_t kWitnessVersion = 16;
+// Since when a leader tells a follower what the `$` of its client's XREAD stands for.
+inline constexpr uint32_t kLastIdsVersion = 16;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -56,6 +56,14 @@ absl::Status SnapshotChecker::check_tombstones(const SnapshotBlock& block, uint3
   return absl::OkStatus();
 }
 
+Digest SnapshotChecker::digest() const {
+  Digest digest = 0;
+  for (const auto& [table, sum] : sums_) {
+    digest += database_digest(number_in_digest(table), sum, info_.keys_in(table));
+  }
+  return digest;
+}
+
 absl::Status SnapshotChecker::finish(Digest digest) const {
   if (!footer_seen_) return absl::DataLossError(base::concat(path_, ": no footer"));
   for (const auto& [table, keys] : keys_in_) {

@@ -33,6 +33,11 @@ class SnapshotChecker {
 
   // After the last block: counts, and `digest` of all that was taken.
   [[nodiscard]] absl::Status finish(Digest digest) const;
+  // For a caller that builds no keyspace: it adds each entry here, and finishes with digest().
+  void add_to_digest(int table, const EncodedEntry& entry) {
+    sums_[table] += entry.hash(info_.hash_seed);
+  }
+  [[nodiscard]] Digest digest() const;
 
   [[nodiscard]] const SnapshotInfo& info() const { return info_; }
   [[nodiscard]] const SnapshotFooter& footer() const { return footer_; }
@@ -45,6 +50,7 @@ class SnapshotChecker {
   const std::string path_;
   const SnapshotInfo info_;
   std::map<int, uint64_t> keys_in_;  // of each table in info_ or in a block
+  std::map<int, uint64_t> sums_;     // of the entries' hashes, by table
   uint64_t keys_ = 0;
   SnapshotFooter footer_;
   bool footer_seen_ = false;

@@ -14,9 +14,9 @@ namespace kvorum::storage {
 
 class SnapshotLoader {
  public:
-  // Makes room for all keys.
+  // A witness checks all entries too, but loads only those that it keeps (witness_keys.h).
   // REQUIRES: keyspace is empty, has the hash seed of reader.info(), and outlives this.
-  SnapshotLoader(Keyspace& keyspace, const SnapshotReader& reader);
+  SnapshotLoader(Keyspace& keyspace, const SnapshotReader& reader, bool for_witness = false);
 
   // Blocks in file order, the footer too.
   [[nodiscard]] absl::Status add(const SnapshotBlock& block);
@@ -36,6 +36,7 @@ class SnapshotLoader {
   SnapshotChecker checker_;
   const uint64_t total_bytes_;
   const uint64_t total_keys_;
+  const bool for_witness_;
   uint64_t bytes_ = 0;
 };
 

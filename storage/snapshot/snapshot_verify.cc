@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -71,7 +70,6 @@ absl::StatusOr<SnapshotReport> verify_snapshot(FileSystem& files, const std::str
   if (!reader.ok()) return reader.status();
   const SnapshotInfo& info = (*reader)->info();
   SnapshotChecker checker(path, info);
-  std::map<int, uint64_t> sums;  // by table
   SnapshotReport report;
   absl::Status members;  // reported last: any other damage may be its cause
   for (SnapshotBlock block;;) {
@@ -80,7 +78,7 @@ absl::StatusOr<SnapshotReport> verify_snapshot(FileSystem& files, const std::str
     if (!more.ok()) return more.status();
     if (!*more) break;
     const auto take = [&](const EncodedEntry& entry) {
-      sums[block.database] += entry.hash(info.hash_seed);
+      checker.add_to_digest(block.database, entry);
       if (members.ok()) members = check_members_differ(path, block.database, entry);
       return true;
     };
@@ -93,11 +91,7 @@ absl::StatusOr<SnapshotReport> verify_snapshot(FileSystem& files, const std::str
     ++report.blocks;
     report.bytes = block.end_offset;
   }
-  Digest digest = 0;
-  for (const auto& [table, keys] : info.keys) {
-    digest += database_digest(number_in_digest(table), sums[table], keys);
-  }
-  if (absl::Status status = checker.finish(digest); !status.ok()) return status;
+  if (absl::Status status = checker.finish(checker.digest()); !status.ok()) return status;
   if (!members.ok()) return members;
   ++report.blocks;  // the first, which open() read
   report.info = info;

@@ -17,7 +17,9 @@ constexpr int64_t kCacheToleranceUs = 300'000;
 }  // namespace
 
 void CachingClient::connect() {
-  node_ = static_cast<Endpoint>(random_.between(1, world_.parameters.nodes));
+  do {
+    node_ = static_cast<Endpoint>(random_.between(1, world_.parameters.nodes));
+  } while (world_.parameters.witnesses.contains(node_));
   ConnectionEnd end;
   end.connected = [this] { connected(); };
   end.closed = [this](std::string_view) { connection_lost(); };

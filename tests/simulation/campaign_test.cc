@@ -74,6 +74,10 @@ std::vector<Parameters> rare_worlds() {
   for (Parameters& world : worlds) world.independent_writers = false;
   // A stopping leader archives records of its successor, while that one lists the archive.
   worlds.push_back(Parameters::draw(7200208));
+  for (Parameters& world : worlds) {
+    world.witnesses.clear();
+    world.weight(Fault::kWitnessTurned) = 0;
+  }
   return worlds;
 }
 

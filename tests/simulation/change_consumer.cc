@@ -83,8 +83,11 @@ void ChangeConsumer::pause_and_ask() {
 
 void ChangeConsumer::connect() {
   // Only the node that has begun a snapshot can go on with it.
-  if (!in_snapshot() || random_.one_in(4))
-    node_ = 1 + static_cast<Endpoint>(random_.below(nodes_.size()));
+  if (!in_snapshot() || random_.one_in(4)) {
+    do {
+      node_ = 1 + static_cast<Endpoint>(random_.below(nodes_.size()));
+    } while (world_.parameters.witnesses.contains(node_));
+  }
   generation_ = nodes_[node_ - 1]->generation();
   ConnectionEnd end;
   end.connected = [this] { ask(); };

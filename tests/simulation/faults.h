@@ -45,6 +45,7 @@ enum class Fault : uint8_t {
   kFsyncPolicy,
   kKillInsideWrite,
   kPriority,
+  kWitnessTurned,  // into a data node, or back
   // Not drawn: consequences of the drawn faults, and upgrades.
   kElection,
   kEarlyCampaign,              // after the leader's connection has ended
@@ -97,6 +98,8 @@ enum class Fault : uint8_t {
   kStoreCallLate,
   kArchivePruned,
   kArchiveRestored,
+  kCaretaker,
+  kSnapshotAtWitness,
   kFirstLoss,  // one for each DataLoss::Kind, in that order
   kCount = kFirstLoss + 10,
 };
@@ -139,6 +142,7 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "fsync policy changed",
     "kill inside a write",
     "priority changed",
+    "witness turned into a data node or back",
     "election",
     "early campaign",
     "early campaign beside a leader",
@@ -190,6 +194,8 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "late call of the store",
     "archive pruned",
     "archive restored",
+    "witness elected",
+    "snapshot stored at a witness",
     "old copy in a new directory",
     "old copy over the directory",
     "old copy of the changed files",

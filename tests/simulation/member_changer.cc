@@ -1,5 +1,7 @@
 #include "tests/simulation/member_changer.h"
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/text.h"
@@ -106,6 +108,11 @@ bool MemberChanger::remove() {
   const std::vector<Endpoint> all(members.all.begin(), members.all.end());
   const Endpoint id = random_.pick(all);
   if (members.voters.contains(id) && members.voters.size() <= kFewestVoters) return false;
+  // Every majority keeps a data node.
+  const std::set<Endpoint>& witnesses = world_.parameters.witnesses;
+  const auto data_voters = std::ranges::count_if(
+      members.voters, [&](Endpoint voter) { return !witnesses.contains(voter); });
+  if (!witnesses.contains(id) && data_voters <= std::ssize(witnesses)) return false;
   remove(id);
   return true;
 }

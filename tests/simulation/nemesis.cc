@@ -121,6 +121,8 @@ void Nemesis::strike(Fault fault) {
     struck = relax_fsync();
   } else if (fault == Fault::kKillInsideWrite) {
     leader_or_any().die_inside_write();
+  } else if (fault == Fault::kWitnessTurned) {
+    turn_witness();
   } else if (fault == Fault::kPriority) {
     constexpr std::array<int64_t, 4> kPriorities = {0, 1, 10, 100};
     any_node().set_priority(random_.pick(kPriorities));
@@ -184,6 +186,15 @@ bool Nemesis::strike_process(Fault fault) {
     default:
       return wipe();
   }
+}
+
+void Nemesis::turn_witness() {
+  const std::set<Endpoint>& ids = world_.parameters.witnesses;
+  SimulatedNode& node = *nodes_[random_.pick(std::vector(ids.begin(), ids.end())) - 1];
+  node.turn_role();
+  if (random_.one_in(2)) return node.stop_cleanly();
+  node.crash();
+  node.restart_after(down_time_us());
 }
 
 // The others close its connections meanwhile, or it is cut off when it goes on: then it does not

@@ -60,6 +60,7 @@ class Nemesis {
   // Heals the partition unless a newer one has replaced it.
   void heal_partition_after(int64_t delay_us);
   bool suspend();
+  void turn_witness();
   bool take_majority_away();
   bool wipe();
   bool flip_bits();

@@ -7,6 +7,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/node.h"
+#include "server/engine/persistence/persistence.h"
 #include "storage/log/wal.h"
 #include "tests/simulation/earlier_readers.h"
 
@@ -90,6 +91,7 @@ void NodeObserver::turn_ended(SimulatedNode& machine) {
       log.disk().hard_state_saved() && log.disk().hard_state() == replica.hard_state());
   if (replica.leading() && leaders_.leads(machine.id(), replica.term())) {
     world_.faults.count(Fault::kElection);
+    if (machine.is_witness()) world_.faults.count(Fault::kCaretaker);
   }
   follow_role(replica, seen);
   if (replica.leading()) follow_members(replica);
@@ -218,7 +220,21 @@ void NodeObserver::follow_log(SimulatedNode& machine, Seen& seen) {
     logs_.commit(id, commit.value());
   }
   follow_voters(machine, seen);
-  follow_keyspace(machine, seen);
+  machine.is_witness() ? follow_witness(machine, seen) : follow_keyspace(machine, seen);
+}
+
+void NodeObserver::follow_witness(SimulatedNode& machine, Seen& seen) {
+  server::Node& node = *machine.node();
+  if (node.log().leading() || node.keyspace().keys_of_clients() != 0)
+    world_.fail("the witness, node ", machine.id(), ", executes commands or has keys");
+  const server::PublishedSnapshot* const snapshot = node.persistence().newest_snapshot();
+  const Lsn cut = snapshot == nullptr ? Lsn{0} : snapshot->lsn;
+  // After a damaged start it has to get the rest from the others.
+  if (node.log().wal().oldest_lsn() > cut.next() && !machine.needs_repair) {
+    world_.fail("the witness, node ", machine.id(), ", has a snapshot of lsn ", cut.value(),
+                " and the log from ", node.log().wal().oldest_lsn().value());
+  }
+  if (std::exchange(seen.stored_cut, cut) != cut) world_.faults.count(Fault::kSnapshotAtWitness);
 }
 
 void NodeObserver::follow_keyspace(SimulatedNode& machine, Seen& seen) {

@@ -41,6 +41,7 @@ class NodeObserver {
     uint64_t replies_from_log = 0;
     bool may_have_lost = false;
     bool leads = false, campaigns_early = false;
+    storage::Lsn stored_cut{0};  // at a witness
     bool keyspace_damaged = false, damage_found = false;
   };
 
@@ -50,6 +51,7 @@ class NodeObserver {
   void follow_log(SimulatedNode& machine, Seen& seen);
   void follow_voters(SimulatedNode& machine, Seen& seen);
   void follow_keyspace(SimulatedNode& machine, Seen& seen);
+  void follow_witness(SimulatedNode& machine, Seen& seen);
   void append_from(SimulatedNode& machine, uint64_t after);
 
   World& world_;

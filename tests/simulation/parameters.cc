@@ -111,6 +111,14 @@ void draw_losses_and_backups(Parameters& p) {
   if (random.one_in(2)) p.weight(Fault::kFsyncPolicy) = 20;
 }
 
+void draw_witnesses(Parameters& p) {
+  Random random(p.seed ^ 0x7769746e657373u);
+  if (p.nodes == 1 || p.divergence == "merge" || p.begins_old() || !random.one_in(3)) return;
+  for (int64_t left = random.between(1, p.nodes / 2); left > 0; --left)
+    p.witnesses.insert(static_cast<uint32_t>(random.between(1, p.nodes)));
+  if (random.one_in(2)) p.weight(Fault::kWitnessTurned) = 10;
+}
+
 void draw_everyday_events(Parameters& p) {
   Random random(p.seed ^ 0x6576657279646179u);
   p.changes_owner = random.one_in(2);
@@ -119,6 +127,7 @@ void draw_everyday_events(Parameters& p) {
     p.weight(Fault::kKillInsideWrite) = 8;
   }
   if (p.nodes > 1 && random.one_in(3)) p.weight(Fault::kPriority) = 15;
+  draw_witnesses(p);
 }
 
 void draw_archive(Parameters& p) {

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,10 @@ inline constexpr char kClusterSecret[] = "a secret that all of them share";
 
 struct Parameters {
   uint64_t seed = 1;
-  int nodes = 3;                     // members at the birth
-  int spares = 0;                    // machines that may be added later
+  int nodes = 3;   // members at the birth
+  int spares = 0;  // machines that may be added later
+  // These machines begin as witnesses, and no others ever are. A minority of the founders.
+  std::set<uint32_t> witnesses;
   int64_t duration_us = 10'000'000;  // with faults; then the cluster is healed
   int64_t heal_us = 30'000'000;      // how long it may take to recover
 

@@ -65,7 +65,7 @@ void PlannedChanges::make(Fault change) {
       world_.random.one_in(3) ? leader : simulation_.node(world_.random.pick(members));
   world_.print("planned: ", kFaultNames[static_cast<size_t>(change)], ", node ", node.id());
   if (change == Fault::kTransfer) {
-    const storage::NodeId to = node_id_of(&node == &leader ? 0 : node.id());
+    const storage::NodeId to = node_id_of(&node == &leader || node.is_witness() ? 0 : node.id());
     leader.post([&leader, to] { cluster_of(*leader.node()).transfer(to); });
     wait_for("the leader does not hand over", [&] { return !leader.leads(); });
     return;

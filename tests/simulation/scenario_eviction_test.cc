@@ -158,6 +158,8 @@ Parameters draw_cache_world(std::string_view policy, uint64_t seed) {
   Parameters parameters = Parameters::draw(seed);
   parameters.nodes = 3;
   parameters.lonely_leaders = false;
+  parameters.witnesses.clear();
+  parameters.weight(Fault::kWitnessTurned) = 0;
   parameters.spares = parameters.clients = parameters.request_clients = 0;
   parameters.weight(Fault::kMemberChange) = 0;
   parameters.first_build = storage::newest_version();

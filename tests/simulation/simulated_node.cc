@@ -28,7 +28,8 @@ SimulatedNode::SimulatedNode(World& world, Endpoint id)
     : world_(world),
       id_(id),
       disk_random_(world.random.next()),
-      build_(world.parameters.first_build) {
+      build_(world.parameters.first_build),
+      starts_as_witness_(world.parameters.witnesses.contains(id)) {
   new_disk();
   clock_.reboot(0, world.random.between(1'000'000, 1'000'000'000));
   world_.network.listen(id, [this](SimulatedNetwork::ConnectionId connection, Endpoint from) {
@@ -91,6 +92,7 @@ void SimulatedNode::set_cluster_options(server::Options& options) const {
   const Parameters& parameters = world_.parameters;
   options.cluster_id = "simulation";
   options.cluster_secret = kClusterSecret;
+  options.witness = starts_as_witness_;
   // A node that is added later knows two of the founders.
   const bool founder = static_cast<int>(id_) <= parameters.nodes;
   for (int node = 1; node <= (founder ? parameters.nodes : 2); ++node) {

@@ -38,6 +38,9 @@ class SimulatedNode {
   bool leads() { return loaded() && node()->log().leading(); }
   // Different for each process.
   uint64_t generation() const { return generation_; }
+  bool is_witness() { return node() != nullptr && node()->is_witness(); }
+  // From the next start on, a witness is a data node, or the other way round.
+  void turn_role() { starts_as_witness_ = !starts_as_witness_; }
   // The newest version that its program knows, from the next start on.
   uint32_t build() const { return build_; }
   void install(uint32_t build) { build_ = build; }
@@ -144,6 +147,7 @@ class SimulatedNode {
   uint64_t kernel_boots_ = 1;
   uint64_t generation_ = 0;
   uint32_t build_;
+  bool starts_as_witness_;
   std::optional<int64_t> priority_;
   std::vector<std::string> declared_;
   std::unique_ptr<Process> process_;

@@ -211,7 +211,7 @@ bool Simulation::all_agree() {
     server::Node& node = *each.node();
     const bool learns = world_.members.learners_for_good.contains(each.id());
     return offered_all(node) && no_tombstones(node) && node.log().applied() == log.last() &&
-           node.keyspace().digest() == digest &&
+           (node.is_witness() || node.keyspace().digest() == digest) &&
            (nodes_.size() == 1 || cluster_of(node).replica().is_voter() != learns);
   });
 }
@@ -231,8 +231,8 @@ std::string Simulation::what_is_missing() {
         node.log().leading() ? std::string() : std::to_string(replica.leader().value()),
         " in term ", replica.term().value(), ", last ", node.log().last().lsn.value(), " commit ",
         node.log().commit().lsn.value(), " applied ", node.log().applied().lsn.value(),
-        replica.is_voter() ? "" : ", no voter", replica.doubtful() ? ", doubtful" : "",
-        node.log().disk().full() ? ", disk full:" : "");
+        node.is_witness() ? ", witness" : "", replica.is_voter() ? "" : ", no voter",
+        replica.doubtful() ? ", doubtful" : "", node.log().disk().full() ? ", disk full:" : "");
     if (node.log().disk().full()) text += each->files();
   }
   return text;
@@ -437,7 +437,8 @@ void Simulation::judge_history(Result& result) {
 void Simulation::judge_contents() {
   if (world_.parameters.nodes == 1) return;
   for (const auto& each : nodes_) {
-    if (!each->loaded() || each->node()->log().applied().lsn.value() != logs().committed())
+    if (!each->loaded() || each->is_witness() ||
+        each->node()->log().applied().lsn.value() != logs().committed())
       continue;
     if (storage::contents_of(each->node()->keyspace()) == logs().model().contents()) continue;
     world_.fail("node ", each->id(), " does not hold what the log up to lsn ", logs().committed(),
@@ -492,6 +493,12 @@ Result Simulation::run() {
 
 Result simulate(uint64_t seed, bool print) {
   return Simulation(Parameters::draw(seed), print).run();
+}
+
+Result simulate_witnesses(uint64_t seed, bool print) {
+  uint64_t drawn = 1'000'000'000'000 + 1000 * seed;
+  while (Parameters::draw(drawn).witnesses.empty()) ++drawn;
+  return simulate(drawn, print);
 }
 
 }  // namespace kvorum::simulation

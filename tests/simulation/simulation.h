@@ -147,5 +147,7 @@ class Simulation final : public Observer {
 
 // The whole of one seed.
 Result simulate(uint64_t seed, bool print);
+// The same for a world that has a witness in any case.
+Result simulate_witnesses(uint64_t seed, bool print);
 
 }  // namespace kvorum::simulation

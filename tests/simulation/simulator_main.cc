@@ -1,12 +1,12 @@
 // Runs seeds of the cluster simulator; docs/internals/testing.md says what that proves.
 //
-//   kvorum_simulator [--regions | --shards | --applications[=NAME,...]] [--first SEED] [--seeds N]
-//                    [--seed SEED] [--seconds S] [--memory-mib N] [--trace | --print] [--quiet]
-//                    [--keep-going]
+//   kvorum_simulator [--regions | --shards | --witnesses | --applications[=NAME,...]]
+//                    [--first SEED] [--seeds N] [--seed SEED] [--seconds S] [--memory-mib N]
+//                    [--trace | --print] [--quiet] [--keep-going]
 //
 // With --regions or --shards each seed is a world of several clusters. With --applications its
 // clients have several connections; names choose a pattern, a fault or a placement for all seeds.
-// --seed runs that one alone.
+// With --witnesses every world has a witness, not only a quarter. --seed runs that one alone.
 // Prints a line for every failed seed, with the command that replays it, then a summary. Exit code
 // 0 only if every seed passed and, of 200 or more, every kind of fault has struck.
 #include <cstdio>
@@ -56,6 +56,9 @@ Arguments parse(int count, char** values) {
       arguments.campaign.flag = name;
     } else if (name == "--shards") {
       arguments.campaign.simulate = kvorum::simulation::simulate_shards;
+      arguments.campaign.flag = name;
+    } else if (name == "--witnesses") {
+      arguments.campaign.simulate = kvorum::simulation::simulate_witnesses;
       arguments.campaign.flag = name;
     } else if (name == "--applications" || name.starts_with("--applications=")) {
       if (!choose_applications(name, arguments.campaign)) arguments.valid = false;
@@ -108,12 +111,13 @@ void print_summary(const CampaignResult& result) {
 int main(int count, char** values) {
   const Arguments arguments = parse(count, values);
   if (!arguments.valid) {
-    std::fprintf(stderr,
-                 "usage: kvorum_simulator [--regions | --shards | --applications[=NAME,...]] "
-                 "[--first SEED] [--seeds N] "
-                 "[--seed SEED] [--seconds S] [--memory-mib N] [--trace | --print] [--quiet] "
-                 "[--keep-going]\nNames for --applications:\n%s\n",
-                 Focus::choices().c_str());
+    std::fprintf(
+        stderr,
+        "usage: kvorum_simulator [--regions | --shards | --witnesses | --applications[=NAME,...]] "
+        "[--first SEED] [--seeds N] "
+        "[--seed SEED] [--seconds S] [--memory-mib N] [--trace | --print] [--quiet] "
+        "[--keep-going]\nNames for --applications:\n%s\n",
+        Focus::choices().c_str());
     return 2;
   }
   kvorum::simulation::announce_seed_on_abort();

@@ -64,7 +64,9 @@ std::vector<FollowerView> followers_of(Node& node) {
 
 std::vector<FollowerView> connected_followers(Node& node) {
   std::vector<FollowerView> followers = followers_of(node);
-  std::erase_if(followers, [](const FollowerView& follower) { return !follower.connected; });
+  std::erase_if(followers, [&](const FollowerView& follower) {
+    return !follower.connected || cluster_of(node).is_witness(follower.id);
+  });
   // The master's offset is its commit, and tools subtract a replica's offset from that.
   for (FollowerView& follower : followers) {
     follower.durable_lsn = std::min(follower.durable_lsn, node.log().commit().lsn);

@@ -52,11 +52,13 @@ void write_leader_link(Node& node, InfoLines& lines) {
   lines.add("slave_repl_offset", node.log().applied().lsn.value());
   if (syncing) write_sync(node, lines);
   if (!up) {
-    lines.add("master_link_down_since_seconds",
-              std::max<int64_t>(0, seconds_since(node, cluster.leader_watch().leader_lost_us())));
+    lines.add(
+        "master_link_down_since_seconds",
+        std::max<int64_t>(0, seconds_since(node, cluster.leader_watch().unreachable_since_us())));
   }
   // No Sentinel is to promote a node that has lost its data, or whose cluster follows a source.
-  const bool promotable = cluster.started() && !node.migration_status().follows_source();
+  const bool promotable =
+      cluster.started() && !node.is_witness() && !node.migration_status().follows_source();
   lines.add("slave_priority", promotable ? node.options().values().replica_priority : 0);
   lines.add("slave_read_only", node.options().values().follower_writes == "readonly" ? 1 : 0);
   lines.add("replica_announced", node.options().values().replica_announced ? 1 : 0);
@@ -126,6 +128,10 @@ void write_membership(Node& node, InfoLines& lines) {
   if (cluster.removed()) return;  // the membership that it knows is out of date
   write_version(node, lines);
   lines.add("voters", cluster.voters());
+  std::string witnesses;
+  for (const NodeId id : cluster.replica().witnesses())
+    witnesses += base::concat(witnesses.empty() ? "" : ",", id.value());
+  lines.add("witnesses", witnesses.empty() ? "none" : std::string_view(witnesses));
   if (cluster.leads()) lines.add("reachable_voters", cluster.replica().reachable_voters());
   write_declared_members(node, lines);
   lines.add("write_quorum", std::string_view(quorum.text()));
@@ -153,8 +159,8 @@ void write_divergence(Node& node, InfoLines& lines) {
 
 void write_role(Node& node, InfoLines& lines) {
   const bool follower = node.appears_as_replica();
-  lines.add("role", follower ? "slave" : "master");
-  if (follower) write_leader_link(node, lines);
+  lines.add("role", node.is_witness() ? "witness" : follower ? "slave" : "master");
+  if (follower || node.is_witness()) write_leader_link(node, lines);
 }
 
 void write_replicas(Node& node, std::span<const FollowerView> replicas, InfoLines& lines) {
@@ -190,7 +196,8 @@ void write_quorum_section(Node& node, InfoLines& lines) {
   lines.add("cluster_options", options.empty() ? "none" : std::string_view(options));
   const auto& reports = cluster_of(node).keyspace_check().digests().reports();
   const auto own = reports.find(NodeId{static_cast<uint16_t>(node.options().values().id)});
-  lines.add("digest", std::string_view(digest_text(node.keyspace().digest())));
+  if (!node.is_witness())
+    lines.add("digest", std::string_view(digest_text(node.keyspace().digest())));
   if (own != reports.end()) {
     lines.add("last_digest", std::string_view(digest_text(own->second.digest)));
     lines.add("digest_lsn", own->second.lsn.value());

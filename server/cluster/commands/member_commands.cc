@@ -144,7 +144,7 @@ void member_list_command(CommandContext& context) {
                      [&](const FollowerView& each) { return each.id == member.id; });
     const MemberView view =
         view_of(context.node, member, follower == followers.end() ? nullptr : &*follower);
-    context.reply.map(6);
+    context.reply.map(7);
     context.reply.bulk("id");
     context.reply.integer(member.id.value());
     context.reply.bulk("address");
@@ -157,6 +157,8 @@ void member_list_command(CommandContext& context) {
     context.reply.integer(view.lag_records);
     context.reply.bulk("promotion");
     context.reply.bulk(member.voter || member.stays_learner ? "none" : "under-way");
+    context.reply.bulk("witness");
+    context.reply.bulk(cluster.is_witness(member.id) ? "yes" : "no");
   }
 }
 

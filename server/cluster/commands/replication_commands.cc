@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/handlers.h"
+#include "server/cluster/commands/shown_members.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/wire/peer_message.h"
 #include "server/engine/arguments.h"
@@ -70,6 +71,7 @@ constexpr std::string_view kCannotLead = "ERR this node cannot become the leader
 std::string_view why_not_take_over(Cluster& cluster, const Session& session) {
   if (session.inside.any()) return "the command is inside a transaction";
   if (!cluster.replica().is_voter()) return "it is not a voter";
+  if (cluster.is_witness()) return "it is a witness";
   if (cluster.ready_link(cluster.leader()) == nullptr) return "it is not connected to a leader";
   if (cluster.requests().link_to(cluster.leader()) == nullptr) {
     return "the leader has an older build; send FAILOVER TO there";
@@ -232,10 +234,20 @@ void reply_follower(CommandContext& context) {
   context.reply.integer(static_cast<int64_t>(context.node.log().applied().lsn.value()));
 }
 
+// As a Sentinel does, with the name of its master.
+void reply_witness(CommandContext& context) {
+  context.reply.array(2);
+  context.reply.bulk("sentinel");
+  context.reply.array(1);
+  context.reply.bulk(sentinel_name(context.node.options().values()));
+}
+
 }  // namespace
 
 void reply_role(CommandContext& context, std::span<const FollowerView> replicas) {
-  if (context.node.appears_as_replica()) {
+  if (context.node.is_witness()) {
+    reply_witness(context);
+  } else if (context.node.appears_as_replica()) {
     reply_follower(context);
   } else {
     reply_master(context, replicas);

@@ -90,7 +90,7 @@ void answer_no_master(Node& node, Session& session) {
 // While the cluster follows a source, its leader is a replica too, but none serves half a copy.
 bool is_listed_as_replica(Node& node, NodeId id) {
   const Cluster& cluster = cluster_of(node);
-  if (!cluster.standings().is_announced(id)) return false;
+  if (!cluster.standings().is_announced(id) || cluster.is_witness(id)) return false;
   if (!node.migration_status().follows_source()) return id != cluster.leader();
   return node.migration_status().source == SourcePhase::kFollowing &&
          !cluster.membership().find(id)->address.empty();

@@ -102,11 +102,12 @@ void write_sentinel_master(Node& node, Session& session) {
       instance_fields(node, master, "master", sentinel_name(node.options().values()),
                       sentinel_master_address(node, session));
   fields.add("config-epoch", cluster.term().value());
-  fields.add("num-slaves", members_but(master));
+  const size_t replicas = members_but(master) - cluster.replica().witnesses().size();
+  fields.add("num-slaves", replicas);
   fields.add("num-other-sentinels", members_but(cluster.identity().node));
   fields.add("quorum", cluster.voters() / 2 + 1);
   fields.add("failover-timeout", membership.election_timeout_ms);
-  fields.add("parallel-syncs", std::max<size_t>(1, members_but(master)));
+  fields.add("parallel-syncs", std::max<size_t>(1, replicas));
   fields.write(session);
 }
 

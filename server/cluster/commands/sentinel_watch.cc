@@ -156,7 +156,7 @@ void SentinelWatch::look_at_members(bool announce) {
       seen.down_since_us = down ? std::optional(node_.clock().monotonic_us()) : std::nullopt;
       if (down && promotion_ == Promotion::kDone) promotion_ = Promotion::kNone;
     }
-    if (is_master || !announce) continue;
+    if (is_master || !announce || cluster_.is_witness(member.id)) continue;
     if (is_new) {
       publish_about_replica("+slave",
                             member.address.empty() ? standalone_address() : member.address);

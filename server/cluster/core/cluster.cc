@@ -62,7 +62,7 @@ Cluster::Cluster(Node& node)
       snapshots_(*this, member_links_, node.host(), node.options().values(), clock_, log_,
                  node.keys(), node.persistence(), node.statistics(),
                  {.sent = std::bind_front(&Cluster::snapshot_sent, this),
-                  .dropped = [this] { read_index_.wake_all(); },  // these reads go to the leader
+                  .dropped = [this] { keyspace_dropped(); },
                   .installed = std::bind_front(&Cluster::snapshot_installed, this)}),
       orphan_merge_(*this, clock_, log_, node.keys(),
                     {.writes_held = [&node] { return !node.tasks().may_write({}); },
@@ -86,6 +86,7 @@ Cluster::Cluster(Node& node)
           {driver_, snapshots_, read_index_, orphan_merge_, orphan_offer_, *subscriber_reports_,
            message_sender_, message_receiver_, [this] { region_changed(); }}),
       standings_(*this, driver_, node.options().values(), clock_),
+      witnesses_(node, *this, driver_, standings_, snapshots_),
       snapshot_turns_(*this, standings_, clock_),
       succession_(*this, driver_, standings_, snapshots_, node.host(), clock_, log_),
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
@@ -104,8 +105,8 @@ Cluster::Cluster(Node& node)
                                 orphan_merge_,   orphan_offer_,     *subscriber_reports_,
                                 message_sender_, message_receiver_, busy_nodes_,
                                 requests_,       silence_watch_,    pause_,
-                                driver_,         standings_,        keyspace_check_,
-                                file_edits_}) {}
+                                driver_,         standings_,        witnesses_,
+                                keyspace_check_, file_edits_}) {}
 
 Cluster::~Cluster() = default;
 
@@ -154,6 +155,7 @@ void Cluster::start(ClusterStart start) {
     make_birth(start.replica.membership, std::move(start.birth), nullptr);
   }
   driver_.start(std::move(start));
+  witnesses_.update();
   region_ = node_.region_status().active;
   links_.renew_hello();
   membership_changed();
@@ -241,14 +243,9 @@ void Cluster::tick() {
   links_.tick(clock_.monotonic_us());
   if (birth_ != nullptr) birth_->tick();
   if (!started()) return;
-  // The only voter has to lead even when it is stopping: no other node can commit the end of its
-  // log.
-  const bool leaves = node_.shut_down().in_progress() && voters_ > 1;
-  const bool second_cluster = handshake_.hears_other_cluster();
-  if (second_cluster && leads()) driver_.step_down();
-  driver_.replica().set_may_campaign(!log_.disk().full() && !keyspace_differs() &&
-                                     !snapshots_.receiving() && !leaves && !second_cluster &&
-                                     own_membership_.may_campaign());
+  if (handshake_.hears_other_cluster() && replica().leading()) driver_.step_down();
+  witnesses_.tick();
+  update_may_campaign();
   // Wait until the boot counter is on disk, which a full disk prevents. Otherwise an earlier
   // process may have used the same value, and answers to its requests would be taken for ours.
   if (!read_index_.started() && log_.wal().begun()) read_index_.start(identity_.boot);
@@ -273,6 +270,7 @@ void Cluster::tick() {
   update_outage();
   leader_watch_.update_cannot_elect();
   if (leads()) tick_as_leader();
+  if (is_caretaker()) snapshots_.serve();
   declared_members_.tick();
   snapshots_.tick();
   read_index_.tick();
@@ -285,6 +283,15 @@ void Cluster::tick() {
       std::min(log_.wal().oldest_lsn().previous(), log_.recent().base().lsn));
   driver_.update_status();
   write_path_.advance();
+}
+
+void Cluster::update_may_campaign() {
+  // The only voter has to lead even when it is stopping: no other node can commit the end of its
+  // log.
+  const bool leaves = node_.shut_down().in_progress() && voters_ > 1;
+  driver_.replica().set_may_campaign(
+      !log_.disk().full() && !keyspace_differs() && !snapshots_.installs() && !leaves &&
+      !handshake_.hears_other_cluster() && own_membership_.may_campaign());
 }
 
 void Cluster::tick_as_leader() {
@@ -314,9 +321,15 @@ void Cluster::log_tail_lost(Position kept) {
 
 void Cluster::leadership_ended() {
   snapshots_.stop_sending();
+  if (is_witness()) return;  // a caretaker has executed nothing
   read_index_.stop_leading();
   orphan_merge_.stop_leading();
   node_.leadership_lost();
+}
+
+void Cluster::keyspace_dropped() {
+  update_may_campaign();
+  read_index_.wake_all();  // these reads go to the leader
 }
 
 void Cluster::membership_changed() {
@@ -329,7 +342,7 @@ void Cluster::membership_changed() {
 
 void Cluster::role_changed() {
   leader_watch_.role_changed();
-  if (replica().leading() && !leads()) {
+  if (replica().leading() && !driver_.has_begun_leading()) {
     CHECK(!snapshots_.keyspace_dropped()) << "a node without its keys was elected";
     driver_.begin_leading();
     keyspace_check_.began_leading();

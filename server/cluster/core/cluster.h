@@ -18,6 +18,7 @@
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/snapshot_turns.h"
 #include "server/cluster/core/succession.h"
+#include "server/cluster/core/witnesses.h"
 #include "server/cluster/core/write_path.h"
 #include "server/cluster/leadership/leader_watch.h"
 #include "server/cluster/leadership/read_index.h"
@@ -80,6 +81,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void options_changed();
   Standings& standings() { return standings_; }
   const Standings& standings() const { return standings_; }
+  const Witnesses& witnesses() const { return witnesses_; }
   FileEdits& file_edits() { return file_edits_; }
 
   // --- Time.
@@ -139,6 +141,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void update_keep_recent();
   void region_changed();
   void tick_as_leader();
+  void update_may_campaign();
+  void keyspace_dropped();
 
   // What the parts report.
   void leadership_ended() override;
@@ -184,6 +188,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   ReplicaDriver driver_;
   WritePath write_path_;
   Standings standings_;
+  Witnesses witnesses_;
   SnapshotTurns snapshot_turns_;
   Succession succession_;
   MemberWatch member_watch_;

@@ -25,6 +25,7 @@ void KeyspaceCheck::find_own_binding() {
 }
 
 void KeyspaceCheck::digest_reached(Lsn lsn, storage::Digest digest) {
+  if (cluster_.is_witness()) return;
   digests_.report(cluster_.identity().node, {lsn, digest});
   cluster_.send_to(cluster_.leader(), peer::DigestReport{lsn, digest});
 }
@@ -63,7 +64,7 @@ void KeyspaceCheck::receive(NodeId from, const peer::DigestReport& report) {
 }
 
 void KeyspaceCheck::act_on_verdict() {
-  const std::vector<NodeId> voters = cluster_.membership().voters();
+  const std::vector<NodeId> voters = cluster_.replica().data_voters(cluster_.membership());
   std::vector<NodeId> absent = voters;
   std::erase_if(absent, [this](NodeId voter) { return cluster_.ready_link(voter) != nullptr; });
   const auto verdict = digests_.verdict(voters, absent);

@@ -8,6 +8,7 @@
 #include "server/cluster/core/keyspace_check.h"
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/standings.h"
+#include "server/cluster/core/witnesses.h"
 #include "server/cluster/leadership/leader_watch.h"
 #include "server/cluster/leadership/read_index.h"
 #include "server/cluster/links/peer_sessions.h"
@@ -92,7 +93,7 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
       [&](const peer::Sync& sync) {
         if (cluster_.started()) parts_.driver.sync_for_leader(sync.through);
       },
-      [&](const peer::Standing& standing) { parts_.standings.receive(session.peer, standing); },
+      [&](const peer::Standing& standing) { receive_standing(session, standing); },
       [&](const peer::Leaderless& report) { parts_.leader_watch.receive(session.peer, report); },
       [&](const peer::Files& files) {
         parts_.file_edits.peer_files().receive(session.peer, files);
@@ -151,6 +152,13 @@ void PeerDispatcher::receive_members(Session& session, const peer::Members& memb
   }
   parts_.own_membership.update();
   parts_.member_links.review();
+}
+
+void PeerDispatcher::receive_standing(const Session& session, const peer::Standing& standing) {
+  parts_.standings.receive(session.peer, standing);
+  // At once, as the next message may be from that node as a caretaker.
+  parts_.witnesses.update();
+  parts_.driver.update_status();
 }
 
 void PeerDispatcher::receive_part(Session& session, const peer::Part& part) {

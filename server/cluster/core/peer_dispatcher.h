@@ -34,6 +34,7 @@ class SnapshotTransfer;
 class Standings;
 class SubscriberReports;
 class VersionKeeper;
+class Witnesses;
 
 class PeerDispatcher {
  public:
@@ -59,6 +60,7 @@ class PeerDispatcher {
     ClusterPause& pause;
     ReplicaDriver& driver;
     Standings& standings;
+    Witnesses& witnesses;
     KeyspaceCheck& keyspace_check;
     FileEdits& file_edits;
   };
@@ -75,6 +77,7 @@ class PeerDispatcher {
   void handle_message(Session& session, resp::Arguments arguments);
   void dispatch(Session& session, peer::Message& message);
   void receive_members(Session& session, const peer::Members& members);
+  void receive_standing(const Session& session, const peer::Standing& standing);
   void receive_part(Session& session, const peer::Part& part);
   void receive_alive(const Session& session);
   void receive_birth(Session& session, const peer::Birth& birth);

@@ -146,8 +146,8 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
   // The answer may have to wait for the disk, and a leader closes the connection of a follower that
   // is silent for long. So this tells it that we are alive.
   PeerLink* const link = held_.empty() ? nullptr : cluster_.ready_link(from.peer);
-  if (link != nullptr && from.peer == cluster_.leader()) link->send(peer::Alive{});
-  if (!log_.leading()) return;
+  if (link != nullptr && from.peer == cluster_.elected()) link->send(peer::Alive{});
+  if (!has_begun_leading()) return;
   if (confirming_us_ != 0 && replica_->reads_until_us() > confirmed_us) {
     if (replica_->reads_until_us() >= confirming_us_) confirming_us_ = 0;
     listener_.progressed();  // reads were waiting for this
@@ -198,8 +198,8 @@ bool ReplicaDriver::carry_out_decisions() {
     moved = true;
     // A node that is no longer the leader first undoes what is not committed: a follower's keyspace
     // has only committed records.
-    if (ready.role_changed && log_.leading() &&
-        !(replica_->leading() && replica_->term() == log_.term())) {
+    if (ready.role_changed && has_begun_leading() &&
+        !(replica_->leading() && replica_->term() == led_term_)) {
       stop_leading();
     }
     do_log_changes(ready);
@@ -251,14 +251,18 @@ void ReplicaDriver::begin_leading() {
   node_.refresh_clock();  // the voters' answers have brought the time
   log_.builder().set_tells_time(replica_->version() >= replication::ClusterTime::kSince);
   log_.builder().set_tells_expiries(replica_->version() >= storage::kMigrationVersion);
-  log_.lead(replica_->term(), cluster_.time_to_write_ms());
+  led_term_ = replica_->term();
+  // A caretaker's log goes on following, so nothing that only a leader may do can begin.
+  cluster_.is_witness() ? log_.accept_own_noop(led_term_, cluster_.time_to_write_ms())
+                        : log_.lead(led_term_, cluster_.time_to_write_ms());
   proposed_ = log_.last();
   replica_->propose(proposed_);
 }
 
 void ReplicaDriver::stop_leading() {
   CHECK(log_.last() == proposed_) << "a record the replica never heard of";
-  log_.stop_leading();
+  led_term_ = storage::Term{0};
+  if (log_.leading()) log_.stop_leading();
   shipper_.stop();
   listener_.leadership_ended();
 }

@@ -88,9 +88,11 @@ class ReplicaDriver {
   void do_ready();
   // The same without Listener::progressed(). True if there was output, and that call is due.
   [[nodiscard]] bool carry_out_decisions();
-  // Sends the followers what they may be sent now. REQUIRES: this node leads.
+  // Sends the followers what they may be sent now. REQUIRES: this node is elected.
   void ship();
+  // Call it when this node is elected, also at a witness.
   void begin_leading();
+  bool has_begun_leading() const { return led_term_ != storage::Term{0}; }
   // Gives up leadership, though there is no successor. Commands that wait to be executed here are
   // refused.
   void step_down();
@@ -142,6 +144,7 @@ class ReplicaDriver {
   storage::Lsn lost_membership_lsn_{0};
   replication::Membership lost_membership_;
   storage::Position proposed_;  // leading: end of the log, as the replica knows it
+  storage::Term led_term_{0};   // as leader or caretaker; 0: it is neither
   int64_t confirming_us_ = 0;   // last result of confirm_leadership(); 0: confirmed
   int64_t advanced_us_ = 0;     // last advance_time()
   // Since the last advance_time(): the time of the last heartbeat, and the longest gap between two.

@@ -28,16 +28,18 @@ void Standings::link_ready(NodeId peer) const {
   }
   if (cluster_.link_since(peer, peer::Standing::kArchivesFromSince) == nullptr)
     told.archives_from = storage::Lsn{0};
+  if (cluster_.link_since(peer, peer::Standing::kWitnessSince) == nullptr) {
+    told.witness = false;
+    told.data_bytes = 0;
+  }
   cluster_.send_to(peer, told, peer::Standing::kSince);
 }
 
 void Standings::tick() {
-  peer::Standing now{static_cast<uint32_t>(options_.replica_priority), own_.chosen_term};
+  peer::Standing now = own_;
+  now.priority = static_cast<uint32_t>(options_.replica_priority);
   now.announced = options_.replica_announced;
-  now.declared = own_.declared;
-  now.snapshot = own_.snapshot;
-  now.archive_hold = own_.archive_hold;
-  now.archives_from = own_.archives_from;
+  now.silent.clear();
   if (now.priority != own_.priority) chosen_term_ = storage::Term{0};
   replication::Replica& replica = driver_.replica();
   replica.set_priority(replica.id(), now.priority);
@@ -69,6 +71,10 @@ void Standings::set_snapshot(peer::Standing::Snapshot state) {
   if (std::exchange(own_.snapshot, state) != state) announce();
 }
 
+void Standings::set_data_bytes(uint64_t bytes) {
+  if (std::exchange(own_.data_bytes, bytes) != bytes) announce();
+}
+
 void Standings::announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) {
   bool changed = std::exchange(own_.archives_from, archives_from) != archives_from;
   if (cluster_.leader() == cluster_.identity().node)
@@ -78,8 +84,8 @@ void Standings::announce_archive_hold(storage::Lsn first, storage::Lsn archives_
 
 bool Standings::can_archive(NodeId member, storage::Lsn record) const {
   const auto other = others_.find(member);
-  return other != others_.end() && other->second.archives_from != storage::Lsn{0} &&
-         other->second.archives_from <= record;
+  return other != others_.end() && !other->second.witness &&
+         other->second.archives_from != storage::Lsn{0} && other->second.archives_from <= record;
 }
 
 std::optional<storage::Lsn> Standings::leaders_archive_hold() const {

@@ -1,6 +1,6 @@
 // Exchanges hints between members: their priorities for leadership, which members are silent,
-// who writes a snapshot, where the archive ends, and which members they declare. No vote or commit
-// depends on these hints. Belongs to the loop.
+// who is a witness, who writes a snapshot, where the archive ends, and which members they declare.
+// No vote or commit depends on these hints. Belongs to the loop.
 #pragma once
 
 #include <map>
@@ -22,7 +22,8 @@ class Standings {
         options_(options),
         clock_(clock),
         own_{.priority = static_cast<uint32_t>(options.replica_priority),
-             .announced = options.replica_announced} {}
+             .announced = options.replica_announced,
+             .witness = options.witness} {}
 
   void receive(storage::NodeId from, const peer::Standing& standing);
   // REQUIRES, for all methods below: the cluster has started.
@@ -41,6 +42,7 @@ class Standings {
   bool is_announced(storage::NodeId member) const;
   void set_declared(uint64_t digest);  // see declared_members.h
   void set_snapshot(peer::Standing::Snapshot state);
+  void set_data_bytes(uint64_t bytes);  // see Witnesses
   // See ClusterStorage for these two.
   void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from);
   std::optional<storage::Lsn> leaders_archive_hold() const;

@@ -61,7 +61,7 @@ void WritePath::open_gates() {
 // The followers get new records without waiting for the leader's own disk.
 void WritePath::ship() {
   parts_.subscriber_reports.end_turn();  // before records take all room on the links
-  if (!cluster_.leads()) return;
+  if (!parts_.driver.has_begun_leading()) return;
   parts_.driver.ship();
   // Shipping leaves the status as it is.
   if (cluster_.replica().has_ready()) parts_.driver.do_ready();

@@ -48,6 +48,10 @@ std::string redirection_of_unsent(Node& node, const Session& session,
 std::string why_not_sent(const ClusterView& cluster) {
   if (cluster.removed()) return kNoMember.text();
   const NodeId leader = cluster.leader();
+  if (leader != cluster.elected()) {
+    return base::concat("CLUSTERDOWN The cluster has no leader until its witness, node ",
+                        cluster.elected().value(), ", has brought a data node up to date");
+  }
   if (leader == NodeId{0}) {
     return base::concat("CLUSTERDOWN The cluster has no leader",
                         cluster.why_cannot_elect().empty() ? "" : ", and can never elect one: ",
@@ -220,6 +224,8 @@ ForwardedClient::Next ForwardedClient::send_some() {
 }
 
 bool ForwardedClient::may_send(size_t index, uint32_t version) {
+  // It is sent twice, and nothing may come in between.
+  if (index > 0 && (queue[index].needs_last_ids || queue.front().needs_last_ids)) return false;
   if (queue[index].waits_for_copies() &&
       fate_of(cluster_.replica(), last_write_of(session)) == Fate::kOpen) {
     return false;
@@ -393,6 +399,10 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
 }
 
 void ForwardedClient::take_reply(ForwardedCommand& command, std::string_view reply) {
+  if (command.needs_last_ids && reply.starts_with('+')) {
+    command.take_last_ids(reply.substr(1, reply.find('\r') - 1));
+    return send_again(command);
+  }
   if (command.runs_scripts && reply.starts_with("-NOSCRIPT")) writer_.forget_scripts();
   if (command.watch == Watch::kBegins || command.watch == Watch::kRenews) {
     // A renewal that has to be tried again waits for the next tick.

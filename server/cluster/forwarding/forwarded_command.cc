@@ -126,7 +126,10 @@ void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session
   peer::append_words(arguments, forwarded.words);
   if (inner.command.flags & (kBlocking | kWaitsForFollowers)) {
     find_timeout(inner, arguments, forwarded);
-    forwarded.first_leader_only = reads_from_end(command, arguments);
+    if (reads_from_end(command, arguments)) {
+      forwarded.needs_last_ids = node.cluster_status().version >= storage::kLastIdsVersion;
+      forwarded.first_leader_only = !forwarded.needs_last_ids;
+    }
   }
   if (command.flags & kWatches) take_watch(node, session, arguments.subspan(1), forwarded);
 }
@@ -209,6 +212,7 @@ peer::PackedCommand ForwardedCommand::packed(bool oldest, uint32_t version) cons
   if (has_waited && waits_for_key())
     sent.waited_us = static_cast<uint64_t>(sent_us - extras->came_us);
   sent.serial = message_id.serial;
+  sent.returns_last_ids = needs_last_ids;
   sent.words = words;
   return sent;
 }
@@ -242,6 +246,18 @@ void ForwardedCommand::set_timeout(std::string_view text) {
   peer::Words commands = peer::unpack_words(words);
   commands.front()[extras->timeout_index] = text;
   words = peer::pack_words(commands);
+}
+
+void ForwardedCommand::take_last_ids(std::string_view ids) {
+  peer::Words commands = peer::unpack_words(words);
+  const std::vector<std::string_view> told = base::split(ids, " ");
+  auto argument = commands.front().rbegin();
+  for (auto id = told.rbegin(); id != told.rend() && argument != commands.front().rend();
+       ++id, ++argument) {
+    if (*argument == "$") *argument = *id;
+  }
+  words = peer::pack_words(commands);
+  needs_last_ids = false;
 }
 
 bool ForwardedCommand::prepare_arguments() {

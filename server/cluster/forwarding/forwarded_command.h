@@ -75,8 +75,11 @@ struct ForwardedCommand {
   bool sets_users = false;
   bool silent = false;             // CLIENT REPLY: its reply is dropped
   bool inherits_database = false;  // from an EXEC before it, whose outcome is not known yet
-  bool first_leader_only = false;  // never resent, as its meaning would change: XREAD with `$`
-  MessageId message_id;            // of its first message, for Repeat::kByMessageId
+  // XREAD BLOCK with `$`, which would mean something else at a second leader. So the leader first
+  // answers with the IDs, and then gets the command again with these. An older leader cannot: then
+  // the command is never resent.
+  bool needs_last_ids = false, first_leader_only = false;
+  MessageId message_id;  // of its first message, for Repeat::kByMessageId
   std::unique_ptr<Extras> extras;
 
   // --- Progress.
@@ -116,6 +119,8 @@ struct ForwardedCommand {
   // Subtracts the time that it has already waited from its timeout argument.
   void shorten_wait(int64_t now_us);
   void set_timeout(std::string_view text);
+  // `ids` has one for each stream, with a space between.
+  void take_last_ids(std::string_view ids);
   // Lets Extras::before_forwarding correct the words, once. False: they cannot be sent yet.
   bool prepare_arguments();
 };

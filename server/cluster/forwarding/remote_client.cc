@@ -217,6 +217,7 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
   session.settings.rolls_back = settings.rolls_back;
   session.proxy.write_lost_at = command.after_lost_write ? std::optional(begun_at_) : std::nullopt;
   session.proxy.watch_returns_lsn = command.watch_returns_lsn;
+  session.proxy.returns_last_ids = command.returns_last_ids;
   session.publisher.message_id = {command.serial == 0 ? 0 : publisher_, command.serial, 0};
   // Use the version of the newest membership, committed or not. The follower may learn of its
   // commit before a new leader does, and then expects records to name their commands. This node's

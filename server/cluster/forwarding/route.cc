@@ -139,6 +139,9 @@ Route route_of_due_key(Node& node) {
 Route route_of_read(Node& node, Session& session, const Command& command,
                     resp::Arguments arguments) {
   const Cluster& cluster = cluster_of(node);
+  // Of all that can be read, a witness has only scripts and functions.
+  if (node.is_witness() && (!(command.flags & kOfScripts) || has_keys(command)))
+    return Route::kLeader;
   // The only voter has just started. Its reads wait until it leads again, or, with a full disk,
   // until it has applied its log. If damage has taken records that nobody else has, it will never
   // lead, and its reads do not wait.
@@ -161,7 +164,9 @@ Route route_of_read(Node& node, Session& session, const Command& command,
 Route route_of_stream_read(Node& node, Session& session, const Command& command,
                            resp::Arguments arguments) {
   const Route route = route_of_read(node, session, command, arguments);
-  if (route != Route::kLeader || !reads_from_end(command, arguments)) return route;
+  const bool leader_tells_ids = node.cluster_status().version >= storage::kLastIdsVersion;
+  if (route != Route::kLeader || leader_tells_ids || !reads_from_end(command, arguments))
+    return route;
   if (session.forwarding.commands != 0) return Route::kLater;
   const int64_t limit_us = cluster_of(node).election_timeout_us();
   return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kLeader;

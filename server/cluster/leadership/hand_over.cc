@@ -12,6 +12,8 @@ namespace {
 
 // A voter that cannot catch up within moments would only keep writes waiting.
 absl::Status check(const Replica& replica, NodeId to, const HandOver::Excluded& excluded) {
+  if (replica.is_witness(to))
+    return absl::FailedPreconditionError("FAILOVER target is a witness, which cannot lead.");
   const Readiness readiness = excluded.contains(to) ? Readiness::kAway : replica.readiness(to);
   if (readiness == Readiness::kReady) return absl::OkStatus();
   return absl::UnavailableError(readiness == Readiness::kAway

@@ -56,12 +56,15 @@ void LeaderWatch::role_changed() {
 
 // Logs the steps of an election: a line for each change of leader or term.
 void LeaderWatch::log_election() {
-  if (cluster_.leader() == shown_leader_ && cluster_.term() == shown_term_) return;
+  if (cluster_.elected() == shown_leader_ && cluster_.term() == shown_term_) return;
   const uint64_t term = cluster_.term().value();
   std::string line = base::concat("term ", term, ": ");
   switch (cluster_.replica().role()) {
     case Role::kLeader:
-      line += base::concat("leading, log ends at lsn ", log_.last().lsn.value());
+      line += base::concat(cluster_.is_witness()
+                               ? "this witness is the caretaker until a data node has caught up"
+                               : "leading",
+                           ", log ends at lsn ", log_.last().lsn.value());
       break;
     case Role::kPreCandidate:
       line += cluster_.replica().campaigns_early() ? "the leader's connection has ended"
@@ -72,15 +75,17 @@ void LeaderWatch::log_election() {
       line += "campaigning";
       break;
     case Role::kFollower:
-      if (cluster_.leader() == NodeId{0}) {
+      if (cluster_.elected() == NodeId{0}) {
         line += "no leader";
+      } else if (cluster_.is_witness(cluster_.elected())) {
+        line += base::concat("getting the log from the witness, node ", cluster_.elected().value());
       } else {
         line += base::concat("following node ", cluster_.leader().value(), " (",
                              cluster_.leader_address(), ")");
       }
       break;
   }
-  shown_leader_ = cluster_.leader();
+  shown_leader_ = cluster_.elected();
   shown_term_ = cluster_.term();
   host_.log(LogLevel::kInfo, line);
 }
@@ -162,6 +167,8 @@ const replication::Member* LeaderWatch::stand_in() const {
     candidates.push_back(&member);
   }
   if (candidates.size() <= (cluster_.removed() ? 0 : cluster_.voters() / 2)) return nullptr;
+  std::erase_if(candidates, [&](const auto* member) { return cluster_.is_witness(member->id); });
+  if (candidates.empty()) return nullptr;
   return candidates[static_cast<size_t>(now_us / 1'000'000) % candidates.size()];
 }
 

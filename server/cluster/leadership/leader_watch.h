@@ -44,8 +44,10 @@ class LeaderWatch {
   bool has_had_leader() const { return has_had_leader_; }
   // When the leader's last message arrived (monotonic); 0: never.
   int64_t leader_heard_us() const { return sessions_.heard_us(cluster_.leader()); }
-  // Since when there is no leader; 0: there is one.
-  int64_t leader_lost_us() const { return leader_lost_us_; }
+  // Since when there is no leader, or else since when this node could not ask the one it knows.
+  int64_t unreachable_since_us() const {
+    return leader_lost_us_ != 0 ? leader_lost_us_ : outage_watch_.led_us();
+  }
   // Where clients may be served while this node is removed or cut off. Null: it is neither, or no
   // other node would do better.
   const replication::Member* stand_in() const;

@@ -31,6 +31,8 @@ class OutageWatch {
   void look(const Observation& seen);
   // There has been no leader for longer than an election takes.
   bool outage() const { return outage_; }
+  // When a leader that could be asked was last heard of.
+  int64_t led_us() const { return heard_us_; }
 
  private:
   int64_t heard_us_ = 0;

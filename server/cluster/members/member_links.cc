@@ -115,7 +115,7 @@ void MemberLinks::review() {
 
 void MemberLinks::drop_nonmembers() {
   sessions_.close_where(
-      [this](NodeId peer) { return peer != cluster_.leader() && links_.find(peer) == nullptr; });
+      [this](NodeId peer) { return peer != cluster_.elected() && links_.find(peer) == nullptr; });
 }
 
 void MemberLinks::tick() {

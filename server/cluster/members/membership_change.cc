@@ -58,6 +58,8 @@ absl::Status check_remaining(const Replica& replica, const Membership& changed) 
   const size_t voters = changed.voter_count();
   const size_t up = reachable(replica, changed);
   if (voters == 0) return refused("it is the last voter");
+  if (replica.data_voters(changed).empty())
+    return refused("it is the last voter that is not a witness");
   if (up < voters / 2 + 1) {
     return refused(
         "of the ", voters, " voters that would remain only ", up,
@@ -162,6 +164,10 @@ absl::StatusOr<Membership> with_options(const Replica& replica, const Options& w
   if (is_shard && changed.divergence == replication::Divergence::kMerge &&
       present.divergence != changed.divergence) {
     return refused(kShardCannotMerge);
+  }
+  if (changed.divergence == replication::Divergence::kMerge && replica.has_witness() &&
+      present.divergence != changed.divergence) {
+    return refused("a cluster with a witness cannot use divergence merge");
   }
   const size_t voters = changed.voter_count();
   if (changed.write_quorum != present.write_quorum &&

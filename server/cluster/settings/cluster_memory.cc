@@ -34,7 +34,7 @@ MemberMemory smallest_member(const ClusterView& cluster, const PeerFiles& files)
   MemberMemory smallest;
   for (const replication::Member& member : cluster.membership().members) {
     const NodeFiles* told = files.last_of(member.id);
-    if (told == nullptr || told->usable_memory == 0) continue;
+    if (told == nullptr || told->usable_memory == 0 || cluster.is_witness(member.id)) continue;
     if (smallest.usable_bytes == 0 || told->usable_memory < smallest.usable_bytes) {
       smallest = {member.id, told->usable_memory};
     }
@@ -44,10 +44,11 @@ MemberMemory smallest_member(const ClusterView& cluster, const PeerFiles& files)
 
 using MemberFits = absl::InlinedVector<MemberFit, 8>;
 
-// The maxmemory that each member's limit gives in this format version.
+// The maxmemory that each data node's limit gives in this format version.
 MemberFits member_fits(const ClusterView& cluster, const PeerFiles& files, uint32_t version) {
   MemberFits members;
   for (const replication::Member& member : cluster.membership().members) {
+    if (cluster.is_witness(member.id)) continue;
     MemberFit& fit = members.emplace_back(MemberFit{member.voter, std::nullopt});
     if (const NodeFiles* told = files.last_of(member.id)) {
       const uint64_t usable = told->usable_memory;
@@ -55,6 +56,21 @@ MemberFits member_fits(const ClusterView& cluster, const PeerFiles& files, uint3
     }
   }
   return members;
+}
+
+// Of two limits, each of which may be 0 for none.
+uint64_t lower_limit(uint64_t one, uint64_t other) {
+  return one == 0 || other == 0 ? one + other : std::min(one, other);
+}
+
+// 0: no witness has a limit.
+uint64_t memory_of_smallest_witness(const ClusterView& cluster, const PeerFiles& files) {
+  uint64_t smallest = 0;
+  for (const storage::NodeId id : cluster.replica().witnesses()) {
+    if (const NodeFiles* told = files.last_of(id))
+      smallest = lower_limit(smallest, told->usable_memory);
+  }
+  return smallest;
 }
 
 void store_default(Node& node, uint64_t bytes) {
@@ -103,7 +119,7 @@ ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerF
     : node_(node),
       cluster_(cluster),
       files_(files),
-      usable_bytes_(usable_memory(node.options().values())),
+      usable_bytes_(node.is_witness() ? 0 : usable_memory(node.options().values())),
       fitting_bytes_(fitting_maxmemory(usable_bytes_, storage::newest_version())),
       default_bytes_(fitting_bytes_) {}
 
@@ -127,11 +143,13 @@ bool ClusterMemory::tick() {
          node_.shared_options().has_clusters_value("maxmemory");
 }
 
-// The usable memory of the smallest member that has room for the default of maxmemory. 0: no limit.
+// The usable memory of the smallest data node that has room for the default of maxmemory. 0: no
+// limit.
 uint64_t ClusterMemory::memory_for_writes() const {
   if (default_bytes_ == 0) return usable_bytes_;
   uint64_t smallest = 0;
   for (const replication::Member& member : cluster_.membership().members) {
+    if (cluster_.is_witness(member.id)) continue;
     // The default may come from a member that has been down since this node started.
     const NodeFiles* const told = files_.last_of(member.id);
     const uint64_t usable =
@@ -146,15 +164,24 @@ uint64_t ClusterMemory::memory_for_writes() const {
 // Every node applies the leader's long writes, so their limits are the same whoever leads.
 void ClusterMemory::follow_write_limits() {
   const uint64_t usable = memory_for_writes();
-  if (std::exchange(writes_sized_for_, usable) == usable) return;
-  for (const std::string_view name :
-       {"max-bulk-bytes", "max-record-bytes", "request-id-memory", "script-memory-limit"}) {
-    const Option& option = *OptionTable::find(name);
-    const std::string value =
-        usable == 0 ? OptionTable::default_value(option) : default_for_memory(option, usable);
-    node_.options().set_own_default(option, value);
-    if (!node_.options().has_origin(option)) node_.shared_options().set_own_value(option, value);
-  }
+  const uint64_t of_witness = memory_of_smallest_witness(cluster_, files_);
+  const std::pair sizes(usable, of_witness);
+  if (std::exchange(writes_sized_for_, sizes) == sizes) return;
+  size_option("request-id-memory", usable);
+  size_option("script-memory-limit", usable);
+  // A witness holds a record while it writes it, and until its commit. It has no keys, so it can
+  // give these a larger share of its memory.
+  size_option("max-bulk-bytes", lower_limit(usable, 2 * of_witness));
+  size_option("max-record-bytes", lower_limit(usable, 2 * of_witness));
+  size_option("max-uncommitted-bytes", lower_limit(usable_bytes_, 4 * of_witness));
+}
+
+void ClusterMemory::size_option(std::string_view name, uint64_t usable_bytes) {
+  const Option& option = *OptionTable::find(name);
+  const std::string value = usable_bytes == 0 ? OptionTable::default_value(option)
+                                              : default_for_memory(option, usable_bytes);
+  node_.options().set_own_default(option, value);
+  if (!node_.options().has_origin(option)) node_.shared_options().set_own_value(option, value);
 }
 
 uint64_t ClusterMemory::agree() {

@@ -1,4 +1,4 @@
-// The default of maxmemory, from the memory-limits of all members. Every node holds all data, so
+// The default of maxmemory, from the memory-limits of all data nodes. Each holds all data, so
 // it rises only when all have room for it. It falls only when a majority of the voters asks for it,
 // so one node's mistake costs no keys. The leader keeps it in the log. Belongs to the loop.
 #pragma once
@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
+#include <utility>
 
 #include "server/cluster/settings/peer_files.h"
 #include "server/cluster/view/cluster_view.h"
@@ -46,14 +48,16 @@ class ClusterMemory {
   void warn_if_exceeded();
   [[nodiscard]] uint64_t memory_for_writes() const;
   void follow_write_limits();
+  void size_option(std::string_view name, uint64_t usable_bytes);
 
   Node& node_;
   const ClusterView& cluster_;
   const PeerFiles& files_;
-  const uint64_t usable_bytes_;   // of this node
+  const uint64_t usable_bytes_;   // of this node, for keys; 0: no limit
   const uint64_t fitting_bytes_;  // the largest maxmemory that they bear
   uint64_t default_bytes_;        // 0: no limit
-  uint64_t writes_sized_for_ = usable_bytes_;
+  // The usable memory of a data node and of a witness.
+  std::pair<uint64_t, uint64_t> writes_sized_for_{usable_bytes_, 0};
   bool warned_ = false;
 };
 

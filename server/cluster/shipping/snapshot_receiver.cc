@@ -47,7 +47,7 @@ struct SnapshotReceiver::Transfer {
   bool abandoned = false;
 
   absl::Status open(storage::FileSystem& files);
-  void make_keyspace(const storage::AccessClock& clock);
+  void make_keyspace(const storage::AccessClock& clock, bool for_witness);
   absl::Status load_some();
 };
 
@@ -58,10 +58,11 @@ absl::Status SnapshotReceiver::Transfer::open(storage::FileSystem& files) {
   return absl::OkStatus();
 }
 
-void SnapshotReceiver::Transfer::make_keyspace(const storage::AccessClock& clock) {
+void SnapshotReceiver::Transfer::make_keyspace(const storage::AccessClock& clock,
+                                               bool for_witness) {
   keyspace = std::make_unique<storage::Keyspace>(reader->info().hash_seed);
   keyspace->access_clock() = clock;
-  loader = std::make_unique<storage::SnapshotLoader>(*keyspace, *reader);
+  loader = std::make_unique<storage::SnapshotLoader>(*keyspace, *reader, for_witness);
 }
 
 absl::Status SnapshotReceiver::Transfer::load_some() {
@@ -78,11 +79,12 @@ absl::Status SnapshotReceiver::Transfer::load_some() {
 }
 
 SnapshotReceiver::SnapshotReceiver(Host& host, const storage::Identity& identity,
-                                   std::string directory, Events events)
+                                   std::string directory, Events events, bool at_witness)
     : host_(host),
       identity_(identity),
       directory_(std::move(directory)),
-      events_(std::move(events)) {}
+      events_(std::move(events)),
+      at_witness_(at_witness) {}
 
 SnapshotReceiver::~SnapshotReceiver() { abandon(); }
 
@@ -207,10 +209,10 @@ void SnapshotReceiver::load() {
   CHECK(verified());
   stage_ = Stage::kLoading;
   run_on_lane(
-      [&host = host_, clock = events_.access_clock()](Transfer& transfer) {
+      [&host = host_, clock = events_.access_clock(), witness = at_witness_](Transfer& transfer) {
         // The allocator may take new pages while it still has those of the old keys.
         host.release_free_memory(/*may_wait=*/true);
-        transfer.make_keyspace(clock);
+        transfer.make_keyspace(clock, witness);
         return absl::OkStatus();
       },
       [this] { load_on(); });

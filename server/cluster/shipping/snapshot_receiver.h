@@ -42,7 +42,7 @@ class SnapshotReceiver {
 
   // `identity`: of the cluster whose snapshots are taken. `host` outlives the receiver.
   SnapshotReceiver(Host& host, const storage::Identity& identity, std::string directory,
-                   Events events);
+                   Events events, bool at_witness = false);
   ~SnapshotReceiver();
   SnapshotReceiver(const SnapshotReceiver&) = delete;
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
@@ -60,6 +60,8 @@ class SnapshotReceiver {
   void skip_load();
 
   // Of the transfer under way.
+  bool lacks_chunks() const { return stage_ == Stage::kReceiving && received_ < total_bytes_; }
+  storage::Term term() const { return term_; }
   storage::Position cut() const { return cut_; }
   bool keyspace_only() const { return keyspace_only_; }
   uint64_t total_bytes() const { return total_bytes_; }
@@ -88,6 +90,7 @@ class SnapshotReceiver {
   const storage::Identity identity_;
   const std::string directory_;
   const Events events_;
+  const bool at_witness_;  // see SnapshotLoader
 
   Stage stage_ = Stage::kNone;
   storage::Term term_{0};

@@ -75,6 +75,7 @@ void SnapshotSender::tick() {
 void SnapshotSender::read_on() {
   const uint64_t end = std::min(source_.bytes, acknowledged_ + kWindowBytes);
   if (busy_ || finished_ || sent_ >= end) return;
+  if (sent_ > acknowledged_ && events_.must_give_way && events_.must_give_way()) return;
   busy_ = true;
   reading_->offset = sent_;
   reading_->bytes.resize(std::min(kReadBytes, end - sent_));

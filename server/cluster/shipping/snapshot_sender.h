@@ -34,6 +34,8 @@ class SnapshotSender {
     // The follower has verified and loaded all of it (OK), or why that will not be: nothing more is
     // sent. kNotFound: the file is gone; kAborted: the follower could not.
     std::function<void(const absl::Status& status)> finished;
+    // If set and true, further chunks wait for the next acknowledgement.
+    std::function<bool()> must_give_way = nullptr;
   };
 
   // `term`: in which this node leads. `host` outlives the sender.

@@ -47,7 +47,10 @@ SnapshotTransfer::~SnapshotTransfer() = default;
 void SnapshotTransfer::serve() {
   using State = replication::Progress::State;
   for (const auto& [follower, progress] : cluster_.replica().progress()) {
-    if (progress.state == State::kSnapshot) orders_.try_emplace(follower);
+    if (progress.state == State::kSnapshot) {
+      // A witness has fallen behind the log while it waited for a snapshot to store.
+      if (Order& order = orders_[follower]; is_fetch(follower, order)) order = {};
+    }
     const bool is_new = progress.state != State::kProbe && counted_.insert(follower).second;
     if (is_new && progress.state == State::kReplicate) ++statistics_.partial_syncs;
   }
@@ -104,7 +107,7 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   const bool useful =
       snapshot != nullptr && snapshot->lsn.next() >= oldest && snapshot->lsn >= order.at_least;
   if (!useful) {
-    if (!persistence_.snapshot_in_progress()) {
+    if (persistence_.takes_snapshots() && !persistence_.snapshot_in_progress()) {
       // It fails only while another one is in progress: the next tick looks again.
       persistence_.start_snapshot().IgnoreError();
     }
@@ -123,13 +126,21 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   events.finished = [this, follower = follower](const absl::Status& status) {
     finished(follower, status);
   };
+  if (is_fetch(follower, order)) {
+    // The records share the link with these chunks, and their commit may need the witness.
+    events.must_give_way = [this, follower = follower] {
+      const PeerLink* const link = cluster_.ready_link(follower);
+      return link != nullptr && link->queued_bytes() >= SnapshotSender::kChunkBytes;
+    };
+  } else {
+    ++statistics_.full_syncs;
+  }
   host_.log(LogLevel::kInfo,
             base::concat("sending node ", follower.value(), " the snapshot at lsn ",
                          snapshot->lsn.value(), ", ", snapshot->bytes, " bytes"));
   order.sender = std::make_unique<SnapshotSender>(host_, std::move(source), cluster_.term(),
                                                   order.keyspace_only, std::move(events));
   order.pin = persistence_.pin(*snapshot);
-  ++statistics_.full_syncs;
   if (!order.keyspace_only) {
     ++statistics_.failed_partial_syncs;
     const auto transfer_us = static_cast<int64_t>(snapshot->bytes / kSlowTransferBytesPerUs);
@@ -179,37 +190,44 @@ void SnapshotTransfer::handle(NodeId from, const peer::SnapshotAck& ack) {
 }
 
 void SnapshotTransfer::handle(NodeId from, const peer::SnapshotWanted& wanted) {
-  if (!cluster_.leads() || orders_.contains(from)) return;
-  Order& order = orders_[from];
-  order.keyspace_only = true;
-  order.at_least = wanted.at_least;
+  if (!cluster_.leads()) return;
+  const auto [row, is_new] = orders_.try_emplace(from);
+  if (is_new) row->second.keyspace_only = true;
+  // A witness that is short of room asks for less.
+  if (is_new || is_fetch(from, row->second)) row->second.at_least = wanted.at_least;
 }
 
 std::string_view SnapshotTransfer::sending_state(NodeId follower) const {
   const auto order = orders_.find(follower);
-  if (order == orders_.end()) return {};
+  if (order == orders_.end() || is_fetch(follower, order->second)) return {};
   return order->second.sender == nullptr ? "wait_bgsave" : "send_bulk";
+}
+
+bool SnapshotTransfer::witness_waits() const {
+  return std::ranges::any_of(orders_, [this](const auto& row) {
+    return is_fetch(row.first, row.second) && row.second.sender == nullptr;
+  });
 }
 
 // --- Following.
 
 void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
   statistics_.replication_input_bytes += chunk.bytes.size();
-  // Only from the current leader: it alone knows what is committed.
-  if (from != cluster_.leader() || chunk.term != cluster_.term() || cluster_.leads()) return;
+  // Only from the current leader or caretaker: it alone knows what is committed.
+  if (from != cluster_.elected() || chunk.term != cluster_.term() || cluster_.leads()) return;
   // Once the keys are dropped, finish this snapshot: another might never arrive in full. Ignored
   // chunks are not acknowledged, so their sender repeats them.
   if (dropped_ && !receiver_->is_of_this_transfer(chunk)) return;
   if (receiver_ == nullptr) {
     const Lsn here = std::min(log_.applied().lsn, log_.last().lsn);
-    if (chunk.keyspace_only ? wanted_ == Lsn{0} : chunk.cut.lsn <= here) {
+    if (chunk.keyspace_only ? wanted() == Lsn{0} : chunk.cut.lsn <= here) {
       // This node has all of it already: to install it would undo newer changes.
       cluster_.send_to(from, peer::SnapshotAck{chunk.term, chunk.cut, chunk.total_bytes, false});
       return;
     }
     SnapshotReceiver::Events events;
     events.acknowledge = [this](const peer::SnapshotAck& ack) {
-      cluster_.send_to(cluster_.leader(), ack);
+      cluster_.send_to(cluster_.elected(), ack);
     };
     events.installed = [this](std::unique_ptr<storage::Keyspace>&& keyspace,
                               const storage::SnapshotInfo& info, const std::string& path,
@@ -220,7 +238,7 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
     events.take_spare = [this] { return persistence_.take_spare(); };
     events.access_clock = [this] { return keys_.keyspace().access_clock(); };
     receiver_ = std::make_unique<SnapshotReceiver>(host_, cluster_.identity(), options_.data_dir,
-                                                   std::move(events));
+                                                   std::move(events), options_.witness);
     host_.log(LogLevel::kInfo,
               base::concat("receiving the snapshot at lsn ", chunk.cut.lsn.value(), " from node ",
                            from.value(), ", ", chunk.total_bytes, " bytes"));
@@ -246,12 +264,15 @@ void SnapshotTransfer::receive_failed(const absl::Status& status) {
   }
   host_.log(LogLevel::kWarning,
             base::concat("a snapshot could not be received: ", status.message()));
+  if (fetches()) persistence_.fetch_failed(status);
   over_ = true;
 }
 
 bool SnapshotTransfer::received_replaces_keyspace() const {
   const Lsn cut = receiver_->cut().lsn;
-  if (!receiver_->keyspace_only()) return cut > log_.applied().lsn;
+  // A witness gets to the cut by its own log, if that has it.
+  if (options_.witness && cluster_.replica().log().contains(receiver_->cut())) return false;
+  if (!repairs()) return cut > log_.applied().lsn;
   // The log goes on from the snapshot's cut: the records after it have to be in memory, and the
   // cut has to be committed.
   return cut >= log_.recent().base().lsn && cut <= log_.commit().lsn && cut >= wanted_;
@@ -260,6 +281,7 @@ bool SnapshotTransfer::received_replaces_keyspace() const {
 void SnapshotTransfer::make_room_and_load() {
   if (!dropped_) {
     if (!received_replaces_keyspace()) return receiver_->skip_load();
+    if (cluster_.replica().role() != replication::Role::kFollower) return;  // a witness campaigns
     // Wait while this node publishes its own snapshot. That may restart the log, and so change
     // received_replaces_keyspace().
     if (!persistence_.restart_snapshot_later()) return;
@@ -293,7 +315,7 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
                                  uint64_t bytes) {
   over_ = true;
   const Lsn cut = info.position.lsn;
-  const bool keyspace_only = receiver_->keyspace_only();
+  const bool keyspace_only = repairs();
   const bool loaded = keyspace != nullptr;
   CHECK(loaded == dropped_) << "the keys are dropped exactly if a snapshot is loaded";
   dropped_ = false;
@@ -306,7 +328,12 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
     }
     wanted_ = Lsn{0};
   } else if (!loaded && cut <= log_.last().lsn) {
-    return persistence_.snapshot_refused(path);
+    const PublishedSnapshot* const stored = persistence_.newest_snapshot();
+    if (!options_.witness || (stored != nullptr && cut < stored->lsn))
+      return persistence_.snapshot_refused(path);
+    host_.log(LogLevel::kInfo, base::concat("stored the snapshot at lsn ", cut.value(), ": ",
+                                            info.client_keys(), " keys, ", bytes, " bytes"));
+    return persistence_.snapshot_installed({path, cut, info.wall_ms, bytes});
   }
   host_.log(LogLevel::kInfo, base::concat("installed the snapshot at lsn ", cut.value(), ": ",
                                           info.client_keys(), " keys"));
@@ -317,6 +344,11 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
 void SnapshotTransfer::want_keyspace(Lsn at_least) {
   wanted_ = at_least;
   asked_us_ = clock_.monotonic_us() - kAskIntervalUs;
+}
+
+Lsn SnapshotTransfer::wanted() const {
+  if (options_.witness) return persistence_.snapshot_to_fetch();
+  return wanted_ == Lsn{0} ? wanted_ : std::max(wanted_, log_.recent().base().lsn);
 }
 
 size_t SnapshotTransfer::wanted_record_bytes() const {
@@ -335,15 +367,19 @@ void SnapshotTransfer::tick() {
   const int64_t now_us = clock_.monotonic_us();
   // The leader is gone, or has stopped sending. The next transfer begins from the start.
   constexpr int64_t kSilenceUs = 10'000'000;
-  if (receiver_ != nullptr && !dropped_ && (cluster_.leads() || now_us - heard_us_ > kSilenceUs)) {
-    receiver_ = nullptr;
+  if (receiver_ != nullptr && !dropped_) {
+    const bool is_cut_short = receiver_->lacks_chunks() && receiver_->term() < cluster_.term();
+    // A witness stores a whole file whoever leads: it is of a committed record.
+    const bool is_silent =
+        now_us - heard_us_ > kSilenceUs && (!options_.witness || receiver_->lacks_chunks());
+    if (cluster_.leads() || is_cut_short || is_silent) receiver_ = nullptr;
   }
   if (receiver_ != nullptr && receiver_->verified()) make_room_and_load();
-  if (wanted_ == Lsn{0} || receiver_ != nullptr || now_us - asked_us_ < kAskIntervalUs) return;
+  if (wanted() == Lsn{0} || receiver_ != nullptr || now_us - asked_us_ < kAskIntervalUs) return;
   PeerLink* link = cluster_.ready_link(cluster_.leader());
   if (link == nullptr) return;
   asked_us_ = now_us;
-  link->send(peer::SnapshotWanted{std::max(wanted_, log_.recent().base().lsn)});
+  link->send(peer::SnapshotWanted{wanted()});
 }
 
 SnapshotTransfer::Progress SnapshotTransfer::received() const {

@@ -1,6 +1,7 @@
 // Sends and receives snapshots: a leader sends its newest one to followers whose log ends before
 // the leader's begins, and to one whose keyspace differs; a follower receives, makes it durable,
-// frees its own keys and loads those of the snapshot. Belongs to the loop.
+// frees its own keys and loads those of the snapshot. A witness also fetches one whenever a
+// snapshot is due there, and only stores it. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -62,7 +63,11 @@ class SnapshotTransfer {
   // Our keyspace differs: asks the leader for another one, every second until it comes.
   void want_keyspace(storage::Lsn at_least);
   void tick();
-  bool receiving() const { return receiver_ != nullptr; }
+  // Not true of a snapshot that a witness has asked for: it lacks nothing meanwhile.
+  bool receiving() const { return receiver_ != nullptr && (dropped_ || !fetches()); }
+  // True while this node must not campaign. A transfer that lacks chunks does not count: only a
+  // node's pre-vote tells a witness with a newer log that it has to step in.
+  bool installs() const { return dropped_ || (receiving() && !receiver_->lacks_chunks()); }
   // True from when the keys are dropped to make room for a snapshot until that is installed. Only
   // the system database is left, as of the applied record. So the node must not read keys, apply
   // records, take snapshots or lead. Nothing but the end of the process stops the install.
@@ -86,6 +91,8 @@ class SnapshotTransfer {
   Progress received() const;
   // In Redis' words: wait_bgsave while the snapshot is taken, then send_bulk. Empty: none is due.
   std::string_view sending_state(storage::NodeId follower) const;
+  // A witness has asked for a snapshot that is not there yet.
+  bool witness_waits() const;
   // To whom something is being sent, or will be.
   std::set<storage::NodeId> receivers() const;
 
@@ -105,6 +112,15 @@ class SnapshotTransfer {
   void finished(storage::NodeId follower, const absl::Status& status);
   void receive_failed(const absl::Status& status);
   bool received_replaces_keyspace() const;
+  // The receiver has a snapshot that this node has asked for: as a witness, or to replace a
+  // keyspace that differs.
+  bool fetches() const { return options_.witness && receiver_->keyspace_only(); }
+  bool repairs() const { return !options_.witness && receiver_->keyspace_only(); }
+  // The lowest cut to ask for; 0: none.
+  storage::Lsn wanted() const;
+  bool is_fetch(storage::NodeId follower, const Order& order) const {
+    return order.keyspace_only && cluster_.is_witness(follower);
+  }
   void make_room_and_load();
   void drop_keyspace();
   void installed(std::unique_ptr<storage::Keyspace>&& keyspace, const storage::SnapshotInfo& info,

@@ -7,6 +7,7 @@ ClusterStatus ClusterView::status() const {
   return {.started = true,
           .removed = removed_,
           .only_voter = only_voter(),
+          .has_witness = replica_->has_witness(),
           .voters = voters_,
           .members = membership().members.size(),
           .write_quorum = membership().write_quorum,
@@ -23,7 +24,7 @@ ClusterStatus ClusterView::status() const {
 std::string_view ClusterView::role_text() const {
   if (!started()) return "starting";
   if (removed_) return "removed";
-  if (replica_->leading()) return "leader";
+  if (replica_->leading()) return is_witness() ? "caretaker" : "leader";
   if (!replica_->is_voter()) return "learner";
   return replica_->role() == replication::Role::kFollower ? "follower" : "candidate";
 }

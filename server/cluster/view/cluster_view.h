@@ -29,7 +29,15 @@ class ClusterView {
   bool started() const { return replica_ != nullptr; }
   // True if this node is the leader, has applied its whole log, and may accept writes.
   bool leads() const { return log_.leading(); }
-  storage::NodeId leader() const { return started() ? replica_->leader() : storage::kNobody; }
+  // The node that executes writes; 0: none is known, or a witness was elected.
+  storage::NodeId leader() const { return is_witness(elected()) ? storage::kNobody : elected(); }
+  // The node that sends the log: the leader, or a caretaker. That is a witness which was elected,
+  // and only brings a data node up to date.
+  storage::NodeId elected() const { return started() ? replica_->leader() : storage::kNobody; }
+  bool is_caretaker() const { return is_witness() && replica_->leading(); }
+  // False until started().
+  bool is_witness(storage::NodeId node) const { return started() && replica_->is_witness(node); }
+  bool is_witness() const { return is_witness(identity_.node); }
   std::string leader_address() const;  // host:port; empty: no leader known
   // True if this node leads but does not know the cluster time yet, because the clocks reported so
   // far disagree. Commands that need the time cannot run until more voters have answered.

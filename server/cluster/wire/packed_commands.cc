@@ -33,8 +33,9 @@ enum CommandBit : uint64_t {
   kAfterLostWrite = 1 << 12,
   kOwnQuorum = 1 << 13,
   kWatchReturnsLsn = 1 << 14,
+  kReturnsLastIds = 1 << 15,
   kOptionalFields = kHasSerial | kHasWaited | kHasDescription | kHasScript | kHasAttachment,
-  kAllCommandBits = (1 << 15) - 1,
+  kAllCommandBits = (1 << 16) - 1,
 };
 enum ClientBit : uint64_t {
   kIsMonitored = 1 << 0,
@@ -68,6 +69,7 @@ uint64_t bit_if(bool set, uint64_t bit) { return set ? bit : 0; }
   command.records_reply = (bits & kRecordsReply) != 0;
   command.after_lost_write = (bits & kAfterLostWrite) != 0;
   command.watch_returns_lsn = (bits & kWatchReturnsLsn) != 0;
+  command.returns_last_ids = (bits & kReturnsLastIds) != 0;
   command.counted = (bits & kWasCounted) != 0;
   command.reports_keys = (bits & kReportsKeys) != 0;
   command.serial = command.waited_us = 0;
@@ -219,7 +221,8 @@ void append_command(const PackedCommand& command, std::string& out) {
       bit_if(!command.script.empty(), kHasScript) | bit_if(command.reports_keys, kReportsKeys) |
       bit_if(!command.attachment.empty(), kHasAttachment) |
       bit_if(command.after_lost_write, kAfterLostWrite) | bit_if(settings.own_quorum, kOwnQuorum) |
-      bit_if(command.watch_returns_lsn, kWatchReturnsLsn);
+      bit_if(command.watch_returns_lsn, kWatchReturnsLsn) |
+      bit_if(command.returns_last_ids, kReturnsLastIds);
   char head[4 * storage::kMaxVarintBytes];
   char* end = store_varint(head, bits);
   end = store_varint(end, settings.database);

@@ -49,6 +49,7 @@ struct PackedCommand {
   bool records_reply = false;
   bool after_lost_write = false;   // the client's last write before this stream is, or may be, lost
   bool watch_returns_lsn = false;  // WATCH is to answer with an lsn; since kWatchLsnVersion
+  bool returns_last_ids = false;   // see ForwardedCommand::needs_last_ids
   bool counted = false, reports_keys = false;  // see CallReport::command_begins
   uint64_t waited_us = 0;
   uint64_t serial = 0;           // MessageId::serial; 0: its messages have no id

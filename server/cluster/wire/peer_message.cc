@@ -131,6 +131,8 @@ Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
   }
   if (fields.left() > 0) standing.declared = fields.number<uint64_t>("declared members");
   if (fields.left() > 0) standing.archives_from = fields.named<Lsn>("archives from");
+  if (fields.left() > 0) standing.witness = fields.flag("witness");
+  if (fields.left() > 0) standing.data_bytes = fields.number<uint64_t>("data bytes");
   return standing;
 }
 

@@ -108,6 +108,9 @@ struct Standing {
   uint64_t declared = 0;         // likewise, and not sent if 0; see declared_members.h
   static constexpr uint32_t kArchivesFromSince = 16;
   storage::Lsn archives_from{0};  // the oldest record that the sender could upload; not sent if 0
+  static constexpr uint32_t kWitnessSince = 16;
+  bool witness = false;     // not sent if false, unless data_bytes is
+  uint64_t data_bytes = 0;  // for witnesses: the sender's snapshot would be shorter; not sent if 0
   bool operator==(const Standing&) const = default;
 };
 

@@ -179,11 +179,14 @@ struct Encode {
   }
   std::string operator()(const Sync& sync) const { return encode_fields(kSync, sync.through); }
   std::string operator()(const Standing& standing) const {
-    const bool archives = standing.archives_from != storage::Lsn{0};
+    const bool has_size = standing.data_bytes != 0;
+    const bool has_role = has_size || standing.witness;
+    const bool archives = has_role || standing.archives_from != storage::Lsn{0};
     const bool declares = archives || standing.declared != 0;
     const bool has_more = declares || standing.snapshot != Standing::Snapshot::kNone ||
                           standing.archive_hold != storage::Lsn{0};
-    FieldWriter out(kStanding, (has_more ? 7 + declares + archives : 4) + standing.silent.size());
+    FieldWriter out(kStanding, (has_more ? 7 + declares + archives + has_role + has_size : 4) +
+                                   standing.silent.size());
     out.number(standing.priority)
         .number(standing.chosen_term.value())
         .number(standing.silent.size());
@@ -196,6 +199,8 @@ struct Encode {
     }
     if (declares) out.number(standing.declared);
     if (archives) out.number(standing.archives_from.value());
+    if (has_role) out.flag(standing.witness);
+    if (has_size) out.number(standing.data_bytes);
     return out.take();
   }
   std::string operator()(const Leaderless& report) const {

@@ -163,7 +163,10 @@ void hello_command(CommandContext& context) {
   reply_field(reply, "proto", static_cast<int64_t>(session.protocol));
   reply_field(reply, "id", static_cast<int64_t>(session.id));
   reply_field(reply, "mode", context.node.appears_as_redis_cluster() ? "cluster" : "standalone");
-  reply_field(reply, "role", context.node.appears_as_replica() ? "replica" : "master");
+  reply_field(reply, "role",
+              context.node.is_witness()           ? "witness"
+              : context.node.appears_as_replica() ? "replica"
+                                                  : "master");
   reply.bulk("modules");
   module_list_command(context);
   if (zone.empty()) return;

@@ -149,8 +149,7 @@ void copy_command(CommandContext& context) {
                  .other_key = to};
   // The effect then names the type, so that a replica is sent something other than COPY.
   if (!storage::type_row(*type).redis_can_copy &&
-      node.region_status().version_of_all(node.cluster_status().version) >=
-          storage::kLargeFiltersVersion)
+      node.version_of_all() >= storage::kLargeFiltersVersion)
     copy.type = *type;
   node.keys().change(copy);
   node.keys().notify('n', "new", to, options.database);

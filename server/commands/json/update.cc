@@ -7,11 +7,9 @@
 namespace kvorum::server::documents {
 
 json::EditRules edit_rules(const CommandContext& context) {
-  const uint32_t version =
-      context.node.region_status().version_of_all(context.node.cluster_status().version);
   // A short document is made anew for each change anyway.
   return {.whole_bytes = storage::kMaxInlineValueBytes,
-          .only_simple = version < storage::kDocumentEditsVersion};
+          .only_simple = context.node.version_of_all() < storage::kDocumentEditsVersion};
 }
 
 void store_edits(CommandContext& context, std::string_view key, const storage::Entry* entry,

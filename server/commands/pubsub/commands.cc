@@ -46,7 +46,17 @@ void finish_change(CommandContext& context) {
   if (!context.reply.has_room(0)) context.session.close_when_sent();
 }
 
+bool is_of_keyspace_events(std::string_view name) {
+  return name.starts_with("__keyspace") || name.starts_with("__keyevent") ||
+         name.starts_with("__key*") || name.starts_with("__subkey");
+}
+
 void subscribe(CommandContext& context, Subscription kind) {
+  // A node makes those events from its own keys.
+  if (context.node.is_witness() &&
+      std::ranges::any_of(context.arguments.subspan(1), is_of_keyspace_events)) {
+    return context.reply.error(kWitnessHasNoKeys);
+  }
   base::LongLoop loop;
   for (const std::string_view name : context.arguments.subspan(1)) {
     loop.step_over(name.size());

@@ -212,6 +212,12 @@ bool read_stream_request(CommandContext& context, bool grouped, StreamReadReques
 
 void wait_for_entries(CommandContext& context, const StreamReadRequest& request) {
   if (request.timeout_ms < 0) return context.reply.null_array();
+  if (context.session.proxy.returns_last_ids) {
+    std::string ids;
+    for (const StreamId id : request.after)
+      ids += base::concat(ids.empty() ? "" : " ", stream_id_text(id));
+    return context.reply.simple_string(ids);
+  }
   const int64_t now_us = context.node.clock().monotonic_us();
   const bool ends = request.timeout_ms != 0 && request.timeout_ms < (INT64_MAX - now_us) / 1000;
   std::unique_ptr<Blocked> wait =

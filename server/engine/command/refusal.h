@@ -66,6 +66,10 @@ struct FixedRefusal {
   std::string_view reason = {};
 };
 
+// For what a witness cannot forward: it would need the keys at the client's own node.
+inline constexpr std::string_view kWitnessHasNoKeys =
+    "ERR this node is a witness, and has no keys in memory: use a data node for this";
+
 // `error` begins with its code. Empty: no refusal.
 inline Refusal other_refusal(std::string_view error) { return {.reason = std::string(error)}; }
 

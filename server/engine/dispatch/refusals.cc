@@ -141,6 +141,9 @@ constexpr RefusalRule kRefusals[] = {
      {},
      [](const Attempt& a) { return a.node.cluster_interface().why_not_started(); }},
 
+    {[](const Attempt& a) { return a.is(kCopiesAllData) && a.options().witness; },
+     {.reason = kWitnessHasNoKeys}},
+
     // Most clients of Redis Cluster look for another node only after -MOVED.
     {[](const Attempt& a) { return a.cluster().removed && !redirection_of(a).empty(); },
      {},
@@ -236,9 +239,8 @@ std::string needs_version(Node& node, std::string_view what, uint32_t version) {
 }
 
 std::string version_refusal(Node& node, std::string_view what, uint32_t version) {
-  const uint32_t own = node.cluster_status().version;
-  if (node.region_status().version_of_all(own) >= version) return {};
-  if (own < version) return needs_version(node, what, version);
+  if (node.version_of_all() >= version) return {};
+  if (node.cluster_status().version < version) return needs_version(node, what, version);
   return base::concat(what, " needs version ", version,
                       " in every region: upgrade the others, and let them reach the primary");
 }
@@ -246,7 +248,7 @@ std::string version_refusal(Node& node, std::string_view what, uint32_t version)
 std::string type_refusal(Node& node, storage::ValueType type) {
   const storage::TypeRow& row = type_row(type);
   // Asked first, so that an accepted write builds no text.
-  if (node.region_status().version_of_all(node.cluster_status().version) >= row.version) return {};
+  if (node.version_of_all() >= row.version) return {};
   return version_refusal(node, base::concat("ERR storing ", row.plural), row.version);
 }
 

@@ -5,27 +5,30 @@
 #include "server/engine/access/logins.h"
 #include "storage/disk/sized_bytes.h"
 #include "storage/keyspace/hash_slot.h"
+#include "storage/keyspace/witness_keys.h"
 
 namespace kvorum::server {
 
 namespace {
 
-constexpr std::string_view kOfDefaultUser = "request:", kOfNamedUser = "request ";
+using storage::kRequestOfDefaultUser;
+using storage::kRequestOfNamedUser;
+
 constexpr uint8_t kSlotFollows = 0x80;  // in the byte of the protocol
 
 }  // namespace
 
 std::string encode(const RequestKey& key) {
   return key.user == kDefaultUser
-             ? base::concat(kOfDefaultUser, key.id)
-             : base::concat(kOfNamedUser, key.user, " ", key.user_id, " ", key.id);
+             ? base::concat(kRequestOfDefaultUser, key.id)
+             : base::concat(kRequestOfNamedUser, key.user, " ", key.user_id, " ", key.id);
 }
 
 std::optional<RequestKey> decode_request_key(std::string_view key) {
-  if (key.starts_with(kOfDefaultUser))
-    return RequestKey{kDefaultUser, 0, key.substr(kOfDefaultUser.size())};
-  if (!key.starts_with(kOfNamedUser)) return std::nullopt;
-  key.remove_prefix(kOfNamedUser.size());
+  if (key.starts_with(kRequestOfDefaultUser))
+    return RequestKey{kDefaultUser, 0, key.substr(kRequestOfDefaultUser.size())};
+  if (!key.starts_with(kRequestOfNamedUser)) return std::nullopt;
+  key.remove_prefix(kRequestOfNamedUser.size());
   const size_t first_blank = key.find(' '), second_blank = key.find(' ', first_blank + 1);
   if (second_blank == std::string_view::npos) return std::nullopt;
   const auto user_id =

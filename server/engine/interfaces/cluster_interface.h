@@ -33,6 +33,7 @@ struct ClusterStatus {
   bool started = false;     // the log is loaded, and the node takes part in the cluster
   bool removed = false;     // not a member any more, as far as this node knows
   bool only_voter = false;  // no other node can lead or commit anything
+  bool has_witness = false;
   size_t voters = 0;
   size_t members = 0;                          // learners too
   replication::WriteQuorum write_quorum = {};  // the membership's

@@ -5,6 +5,7 @@
 #include "server/engine/options/options_key.h"
 #include "server/engine/session/transactions.h"
 #include "storage/keyspace/users_key.h"
+#include "storage/keyspace/witness_keys.h"
 #include "storage/shards/shard_map.h"
 
 namespace kvorum::server {
@@ -12,11 +13,28 @@ namespace kvorum::server {
 using storage::Effect;
 using storage::Position;
 
+namespace {
+
+void note_changes_at_witness(const storage::RecordView& record, Transactions& transactions) {
+  std::string_view payload = record.payload;
+  Effect effect;
+  for (base::LongLoop loop; !payload.empty(); loop.step()) {
+    CHECK(storage::decode_effect(payload, effect));
+    transactions.touch_without_keys(effect, record.header.lsn);
+  }
+}
+
+}  // namespace
+
 void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit,
                           storage::Keyspace& keyspace, storage::Inverse& inverse) {
   const storage::RecordHeader& header = record.header;
   if (header.source.stream != 0 || !storage::output_of(record).messages.empty()) {
     events_.command_applied(record);
+  }
+  if (at_witness_) {
+    if (transactions_.any_watch()) note_changes_at_witness(record, transactions_);
+    return storage::apply_at_witness(keyspace, record.payload, header.stamp);
   }
   if (tell_records_) events_.applying_record(record);
   const bool committed = header.lsn <= commit;

@@ -45,8 +45,9 @@ class RecordApplier {
   };
 
   // `transactions` learns which watched keys the records change.
-  RecordApplier(Events events, Transactions& transactions)
-      : events_(std::move(events)), transactions_(transactions) {}
+  // A witness applies only what witness_keys.h names, and reports no effects.
+  RecordApplier(Events events, Transactions& transactions, bool at_witness = false)
+      : events_(std::move(events)), transactions_(transactions), at_witness_(at_witness) {}
 
   void tell_effects(bool tell) { tell_effects_ = tell; }
   void tell_option_changes(bool tell) { tell_option_changes_ = tell; }
@@ -65,6 +66,7 @@ class RecordApplier {
  private:
   const Events events_;
   Transactions& transactions_;
+  const bool at_witness_;
   bool tell_option_changes_ = false;
   bool tell_effects_ = false, tell_records_ = false;
   storage::Lsn told_effects_{0};  // effects up to this record are not announced again

@@ -260,6 +260,18 @@ void RecordLog::accept(std::span<const RecordView> records) {
   builder_.observe(last_hlc_);
 }
 
+void RecordLog::accept_own_noop(storage::Term term, uint64_t now_ms) {
+  builder_.begin(node_, now_ms);
+  storage::RecordHeader header{last_.lsn.next(), term, builder_.stamp(), RecordKind::kNoop};
+  builder_.finish(disk_.identity().incarnation, header, nullptr);
+  std::string_view bytes = builder_.bytes();
+  RecordView record;
+  CHECK(storage::decode_record(disk_.identity().incarnation, bytes, record) ==
+        storage::RecordError::kNone);
+  accept({&record, 1});
+  builder_.clear();
+}
+
 Hlc RecordLog::hlc_at(Position position) const {
   if (position.lsn == applied_.lsn) return applied_hlc_;
   return recent_.header_of(position.lsn).stamp.hlc;

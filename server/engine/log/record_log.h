@@ -119,6 +119,8 @@ class RecordLog {
   // --- Following. REQUIRES: not leading.
   // The records follow last(); each was verified.
   void accept(std::span<const storage::RecordView> records);
+  // For a caretaker, which does not lead(): appends its term's no-op as if a leader had sent it.
+  void accept_own_noop(storage::Term term, uint64_t now_ms);
   // Cuts the log after `kept`; what is dropped is saved in a file first (orphan_file.h), however
   // long that takes: a full disk makes the log wait, any other error ends the process.
   // REQUIRES: kept.lsn >= commit().lsn, and not above last().

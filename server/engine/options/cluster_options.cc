@@ -89,6 +89,22 @@ std::optional<ClusterProblem> check_quorum(const Options& options) {
                    nodes == 1 ? " node" : " nodes")};
 }
 
+std::optional<ClusterProblem> check_witness(const Options& options) {
+  const auto problem = [](std::string_view text) {
+    return ClusterProblem{"witness", 0, base::concat("a witness ", text)};
+  };
+  if (!options.witness) return std::nullopt;
+  if (!lists_others(options)) return problem("needs data nodes: list them in peers");
+  if (options.divergence == "merge") return problem("cannot be used with divergence merge");
+  if (!options.region_join.empty()) return problem("cannot be part of a region");
+  if (!options.restore_from.empty() &&
+      static_cast<int64_t>(parse_peers(options.peers)->front().id.value()) == options.id) {
+    return problem(
+        "cannot restore an archive, as the lowest id in peers has to: give it the highest id");
+  }
+  return std::nullopt;
+}
+
 bool is_loopback(std::string_view host) {
   return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
@@ -158,6 +174,7 @@ std::optional<ClusterProblem> check_cluster_options(const Options& options) {
   if (!problem) problem = check_names(options);
   if (!problem) problem = check_timing(options);
   if (!problem) problem = check_quorum(options);
+  if (!problem) problem = check_witness(options);
   return problem;
 }
 

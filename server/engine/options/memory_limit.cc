@@ -95,8 +95,10 @@ absl::Status apply_memory_limit(OptionTable& options) {
         base::concat(options.origin(*OptionTable::find("memory-limit")), ": ", status.message()));
   }
   const uint64_t usable = usable_memory(values);
-  set_memory_default(options, *OptionTable::find("maxmemory"),
-                     std::to_string(fitting_maxmemory(usable, storage::newest_version())));
+  if (!values.witness) {
+    set_memory_default(options, *OptionTable::find("maxmemory"),
+                       std::to_string(fitting_maxmemory(usable, storage::newest_version())));
+  }
   for (const MemoryShare& share : kMemoryShares) {
     const Option& option = *OptionTable::find(share.option);
     const std::string value = default_for_memory(option, usable);
@@ -111,7 +113,7 @@ uint64_t usable_memory(const Options& options) {
 }
 
 bool exceeds_own_limit(const Options& options, uint64_t maxmemory) {
-  return options.memory_limit != 0 && maxmemory > usable_memory(options);
+  return options.memory_limit != 0 && !options.witness && maxmemory > usable_memory(options);
 }
 
 uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version) {

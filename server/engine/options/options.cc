@@ -203,6 +203,10 @@ std::vector<Row> peer_rows() {
         "Whether the leader adds, removes and moves members until they equal the peers that a "
         "majority has."},
        &Options::members_follow_peers},
+      {{"cluster", "witness", "", kBoolean, false, false, 0, 1, "",
+        "Make this node a witness: it votes and keeps all data on disk, but none in memory, and "
+        "forwards its clients' commands."},
+       &Options::witness},
       {{"cluster", "replica-announced", "", kBoolean, true, false, 0, 1, "",
         "Whether SENTINEL REPLICAS lists this node."},
        &Options::replica_announced},

@@ -118,6 +118,7 @@ struct Options {
   std::string cluster_secret, cluster_previous_secret;
   std::vector<std::string> peers;  // "1=127.0.0.1:7000"; see parse_peers()
   bool members_follow_peers = false;
+  bool witness = false;
   std::string write_quorum = "majority";
   int64_t min_replicas_to_write = 0;
   int64_t write_timeout_ms = 5000;

@@ -9,6 +9,7 @@
 #include "server/engine/persistence/earlier_terms.h"
 #include "server/engine/persistence/region_fsync.h"
 #include "storage/keyspace/inverse.h"
+#include "storage/keyspace/witness_keys.h"
 #include "storage/snapshot/snapshot_file.h"
 #include "storage/snapshot/snapshot_format.h"
 #include "storage/snapshot/snapshot_loader.h"
@@ -57,8 +58,8 @@ void Loader::load_snapshot() {
                  if (absl::Status status = check_restored(); !status.ok()) return finish(status);
                  if (snapshot_ == nullptr) return begin_log();
                  if (absl::Status status = check_snapshot(); !status.ok()) return finish(status);
-                 snapshot_loader_ =
-                     std::make_unique<storage::SnapshotLoader>(*keyspace_, *snapshot_);
+                 snapshot_loader_ = std::make_unique<storage::SnapshotLoader>(
+                     *keyspace_, *snapshot_, settings_.witness);
                  read_block();
                });
 }
@@ -298,7 +299,8 @@ void Loader::apply_committed(storage::Lsn commit) {
 
 void Loader::apply(const storage::RecordView& record) {
   if (record.header.kind == storage::RecordKind::kEffects) {
-    keyspace_->apply_committed(record.payload, record.header.stamp);
+    settings_.witness ? storage::apply_at_witness(*keyspace_, record.payload, record.header.stamp)
+                      : keyspace_->apply_committed(record.payload, record.header.stamp);
   }
   result_.applied = storage::Position{record.header.term, record.header.lsn};
   result_.applied_hlc = record.header.stamp.hlc;

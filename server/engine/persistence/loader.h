@@ -58,6 +58,7 @@ class Loader {
     storage::Identity identity;
     std::string directory;
     bool member = false;
+    bool witness = false;  // see witness_keys.h
     uint64_t sector_bytes = 0;
     storage::KernelBoot kernel_boot{};
     std::function<storage::Keyspace&()> reset;

@@ -86,6 +86,7 @@ Persistence::Persistence(const TaskContext& task, Events events)
       retention_(task),
       room_(task, retention_, taker_),
       schedule_(task, retention_, room_),
+      fetch_(task, retention_),
       dump_(std::make_unique<Dump>(task, *this)) {}
 
 Persistence::~Persistence() = default;
@@ -109,6 +110,7 @@ void Persistence::load() {
   settings.identity = directory_.identity;
   settings.directory = directory_.path;
   settings.member = cluster().has_peers();
+  settings.witness = task_.options.witness;
   settings.sector_bytes = sector_bytes_;
   settings.kernel_boot = task_.host.kernel_boot();
   settings.reset = [this]() -> storage::Keyspace& {
@@ -247,6 +249,12 @@ std::shared_ptr<const PublishedSnapshot> Persistence::lend_snapshot(storage::Lsn
 void Persistence::snapshot_installed(PublishedSnapshot snapshot) {
   retention_.add(std::move(snapshot));
   retention_.retire();
+  if (!task_.options.witness) return;
+  fetch_.arrived();
+  writes_need_snapshot_ = false;
+  schedule_.snapshot_ended(absl::OkStatus());
+  schedule_.draw_limit();
+  room_.look_again();
 }
 
 bool Persistence::restart_snapshot_later() {
@@ -288,7 +296,22 @@ bool Persistence::step(SpareTime& time) {
       task_.clock.monotonic_us() - last_check_us_ < kCheckIntervalUs)
     return false;
   last_check_us_ = task_.clock.monotonic_us();
-  return !events_.stopping() && begin_what_is_due();
+  if (events_.stopping()) return false;
+  if (!task_.options.witness) return begin_what_is_due();
+  fetch_what_is_due();
+  return false;
+}
+
+void Persistence::fetch_what_is_due() {
+  fetch_.tick();
+  const bool disk_is_full = task_.log.disk().waits_for_room();
+  if (!disk_is_full && room_.plan_has_room(0)) writes_need_snapshot_ = false;
+  const bool short_of_room =
+      (writes_need_snapshot_ || disk_is_full) && changes_since_snapshot() > 0;
+  if (!short_of_room && snapshot_due() == Due::kNo) return;
+  if (room_.plan().spare_to_give > 0 && room_.plan().snapshot_fits)
+    retention_.release_spares(room_.plan().spare_to_give);
+  fetch_.want(short_of_room);
 }
 
 bool Persistence::begin_what_is_due() {
@@ -317,6 +340,14 @@ bool Persistence::must_wait_for_room(uint64_t bytes) {
   const bool unplanned = room_.plan().snapshot_at == UINT64_MAX && !task_.log.leading();
   if (unplanned && task_.log.wal().appended_bytes() + bytes > kUnplannedBytes) return true;
   if (room_.has_room(bytes) || retention_.snapshot_is_futile()) return false;
+  // The leader's snapshot may have to wait for this record's commit, so a witness goes on for as
+  // long as it can. But if its disk ran full, its log could keep everybody from being elected.
+  if (task_.options.witness) {
+    writes_need_snapshot_ |= !room_.plan_has_room(bytes);
+    if (room_.leaves_room_for_elections(bytes)) return false;
+    if (writes_need_snapshot_) tell_of_waiting();
+    return true;
+  }
   // If the last plan has room, wait only until the disk is looked at again.
   if (!room_.plan_has_room(bytes)) {
     if (!freeing_room() && !(room_.plan().snapshot_helps && may_try_snapshot())) return false;
@@ -358,13 +389,20 @@ Persistence::Due Persistence::snapshot_due() const {
 
 bool Persistence::snapshot_may_free_room() const {
   if (freeing_room()) return true;
-  if (retention_.snapshot_is_futile()) return false;
+  // A witness may wait long for a snapshot, and has to be able to vote meanwhile.
+  if (retention_.snapshot_is_futile() || task_.options.witness) return false;
   return !room_.plan_has_room(0) && room_.plan().snapshot_fits && changes_since_snapshot() > 0 &&
          may_try_snapshot();
 }
 
-absl::Status Persistence::start_snapshot() {
+absl::Status Persistence::may_copy_keyspace() const {
+  if (task_.options.witness) return absl::FailedPreconditionError("this node is a witness");
   if (!task_.cluster.status.started) return absl::UnavailableError("the data is being loaded");
+  return absl::OkStatus();
+}
+
+absl::Status Persistence::start_snapshot() {
+  if (absl::Status status = may_copy_keyspace(); !status.ok()) return status;
   if (taker_.in_progress()) return absl::UnavailableError("Background save already in progress");
   cancelled_ = false;
   // One snapshot at a time: while a backup takes one, this one waits.
@@ -383,7 +421,7 @@ absl::Status Persistence::start_snapshot() {
 
 absl::Status Persistence::start_save() {
   if (save_in_progress()) return absl::UnavailableError("Background save already in progress");
-  if (!task_.options.write_dump || !task_.cluster.status.started) return start_snapshot();
+  if (!task_.options.write_dump || !may_copy_keyspace().ok()) return start_snapshot();
   dump_->begin();
   return absl::OkStatus();
 }
@@ -394,6 +432,7 @@ bool Persistence::save_in_progress() const {
 }
 
 std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
+  CHECK(!task_.options.witness) << "its snapshot would be empty, and erase a follower's keys";
   // Inside a transaction the cut has to wait for the end of its record.
   if (task_.log.record_open()) return std::nullopt;
   if (cluster().keyspace_dropped()) return std::nullopt;
@@ -411,7 +450,7 @@ std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
 }
 
 absl::Status Persistence::start_backup(const std::string& directory, Backup::Done done) {
-  if (!task_.cluster.status.started) return absl::UnavailableError("the data is being loaded");
+  if (absl::Status status = may_copy_keyspace(); !status.ok()) return status;
   if (backup_.in_progress()) return absl::UnavailableError("a backup is in progress already");
   if (cluster().keyspace_differs()) return differing_keyspace();
   Backup::Room room{directory_.path, room_.snapshot_bytes(), room_.room_for_others()};
@@ -538,7 +577,7 @@ PersistenceFigures Persistence::figures() const {
   figures.fsync_policy = kFsyncNames[static_cast<size_t>(fsync_policy())];
   if (loader_ != nullptr) figures.loading = loader_->progress();
   figures.snapshot_in_progress = taker_.in_progress();
-  figures.snapshot_last_ok = schedule_.last_ok();
+  figures.snapshot_last_ok = schedule_.last_ok() && !fetch_.damaged();
   figures.snapshot_last_save_s = retention_.last_save_unix_ms() / 1000;
   figures.save = {snapshot_in_progress(), schedule_.last_ok(), figures.snapshot_last_save_s};
   dump_->show_in(figures.save);

@@ -17,6 +17,7 @@
 #include "server/engine/persistence/retention.h"
 #include "server/engine/persistence/room_keeper.h"
 #include "server/engine/persistence/snapshot_budget.h"
+#include "server/engine/persistence/snapshot_fetch.h"
 #include "server/engine/persistence/snapshot_schedule.h"
 #include "server/engine/persistence/snapshot_taker.h"
 #include "storage/log/identity.h"
@@ -95,6 +96,9 @@ class Persistence {
   [[nodiscard]] bool keep_moment(storage::Lsn lsn) { return retention_.keep_moment(lsn); }
   // A snapshot was received from the leader.
   void snapshot_installed(PublishedSnapshot snapshot);
+  // At a witness: the lowest cut of the snapshot to ask the leader for; 0: none is due.
+  storage::Lsn snapshot_to_fetch() const { return fetch_.wanted(); }
+  void fetch_failed(const absl::Status& status) { schedule_.snapshot_ended(status); }
   // A received snapshot is of no use: its file is removed with the next old one.
   void snapshot_refused(const std::string& path) { retention_.drop(path); }
   // The reserved file, for a snapshot that is going to be received.
@@ -113,13 +117,17 @@ class Persistence {
   // time. True: there is more to do.
   bool step(SpareTime& time);
   // Begins a snapshot of the keyspace as it is now, which is written in the background.
-  // kUnavailable while one is in progress or loading.
+  // kUnavailable while one is in progress or loading, kFailedPrecondition at a witness.
   absl::Status start_snapshot();
   // The same, unless one is in progress or has just failed. The caller may ask at each tick.
   void want_snapshot() {
     if (may_try_snapshot() && !events_.stopping()) start_snapshot().IgnoreError();
   }
   bool snapshot_in_progress() const;
+  // False at a witness, which only stores those of the leader.
+  bool takes_snapshots() const { return !task_.options.witness; }
+  // True if a snapshot is written, and waits for the commit or the sync of its cut.
+  bool snapshot_waits_for_log() const { return taker_.waits_for_log(); }
   // Gives up the snapshot or dump in progress, which does not count as a failure. If the node needs
   // one, it begins another. False: there is none, or it is as good as finished.
   bool cancel_save();
@@ -197,6 +205,8 @@ class Persistence {
   using Due = SnapshotSchedule::Due;
   Due snapshot_due() const;
   bool begin_what_is_due();
+  void fetch_what_is_due();
+  absl::Status may_copy_keyspace() const;
   void update_fsync();
   // Describes a snapshot of the keyspace as it is now; nullopt: it has to wait. `another_node`: it
   // is for a backup.
@@ -233,6 +243,7 @@ class Persistence {
   Retention retention_;
   RoomKeeper room_;
   SnapshotSchedule schedule_;
+  SnapshotFetch fetch_;
   const std::unique_ptr<Dump> dump_;
   bool snapshot_requested_ = false;    // a snapshot was asked for, and has not begun yet
   bool writes_need_snapshot_ = false;  // writes wait for the next snapshot

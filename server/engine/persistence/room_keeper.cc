@@ -4,7 +4,9 @@
 #include <memory>
 #include <utility>
 
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/persistence/cluster_storage.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 #include "storage/log/wal.h"
@@ -61,8 +63,15 @@ uint64_t RoomKeeper::log_left() const {
   return plan_.log_left - std::min(plan_.log_left, log_bytes() - appended_bytes_);
 }
 
+bool RoomKeeper::leaves_room_for_elections(uint64_t bytes) const {
+  const uint64_t least = kMinSegmentSectors * task_.log.wal().sector_bytes();
+  return log_left() >= bytes + std::max(plan_.low / 2, least);
+}
+
 uint64_t RoomKeeper::snapshot_bytes() const {
-  const uint64_t keyspace_bytes = task_.keyspace().snapshot_limit_bytes();
+  const uint64_t keyspace_bytes =
+      task_.options.witness ? task_.cluster->storage().announced_data_bytes().value_or(UINT64_MAX)
+                            : task_.keyspace().snapshot_limit_bytes();
   const storage::Lsn lsn = retention_.newest_lsn();
   // Longer than the last one by as much as the keyspace has grown since; where that is not known,
   // by no more than was written since.

@@ -41,6 +41,8 @@ class RoomKeeper {
   // The same, but what was written since the plan was made does not count.
   bool plan_has_room(uint64_t bytes) const { return plan_.log_left >= plan_.low + 2 * bytes; }
   uint64_t log_left() const;
+  // True if terms, votes and no-ops still fit after a record of `bytes`.
+  bool leaves_room_for_elections(uint64_t bytes) const;
   uint64_t free_bytes() const { return free_bytes_; }
   // The expected size of the next snapshot, at most.
   uint64_t snapshot_bytes() const;

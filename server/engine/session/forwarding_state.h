@@ -49,6 +49,7 @@ struct ProxyState {
   const CommandNames* command_names = nullptr;  // the other node's rename-command settings
   std::string_view attachment;                  // of the command that runs (users_to_load.h)
   bool watch_returns_lsn = false;               // WATCH answers with an lsn instead of OK
+  bool returns_last_ids = false;                // XREAD answers with its IDs instead of waiting
   // While Session::last_write equals this, the client's last write was lost with an earlier leader.
   std::optional<storage::Position> write_lost_at;
 };

@@ -142,4 +142,14 @@ void Transactions::touch(const Effect& effect, const storage::Keyspace& keyspace
   }
 }
 
+void Transactions::touch_without_keys(const Effect& effect, storage::Lsn record) {
+  storage::for_each_changed_key(effect, [&](int database, std::string_view key) {
+    note_change(watchers_of(database, key), record);
+  });
+  if (!storage::replaces_databases(effect)) return;
+  for (const auto& [key, watchers] : watchers_) {
+    if (storage::replaces_database(effect, key.first)) note_change(watchers, record);
+  }
+}
+
 }  // namespace kvorum::server

@@ -43,6 +43,8 @@ class Transactions {
   // Notes the change for each watched key that the effect changes. Call it before the effect, which
   // is a part of `record`, is applied.
   void touch(const storage::Effect& effect, const storage::Keyspace& keyspace, storage::Lsn record);
+  // For a witness: whatever depends on whether a key exists counts as a change.
+  void touch_without_keys(const storage::Effect& effect, storage::Lsn record);
   // The keyspace no longer has the changes of the records above `kept`.
   void undo_above(storage::Lsn kept);
   // The log no longer has these records.

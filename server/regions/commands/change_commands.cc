@@ -92,6 +92,8 @@ void region_create_command(CommandContext& context) {
   }
   if (context.node.shard_status().has_map)
     return context.reply.error("ERR a shard cannot be a region");
+  if (context.node.cluster_status().has_witness)
+    return context.reply.error("ERR a cluster with a witness cannot be a region");
   for (const int database : context.node.keyspace().databases()) {
     if (!storage::is_high_database(database) || context.node.keyspace().size(database) == 0)
       continue;

@@ -268,6 +268,7 @@ std::string Regions::obstacle_to_joining() const {
   const Options& options = node_.options().values();
   if (!wants_to_join()) return {};
   if (node_.shard_status().has_map) return "a shard cannot be a region";
+  if (node_.cluster_status().has_witness) return "a cluster with a witness cannot be a region";
   if (!storage::is_region_name(options.region_name)) return "region-name is not set";
   if (options.region_secret.empty()) return "region-secret is not set";
   // The log starts before the cluster, which has no version and no members until then.

@@ -141,7 +141,8 @@ void cluster_info_command(CommandContext& context) {
   const Cluster& cluster = cluster_of(context.node);
   // Of this shard alone: ioredis waits while the state is "fail".
   const bool served = !cluster.outage() && !cluster.removed() && key_refusal_of(context).empty();
-  size_t nodes = cluster.membership().members.size(), with_slots = 1, own_slots = kHashSlots;
+  size_t nodes = cluster.membership().members.size() - cluster.replica().witnesses().size();
+  size_t with_slots = 1, own_slots = kHashSlots;
   storage::Term highest_term = cluster.term();
   if (const storage::ShardMap* const map = shards_of(context.node).state().map()) {
     own_slots = map->slots_of(map->self).count();

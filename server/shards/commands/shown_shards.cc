@@ -1,5 +1,7 @@
 #include "server/shards/commands/shown_shards.h"
 
+#include <algorithm>
+
 #include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/shown_members.h"
 #include "server/cluster/core/cluster_of.h"
@@ -13,6 +15,16 @@ namespace kvorum::server {
 
 namespace {
 
+// During an election a data node calls itself the master: clients give up on slots that have none,
+// and it can hold their commands until there is a new leader. A witness names a data node for that.
+storage::NodeId shown_master(const Cluster& cluster) {
+  if (const replication::Member* stand_in = cluster.leader_watch().stand_in()) return stand_in->id;
+  if (cluster.membership().find(cluster.leader()) != nullptr) return cluster.leader();
+  const std::vector<storage::NodeId> voters = cluster.replica().data_voters(cluster.membership());
+  if (!cluster.is_witness() || voters.empty()) return cluster.identity().node;
+  return std::ranges::max(voters, {}, [&](auto id) { return cluster.ready_link(id) != nullptr; });
+}
+
 ShownNode show_own_member(CommandContext& context, const replication::Member& member) {
   Node& node = context.node;
   const Cluster& cluster = cluster_of(node);
@@ -24,14 +36,9 @@ ShownNode show_own_member(CommandContext& context, const replication::Member& me
                      static_cast<uint16_t>(main_port(node.options().values()))};
   }
   shown.myself = member.id == cluster.identity().node;
-  // During an election this node calls itself the master: clients give up on slots that have none,
-  // and this node can hold their commands until there is a new leader.
-  const replication::Member* const stand_in = cluster.leader_watch().stand_in();
-  const replication::Member* const master =
-      stand_in != nullptr ? stand_in : cluster.membership().find(cluster.leader());
-  shown.master = master != nullptr ? member.id == master->id : shown.myself;
-  shown.reachable = (shown.myself && stand_in == nullptr) || shown.master ||
-                    cluster.ready_link(member.id) != nullptr;
+  shown.master = member.id == shown_master(cluster);
+  shown.reachable = (shown.myself && cluster.leader_watch().stand_in() == nullptr) ||
+                    shown.master || cluster.ready_link(member.id) != nullptr;
   if (shown.myself) shown.offset = node.log().applied().lsn;
   for (const FollowerView& follower : followers_of(node)) {
     if (follower.id != member.id) continue;
@@ -75,6 +82,7 @@ std::vector<ShownShard> shown_shards(CommandContext& context) {
   ShownShard own{context.node.replication_id(), epoch_for_clients(context.node, cluster.term()),
                  ~storage::SlotSet()};
   for (const replication::Member& member : cluster.membership().members) {
+    if (cluster.is_witness(member.id)) continue;
     const ShownNode shown = show_own_member(context, member);
     own.nodes.insert(shown.master ? own.nodes.begin() : own.nodes.end(), shown);
   }

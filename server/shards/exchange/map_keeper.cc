@@ -91,6 +91,7 @@ Shard MapKeeper::describe_cluster() const {
   const auto& followers = cluster.replica().progress();
   Shard shard{cluster.identity().incarnation, cluster.term()};
   for (const replication::Member& member : cluster.membership().members) {
+    if (cluster.is_witness(member.id)) continue;
     const bool leads = member.id == cluster.identity().node;
     const auto follower = followers.find(member.id);
     const bool up = leads || (follower != followers.end() && follower->second.active);

@@ -153,6 +153,8 @@ std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const Node
       {"no_write_quorum", "Too few voters can be reached: writes are refused.",
        member && lacks_write_quorum(cluster)},
       {"member_lost", "A member cannot be reached from this node.", !all_connected},
+      {"witness_majority", "Most voters are witnesses: an answered write may be on no data node.",
+       member && cluster.witnesses().are_majority()},
       {"removed", "This node is no longer a member.", cluster.removed()},
       {"doubtful", "This node may have lost records that it had acknowledged.",
        member && cluster.replica().doubtful()},

@@ -51,6 +51,7 @@ struct MemberSample {
   std::string address;
   std::string_view role;  // leader, voter, learner
   bool connected = false;
+  bool witness = false;
   bool needs_snapshot = false;  // known only at the leader
   std::optional<Lag> lag;       // known only at the leader
 };

@@ -18,6 +18,7 @@ nlohmann::json member_json(const MemberSample& member) {
   out["id"] = member.id;
   out["address"] = readable_name(member.address);
   out["role"] = std::string(member.role);
+  out["witness"] = member.witness;
   out["connected"] = member.connected;
   out["needs_snapshot"] = member.needs_snapshot;
   if (member.lag.has_value()) {

@@ -38,6 +38,7 @@ std::vector<MemberSample> sampled_members(Node& node) {
     each.id = member.id.value();
     each.address = member.address;
     each.role = member.id == cluster.leader() ? "leader" : member.voter ? "voter" : "learner";
+    each.witness = cluster.is_witness(member.id);
     each.connected =
         member.id == cluster.identity().node || cluster.ready_link(member.id) != nullptr;
     for (const FollowerView& follower : followers) {
@@ -60,6 +61,8 @@ void sample_members(Sample& out) {
             {{"member", id}, {"address", member.address}, {"role", std::string(member.role)}});
     out.add("kvorum_member_connected", member.connected, "1 if this node reaches the member.",
             {{"member", id}});
+    out.add("kvorum_member_witness", member.witness, "1 if the member is a witness.",
+            {{"member", id}});
     if (!member.lag.has_value()) continue;
     out.add("kvorum_member_lag_records", member.lag->records,
             "Records of the leader that the follower does not have on disk.", {{"member", id}});
@@ -74,9 +77,11 @@ void sample_members(Sample& out) {
 void sample_cluster(Node& node, const NodeWatch& watch, Sample& out) {
   const Cluster& cluster = cluster_of(node);
   out.add("kvorum_node_id", node.options().values().id, "This node's id.");
-  for (const char* role : {"starting", "leader", "follower", "candidate", "learner", "removed"}) {
+  for (const char* role :
+       {"starting", "leader", "follower", "candidate", "learner", "removed", "caretaker"}) {
     out.add("kvorum_role", out.role == role, "1 for this node's role.", {{"role", role}});
   }
+  out.add("kvorum_witness", node.is_witness(), "1 if this node is a witness.");
   out.add("kvorum_leader_id", cluster.leader().value(), "The leader's id; 0: none is known.");
   out.add("kvorum_leader_changes_total", watch.leader_changes(),
           "Elections whose winner this node has known, after its first leader.");

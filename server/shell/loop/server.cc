@@ -98,7 +98,8 @@ int Server::run(absl::Status& status) {
   if (status.ok()) status = check_archive_is_outside(options());
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
   if (status.ok()) status = restore_before_start(*this, options_, settings_.founder);
-  const size_t lanes = options().archive.empty() ? static_cast<size_t>(Lane::kArchiveLog) : kLanes;
+  const bool needs_all = !options().archive.empty() || options().witness;  // see SnapshotFetch
+  const size_t lanes = needs_all ? kLanes : static_cast<size_t>(Lane::kArchiveLog);
   for (const char* name : std::span(kLaneNames).first(lanes))
     lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));
   const auto beat = [this] { cluster_of(*node_).keep_alive(); };

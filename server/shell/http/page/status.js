@@ -46,7 +46,7 @@ function showHeader({ figures, cluster_id, role, version, commit, not_ready, tim
   if (nodeId !== undefined) {
     setText("name", `${cluster_id || "kvorum"} · node ${nodeId}`);
     const facts = [
-      role,
+      figures.kvorum_witness ? `witness, ${role}` : role,
       figures.kvorum_term !== undefined && `term ${figures.kvorum_term}`,
       `kvorum ${version} (${commit})`,
       `up ${age(time / 1000 - figures.process_start_time_seconds)}`,
@@ -86,7 +86,7 @@ function memberRow(member, status) {
   return element("tr", "",
     element("td", "", member.id),
     element("td", "", self ? member.address || "standalone" : linkTo(member, status)),
-    element("td", member.role === "leader" ? "leader" : "", member.role),
+    element("td", member.role === "leader" ? "leader" : "", member.witness ? "witness" : member.role),
     element("td", kind, state),
     element("td", "", lag));
 }

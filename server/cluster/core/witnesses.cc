@@ -1,0 +1,132 @@
+#include "server/cluster/core/witnesses.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/text.h"
+#include "server/cluster/settings/edit_applier.h"
+#include "server/engine/node.h"
+#include "server/engine/options/write_timeout.h"
+#include "server/engine/persistence/persistence.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/keyspace/system_string.h"
+#include "storage/keyspace/witness_keys.h"
+
+namespace kvorum::server {
+
+using storage::NodeId;
+
+void Witnesses::update() {
+  if (!cluster_.started()) return;
+  std::set<NodeId> ids;
+  const auto note = [&](NodeId id, bool witness) {
+    witness ? void(ids.insert(id)) : void(ids.erase(id));
+  };
+  const std::string_view stored = system_string(node_.keyspace(), storage::kWitnessesKey);
+  for (const std::string_view word : base::split(stored, " ")) {
+    if (const auto id = base::parse_integer<uint16_t>(word)) note(NodeId{*id}, true);
+  }
+  for (const auto& [id, standing] : standings_.others()) note(id, standing.witness);
+  note(cluster_.identity().node, node_.is_witness());
+  driver_.replica().set_witnesses(std::move(ids));
+}
+
+void Witnesses::tick() {
+  update();
+  store_list();
+  announce_data_bytes();
+  step_down_if_snapshot_is_stuck();
+  if (!std::exchange(warned_of_majority_, are_majority()) && warned_of_majority_) {
+    node_.host().log(LogLevel::kError,
+                     "ALARM: most voters are witnesses, so an answered write may be on no data "
+                     "node: restart one of them without the option witness");
+  }
+  const std::string why = why_this_node_cannot_be_one();
+  if (why.empty() || std::exchange(stopped_, true)) return;
+  node_.host().log(LogLevel::kError, base::concat("this node cannot be a witness: ", why,
+                                                  ". Start it without the option witness"));
+  node_.host().stopped(1);
+}
+
+void Witnesses::store_list() {
+  if (!cluster_.leads()) return;
+  std::string list;
+  for (const NodeId id : cluster_.replica().witnesses())
+    list += base::concat(list.empty() ? "" : " ", id.value());
+  if (list == system_string(node_.keyspace(), storage::kWitnessesKey) || !may_write_settings(node_))
+    return;
+  // A witness of an older cluster stops as soon as it knows that.
+  if (cluster_.version() < storage::kWitnessVersion) return;
+  node_.keys().change(
+      {.kind = list.empty() ? storage::EffectKind::kDelete : storage::EffectKind::kSet,
+       .database = storage::kSystemDatabase,
+       .key = storage::kWitnessesKey,
+       .value = list});
+  node_.keys().changes().seal();
+}
+
+// With a margin, so that few changes have to be announced.
+void Witnesses::announce_data_bytes() {
+  if (node_.is_witness() || !cluster_.replica().has_witness()) return;
+  const uint64_t bytes = node_.keyspace().snapshot_limit_bytes();
+  if (bytes > data_bytes_ || bytes < data_bytes_ / 4 * 3) data_bytes_ = bytes + bytes / 8;
+  standings_.set_data_bytes(data_bytes_);
+}
+
+// A leader's snapshot has its uncommitted records too, and is finished only when they are
+// committed. That may need a witness which has no room for them before it gets this snapshot.
+// A follower's snapshot has only committed records.
+void Witnesses::step_down_if_snapshot_is_stuck() {
+  const int64_t now_us = node_.clock().monotonic_us();
+  const RecordLog& log = node_.log();
+  const bool waits = cluster_.leads() && log.commit() < log.last() &&
+                     node_.persistence().snapshot_waits_for_log() && snapshots_.witness_waits();
+  if (std::exchange(commit_, log.commit().lsn) != commit_ || !waits) commit_moved_us_ = now_us;
+  if (!waits || now_us - commit_moved_us_ <
+                    write_timeout_us(node_.options().values(), log.uncommitted_record_bytes()))
+    return;
+  node_.host().log(
+      LogLevel::kWarning,
+      "writes wait for a witness that waits for a snapshot: stepping down to take one. "
+      "Give the witness more disk");
+  if (node_.persistence().restart_snapshot_later()) driver_.step_down();
+}
+
+std::optional<uint64_t> Witnesses::announced_data_bytes() const {
+  const auto leader = standings_.others().find(cluster_.leader());
+  if (leader == standings_.others().end() || leader->second.data_bytes == 0) return std::nullopt;
+  return leader->second.data_bytes;
+}
+
+bool Witnesses::are_majority() const {
+  if (!cluster_.started()) return false;
+  // A data node that is getting its vote back is only a learner for a moment.
+  const auto votes_for_good = [](const replication::Member& each) { return !each.stays_learner; };
+  const auto& members = cluster_.membership().members;
+  const auto witnesses = std::ranges::count_if(members, [&](const replication::Member& each) {
+    return votes_for_good(each) && cluster_.is_witness(each.id);
+  });
+  return witnesses > std::ranges::count_if(members, votes_for_good) / 2;
+}
+
+std::string Witnesses::why_this_node_cannot_be_one() const {
+  if (!node_.is_witness()) return {};
+  const RecordLog& log = node_.log();
+  // A node gets no record before its directory has the cluster's version.
+  if (log.last().lsn != storage::Lsn{0} && cluster_.identity().version < storage::kWitnessVersion) {
+    return base::concat("that needs version ", storage::kWitnessVersion,
+                        " of the cluster, which has ", cluster_.identity().version,
+                        " until MEMBER UPGRADE");
+  }
+  if (cluster_.only_voter()) return "it is the only voter";
+  // What is in an older part of the log may have been changed since.
+  const bool is_current = cluster_.leader() != storage::kNobody &&
+                          cluster_.replica().has_leaders_commit() && log.applied() == log.commit();
+  if (is_current && cluster_.is_region()) return "its cluster is a region";
+  if (is_current && cluster_.membership().divergence == replication::Divergence::kMerge)
+    return "its cluster has divergence merge";
+  return {};
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,39 @@
+// A witness cannot write snapshots. This decides which one it asks the leader for instead, and
+// reads the stored one once a day, as nothing else does before an emergency. SnapshotTransfer does
+// the asking and receiving. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+
+#include "server/engine/keys/task_context.h"
+#include "server/engine/persistence/retention.h"
+
+namespace kvorum::server {
+
+class SnapshotFetch {
+ public:
+  static constexpr int64_t kCheckIntervalUs = int64_t{24} * 3600 * 1'000'000;
+
+  SnapshotFetch(const TaskContext& task, Retention& retention)
+      : task_(task), retention_(retention) {}
+
+  // A snapshot is due. `short_of_room`: any newer one will do, which the leader may have already.
+  void want(bool short_of_room);
+  // The lowest cut to ask for; 0: no snapshot is wanted.
+  storage::Lsn wanted() const;
+  // A verified snapshot has become the newest.
+  void arrived();
+  // The newest snapshot has failed its check, and no other has arrived yet.
+  bool damaged() const { return damaged_; }
+  void tick();
+
+ private:
+  const TaskContext& task_;
+  Retention& retention_;
+  storage::Lsn wanted_{0};
+  int64_t verified_us_ = 0;  // monotonic; 0: the start has verified it
+  uint64_t arrivals_ = 0;
+  bool damaged_ = false;
+};
+
+}  // namespace kvorum::server
