@@ -23,9 +23,9 @@ class ScenarioWitnessTest : public testing::Test {
     story.run_ms(500);
   }
   // Several times the log after which a snapshot is due.
-  void write_much(int keys = 200) {
+  void write_much() {
     ScenarioClient client = story.client(story.leader());
-    for (int i = 0; i < keys; ++i)
+    for (int i = 0; i < 200; ++i)
       ASSERT_EQ(client.ask({"SET", base::concat("key", i), std::string(2000, 'v')}), "OK");
   }
   // Only the leader and the witness get this write.
@@ -38,6 +38,7 @@ class ScenarioWitnessTest : public testing::Test {
     EXPECT_TRUE(story.simulation().run_until([&] { return story.leader() == other; }, 1000 * ms))
         << story.simulation().what_is_missing();
     story.reconnect();
+    story.node(kWitness).free_disk();
     EXPECT_EQ(story.client(kWitness).ask({"GET", "last"}), "answered");
     story.expect_recovery();
   }
@@ -65,7 +66,11 @@ TEST_F(ScenarioWitnessTest, AfterALongAbsenceADataNodeGetsEverythingFromTheWitne
 
 TEST_F(ScenarioWitnessTest, AWitnessThatLacksASnapshotForAFollowerWritesNone) {
   story.crash(other);
-  write_much(3);
+  story.node(kWitness).configure = [](server::Options& options) { options.snapshot_wal_size = 0; };
+  story.crash(kWitness);
+  story.start(kWitness);
+  story.wait_for_leader();
+  write_much();
   write_without_other();
   // The log is damaged where only a caretaker would read it, after a restart has emptied memory.
   story.crash(kWitness);
