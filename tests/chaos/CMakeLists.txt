@@ -24,7 +24,8 @@ set_target_properties(kvorum_chaos PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_B
 if(NOT KVORUM_SANITIZE)
   add_test(NAME chaos.nothing_acknowledged_is_lost COMMAND kvorum_chaos)
   add_test(NAME chaos.over_tls COMMAND kvorum_chaos --tls)
-  set_tests_properties(chaos.nothing_acknowledged_is_lost chaos.over_tls
+  add_test(NAME chaos.with_a_witness COMMAND kvorum_chaos --witness)
+  set_tests_properties(chaos.nothing_acknowledged_is_lost chaos.over_tls chaos.with_a_witness
                        PROPERTIES LABELS chaos TIMEOUT 1200 COST 1000)
 
   # KVORUM_REGION_CHAOS_SECONDS says how long these last.

@@ -32,8 +32,9 @@ integration::TlsContext set_up_tls(const std::string& directory, bool between_no
 
 }  // namespace
 
-ChaosCluster::ChaosCluster(const std::string& directory, uint64_t seed, bool plain, bool tls)
-    : directory_(directory) {
+ChaosCluster::ChaosCluster(const std::string& directory, uint64_t seed, bool plain, bool tls,
+                           bool witness)
+    : directory_(directory), witness_(witness ? kNodes : 0) {
   simulation::Random random(seed ^ 0x636c7573746572u);
   // Small, so that segments, snapshots and full syncs come and go within seconds.
   flags_ = {"--write-timeout-ms",
@@ -163,7 +164,9 @@ void ChaosCluster::replace_build(int number) {
 void ChaosCluster::launch(int number, const std::string& fail_points) {
   may_end_.erase(number);
   told_.erase(number);
-  processes_->node(number).launch({"--log-file", log_path(number)}, fail_points);
+  std::vector<std::string> flags = {"--log-file", log_path(number)};
+  if (number == witness_) flags.insert(flags.end(), {"--witness", "yes"});
+  processes_->node(number).launch(flags, fail_points);
 }
 
 void ChaosCluster::pause(int number) {
@@ -216,6 +219,7 @@ std::string ChaosCluster::surroundings() const {
       namespaces_ == nullptr ? "a proxy between the nodes" : "a network namespace for each node";
   text += small_disk_ == nullptr ? std::string(", no small disk")
                                  : base::concat(", node ", small_disk_node_, " on a small disk");
+  if (witness_ != 0) text += base::concat(", node ", witness_, " as a witness");
   for (const std::string& flag : flags_) text += " " + flag;
   return text;
 }

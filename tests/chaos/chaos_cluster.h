@@ -23,8 +23,9 @@ class ChaosCluster {
 
   // The nodes' files are below `directory`, which is kept. Namespaces and a small disk are tried
   // unless `plain`. With `tls` clients use TLS, and so do the nodes unless a proxy stands between
-  // them, which has to read who dials. REQUIRES: the process has one thread.
-  ChaosCluster(const std::string& directory, uint64_t seed, bool plain, bool tls);
+  // them, which has to read who dials. With `witness` the last of the first nodes is a witness.
+  // REQUIRES: the process has one thread.
+  ChaosCluster(const std::string& directory, uint64_t seed, bool plain, bool tls, bool witness);
 
   // Starts the first nodes; false if they do not serve in time.
   bool start();
@@ -51,6 +52,10 @@ class ChaosCluster {
   // The node with a small disk; 0: none.
   int small_disk_node() const { return small_disk_ == nullptr ? 0 : small_disk_node_; }
   integration::SmallDisk& small_disk() { return *small_disk_; }
+  // 0: none. It may have left the cluster.
+  int witness() const { return witness_; }
+  // From its next start on the witness is a data node.
+  void make_witness_a_data_node() { witness_ = 0; }
 
   // Kills or stops those that run; they are down until they are launched.
   void kill(const std::set<int>& numbers);
@@ -90,6 +95,7 @@ class ChaosCluster {
   void configure(int number, const std::set<int>& listed);
 
   const std::string directory_;
+  int witness_;
   std::vector<std::string> flags_;
   std::vector<std::unique_ptr<WallClock>> clocks_;
   std::set<int> present_;

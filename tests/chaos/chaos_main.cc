@@ -1,6 +1,6 @@
 // Chaos on real processes; docs/internals/testing.md says what that proves.
 //
-//   kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--tls] [--keep]
+//   kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--tls] [--witness] [--keep]
 //
 // Exit code 0 only if everything held. A failed run tells its seed and keeps its directory.
 #include <stdlib.h>
@@ -20,12 +20,14 @@ namespace {
 using kvorum::chaos::RunOptions;
 
 constexpr const char* kUsage =
-    "usage: kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--tls] [--keep]\n"
+    "usage: kvorum_chaos [--minutes N | --seconds N] [--seed S] [--plain] [--tls] [--witness]\n"
+    "                    [--keep]\n"
     "  --seconds N  how long; without it KVORUM_CHAOS_SECONDS, or 60\n"
     "  --seed S     draws faults and operations; without it KVORUM_TEST_SEED, or by chance\n"
     "  --plain      a proxy between the nodes and no small disk, though namespaces and mounts are\n"
     "               allowed\n"
     "  --tls        clients use TLS, and in namespaces the nodes too\n"
+    "  --witness    node 3 is a witness\n"
     "  --keep       keep logs and data of a run that passed, too\n";
 
 struct Arguments {
@@ -56,6 +58,8 @@ Arguments parse(int count, char** values) {
       arguments.run.plain = true;
     } else if (name == "--tls") {
       arguments.run.tls = true;
+    } else if (name == "--witness") {
+      arguments.run.witness = true;
     } else if (name == "--keep") {
       arguments.keep = true;
     } else if (value > 0 && (name == "--minutes" || name == "--seconds")) {
@@ -97,8 +101,9 @@ int main(int count, char** values) {
   }
   if (!passed) {
     std::printf(
-        "again: scripts/chaos --seed %llu%s (the same faults; the moment is the machine's)\n",
-        static_cast<unsigned long long>(arguments.run.seed), arguments.run.tls ? " --tls" : "");
+        "again: scripts/chaos --seed %llu%s%s (the same faults; the moment is the machine's)\n",
+        static_cast<unsigned long long>(arguments.run.seed), arguments.run.tls ? " --tls" : "",
+        arguments.run.witness ? " --witness" : "");
   }
   return passed ? 0 : 1;
 }

@@ -26,6 +26,7 @@ constexpr int64_t kExtraUs = 240'000'000;
 constexpr uint64_t kWritesPerSecond = 20;
 constexpr uint64_t kLeastOfEachDeed = 5;
 constexpr uint64_t kProgress = 50;
+constexpr const char* kInstalled = "installed the snapshot";
 
 double seconds(int64_t us) { return static_cast<double>(us) / 1e6; }
 
@@ -36,7 +37,7 @@ unsigned long long printable(uint64_t number) { return number; }
 ChaosRun::ChaosRun(const RunOptions& options)
     : options_(options),
       begin_us_(now_us()),
-      cluster_(options.directory, options.seed, options.plain, options.tls),
+      cluster_(options.directory, options.seed, options.plain, options.tls, options.witness),
       nemesis_(cluster_, tally_, options.seed, [this](const std::string& event) { tell(event); }) {
   for (int i = 0; i < kClients; ++i) {
     clients_.push_back(std::make_unique<LoadClient>(
@@ -108,6 +109,7 @@ void ChaosRun::settle() {
   groups_.retire_all();
   stop_judging();
   judge_groups();
+  if (!tally_.failed()) check_witness();
   if (!tally_.failed()) check_disks();
   if (tally_.failed()) return;
   for (const std::string& each :
@@ -178,6 +180,26 @@ void ChaosRun::read_what_is_left() {
       group->add(std::move(operation), kClients, i);
     }
   }
+}
+
+// A witness has no digest, and the leader answers its reads. What its disk holds shows when it is
+// started as a data node.
+void ChaosRun::check_witness() {
+  const int witness = cluster_.witness();
+  if (!cluster_.present().contains(witness)) return;
+  tell("the witness becomes a data node");
+  if (cluster_.stop(witness) != integration::Exit{0, 0})
+    return tally_.fail("the witness was stopped:\n" + cluster_.last_words(witness));
+  const size_t installed = cluster_.logged(witness, kInstalled);
+  cluster_.make_witness_a_data_node();
+  cluster_.launch(witness);
+  if (!cluster_.processes().wait_in_order(witness))
+    return tally_.fail("the witness does not serve as a data node\n" + cluster_.unexpected_end());
+  std::string difference;
+  if (!cluster_.processes().wait_until_equal(difference))
+    return tally_.fail("the witness's disk had other data than the data nodes:\n" + difference);
+  if (cluster_.logged(witness, kInstalled) != installed)
+    tally_.fail("the witness needed the leader's snapshot to become a data node");
 }
 
 void ChaosRun::check_disks() {
@@ -277,6 +299,11 @@ void ChaosRun::print_summary() const {
                 printable(nemesis_.fired()[i]));
   }
   std::printf("\n");
+  if (options_.witness) {
+    std::printf("the witness: %zu snapshots fetched, %zu times a caretaker\n",
+                cluster_.logged(ChaosCluster::kNodes, "stored the snapshot"),
+                cluster_.logged(ChaosCluster::kNodes, "is the caretaker"));
+  }
   for (const std::string& failure : tally_.failures()) {
     std::printf("failed: seed %llu: %s\n", printable(options_.seed), failure.c_str());
   }

@@ -22,6 +22,7 @@ struct RunOptions {
   int64_t seconds = 60;
   bool plain = false;  // no namespaces and no small disk, though they are allowed
   bool tls = false;
+  bool witness = false;
   std::string directory;  // for logs and data; it exists
 };
 
@@ -47,6 +48,7 @@ class ChaosRun {
   void expect_progress();
   void expect_members();
   void read_what_is_left();
+  void check_witness();
   void check_disks();
   void tell(const std::string& event);
   void show_progress();

@@ -392,7 +392,8 @@ void Nemesis::begin_join() {
   for (int i = 1; i <= ChaosCluster::kMostNodes; ++i) {
     if (!cluster_.present().contains(i)) absent.push_back(i);
   }
-  const int node = random_.pick(absent);
+  const bool witness_returns = std::ranges::count(absent, cluster_.witness()) != 0;
+  const int node = witness_returns ? cluster_.witness() : random_.pick(absent);
   std::vector<int> listed = present();
   listed.resize(1 + random_.below(listed.size()));
   // A mounted directory cannot be removed.
@@ -407,7 +408,10 @@ void Nemesis::begin_join() {
 }
 
 void Nemesis::begin_leave() {
-  const int node = present().front();
+  std::vector<int> nodes = present();
+  // The witness stays for the first deck, so that a short run has it during every kind of fault.
+  if (decks_ == 0) std::erase(nodes, cluster_.witness());
+  const int node = nodes.front();
   told_(base::concat("node ", node, " leaves, the leader is ", cluster_.leader()));
   change_ =
       std::make_unique<MemberChange>(cluster_, random_, MemberChange::Kind::kLeave, node, told_);

@@ -140,18 +140,22 @@ int ClusterProcess::a_follower() {
 
 bool ClusterProcess::wait_until_equal(std::string& difference) {
   return eventually([&] {
-    std::set<std::string> states;
+    std::set<std::string> commits, digests;
     difference.clear();
     for (int i = 1; i <= size(); ++i) {
       if (!node(i).running()) continue;
       const std::string quorum = ask(i, {"INFO", "quorum"});
-      const std::string state =
-          base::concat("commit lsn ", info_field(quorum, "commit_lsn"), ", digest ",
-                       info_field(quorum, "digest"), ", ", ask(i, {"DEBUG", "DIGEST"}));
-      difference += base::concat("node ", i, ": ", state, "\n");
-      states.insert(state);
+      const std::string commit = info_field(quorum, "commit_lsn");
+      commits.insert(commit);
+      std::string digest = "a witness";
+      if (info(i, "replication", "role") != "witness") {
+        digest = base::concat("digest ", info_field(quorum, "digest"), ", ",
+                              ask(i, {"DEBUG", "DIGEST"}));
+        digests.insert(digest);
+      }
+      difference += base::concat("node ", i, ": commit lsn ", commit, ", ", digest, "\n");
     }
-    return states.size() == 1;
+    return commits.size() == 1 && digests.size() == 1;
   });
 }
 

@@ -67,7 +67,8 @@ class ClusterProcess {
   // Some node that does not lead. REQUIRES: there is one that runs.
   int a_follower();
 
-  // All running nodes have the same lsn committed, and equal digests. The error says what differs.
+  // All running nodes have the same lsn committed, and all but witnesses equal digests. The error
+  // says what differs.
   bool wait_until_equal(std::string& difference);
 
   // The logs of all nodes, for the message of a failure.
