@@ -18,14 +18,25 @@ namespace {
 
 using std::chrono::seconds;
 
-absl::Status check_node(const Options& options, const std::string& address, const PeerList& all) {
+absl::StatusOr<ClusterState> check_node(const Options& options, const std::string& address,
+                                        const PeerList& all) {
   absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
   if (!node.ok()) return node.status();
   absl::Status status = node->ask({"CLIENT", "CONSISTENCY", "linearizable"}).status();
   if (status.ok()) status = node->ask({"DBSIZE"}).status();  // a key might be another shard's
   if (!status.ok()) return status;
-  const absl::StatusOr<ClusterState> cluster = node->read_cluster();
-  return cluster.ok() ? check_members(*cluster, all) : cluster.status();
+  absl::StatusOr<ClusterState> cluster = node->read_cluster();
+  if (cluster.ok()) status = check_members(*cluster, all);
+  if (!status.ok()) return status;
+  return cluster;
+}
+
+std::string note_on_witnesses(const ClusterState& cluster) {
+  std::string note;
+  for (const ClusterState::Member& member : cluster.members) {
+    if (member.witness) note += base::concat("; node ", member.id, " is a witness");
+  }
+  return note;
 }
 
 struct Declaration {
@@ -80,7 +91,7 @@ std::string describe_members(const Options& options, const std::vector<std::stri
   if (!cluster.ok()) return "No leader says who the members are now: see MEMBER LIST";
   std::string text = "The members now:";
   for (const ClusterState::Member& member : cluster->state.members)
-    text += base::concat(" ", member.id);
+    text += base::concat(" ", member.id, member.witness ? " (witness)" : "");
   return text;
 }
 
@@ -197,10 +208,12 @@ absl::Status check_cluster(const Options& options) {
     if (!nodes.ok()) return nodes.status();
     if (nodes->empty())
       return absl::InvalidArgumentError(options.option_dir + " has no file peers");
+    absl::StatusOr<ClusterState> cluster;
     for (const auto& [id, address] : *nodes) {
-      if (absl::Status status = check_node(options, address, *nodes); !status.ok()) return status;
+      cluster = check_node(options, address, *nodes);
+      if (!cluster.ok()) return cluster.status();
     }
-    say("all nodes vote and serve: " + peer_list_text(*nodes));
+    say("all nodes vote and serve: " + peer_list_text(*nodes) + note_on_witnesses(*cluster));
     return absl::OkStatus();
   });
 }

@@ -26,7 +26,7 @@ std::vector<std::string> unfit_nodes(const ClusterState& cluster, const PeerList
   for (const auto& [id, address] : wanted) {
     const Member* member = find_member(cluster, id);
     if (member != nullptr && member->is_online_voter()) continue;
-    phrases.push_back(base::concat("node ", id, " is ",
+    phrases.push_back(base::concat(node_name(cluster, id), " is ",
                                    member == nullptr           ? "not a member"
                                    : member->state != "online" ? state_in_words(*member)
                                                                : "not yet a voter"));
@@ -52,6 +52,17 @@ absl::Status check_removal(const ClusterState& cluster, const PeerList& wanted) 
     return refused("write-quorum and min-replicas-to-write need ", cluster.min_voters,
                    " voters, and ", wanted.size(), " would remain");
   }
+  // Otherwise each majority of the list includes a data node, which the next check relies on.
+  const int64_t witnesses = std::ranges::count_if(cluster.members, [&](const Member& each) {
+    return each.witness && wanted.contains(each.id);
+  });
+  const bool data_node_leaves = std::ranges::any_of(cluster.members, [&](const Member& each) {
+    return each.role != "learner" && !each.witness && !wanted.contains(each.id);
+  });
+  if (data_node_leaves && witnesses > std::ssize(wanted) / 2) {
+    return refused("witnesses would be a majority (", witnesses, " of ", wanted.size(),
+                   "): keep more data nodes, or restart a witness without the option witness");
+  }
   const std::vector<std::string> unfit = unfit_nodes(cluster, wanted);
   const int64_t fit = std::ssize(wanted) - std::ssize(unfit);
   const int64_t needed = std::max(std::ssize(wanted) / 2 + 1, cluster.min_voters);
@@ -64,15 +75,22 @@ absl::Status check_removal(const ClusterState& cluster, const PeerList& wanted) 
 
 }  // namespace
 
+std::string node_name(const ClusterState& cluster, int64_t id) {
+  const Member* member = find_member(cluster, id);
+  return base::concat("node ", id, member != nullptr && member->witness ? " (witness)" : "");
+}
+
 absl::StatusOr<Command> next_member_command(const ClusterState& cluster, const PeerList& wanted) {
   for (const auto& [id, address] : wanted) {
     if (find_member(cluster, id) == nullptr)
       return Command{"MEMBER", "ADD", std::to_string(id), address};
   }
-  // Removes learners and unreachable nodes first, so that each step keeps a reachable majority. The
-  // leader goes last, so that there is at most one election.
+  // Removes learners and unreachable nodes first, so that each step keeps a reachable majority.
+  // Witnesses go before data nodes, so that they do not become a majority on the way. The leader
+  // goes last, so that there is at most one election.
   const auto removal_order = [](const Member& member) {
-    return member.role == "leader" ? 2 : member.is_online_voter() ? 1 : 0;
+    if (!member.is_online_voter()) return 0;
+    return member.witness ? 1 : member.role == "leader" ? 3 : 2;
   };
   const Member* first = nullptr;
   for (const Member& member : cluster.members) {
@@ -109,9 +127,10 @@ absl::Status check_restarts(const ClusterState& cluster) {
   int64_t remaining = voters - 1;
   std::string reasons;
   for (const Member& member : cluster.members) {
-    if (member.role == "learner" || member.is_online_voter() || member.id > last_online) continue;
+    if (member.role == "learner" || member.is_online_voter()) continue;
+    if (member.id > last_online && !member.witness) continue;
     --remaining;
-    reasons += base::concat("; node ", member.id, " is ", state_in_words(member));
+    reasons += base::concat("; ", node_name(cluster, member.id), " is ", state_in_words(member));
   }
   const bool majority = remaining > voters / 2;
   if (reasons.empty()) return absl::OkStatus();
@@ -120,7 +139,8 @@ absl::Status check_restarts(const ClusterState& cluster) {
     return absl::UnavailableError(base::concat(
         "could not ask how many voters a write needs: ", cluster.min_voters_error, reasons));
   }
-  return absl::UnavailableError(base::concat("a restart of node ", last_online, " would leave no ",
+  return absl::UnavailableError(base::concat("a restart of ", node_name(cluster, last_online),
+                                             " would leave no ",
                                              majority ? "write quorum" : "majority", reasons));
 }
 
@@ -130,7 +150,7 @@ absl::Status check_members(const ClusterState& cluster, const PeerList& wanted) 
   for (const Member& member : cluster.members) {
     if (wanted.contains(member.id)) continue;
     return absl::UnavailableError(
-        base::concat("node ", member.id, " is a member, but not in the list"));
+        base::concat(node_name(cluster, member.id), " is a member, but not in the list"));
   }
   return absl::OkStatus();
 }

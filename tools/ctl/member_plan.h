@@ -18,6 +18,7 @@ struct ClusterState {
     int64_t id = 0;
     std::string role, state;  // as in MEMBER LIST
     std::string address = {};
+    bool witness = false;
 
     [[nodiscard]] bool is_online_voter() const { return role != "learner" && state == "online"; }
   };
@@ -39,8 +40,12 @@ struct ClusterState {
                                                                         const PeerList& wanted);
 
 // kUnavailable if a rolling update would stop writes. Kubernetes restarts the highest id first, and
-// waits for each node that it has reached, but does not look at the lower ones.
+// waits for each node that it has reached, but does not look at the lower ones. Nor does it look at
+// a witness, which has a StatefulSet of its own.
 [[nodiscard]] absl::Status check_restarts(const ClusterState& cluster);
+
+// "node 3", or "node 3 (witness)".
+[[nodiscard]] std::string node_name(const ClusterState& cluster, int64_t id);
 
 // An error unless the members are those of `wanted`, and all are reachable voters.
 [[nodiscard]] absl::Status check_members(const ClusterState& cluster, const PeerList& wanted);

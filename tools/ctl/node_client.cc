@@ -20,7 +20,7 @@ using client::field;
 
 ClusterState::Member member_of(const resp::Reply& map) {
   return {field(map, "id").integer, field(map, "role").text, field(map, "state").text,
-          field(map, "address").text};
+          field(map, "address").text, field(map, "witness").text == "yes"};
 }
 
 ListedShard shard_of(const resp::Reply& map) {

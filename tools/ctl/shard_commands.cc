@@ -143,16 +143,26 @@ absl::Status make_remove_steps(Procedure& run, WantedShards& shards, SlotMoves& 
 
 // For a cluster that cannot answer as a whole. A node that is down may never have started.
 absl::Status check_no_node_has_keys(const Options& options, const PeerList& nodes) {
+  std::string witness_with_log;
+  bool data_node_has_log = false;
   for (const std::string& address : addresses_of(nodes)) {
     absl::StatusOr<NodeClient> node = NodeClient::open(options.login, address);
     const absl::StatusOr<resp::Reply> info =
-        node.ok() ? node->ask({"INFO", "keyspace"}) : node.status();
+        node.ok() ? node->ask({"INFO", "keyspace", "replication", "quorum"}) : node.status();
     if (counts_as_stopped(options, info.status())) continue;
     if (!info.ok()) return info.status();
     if (absl::StrContains(info->text, "keys="))
       return absl::UnavailableError(address + " still has keys");
+    if (info_number(*info, "last_lsn") == 0) continue;
+    if (info_field(*info, "role") == "witness") {
+      witness_with_log = address;
+    } else {
+      data_node_has_log = true;
+    }
   }
-  return absl::OkStatus();
+  if (data_node_has_log || witness_with_log.empty()) return absl::OkStatus();
+  return absl::UnavailableError(witness_with_log +
+                                " is a witness, and may have keys on its disk: start a data node");
 }
 
 // The shards that stay may not know of it, for example after the loss of their volumes.

@@ -1,16 +1,37 @@
 #include "tools/ctl/wanted_shards.h"
 
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/text.h"
 #include "storage/shards/link_probe.h"
 
 namespace kvorum::ctl {
 
+namespace {
+
+// The INFO of a witness shows no keys, so its cluster would be taken for an empty one.
+absl::StatusOr<NodeClient> reach_data_node(const Options& options, const PeerList& nodes) {
+  std::vector<std::string> addresses = addresses_of(nodes);
+  for (;;) {
+    absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses);
+    if (!cluster.ok()) return cluster.status();
+    NodeClient& node = cluster->node;
+    const absl::StatusOr<resp::Reply> info = node.ask({"INFO", "replication"});
+    if (!info.ok()) return info.status();
+    if (info_field(*info, "role") != "witness") return std::move(node);
+    if (std::erase(addresses, node.address()) == 0 || addresses.empty())
+      return absl::AbortedError(node.address() + " is a witness: list the data nodes too");
+  }
+}
+
+}  // namespace
+
 absl::StatusOr<WantedShard> reach_shard(const Options& options, const PeerList& nodes) {
-  absl::StatusOr<ReachedCluster> cluster = reach_cluster(options.login, addresses_of(nodes));
-  if (!cluster.ok()) return cluster.status();
-  WantedShard shard{std::move(cluster->node)};
+  absl::StatusOr<NodeClient> node = reach_data_node(options, nodes);
+  if (!node.ok()) return node.status();
+  WantedShard shard{*std::move(node)};
   // The leader answers this, whereas a follower's INFO may lag.
   absl::StatusOr<ShardList> known = shard.node.read_shards();
   if (!known.ok() && error_word(known.status()) != "ERR") return known.status();

@@ -19,7 +19,8 @@ PeerList first_nodes(int count) {
   return list;
 }
 
-// A letter for each member: Leader, voter, down (a voter), catching up, never seen.
+// A letter for each member: Leader, voter, down (a voter), catching up, never seen, witness, and x
+// for a witness that is down.
 ClusterState cluster_of(std::string_view letters) {
   ClusterState cluster;
   for (const char letter : letters) {
@@ -28,9 +29,10 @@ ClusterState cluster_of(std::string_view letters) {
                                letter == 'L' ? "leader"
                                : learns      ? "learner"
                                              : "voter",
-                               letter == 'd'   ? "lost"
-                               : letter == 'n' ? "never-seen"
-                                               : "online"});
+                               letter == 'd' || letter == 'x' ? "lost"
+                               : letter == 'n'                ? "never-seen"
+                                                              : "online"});
+    cluster.members.back().witness = letter == 'w' || letter == 'x';
   }
   return cluster;
 }
@@ -80,6 +82,20 @@ TEST(MemberPlanTest, RestartsWaitOnlyForNodesThatWouldCostTheMajority) {
   EXPECT_EQ(check_restarts(cluster_of("dLv")).message(),
             "a restart of node 3 would leave no majority; node 1 is not answering");
   EXPECT_FALSE(check_restarts(cluster_of("dLdvv")).ok());
+}
+
+TEST(MemberPlanTest, RestartsWaitForAWitnessThatIsDownWhateverItsId) {
+  EXPECT_TRUE(check_restarts(cluster_of("Lvw")).ok());
+  EXPECT_TRUE(check_restarts(cluster_of("Lvvvx")).ok());
+  EXPECT_EQ(check_restarts(cluster_of("Lvx")).message(),
+            "a restart of node 2 would leave no majority; node 3 (witness) is not answering");
+}
+
+TEST(MemberPlanTest, NoRemovalMakesWitnessesAMajority) {
+  EXPECT_THAT(next_step("wwLvv", 3), HasSubstr("witnesses would be a majority (2 of 3)"));
+  EXPECT_EQ(next_step("Lvwvvww", 3), "REMOVE 6");
+  EXPECT_EQ(next_step("Lwww", 3), "REMOVE 4");
+  EXPECT_EQ(next_step("Lwv", 2), "REMOVE 3");
 }
 
 // Returns whether it was refused.
