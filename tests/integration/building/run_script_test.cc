@@ -133,6 +133,55 @@ TEST(RunScriptTest, WithTlsOnlyClientsWithItsCertificatesAreServed) {
   EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
 }
 
+TEST(RunScriptTest, TheLastNodeIsAWitnessThatServesClientsUntilAStartWithoutTheFlag) {
+  const TemporaryDirectory directory;
+  const int port = free_ports(3);
+  const auto ask = [port](int node, const Arguments& arguments) {
+    return Client::connect(port + node - 1)->ask(arguments);
+  };
+  {
+    Script script(directory, port, "3", {"--witness"});
+    ASSERT_TRUE(script.serves()) << script.output();
+    EXPECT_THAT(script.output(), HasSubstr("node-3.log   (witness)\n"));
+    EXPECT_THAT(ask(3, {"INFO", "replication"}), HasSubstr("\r\nrole:witness\r\n"));
+    EXPECT_EQ(ask(3, {"SET", "greeting", "hello"}), "OK");
+    for (int node = 1; node <= 3; ++node) {
+      EXPECT_EQ(ask(node, {"GET", "greeting"}), "hello") << node;
+      EXPECT_TRUE(eventually([&] {
+        return ask(node, {"INFO", "quorum"}).find("\r\nwitnesses:3\r\n") != std::string::npos;
+      })) << node;
+    }
+    EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
+  }
+  std::filesystem::remove(directory.file("output-3"));
+  Script script(directory, port, "3");
+  ASSERT_TRUE(script.serves()) << script.output();
+  EXPECT_EQ(ask(3, {"GET", "greeting"}), "hello");
+  EXPECT_THAT(ask(3, {"INFO", "keyspace"}), HasSubstr("db0:keys=1,"));
+  EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
+}
+
+TEST(RunScriptTest, EachShardHasItsOwnWitness) {
+  const TemporaryDirectory directory;
+  const int port = free_ports(6);
+  Script script(directory, port, "3", {"--shards", "2", "--witness"});
+  ASSERT_TRUE(script.serves()) << script.output();
+  for (int node = 1; node <= 6; ++node) {
+    const std::string info = Client::connect(port + node - 1)->ask({"INFO", "replication"});
+    EXPECT_EQ(info.find("\r\nrole:witness\r\n") != std::string::npos, node % 3 == 0) << info;
+  }
+  EXPECT_EQ(script.stop(), (Exit{0, 0})) << script.output();
+}
+
+TEST(RunScriptTest, AWitnessWithTooFewNodesOrWithRegionsIsRefused) {
+  const Outcome two = run_program({KVORUM_RUN_SCRIPT, "--witness", "--nodes", "2"});
+  EXPECT_NE(two.exit, (Exit{0, 0}));
+  EXPECT_THAT(two.error, HasSubstr("--witness needs at least three nodes"));
+  const Outcome regions = run_program({KVORUM_RUN_SCRIPT, "--witness", "--regions", "2"});
+  EXPECT_NE(regions.exit, (Exit{0, 0}));
+  EXPECT_THAT(regions.error, HasSubstr("A region cannot have a witness"));
+}
+
 TEST(RunScriptTest, RegionsAreSharedAndASecondStartGoesOnWithOneMore) {
   const TemporaryDirectory directory;
   const int port = free_ports(6);
