@@ -14,6 +14,7 @@ class Cluster:
 
     def __init__(self, workspace, name, template, build_dir):
         self.name = name
+        self.replicas = NODES - 1  # that the leader lists: a witness is none
         self.replicas_are_told_of_primary = redis_program(template) is not None
         self.servers = [Server(workspace, name, template, build_dir) for _ in range(NODES)]
         if self.replicas_are_told_of_primary:
@@ -44,7 +45,7 @@ class Cluster:
         self.wait_until_complete()
 
     def leader(self):
-        """The server that has both others as followers in step; None: there is none now."""
+        """The server that has all its replicas in step; None: there is none now."""
         for server in self.servers:
             try:
                 with contextlib.closing(server.client()) as client:
@@ -53,7 +54,7 @@ class Cluster:
                 continue
             online = sum(",state=online," in value for name, value in info.items()
                          if name.startswith("slave") and name[5:].isdigit())
-            if info.get("role") == "master" and online == NODES - 1:
+            if info.get("role") == "master" and online == self.replicas:
                 return server
         return None
 

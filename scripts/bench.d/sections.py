@@ -47,7 +47,10 @@ class Scale:
     element_mib: int = 64  # about what a row of element-sizes stores
     drift_share: float = 1  # of the data in the section drift
     drift_rest_s: float = 12  # jemalloc keeps freed pages for 10 s
-    data_gb: float = 0.4  # in the section full-nodes
+    data_gb: float = 0.4  # in the sections full-nodes and witness
+    witness_turns: int = 4  # in each role
+    witness_failovers: int = 3  # of each kind in a turn
+    witness_flags: tuple[str, ...] = ()
 
     @staticmethod
     def quick():
@@ -57,7 +60,9 @@ class Scale:
                      election_minutes=0.25, type_slices=4, cache_seconds=6, pause_rounds=1,
                      type_requests=9_600, absence_writes=300_000, sweep_slices=2,
                      sweep_slice_ms=10, sweep_jobs=50, archive_interval_s=1, element_mib=16,
-                     drift_share=0.25, drift_rest_s=1, data_gb=0.08)
+                     drift_share=0.25, drift_rest_s=1, data_gb=0.08, witness_turns=2,
+                     witness_failovers=1,
+                     witness_flags=("--snapshot-wal-size", "64mb", "--segment-size", "8mb"))
 
 
 @dataclass
