@@ -73,7 +73,7 @@ class ApiTest(unittest.TestCase):
                     "--disable-openapi-validation", f"--kubeconfig={self.config}", chart=chart)
 
 
-class Lookups(ApiTest):
+class InstalledTest(ApiTest):
     def install(self, values, ready, chart=CHART):
         rendered = Rendered(values, chart=chart)
         for each in rendered.all("StatefulSet"):
@@ -86,12 +86,16 @@ class Lookups(ApiTest):
         result = self.render_upgrade(values, chart)
         return result.stderr if result.returncode else ""
 
-    def add_claims(self, *years):
-        self.api.objects += [
-            {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {
-                "name": f"data-kvorum-{number}", "creationTimestamp": f"{year}-01-01T00:00:00Z"}}
-            for number, year in enumerate(years, 1)]
+    def add_claim(self, pod, year):
+        self.api.objects.append({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {
+            "name": f"data-{pod}", "creationTimestamp": f"{year}-01-01T00:00:00Z"}})
 
+    def add_claims(self, *years):
+        for number, year in enumerate(years, 1):
+            self.add_claim(f"kvorum-{number}", year)
+
+
+class Lookups(InstalledTest):
     def test_growing_over_older_claims_is_refused(self):
         self.install({"replicas": 1}, ready=1)
         self.add_claims(2026, 2025, 2025)

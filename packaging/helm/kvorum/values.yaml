@@ -14,6 +14,22 @@ imagePullSecrets: []
 # `helm upgrade`, and the cluster's members follow. `kubectl scale` changes only the pods.
 replicas: 3
 
+# One of the `replicas` nodes of each shard is a witness: it votes and has all data on disk, but none
+# in memory. In a running cluster, switch it in two upgrades, as docs/operate/containers.md describes.
+witness:
+  enabled: false
+  # As `resources` below, but the defaults are 100m of CPU and 256Mi (512Mi with rclone). The memory
+  # limit bounds the largest write of the cluster, to 35 MiB at 256Mi.
+  resources: {}
+  # Each that is empty is as for the data nodes. A witness needs as much disk as they do.
+  # topologySpreadConstraints do not apply to it.
+  persistence:
+    size: ""
+    storageClass: ""
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+
 # The number of shards, each with `replicas` nodes. Raising it from 0 restarts the pods.
 # 0: no shards. 1: for plain and Redis Cluster clients. 2 or more: only for Redis Cluster clients.
 shards: 0
@@ -81,6 +97,7 @@ tls:
   requireClientCertificates: true
   # A name in the certificate, which the hooks verify. Empty: NAME.NAMESPACE.svc, the client Service.
   # Sentinel and Redis Cluster clients also connect to NAME-1.NAMESPACE.svc, NAME-shard2-1.… and so on.
+  # Sentinel clients also connect to NAME-witness.NAMESPACE.svc.
   serverName: ""
 
 # A continuous backup outside the cluster.
@@ -181,7 +198,8 @@ checks:
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
-# An existing account, for example one that grants access to the archive's bucket.
+# An existing account, for example one that grants access to the archive's bucket. The two hooks
+# that check and restart a witness have their own, so they get only the chart's imagePullSecrets.
 serviceAccountName: ""
 podLabels: {}
 podAnnotations: {}

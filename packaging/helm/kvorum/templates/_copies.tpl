@@ -26,7 +26,7 @@ kvorum/cluster: {{ include "kvorum.name" . | quote }}
 {{- $_ := set .Release "kvorumCopies" $copies -}}
 {{- if not (hasKey $copies $name) -}}
   {{- $unlabelled := eq (include "kvorum.runsAloneWithoutLabel" .) "true" -}}
-  {{- $_ := set $copies $name (dict "path" .Template.BasePath "unlabelled" $unlabelled) -}}
+  {{- $_ := set $copies $name (dict "path" .Template.BasePath "unlabelled" $unlabelled "witness" (.Values.witness).enabled) -}}
 {{- end -}}
 {{- if ne (get $copies $name).path .Template.BasePath -}}
   {{- fail (printf "Two copies of the chart are named %s: give the new one a nameOverride" $name) -}}
@@ -34,7 +34,8 @@ kvorum/cluster: {{ include "kvorum.name" . | quote }}
 {{- range $other, $copy := $copies -}}
   {{- /* Such a name collides with a Service or Secret of the other copy, as with that of its node 2. */ -}}
   {{- $pair := list $name $other | sortAlpha -}}
-  {{- if regexMatch (printf "^%s-(shard[0-9]+(-.*)?|[0-9]+|nodes|users|new|new-users)$" (first $pair)) (last $pair) -}}
+  {{- $witness := empty (get $copies (first $pair)).witness | ternary "" "|witness" -}}
+  {{- if regexMatch (printf "^%s-(shard[0-9]+(-.*)?|[0-9]+|nodes|users|new|new-users%s)$" (first $pair) $witness) (last $pair) -}}
     {{- fail (printf "The copies %s would have objects of the same name: give the new one another nameOverride" (join " and " $pair)) -}}
   {{- end -}}
   {{- if and $copy.unlabelled (gt (len $copies) 1) -}}

@@ -167,7 +167,7 @@ The shard counts as installed if either of the last two is set, since a ConfigMa
 - {name: WANTED_PODS, value: {{ include "kvorum.nodePodChecksum" . | quote }}}
 - name: INSTALLED_PODS
   valueFrom:
-    configMapKeyRef: {name: {{ include "kvorum.shardName" . }}-pods, key: checksum, optional: true}
+    configMapKeyRef: {name: {{ include "kvorum.statefulSetName" . }}-pods, key: checksum, optional: true}
 - name: INSTALLED_PEERS
   valueFrom:
     configMapKeyRef: {name: {{ include "kvorum.shardName" . }}-peers, key: peers, optional: true}

@@ -36,6 +36,11 @@ A cluster without shards is number 1, so that it can become the first shard wher
 {{- include "kvorum.shortened" (print (include "kvorum.name" .) (include "kvorum.shardSuffix" .)) -}}
 {{- end -}}
 
+{{/* The StatefulSet of a shard's data nodes, or with `.witness` that of its witness. */}}
+{{- define "kvorum.statefulSetName" -}}
+{{- include (empty .witness | ternary "kvorum.shardName" "kvorum.witnessName") . -}}
+{{- end -}}
+
 {{- define "kvorum.clientHost" -}}
 {{ include "kvorum.name" . }}.{{ .Release.Namespace }}.svc
 {{- end -}}
@@ -43,9 +48,13 @@ A cluster without shards is number 1, so that it can become the first shard wher
 {{/* The value of the option `peers`. */}}
 {{- define "kvorum.peers" -}}
 {{- $peers := list -}}
-{{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 -}}
+{{- range $id := untilStep 1 (include "kvorum.dataNodes" . | add1 | int) 1 -}}
   {{- $host := printf "%s-%d.%s.svc" (include "kvorum.shardName" $) $id $.Release.Namespace -}}
   {{- $peers = append $peers (printf "%d=%s:6379" $id $host) -}}
+{{- end -}}
+{{- if (.Values.witness).enabled -}}
+  {{- $host := printf "%s.%s.svc" (include "kvorum.witnessName" .) .Release.Namespace -}}
+  {{- $peers = append $peers (printf "%s=%s:6379" (include "kvorum.witnessId" .) $host) -}}
 {{- end -}}
 {{- join "," $peers -}}
 {{- end -}}
@@ -67,7 +76,7 @@ app.kubernetes.io/name: kvorum
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
-{{/* Selects the nodes of a shard, or outside one all nodes, in every copy of the chart. */}}
+{{/* Selects the data nodes of a shard, or outside one all of them, in every copy of the chart. */}}
 {{- define "kvorum.nodeLabels" -}}
 {{ include "kvorum.releaseSelector" . }}
 {{- if or .shard (le (int .Values.shards) 1) }}
@@ -89,7 +98,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- $root := first . -}}
 {{- $given := concat (slice . 2) (list dict dict) -}}
 {{- $labels := merge (include "kvorum.labels" $root | fromYaml) (first $given | default dict) ($root.Values.commonLabels | default dict) -}}
-name: {{ include "kvorum.shardName" $root }}{{ index . 1 }}
+name: {{ include "kvorum.statefulSetName" $root }}{{ index . 1 }}
 namespace: {{ $root.Release.Namespace | quote }}
 labels:
   {{- toYaml $labels | nindent 2 }}

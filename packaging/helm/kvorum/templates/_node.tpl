@@ -1,4 +1,4 @@
-{{/* The pod template of a shard's nodes. */}}
+{{/* The pod template of a shard's data nodes, or with `.witness` of its witness. */}}
 {{- define "kvorum.nodePod" -}}
 {{- $name := include "kvorum.name" . -}}
 {{- $resources := include "kvorum.resources" . | fromYaml -}}
@@ -8,7 +8,7 @@
 {{- end -}}
 metadata:
   labels:
-    {{- include "kvorum.podLabels" (list . "node") | nindent 4 }}
+    {{- include "kvorum.podLabels" (list . (empty .witness | ternary "node" "witness")) | nindent 4 }}
   {{- with $annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

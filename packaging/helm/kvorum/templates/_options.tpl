@@ -65,6 +65,9 @@ nodes and shards, or on the secrets, which reach running nodes through the optio
 - --memory-limit=$(MEMORY_LIMIT)
 {{- end }}
 - --aclfile=/run/kvorum/users/aclfile
+{{- if .witness }}
+- --witness=yes
+{{- end }}
 {{- if .Values.shards }}
 - --emulate-redis-cluster=yes
 {{- end }}

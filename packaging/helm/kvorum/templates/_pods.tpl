@@ -71,12 +71,13 @@ securityContext:
 {{- define "kvorum.resources" -}}
 {{- $requests := (.Values.resources).requests | default dict | deepCopy -}}
 {{- $limits := (.Values.resources).limits | default dict | deepCopy -}}
+{{- $modest := or .Values.trial (not (empty .witness)) -}}
 {{- if not (or $requests.cpu $limits.cpu) -}}
-  {{- $_ := set $requests "cpu" (ternary "100m" "1" .Values.trial) -}}
+  {{- $_ := set $requests "cpu" (ternary "100m" "1" $modest) -}}
 {{- end -}}
 {{- if not $requests.memory -}}
   {{- $small := ternary "512Mi" "256Mi" (contains ":" (print .Values.archive.location .Values.archive.restoreFrom)) -}}
-  {{- $_ := set $limits "memory" ($limits.memory | default (ternary $small "1Gi" .Values.trial)) -}}
+  {{- $_ := set $limits "memory" ($limits.memory | default (ternary $small "1Gi" $modest)) -}}
   {{- $_ := set $requests "memory" $limits.memory -}}
 {{- end -}}
 {{- dict "requests" $requests "limits" $limits | toYaml -}}

@@ -27,10 +27,13 @@
 {{- include "kvorum.validateArchive" . -}}
 {{- include "kvorum.validateSettings" . -}}
 {{- include "kvorum.validateShards" . -}}
+{{- include "kvorum.forEachWitness" (list . "kvorum.validateWitness") | trim -}}
+{{- include "kvorum.validateWitnessSwitch" . -}}
 {{- include "kvorum.forEachShard" (list . "kvorum.validateTlsStage") | trim -}}
 {{- include "kvorum.validatePassword" . -}}
 {{- include "kvorum.validateOverlap" . -}}
 {{- include "kvorum.validateVolumes" . -}}
+{{- include "kvorum.forEachWitness" (list . "kvorum.validateVolumes") | trim -}}
 {{- include "kvorum.forEachShard" (list . "kvorum.validateKeptVolumes") | trim -}}
 {{- include "kvorum.validateName" . -}}
 {{- end -}}
@@ -43,15 +46,26 @@ they may be the missing majority instead.
 {{- define "kvorum.validateKeptVolumes" -}}
 {{- $name := include "kvorum.shardName" . -}}
 {{- $peers := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-peers" $name) | dig "data" "peers" "" -}}
-{{- $present := splitList "," $peers | len -}}
+{{- $present := dict -}}
+{{- range splitList "," $peers -}}
+  {{- $_ := set $present (splitList "=" . | first) true -}}
+{{- end -}}
+{{- $added := list -}}
+{{- range include "kvorum.peers" . | splitList "," -}}
+  {{- $id := splitList "=" . | first -}}
+  {{- if not (hasKey $present $id) -}}
+    {{- $added = append $added $id -}}
+  {{- end -}}
+{{- end -}}
 {{- $serves := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "status" "readyReplicas" 0 -}}
-{{- if and $peers $serves (gt (int .Values.replicas) $present) (dig "checks" "volumes" true (omit .Values)) -}}
+{{- if and $peers $serves $added (dig "checks" "volumes" true (omit .Values)) -}}
   {{- $oldest := "" -}}
   {{- $kept := list -}}
-  {{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 -}}
-    {{- with lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $name $id) -}}
+  {{- range $id := concat (keys $present) $added -}}
+    {{- $pod := eq $id (include "kvorum.witnessId" $) | ternary (include "kvorum.witnessPod" $) (printf "%s-%s" $name $id) -}}
+    {{- with lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (print "data-" $pod) -}}
       {{- $created := .metadata.creationTimestamp -}}
-      {{- if le $id $present -}}
+      {{- if hasKey $present $id -}}
         {{- $oldest = list $oldest $created | compact | sortAlpha | first -}}
       {{- else if lt $created $oldest -}}
         {{- $kept = append $kept .metadata.name -}}
@@ -115,10 +129,10 @@ its data. A subchart knows its own StatefulSet from those of other copies by the
 {{/* Kubernetes refuses this too, but only after the hook has changed the members. */}}
 {{- define "kvorum.validateVolumes" -}}
 {{- $wanted := include "kvorum.volumeValues" . -}}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.name" .) -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.statefulSetName" .) -}}
 {{- $installed := dig "metadata" "annotations" "kvorum/volumes" $wanted $running -}}
 {{- if ne $installed $wanted -}}
-  {{- fail (printf "An upgrade cannot change the volumes: keep persistence at %s" $installed) -}}
+  {{- fail (printf "An upgrade cannot change the volumes: keep %spersistence at %s" (empty .witness | ternary "" "witness.") $installed) -}}
 {{- end -}}
 {{- end -}}
 
@@ -163,6 +177,40 @@ its data. A subchart knows its own StatefulSet from those of other copies by the
 {{- end -}}
 {{- end -}}
 
+{{- define "kvorum.validateWitness" -}}
+{{- if lt (int .Values.replicas) 3 -}}
+  {{- fail "A witness needs two data nodes, and counts as one of the replicas: set replicas to at least 3" -}}
+{{- end -}}
+{{- if gt (int .Values.replicas) (include "kvorum.witnessId" . | int) -}}
+  {{- fail (printf "The witness has the id %s, so replicas cannot be higher" (include "kvorum.witnessId" .)) -}}
+{{- end -}}
+{{- $flags := include "kvorum.settingsArguments" . -}}
+{{- if regexMatch "(?i)--divergence(=|\n- \")merge\"" $flags -}}
+  {{- fail "A witness has no keys to merge: remove settings.divergence or witness.enabled" -}}
+{{- end -}}
+{{- if regexMatch "--region-join(=[^\"]|\n)" $flags -}}
+  {{- fail "A region cannot have a witness: remove settings.region-join or witness.enabled" -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+A node leaves only when its replacement has the data. But the hook removes it before helm creates the new
+pod, so one upgrade cannot do both.
+*/}}
+{{- define "kvorum.validateWitnessSwitch" -}}
+{{- with lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-peers" (include "kvorum.name" .)) | dig "data" "peers" "" -}}
+  {{- $had := contains (printf "=%s." (include "kvorum.witnessName" $)) . -}}
+  {{- $wants := not (empty ($.Values.witness).enabled) -}}
+  {{- $present := sub (splitList "," . | len) (ternary 1 0 $had) -}}
+  {{- $wanted := include "kvorum.dataNodes" $ | int -}}
+  {{- if and $wants (not $had) (lt $wanted $present) -}}
+    {{- fail (printf "A witness replaces a data node in two upgrades: first add it with witness.enabled=true and replicas=%d, then set replicas=%d" (add1 $present) (int $.Values.replicas)) -}}
+  {{- else if and $had (not $wants) (gt $wanted $present) -}}
+    {{- fail (printf "A data node replaces the witness in two upgrades: first add it with witness.enabled=true and replicas=%d, then set witness.enabled=false and replicas=%d" (add1 $wanted) $wanted) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/*
 Refuses settings that pass the trial start, but stop writes or evict all keys.
 Takes (list ROOT SETTINGS).
@@ -182,6 +230,7 @@ Takes (list ROOT SETTINGS).
 {{- define "kvorum.validateSettings" -}}
 {{- $owners := dict
   "replicas" (list "id" "peers")
+  "witness.enabled" (list "witness")
   "clusterId" (list "cluster-id")
   "auth" (list "requirepass" "requirepass-overlap" "cluster-secret" "cluster-previous-secret")
   "users" (list "user" "aclfile")
@@ -226,6 +275,12 @@ A cluster without a ready pod has nothing to lose, and may need the jump for its
   {{- $rolling := ne (dig "status" "currentRevision" "" $running) (dig "status" "updateRevision" "" $running) -}}
   {{- if and $rolling (gt $to $from) -}}
     {{- fail "The pods are still being replaced: let that finish before the next stage of TLS" -}}
+  {{- end -}}
+  {{- if and (.Values.witness).enabled (not $rolling) (ne $to $from) -}}
+    {{- $witness := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.witnessName" .) -}}
+    {{- if and $witness (not (dig "status" "updatedReplicas" 0 $witness)) -}}
+      {{- fail (printf "%s has not restarted since the last upgrade: repeat that one before the next stage of TLS" (include "kvorum.witnessPod" .)) -}}
+    {{- end -}}
   {{- end -}}
   {{- if or (gt $to (add1 $from)) (gt $from (add1 $to)) -}}
     {{- $next := ternary (add1 $from) (sub $from 1) (gt $to $from) -}}

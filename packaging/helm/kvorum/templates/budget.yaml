@@ -7,7 +7,6 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels:
-      {{- include "kvorum.nodeSelector" . | nindent 6 }}
+    {{- include "kvorum.memberSelector" . | nindent 4 }}
 {{- end }}
 {{ include "kvorum.forEachShard" (list . "kvorum.budget") }}

@@ -5,8 +5,7 @@ metadata:
   {{- include "kvorum.metadata" (list . "") | nindent 2 }}
 spec:
   podSelector:
-    matchLabels:
-      {{- include "kvorum.nodeSelector" . | nindent 6 }}
+    {{- include "kvorum.memberSelector" . | nindent 4 }}
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: 6379}]

@@ -34,7 +34,7 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: redis}
     - {name: metrics, port: 9121, targetPort: metrics}
-{{- range $id := untilStep 1 (add1 .Values.replicas | int) 1 }}
+{{- range $id := untilStep 1 (include "kvorum.dataNodes" . | add1 | int) 1 }}
 ---
 # One node's address. A pod's own DNS name would point to its old address until caches expire.
 apiVersion: v1
@@ -51,4 +51,21 @@ spec:
     - {name: redis, port: 6379, targetPort: redis}
 {{- end }}
 {{- end }}
+{{- define "kvorum.witnessService" -}}
+---
+# The witness's address. With the labels of the data nodes' Service, Prometheus finds it too.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "kvorum.metadata" (list . "" (include "kvorum.nodeSelector" . | fromYaml)) | nindent 2 }}
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "kvorum.witnessLabels" . | nindent 4 }}
+    statefulset.kubernetes.io/pod-name: {{ include "kvorum.witnessPod" . }}
+  ports:
+    - {name: redis, port: 6379, targetPort: redis}
+    - {name: metrics, port: 9121, targetPort: metrics}
+{{- end }}
 {{ include "kvorum.forEachShard" (list . "kvorum.nodeServices") }}
+{{- include "kvorum.forEachWitness" (list . "kvorum.witnessService") }}

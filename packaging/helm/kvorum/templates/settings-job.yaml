@@ -13,7 +13,7 @@ region. Its Secrets are optional, because Argo CD runs this hook before the firs
   template:
     {{- include "kvorum.jobPodMetadata" . | nindent 4 }}
     spec:
-      {{- include "kvorum.hookPodFields" . | nindent 6 }}
+      {{- include "kvorum.hookPodFields" (set (omit .) "Values" (.dataValues | default .Values)) | nindent 6 }}
       containers:
         - name: settings
           {{- include "kvorum.container" . | nindent 10 }}
@@ -30,7 +30,7 @@ region. Its Secrets are optional, because Argo CD runs this hook before the firs
             {{- end }}
           env:
             {{- include "kvorum.rolloutEnv" . | nindent 12 }}
-            - {name: POD_INDEX, value: "1"}
+            - {name: POD_INDEX, value: {{ empty .witness | ternary 1 (len $peers) | quote }}}
             - name: PASSWORD
               valueFrom:
                 secretKeyRef:
@@ -82,6 +82,7 @@ region. Its Secrets are optional, because Argo CD runs this hook before the firs
 
 {{- if dig "checks" "settings" true (omit .Values) }}
 {{ include "kvorum.forEachShard" (list . "kvorum.settingsJob") }}
+{{- include "kvorum.forEachWitness" (list . "kvorum.settingsJob") }}
 {{- if not .Values.existingUsersSecret }}
 ---
 apiVersion: v1

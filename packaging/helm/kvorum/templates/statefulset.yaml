@@ -12,19 +12,27 @@ metadata:
   }}
   {{- include "kvorum.metadata" (list . "" dict $annotations) | nindent 2 }}
 spec:
+  {{- if .witness }}
+  serviceName: {{ include "kvorum.witnessName" . }}
+  replicas: 1
+  ordinals: {start: {{ include "kvorum.witnessId" . }}}
+  # A hook replaces the pod, after those of the data nodes.
+  updateStrategy: {type: OnDelete}
+  {{- else }}
   serviceName: {{ include "kvorum.shardName" . }}-nodes
-  replicas: {{ int .Values.replicas }}
+  replicas: {{ include "kvorum.dataNodes" . }}
   # A pod's number is its node's id.
   ordinals: {start: 1}
   # One pod alone never becomes ready, so all are started at once. Updates still go one by one.
   podManagementPolicy: Parallel
+  {{- end }}
   minReadySeconds: 5
   persistentVolumeClaimRetentionPolicy:
     whenScaled: Retain
     whenDeleted: {{ ternary "Delete" "Retain" .Values.persistence.deleteWithRelease }}
   selector:
     matchLabels:
-      {{- include "kvorum.nodeLabels" . | nindent 6 }}
+      {{- include (empty .witness | ternary "kvorum.nodeLabels" "kvorum.witnessLabels") . | nindent 6 }}
   template:
     {{- include "kvorum.nodePod" . | nindent 4 }}
   volumeClaimTemplates:
@@ -50,3 +58,4 @@ data:
   tls-stage: {{ include "kvorum.tlsStage" . | quote }}
 {{- end }}
 {{ include "kvorum.forEachShard" (list . "kvorum.statefulSet") }}
+{{- include "kvorum.forEachWitness" (list . "kvorum.statefulSet") }}

@@ -1,0 +1,88 @@
+{{- /*
+Kubernetes updates two StatefulSets at the same time, whatever the disruption budget says. So the witness's
+has the strategy OnDelete, and the Job `restart` evicts its pod when all data nodes have been replaced.
+The Job `members` assumes that the highest id restarts first, and so overlooks a witness that is down.
+The Job `check` covers that case.
+
+These are the only hooks with rights in Kubernetes. Their account exists only while they run.
+*/ -}}
+{{- define "kvorum.witnessJobs" -}}
+{{- $name := include "kvorum.witnessName" . -}}
+{{- $annotations := dict
+  "helm.sh/hook" "pre-upgrade,pre-rollback,post-upgrade,post-rollback"
+  "helm.sh/hook-weight" "-2"
+  "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed"
+-}}
+{{- $metadata := include "kvorum.metadata" (list . "-hook" dict $annotations) -}}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- $metadata | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- $metadata | nindent 2 }}
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: [{{ include "kvorum.shardName" . | quote }}, {{ quote $name }}]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    resourceNames: [{{ include "kvorum.witnessPod" . | quote }}]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- /* Kubernetes refuses a binding to a Role that does not exist yet. */}}
+  {{- include "kvorum.metadata" (list . "-hook" dict (set $annotations "helm.sh/hook-weight" "-1")) | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-hook}
+subjects:
+  - {kind: ServiceAccount, name: {{ $name }}-hook, namespace: {{ quote .Release.Namespace }}}
+{{- if dig "checks" "restarts" true (omit .Values) }}
+{{ include "kvorum.witnessJob" (list "pre-upgrade,pre-rollback" . "check" 0) }}
+{{- end }}
+{{ include "kvorum.witnessJob" (list "post-upgrade,post-rollback" . "restart" 1) }}
+{{- end }}
+
+{{- /* Takes (list HOOKS ROOT NAME WEIGHT). It is placed like the other hooks: the witness's machine may be down. */}}
+{{- define "kvorum.witnessJob" -}}
+{{- $root := index . 1 -}}
+{{- $name := include "kvorum.witnessName" $root -}}
+{{- $shard := set (omit $root "witness") "Values" $root.dataValues -}}
+{{- $hook := set (omit $shard) "Values" (set (omit $shard.Values) "serviceAccountName" (print $name "-hook")) -}}
+---
+{{ include "kvorum.hookJobHead" . }}
+  template:
+    {{- include "kvorum.jobPodMetadata" $hook | nindent 4 }}
+    spec:
+      {{- include "kvorum.hookPodFields" $hook | nindent 6 }}
+      containers:
+        - name: {{ index . 2 }}
+          {{- include "kvorum.container" $hook | nindent 10 }}
+          {{- include "kvorum.script" (list $hook "witness.sh") | nindent 10 }}
+          args: [{{ index . 2 }}, /run/kvorum/account]
+          env:
+            {{- include "kvorum.rolloutEnv" $shard | nindent 12 }}
+            - {name: NAMESPACE, value: {{ quote $root.Release.Namespace }}}
+            - {name: DATA_NODES, value: {{ include "kvorum.shardName" $root | quote }}}
+            - {name: WITNESS, value: {{ quote $name }}}
+            - {name: WITNESS_POD, value: {{ include "kvorum.witnessPod" $root | quote }}}
+            - {name: IS_NEW, value: {{ lookup "apps/v1" "StatefulSet" $root.Release.Namespace $name | empty | and $root.Release.IsUpgrade | include "kvorum.text" | quote }}}
+            - {name: TIMEOUT, value: {{ int $root.Values.hookTimeoutSeconds | quote }}}
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {cpu: 200m, memory: 64Mi}
+          volumeMounts:
+            - {name: account, mountPath: /run/kvorum/account, readOnly: true}
+      volumes:
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}
+{{- end }}
+{{- include "kvorum.forEachWitness" (list . "kvorum.witnessJobs") }}
