@@ -48,6 +48,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
 
+      - alert: KvorumWitnessMajority
+        expr: max by (job) (kvorum_alarm{alarm="witness_majority"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most voters of {{ $labels.job }} are witnesses; restart one as a data node"
+
       - alert: KvorumSyncHung
         expr: kvorum_alarm{alarm="sync_hung"} == 1
         for: 15s
@@ -173,11 +180,11 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within four hours"
 
-      # A cache lives at its limit, and evicts.
+      # A cache lives at its limit, and evicts. A witness has no keys in memory.
       - alert: KvorumMemoryNearLimit
         expr: >-
           kvorum_memory_data_bytes / (kvorum_memory_max_bytes > 0) > 0.9
-          and kvorum_eviction_enabled == 0
+          and kvorum_eviction_enabled == 0 unless kvorum_witness == 1
         for: 5m
         labels: {severity: warning}
         annotations:

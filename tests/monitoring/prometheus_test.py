@@ -23,6 +23,7 @@ def buckets(name, fast):
 HEALTHY = {
     "up": "1x120",
     'kvorum_role role="leader"': "1x120",
+    "kvorum_witness": "0x120",
     "kvorum_ready": "1x120",
     "kvorum_busy_seconds": "0x120",
     'kvorum_alarm alarm="disk_full"': "0x120",
@@ -58,6 +59,7 @@ HEALTHY = {
 CASES = [
     ({}, None),
     ({"kvorum_memory_max_bytes": "100x120", "kvorum_eviction_enabled": "1x120"}, None),
+    ({"kvorum_memory_max_bytes": "100x120", "kvorum_witness": "1x120"}, None),
     ({"up": "0x120"}, "KvorumNodeDown"),
     ({'kvorum_role role="leader"': "0x120"}, "KvorumNoLeader"),
     ({"kvorum_ready": "0x120"}, "KvorumNodeNotReady"),
@@ -65,6 +67,7 @@ CASES = [
     ({'kvorum_alarm alarm="disk_full"': "1x120"}, "KvorumAlarm"),
     ({'kvorum_alarm alarm="wrong_clock"': "1x120"}, "KvorumLastingAlarm"),
     ({'kvorum_alarm alarm="backup_failed"': "1x120"}, "KvorumLastingAlarm"),
+    ({'kvorum_alarm alarm="witness_majority"': "1x120"}, "KvorumWitnessMajority"),
     ({'kvorum_alarm alarm="sync_hung"': "1x120"}, "KvorumSyncHung"),
     ({'kvorum_alarm alarm="archive_lags"': "1x120"}, "KvorumArchiveLags"),
     ({"kvorum_archive_objects_total": "0x120", "kvorum_archive_lag_seconds": "0x120"}, None),
@@ -109,6 +112,12 @@ def promtool(*words, text=None):
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
 
+def without_variables(query):
+    for variable, value in (("$job", "kvorum"), ("$instance", ".*"), ("$__rate_interval", "1m")):
+        query = query.replace(variable, value)
+    return query
+
+
 def rule_test(changes, alert):
     inputs = []
     for series, values in {**HEALTHY, **changes}.items():
@@ -124,10 +133,31 @@ class Rules(unittest.TestCase):
     def test_each_alert_fires_for_its_fault_and_none_without_one(self):
         names = set(re.findall(r"- alert: (\w+)", ALERTS.read_text()))
         self.assertEqual(names, {alert for _, alert in CASES} - {None})
-        tests = temporary_directory(self) / "tests.yml"
-        tests.write_text(json.dumps(
-            {"rule_files": [str(ALERTS)], "tests": [rule_test(*case) for case in CASES]}))
-        result = promtool("test", "rules", tests)
+        self.check([rule_test(*case) for case in CASES])
+
+    def test_panels_tell_a_witness_from_data_nodes(self):
+        # The node "old" runs a release without the metric kvorum_witness.
+        nodes = {"leader": 0, "old": None, "witness": 1}
+        inputs = [
+            {"series": f'{name}{{job="kvorum",instance="{node}",{labels}}}', "values": str(value)}
+            for node, witness in nodes.items() for name, labels, value in (
+                ("kvorum_witness", "", witness), ("kvorum_ready", "", 1),
+                ("kvorum_role", 'role="leader"', int(node == "leader")),
+                ("kvorum_keys", 'db="0"', 9 if witness else 7), ("kvorum_memory_data_bytes", "", 5)
+            ) if value is not None]
+        expected = {"Roles": {"leader": 2, "old": 1, "witness": 3}, "Keys": {"": 7},
+                    "Memory": {"leader": 5, "old": 5}}
+        queries = {panel["title"]: panel["targets"][0]["expr"]
+                   for panel in json.loads(DASHBOARD.read_text())["panels"] if "targets" in panel}
+        self.check([{"interval": "1m", "input_series": inputs, "promql_expr_test": [
+            {"expr": f"sum by (instance) ({without_variables(queries[title])})", "exp_samples": [
+                {"labels": f'{{instance="{node}"}}' if node else "{}", "value": value}
+                for node, value in values.items()]} for title, values in expected.items()]}])
+
+    def check(self, tests):
+        path = temporary_directory(self) / "tests.yml"
+        path.write_text(json.dumps({"rule_files": [str(ALERTS)], "tests": tests}))
+        result = promtool("test", "rules", path)
         self.assertEqual(result.returncode, 0, result.stdout)
 
 
@@ -153,9 +183,7 @@ class Scraped(unittest.TestCase):
         return json.loads(body)["data"]
 
     def values(self, query):
-        for variable, value in (("$job", "kvorum"), ("$instance", ".*"),
-                                ("$__rate_interval", "1m")):
-            query = query.replace(variable, value)
+        query = without_variables(query)
         values = [each["value"][1] for each in self.api("query", query=query)["result"]]
         return [float(value) for value in values if value != "NaN"]
 
