@@ -70,7 +70,8 @@ restart() {
   return 1
 }
 
-if [[ $1 = check && (-z $INSTALLED_PEERS$INSTALLED_PODS || $INSTALLED_PODS = "$WANTED_PODS") ]]; then
+if [[ $1 = check &&
+  (-z $INSTALLED_PEERS$INSTALLED_PODS || $INSTALLED_PODS = "$WANTED_PODS") ]]; then
   echo "no data node will restart"
   exit 0
 fi
