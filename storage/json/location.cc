@@ -1,5 +1,6 @@
 #include "storage/json/location.h"
 
+#include "absl/container/inlined_vector.h"
 #include "base/text.h"
 #include "storage/json/limits.h"
 
@@ -15,6 +16,39 @@ void append_name_to_path(std::string& path, std::string_view name) {
   const auto fits = [&](char c) { return is_letter(c) || (c >= '0' && c <= '9'); };
   path += is_letter(bare[0]) && std::ranges::all_of(bare, fits) ? base::concat(".", bare)
                                                                 : base::concat("[", name, "]");
+}
+
+Location locate_value(std::string_view text, size_t begin) {
+  absl::InlinedVector<ChildPlace, 16> around;  // the child of each container that has the value
+  absl::InlinedVector<bool, 16> is_array;
+  base::LongLoop loop;
+  for (size_t at = 0; at < begin; loop.step()) {
+    const char c = text[at];
+    at = c == '"' ? string_end(text, at) : at + 1;
+    if (opens(c)) {
+      around.push_back({.offset = at});
+      is_array.push_back(c == '[');
+    } else if (c == ',' && !around.empty()) {
+      around.back() = {at, around.back().number + 1};
+    } else if (closes(c) && !around.empty()) {
+      around.pop_back();
+      is_array.pop_back();
+    }
+  }
+  Location location;
+  for (size_t level = 0; level < around.size(); ++level) {
+    const ChildPlace child = around[level];
+    location.number = child.number;
+    if (is_array[level]) {
+      location.path += base::concat("[", child.number, "]");
+      continue;
+    }
+    const std::string_view name = between(text, child.offset, string_end(text, child.offset));
+    if (!is_portable_name(name)) return {};
+    append_name_to_path(location.path, name);
+  }
+  location.begin = begin;
+  return location;
 }
 
 Children& Locator::children_for(size_t level, size_t container, size_t offset) {

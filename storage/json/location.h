@@ -22,6 +22,10 @@ struct Location {
 // REQUIRES: is_portable_name(name).
 void append_name_to_path(std::string& path, std::string_view name);
 
+// The value at `begin`, without its `end`. Reads the text before it once, where a Locator reads it
+// once for each level unless the document has an index. The root if a name is not portable.
+[[nodiscard]] Location locate_value(std::string_view text, size_t begin);
+
 // Places that are asked for in the document's order take one pass together.
 class Locator {
  public:

@@ -56,7 +56,9 @@ class SeparateEdits {
     const bool of_elements = change.verb == Verb::kInsert ||
                              (change.verb == Verb::kDelete && text_[change.subject] == '[');
     const size_t named = of_elements ? first_child_of(change) : change.subject;
-    Location location = locator_.common_ancestor(named, named);
+    const bool scans_once = changes_.all.size() == 1 && changes_.document.index == nullptr;
+    Location location =
+        scans_once ? locate_value(text_, named) : locator_.common_ancestor(named, named);
     if (location.begin != named) return false;
     if (change.verb == Verb::kDelete && !of_elements) return remove_members(change, location.path);
 
