@@ -274,12 +274,13 @@ class Replica {
   int64_t preference(storage::NodeId member) const;
 
   // --- Witnesses (docs/internals/witness.md). No vote or commit depends on who is one.
-  // This node too, if it is one. A witness that is elected hands over as soon as it can.
+  // The set includes this node if it is one. A witness that is elected hands over as soon as it
+  // can.
   void set_witnesses(std::set<storage::NodeId> witnesses);
   bool is_witness(storage::NodeId node) const { return witnesses_.contains(node); }
-  bool has_witness() const;  // among the members in force
-  // Those among the members in force, or among the voters of `membership` that are none.
-  std::vector<storage::NodeId> witnesses() const;
+  bool has_witness() const;                        // among the members in force
+  std::vector<storage::NodeId> witnesses() const;  // among the members in force
+  // The voters of `membership` that are not witnesses.
   std::vector<storage::NodeId> data_voters(const Membership& membership) const;
 
   // --- Out.

@@ -51,7 +51,7 @@ void Replica::hand_over_as_caretaker() {
   }
   const NodeId to = successor(behind);
   if (to == storage::kNobody) return;
-  // The news of the commit ends the target's doubt. With that, its own vote would not count.
+  // Send the commit first: it ends the target's doubt, and a doubtful node's vote does not count.
   send_empty_append(to, *progress_of(to), 0);
   transfer(to);
 }

@@ -1,10 +1,32 @@
 #include "storage/keyspace/witness_keys.h"
 
+#include <vector>
+
 #include "base/check.h"
 #include "base/long_work.h"
+#include "base/text.h"
 #include "storage/keyspace/keyspace.h"
+#include "storage/keyspace/system_string.h"
 
 namespace kvorum::storage {
+
+WitnessList stored_witnesses(const Keyspace& keyspace) {
+  WitnessList list;
+  const std::vector<std::string_view> words =
+      base::split(system_string(keyspace, kWitnessesKey), " :");
+  for (size_t i = 0; i + 1 < words.size(); i += 2) {
+    if (const auto id = base::parse_integer<uint16_t>(words[i]))
+      list[NodeId{*id}] = base::parse_integer<uint64_t>(words[i + 1]).value_or(0);
+  }
+  return list;
+}
+
+std::string encode(const WitnessList& list) {
+  std::string text;
+  for (const auto& [id, bytes] : list)
+    text += base::concat(text.empty() ? "" : " ", id.value(), ":", bytes);
+  return text;
+}
 
 bool witness_keeps(int table, std::string_view key) {
   return table == kSystemDatabase && !key.starts_with(kRequestOfDefaultUser) &&

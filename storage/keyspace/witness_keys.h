@@ -2,6 +2,9 @@
 // shards. It has everything else only on disk (docs/internals/witness.md).
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <string>
 #include <string_view>
 
 #include "storage/disk/types.h"
@@ -14,8 +17,11 @@ class Keyspace;
 inline constexpr std::string_view kRequestOfDefaultUser = "request:";
 inline constexpr std::string_view kRequestOfNamedUser = "request ";
 
-// The key of kSystemDatabase with the ids of the witnesses, in decimal, with a space between.
+// The key of kSystemDatabase that lists the witnesses, each with its usable memory; 0: no limit.
 inline constexpr std::string_view kWitnessesKey = "witnesses";
+using WitnessList = std::map<NodeId, uint64_t>;
+[[nodiscard]] WitnessList stored_witnesses(const Keyspace& keyspace);
+[[nodiscard]] std::string encode(const WitnessList& list);
 
 [[nodiscard]] bool witness_keeps(int table, std::string_view key);
 

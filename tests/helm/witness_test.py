@@ -106,7 +106,7 @@ class Objects(unittest.TestCase):
     def test_its_memory_is_small_whatever_the_data_nodes_have(self):
         for values, limit in (
             ({**ON, "resources": {"limits": {"memory": "8Gi"}}}, "256Mi"),
-            ({**ON, "archive": {"location": "s3:bucket"}}, "512Mi"),
+            ({**ON, "archive": {"location": "s3:bucket"}}, "256Mi"),
             ({"witness": {"enabled": True, "resources": {"limits": {"memory": "1Gi"}}}}, "1Gi"),
         ):
             (server,) = witness_of(Rendered(values))["template"]["spec"]["containers"]

@@ -81,6 +81,13 @@ std::vector<Parameters> rare_worlds() {
   return worlds;
 }
 
+// A pause is cut short by another (599), and the log that a new witness gets would fill its disk
+// (966).
+TEST(RareWitnessWorldTest, BreaksNoPromise) {
+  for (const uint64_t seed : {599, 966})
+    EXPECT_EQ(simulate_witnesses(seed, /*print=*/false).failure, "") << seed;
+}
+
 class RareWorldTest : public testing::TestWithParam<size_t> {};
 
 TEST_P(RareWorldTest, BreaksNoPromise) {

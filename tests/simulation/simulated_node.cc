@@ -234,10 +234,10 @@ void SimulatedNode::restart_after(int64_t delay_us) {
 void SimulatedNode::pause(int64_t for_us) {
   if (process_ == nullptr) return;
   clock_.resume(world_.now_us());
-  const bool was_paused = paused();
+  const bool ends_earlier = world_.now_us() + for_us < paused_until_us_;
   paused_until_us_ = world_.now_us() + for_us;
   // Its next turn was scheduled for the end of the earlier pause.
-  if (was_paused && for_us == 0 && std::exchange(turn_scheduled_, false)) schedule_turn();
+  if (ends_earlier && std::exchange(turn_scheduled_, false)) schedule_turn();
 }
 
 void SimulatedNode::suspend(int64_t for_us) {

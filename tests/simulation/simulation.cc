@@ -498,7 +498,11 @@ Result simulate(uint64_t seed, bool print) {
 Result simulate_witnesses(uint64_t seed, bool print) {
   uint64_t drawn = 1'000'000'000'000 + 1000 * seed;
   while (Parameters::draw(drawn).witnesses.empty()) ++drawn;
-  return simulate(drawn, print);
+  Result result = simulate(drawn, print);
+  // Some other faults never strike beside a witness.
+  for (const Fault fault : {Fault::kWitnessTurned, Fault::kCaretaker, Fault::kSnapshotAtWitness})
+    result.met[std::string(kFaultNames[static_cast<size_t>(fault)])] = result.faults.of(fault);
+  return result;
 }
 
 }  // namespace kvorum::simulation

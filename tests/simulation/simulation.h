@@ -42,7 +42,8 @@ struct Result {
   uint64_t records = 0;    // committed
   uint64_t undecided = 0;  // partitions whose history was too complex to check
   FaultCounters faults;
-  // Of a world of regions: how often each thing has happened that a campaign has to meet.
+  // Of a world of regions or witnesses: how often each thing has happened that a campaign has to
+  // meet.
   std::map<std::string, uint64_t> met;
 };
 

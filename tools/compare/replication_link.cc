@@ -38,6 +38,9 @@ void ReplicationLink::check() {
   source_is_kvorum_ = source_server.contains("kvorum_version");
   copy_is_kvorum_ = copy_server.contains("kvorum_version");
   copy_port_ = copy_server["tcp_port"];
+  constexpr const char* kIsWitness = "it is a witness, which holds no keys: name a data node";
+  if (of_source["role"] == "witness") return source_.fail(kIsWitness);
+  if (of_copy["role"] == "witness") return copy_.fail(kIsWitness);
   if (of_source["master_repl_offset"].empty()) {
     return source_.fail("its INFO has no replication offset; is it a Sentinel or a proxy?");
   }

@@ -20,6 +20,11 @@ const Member* find_member(const ClusterState& cluster, int64_t id) {
   return found == cluster.members.end() ? nullptr : &*found;
 }
 
+std::string node_name(const ClusterState& cluster, int64_t id) {
+  const Member* member = find_member(cluster, id);
+  return base::concat("node ", id, member != nullptr && member->witness ? " (witness)" : "");
+}
+
 // One phrase for each node of `wanted` that is not a reachable voter.
 std::vector<std::string> unfit_nodes(const ClusterState& cluster, const PeerList& wanted) {
   std::vector<std::string> phrases;
@@ -74,11 +79,6 @@ absl::Status check_removal(const ClusterState& cluster, const PeerList& wanted) 
 }
 
 }  // namespace
-
-std::string node_name(const ClusterState& cluster, int64_t id) {
-  const Member* member = find_member(cluster, id);
-  return base::concat("node ", id, member != nullptr && member->witness ? " (witness)" : "");
-}
 
 absl::StatusOr<Command> next_member_command(const ClusterState& cluster, const PeerList& wanted) {
   for (const auto& [id, address] : wanted) {

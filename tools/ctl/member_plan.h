@@ -44,9 +44,6 @@ struct ClusterState {
 // a witness, which has a StatefulSet of its own.
 [[nodiscard]] absl::Status check_restarts(const ClusterState& cluster);
 
-// "node 3", or "node 3 (witness)".
-[[nodiscard]] std::string node_name(const ClusterState& cluster, int64_t id);
-
 // An error unless the members are those of `wanted`, and all are reachable voters.
 [[nodiscard]] absl::Status check_members(const ClusterState& cluster, const PeerList& wanted);
 

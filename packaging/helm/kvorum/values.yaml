@@ -18,7 +18,7 @@ replicas: 3
 # in memory. In a running cluster, switch it in two upgrades, as docs/operate/containers.md describes.
 witness:
   enabled: false
-  # As `resources` below, but the defaults are 100m of CPU and 256Mi (512Mi with rclone). The memory
+  # As `resources` below, but the defaults are 100m of CPU and 256Mi. The memory
   # limit bounds the largest write of the cluster, to 35 MiB at 256Mi.
   resources: {}
   # Each that is empty is as for the data nodes. A witness needs as much disk as they do.

@@ -86,7 +86,6 @@ Cluster::Cluster(Node& node)
           {driver_, snapshots_, read_index_, orphan_merge_, orphan_offer_, *subscriber_reports_,
            message_sender_, message_receiver_, [this] { region_changed(); }}),
       standings_(*this, driver_, node.options().values(), clock_),
-      witnesses_(node, *this, driver_, standings_, snapshots_),
       snapshot_turns_(*this, standings_, clock_),
       succession_(*this, driver_, standings_, snapshots_, node.host(), clock_, log_),
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
@@ -99,6 +98,7 @@ Cluster::Cluster(Node& node)
       file_edits_(
           node, *this, handshake_.start_number(),
           [this](const replication::Membership& changed) { driver_.change_membership(changed); }),
+      witnesses_(node, *this, driver_, standings_, snapshots_, file_edits_.peer_files()),
       dispatcher_(node, *this, {birth_,          sessions_,         versions_,
                                 member_links_,   own_membership_,   handshake_,
                                 leader_watch_,   read_index_,       snapshots_,

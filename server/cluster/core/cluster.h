@@ -188,13 +188,13 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   ReplicaDriver driver_;
   WritePath write_path_;
   Standings standings_;
-  Witnesses witnesses_;
   SnapshotTurns snapshot_turns_;
   Succession succession_;
   MemberWatch member_watch_;
   DeclaredMembers declared_members_;
   KeyspaceCheck keyspace_check_;
   FileEdits file_edits_;
+  Witnesses witnesses_;
   PeerDispatcher dispatcher_;
 };
 

@@ -131,6 +131,11 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
   uint64_t bytes = 0;
   for (const storage::RecordView& record : message.records) bytes += record.bytes.size();
   node_.statistics().replication_input_bytes += bytes;
+  // A witness takes the part of a batch that fits: on a small disk the whole might never fit.
+  while (cluster_.is_witness() && message.records.size() > 1 && !has_room_for_records(bytes)) {
+    bytes -= message.records.back().bytes.size();
+    message.records.pop_back();
+  }
   if (bytes > 0 && !has_room_for_records(bytes)) {
     replica_->heard_from_leader(message.from, message.term);
     return;
@@ -253,8 +258,11 @@ void ReplicaDriver::begin_leading() {
   log_.builder().set_tells_expiries(replica_->version() >= storage::kMigrationVersion);
   led_term_ = replica_->term();
   // A caretaker's log goes on following, so nothing that only a leader may do can begin.
-  cluster_.is_witness() ? log_.accept_own_noop(led_term_, cluster_.time_to_write_ms())
-                        : log_.lead(led_term_, cluster_.time_to_write_ms());
+  if (cluster_.is_witness()) {
+    log_.accept_own_noop(led_term_, cluster_.time_to_write_ms());
+  } else {
+    log_.lead(led_term_, cluster_.time_to_write_ms());
+  }
   proposed_ = log_.last();
   replica_->propose(proposed_);
 }

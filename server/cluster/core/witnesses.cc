@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/cluster/settings/cluster_memory.h"
 #include "server/cluster/settings/edit_applier.h"
 #include "server/engine/node.h"
 #include "server/engine/options/write_timeout.h"
@@ -20,15 +21,14 @@ using storage::NodeId;
 void Witnesses::update() {
   if (!cluster_.started()) return;
   std::set<NodeId> ids;
-  const auto note = [&](NodeId id, bool witness) {
-    witness ? void(ids.insert(id)) : void(ids.erase(id));
-  };
-  const std::string_view stored = system_string(node_.keyspace(), storage::kWitnessesKey);
-  for (const std::string_view word : base::split(stored, " ")) {
-    if (const auto id = base::parse_integer<uint16_t>(word)) note(NodeId{*id}, true);
+  // What a node says of itself is newer than the stored list.
+  for (const auto& [id, bytes] : storage::stored_witnesses(node_.keyspace())) {
+    if (id != cluster_.identity().node && !standings_.others().contains(id)) ids.insert(id);
   }
-  for (const auto& [id, standing] : standings_.others()) note(id, standing.witness);
-  note(cluster_.identity().node, node_.is_witness());
+  for (const auto& [id, standing] : standings_.others()) {
+    if (standing.witness) ids.insert(id);
+  }
+  if (node_.is_witness()) ids.insert(cluster_.identity().node);
   driver_.replica().set_witnesses(std::move(ids));
 }
 
@@ -37,7 +37,9 @@ void Witnesses::tick() {
   store_list();
   announce_data_bytes();
   step_down_if_snapshot_is_stuck();
-  if (!std::exchange(warned_of_majority_, are_majority()) && warned_of_majority_) {
+  const bool majority = are_majority();
+  const bool was_majority = std::exchange(warned_of_majority_, majority);
+  if (majority && !was_majority) {
     node_.host().log(LogLevel::kError,
                      "ALARM: most voters are witnesses, so an answered write may be on no data "
                      "node: restart one of them without the option witness");
@@ -51,12 +53,10 @@ void Witnesses::tick() {
 
 void Witnesses::store_list() {
   if (!cluster_.leads()) return;
-  std::string list;
-  for (const NodeId id : cluster_.replica().witnesses())
-    list += base::concat(list.empty() ? "" : " ", id.value());
+  const std::string list = storage::encode(list_witnesses(cluster_, files_, node_.keyspace()));
   if (list == system_string(node_.keyspace(), storage::kWitnessesKey) || !may_write_settings(node_))
     return;
-  // A witness of an older cluster stops as soon as it knows that.
+  // Older versions have no such key, and a witness exits when it finds itself in such a cluster.
   if (cluster_.version() < storage::kWitnessVersion) return;
   node_.keys().change(
       {.kind = list.empty() ? storage::EffectKind::kDelete : storage::EffectKind::kSet,
@@ -120,7 +120,7 @@ std::string Witnesses::why_this_node_cannot_be_one() const {
                         " until MEMBER UPGRADE");
   }
   if (cluster_.only_voter()) return "it is the only voter";
-  // What is in an older part of the log may have been changed since.
+  // Check these settings only when up to date: a later record may have changed them.
   const bool is_current = cluster_.leader() != storage::kNobody &&
                           cluster_.replica().has_leaders_commit() && log.applied() == log.commit();
   if (is_current && cluster_.is_region()) return "its cluster is a region";

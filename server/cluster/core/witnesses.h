@@ -15,20 +15,23 @@
 namespace kvorum::server {
 
 class Node;
+class PeerFiles;
 
 class Witnesses {
  public:
   Witnesses(Node& node, const ClusterView& cluster, ReplicaDriver& driver, Standings& standings,
-            const SnapshotTransfer& snapshots)
+            const SnapshotTransfer& snapshots, const PeerFiles& files)
       : node_(node),
         cluster_(cluster),
         driver_(driver),
         standings_(standings),
-        snapshots_(snapshots) {}
+        snapshots_(snapshots),
+        files_(files) {}
 
   // Tells the replica who they are. Call it at the start, and when a STANDING has come.
   void update();
-  // Also stops this process if it is a witness where none can work.
+  // Stores the list, announces the size of a snapshot, and steps down if a snapshot and a witness
+  // wait for each other. Stops this process if it is a witness in a cluster that cannot have one.
   void tick();
 
   // See ClusterStorage.
@@ -48,6 +51,7 @@ class Witnesses {
   ReplicaDriver& driver_;
   Standings& standings_;
   const SnapshotTransfer& snapshots_;
+  const PeerFiles& files_;
   // When the commit last moved, or no witness waited for it.
   storage::Lsn commit_{0};
   int64_t commit_moved_us_ = 0;

@@ -224,7 +224,7 @@ ForwardedClient::Next ForwardedClient::send_some() {
 }
 
 bool ForwardedClient::may_send(size_t index, uint32_t version) {
-  // It is sent twice, and nothing may come in between.
+  // An XREAD with `$` is sent twice, first for its IDs. No other command may come in between.
   if (index > 0 && (queue[index].needs_last_ids || queue.front().needs_last_ids)) return false;
   if (queue[index].waits_for_copies() &&
       fate_of(cluster_.replica(), last_write_of(session)) == Fate::kOpen) {

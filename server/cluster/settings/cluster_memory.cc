@@ -58,19 +58,9 @@ MemberFits member_fits(const ClusterView& cluster, const PeerFiles& files, uint3
   return members;
 }
 
-// Of two limits, each of which may be 0 for none.
+// The lower of two limits, where 0 means no limit.
 uint64_t lower_limit(uint64_t one, uint64_t other) {
   return one == 0 || other == 0 ? one + other : std::min(one, other);
-}
-
-// 0: no witness has a limit.
-uint64_t memory_of_smallest_witness(const ClusterView& cluster, const PeerFiles& files) {
-  uint64_t smallest = 0;
-  for (const storage::NodeId id : cluster.replica().witnesses()) {
-    if (const NodeFiles* told = files.last_of(id))
-      smallest = lower_limit(smallest, told->usable_memory);
-  }
-  return smallest;
 }
 
 void store_default(Node& node, uint64_t bytes) {
@@ -113,6 +103,16 @@ uint64_t maxmemory_of_region(std::span<const MemberFit> members,
   if (data_fits(data_bytes, smaller)) return smaller;
   const uint64_t usual = agreed_maxmemory(members, present, data_bytes);
   return data_fits(data_bytes, present) ? std::min(present, usual) : usual;
+}
+
+storage::WitnessList list_witnesses(const ClusterView& cluster, const PeerFiles& files,
+                                    const storage::Keyspace& keyspace) {
+  storage::WitnessList list;
+  for (const storage::NodeId id : cluster.replica().witnesses()) {
+    const NodeFiles* const told = files.last_of(id);
+    list[id] = told != nullptr ? told->usable_memory : storage::stored_witnesses(keyspace)[id];
+  }
+  return list;
 }
 
 ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerFiles& files)
@@ -164,7 +164,9 @@ uint64_t ClusterMemory::memory_for_writes() const {
 // Every node applies the leader's long writes, so their limits are the same whoever leads.
 void ClusterMemory::follow_write_limits() {
   const uint64_t usable = memory_for_writes();
-  const uint64_t of_witness = memory_of_smallest_witness(cluster_, files_);
+  uint64_t of_witness = 0;
+  for (const auto& [id, bytes] : list_witnesses(cluster_, files_, node_.keyspace()))
+    of_witness = lower_limit(of_witness, bytes);
   const std::pair sizes(usable, of_witness);
   if (std::exchange(writes_sized_for_, sizes) == sizes) return;
   size_option("request-id-memory", usable);

@@ -11,6 +11,7 @@
 
 #include "server/cluster/settings/peer_files.h"
 #include "server/cluster/view/cluster_view.h"
+#include "storage/keyspace/witness_keys.h"
 
 namespace kvorum::server {
 
@@ -31,6 +32,11 @@ struct MemberFit {
 [[nodiscard]] uint64_t maxmemory_of_region(std::span<const MemberFit> members,
                                            std::span<const MemberFit> with_smaller_share,
                                            uint64_t present, uint64_t data_bytes);
+
+// The members that are witnesses, each with the memory it has reported, or else the stored value.
+[[nodiscard]] storage::WitnessList list_witnesses(const ClusterView& cluster,
+                                                  const PeerFiles& files,
+                                                  const storage::Keyspace& keyspace);
 
 class ClusterMemory {
  public:

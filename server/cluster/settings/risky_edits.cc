@@ -98,7 +98,8 @@ bool outgrows_a_node(const Options& options, const ClusterView& cluster, const F
   const uint64_t own = fitting_maxmemory(usable_memory(options), cluster.version());
   return std::ranges::any_of(files, [&](const auto& each) {
     const uint64_t fitting = fitting_maxmemory(each.second->usable_memory, cluster.version());
-    return fitting != 0 && fitting < own && (wanted == 0 || fitting < wanted);
+    return !cluster.is_witness(each.first) && fitting != 0 && fitting < own &&
+           (wanted == 0 || fitting < wanted);
   });
 }
 
@@ -129,6 +130,8 @@ Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& 
                          node.options().get(option) == line->second.value;
   if (confirmed) return Risk::kNone;
   const std::string& value = line->second.value;
+  // A witness knows neither how much memory the keys take, nor how much they may take.
+  if (name == "maxmemory" && node.is_witness()) return Risk::kNeedsMajority;
   if (name == "maxmemory" && outgrows_a_node(node.options().values(), cluster, files, value))
     return Risk::kMustWait;
   if (name == "maxmemory" && shrinks_data_for_own_limit(node, files, value))

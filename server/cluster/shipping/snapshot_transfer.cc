@@ -48,7 +48,12 @@ void SnapshotTransfer::serve() {
   using State = replication::Progress::State;
   for (const auto& [follower, progress] : cluster_.replica().progress()) {
     if (progress.state == State::kSnapshot) {
-      // A witness has fallen behind the log while it waited for a snapshot to store.
+      // The follower needs a snapshot although the log has its records: reading them failed.
+      const bool unreadable = progress.next >= log_.wal().oldest_lsn() &&
+                              progress.next > cluster_.replica().log().base().lsn;
+      if (options_.witness && unreadable && !orders_.contains(follower))
+        persistence_.suspect_damage();
+      // A witness that fell behind during a fetch now has to install a snapshot: start over.
       if (Order& order = orders_[follower]; is_fetch(follower, order)) order = {};
     }
     const bool is_new = progress.state != State::kProbe && counted_.insert(follower).second;
@@ -159,6 +164,7 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
     // The follower waits in the same state, for another try.
     host_.log(LogLevel::kWarning, base::concat("the snapshot for node ", follower.value(),
                                                " did not arrive: ", status.message()));
+    if (options_.witness && found->second.failures == 0) persistence_.suspect_damage();
     found->second.sender = nullptr;
     found->second.pin = nullptr;
     needed_log_.erase(follower);
@@ -193,7 +199,7 @@ void SnapshotTransfer::handle(NodeId from, const peer::SnapshotWanted& wanted) {
   if (!cluster_.leads()) return;
   const auto [row, is_new] = orders_.try_emplace(from);
   if (is_new) row->second.keyspace_only = true;
-  // A witness that is short of room asks for less.
+  // A witness that runs short of room lowers the cut that it asks for.
   if (is_new || is_fetch(from, row->second)) row->second.at_least = wanted.at_least;
 }
 
@@ -369,7 +375,7 @@ void SnapshotTransfer::tick() {
   constexpr int64_t kSilenceUs = 10'000'000;
   if (receiver_ != nullptr && !dropped_) {
     const bool is_cut_short = receiver_->lacks_chunks() && receiver_->term() < cluster_.term();
-    // A witness stores a whole file whoever leads: it is of a committed record.
+    // A witness keeps a complete file even if its sender is gone, as its cut is committed.
     const bool is_silent =
         now_us - heard_us_ > kSilenceUs && (!options_.witness || receiver_->lacks_chunks());
     if (cluster_.leads() || is_cut_short || is_silent) receiver_ = nullptr;

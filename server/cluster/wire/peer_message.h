@@ -76,7 +76,7 @@ struct SnapshotChunk {
   storage::Position cut;
   uint64_t total_bytes = 0;
   uint64_t offset = 0;
-  bool keyspace_only = false;  // the receiver's keyspace differs: its log stays
+  bool keyspace_only = false;  // it answers SnapshotWanted: the receiver's log stays
   std::string bytes;
 };
 
@@ -108,9 +108,9 @@ struct Standing {
   uint64_t declared = 0;         // likewise, and not sent if 0; see declared_members.h
   static constexpr uint32_t kArchivesFromSince = 16;
   storage::Lsn archives_from{0};  // the oldest record that the sender could upload; not sent if 0
-  static constexpr uint32_t kWitnessSince = 16;
+  static constexpr uint32_t kWitnessSince = storage::kWitnessVersion;
   bool witness = false;     // not sent if false, unless data_bytes is
-  uint64_t data_bytes = 0;  // for witnesses: the sender's snapshot would be shorter; not sent if 0
+  uint64_t data_bytes = 0;  // upper bound on the sender's snapshot size; not sent if 0
   bool operator==(const Standing&) const = default;
 };
 

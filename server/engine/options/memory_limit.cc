@@ -49,7 +49,7 @@ constexpr MemoryShare kMemoryShares[] = {
 };
 
 int64_t fixed_memory_bytes(const Options& options) {
-  if (options.archive.empty()) return kProcessBytes;
+  if (options.archive.empty() || options.witness) return kProcessBytes;  // it uploads nothing
   const bool remote = storage::parse_archive_location(options.archive)->remote;
   return kProcessBytes + kArchiveBytes + (remote ? kRcloneBytes : 0);
 }
@@ -101,7 +101,10 @@ absl::Status apply_memory_limit(OptionTable& options) {
   }
   for (const MemoryShare& share : kMemoryShares) {
     const Option& option = *OptionTable::find(share.option);
-    const std::string value = default_for_memory(option, usable);
+    // A witness has no keys, and its clients' buffers must hold the longest value that it allows.
+    const bool is_buffer = option.name == "maxmemory-clients" || option.name == "max-reply-bytes";
+    const std::string value =
+        default_for_memory(option, values.witness && is_buffer ? 3 * usable : usable);
     if (value != OptionTable::default_value(option)) set_memory_default(options, option, value);
   }
   return absl::OkStatus();

@@ -68,7 +68,7 @@ class ClusterStorage {
   // What the leader has announced; 0: it has no archive, or its build does not tell. nullopt: there
   // is no leader.
   virtual std::optional<storage::Lsn> leaders_archive_hold() const = 0;
-  // For a witness: a snapshot is no longer than this, as the data nodes say; nullopt: none has.
+  // For a witness: the leader's upper bound on a snapshot's size; nullopt: none is known.
   virtual std::optional<uint64_t> announced_data_bytes() const { return std::nullopt; }
   // At the leader: up to which record each follower has the log on disk.
   virtual std::vector<storage::Lsn> follower_positions() const = 0;

@@ -299,8 +299,11 @@ void Loader::apply_committed(storage::Lsn commit) {
 
 void Loader::apply(const storage::RecordView& record) {
   if (record.header.kind == storage::RecordKind::kEffects) {
-    settings_.witness ? storage::apply_at_witness(*keyspace_, record.payload, record.header.stamp)
-                      : keyspace_->apply_committed(record.payload, record.header.stamp);
+    if (settings_.witness) {
+      storage::apply_at_witness(*keyspace_, record.payload, record.header.stamp);
+    } else {
+      keyspace_->apply_committed(record.payload, record.header.stamp);
+    }
   }
   result_.applied = storage::Position{record.header.term, record.header.lsn};
   result_.applied_hlc = record.header.stamp.hlc;

@@ -99,6 +99,7 @@ class Persistence {
   // At a witness: the lowest cut of the snapshot to ask the leader for; 0: none is due.
   storage::Lsn snapshot_to_fetch() const { return fetch_.wanted(); }
   void fetch_failed(const absl::Status& status) { schedule_.snapshot_ended(status); }
+  void suspect_damage() { fetch_.suspect_damage(); }
   // A received snapshot is of no use: its file is removed with the next old one.
   void snapshot_refused(const std::string& path) { retention_.drop(path); }
   // The reserved file, for a snapshot that is going to be received.

@@ -65,7 +65,11 @@ uint64_t RoomKeeper::log_left() const {
 
 bool RoomKeeper::leaves_room_for_elections(uint64_t bytes) const {
   const uint64_t least = kMinSegmentSectors * task_.log.wal().sector_bytes();
-  return log_left() >= bytes + std::max(plan_.low / 2, least);
+  // What is written after a look may also make the next snapshot longer than the plan has it.
+  const uint64_t growth =
+      std::min(log_bytes() - appended_bytes_ + bytes,
+               task_.cluster->storage().announced_data_bytes().value_or(UINT64_MAX));
+  return log_left() >= bytes + growth + std::max(plan_.low / 2, least);
 }
 
 uint64_t RoomKeeper::snapshot_bytes() const {

@@ -1,13 +1,29 @@
 #include "server/engine/persistence/snapshot_fetch.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "base/text.h"
+#include "storage/log/log_reader.h"
+#include "storage/log/wal.h"
 #include "storage/snapshot/snapshot_reader.h"
 
 namespace kvorum::server {
 
 using storage::Lsn;
+
+namespace {
+
+absl::Status read_to_end(storage::LogReader& log) {
+  constexpr size_t kSliceBytes = 512 << 10;
+  storage::LogReader::Slice slice;
+  absl::StatusOr<bool> more = true;
+  while (more.value_or(false)) more = log.read_some(kSliceBytes, slice);
+  // kAborted: a new leader has replaced records meanwhile.
+  return absl::IsAborted(more.status()) ? absl::OkStatus() : more.status();
+}
+
+}  // namespace
 
 // A cut in the newer half of the log frees enough to be worth the transfer, and often spares the
 // leader a snapshot of its own.
@@ -21,11 +37,11 @@ void SnapshotFetch::want(bool short_of_room) {
   }
 }
 
-Lsn SnapshotFetch::wanted() const { return damaged_ ? retention_.newest_lsn() : wanted_; }
+Lsn SnapshotFetch::wanted() const { return damaged() ? repair_from_ : wanted_; }
 
 void SnapshotFetch::arrived() {
   wanted_ = Lsn{0};
-  damaged_ = false;
+  if (retention_.newest_lsn() >= repair_from_) repair_from_ = Lsn{0};
   verified_us_ = task_.clock.monotonic_us();
   ++arrivals_;
 }
@@ -33,23 +49,39 @@ void SnapshotFetch::arrived() {
 void SnapshotFetch::tick() {
   const int64_t now_us = task_.clock.monotonic_us();
   if (verified_us_ == 0) verified_us_ = now_us;
-  if (retention_.newest() == nullptr || now_us - verified_us_ < kCheckIntervalUs) return;
+  if (checking_ || damaged() || (!suspects_ && now_us - verified_us_ < kCheckIntervalUs)) return;
   verified_us_ = now_us;
-  const auto snapshot = retention_.pin(*retention_.newest());
+  suspects_ = false;
+  check_files();
+}
+
+void SnapshotFetch::check_files() {
+  storage::Wal& wal = task_.log.wal();
+  const auto snapshot =
+      retention_.newest() == nullptr ? nullptr : retention_.pin(*retention_.newest());
+  const Lsn first = retention_.newest_lsn().next();
+  const auto log =
+      first > wal.written().lsn
+          ? nullptr
+          : std::make_shared<storage::LogReader>(task_.host.file_system(), wal.plan(first), first);
   const auto status = std::make_shared<absl::Status>();
+  checking_ = true;
   // A witness uploads nothing, so that thread is free. The background thread has to measure the
   // disk.
   task_.host.run(
       Lane::kArchiveBulk,
-      [&files = task_.host.file_system(), path = snapshot->path, status] {
-        *status = storage::verify_snapshot(files, path).status();
+      [&files = task_.host.file_system(), path = snapshot == nullptr ? "" : snapshot->path, log,
+       status] {
+        if (!path.empty()) *status = storage::verify_snapshot(files, path).status();
+        if (log != nullptr) status->Update(read_to_end(*log));
       },
       [this, snapshot, status, arrivals = arrivals_] {
+        checking_ = false;
         if (status->ok() || arrivals != arrivals_) return;
-        damaged_ = true;
+        repair_from_ = std::max(task_.log.applied().lsn, retention_.newest_lsn());
         task_.host.log(LogLevel::kError,
-                       base::concat("ALARM: this witness's snapshot cannot be read: ",
-                                    status->message(), "; asking the leader for another one"));
+                       base::concat("ALARM: this witness's copy of the data cannot be read: ",
+                                    status->message(), "; asking the leader for a snapshot"));
       });
 }
 

@@ -1,6 +1,6 @@
 // A witness cannot write snapshots. This decides which one it asks the leader for instead, and
-// reads the stored one once a day, as nothing else does before an emergency. SnapshotTransfer does
-// the asking and receiving. Belongs to the loop.
+// reads the stored one and the log once a day, as nothing else does before an emergency.
+// SnapshotTransfer does the asking and receiving. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -23,17 +23,22 @@ class SnapshotFetch {
   storage::Lsn wanted() const;
   // A verified snapshot has become the newest.
   void arrived();
-  // The newest snapshot has failed its check, and no other has arrived yet.
-  bool damaged() const { return damaged_; }
+  // The files have failed their check, and no snapshot has replaced them yet.
+  bool damaged() const { return repair_from_ != storage::Lsn{0}; }
+  // Something could not be sent to a data node: the next tick checks the files.
+  void suspect_damage() { suspects_ = true; }
   void tick();
 
  private:
+  void check_files();
+
   const TaskContext& task_;
   Retention& retention_;
   storage::Lsn wanted_{0};
   int64_t verified_us_ = 0;  // monotonic; 0: the start has verified it
   uint64_t arrivals_ = 0;
-  bool damaged_ = false;
+  storage::Lsn repair_from_{0};  // a snapshot of this lsn replaces what is damaged
+  bool suspects_ = false, checking_ = false;
 };
 
 }  // namespace kvorum::server

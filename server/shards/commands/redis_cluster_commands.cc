@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_format.h"
 #include "base/text.h"
+#include "server/cluster/commands/follower_view.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/commands/shown_members.h"
 #include "server/cluster/core/cluster_of.h"
@@ -58,6 +59,16 @@ std::string node_line(const ShownShard& shard, const ShownNode& node) {
                                      node.reachable ? "connected" : "disconnected");
   if (node.master && shard.slots.any()) line += base::concat(" ", storage::slots_text(shard.slots));
   return line;
+}
+
+// Tools need a line for the node that they ask: redis-cli --cluster crashes without one.
+std::string witness_line(Node& node) {
+  const Cluster& cluster = cluster_of(node);
+  const replication::Member* const self = cluster.membership().find(cluster.identity().node);
+  if (self == nullptr) return {};
+  const HostAndPort address = address_of(shards_of(node).state().address_of(*self));
+  return absl::StrFormat("%s %s:%d@%d myself - 0 0 0 connected\n", member_name(node, self->id),
+                         address.host, address.port, address.port);
 }
 
 void write_shard_node(resp::ReplyWriter& reply, const ShownNode& node) {
@@ -227,7 +238,9 @@ void cluster_nodes_command(CommandContext& context) {
   for (const ShownShard& shard : shards_for_clients(context)) {
     for (const ShownNode& node : shard.nodes) text += node_line(shard, node) + '\n';
   }
-  if (!text.empty()) context.reply.verbatim("txt", text);
+  if (text.empty()) return;
+  if (context.node.is_witness()) text += witness_line(context.node);
+  context.reply.verbatim("txt", text);
 }
 
 // CLUSTER REPLICAS node-id, and its older name SLAVES

@@ -83,9 +83,10 @@ std::string_view ShardState::key_refusal() const {
     const bool has_secret = !task.options.shard_secret.empty();
     if (has_secret && !task.log.started()) return "LOADING This node does not know its slots yet";
     // It may be a wiped shard, and would take writes for every slot.
-    const bool waits = has_secret && task.keyspace().keys_of_clients() == 0 &&
-                       !task.cluster->storage().keyspace_dropped() &&
-                       !task.features.migration.follows_source();
+    // A witness cannot tell, and leaves that to the leader.
+    const bool waits =
+        has_secret && !task.options.witness && task.keyspace().keys_of_clients() == 0 &&
+        !task.cluster->storage().keyspace_dropped() && !task.features.migration.follows_source();
     return waits ? "CLUSTERDOWN This cluster has shard-secret, and is not a shard yet: see SHARD "
                    "CREATE and SHARD ADD"
                  : "";

@@ -142,7 +142,10 @@ TEST(RunScriptTest, TheLastNodeIsAWitnessThatServesClientsUntilAStartWithoutTheF
   {
     Script script(directory, port, "3", {"--witness"});
     ASSERT_TRUE(script.serves()) << script.output();
-    EXPECT_THAT(script.output(), HasSubstr("node-3.log   (witness)\n"));
+    // The list of nodes follows the line that serves() waits for.
+    EXPECT_TRUE(eventually([&] {
+      return script.output().find("node-3.log   (witness)\n") != std::string::npos;
+    })) << script.output();
     EXPECT_THAT(ask(3, {"INFO", "replication"}), HasSubstr("\r\nrole:witness\r\n"));
     EXPECT_EQ(ask(3, {"SET", "greeting", "hello"}), "OK");
     for (int node = 1; node <= 3; ++node) {

@@ -1,9 +1,10 @@
-"""kvorum-ctl with clusters that have a witness."""
+"""kvorum-ctl and kvorum-compare with clusters that have a witness."""
 
 import unittest
 from types import SimpleNamespace
 
 from integration.container_fixture import ContainerTest
+from integration.migration.compare_test import compare
 from integration.migration_fixture import as_map, free_port, wait_for
 from integration.witness_fixture import WITNESS, WitnessTest
 
@@ -72,6 +73,15 @@ class Members(ContainerTest):
             self.assertRegex(self.ctl("members", "--timeout", "0", self.list_of(*ids), code=1),
                              "witnesses would be a majority.*Nothing has changed")
         self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 5)
+
+
+class Compare(WitnessTest):
+    def test_a_witness_is_refused_on_either_side(self):
+        data_node, _, witness = self.with_witness().nodes
+        for pair in ((witness, data_node), (data_node, witness)):
+            result = compare(*pair)
+            self.assertIn("it is a witness, which holds no keys", result.stderr)
+            self.assertEqual(result.returncode, 2)
 
 
 class Shards(WitnessTest):

@@ -76,7 +76,7 @@ securityContext:
   {{- $_ := set $requests "cpu" (ternary "100m" "1" $modest) -}}
 {{- end -}}
 {{- if not $requests.memory -}}
-  {{- $small := ternary "512Mi" "256Mi" (contains ":" (print .Values.archive.location .Values.archive.restoreFrom)) -}}
+  {{- $small := ternary "512Mi" "256Mi" (and (not .witness) (contains ":" (print .Values.archive.location .Values.archive.restoreFrom))) -}}
   {{- $_ := set $limits "memory" ($limits.memory | default (ternary $small "1Gi" $modest)) -}}
   {{- $_ := set $requests "memory" $limits.memory -}}
 {{- end -}}

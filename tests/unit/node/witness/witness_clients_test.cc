@@ -131,6 +131,7 @@ TEST_F(WitnessClientsTest, NobodyCallsItAMasterOrAReplica) {
                                                  {"CLUSTER", "SHARDS"},
                                                  {"INFO", "replication"},
                                                  {"ROLE"}}) {
+      if (&member == witness && words.back() == "NODES") continue;
       EXPECT_THAT(say(member, words), testing::AllOf(Not(HasSubstr("7003")), Not(StartsWith("-"))))
           << words[0] << " at node " << member.id.value();
     }
@@ -138,6 +139,7 @@ TEST_F(WitnessClientsTest, NobodyCallsItAMasterOrAReplica) {
   };
   for (Member* member : alive()) expect_hidden(*member);
   EXPECT_THAT(say(*leads, {"SENTINEL", "SENTINELS", "test"}), HasSubstr("7003"));
+  EXPECT_THAT(say(*witness, {"CLUSTER", "NODES"}), HasSubstr(":7003@7003 myself - "));
   EXPECT_EQ(say(*witness, {"ROLE"}), "*2\r\n$8\r\nsentinel\r\n*1\r\n$4\r\ntest\r\n");
   EXPECT_THAT(say(*witness, {"INFO", "replication"}), HasSubstr("role:witness\r\n"));
   EXPECT_THAT(say(*witness, {"HELLO"}), HasSubstr("role\r\n$7\r\nwitness\r\n"));
@@ -172,6 +174,31 @@ TEST_F(WitnessClientsTest, ItsMemoryLimitBoundsOneWriteButNotTheData) {
   }
   EXPECT_EQ(say(*witness, {"CONFIG", "SET", "maxmemory", "6gb"}), "+OK\r\n");
   EXPECT_FALSE(has_logged(*witness, "too small"));
+  // Also for nodes that have never heard the witness.
+  for (Member* member : everyone()) kill(*member);
+  for (Member* member : {leads, other}) {
+    ASSERT_TRUE(apply_memory_limit(member->options).ok());
+    ASSERT_GT(member->options.values().max_record_bytes, 35u << 20);
+    open(*member);
+  }
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  run_ms(100);
+  EXPECT_EQ(leader()->options.values().max_record_bytes, 35u << 20);
+}
+
+TEST_F(WitnessClientsTest, ItDoesNotTakeItsClusterForAnEmptyOne) {
+  ASSERT_NO_FATAL_FAILURE(start_with_witness());
+  say(*leads, {"SET", "k", "v"});
+  set(*witness, "shard-secret", "secret");
+  run_ms(100);
+  EXPECT_THAT(say(*witness, {"INFO", "cluster"}), HasSubstr("cluster_enabled:0"));
+  TestClient& sentinel = send(*witness, {{"MULTI"},
+                                         {"REPLICAOF", "10.0.0.1", "6379"},
+                                         {"CONFIG", "REWRITE"},
+                                         {"CLIENT", "KILL", "TYPE", "normal"},
+                                         {"EXEC"}});
+  all_replies(sentinel);
+  EXPECT_THAT(ask(sentinel, {"INFO", "replication"}), HasSubstr("role:witness"));
 }
 
 TEST_F(WitnessClientsTest, WhatCannotWorkWithAWitnessIsRefused) {
@@ -208,6 +235,14 @@ TEST_F(WitnessClientsTest, AMajorityOfWitnessesRaisesTheAlarm) {
   ASSERT_NO_FATAL_FAILURE(start_with_witness());
   restart_as(*other, true);
   EXPECT_TRUE(wait_for([&] { return has_logged(*leads, "ALARM: most voters are witnesses"); }));
+}
+
+TEST(WitnessOptionsTest, AnArchiveTakesNoneOfItsMemory) {
+  Options options;
+  options.witness = true;
+  options.memory_limit = 256 << 20;
+  options.archive = "s3:bucket";
+  EXPECT_EQ(usable_memory(options), 224u << 20);
 }
 
 TEST(WitnessOptionsTest, OptionsThatCannotWorkAreRefused) {

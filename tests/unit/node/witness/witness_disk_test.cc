@@ -96,12 +96,31 @@ TEST_F(WitnessDiskTest, ADamagedSnapshotIsFoundWithinADayAndFetchedAgain) {
   witness->host.disk.flip_bit(witness->node->persistence().newest_snapshot()->path, 500'000, 1);
   witness->host.log_lines.clear();
   for (Member* member : alive()) member->host.monotonic_now_us += SnapshotFetch::kCheckIntervalUs;
-  ASSERT_TRUE(wait_for([&] { return has_logged(*witness, "ALARM: this witness's snapshot"); }));
+  ASSERT_TRUE(wait_for([&] { return has_logged(*witness, "ALARM: this witness's copy"); }));
   ASSERT_TRUE(wait_for([&] { return has_logged(*witness, "stored the snapshot"); }));
   EXPECT_TRUE(witness->node->persistence().figures().snapshot_last_ok);
   restart_as(*witness, false);
   ASSERT_TRUE(wait_for([&] { return witness->node->loaded(); }));
   EXPECT_FALSE(has_logged(*witness, "put aside"));
+}
+
+TEST_F(WitnessDiskTest, DamageThatAFailoverMeetsIsRepairedWhenALeaderIsBack) {
+  ASSERT_NO_FATAL_FAILURE(start_with_witness({{"segment-size", "64kb"}, {"backlog-size", "1mb"}}));
+  kill(*other);
+  write_keys(0, 200);
+  const std::string directory = witness->options.values().data_dir;
+  std::vector<std::string> names = *witness->host.disk.list(directory);
+  std::erase_if(names, [](const std::string& name) { return !name.starts_with("segment-"); });
+  std::ranges::sort(names);
+  witness->host.disk.flip_bit(base::concat(directory, "/", names.at(3)), 20'000, 1);
+  kill(*leads);
+  open(*other);
+  ASSERT_TRUE(wait_for([&] { return has_logged(*witness, "ALARM: this witness's copy"); }));
+  open(*leads);
+  ASSERT_TRUE(wait_for([&] { return has_logged(*witness, "stored the snapshot"); }));
+  ASSERT_TRUE(
+      wait_for([&] { return witness->node->log().wal().oldest_lsn() > storage::Lsn{100}; }));
+  EXPECT_EQ(say(*witness, {"DBSIZE"}), ":200\r\n");
 }
 
 TEST_F(WitnessDiskTest, ADamagedSnapshotIsFoundAtTheStart) {
