@@ -30,6 +30,19 @@ class Trial(ManualTest):
         self.assertEqual(machine.run("python3", typed=page["RedisCluster"]), "41\n")
         self.play(machine, page["kvorum-wal dump"])
 
+    @of_page("operate/witness.md")
+    def test_witness(self, page):
+        trial = self.trial_cluster(page["scripts/run"])
+        wait_to_see(trial, "redis-cli -p 7001 info quorum", "witnesses:3")
+        trial.programs[0].stop()
+
+        machine = self.machine(1)
+        machine.write("node.toml", page["[cluster]"])
+        peers = ",".join(f"{node}=127.0.0.1:700{node}" for node in (1, 2, 3))
+        machine.start(f"kvorum-server --config node.toml --id 3 --port 7003 --peers {peers}"
+                      " --cluster-secret secret")
+        wait_to_see(machine, "redis-cli -p 7003 info replication", "role:witness")
+
     @of_page("operate/regions.md")
     def test_regions(self, page):
         start, *writes, read = page.lines("--regions 3")
