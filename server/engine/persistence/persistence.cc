@@ -407,7 +407,10 @@ absl::Status Persistence::start_snapshot() {
   cancelled_ = false;
   // One snapshot at a time: while a backup takes one, this one waits.
   std::optional<storage::SnapshotInfo> info;
-  if (!backup_.writing()) info = cut(/*another_node=*/false);
+  // It also waits while its file is being reserved, as a second file would take the room twice.
+  const bool reserving =
+      retention_.retiring() && room_.plan().hold > 0 && retention_.spare().bytes == 0;
+  if (!backup_.writing() && !reserving) info = cut(/*another_node=*/false);
   snapshot_requested_ = !info.has_value();
   if (snapshot_requested_) return absl::OkStatus();
   started_us_ = task_.clock.monotonic_us();

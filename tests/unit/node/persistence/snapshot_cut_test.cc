@@ -33,6 +33,18 @@ TEST_F(SnapshotCutTest, ASnapshotHoldsItsCutAndTheLogTheRest) {
   EXPECT_EQ(node->keyspace().digest(), digest);
 }
 
+TEST_F(SnapshotCutTest, ASnapshotUsesTheRoomThatIsJustBeingReservedForIt) {
+  host.disk.set_capacity(64 << 20);
+  for (int i = 0; i < 40; ++i) run({"SET", std::to_string(i), std::string(100'000, 'v')});
+  advance_ms(200);
+  tick();
+  ASSERT_TRUE(host.run_one(Lane::kBackground));  // looks at the disk, and orders the reserve
+  host.disk.set_capacity(host.disk.used_bytes() + (6 << 20));
+  ASSERT_TRUE(node->persistence().start_snapshot().ok());
+  finish_snapshot();
+  EXPECT_EQ(node->persistence().figures().snapshots_taken, 1u);
+}
+
 TEST_F(SnapshotCutTest, ASnapshotInsideATransactionIsCutAfterIt) {
   Session& session = connect();
   run(session, {"MULTI"});
