@@ -40,7 +40,7 @@ class Trial(ManualTest):
         machine.write("node.toml", page["[cluster]"])
         peers = ",".join(f"{node}=127.0.0.1:700{node}" for node in (1, 2, 3))
         machine.start(f"kvorum-server --config node.toml --id 3 --port 7003 --peers {peers}"
-                      " --cluster-secret secret")
+                      " --cluster-id demo --cluster-secret secret")
         wait_to_see(machine, "redis-cli -p 7003 info replication", "role:witness")
 
     @of_page("operate/regions.md")
