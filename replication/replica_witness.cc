@@ -1,5 +1,5 @@
-// What a witness does differently: it campaigns only if no data node can win, and once elected it
-// is a caretaker, which brings a data voter up to date and hands over to it.
+// What a witness does differently: it campaigns when a candidate's log is older than its own. Once
+// elected it is a caretaker, which brings a data voter up to date and hands over to it.
 #include <algorithm>
 #include <utility>
 

@@ -220,7 +220,8 @@ void NodeObserver::follow_log(SimulatedNode& machine, Seen& seen) {
     logs_.commit(id, commit.value());
   }
   follow_voters(machine, seen);
-  machine.is_witness() ? follow_witness(machine, seen) : follow_keyspace(machine, seen);
+  if (machine.is_witness()) return follow_witness(machine, seen);
+  follow_keyspace(machine, seen);
 }
 
 void NodeObserver::follow_witness(SimulatedNode& machine, Seen& seen) {

@@ -57,7 +57,7 @@ absl::Status check_removal(const ClusterState& cluster, const PeerList& wanted) 
     return refused("write-quorum and min-replicas-to-write need ", cluster.min_voters,
                    " voters, and ", wanted.size(), " would remain");
   }
-  // Otherwise each majority of the list includes a data node, which the next check relies on.
+  // The check of reachable nodes below assumes that each majority includes a data node.
   const int64_t witnesses = std::ranges::count_if(cluster.members, [&](const Member& each) {
     return each.witness && wanted.contains(each.id);
   });

@@ -405,11 +405,11 @@ absl::Status Persistence::start_snapshot() {
   if (absl::Status status = may_copy_keyspace(); !status.ok()) return status;
   if (taker_.in_progress()) return absl::UnavailableError("Background save already in progress");
   cancelled_ = false;
-  // One snapshot at a time: while a backup takes one, this one waits.
-  std::optional<storage::SnapshotInfo> info;
-  // It also waits while its file is being reserved, as a second file would take the room twice.
+  // The snapshot waits while a backup takes one. It also waits while its file is being reserved, as
+  // a second file would take the room twice.
   const bool reserving =
       retention_.retiring() && room_.plan().hold > 0 && retention_.spare().bytes == 0;
+  std::optional<storage::SnapshotInfo> info;
   if (!backup_.writing() && !reserving) info = cut(/*another_node=*/false);
   snapshot_requested_ = !info.has_value();
   if (snapshot_requested_) return absl::OkStatus();

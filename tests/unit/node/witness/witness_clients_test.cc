@@ -191,6 +191,7 @@ TEST_F(WitnessClientsTest, ItDoesNotTakeItsClusterForAnEmptyOne) {
   say(*leads, {"SET", "k", "v"});
   set(*witness, "shard-secret", "secret");
   run_ms(100);
+  EXPECT_EQ(say(*witness, {"GET", "k"}), bulk("v"));
   EXPECT_THAT(say(*witness, {"INFO", "cluster"}), HasSubstr("cluster_enabled:0"));
   TestClient& sentinel = send(*witness, {{"MULTI"},
                                          {"REPLICAOF", "10.0.0.1", "6379"},
@@ -229,6 +230,17 @@ TEST_F(WitnessClientsTest, ItStopsInAClusterOfAnOlderVersion) {
   restart_as(*members[2], true);
   EXPECT_TRUE(wait_for([&] { return has_logged(*members[2], "that needs version 16"); }));
   EXPECT_EQ(members[2]->host.exit_code, 1);
+}
+
+TEST_F(WitnessClientsTest, ItStopsIfItIsTheOnlyVoter) {
+  ASSERT_NO_FATAL_FAILURE(start_with_witness());
+  for (Member* member : {witness, other}) {
+    ASSERT_EQ(say(*leads, {"MEMBER", "REMOVE", std::to_string(member->id.value())}), "+OK\r\n");
+    kill(*member);
+  }
+  restart_as(*leads, true);
+  EXPECT_TRUE(wait_for([&] { return has_logged(*leads, "it is the only voter"); }));
+  EXPECT_EQ(leads->host.exit_code, 1);
 }
 
 TEST_F(WitnessClientsTest, AMajorityOfWitnessesRaisesTheAlarm) {

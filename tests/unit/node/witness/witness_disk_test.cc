@@ -10,6 +10,13 @@ using testing::HasSubstr;
 
 class WitnessDiskTest : public WitnessFixture {
  protected:
+  void start_and_damage_snapshot_of_witness() {
+    ASSERT_NO_FATAL_FAILURE(start_with_short_log());
+    write_keys(0, 100);
+    ASSERT_TRUE(wait_for([&] { return stored_cut(*witness) > storage::Lsn{10}; }));
+    run_ms(3000);
+    witness->host.disk.flip_bit(witness->node->persistence().newest_snapshot()->path, 500'000, 1);
+  }
   // Only the witness can confirm writes, and no snapshot comes. Returns how many were answered.
   int fill_disk_of_witness() {
     witness->host.disk.set_capacity(4 << 20);
@@ -89,11 +96,7 @@ TEST_F(WitnessDiskTest, ARestartTurnsAWitnessIntoADataNodeAndBack) {
 }
 
 TEST_F(WitnessDiskTest, ADamagedSnapshotIsFoundWithinADayAndFetchedAgain) {
-  ASSERT_NO_FATAL_FAILURE(start_with_short_log());
-  write_keys(0, 100);
-  ASSERT_TRUE(wait_for([&] { return stored_cut(*witness) > storage::Lsn{10}; }));
-  run_ms(3000);
-  witness->host.disk.flip_bit(witness->node->persistence().newest_snapshot()->path, 500'000, 1);
+  ASSERT_NO_FATAL_FAILURE(start_and_damage_snapshot_of_witness());
   witness->host.log_lines.clear();
   for (Member* member : alive()) member->host.monotonic_now_us += SnapshotFetch::kCheckIntervalUs;
   ASSERT_TRUE(wait_for([&] { return has_logged(*witness, "ALARM: this witness's copy"); }));
@@ -124,11 +127,7 @@ TEST_F(WitnessDiskTest, DamageThatAFailoverMeetsIsRepairedWhenALeaderIsBack) {
 }
 
 TEST_F(WitnessDiskTest, ADamagedSnapshotIsFoundAtTheStart) {
-  ASSERT_NO_FATAL_FAILURE(start_with_short_log());
-  write_keys(0, 100);
-  ASSERT_TRUE(wait_for([&] { return stored_cut(*witness) > storage::Lsn{10}; }));
-  run_ms(3000);
-  witness->host.disk.flip_bit(witness->node->persistence().newest_snapshot()->path, 500'000, 1);
+  ASSERT_NO_FATAL_FAILURE(start_and_damage_snapshot_of_witness());
   restart_as(*witness, true);
   ASSERT_TRUE(wait_for([&] { return has_logged(*witness, "the snapshot is put aside"); }));
   EXPECT_TRUE(wait_for(
