@@ -12,7 +12,7 @@ kvorum_precompile(
   HEADERS ${library_headers}
   FOR kvorum_archive kvorum_changes kvorum_disk kvorum_json kvorum_keyspace kvorum_log kvorum_lua
       kvorum_rdb kvorum_region_data kvorum_replication kvorum_resp kvorum_restore kvorum_shard_data
-      kvorum_snapshot kvorum_types kvorum_values)
+      kvorum_search kvorum_snapshot kvorum_types kvorum_values)
 kvorum_precompile(
   server_headers -O3
   HEADERS ${node_headers}

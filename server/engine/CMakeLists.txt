@@ -5,6 +5,7 @@ kvorum_library(
   kvorum_resp
   kvorum_storage
   kvorum_archive
+  kvorum_search
   kvorum_replication
   absl::flat_hash_map
   absl::flat_hash_set

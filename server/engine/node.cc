@@ -15,6 +15,7 @@
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/expiry_piles.h"
+#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/keys/reclaimer.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/log/record_applier.h"
@@ -89,7 +90,8 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       active_expiry_(std::make_unique<ActiveExpiry>(*tasks_, keys_.expiry(), latency_)),
       expiry_piles_(std::make_unique<ExpiryPiles>(*tasks_, keys_.expiry())),
       reclaimer_(std::make_unique<Reclaimer>(*tasks_)),
-      defragmenter_(std::make_unique<Defragmenter>(*tasks_, latency_)),
+      indexes_(std::make_unique<IndexUpkeep>(*tasks_)),
+      defragmenter_(std::make_unique<Defragmenter>(*tasks_, *indexes_, latency_)),
       commands_(parts.find_command),
       dispatch_(*this),
       client_eviction_(std::make_unique<ClientEviction>(host, options.values(), sessions_,
@@ -97,7 +99,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       access_(std::make_unique<Access>(
           *tasks_,
           Access::Parts{keys_, sessions_, *pubsub_, *monitors_, *tracking_, parts.find_command})),
-      eviction_(std::make_unique<Eviction>(*tasks_, keys_, *document_indexes_)),
+      eviction_(std::make_unique<Eviction>(*tasks_, keys_, *document_indexes_, *indexes_)),
       persistence_(std::make_unique<Persistence>(
           *tasks_, Persistence::Events{[this] { refresh_clock(); },
                                        [this] { return shut_down_->in_progress(); }})),
@@ -349,6 +351,7 @@ void Node::end_turn() {
   applier_->tell_option_changes(pubsub_->anyone());
   for (LoopParticipant* each : participants_) each->end_turn();
   cluster_interface_->end_turn();
+  indexes_->end_turn();  // while the disks and the followers work
   access_->logins().end_turn();
   log_.turn_ended();
   tracking_->broadcast();
@@ -360,7 +363,8 @@ void Node::next_turn() {
 }
 
 bool Node::tick_wanted() const {
-  return work_waits_ || eviction_->tick_wanted() || cluster_interface_->tick_wanted() ||
+  return work_waits_ || eviction_->tick_wanted() || indexes_->tick_wanted() ||
+         cluster_interface_->tick_wanted() ||
          std::ranges::any_of(participants_, &LoopParticipant::tick_wanted);
 }
 
@@ -377,6 +381,7 @@ bool Node::tick() {
   const int64_t expiry_begin_us = host_.monotonic_us();
   more |= active_expiry_->tick();
   statistics_.active_expiry_us += host_.monotonic_us() - expiry_begin_us;
+  more |= indexes_->tick();
   more |= eviction_->tick();
   for (LoopParticipant* each : participants_) more |= each->tick();
   if (scripts_ != nullptr) scripts_->tick();

@@ -43,6 +43,7 @@ class ClientEviction;
 class Defragmenter;
 class Eviction;
 class ExpiryPiles;
+class IndexUpkeep;
 class KeyWaiters;
 class Monitors;
 class Persistence;
@@ -163,6 +164,7 @@ class Node {
   ScriptInterface& scripts() { return *scripts_; }
   ExpiryPiles& expiry_piles() { return *expiry_piles_; }
   Eviction& eviction() { return *eviction_; }
+  IndexUpkeep& indexes() { return *indexes_; }
   const Defragmenter& defragmenter() const { return *defragmenter_; }
   ClientEviction& client_eviction() { return *client_eviction_; }
   Persistence& persistence() { return *persistence_; }
@@ -260,6 +262,7 @@ class Node {
   const std::unique_ptr<ActiveExpiry> active_expiry_;
   const std::unique_ptr<ExpiryPiles> expiry_piles_;
   const std::unique_ptr<Reclaimer> reclaimer_;
+  const std::unique_ptr<IndexUpkeep> indexes_;
   const std::unique_ptr<Defragmenter> defragmenter_;
   CommandLookup commands_;
   Dispatch dispatch_;

@@ -41,6 +41,7 @@
 // |    | a read index has the time of day and the newest message |
 // |    | notify-keyspace-events is an option of the cluster |
 // |    | databases from 16 on |
+// |    | the definitions of search indexes |
 #pragma once
 
 #include <cstdint>
@@ -153,6 +154,8 @@ inline constexpr uint32_t kLargeFiltersVersion = 16;
 inline constexpr uint32_t kWitnessVersion = 16;
 // Since when a leader tells a follower what the `$` of its client's XREAD stands for.
 inline constexpr uint32_t kLastIdsVersion = 16;
+// Since when the log holds the definitions of search indexes.
+inline constexpr uint32_t kSearchVersion = 16;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -73,6 +73,14 @@ void Keyspace::set_observer(KeyspaceObserver* observer) {
   observer_ = observer;
 }
 
+void Keyspace::set_backlog(int database, std::shared_ptr<KeyBacklog> backlog) {
+  writable_table(database).set_backlog(std::move(backlog));
+}
+
+const KeyBacklog* Keyspace::backlog(int database) const {
+  return database_table(database).backlog();
+}
+
 void Keyspace::reserve(int database, size_t size) { writable_table(database).reserve(size); }
 
 bool Keyspace::load(int database, EntryPtr entry) {
@@ -220,7 +228,7 @@ int64_t Keyspace::average_ttl_ms(int database, int64_t now_ms) const {
 
 size_t Keyspace::table_bytes(int database) const { return database_table(database).memory_bytes(); }
 
-size_t Keyspace::live_bytes() const { return tables_.databases_bytes(); }
+size_t Keyspace::live_bytes() const { return tables_.databases_bytes() + index_bytes_; }
 
 size_t Keyspace::kept_bytes() const {
   return live_bytes() + table_bytes(kSystemDatabase) +
@@ -237,7 +245,7 @@ size_t Keyspace::memory_bytes() const {
 }
 
 size_t Keyspace::snapshot_limit_bytes() const {
-  size_t bytes = memory_bytes();
+  size_t bytes = memory_bytes() - index_bytes_;
   for (const int database : databases()) bytes += database_table(database).unpacked_bytes();
   return bytes;
 }

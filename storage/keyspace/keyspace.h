@@ -24,6 +24,7 @@
 namespace kvorum::storage {
 
 class DroppedTrees;
+class KeyBacklog;
 class Table;
 class Tombstones;
 
@@ -107,7 +108,7 @@ class Keyspace {
   size_t memory_bytes() const;
   // The same without what is waiting to be reclaimed.
   size_t kept_bytes() const;
-  // Only the tables of the clients' databases, with their entries.
+  // Only the tables of the clients' databases, with their entries and search indexes.
   size_t live_bytes() const;
   // The table of one database, with its entries.
   size_t table_bytes(int database) const;
@@ -154,6 +155,11 @@ class Keyspace {
   size_t unreclaimed() const;
   size_t unreclaimed_bytes() const;
 
+  // For search indexes. The backlog stays with the table, which a flush or a swap takes elsewhere.
+  void set_backlog(int database, std::shared_ptr<KeyBacklog> backlog);
+  const KeyBacklog* backlog(int database) const;
+  void set_index_bytes(size_t bytes) { index_bytes_ = bytes; }
+
   // For snapshots (snapshot_writer.h, snapshot_loader.h). At most one observer at a time; null:
   // none.
   void set_observer(KeyspaceObserver* observer);
@@ -180,6 +186,7 @@ class Keyspace {
   std::shared_ptr<DroppedTrees> dropped_;
   Tables tables_;
   uint64_t due_fields_taken_ = 0;
+  size_t index_bytes_ = 0;
   Hlc newest_own_note_{0};
   bool flushed_ = false;
   std::unique_ptr<Tombstones> tombstones_;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "storage/keyspace/entry_access.h"
+#include "storage/keyspace/key_backlog.h"
 
 namespace kvorum::storage {
 
@@ -62,6 +63,7 @@ void Table::begin_change(HashPrefix prefix, const Entry& entry) {
 void Table::end_change(HashPrefix prefix, const Entry& entry) {
   add_to_digest(partition(prefix), count_in(entry));
   entry_memory_bytes_ += entry.memory_bytes();
+  if (backlog_ != nullptr) backlog_->note(entry);
   if (entry.fields_expire()) field_expiries_.add(entry, entry.first_field_expiry_ms());
 }
 
@@ -87,6 +89,10 @@ EntryPtr Table::exchange(HashPrefix prefix, EntryPtr entry) {
   }
   add_to_digest(home, digest_change);
   if (added.anything_expires()) add_expiries(added);
+  if (backlog_ != nullptr) [[unlikely]] {
+    backlog_->note(added);
+    if (old != nullptr) backlog_->note(*old);
+  }
   return old;
 }
 
@@ -113,6 +119,7 @@ EntryPtr Table::remove(HashPrefix prefix, std::string_view key) {
   const size_t slot_memory_before = home.memory_bytes();
   EntryPtr old(home.remove(tag_of(prefix), key));
   if (old == nullptr) return nullptr;
+  if (backlog_ != nullptr) backlog_->note(*old);
   add_to_digest(home, -count_out(*old));
   entry_memory_bytes_ -= old->memory_bytes();
   if (old->anything_expires()) remove_expiries(*old);

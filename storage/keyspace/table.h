@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "storage/keyspace/entry.h"
 #include "storage/keyspace/expiry_index.h"
@@ -18,6 +19,8 @@
 #include "storage/values/placement.h"
 
 namespace kvorum::storage {
+
+class KeyBacklog;
 
 class Table {
  public:
@@ -52,6 +55,9 @@ class Table {
   EntryPtr exchange_for_copy(HashPrefix prefix, EntryPtr copy);
   // Makes room for about `size` entries in all.
   void reserve(size_t size);
+  // Changed entries are noted there from now on.
+  void set_backlog(std::shared_ptr<KeyBacklog> backlog) { backlog_ = std::move(backlog); }
+  [[nodiscard]] const KeyBacklog* backlog() const { return backlog_.get(); }
 
   [[nodiscard]] size_t size() const { return size_; }
   [[nodiscard]] size_t memory_bytes() const {
@@ -143,6 +149,7 @@ class Table {
   const uint64_t hash_seed_;
   std::unique_ptr<Partitions> partitions_;  // made with the first entry
   mutable std::unique_ptr<SlotCounts> slot_counts_;
+  std::shared_ptr<KeyBacklog> backlog_;
   ExpiryIndex expiries_;
   ExpiryIndex field_expiries_;
   size_t size_ = 0;

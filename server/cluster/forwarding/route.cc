@@ -14,6 +14,7 @@
 #include "server/engine/command/named_keys.h"
 #include "server/engine/dispatch/request_ids.h"
 #include "server/engine/interfaces/script_interface.h"
+#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/shared_options.h"
@@ -155,8 +156,13 @@ Route route_of_read(Node& node, Session& session, const Command& command,
   if (session.forwarding.commands != 0)
     return command.flags & kOfScripts ? Route::kLater : Route::kLeader;
   const Route route = route_of_local_read(node, session);
-  const bool due = route == Route::kHere && meets_due_key(node, session, command, arguments);
-  return due ? route_of_due_key(node) : route;
+  if (route != Route::kHere) return route;
+  if (meets_due_key(node, session, command, arguments)) return route_of_due_key(node);
+  // After a start, this node builds its search indexes anew. The leader mostly has them.
+  const bool lacks_index = (command.flags & (kUsesIndex | kExec)) &&
+                           node.indexes().lacks_index(session, command, arguments) &&
+                           !cluster.outage() && cluster.leader() != storage::NodeId{0};
+  return lacks_index ? Route::kLeader : Route::kHere;
 }
 
 // XREAD BLOCK with `$` had better first run at the client's node, which replaces the `$` by an ID.

@@ -4,6 +4,7 @@
 #include "server/engine/flush_mode.h"
 #include "server/engine/node.h"
 #include "server/engine/usable_databases.h"
+#include "storage/keyspace/indexes_key.h"
 
 namespace kvorum::server {
 
@@ -16,6 +17,13 @@ namespace {
 void flush(CommandContext& context, int database) {
   if (!has_valid_flush_mode(context.arguments, 1)) return context.reply.error(kSyntaxError);
   context.keys.change(Effect{.kind = EffectKind::kFlush, .database = database});
+  // As in Redis, the search indexes go too.
+  if ((database == storage::kIndexedDatabase || database == storage::kAllDatabases) &&
+      storage::find_index_definitions(context.keys.keyspace()) != nullptr) {
+    context.keys.change(Effect{.kind = EffectKind::kDelete,
+                               .database = storage::kSystemDatabase,
+                               .key = storage::kIndexesKey});
+  }
   context.reply.ok();
 }
 

@@ -40,7 +40,8 @@ bool read_point(CommandContext& context, resp::Arguments words, GeoPoint& point)
       !read_double(context, words[1], point.latitude)) {
     return false;
   }
-  if (std::abs(point.longitude) <= kMaxLongitude && std::abs(point.latitude) <= kMaxLatitude) {
+  if (std::abs(point.longitude) <= storage::kMaxLongitude &&
+      std::abs(point.latitude) <= storage::kMaxLatitude) {
     return true;
   }
   return fail_with(
@@ -62,7 +63,7 @@ bool read_distance_unit(CommandContext& context, std::string_view word, double& 
 std::optional<GeoPoint> point_of_member(const CommandContext& context, const Entry* entry,
                                         std::string_view member) {
   const auto place = elements_by_name(context, entry, ValueType::kSortedSet).find(member);
-  return place.at_end() ? std::nullopt : std::optional(point_of_score(place.row().score));
+  return place.at_end() ? std::nullopt : std::optional(storage::point_of_score(place.row().score));
 }
 
 void reply_point(CommandContext& context, GeoPoint point) {

@@ -5,11 +5,13 @@
 #include <optional>
 #include <string_view>
 
-#include "server/commands/geo/earth.h"
 #include "server/engine/command/command.h"
 #include "storage/keyspace/entry.h"
+#include "storage/values/earth.h"
 
 namespace kvorum::server {
+
+using storage::GeoPoint;
 
 // `words` begin with longitude and latitude.
 [[nodiscard]] bool read_point(CommandContext& context, resp::Arguments words, GeoPoint& point);

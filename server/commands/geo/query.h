@@ -5,9 +5,9 @@
 #include <optional>
 #include <string_view>
 
-#include "server/commands/geo/earth.h"
 #include "server/engine/command/command.h"
 #include "storage/keyspace/entry.h"
+#include "storage/values/earth.h"
 
 namespace kvorum::server {
 
@@ -16,7 +16,7 @@ enum class GeoSyntax : uint8_t { kRadius, kRadiusByMember, kSearch, kSearchStore
 struct GeoQuery {
   enum class Order : uint8_t { kAsFound, kNearestFirst, kFarthestFirst };
 
-  GeoShape shape;
+  storage::GeoShape shape;
   Order order = Order::kAsFound;
   uint64_t count = UINT64_MAX;
   bool any = false;  // the first `count` that are found will do

@@ -30,15 +30,16 @@ using GeoMatches = std::vector<GeoMatch>;
 GeoMatches find_in_shape(const storage::Elements& members, const GeoQuery& query, bool replays,
                          KeyAccess& keys) {
   GeoMatches matches;
-  const ShapeFilter filter(query.shape);
+  const storage::ShapeFilter filter(query.shape);
   base::LongLoop loop;
-  for (const ScoreRange range :
+  for (const storage::ScoreRange range :
        replays ? ranges_that_redis_searches(query.shape) : ranges_covering(query.shape)) {
     for (auto place = members.lower_bound(range.first, {}); !place.at_end(); place.next()) {
       const storage::Row row = place.row();
       if (row.score >= range.end) break;
       loop.step(1 + query.shape.corners.size() / 64);
-      const std::optional<double> distance = filter.distance_inside_m(point_of_score(row.score));
+      const std::optional<double> distance =
+          filter.distance_inside_m(storage::point_of_score(row.score));
       if (!distance.has_value()) continue;
       if (!keys.append(matches, GeoMatch{row.name, row.score, *distance, matches.size()}))
         return {};
@@ -84,7 +85,7 @@ void reply_geo_matches(CommandContext& context, const GeoMatches& matches, const
     context.reply.bulk(match.name);
     if (query.with_distance) reply_distance(context, match.distance_m / query.shape.unit_m);
     if (query.with_score) context.reply.integer(static_cast<int64_t>(match.score));
-    if (query.with_point) reply_point(context, point_of_score(match.score));
+    if (query.with_point) reply_point(context, storage::point_of_score(match.score));
     loop.step();
   }
 }

@@ -173,6 +173,15 @@ bool Selector::allows_all_keys(uint8_t uses) const {
          });
 }
 
+bool Selector::allows_prefix(std::string_view prefix, uint8_t uses) const {
+  // A last star that matches the end of the prefix also matches what follows.
+  return all_keys_ || std::ranges::any_of(keys_, [&](const KeyPattern& each) {
+           return (each.uses & uses) == uses && each.pattern.ends_with('*') &&
+                  each.pattern.find_first_of("[\\") == std::string::npos &&
+                  (each.pattern == "*" || glob_matches(each.pattern, prefix, false));
+         });
+}
+
 bool Selector::allows_channel(std::string_view channel, bool is_pattern) const {
   return all_channels_ || std::ranges::any_of(channels_, [&](const std::string& each) {
            return is_pattern ? each == channel : glob_matches(each, channel, false);

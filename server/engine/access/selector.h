@@ -52,6 +52,8 @@ class Selector {
   [[nodiscard]] Verdict verdict_on(const Command& command) const;
   [[nodiscard]] bool allows_key(std::string_view key, uint8_t uses) const;
   [[nodiscard]] bool allows_all_keys(uint8_t uses) const;
+  // True if it surely allows all keys that begin so.
+  [[nodiscard]] bool allows_prefix(std::string_view prefix, uint8_t uses) const;
   // `is_pattern`: `channel` is a PSUBSCRIBE pattern, and must equal an allowed pattern exactly.
   [[nodiscard]] bool allows_channel(std::string_view channel, bool is_pattern) const;
   [[nodiscard]] bool allows_everything() const;

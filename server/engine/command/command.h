@@ -87,6 +87,9 @@ inline constexpr uint64_t kCopiesAllData = 1ul << 51;  // to a file, a replica o
 inline constexpr uint64_t kSendsKeys = 1ul << 52;      // to another server
 inline constexpr uint64_t kOtherDatabase = 1ul << 53;  // may name a database to write
 inline constexpr uint64_t kCatchesUp = 1ul << 54;      // a follower first asks for a read index
+inline constexpr uint64_t kReadsIndex = 1ul << 55;     // needs the whole search index of argument 1
+inline constexpr uint64_t kCountsIndex = 1ul << 56;    // needs only the number of its keys
+inline constexpr uint64_t kUsesIndex = kReadsIndex | kCountsIndex;
 }  // namespace command_flag
 
 // Which arguments are keys, and what happens to them.
@@ -158,6 +161,7 @@ std::span<const Command> bitmap_commands();
 std::span<const Command> hyperloglog_commands();
 std::span<const Command> json_commands();
 std::span<const Command> bloom_commands();
+std::span<const Command> search_commands();
 std::span<const Command> generic_commands();
 std::span<const Command> transaction_commands();
 std::span<const Command> connection_commands();

@@ -12,9 +12,10 @@ namespace {
 
 // In Redis' order.
 constexpr std::string_view kCategories[] = {
-    "keyspace", "read",        "write",      "set",         "sortedset", "list",  "hash", "string",
-    "bitmap",   "hyperloglog", "geo",        "stream",      "pubsub",    "admin", "fast", "slow",
-    "blocking", "dangerous",   "connection", "transaction", "scripting", "json",  "bloom"};
+    "keyspace",   "read",        "write",     "set",         "sortedset", "list",
+    "hash",       "string",      "bitmap",    "hyperloglog", "geo",       "stream",
+    "pubsub",     "admin",       "fast",      "slow",        "blocking",  "dangerous",
+    "connection", "transaction", "scripting", "json",        "bloom",     "search"};
 
 constexpr std::pair<uint64_t, std::string_view> kFlagCategories[] = {
     {command_flag::kWrite, "write"},      {command_flag::kReadOnly, "read"},

@@ -40,6 +40,8 @@ std::string unknown_command(resp::Arguments arguments) {
   }
   if (const ModuleFeature* feature = find_absent_feature(arguments[0]))
     error += base::concat("(kvorum has no ", feature->what, ")");
+  if (base::equal_ignoring_case(arguments[0].substr(0, 3), "ft."))
+    error += "(not supported by kvorum's search)";
   return error;
 }
 

@@ -27,6 +27,7 @@
 #include "server/engine/interfaces/script_interface.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/expiry_piles.h"
+#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/monitor.h"
@@ -62,9 +63,10 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
   return node.eviction().make_room() || !writes(session, command);
 }
 
-bool meets_pile(Node& node, const Session& session, const Invocation& invocation) {
+bool waits_for_background_work(Node& node, const Session& session, const Invocation& invocation) {
   const Invocation inner = without_request_id(node.commands(), session, invocation);
-  return node.expiry_piles().delay(session, inner.command, inner.arguments);
+  return node.indexes().delays(session, inner.command, inner.arguments) ||
+         node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 
 // A cheap test that spares most commands the look-ups of uncommitted_settings.h.
@@ -154,6 +156,7 @@ Dispatch::Dispatch(Node& node)
       waits_(node.waits()),
       monitors_(node.monitors()),
       tracking_(node.tracking()),
+      indexes_(node.indexes()),
       blocked_(node, *this) {}
 
 void Dispatch::options_changed() {
@@ -266,7 +269,7 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
     if (const auto refused = place_in_shard(session, command, arguments)) return refused;
   }
   if ((command.flags & (ExpiryPiles::kMayMeetPile | command_flag::kWatches)) &&
-      (meets_pile(node_, session, {command, arguments}) ||
+      (waits_for_background_work(node_, session, {command, arguments}) ||
        waits_for_turn_to_watch(node_, session, command, arguments))) {
     return come_again(session);
   }
@@ -387,6 +390,7 @@ void Dispatch::call(CommandContext& context) {
     context.keys.depend_on(node_.log().last().lsn);
   }
   basis.reads |= (command.flags & (command_flag::kReadOnly | command_flag::kWrite)) != 0;
+  if (command.flags & command_flag::kWrite) indexes_.keep_up();
   node_.clock().command_ended(node_.host().rough_monotonic_us());
   if (monitors_.anyone() || session.proxy.call_report != nullptr) show_to_monitors(context);
   if (tracking_.anyone()) tracking_.command_ran(context);

@@ -16,6 +16,7 @@
 
 namespace kvorum::server {
 
+class IndexUpkeep;
 class Monitors;
 class ReplyGates;
 class Tracking;
@@ -119,6 +120,7 @@ class Dispatch {
   WaitingSessions& waits_;
   Monitors& monitors_;
   Tracking& tracking_;
+  IndexUpkeep& indexes_;
   BlockedCommands blocked_;
   // With memory-limit: a longer reply would only get its client disconnected. 0: no limit.
   size_t longest_reply_bytes_ = 0;

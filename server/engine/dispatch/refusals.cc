@@ -48,10 +48,11 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
          node.shared_options().has_clusters_value("maxmemory");
 }
 
-[[gnu::noinline]] bool runs_script(Attempt a) {
+// Like Attempt::does(), but looks through ONCE.
+[[gnu::noinline]] bool inner_has(Attempt a, uint64_t flags) {
   const Invocation inner =
       without_request_id(a.node.commands(), a.session, {a.command, a.arguments});
-  return has_flag(a.session, inner.command, kScript);
+  return has_flag(a.session, inner.command, flags);
 }
 
 // Only the leader refuses writes: a follower may not have heard yet that the switch is made. A
@@ -187,7 +188,7 @@ constexpr RefusalRule kRefusals[] = {
     {[](const Attempt& a) {
        return !a.options().command_names.empty() &&
               a.cluster().version < storage::kCommandNamesVersion && !a.leads() &&
-              !a.cluster().only_voter && runs_script(a);
+              !a.cluster().only_voter && inner_has(a, kScript);
      },
      {},
      [](const Attempt& a) {
@@ -207,11 +208,19 @@ constexpr RefusalRule kRefusals[] = {
     // The leader does not know this node's users, and would let the script do anything.
     {[](const Attempt& a) {
        return a.session.login.restricted && !a.leads() && !a.cluster().only_voter &&
-              !a.node.access().users().in_log() && runs_script(a);
+              !a.node.access().users().in_log() && inner_has(a, kScript);
      },
      {RefusalKind::kTryAgain,
       "The users of this node are not in the log yet, so only the leader can run scripts "
       "for them"}},
+
+    // The same for an index, whose prefixes only the node that runs the command checks.
+    {[](const Attempt& a) {
+       return a.session.login.restricted && !a.leads() && !a.cluster().only_voter &&
+              !a.node.access().users().in_log() && inner_has(a, kUsesIndex);
+     },
+     {RefusalKind::kTryAgain,
+      "The users of this node are not in the log yet, so only the leader can search for them"}},
 
     {[](const Attempt& a) {
        return a.leads() && a.needs_write_quorum() && !a.is(kScript) &&

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
+#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/options/memory_limit.h"
 
 namespace kvorum::server {
@@ -76,7 +77,8 @@ void Defragmenter::run_slice(Allocator& allocator, int64_t length_us) {
   bool more = true;
   allocator.bypass_cache(true);
   for (base::LongLoop loop; more && spent_us < length_us; loop.step(32)) {
-    more = pass_->walk.step(task_.keyspace(), committed, relocation);
+    more = pass_->walk.step(task_.keyspace(), committed, relocation) ||
+           indexes_.indexes().relocate_some(relocation);
     spent_us = task_.host.stopwatch_us() - begin_us;
   }
   allocator.bypass_cache(false);

@@ -15,9 +15,12 @@
 
 namespace kvorum::server {
 
+class IndexUpkeep;
+
 class Defragmenter final : public LoopParticipant {
  public:
-  Defragmenter(TaskContext& task, LatencyMonitor& latency) : task_(task), latency_(latency) {}
+  Defragmenter(TaskContext& task, IndexUpkeep& indexes, LatencyMonitor& latency)
+      : task_(task), indexes_(indexes), latency_(latency) {}
 
   bool tick() override;
   [[nodiscard]] bool tick_wanted() const override;
@@ -46,6 +49,7 @@ class Defragmenter final : public LoopParticipant {
   void end_pass();
 
   TaskContext& task_;
+  IndexUpkeep& indexes_;
   LatencyMonitor& latency_;
   std::optional<Pass> pass_;
   int64_t next_look_us_ = 0, next_slice_us_ = 0;  // monotonic

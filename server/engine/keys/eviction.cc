@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/keys/request_id_usage.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
@@ -62,10 +63,12 @@ size_t bytes_of_ids_and_conflicts(const storage::Keyspace& keyspace) {
 
 }  // namespace
 
-Eviction::Eviction(TaskContext& task, KeyAccess& keys, storage::DocumentIndexes& document_indexes)
+Eviction::Eviction(TaskContext& task, KeyAccess& keys, storage::DocumentIndexes& document_indexes,
+                   IndexUpkeep& indexes)
     : task_(task),
       keys_(keys),
       document_indexes_(document_indexes),
+      indexes_(indexes),
       random_(static_cast<uint64_t>(task_.options.id)),
       usage_(random_, task_.options),
       sampler_(random_) {}
@@ -213,7 +216,9 @@ void Eviction::evict_slice(size_t enough_bytes) {
 bool Eviction::evict_batch() {
   CHECK(!task_.log.record_open());
   const size_t bytes_before = used_bytes();
-  if (keys_.expiry().expire_some()) return true;  // what has expired goes first
+  const bool more_expired = keys_.expiry().expire_some();  // what has expired goes first
+  indexes_.refresh();
+  if (more_expired) return true;
   // The ceiling follows the used memory down, so headroom below it would add up.
   const size_t goal = goal_bytes();
   const size_t target_bytes = goal > task_.options.maxmemory ? goal : goal - goal / kHeadroomPart;
@@ -229,6 +234,7 @@ bool Eviction::evict_batch() {
     // A key may have been drawn twice. Its entry is still readable then, in the record's inverse.
     const auto [database, entry] = victims[next++];
     if (keys_.keyspace().find(database, entry->key()) == entry) evict(database, *entry);
+    indexes_.refresh();  // or the memory of its rows would cost further keys
   }
   keys_.changes().seal();
   return used_bytes() < bytes_before;

@@ -21,9 +21,12 @@ class DocumentIndexes;
 
 namespace kvorum::server {
 
+class IndexUpkeep;
+
 class Eviction {
  public:
-  Eviction(TaskContext& task, KeyAccess& keys, storage::DocumentIndexes& document_indexes);
+  Eviction(TaskContext& task, KeyAccess& keys, storage::DocumentIndexes& document_indexes,
+           IndexUpkeep& indexes);
 
   void options_changed();
   KeyUsage& usage() { return usage_; }
@@ -105,6 +108,7 @@ class Eviction {
   TaskContext& task_;
   KeyAccess& keys_;
   storage::DocumentIndexes& document_indexes_;
+  IndexUpkeep& indexes_;
   base::RandomNumbers random_;
   KeyUsage usage_;
   storage::KeySampler sampler_;

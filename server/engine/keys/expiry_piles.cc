@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "server/engine/command/named_keys.h"
+#include "storage/keyspace/table.h"
 
 namespace kvorum::server {
 
@@ -22,9 +23,11 @@ bool ExpiryPiles::delay(const Session& session, const Command& command, resp::Ar
 template <class Arguments>
 bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Arguments& arguments) {
   if (task_.changes.hides_due(database)) return false;  // no slice would come
-  if (command.flags & command_flag::kRandomKey) {
+  if (command.flags & (command_flag::kRandomKey | command_flag::kUsesIndex)) {
     // No slice takes what only an unconfirmed clock calls expired.
-    if (task_.features.regions.doubt.due_ms != INT64_MAX || !mostly_expired(database)) return false;
+    if (task_.features.regions.doubt.due_ms != INT64_MAX) return false;
+    const bool draws = (command.flags & command_flag::kRandomKey) != 0;
+    if (!(draws ? mostly_expired(database) : many_are_due(database))) return false;
     if (take_slice()) expiry_.expire_some();
     return true;
   }
@@ -58,6 +61,21 @@ bool ExpiryPiles::mostly_expired(int database) {
     if (!expiry_.gone(entry) || task_.features.shards.hides(database, entry.key())) ++alive;
   }
   return alive < kAliveInSample;
+}
+
+// A search first removes all that is due among the keys of its index.
+bool ExpiryPiles::many_are_due(int database) const {
+  constexpr size_t kMany = 2048;
+  const auto table = task_.keyspace().table(database);
+  size_t due = 0;
+  for (const storage::ExpiryIndex* index : {&table->expiries(), &table->field_expiries()}) {
+    index->visit_from({}, [&](storage::ExpiryPlace, const storage::Entry& entry) {
+      if (!expiry_.anything_due(entry)) return false;
+      due += expiry_.has_pile(entry) ? kMany : 1;
+      return due < kMany;
+    });
+  }
+  return due >= kMany;
 }
 
 bool ExpiryPiles::take_slice() {

@@ -1,6 +1,7 @@
 // Postpones a command that would first have to remove a "pile", a large number of expired items:
-// HLEN of a hash with a million expired fields, RANDOMKEY when nearly all keys have expired. The
-// pile is removed in slices while other clients are served. Belongs to the loop.
+// HLEN of a hash with a million expired fields, RANDOMKEY when nearly all keys have expired, a
+// search when many have. The pile is removed in slices while other clients are served. Belongs to
+// the loop.
 #pragma once
 
 #include "resp/parser.h"
@@ -17,7 +18,7 @@ class ExpiryPiles {
   // Only a command with one of these flags can meet a pile.
   static constexpr uint64_t kMayMeetPile = command_flag::kWholeHash | command_flag::kRandomKey |
                                            command_flag::kScript | command_flag::kExec |
-                                           command_flag::kGivesRequestId;
+                                           command_flag::kGivesRequestId | command_flag::kUsesIndex;
 
   // True: the command has to be tried again later. May make a record that removes a slice.
   // REQUIRES: no command is running. For ONCE, pass the command that it wraps.
@@ -31,6 +32,7 @@ class ExpiryPiles {
   template <class Arguments>
   bool meets_pile_in(int database, const Command& command, const Arguments& arguments);
   bool mostly_expired(int database);
+  bool many_are_due(int database) const;
   bool take_slice();
 
   TaskContext& task_;

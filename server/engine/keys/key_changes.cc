@@ -7,6 +7,7 @@
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/session/transactions.h"
+#include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/shards/slot_keys.h"
 
@@ -76,6 +77,8 @@ void KeyChanges::set_system_key(std::string_view key, std::string_view value) {
 void KeyChanges::remove_all_data() {
   apply_here({.kind = EffectKind::kFlush, .database = storage::kAllDatabases});
   set_system_key(storage::kFunctionsKey, {});
+  if (storage::find_index_definitions(*keyspace_) != nullptr)
+    set_system_key(storage::kIndexesKey, {});
 }
 
 void KeyChanges::merge(storage::Stamp stamp, std::string_view effects) {

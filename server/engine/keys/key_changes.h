@@ -79,7 +79,7 @@ class KeyChanges {
   void apply_and_notify(const storage::Effect& effect);
   // Sets a string of the system database. An empty value deletes it.
   void set_system_key(std::string_view key, std::string_view value);
-  // Empties the clients' databases, and removes the functions.
+  // Empties the clients' databases, and removes the functions and search indexes.
   void remove_all_data();
   // Seals the open record, if there is one. Its keyspace events leave when it is committed.
   void seal() {

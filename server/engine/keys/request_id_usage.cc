@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/script_keys.h"
 #include "storage/keyspace/table.h"
 #include "storage/keyspace/users_key.h"
@@ -24,7 +25,8 @@ size_t request_id_bytes(const storage::Keyspace& keyspace) {
        {storage::kScriptsKey, storage::kFunctionsKey, storage::kUsersKey, storage::kRegionTableKey,
         storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kRegionTimeKey,
         storage::kRegionVersionKey, storage::kRegionLeftKey, storage::kConflictsKey,
-        storage::kConflictCountKey, storage::kShardMapKey, storage::kCopiedPasswordKey}) {
+        storage::kConflictCountKey, storage::kShardMapKey, storage::kCopiedPasswordKey,
+        storage::kIndexesKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

@@ -1,4 +1,5 @@
-// The features that Redis 8 has in modules. kvorum loads none, but has two of them built in. Pure.
+// The features that Redis 8 has in modules. kvorum loads none, but has three of them built in.
+// Pure.
 #pragma once
 
 #include <algorithm>
@@ -27,7 +28,7 @@ inline constexpr ModuleFeature kModuleFeatures[] = {
     {"cms.", "cms", "", "count-min sketches"},
     {"topk.", "topk", "", "top-k sketches"},
     {"tdigest.", "tdigest", "", "t-digests"},
-    {"ft.", "search", "redisearch search", "search"},
+    {"ft.", "search", "redisearch search", "search", "search"},
     {"ts.", "timeseries", "redistimeseries", "time series"},
     {"graph.", "", "redisgraph rediscompat", "graphs"},
     {"rg.", "", "redisgears", "RedisGears"},

@@ -6,6 +6,7 @@
 #include "server/engine/arguments.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"
+#include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/table.h"
 #include "storage/regions/table_change.h"
 
@@ -94,6 +95,8 @@ void region_create_command(CommandContext& context) {
     return context.reply.error("ERR a shard cannot be a region");
   if (context.node.cluster_status().has_witness)
     return context.reply.error("ERR a cluster with a witness cannot be a region");
+  if (storage::find_index_definitions(context.node.keyspace()) != nullptr)
+    return context.reply.error("ERR a cluster with search indexes cannot be a region");
   for (const int database : context.node.keyspace().databases()) {
     if (!storage::is_high_database(database) || context.node.keyspace().size(database) == 0)
       continue;

@@ -21,6 +21,7 @@
 #include "server/regions/writes/shared_effects.h"
 #include "server/regions/writes/travelling_keys.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/keyspace/indexes_key.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
@@ -282,6 +283,8 @@ std::string Regions::obstacle_to_joining() const {
       return base::concat("database ", database, " has keys, and only an empty cluster can join");
     }
   }
+  if (storage::find_index_definitions(node_.keyspace()) != nullptr)
+    return "it has search indexes, and regions have none: FT.DROPINDEX";
   return node_.keyspace().has_functions()
              ? "it has functions, and only an empty cluster can join: FUNCTION FLUSH"
              : "";

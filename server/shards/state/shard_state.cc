@@ -8,6 +8,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/table.h"
 #include "storage/shards/slot_moves.h"
 
@@ -138,6 +139,8 @@ std::string ShardState::obstacle(bool of_several) const {
     return "it follows a source: end that by REPLICAOF NO ONE";
   if (membership.divergence == replication::Divergence::kMerge) return "it has divergence merge";
   if (!of_several) return {};
+  if (storage::find_index_definitions(task.keyspace()) != nullptr)
+    return "it has search indexes, and shards have none: FT.DROPINDEX";
   if (task.options.shard_secret.empty()) return "it has no shard-secret";
   if (address_of(membership.members.front()).empty())
     return "it needs its own address in the option peers";

@@ -7,6 +7,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
+#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
@@ -102,6 +103,7 @@ std::string_view why_state_is_not_ready(Node& node) {
   if (cluster_of(node).file_edits().memory().too_small() && !cluster.leads_alone()) {
     return "its memory-limit is too small for the data";
   }
+  if (node.indexes().is_rebuilding()) return "building search indexes";
   if (cluster.leads()) return cluster.replica().settled() ? "" : "taking over as leader";
   if (!has_caught_up(node) || cluster.replica().doubtful()) return "catching up with the leader";
   if (waits_for_vote(cluster)) return "not yet a voter";

@@ -381,7 +381,7 @@ class Modules(ModuleTypesTest):
         node = self.start_with("redisbloom", "redisearch", "rejson", "redistimeseries")
         self.wait_until_serving(node)
         self.assertEqual(node.ask_all(["JSON.SET", "j", "$", 1], ["BF.ADD", "b", 1]), [b"OK", 1])
-        for command, feature in (("FT.SEARCH", "search"), ("TS.GET", "time series")):
+        for command, feature in (("CF.ADD", "cuckoo filters"), ("TS.GET", "time series")):
             node.wait_for_line(f"ignored: kvorum has no {feature}")
             with self.assertRaisesRegex(Refused, f"kvorum has no {feature}"):
                 node.ask(command, "k")

@@ -374,8 +374,8 @@ TEST_F(LongDocuments, IndexesThatAreNotUsedMakeRoom) {
   EXPECT_GT(bytes_of("19"), 0u);
 }
 
-TEST_F(JsonCommands, SearchIsRefusedByNameAndRulesMayNameIt) {
-  EXPECT_THAT(ask("FT.SEARCH index *"), testing::EndsWith("(kvorum has no search)"));
+TEST_F(JsonCommands, AbsentModulesAreRefusedByNameAndRulesMayNameThem) {
+  EXPECT_THAT(ask("TS.GET k"), testing::EndsWith("(kvorum has no time series)"));
   check(R"(
     ACL SETUSER u on ~* +@all -@json -@search -ts.add +json.get -> +OK
     ACL DRYRUN u JSON.GET k -> +OK

@@ -1,14 +1,15 @@
 // The ranges that a search looks at, against a test of every point. Replies are in golden/geo.txt.
+#include "storage/values/earth.h"
+
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <cmath>
 #include <vector>
 
-#include "server/commands/geo/earth.h"
 #include "tests/support/random.h"
 
-namespace kvorum::server {
+namespace kvorum::storage {
 namespace {
 
 class GeoCoverTest : public testing::Test {
@@ -98,4 +99,4 @@ TEST_F(GeoCoverTest, StripAroundTheEarthHasFewRanges) {
 }
 
 }  // namespace
-}  // namespace kvorum::server
+}  // namespace kvorum::storage

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace kvorum::server {
+namespace kvorum::storage {
 
 inline constexpr double kMaxLongitude = 180;
 inline constexpr double kMaxLatitude = 85.05112878;  // where a square Mercator map ends
@@ -64,4 +64,4 @@ struct ScoreRange {
 // The ranges in which Redis looks. They miss points near the poles and the edges of the map.
 [[nodiscard]] std::vector<ScoreRange> ranges_that_redis_searches(const GeoShape& shape);
 
-}  // namespace kvorum::server
+}  // namespace kvorum::storage

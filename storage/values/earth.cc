@@ -1,4 +1,4 @@
-#include "server/commands/geo/earth.h"
+#include "storage/values/earth.h"
 
 #include <algorithm>
 #include <cmath>
@@ -9,7 +9,7 @@
 
 #include "base/long_work.h"
 
-namespace kvorum::server {
+namespace kvorum::storage {
 namespace {
 
 constexpr int kFinestGridBits = 26;
@@ -320,4 +320,4 @@ std::vector<ScoreRange> ranges_that_redis_searches(const GeoShape& shape) {
   return ranges;
 }
 
-}  // namespace kvorum::server
+}  // namespace kvorum::storage

@@ -1,0 +1,109 @@
+#include "server/commands/search/access.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "base/long_work.h"
+#include "server/engine/access/account.h"
+#include "server/engine/arguments.h"
+#include "server/engine/keys/index_upkeep.h"
+#include "server/engine/node.h"
+#include "storage/keyspace/indexes_key.h"
+#include "storage/keyspace/table.h"
+
+namespace kvorum::server {
+
+using search::NamedIndex;
+
+namespace {
+
+std::vector<std::string> due_keys_of(CommandContext& context,
+                                     const search::Definition& definition) {
+  const auto table = context.keys.keyspace().table(storage::kIndexedDatabase);
+  std::vector<std::string> keys;
+  base::LongLoop loop;
+  for (const storage::ExpiryIndex* index : {&table->expiries(), &table->field_expiries()}) {
+    index->visit_from({}, [&](storage::ExpiryPlace, const storage::Entry& entry) {
+      loop.step();
+      if (!context.keys.expiry().anything_due(entry)) return false;
+      if (entry.type() == definition.type && definition.has_prefix_of(entry.key()))
+        keys.emplace_back(entry.key());
+      return true;
+    });
+  }
+  return keys;
+}
+
+}  // namespace
+
+NamedIndex* find_index(CommandContext& context) {
+  if (context.session.database != storage::kIndexedDatabase) return nullptr;
+  return context.node.indexes().open(context.arguments[1]);
+}
+
+bool check_index_rights(CommandContext& context, const NamedIndex& named, KeyUse use) {
+  if (!context.session.login.restricted) return true;
+  const auto allows = [&](const Selector& selector) {
+    const Selector::Verdict verdict = selector.verdict_on(context.command);
+    const auto is_index = [&](std::string_view name) {
+      return is_word(context.arguments[1], name);
+    };
+    if (!verdict.allowed && std::ranges::none_of(verdict.first_arguments, is_index)) return false;
+    if (!named.definition.ok()) return selector.allows_all_keys(use);
+    return std::ranges::all_of(named.definition->prefixes, [&](const std::string& prefix) {
+      return selector.allows_prefix(prefix, use);
+    });
+  };
+  if (std::ranges::any_of(context.session.login.account->user().selectors(), allows)) return true;
+  ++context.node.statistics().denied_keys;
+  return fail_with(context,
+                   "NOPERM User does not have the required permissions to query the index");
+}
+
+bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIndex::Stage needed) {
+  if (!named.definition.ok()) {
+    return fail_with(context, base::concat("ERR this build of kvorum cannot use the index: ",
+                                           base::view(named.definition.status().message())));
+  }
+  if (named.stage == NamedIndex::Stage::kGivenUp)
+    return fail_with(context, "OOM the index does not fit into this node's memory-limit");
+  if (named.stage >= needed) return true;
+  return fail_with(context,
+                   base::concat("LOADING the index is being built: ",
+                                static_cast<int>(100 * progress_of(named)), " % are done"));
+}
+
+void leave_out_expired(CommandContext& context, const NamedIndex& named) {
+  const std::vector<std::string> keys = due_keys_of(context, *named.definition);
+  if (keys.empty()) return;
+  base::LongLoop loop;
+  std::vector<std::string_view> hidden;
+  for (const std::string& key : keys) {
+    loop.step();
+    if (context.keys.lookup_whole(key, Lookup::kPeek) !=
+        context.keys.keyspace().find(storage::kIndexedDatabase, key)) {
+      hidden.push_back(key);
+    }
+  }
+  IndexUpkeep& upkeep = context.node.indexes();
+  upkeep.refresh();
+  for (const std::string_view key : hidden) {
+    loop.step(16);
+    upkeep.indexes().pretend(key, context.keys.lookup_whole(key, Lookup::kPeek));
+  }
+}
+
+void reply_index_text(resp::ReplyWriter& reply, std::string_view text) {
+  if (text.find_first_of("\r\n") != std::string_view::npos) return reply.bulk(text);
+  reply.simple_string(text);
+}
+
+double progress_of(const NamedIndex& named) {
+  if (named.stage == NamedIndex::Stage::kReady) return 1;
+  if (named.stage != NamedIndex::Stage::kReading) return 0;
+  const size_t keys = std::max<size_t>(named.index->documents().size(), 1);
+  return 1 - static_cast<double>(named.index->listed()) / static_cast<double>(keys);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,31 @@
+// How the search commands get at an index. Functions that return false have replied with an error.
+// Belongs to the loop.
+#pragma once
+
+#include "server/engine/access/selector.h"
+#include "server/engine/command/command.h"
+#include "storage/search/indexes.h"
+
+namespace kvorum::server {
+
+// The index that argument 1 names; null if there is none.
+[[nodiscard]] search::NamedIndex* find_index(CommandContext& context);
+
+// The user needs these rights for all of the index's prefixes.
+[[nodiscard]] bool check_index_rights(CommandContext& context, const search::NamedIndex& named,
+                                      KeyUse use);
+// Fails if this node has not built the index as far as that.
+[[nodiscard]] bool check_index_stage(CommandContext& context, const search::NamedIndex& named,
+                                     search::NamedIndex::Stage needed);
+
+// Removes or hides what has expired among the index's keys, as a lookup of each would.
+// REQUIRES: this node has not given the index up.
+void leave_out_expired(CommandContext& context, const search::NamedIndex& named);
+
+// A simple string as in Redis, unless a line break in it needs a bulk string.
+void reply_index_text(resp::ReplyWriter& reply, std::string_view text);
+
+// From 0 to 1.
+[[nodiscard]] double progress_of(const search::NamedIndex& named);
+
+}  // namespace kvorum::server

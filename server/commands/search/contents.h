@@ -1,0 +1,47 @@
+// The fields that FT.SEARCH returns of each key. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "server/engine/command/command.h"
+#include "storage/keyspace/entry.h"
+#include "storage/search/request.h"
+
+namespace kvorum::server {
+
+// Whole numbers without a point, the others in their shortest form.
+[[nodiscard]] std::string text_of_indexed_number(double number);
+
+class SearchContents {
+ public:
+  // The arguments outlive it.
+  SearchContents(CommandContext& context, const search::Definition& definition,
+                 const search::Request& request);
+
+  // A map of names and values.
+  void reply(const storage::Entry& entry);
+
+ private:
+  struct Column {
+    std::string_view name;
+    std::string_view in_hash;
+    json::Path path;
+    bool is_number = false;
+  };
+
+  void add_column(const search::Returned& item);
+  // These return how many pairs they have written.
+  size_t reply_of_hash(const storage::Entry& hash);
+  size_t reply_of_document(std::string_view document, const Column& column);
+
+  CommandContext& context_;
+  const search::Definition& definition_;
+  const search::Request& request_;
+  std::vector<Column> columns_;
+};
+
+}  // namespace kvorum::server

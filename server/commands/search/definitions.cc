@@ -1,0 +1,102 @@
+// Commands that create, drop and list indexes. They change only storage::kIndexesKey, which each
+// node's indexes then follow.
+#include <string>
+#include <vector>
+
+#include "base/long_work.h"
+#include "server/commands/scripting/stored_scripts.h"
+#include "server/commands/search/access.h"
+#include "server/commands/search/handlers.h"
+#include "server/engine/arguments.h"
+#include "server/engine/dispatch/refusals.h"
+#include "server/engine/keys/index_upkeep.h"
+#include "server/engine/node.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/keyspace/indexes_key.h"
+#include "storage/search/limits.h"
+
+namespace kvorum::server {
+namespace {
+
+std::string obstacle_to_indexes(CommandContext& context) {
+  Node& node = context.node;
+  if (context.session.database != storage::kIndexedDatabase)
+    return "Cannot create index on db != 0";
+  if (node.region_status().active) return "ERR regions have no search indexes";
+  // The answer of one shard would look complete.
+  if (node.shard_status().checks_slots) return "ERR shards have no search indexes";
+  return version_refusal(node, "ERR a search index", storage::kSearchVersion);
+}
+
+void delete_indexed_keys(CommandContext& context, const search::Documents& documents) {
+  base::LongLoop loop;
+  for (search::DocumentNumber number = 0; number < documents.end(); ++number, loop.step()) {
+    if (context.keys.refused()) return;
+    if (documents[number].state != search::Document::State::kIndexed) continue;
+    const std::string_view key = documents[number].key();
+    context.keys.change(
+        {.kind = storage::EffectKind::kDelete, .database = storage::kIndexedDatabase, .key = key});
+    context.keys.notify('g', "del", key, storage::kIndexedDatabase);
+  }
+}
+
+}  // namespace
+
+// FT.CREATE index [ON HASH | JSON] [PREFIX count prefix ...] [option ...] SCHEMA field ...
+void ft_create_command(CommandContext& context) {
+  if (const std::string obstacle = obstacle_to_indexes(context); !obstacle.empty())
+    return context.reply.error(obstacle);
+  const std::string_view name = context.arguments[1];
+  size_t indexes = 0;
+  const storage::Keyspace& keyspace = context.keys.keyspace();
+  if (const storage::Entry* stored = storage::find_index_definitions(keyspace)) {
+    const storage::Elements definitions = stored->elements(keyspace.hash_seed());
+    indexes = definitions.size();
+    if (!definitions.find(name).at_end()) {
+      if (context.command.name == "ft._createifnx") return context.reply.ok();
+      return context.reply.error("Index already exists");
+    }
+  }
+  const resp::Arguments arguments = context.arguments.subspan(2);
+  if (const absl::Status status = search::parse_definition(name, arguments).status(); !status.ok())
+    return context.reply.error(base::view(status.message()));
+  if (indexes >= search::kMaxIndexes)
+    return context.reply.error(
+        base::concat("ERR there can be at most ", search::kMaxIndexes, " indexes"));
+  put_system_field(context, storage::kIndexesKey, name, search::encode_definition(arguments));
+  context.reply.ok();
+}
+
+// FT.DROPINDEX index [DD]
+void ft_dropindex_command(CommandContext& context) {
+  if (context.arguments.size() > 3) return reply_wrong_arity(context);
+  const search::NamedIndex* const named = find_index(context);
+  if (named == nullptr) {
+    if (context.command.name == "ft._dropindexifx") return context.reply.ok();
+    return context.reply.error("Unknown Index name");  // Redis OM compares the whole text
+  }
+  // A Redis tells its replicas so that it has deleted the keys by commands of their own.
+  const bool with_keys =
+      context.arguments.size() == 3 && !is_word(context.arguments[2], "_FORCEKEEPDOCS");
+  if (with_keys && !is_word(context.arguments[2], "DD"))
+    return context.reply.error("Unknown argument");
+  if (!check_index_rights(context, *named, with_keys ? kReadsAndWritesKey : kReadsKey)) return;
+  if (with_keys) {
+    if (!check_index_stage(context, *named, search::NamedIndex::Stage::kReady)) return;
+    leave_out_expired(context, *named);
+    delete_indexed_keys(context, named->index->documents());
+  }
+  take_system_field(context.keys, storage::kIndexesKey, context.arguments[1]);
+  context.reply.ok();
+}
+
+// FT._LIST
+void ft_list_command(CommandContext& context) {
+  if (context.arguments.size() > 2) return reply_wrong_arity(context);
+  context.node.indexes().refresh();
+  const search::Indexes::ByName& all = context.node.indexes().indexes().all();
+  context.reply.set(all.size());
+  for (const auto& [name, named] : all) reply_index_text(context.reply, name);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,194 @@
+// FT.INFO. Libraries read parts of it by position, so it has all of Redis's fields in their order.
+// Those of structures that kvorum lacks are 0.
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+#include "server/commands/search/access.h"
+#include "server/commands/search/handlers.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+namespace {
+
+using search::Field;
+using search::FieldType;
+using search::NamedIndex;
+
+// Writes a map, and counts its pairs.
+class InfoMap {
+ public:
+  explicit InfoMap(resp::ReplyWriter& reply) : reply_(reply), mark_(reply.begin_map()) {}
+  ~InfoMap() { reply_.end_map(mark_, pairs_); }
+  InfoMap(const InfoMap&) = delete;
+  InfoMap& operator=(const InfoMap&) = delete;
+
+  // The caller writes the value.
+  resp::ReplyWriter& add(std::string_view name) {
+    ++pairs_;
+    reply_.simple_string(name);
+    return reply_;
+  }
+  void text(std::string_view name, std::string_view value) { reply_index_text(add(name), value); }
+  void count(std::string_view name, uint64_t value) {
+    add(name).integer(static_cast<int64_t>(value));
+  }
+  void real(std::string_view name, double value) { add(name).real(value); }
+  // `names` have blanks between them.
+  void zeros(std::string_view names) {
+    for (const std::string_view name : base::split(names, " ")) real(name, 0);
+  }
+  template <class Texts>
+  void list(std::string_view name, const Texts& texts) {
+    add(name).array(texts.size());
+    for (const auto& each : texts) reply_index_text(reply_, each);
+  }
+
+ private:
+  resp::ReplyWriter& reply_;
+  const size_t mark_;
+  size_t pairs_ = 0;
+};
+
+void reply_definition(resp::ReplyWriter& reply, const search::Definition& definition) {
+  InfoMap map(reply);
+  map.text("key_type", definition.is_of_documents() ? "JSON" : "HASH");
+  map.list("prefixes", definition.prefixes);
+  if (definition.language != "english") map.text("default_language", definition.language);
+  if (definition.score != 0) map.real("default_score", definition.score);
+  if (definition.score_field.has_value()) map.text("score_field", definition.score_field->name);
+  map.text("indexes_all", "false");
+}
+
+void reply_attribute(resp::ReplyWriter& reply, const Field& field) {
+  std::vector<std::string_view> flags;
+  for (const auto& [is_set, name] : {std::pair(field.case_sensitive, "CASESENSITIVE"),
+                                     {field.sortable, "SORTABLE"},
+                                     {field.sorts_as_written, "UNF"},
+                                     {field.no_stem, "NOSTEM"},
+                                     {field.no_index, "NOINDEX"},
+                                     {field.with_suffix_trie, "WITHSUFFIXTRIE"},
+                                     {field.index_empty, "INDEXEMPTY"},
+                                     {field.index_missing, "INDEXMISSING"}}) {
+    if (is_set) flags.emplace_back(name);
+  }
+  const size_t pairs = field.type == FieldType::kText || field.type == FieldType::kTag ? 4 : 3;
+  const bool is_map = reply.protocol() == resp::Protocol::kResp3;
+  is_map ? reply.map(pairs + 1) : reply.array(2 * pairs + flags.size());
+  for (const std::string_view text : std::initializer_list<std::string_view>{
+           "identifier", field.identifier, "attribute", field.name, "type", name_of(field.type)}) {
+    reply_index_text(reply, text);
+  }
+  if (field.type == FieldType::kText) {
+    reply.simple_string("WEIGHT");
+    reply.real(field.weight);
+  } else if (field.type == FieldType::kTag) {
+    reply.simple_string("SEPARATOR");
+    reply_index_text(reply, field.separator.has_value() ? std::string(1, *field.separator) : "");
+  }
+  if (is_map) {
+    reply.simple_string("flags");
+    reply.array(flags.size());
+  }
+  for (const std::string_view flag : flags) reply.simple_string(flag);
+}
+
+void add_sizes(InfoMap& map, const search::Index& index) {
+  constexpr double kMegabyte = 1 << 20;
+  const auto all_bytes = static_cast<double>(index.memory_bytes());
+  const auto record_bytes = static_cast<double>(index.documents().memory_bytes());
+  const auto rows = static_cast<double>(index.row_count());
+  map.count("num_docs", index.size());
+  map.count("max_doc_id", index.documents().end());
+  map.count("num_terms", index.words().term_count());
+  map.count("num_records", index.row_count());
+  map.real("inverted_sz_mb", (all_bytes - record_bytes) / kMegabyte);
+  map.zeros("vector_index_sz_mb");
+  map.count("total_inverted_index_blocks", 0);
+  map.zeros("offset_vectors_sz_mb");
+  map.real("doc_table_size_mb", record_bytes / kMegabyte);
+  map.zeros("sortable_values_size_mb key_table_size_mb tag_overhead_sz_mb text_overhead_sz_mb");
+  map.real("total_index_memory_sz_mb", all_bytes / kMegabyte);
+  map.zeros("geoshapes_sz_mb");
+  map.real("records_per_doc_avg", rows / std::max(static_cast<double>(index.size()), 1.0));
+  map.real("bytes_per_record_avg", rows == 0 ? 0 : (all_bytes - record_bytes) / rows);
+  map.zeros("offsets_per_term_avg offset_bits_per_record_avg");
+}
+
+void add_activity(InfoMap& map, const NamedIndex& named) {
+  map.count("hash_indexing_failures", named.index->failures().count);
+  map.zeros("total_indexing_time");
+  map.count("indexing", named.is_building() ? 1 : 0);
+  map.real("percent_indexed", progress_of(named));
+  map.count("number_of_uses", named.uses);
+  map.count("cleaning", 0);
+  InfoMap(map.add("gc_stats"))
+      .zeros(
+          "bytes_collected total_ms_run total_cycles average_cycle_time_ms last_run_time_ms "
+          "gc_numeric_trees_missed gc_blocks_denied");
+  InfoMap cursors(map.add("cursor_stats"));
+  for (const char* name : {"global_idle", "global_total", "index_capacity", "index_total"})
+    cursors.count(name, 0);
+}
+
+void reply_dialects(resp::ReplyWriter& reply, const NamedIndex& named) {
+  InfoMap map(reply);
+  for (int dialect = 1; dialect <= 4; ++dialect)
+    map.count(base::concat("dialect_", dialect), named.used_dialects >> dialect & 1);
+}
+
+void add_failures(InfoMap& map, const search::Index::Failures& failures) {
+  const bool any = failures.count != 0;
+  map.count("indexing failures", failures.count);
+  map.text("last indexing error", any ? failures.last_error : "N/A");
+  map.add("last indexing error key").bulk(any ? failures.last_key : "N/A");
+}
+
+void add_errors(InfoMap& map, const search::Index& index) {
+  {
+    InfoMap errors(map.add("Index Errors"));
+    add_failures(errors, index.failures());
+    errors.text("background indexing status", "OK");
+  }
+  resp::ReplyWriter& reply = map.add("field statistics");
+  reply.array(index.definition().fields.size());
+  for (const Field& field : index.definition().fields) {
+    InfoMap of_field(reply);
+    of_field.text("identifier", field.identifier);
+    of_field.text("attribute", field.name);
+    InfoMap errors(of_field.add("Index Errors"));
+    add_failures(errors, index.failures(field));
+  }
+}
+
+}  // namespace
+
+// FT.INFO index
+void ft_info_command(CommandContext& context) {
+  const NamedIndex* const named = find_index(context);
+  if (named == nullptr) return context.reply.error("Unknown index name");
+  // Programs name new keys by num_docs, so it is never too low.
+  if (!check_index_rights(context, *named, kReadsKey) ||
+      !check_index_stage(context, *named, NamedIndex::Stage::kReading)) {
+    return;
+  }
+  leave_out_expired(context, *named);
+  const search::Definition& definition = *named->definition;
+  resp::ReplyWriter& reply = context.reply;
+  InfoMap map(reply);
+  map.text("index_name", context.arguments[1]);
+  map.list("index_options", definition.hints);
+  reply_definition(map.add("index_definition"), definition);
+  map.add("attributes").array(definition.fields.size());
+  for (const Field& field : definition.fields) reply_attribute(reply, field);
+  add_sizes(map, *named->index);
+  add_activity(map, *named);
+  if (definition.own_stop_words.has_value()) {
+    map.add("stopwords_list").array(definition.own_stop_words->size());
+    for (const std::string& word : *definition.own_stop_words) reply.bulk(word);
+  }
+  reply_dialects(map.add("dialect_stats"), *named);
+  add_errors(map, *named->index);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,131 @@
+#include "server/engine/keys/index_upkeep.h"
+
+#include <algorithm>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "server/engine/options/memory_limit.h"
+#include "server/engine/session/session.h"
+
+namespace kvorum::server {
+
+using search::NamedIndex;
+
+namespace {
+
+constexpr int64_t kIndexingSliceUs = 1000;
+// A follower applies many records at once. Beyond this backlog a slice does not end, as the next
+// query would have to index all of it.
+constexpr size_t kLongestBacklog = 512;
+
+}  // namespace
+
+bool IndexUpkeep::follow() {
+  if (!task_.cluster.status.started || task_.options.witness) return false;
+  indexes_.follow(task_.keyspace(), task_.clock.monotonic_us());
+  if (std::exchange(keyspace_, &task_.keyspace()) != keyspace_) caught_up_ = false;
+  caught_up_ |= !indexes_.building();
+  return true;
+}
+
+void IndexUpkeep::refresh_down_to(size_t keys) {
+  if (!follow()) return;
+  while (indexes_.backlog() > keys) {
+    indexes_.refresh_some(task_.keyspace());
+    if (indexes_.backlog() > keys) base::keep_alive();
+  }
+}
+
+void IndexUpkeep::end_turn() {
+  if (indexes_.backlog() == 0 || !follow()) return;
+  TimeSlice slice(task_.budget, kIndexingSliceUs);
+  do {
+    indexes_.refresh_some(task_.keyspace());
+  } while (indexes_.backlog() != 0 && !slice.over_now());
+  refresh_down_to(kLongestBacklog);
+}
+
+bool IndexUpkeep::tick() {
+  if (!follow()) return false;
+  if (indexes_.has_dropped()) {
+    for (TimeSlice slice(task_.budget, kIndexingSliceUs);
+         indexes_.release_some() && !slice.over_now();) {
+    }
+  }
+  if (lacks_memory()) look_at_memory();
+  build_slice();
+  return tick_wanted();
+}
+
+void IndexUpkeep::build_slice() {
+  if (!indexes_.building()) return;
+  TimeSlice slice(task_.budget, kIndexingSliceUs);
+  do {
+    indexes_.build_some(task_.keyspace());
+  } while (indexes_.building() && !slice.over_now());
+  look_at_memory();
+}
+
+// The definition is in the log. Without this, one FT.CREATE could kill every node, at every start.
+void IndexUpkeep::look_at_memory() {
+  const Options& options = task_.options;
+  const uint64_t data = task_.keyspace().kept_bytes();
+  if (lacks_memory() &&
+      (options.memory_limit != limit_when_given_up_ ||
+       data < *data_when_given_up_ - *data_when_given_up_ / 8 || !indexes_.has_given_up())) {
+    data_when_given_up_.reset();
+    indexes_.build_given_up(task_.keyspace(), task_.clock.monotonic_us());
+  }
+  if (options.memory_limit == 0 || !indexes_.building()) return;
+  // Halfway between the marks: above what writes may fill, so that a full node can start again.
+  const HeapMarks marks = heap_marks(options);
+  if (data <= std::max((marks.tight_bytes + marks.full_bytes) / 2, options.maxmemory)) return;
+  indexes_.give_up_building(task_.keyspace());
+  data_when_given_up_ = task_.keyspace().kept_bytes();
+  limit_when_given_up_ = options.memory_limit;
+  task_.host.log(LogLevel::kError,
+                 "a search index does not fit into memory-limit, and this node has given it up: "
+                 "raise the limit, delete keys, or drop the index");
+}
+
+NamedIndex* IndexUpkeep::open(std::string_view name) {
+  refresh();
+  NamedIndex* const named = indexes_.find(name);
+  if (named != nullptr && named->is_building()) build_slice();
+  return named;
+}
+
+template <class Arguments>
+const NamedIndex* IndexUpkeep::lacked_by(const Command& command, const Arguments& arguments) {
+  using Stage = NamedIndex::Stage;
+  if (!(command.flags & command_flag::kUsesIndex)) return nullptr;
+  // FT.DROPINDEX reads the index only for its option DD.
+  if ((command.flags & command_flag::kWrite) && arguments.size() == 2) return nullptr;
+  const NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
+  if (named == nullptr || named->stage == Stage::kReady) return nullptr;
+  const bool counts = (command.flags & command_flag::kCountsIndex) != 0;
+  return counts && named->stage == Stage::kReading ? nullptr : named;
+}
+
+const NamedIndex* IndexUpkeep::lacked_index(const Session& session, const Command& command,
+                                            resp::Arguments arguments) {
+  if (!(command.flags & command_flag::kExec)) return lacked_by(command, arguments);
+  for (const QueuedCommand& queued : session.multi.queued) {
+    if (const NamedIndex* named = lacked_by(*queued.command, queued.arguments)) return named;
+  }
+  return nullptr;
+}
+
+bool IndexUpkeep::lacks_index(const Session& session, const Command& command,
+                              resp::Arguments arguments) {
+  return lacked_index(session, command, arguments) != nullptr;
+}
+
+bool IndexUpkeep::delays(const Session& session, const Command& command,
+                         resp::Arguments arguments) {
+  const NamedIndex* const named = lacked_index(session, command, arguments);
+  return named != nullptr && named->is_building() &&
+         task_.clock.monotonic_us() - named->begun_us < task_.options.write_timeout_ms * 1000;
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,74 @@
+// Decides when the search indexes (storage/search/indexes.h) get the loop's time, and which
+// commands have to wait for them. Each node does it for itself. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "resp/parser.h"
+#include "server/engine/command/command.h"
+#include "server/engine/keys/task_context.h"
+#include "storage/search/indexes.h"
+
+namespace kvorum::server {
+
+class IndexUpkeep {
+ public:
+  explicit IndexUpkeep(TaskContext& task) : task_(task) {}
+
+  // See Node::tick() and Node::tick_wanted().
+  bool tick();
+  [[nodiscard]] bool tick_wanted() const {
+    return indexes_.backlog() != 0 || indexes_.building() || indexes_.has_dropped();
+  }
+  void end_turn();
+  // Call it after each write command. Writers pay for their keys, so they cannot outrun the
+  // indexes.
+  void keep_up() {
+    if (indexes_.backlog() > kBacklogOfWriters) [[unlikely]]
+      refresh_down_to(kBacklogOfWriters / 2);
+  }
+  // Afterwards the indexes show every change so far.
+  void refresh() { refresh_down_to(0); }
+
+  // The index of this name, refreshed; null if there is none. A short build is finished first.
+  [[nodiscard]] search::NamedIndex* open(std::string_view name);
+  // Without a refresh.
+  [[nodiscard]] search::Indexes& indexes() { return indexes_; }
+
+  // True if the command, or one of its transaction, needs an index that this node cannot show yet.
+  [[nodiscard]] bool lacks_index(const Session& session, const Command& command,
+                                 resp::Arguments arguments);
+  // The same, unless waiting is of no use, or the build has taken write-timeout-ms already.
+  [[nodiscard]] bool delays(const Session& session, const Command& command,
+                            resp::Arguments arguments);
+  // For /ready: an index that was there at the start, or came with a snapshot, is not built yet.
+  [[nodiscard]] bool is_rebuilding() const { return !caught_up_; }
+  [[nodiscard]] bool lacks_memory() const { return data_when_given_up_.has_value(); }
+
+ private:
+  static constexpr size_t kBacklogOfWriters = 32;
+
+  // False: this node has no keys to index, or none yet.
+  bool follow();
+  void refresh_down_to(size_t keys);
+  void build_slice();
+  void look_at_memory();
+  // Null if there is none.
+  const search::NamedIndex* lacked_index(const Session& session, const Command& command,
+                                         resp::Arguments arguments);
+  template <class Arguments>
+  const search::NamedIndex* lacked_by(const Command& command, const Arguments& arguments);
+
+  TaskContext& task_;
+  search::Indexes indexes_;
+  const storage::Keyspace* keyspace_ = nullptr;  // only compared
+  bool caught_up_ = true;
+  // While indexes are given up: the memory of the data then, and the limit.
+  std::optional<uint64_t> data_when_given_up_;
+  uint64_t limit_when_given_up_ = 0;
+};
+
+}  // namespace kvorum::server

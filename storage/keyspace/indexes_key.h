@@ -1,0 +1,22 @@
+// The key of kSystemDatabase that holds the definitions of search indexes. Its name and contents
+// are part of the formats on disk.
+#pragma once
+
+#include <string_view>
+
+#include "storage/keyspace/keyspace.h"
+
+namespace kvorum::storage {
+
+// A hash from each index's name to the further arguments of its FT.CREATE, as the rows of a list.
+inline constexpr std::string_view kIndexesKey = "indexes";
+// As in Redis, no other database has indexes.
+inline constexpr int kIndexedDatabase = 0;
+
+// Null if there are none.
+[[nodiscard]] inline const Entry* find_index_definitions(const Keyspace& keyspace) {
+  const Entry* entry = keyspace.find(kSystemDatabase, kIndexesKey);
+  return entry != nullptr && entry->type() == ValueType::kHash ? entry : nullptr;
+}
+
+}  // namespace kvorum::storage

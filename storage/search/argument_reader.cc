@@ -1,0 +1,82 @@
+#include "storage/search/argument_reader.h"
+
+#include <charconv>
+#include <cmath>
+
+#include "base/text.h"
+
+namespace kvorum::search {
+namespace {
+
+constexpr std::string_view kNoArgument = "Expected an argument, but none provided";
+constexpr std::string_view kOtherType = "Could not convert argument to expected type";
+
+}  // namespace
+
+std::optional<double> parse_real(std::string_view text) {
+  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
+  double value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size() || std::isnan(value))
+    return std::nullopt;
+  return value == 0 ? 0 : value;  // not -0
+}
+
+std::string_view excerpt(std::string_view text) { return text.substr(0, 128); }
+
+std::string not_supported(std::string_view feature) {
+  return base::concat("ERR ", feature, " is not supported by kvorum's search");
+}
+
+bool ArgumentReader::accept(std::string_view word) {
+  const bool found = left() > 0 && base::equal_ignoring_case(arguments_[next_], word);
+  next_ += found ? 1 : 0;
+  return found;
+}
+
+std::string_view ArgumentReader::accept_any(std::string_view words) {
+  for (const std::string_view word : base::split(words, " ")) {
+    if (accept(word)) return word;
+  }
+  return {};
+}
+
+std::string_view ArgumentReader::take(std::string_view option) {
+  if (left() > 0) return arguments_[next_++];
+  fail_at(option, kNoArgument);
+  return {};
+}
+
+uint64_t ArgumentReader::take_count(std::string_view option) {
+  const auto count = base::parse_integer<int64_t>(take(option));
+  if (count.value_or(-1) >= 0) return static_cast<uint64_t>(*count);
+  fail_at(option, count.has_value() ? "Value is outside acceptable bounds" : kOtherType);
+  return 0;
+}
+
+double ArgumentReader::take_real(std::string_view option) {
+  const std::optional<double> real = parse_real(take(option));
+  if (!real.has_value()) fail_at(option, kOtherType);
+  return real.value_or(0);
+}
+
+Arguments ArgumentReader::take_list(std::string_view option) {
+  const uint64_t count = take_count(option);
+  if (count > left()) {
+    fail_at(option, kNoArgument);
+    return {};
+  }
+  next_ += count;
+  return arguments_.subspan(next_ - count, count);
+}
+
+void ArgumentReader::fail(std::string_view error) {
+  status_.Update(absl::InvalidArgumentError(std::string(error)));
+  next_ = arguments_.size();
+}
+
+void ArgumentReader::fail_at(std::string_view option, std::string_view reason) {
+  fail(base::concat("Bad arguments for ", option, ": ", reason));
+}
+
+}  // namespace kvorum::search

@@ -1,0 +1,53 @@
+// Reads the arguments of FT.CREATE and FT.SEARCH from left to right, and keeps the first error.
+// After an error there are no more arguments. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+
+namespace kvorum::search {
+
+using Arguments = std::span<const std::string_view>;
+
+// Also "inf", "+1" and "1e3", but no "nan".
+[[nodiscard]] std::optional<double> parse_real(std::string_view text);
+// The beginning of a client's text, for an error.
+[[nodiscard]] std::string_view excerpt(std::string_view text);
+// The error for a feature of Redis's search that kvorum lacks.
+[[nodiscard]] std::string not_supported(std::string_view feature);
+
+class ArgumentReader {
+ public:
+  explicit ArgumentReader(Arguments arguments) : arguments_(arguments) {}
+
+  [[nodiscard]] size_t left() const { return arguments_.size() - next_; }
+  [[nodiscard]] size_t position() const { return next_; }
+  // Takes the next argument if it is this word, in any case.
+  bool accept(std::string_view word);
+  // The same for any of the words, which have blanks between them. Empty: none.
+  std::string_view accept_any(std::string_view words);
+
+  // These are for the value of `option`, which their errors name.
+  std::string_view take(std::string_view option);
+  uint64_t take_count(std::string_view option);
+  double take_real(std::string_view option);
+  Arguments take_list(std::string_view option);  // a count, and so many arguments
+
+  void fail(std::string_view error);
+  [[nodiscard]] const absl::Status& status() const { return status_; }
+
+ private:
+  void fail_at(std::string_view option, std::string_view reason);
+
+  const Arguments arguments_;
+  size_t next_ = 0;
+  absl::Status status_;
+};
+
+}  // namespace kvorum::search

@@ -1,0 +1,226 @@
+#include "storage/search/definition.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "base/text.h"
+#include "storage/search/limits.h"
+#include "storage/search/stemmer.h"
+#include "storage/values/row.h"
+
+namespace kvorum::search {
+namespace {
+
+class DefinitionParser {
+ public:
+  DefinitionParser(std::string_view index, Arguments arguments) : index_(index), in_(arguments) {}
+
+  absl::StatusOr<Definition> parse() {
+    while (in_.left() > 0 && !(has_schema_ = in_.accept("SCHEMA"))) read_option();
+    if (in_.left() == 0) in_.fail(has_schema_ ? "Fields arguments are missing" : "No schema found");
+    if (result_.prefixes.empty()) result_.prefixes.emplace_back();
+    if (result_.score_field.has_value()) find_path(*result_.score_field);
+    while (in_.left() > 0) read_field();
+    if (!in_.status().ok()) return in_.status();
+    return std::move(result_);
+  }
+
+ private:
+  void read_option();
+  void read_language();
+  void read_field();
+  void read_type(Field& field);
+  bool read_option_of_type(Field& field);
+  void find_path(Field& field);
+  void add(Field field);
+
+  const std::string_view index_;
+  ArgumentReader in_;
+  Definition result_;
+  size_t text_fields_ = 0;
+  bool has_schema_ = false;
+};
+
+void DefinitionParser::read_option() {
+  if (in_.accept("ON")) {
+    const std::string_view type = in_.take("ON");
+    const bool json = base::equal_ignoring_case(type, "JSON");
+    if (!json && !base::equal_ignoring_case(type, "HASH"))
+      in_.fail(base::concat("Invalid rule type: ", excerpt(type)));
+    result_.type = json ? storage::ValueType::kDocument : storage::ValueType::kHash;
+  } else if (in_.accept("PREFIX")) {
+    const Arguments prefixes = in_.take_list("PREFIX");
+    result_.prefixes.assign(prefixes.begin(), prefixes.end());
+  } else if (in_.accept("STOPWORDS")) {
+    const Arguments words = in_.take_list("STOPWORDS");
+    result_.stop_words = StopWords(result_.own_stop_words.emplace(words.begin(), words.end()));
+  } else if (in_.accept("LANGUAGE")) {
+    read_language();
+  } else if (in_.accept("SCORE")) {
+    result_.score = parse_real(in_.take("SCORE")).value_or(-1);
+    if (result_.score < 0 || result_.score > 1) in_.fail("Invalid score");
+  } else if (in_.accept("SCORE_FIELD")) {
+    Field& field = result_.score_field.emplace();
+    field.name = field.identifier = in_.take("SCORE_FIELD");
+    field.type = FieldType::kNumeric;
+  } else if (const auto hint = in_.accept_any("NOFREQS NOFIELDS NOOFFSETS NOHL MAXTEXTFIELDS");
+             !hint.empty()) {
+    result_.hints.push_back(hint);
+  } else if (const auto absent = in_.accept_any(
+                 "FILTER LANGUAGE_FIELD PAYLOAD_FIELD TEMPORARY SKIPINITIALSCAN INDEXALL");
+             !absent.empty()) {
+    in_.fail(not_supported(absent));
+  } else if (in_.accept_any("ASYNC NOSCOREIDX").empty()) {  // Redis ignores these two
+    in_.fail(base::concat("Unknown argument `", excerpt(in_.take({})), "`"));
+  }
+}
+
+void DefinitionParser::read_language() {
+  result_.language = base::lower(in_.take("LANGUAGE"));
+  if (!is_language(result_.language))
+    in_.fail(result_.language == "chinese" ? not_supported("Chinese") : "Invalid language");
+}
+
+void DefinitionParser::read_field() {
+  Field field;
+  field.name = field.identifier = in_.take({});
+  if (in_.accept("AS")) {
+    if (in_.left() == 0) in_.fail("AS requires an argument");
+    field.name = in_.take("AS");
+  }
+  read_type(field);
+  while (read_option_of_type(field)) continue;
+  while (true) {
+    if (in_.accept("SORTABLE")) {
+      field.sortable = true;
+      field.sorts_as_written = in_.accept("UNF") || field.type == FieldType::kNumeric ||
+                               field.case_sensitive || result_.is_of_documents();
+    } else if (in_.accept("NOINDEX")) {
+      field.no_index = true;
+    } else {
+      break;
+    }
+  }
+  find_path(field);
+  add(std::move(field));
+}
+
+void DefinitionParser::read_type(Field& field) {
+  const std::string_view name = excerpt(field.name);
+  if (in_.left() == 0) return in_.fail(base::concat("Field `", name, "` does not have a type"));
+  for (const FieldType type :
+       {FieldType::kText, FieldType::kTag, FieldType::kNumeric, FieldType::kGeo}) {
+    if (!in_.accept(name_of(type))) continue;
+    field.type = type;
+    if (type == FieldType::kTag && !result_.is_of_documents()) field.separator = ',';
+    return;
+  }
+  const std::string_view absent = in_.accept_any("VECTOR GEOSHAPE");
+  in_.fail(absent.empty() ? base::concat("Invalid field type for field `", name, "`")
+                          : not_supported(base::concat("the field type ", absent)));
+}
+
+// False: the next argument is none.
+bool DefinitionParser::read_option_of_type(Field& field) {
+  const bool text = field.type == FieldType::kText, tag = field.type == FieldType::kTag;
+  if (in_.accept("INDEXMISSING")) {
+    field.index_missing = true;
+  } else if ((text || tag) && in_.accept("INDEXEMPTY")) {
+    field.index_empty = true;
+  } else if ((text || tag) && in_.accept("WITHSUFFIXTRIE")) {
+    field.with_suffix_trie = true;
+  } else if (text && in_.accept("NOSTEM")) {
+    field.no_stem = true;
+  } else if (text && in_.accept("WEIGHT")) {
+    field.weight = in_.take_real("weight");
+  } else if (text && in_.accept("PHONETIC")) {
+    in_.fail(not_supported("PHONETIC"));
+  } else if (tag && in_.accept("CASESENSITIVE")) {
+    field.case_sensitive = true;
+  } else if (tag && in_.accept("SEPARATOR")) {
+    if (in_.left() == 0) in_.fail("SEPARATOR requires an argument");
+    const std::string_view separator = in_.take("SEPARATOR");
+    if (separator.size() != 1) {
+      in_.fail(
+          base::concat("Tag separator must be a single character. Got `", excerpt(separator), "`"));
+    } else {
+      field.separator = separator.front();
+    }
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void DefinitionParser::find_path(Field& field) {
+  if (!result_.is_of_documents()) return;
+  absl::StatusOr<json::Path> path = json::parse_path(field.identifier);
+  if (path.ok()) {
+    field.path = *std::move(path);
+  } else {
+    in_.fail(base::concat("Invalid JSONPath '", excerpt(field.identifier), "' in attribute '",
+                          excerpt(field.name), "' in index '", excerpt(index_), "'"));
+  }
+}
+
+void DefinitionParser::add(Field field) {
+  const std::string_view name = excerpt(field.name);
+  if (result_.find(field.name) != nullptr)
+    return in_.fail(base::concat("Duplicate field in schema - ", name));
+  if (field.no_index && field.index_missing) {
+    return in_.fail(base::concat(
+        "'Field cannot be defined with both `NOINDEX` and `INDEXMISSING` `", name, "` '"));
+  }
+  if (result_.fields.size() == kMaxFields)
+    return in_.fail(base::concat("Schema is limited to ", kMaxFields, " fields"));
+  if (field.type == FieldType::kText && !field.no_index) {
+    if (text_fields_ == kMaxTextFields)
+      return in_.fail(base::concat("Schema is limited to ", kMaxTextFields, " TEXT fields"));
+    field.bit = TextFields(1) << static_cast<int>(text_fields_++);
+    if (!field.no_stem) result_.stemmed_fields |= field.bit;
+  }
+  result_.fields.push_back(std::move(field));
+}
+
+}  // namespace
+
+std::string_view name_of(FieldType type) {
+  constexpr std::string_view kNames[] = {"TEXT", "TAG", "NUMERIC", "GEO"};
+  return kNames[static_cast<size_t>(type)];
+}
+
+const Field* Definition::find(std::string_view name) const {
+  const auto found = std::ranges::find(fields, name, &Field::name);
+  return found == fields.end() ? nullptr : &*found;
+}
+
+bool Definition::has_prefix_of(std::string_view key) const {
+  return std::ranges::any_of(prefixes, [key](const auto& each) { return key.starts_with(each); });
+}
+
+absl::StatusOr<Definition> parse_definition(std::string_view index, Arguments arguments) {
+  size_t bytes = index.size();
+  for (const std::string_view argument : arguments) bytes += argument.size() + 1;
+  if (bytes > kMaxDefinitionBytes)
+    return absl::InvalidArgumentError("ERR the definition of an index is limited to 1 MiB");
+  return DefinitionParser(index, arguments).parse();
+}
+
+std::string encode_definition(Arguments arguments) {
+  std::string bytes;
+  for (const std::string_view argument : arguments)
+    storage::append_row({.name = argument}, storage::RowTail::kNothing, bytes);
+  return bytes;
+}
+
+absl::StatusOr<Definition> decode_definition(std::string_view index, std::string_view bytes) {
+  std::vector<std::string_view> arguments;
+  for (storage::Row row; !bytes.empty(); arguments.push_back(row.name)) {
+    if (!take_row(bytes, storage::RowTail::kNothing, row))
+      return absl::DataLossError("its definition is damaged");
+  }
+  return parse_definition(index, arguments);
+}
+
+}  // namespace kvorum::search

@@ -1,0 +1,79 @@
+// What FT.CREATE says of an index. The log holds its arguments, and each node parses them. So a
+// later build must accept all that this one does, with the same meaning. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/numeric/int128.h"
+#include "absl/status/statusor.h"
+#include "storage/json/path.h"
+#include "storage/search/argument_reader.h"
+#include "storage/search/words.h"
+#include "storage/values/value_type.h"
+
+namespace kvorum::search {
+
+enum class FieldType : uint8_t { kText, kTag, kNumeric, kGeo };
+
+// As in FT.CREATE.
+[[nodiscard]] std::string_view name_of(FieldType type);
+
+// A set of text fields: each has one bit.
+using TextFields = absl::uint128;
+inline constexpr TextFields kAllTextFields = absl::Uint128Max();
+
+struct Field {
+  std::string identifier;  // a field of hashes, or a path in documents
+  std::string name;        // in queries
+  json::Path path;         // in documents
+  FieldType type = FieldType::kText;
+  TextFields bit = 0;             // of a text field that is indexed
+  double weight = 1;              // of a text field
+  std::optional<char> separator;  // of a tag field
+  bool case_sensitive = false;
+  bool sortable = false;
+  bool sorts_as_written = false;  // UNF
+  bool no_stem = false;
+  bool no_index = false;
+  bool with_suffix_trie = false;  // only shown
+  bool index_empty = false;
+  bool index_missing = false;
+};
+
+struct Definition {
+  // Null if there is none.
+  [[nodiscard]] const Field* find(std::string_view name) const;
+  // REQUIRES: it is one of `fields`.
+  [[nodiscard]] size_t number_of(const Field& field) const {
+    return static_cast<size_t>(&field - fields.data());
+  }
+  [[nodiscard]] bool is_of_documents() const { return type == storage::ValueType::kDocument; }
+  [[nodiscard]] bool has_prefix_of(std::string_view key) const;
+
+  storage::ValueType type = storage::ValueType::kHash;
+  std::vector<std::string> prefixes;  // at least one
+  std::string language = "english";
+  double score = 1;
+  std::optional<Field> score_field;
+  std::optional<std::vector<std::string>> own_stop_words;
+  StopWords stop_words = StopWords::of_english();
+  std::vector<std::string_view> hints;  // NOOFFSETS and its like, which are only shown
+  std::vector<Field> fields;
+  TextFields stemmed_fields = 0;
+};
+
+// `arguments`: those after the index's name.
+[[nodiscard]] absl::StatusOr<Definition> parse_definition(std::string_view index,
+                                                          Arguments arguments);
+
+// The arguments as storage::kIndexesKey holds them.
+[[nodiscard]] std::string encode_definition(Arguments arguments);
+[[nodiscard]] absl::StatusOr<Definition> decode_definition(std::string_view index,
+                                                           std::string_view bytes);
+
+}  // namespace kvorum::search

@@ -1,0 +1,67 @@
+#include "storage/search/documents.h"
+
+#include <new>
+#include <string>
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "storage/values/allocation_size.h"
+
+namespace kvorum::search {
+
+using storage::RowTail;
+
+Documents::Documents(uint64_t hash_seed)
+    : numbers_(storage::Elements::Order::kHash, RowTail::kScore, hash_seed) {}
+
+Documents::~Documents() { release(SIZE_MAX); }
+
+std::optional<DocumentNumber> Documents::find(std::string_view key) const {
+  const auto place = numbers_.find(key);
+  if (place.at_end()) return std::nullopt;
+  return static_cast<DocumentNumber>(place.row().score);
+}
+
+DocumentNumber Documents::add(std::string_view key) {
+  DocumentNumber number = first_free_;
+  if (number == kNone) {
+    number = end();
+    CHECK(number != kNone);
+    all_.emplace_back();
+  } else {
+    first_free_ = all_[number].length;
+  }
+  all_[number] = {.state = Document::State::kListed};
+  std::string row;
+  append_row({.name = key, .score = static_cast<double>(number)}, RowTail::kScore, row);
+  numbers_.insert(row);
+  set_record(number, std::string_view(row).substr(0, row.size() - sizeof(double)));
+  return number;
+}
+
+void Documents::remove(DocumentNumber number) {
+  numbers_.erase(numbers_.find(all_[number].key()));
+  set_record(number, {});
+  all_[number] = {.length = std::exchange(first_free_, number)};
+}
+
+void Documents::set_record(DocumentNumber number, std::string_view record) {
+  CHECK(record.size() <= UINT32_MAX);
+  Document& document = all_[number];
+  if (record.size() != document.size) {
+    if (document.size != 0) record_bytes_ -= storage::allocation_bytes(document.size);
+    ::operator delete(std::exchange(document.bytes, nullptr));
+    document.size = static_cast<uint32_t>(record.size());
+    if (record.empty()) return;
+    document.bytes = static_cast<char*>(::operator new(record.size()));
+    record_bytes_ += storage::allocation_bytes(record.size());
+  }
+  base::copy_long(document.bytes, record);
+}
+
+bool Documents::release(size_t max) {
+  for (; max > 0 && !all_.empty(); --max, all_.pop_back()) set_record(end() - 1, {});
+  return !all_.empty();
+}
+
+}  // namespace kvorum::search

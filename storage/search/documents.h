@@ -1,0 +1,74 @@
+// The keys of one index: their numbers and their records. It holds no pointer into the keyspace,
+// as entries move. Belongs to the node's loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string_view>
+
+#include "storage/disk/types.h"
+#include "storage/search/record.h"
+#include "storage/values/tree.h"
+
+namespace kvorum::search {
+
+struct Document {
+  enum class State : uint8_t {
+    kFree,    // no key has this number
+    kListed,  // its value has not been read yet
+    kFailed,  // a value does not fit its field, so no query finds the key
+    kIndexed,
+  };
+
+  [[nodiscard]] std::string_view record() const { return {bytes, size}; }
+  [[nodiscard]] std::string_view key() const { return key_in(record()); }
+
+  char* bytes = nullptr;  // owned by Documents
+  storage::Hlc stamp{0};  // of the key's last change
+  uint32_t size = 0;
+  uint32_t length = 0;  // see RecordMaker::Result; if kFree, the next free number
+  float score = 1;
+  uint16_t failed_field = 0;
+  State state = State::kFree;
+};
+
+class Documents {
+ public:
+  explicit Documents(uint64_t hash_seed);
+  ~Documents();
+  Documents(const Documents&) = delete;
+  Documents& operator=(const Documents&) = delete;
+
+  [[nodiscard]] std::optional<DocumentNumber> find(std::string_view key) const;
+  // In the state kListed. REQUIRES: the key has no number.
+  DocumentNumber add(std::string_view key);
+  void remove(DocumentNumber number);
+  // REQUIRES: the key stays.
+  void set_record(DocumentNumber number, std::string_view record);
+
+  // All numbers are below this.
+  [[nodiscard]] DocumentNumber end() const { return static_cast<DocumentNumber>(all_.size()); }
+  [[nodiscard]] Document& operator[](DocumentNumber number) { return all_[number]; }
+  [[nodiscard]] const Document& operator[](DocumentNumber number) const { return all_[number]; }
+  [[nodiscard]] size_t size() const { return numbers_.size(); }
+  [[nodiscard]] size_t memory_bytes() const {
+    return all_.size() * sizeof(Document) + record_bytes_;  // without tree()
+  }
+
+  // For the owner, who frees and defragments all its trees alike.
+  [[nodiscard]] storage::Tree& tree() { return numbers_; }
+  // Frees up to `max` records. True: there are more. Nothing else may be done afterwards.
+  bool release(size_t max);
+
+ private:
+  static constexpr DocumentNumber kNone = UINT32_MAX;
+
+  storage::Tree numbers_;  // a key's number is its score
+  std::deque<Document> all_;
+  DocumentNumber first_free_ = kNone;
+  size_t record_bytes_ = 0;
+};
+
+}  // namespace kvorum::search

@@ -1,0 +1,47 @@
+// Bounds the time and the memory of one query. Once it is spent, all loops end early, and their
+// results mean nothing. One thread.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "base/long_work.h"
+
+namespace kvorum::search {
+
+class Effort {
+ public:
+  // Is asked now and then, with the bytes that are about to be allocated. An error ends the query.
+  using Check = std::function<absl::Status(size_t bytes)>;
+
+  explicit Effort(Check check) : check_(std::move(check)) {}
+
+  // A step takes some ten nanoseconds. False: stop.
+  bool spend(size_t steps = 1) {
+    constexpr size_t kStepsPerCheck = 8192;
+    return (steps_ += steps) < kStepsPerCheck ? status_.ok() : look(0);
+  }
+  // Call it before allocating.
+  bool may_take(size_t bytes) {
+    constexpr size_t kNotableBytes = 64 << 10;
+    return bytes < kNotableBytes ? spend(1 + bytes / 16) : look(bytes);
+  }
+  void fail(const absl::Status& error) { status_.Update(error); }
+  [[nodiscard]] const absl::Status& status() const { return status_; }
+
+ private:
+  bool look(size_t bytes) {
+    steps_ = 0;
+    base::keep_alive();
+    if (status_.ok()) status_ = check_(bytes);
+    return status_.ok();
+  }
+
+  const Check check_;
+  size_t steps_ = 0;
+  absl::Status status_;
+};
+
+}  // namespace kvorum::search

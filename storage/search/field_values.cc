@@ -1,0 +1,89 @@
+#include "storage/search/field_values.h"
+
+#include <cmath>
+#include <string>
+
+#include "base/text.h"
+#include "storage/json/matches.h"
+#include "storage/json/quoting.h"
+
+namespace kvorum::search {
+namespace {
+
+absl::Status wrong_json_type(std::string_view found, const Field& field) {
+  return absl::InvalidArgumentError(
+      base::concat("Invalid JSON type: a ", name_of(field.type), " field cannot hold ", found));
+}
+
+absl::Status visit_scalar(std::string_view value, const Field& field, VisitText visit) {
+  const bool numeric = field.type == FieldType::kNumeric;
+  switch (json::kind_of(value)) {
+    case json::Kind::kNull:
+      break;
+    case json::Kind::kBoolean:
+      if (field.type != FieldType::kTag) return wrong_json_type("a boolean", field);
+      visit(value);
+      break;
+    case json::Kind::kNumber:
+      if (!numeric) return wrong_json_type("a number", field);
+      visit(value);
+      break;
+    case json::Kind::kString:
+      if (numeric) return wrong_json_type("a string", field);
+      if (value.find('\\') == std::string_view::npos) {
+        visit(json::between(value, 1, value.size() - 1));
+      } else {
+        visit(json::unquote(value));
+      }
+      break;
+    case json::Kind::kArray:
+      return wrong_json_type("an array of arrays", field);
+    case json::Kind::kObject:
+      return wrong_json_type("an object", field);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> visit_matches(std::string_view document, const Field& field, VisitText visit) {
+  const absl::StatusOr<json::Matches> matches = json::find_matches(document, field.path.steps);
+  if (!matches.ok()) return matches.status();
+  absl::Status status;
+  for (const json::Match& match : *matches) {
+    const std::string_view value = match.in(document);
+    if (matches->size() == 1 && json::kind_of(value) == json::Kind::kArray) {
+      for (json::Children each(value); status.ok() && each.next();)
+        status = visit_scalar(each.value(), field, visit);
+    } else {
+      status = visit_scalar(value, field, visit);
+    }
+    if (!status.ok()) return status;
+  }
+  return !matches->empty();
+}
+
+}  // namespace
+
+absl::StatusOr<bool> for_each_value(const Source& source, const Field& field, VisitText visit) {
+  if (source.entry.type() == storage::ValueType::kDocument)
+    return visit_matches(source.entry.string(), field, visit);
+  const auto place = source.entry.elements(source.hash_seed).find(field.identifier);
+  if (!place.at_end()) visit(place.row().value);
+  return !place.at_end();
+}
+
+bool is_on_map(storage::GeoPoint point) {
+  return std::abs(point.longitude) <= storage::kMaxLongitude &&
+         std::abs(point.latitude) <= storage::kMaxLatitude;
+}
+
+std::optional<storage::GeoPoint> parse_point(std::string_view text) {
+  constexpr size_t kLongestPoint = 128;
+  if (text.size() > kLongestPoint) return std::nullopt;
+  const std::vector<std::string_view> parts = base::split(text, ", ");
+  if (parts.size() != 2) return std::nullopt;
+  const storage::GeoPoint point{parse_real(parts[0]).value_or(INFINITY),
+                                parse_real(parts[1]).value_or(INFINITY)};
+  return is_on_map(point) ? std::optional(point) : std::nullopt;
+}
+
+}  // namespace kvorum::search

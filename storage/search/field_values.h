@@ -1,0 +1,30 @@
+// Reads what a hash or a document holds for a field of an index. Pure functions.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "storage/keyspace/entry.h"
+#include "storage/search/definition.h"
+#include "storage/search/words.h"
+#include "storage/values/earth.h"
+
+namespace kvorum::search {
+
+// A key of the index's type.
+struct Source {
+  const storage::Entry& entry;
+  uint64_t hash_seed;  // of its keyspace
+};
+
+// Calls `visit` with the text of each value: a hash has one, a path or an array may give several.
+// False: the key lacks the field. An error: a JSON value has a type that the field does not take.
+absl::StatusOr<bool> for_each_value(const Source& source, const Field& field, VisitText visit);
+
+// "longitude,latitude". Nullopt also for a point that is not on the map.
+[[nodiscard]] std::optional<storage::GeoPoint> parse_point(std::string_view text);
+[[nodiscard]] bool is_on_map(storage::GeoPoint point);
+
+}  // namespace kvorum::search

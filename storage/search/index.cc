@@ -1,0 +1,145 @@
+#include "storage/search/index.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "storage/keyspace/indexes_key.h"
+
+namespace kvorum::search {
+
+using State = Document::State;
+
+Index::Index(const Definition& definition, uint64_t hash_seed)
+    : definition_(definition),
+      hash_seed_(hash_seed),
+      stemmer_(std::make_unique<Stemmer>(definition.language)),
+      documents_(hash_seed),
+      words_(definition.stemmed_fields == 0 ? nullptr : stemmer_.get()),
+      trees_{&documents_.tree()} {
+  const auto add_trees = [this](TermColumn& terms) {
+    std::ranges::copy(terms.trees(), std::back_inserter(trees_));
+  };
+  add_trees(words_);
+  add_trees(missing_fields_);
+  for (const Field& field : definition.fields) {
+    Column& column = columns_.emplace_back();
+    if (field.type == FieldType::kTag) {
+      add_trees(*(column.tags = std::make_unique<TermColumn>()));
+    } else if (field.type != FieldType::kText) {
+      trees_.push_back(&(column.numbers = std::make_unique<NumberColumn>())->tree());
+    }
+  }
+}
+
+void Index::update(std::string_view key, const storage::Entry* entry, RecordMaker& maker) {
+  const std::optional<DocumentNumber> known = documents_.find(key);
+  if (known.has_value()) uncount(documents_[*known]);
+  if (entry == nullptr || entry->type() != definition_.type) {
+    if (!known.has_value()) return;
+    replace_rows(*known, {});
+    return documents_.remove(*known);
+  }
+  const DocumentNumber number = known.has_value() ? *known : documents_.add(key);
+  Document& document = documents_[number];
+  const RecordMaker::Result made =
+      maker.make(definition_, {*entry, hash_seed_}, document.record(), document.length);
+  replace_rows(number, made.record);
+  documents_.set_record(number, made.record);
+  document.stamp = entry->stamp().hlc;
+  document.length = made.length;
+  document.score = made.score;
+  document.failed_field = static_cast<uint16_t>(made.failed_field);
+  document.state = made.error.ok() ? State::kIndexed : State::kFailed;
+  total_length_ += made.length;
+  if (made.error.ok()) return;
+  for (Failures* failures : {&failures_, &columns_[made.failed_field].failures}) {
+    ++failures->count;
+    failures->last_error = std::string(made.error.message());
+    failures->last_key = excerpt(entry->key());
+  }
+}
+
+void Index::uncount(const Document& document) {
+  total_length_ -= document.length;
+  if (document.state == State::kListed) --listed_;
+  if (document.state != State::kFailed) return;
+  --failures_.count;
+  --columns_[document.failed_field].failures.count;
+}
+
+void Index::replace_rows(DocumentNumber number, std::string_view record) {
+  Cells before(documents_[number].record()), after(record);
+  const auto replace_in = [&](auto& column) {
+    column.replace(number, before.next(), after.next());
+  };
+  const auto skip = [&] {
+    before.next();
+    after.next();
+  };
+  skip();
+  for (size_t i = 0; i < columns_.size(); ++i, skip()) {
+    if (columns_[i].tags != nullptr) {
+      replace_in(*columns_[i].tags);
+    } else if (columns_[i].numbers != nullptr && !definition_.fields[i].no_index) {
+      replace_in(*columns_[i].numbers);
+    } else {
+      skip();
+    }
+  }
+  replace_in(missing_fields_);
+  skip();
+  replace_in(words_);
+}
+
+void Index::list(const storage::Entry& entry) {
+  if (entry.type() != definition_.type || documents_.find(entry.key()).has_value()) return;
+  next_listed_ = std::min(next_listed_, documents_.add(entry.key()));
+  ++listed_;
+}
+
+bool Index::read_listed(const storage::Keyspace& keyspace, RecordMaker& maker) {
+  if (listed_ == 0) return false;
+  for (; documents_[next_listed_].state != State::kListed; ++next_listed_)
+    CHECK(next_listed_ + 1 < documents_.end());
+  const std::string_view key = documents_[next_listed_].key();
+  update(key, keyspace.find(storage::kIndexedDatabase, key), maker);
+  return true;
+}
+
+uint64_t Index::row_count() const {
+  uint64_t rows = words_.posting_count();
+  for (const Column& column : columns_) {
+    if (column.tags != nullptr) rows += column.tags->posting_count();
+    if (column.numbers != nullptr) rows += column.numbers->tree().size();
+  }
+  return rows;
+}
+
+size_t Index::memory_bytes() const {
+  size_t bytes = sizeof(Index) + trees_.size() * sizeof(storage::Tree) + documents_.memory_bytes();
+  for (const storage::Tree* tree : trees_) bytes += tree->memory_bytes();
+  return bytes;
+}
+
+bool Index::release() {
+  constexpr size_t kBlocks = 256;
+  while (!trees_.empty() && !trees_.back()->release(kBlocks)) trees_.pop_back();
+  return !trees_.empty() || documents_.release(kBlocks);
+}
+
+// The cursor counts the documents, and then the rows of the trees.
+uint64_t Index::relocate(uint64_t cursor, storage::Relocation& relocation) {
+  constexpr uint64_t kDocumentsPerStep = 64, kFirstOfTrees = uint64_t{1} << 32;
+  if (cursor >= kFirstOfTrees) {
+    const uint64_t next = storage::Tree::relocate(trees_, cursor - kFirstOfTrees, relocation);
+    return next == 0 ? 0 : kFirstOfTrees + next;
+  }
+  const uint64_t end = std::min<uint64_t>(cursor + kDocumentsPerStep, documents_.end());
+  for (; cursor < end; ++cursor) {
+    Document& document = documents_[static_cast<DocumentNumber>(cursor)];
+    if (document.size != 0) relocation.relocate(document.bytes, document.size);
+  }
+  return cursor < documents_.end() ? cursor : kFirstOfTrees;
+}
+
+}  // namespace kvorum::search

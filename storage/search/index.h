@@ -1,0 +1,94 @@
+// One search index. It is a cache that each node derives from its keys: nothing of it is logged or
+// saved. Belongs to the node's loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "storage/keyspace/keyspace.h"
+#include "storage/search/definition.h"
+#include "storage/search/documents.h"
+#include "storage/search/number_column.h"
+#include "storage/search/record_maker.h"
+#include "storage/search/stemmer.h"
+#include "storage/search/term_column.h"
+#include "storage/values/relocation.h"
+
+namespace kvorum::search {
+
+class Index {
+ public:
+  // Keys that were left out because of a value, at this moment.
+  struct Failures {
+    size_t count = 0;
+    std::string last_error, last_key;  // as this node has met them
+  };
+
+  // `definition` outlives the index, except for release() and the destructor.
+  Index(const Definition& definition, uint64_t hash_seed);
+
+  // Makes the index show `entry` for the key. Null, or another type: nothing.
+  // REQUIRES: the key has one of the prefixes.
+  void update(std::string_view key, const storage::Entry* entry, RecordMaker& maker);
+  // Counts the key at once, and leaves its value to read_listed().
+  void list(const storage::Entry& entry);
+  // Reads the next listed key. False: there is none.
+  bool read_listed(const storage::Keyspace& keyspace, RecordMaker& maker);
+
+  [[nodiscard]] const Definition& definition() const { return definition_; }
+  [[nodiscard]] const Documents& documents() const { return documents_; }
+  [[nodiscard]] const TermColumn& words() const { return words_; }
+  [[nodiscard]] const TermColumn& missing_fields() const { return missing_fields_; }
+  // REQUIRES: the field has that type.
+  [[nodiscard]] const TermColumn& tags(const Field& field) const { return *column(field).tags; }
+  [[nodiscard]] const NumberColumn& numbers(const Field& field) const {
+    return *column(field).numbers;
+  }
+  [[nodiscard]] Stemmer& stemmer() const { return *stemmer_; }
+
+  // The listed keys count, as most of them will be indexed.
+  [[nodiscard]] size_t size() const { return documents_.size() - failures_.count; }
+  [[nodiscard]] size_t listed() const { return listed_; }
+  [[nodiscard]] uint64_t total_length() const { return total_length_; }
+  [[nodiscard]] uint64_t row_count() const;
+  [[nodiscard]] const Failures& failures() const { return failures_; }
+  [[nodiscard]] const Failures& failures(const Field& field) const {
+    return column(field).failures;
+  }
+  [[nodiscard]] size_t memory_bytes() const;
+
+  // Frees a little. True: there is more. Nothing else may be done with the index afterwards.
+  bool release();
+  // As LargeValue::relocate_parts().
+  uint64_t relocate(uint64_t cursor, storage::Relocation& relocation);
+
+ private:
+  struct Column {
+    std::unique_ptr<TermColumn> tags;
+    std::unique_ptr<NumberColumn> numbers;
+    Failures failures;
+  };
+
+  const Column& column(const Field& field) const { return columns_[definition_.number_of(field)]; }
+  void replace_rows(DocumentNumber number, std::string_view record);
+  // Takes the document out of the sums.
+  void uncount(const Document& document);
+
+  const Definition& definition_;
+  const uint64_t hash_seed_;
+  const std::unique_ptr<Stemmer> stemmer_;
+  Documents documents_;
+  std::vector<Column> columns_;  // one for each field
+  TermColumn words_, missing_fields_;
+  std::vector<storage::Tree*> trees_;  // of all the above
+  size_t listed_ = 0;
+  DocumentNumber next_listed_ = 0;  // none below it is listed
+  uint64_t total_length_ = 0;
+  Failures failures_;
+};
+
+}  // namespace kvorum::search

@@ -1,0 +1,209 @@
+#include "storage/search/indexes.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "base/check.h"
+#include "base/long_work.h"
+#include "storage/keyspace/indexes_key.h"
+
+namespace kvorum::search {
+
+using storage::Keyspace;
+using storage::kIndexedDatabase;
+using Stage = NamedIndex::Stage;
+
+void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
+  const storage::Entry* const definitions = storage::find_index_definitions(keyspace);
+  if (definitions == nullptr && backlog_ == nullptr) return;
+  const uint64_t digest = definitions == nullptr ? 0 : keyspace.entry_digest(*definitions);
+  const bool same_table = backlog_ != nullptr && keyspace.backlog(kIndexedDatabase) == &*backlog_;
+  if (same_table && digest == definitions_digest_) return;
+  if (!same_table || definitions == nullptr) {
+    for (auto& [name, named] : all_) drop_index(named);
+    all_.clear();
+    if (backlog_ != nullptr) backlog_->close();
+    backlog_ = definitions == nullptr ? nullptr : std::make_shared<storage::KeyBacklog>();
+    keyspace.set_backlog(kIndexedDatabase, backlog_);
+  }
+  if (definitions != nullptr) load_definitions(keyspace, now_us);
+  definitions_digest_ = digest;
+  make_lists();
+  keyspace.set_index_bytes(memory_bytes_);
+}
+
+void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
+  const storage::Elements stored =
+      storage::find_index_definitions(keyspace)->elements(keyspace.hash_seed());
+  for (auto each = all_.begin(); each != all_.end();) {
+    const auto place = stored.find(each->first);
+    const bool stays = !place.at_end() && place.row().value == each->second.stored;
+    if (!stays) drop_index(each->second);
+    each = stays ? std::next(each) : all_.erase(each);
+  }
+  base::LongLoop loop;
+  for (auto place = stored.begin(); !place.at_end(); place.next(), loop.step(16)) {
+    const storage::Row row = place.row();
+    if (all_.contains(row.name)) continue;
+    NamedIndex& named = all_[std::string(row.name)];
+    named.stored = row.value;
+    named.definition = decode_definition(row.name, row.value);
+    named.stage = Stage::kGivenUp;
+    begin_build(named, keyspace, now_us);
+  }
+}
+
+void Indexes::begin_build(NamedIndex& named, const Keyspace& keyspace, int64_t now_us) {
+  if (!named.definition.ok()) return;
+  named.index = std::make_unique<Index>(*named.definition, keyspace.hash_seed());
+  named.stage = Stage::kWaiting;
+  named.begun_us = now_us;
+  memory_bytes_ += named.index->memory_bytes();
+}
+
+void Indexes::drop_index(NamedIndex& named) {
+  named.stage = Stage::kGivenUp;
+  if (named.index == nullptr) return;
+  memory_bytes_ -= named.index->memory_bytes();
+  dropped_.push_back(std::move(named.index));
+}
+
+void Indexes::make_lists() {
+  by_prefix_.clear();
+  prefix_sizes_.clear();
+  building_.clear();
+  for (auto& [name, named] : all_) {
+    if (named.index == nullptr) continue;
+    if (named.is_building()) building_.push_back(&named);
+    const std::vector<std::string>& own = named.definition->prefixes;
+    std::vector<std::string_view> prefixes(own.begin(), own.end());
+    std::ranges::sort(prefixes);
+    std::optional<std::string_view> last;
+    for (const std::string_view prefix : prefixes) {
+      if (last.has_value() && prefix.starts_with(*last)) continue;
+      last = prefix;
+      by_prefix_[prefix].push_back(&named);
+      prefix_sizes_.push_back(prefix.size());
+    }
+  }
+  std::ranges::sort(prefix_sizes_);
+  prefix_sizes_.erase(std::unique(prefix_sizes_.begin(), prefix_sizes_.end()), prefix_sizes_.end());
+}
+
+void Indexes::change_indexes_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> change) {
+  for (const size_t size : prefix_sizes_) {
+    if (size > key.size()) return;
+    const auto found = by_prefix_.find(key.substr(0, size));
+    if (found == by_prefix_.end()) continue;
+    for (NamedIndex* named : found->second) {
+      memory_bytes_ -= named->index->memory_bytes();
+      change(*named);
+      memory_bytes_ += named->index->memory_bytes();
+    }
+  }
+}
+
+void Indexes::refresh_some(Keyspace& keyspace) {
+  std::array<std::string_view, Keyspace::kMaxPrefetched> buffer;
+  const std::span<std::string_view> keys(buffer.data(), std::min(buffer.size(), backlog()));
+  if (keys.empty()) return;
+  for (std::string_view& key : keys) key = backlog_->take();
+  keyspace.prefetch(kIndexedDatabase, keys);
+  for (const std::string_view key : keys) {
+    change_indexes_of(key, [&](NamedIndex& named) {
+      named.index->update(key, keyspace.find(kIndexedDatabase, key), maker_);
+    });
+  }
+  backlog_->compact();
+  keyspace.set_index_bytes(memory_bytes_);
+}
+
+void Indexes::pretend(std::string_view key, const storage::Entry* entry) {
+  change_indexes_of(key, [&](NamedIndex& named) { named.index->update(key, entry, maker_); });
+  backlog_->add(key);
+}
+
+// Keys that change during the build come through the backlog, whether they are listed or not.
+void Indexes::build_some(Keyspace& keyspace) {
+  const auto is_in = [](Stage stage) {
+    return [stage](const NamedIndex* named) { return named->stage == stage; };
+  };
+  if (!std::ranges::all_of(building_, is_in(Stage::kReading))) {
+    // One walk serves all indexes that are waiting when it begins.
+    if (std::ranges::none_of(building_, is_in(Stage::kListing))) cursor_ = 0;
+    for (NamedIndex* named : building_) {
+      if (cursor_ == 0 && named->stage == Stage::kWaiting) named->stage = Stage::kListing;
+    }
+    list_some(keyspace);
+    for (NamedIndex* named : building_) {
+      if (cursor_ == 0 && named->stage == Stage::kListing) named->stage = Stage::kReading;
+    }
+  } else {
+    // The shortest job first, so that a small index does not wait for a large one.
+    constexpr int kKeys = 4;
+    const auto listed = [](const NamedIndex* named) { return named->index->listed(); };
+    Index& index = *(*std::ranges::min_element(building_, {}, listed))->index;
+    memory_bytes_ -= index.memory_bytes();
+    for (int i = 0; i < kKeys && index.read_listed(keyspace, maker_);) ++i;
+    memory_bytes_ += index.memory_bytes();
+  }
+  std::erase_if(building_, [](NamedIndex* named) {
+    if (named->stage == Stage::kReading && named->index->listed() == 0)
+      named->stage = Stage::kReady;
+    return !named->is_building();
+  });
+  keyspace.set_index_bytes(memory_bytes_);
+}
+
+void Indexes::list_some(const Keyspace& keyspace) {
+  constexpr size_t kKeys = 128;
+  cursor_ = keyspace.scan(kIndexedDatabase, cursor_, kKeys, [&](const storage::Entry& entry) {
+    change_indexes_of(entry.key(), [&](NamedIndex& named) {
+      if (named.stage == Stage::kListing) named.index->list(entry);
+    });
+  });
+}
+
+void Indexes::give_up_building(Keyspace& keyspace) {
+  for (NamedIndex* named : building_) drop_index(*named);
+  make_lists();
+  keyspace.set_index_bytes(memory_bytes_);
+}
+
+bool Indexes::has_given_up() const {
+  return std::ranges::any_of(all_, [](const auto& each) {
+    return each.second.stage == Stage::kGivenUp && each.second.definition.ok();
+  });
+}
+
+void Indexes::build_given_up(const Keyspace& keyspace, int64_t now_us) {
+  for (auto& [name, named] : all_) {
+    if (named.stage == Stage::kGivenUp) begin_build(named, keyspace, now_us);
+  }
+  make_lists();
+}
+
+bool Indexes::release_some() {
+  if (!dropped_.empty() && !dropped_.back()->release()) dropped_.pop_back();
+  return !dropped_.empty();
+}
+
+bool Indexes::relocate_some(storage::Relocation& relocation) {
+  auto each = all_.lower_bound(relocated_name_);
+  if (each != all_.end()) {
+    Index* const index = each->second.index.get();
+    relocation_cursor_ = index == nullptr ? 0 : index->relocate(relocation_cursor_, relocation);
+    if (relocation_cursor_ == 0) ++each;
+  }
+  relocated_name_ = each == all_.end() ? std::string() : each->first;
+  return each != all_.end();
+}
+
+NamedIndex* Indexes::find(std::string_view name) {
+  const auto found = all_.find(name);
+  return found == all_.end() ? nullptr : &found->second;
+}
+
+}  // namespace kvorum::search

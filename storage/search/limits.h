@@ -1,0 +1,23 @@
+// The limits of indexes and queries. docs/reference/search.md lists them for users.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace kvorum::search {
+
+inline constexpr size_t kMaxIndexes = 10'000;
+inline constexpr size_t kMaxFields = 1024;
+inline constexpr size_t kMaxTextFields = 128;
+inline constexpr size_t kMaxDefinitionBytes = size_t{1} << 20;
+inline constexpr size_t kMaxIndexedBytes = size_t{64} << 20;  // of one key's fields together
+
+inline constexpr size_t kMaxQueryBytes = size_t{1} << 20;
+inline constexpr size_t kMaxQueryParts = 65'536;  // tokens
+inline constexpr size_t kMaxQueryDepth = 256;
+inline constexpr size_t kMaxExpansions = 200'000;  // words and tags that a query's patterns match
+inline constexpr size_t kMaxPatternBytes = 1024;
+inline constexpr uint64_t kMaxResults = 1'000'000;  // for each of the two numbers of LIMIT
+inline constexpr uint64_t kDefaultTimeoutMs = 5000;
+
+}  // namespace kvorum::search

@@ -1,0 +1,94 @@
+#include "storage/search/nearness.h"
+
+#include <algorithm>
+#include <span>
+#include <tuple>
+#include <vector>
+
+namespace kvorum::search {
+namespace {
+
+using Position = int64_t;
+// For each part, where it finds its words; rising, and not empty.
+using Places = std::vector<std::span<const Position>>;
+
+// Between two values, as in Redis.
+constexpr Position kGapBetweenValues = 100;
+
+// The least distance from the first word to the last one, if each comes after the one before.
+std::optional<Position> least_span_in_order(Places places) {
+  std::optional<Position> least;
+  for (const Position first : places.front()) {
+    Position last = first;
+    for (std::span<const Position>& part : std::span(places).subspan(1)) {
+      while (!part.empty() && part.front() <= last) part = part.subspan(1);
+      if (part.empty()) return least;
+      last = part.front();
+    }
+    least = std::min(least.value_or(last - first), last - first);
+  }
+  return least;
+}
+
+Position least_span(Places places, Effort& effort) {
+  const auto front = [](std::span<const Position> part) { return part.front(); };
+  Position least = INT64_MAX;
+  while (effort.spend(places.size())) {
+    const auto [first, last] = std::ranges::minmax_element(places, {}, front);
+    least = std::min(least, last->front() - first->front());
+    *first = first->subspan(1);
+    if (first->empty()) break;
+  }
+  return least;
+}
+
+bool is_near(const Places& places, Nearness nearness, Effort& effort) {
+  if (places.size() < 2) return true;
+  const std::optional<Position> span =
+      nearness.in_order ? least_span_in_order(places) : least_span(places, effort);
+  return span.has_value() &&
+         (nearness.slop < 0 || *span - (std::ssize(places) - 1) <= nearness.slop);
+}
+
+void find_positions(DocumentNumber document, const std::vector<const Matcher*>& parts,
+                    QueryContext& context, std::vector<std::vector<Position>>& positions) {
+  const Definition& definition = context.index.definition();
+  const Source source = context.source_of(document);
+  Position position = 0;
+  for (const Field& field : definition.fields) {
+    if (field.bit == 0) continue;
+    std::ignore = for_each_value(source, field, [&](std::string_view value) {
+      for_each_word(value, [&](std::string_view word) {
+        if (definition.stop_words.has(word) || !context.effort.spend(4 * parts.size())) return;
+        ++position;
+        for (size_t i = 0; i < parts.size(); ++i) {
+          if (parts[i]->has_word(word, field)) positions[i].push_back(position);
+        }
+      });
+      position += kGapBetweenValues - 1;
+    });
+  }
+}
+
+}  // namespace
+
+void keep_near(Hits& hits, const Matchers& parts, Nearness nearness, QueryContext& context) {
+  std::vector<const Matcher*> of_words;
+  for (const auto& part : parts) {
+    if (part->is_of_words()) of_words.push_back(part.get());
+  }
+  if (of_words.size() < 2) return;
+  std::vector<std::vector<Position>> positions(of_words.size());
+  std::erase_if(hits, [&](const Hit& hit) {
+    if (!context.effort.spend(positions.size())) return true;
+    for (std::vector<Position>& each : positions) each.clear();
+    find_positions(hit.document, of_words, context, positions);
+    Places places;
+    for (const std::vector<Position>& each : positions) {
+      if (!each.empty()) places.emplace_back(each);
+    }
+    return !is_near(places, nearness, context.effort);
+  });
+}
+
+}  // namespace kvorum::search

@@ -1,0 +1,43 @@
+// The documents of an index by the numbers in one field. Belongs to the node's loop.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "storage/disk/byte_order.h"
+#include "storage/search/record.h"
+#include "storage/values/tree.h"
+
+namespace kvorum::search {
+
+// Both ends belong to it.
+struct Interval {
+  [[nodiscard]] bool contains(double number) const { return number >= low && number <= high; }
+
+  double low = 0, high = 0;
+};
+
+class NumberColumn {
+ public:
+  // `from` and `to`: the document's cells of numbers.
+  void replace(DocumentNumber document, std::string_view from, std::string_view to);
+
+  // A document counts once for each of its numbers.
+  [[nodiscard]] uint64_t count(Interval interval) const;
+  // Calls visit(DocumentNumber, double) in the order of the numbers, until it returns false.
+  template <class Visit>
+  void visit(Interval interval, Visit visit) const {
+    for (auto place = rows_.lower_bound(interval.low, {}); !place.at_end(); place.next()) {
+      const storage::Row row = place.row();
+      if (row.score > interval.high) return;
+      if (!visit(storage::load_little_endian<DocumentNumber>(row.name.data()), row.score)) return;
+    }
+  }
+
+  [[nodiscard]] storage::Tree& tree() { return rows_; }
+
+ private:
+  storage::Tree rows_{storage::Elements::Order::kScore, storage::RowTail::kScore, 0};
+};
+
+}  // namespace kvorum::search

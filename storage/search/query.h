@@ -1,0 +1,66 @@
+// A parsed query, as a tree. Its fields are those of one Definition. Plain values.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "storage/search/definition.h"
+#include "storage/search/number_column.h"
+#include "storage/values/earth.h"
+
+namespace kvorum::search {
+
+// Which words or tags are meant.
+struct TermPattern {
+  enum class Kind : uint8_t {
+    kExact,
+    kStemmed,   // the word, and all that have its stem
+    kWildcard,  // "*" is any letters, "?" is one, and a backslash takes the next byte as it is
+    kFuzzy,     // up to `distance` letters are added, removed or replaced
+  };
+
+  Kind kind = Kind::kExact;
+  std::string text = {};
+  int distance = 0;
+};
+
+// How near the words of an intersection have to be.
+struct Nearness {
+  [[nodiscard]] bool matters() const { return slop >= 0 || in_order; }
+
+  int64_t slop = -1;  // other words between them, in all; negative: any number
+  bool in_order = false;
+};
+
+struct Query {
+  enum class Kind : uint8_t {
+    kNothing,
+    kEverything,
+    kAnd,       // of `children`, with `nearness`
+    kOr,        // of `children`
+    kNot,       // of one child
+    kOptional,  // everything; those that its child matches score higher
+    kWord,      // `term`, in any of `text_fields`
+    kTag,       // `term`, in `field`
+    kNumber,    // `interval`, in `field`
+    kCircle,    // `circle`, in `field`
+    kMissing,   // the key lacks `field`
+    kKey,       // the key is `term`
+  };
+
+  Kind kind = Kind::kNothing;
+  std::vector<Query> children = {};
+  const Field* field = nullptr;
+  TermPattern term = {};
+  TextFields text_fields = 0;
+  Interval interval = {};
+  struct Circle {
+    storage::GeoPoint center = {};
+    double radius_m = 0;
+  } circle = {};
+  Nearness nearness = {};
+  double weight = 1;  // multiplies its score
+};
+
+}  // namespace kvorum::search

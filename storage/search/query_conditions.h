@@ -1,0 +1,38 @@
+// Parses the leaves of a query: words, phrases, tags, ranges, circles. Pure.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "storage/search/query.h"
+#include "storage/search/token_reader.h"
+
+namespace kvorum::search {
+
+// Nullopt: the part vanishes from its query, as a stop word does.
+using QueryPart = std::optional<Query>;
+
+// An intersection or a union of the children. One child stands for itself.
+[[nodiscard]] QueryPart join(Query::Kind kind, std::vector<Query> children, Nearness nearness = {});
+
+[[nodiscard]] bool begins_text(const TokenReader& in);
+// A word, a pattern or a phrase.
+QueryPart read_text(TokenReader& in, TextFields fields);
+
+// These three begin after the field's token and its colon.
+QueryPart read_tags(TokenReader& in, const Token& field);
+QueryPart read_brackets(TokenReader& in, const Token& field);
+QueryPart read_comparison(TokenReader& in, const Token& field);
+
+// ismissing(@field)
+QueryPart read_missing(TokenReader& in);
+// What stands in the braces after "=>".
+void read_attributes(TokenReader& in, QueryPart& part);
+
+// An error for a point off the map, a radius that is not positive, or an unknown unit.
+[[nodiscard]] absl::StatusOr<Query::Circle> make_circle(storage::GeoPoint center, double radius,
+                                                        std::string_view unit);
+// The nearest number inside an end that is left out.
+[[nodiscard]] double without_end(double end, bool is_low);
+
+}  // namespace kvorum::search

@@ -1,0 +1,84 @@
+// What an index has taken from one key: its *record*. A record tells which rows to remove when the
+// key changes, and has the values to sort by. It is a run of *cells*, each a row without a tail
+// (storage/values/row.h):
+//
+// | cell | holds |
+// |---|---|
+// | first | the key |
+// | two for each field | its tags as *terms*, or its numbers; then what it is sorted by |
+// | next | the names of its missing fields, as terms |
+// | next | a hash of its text |
+// | last | the words of all text fields, as terms |
+//
+// Terms are rows with a value, sorted and without repeats. Records are only in memory. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/search/definition.h"
+#include "storage/values/row.h"
+
+namespace kvorum::search {
+
+// The number of a key in one index. It is used again after the key has gone.
+using DocumentNumber = uint32_t;
+
+// Reads cells in their order. Those past the end are empty.
+class Cells {
+ public:
+  explicit Cells(std::string_view record) : rest_(record) {}
+
+  std::string_view next() {
+    if (rest_.empty()) return {};
+    storage::Row row;
+    const char* const end = load_row(rest_.data(), storage::RowTail::kNothing, row);
+    rest_.remove_prefix(static_cast<size_t>(end - rest_.data()));
+    return row.name;
+  }
+  Cells& skip(size_t cells) {
+    while (cells-- > 0) next();
+    return *this;
+  }
+
+ private:
+  std::string_view rest_;
+};
+
+[[nodiscard]] inline std::string_view key_in(std::string_view record) {
+  return Cells(record).next();
+}
+[[nodiscard]] inline std::string_view values_in(std::string_view record, size_t field) {
+  return Cells(record).skip(1 + 2 * field).next();
+}
+// A first byte tells an empty text from none.
+[[nodiscard]] inline std::optional<std::string_view> sort_text_in(std::string_view record,
+                                                                  size_t field) {
+  const std::string_view cell = Cells(record).skip(2 + 2 * field).next();
+  return cell.empty() ? std::nullopt : std::optional(cell.substr(1));
+}
+
+// A cell of numbers has them in the key's order. A place on the earth is its score (earth.h).
+[[nodiscard]] inline size_t count_numbers(std::string_view cell) {
+  return cell.size() / sizeof(double);
+}
+[[nodiscard]] inline double number_at(std::string_view cell, size_t at) {
+  double number = 0;
+  std::memcpy(&number, cell.data() + at * sizeof(double), sizeof(double));
+  return number;
+}
+
+// The value of a word's term.
+struct Occurrences {
+  uint64_t frequency = 0;  // each counts as the weight of its field
+  TextFields fields = 0;
+};
+void append_occurrences(const Occurrences& occurrences, std::string& out);
+// An empty value, as of a tag, occurs once in every field.
+[[nodiscard]] Occurrences load_occurrences(std::string_view value);
+
+}  // namespace kvorum::search

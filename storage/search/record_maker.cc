@@ -1,0 +1,179 @@
+#include "storage/search/record_maker.h"
+
+#include <algorithm>
+#include <cstring>
+#include <tuple>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "storage/search/limits.h"
+#include "storage/search/unicode.h"
+#include "storage/values/digest.h"
+
+namespace kvorum::search {
+namespace {
+
+float score_of_key(const Definition& definition, const Source& source) {
+  std::optional<double> score;
+  if (definition.score_field.has_value()) {
+    std::ignore = for_each_value(source, *definition.score_field,
+                                 [&](std::string_view value) { score = parse_real(value); });
+  }
+  return static_cast<float>(std::clamp(score.value_or(definition.score), -1e30, 1e30));
+}
+
+}  // namespace
+
+void TermList::add(std::string_view term, Occurrences occurrences) {
+  uint64_t front = 0;
+  for (size_t i = 0; i < std::min(term.size(), sizeof(front)); ++i)
+    front |= uint64_t{static_cast<uint8_t>(term[i])} << (56 - 8 * i);
+  terms_.push_back({front, static_cast<uint32_t>(texts_.size()), static_cast<uint32_t>(term.size()),
+                    occurrences});
+  texts_ += term;
+  // A long text repeats its words, and must not take memory for each.
+  constexpr size_t kManyTerms = 4096;
+  if (terms_.size() > kManyTerms + 2 * joined_) sort_and_join();
+}
+
+void TermList::sort_and_join() {
+  base::LongLoop loop;
+  std::ranges::sort(terms_, [&](const Term& a, const Term& b) {
+    loop.step();
+    return a.front != b.front ? a.front < b.front : text_of(a) < text_of(b);
+  });
+  joined_ = 0;
+  for (const Term& term : terms_) {
+    Term* const last = joined_ == 0 ? nullptr : &terms_[joined_ - 1];
+    if (last != nullptr && last->front == term.front && text_of(*last) == text_of(term)) {
+      last->occurrences.frequency += term.occurrences.frequency;
+      last->occurrences.fields |= term.occurrences.fields;
+    } else {
+      terms_[joined_++] = term;
+    }
+  }
+  terms_.resize(joined_);
+}
+
+std::string_view TermList::take_cell() {
+  if (terms_.size() > 1) sort_and_join();
+  cell_.clear();
+  std::string value;
+  for (const Term& term : terms_) {
+    value.clear();
+    if (term.occurrences.frequency != 0) append_occurrences(term.occurrences, value);
+    storage::append_row({.name = text_of(term), .value = value}, storage::RowTail::kValue, cell_);
+  }
+  terms_.clear();
+  texts_.clear();
+  joined_ = 0;
+  return cell_;
+}
+
+std::string sort_text_of(const Field& field, std::string_view value) {
+  return field.sortable && !field.sorts_as_written ? to_lower(value) : std::string(value);
+}
+
+RecordMaker::Result RecordMaker::make(const Definition& definition, const Source& source,
+                                      std::string_view old, uint32_t old_length) {
+  constexpr size_t kKeptBytes = 64 << 10;
+  if (value_bytes_ > kKeptBytes) {
+    const RecordMaker large = std::exchange(*this, {});  // frees the buffers
+  }
+  record_.clear();
+  value_bytes_ = 0;
+  text_hash_ = source.hash_seed;
+  add_cell(source.entry.key());
+  const size_t key_bytes = record_.size();
+  Result result;
+  for (const Field& field : definition.fields) {
+    result.error = add_field(field, source);
+    if (result.error.ok()) continue;
+    std::ignore = missing_.take_cell();
+    result.failed_field = definition.number_of(field);
+    result.record = std::string_view(record_).substr(0, key_bytes);
+    return result;
+  }
+  add_cell(missing_.take_cell());
+  if (text_hash_ != source.hash_seed) {
+    const std::string_view hash(reinterpret_cast<const char*>(&text_hash_), sizeof(text_hash_));
+    add_cell(hash);
+    Cells old_cells(old);
+    const bool same_text = old_cells.skip(2 + 2 * definition.fields.size()).next() == hash;
+    result.length = same_text ? old_length : add_words(definition, source);
+    add_cell(same_text ? old_cells.next() : terms_.take_cell());
+  }
+  result.score = score_of_key(definition, source);
+  result.record = record_;
+  return result;
+}
+
+absl::Status RecordMaker::add_field(const Field& field, const Source& source) {
+  numbers_.clear();
+  sort_cell_.clear();
+  absl::Status status;
+  const absl::StatusOr<bool> present = for_each_value(source, field, [&](std::string_view value) {
+    if (status.ok()) status = add_value(field, value);
+  });
+  add_cell(field.type == FieldType::kTag ? terms_.take_cell() : numbers_);
+  add_cell(sort_cell_);
+  if (!present.ok()) return present.status();
+  if (!*present && field.index_missing) missing_.add(field.name);
+  return status;
+}
+
+absl::Status RecordMaker::add_value(const Field& field, std::string_view value) {
+  value_bytes_ += value.size() + 1;
+  if (value_bytes_ > kMaxIndexedBytes)
+    return absl::OutOfRangeError("The indexed fields of a key are limited to 64 MiB");
+  if (field.sortable && field.type != FieldType::kNumeric && sort_cell_.empty())
+    sort_cell_ = base::concat("$", sort_text_of(field, value));
+  std::optional<double> number;
+  if (field.type == FieldType::kNumeric) {
+    number = parse_real(value);
+    if (!number.has_value())
+      return absl::InvalidArgumentError(
+          base::concat("Invalid numeric value: '", excerpt(value), "'"));
+  } else if (field.type == FieldType::kGeo) {
+    const std::optional<storage::GeoPoint> point = parse_point(value);
+    if (!point.has_value())
+      return absl::InvalidArgumentError(base::concat("Invalid geo string: '", excerpt(value), "'"));
+    number = static_cast<double>(storage::score_of_point(*point));
+  } else if (field.bit != 0) {
+    const uint64_t field_hash = storage::hash_key(field.name, text_hash_);
+    text_hash_ = storage::hash_key(value, field_hash);
+  } else if (field.type == FieldType::kTag && !field.no_index) {
+    for_each_tag(value, field.separator, [&](std::string_view tag) {
+      if (tag.empty() && !field.index_empty) return;
+      tag_ = tag;
+      if (!field.case_sensitive) make_lower(tag_);
+      terms_.add(tag_);
+    });
+  }
+  if (number.has_value()) numbers_.append(reinterpret_cast<const char*>(&*number), sizeof(double));
+  return absl::OkStatus();
+}
+
+// Returns the length.
+uint32_t RecordMaker::add_words(const Definition& definition, const Source& source) {
+  uint64_t length = 0;
+  for (const Field& field : definition.fields) {
+    if (field.bit == 0) continue;
+    const Occurrences once{static_cast<uint64_t>(std::clamp(field.weight, 1.0, 1e6)), field.bit};
+    std::ignore = for_each_value(source, field, [&](std::string_view value) {
+      if (value.empty() && field.index_empty) terms_.add({}, once);
+      for_each_word(value, [&](std::string_view word) {
+        if (definition.stop_words.has(word)) return;
+        terms_.add(word, once);
+        length += once.frequency;
+      });
+    });
+  }
+  return static_cast<uint32_t>(std::min<uint64_t>(length, UINT32_MAX));
+}
+
+void RecordMaker::add_cell(std::string_view cell) {
+  storage::append_row({.name = cell}, storage::RowTail::kNothing, record_);
+}
+
+}  // namespace kvorum::search

@@ -1,0 +1,68 @@
+// Makes the record (record.h) of a key. It keeps its buffers from one key to the next. One thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "storage/search/definition.h"
+#include "storage/search/field_values.h"
+#include "storage/search/record.h"
+
+namespace kvorum::search {
+
+// Collects terms, for one cell.
+class TermList {
+ public:
+  void add(std::string_view term, Occurrences occurrences = {});
+  // Returns the cell, and forgets the terms. Valid until the next call.
+  std::string_view take_cell();
+
+ private:
+  struct Term {
+    uint64_t front = 0;  // its first bytes, which mostly decide the order
+    uint32_t offset = 0, size = 0;
+    Occurrences occurrences;
+  };
+
+  std::string_view text_of(const Term& term) const { return {&texts_[term.offset], term.size}; }
+  void sort_and_join();
+
+  std::string texts_, cell_;
+  std::vector<Term> terms_;
+  size_t joined_ = 0;  // terms after the last sort_and_join()
+};
+
+class RecordMaker {
+ public:
+  struct Result {
+    std::string_view record;  // valid until the next call; only the key after an error
+    absl::Status error;
+    size_t failed_field = 0;
+    uint32_t length = 0;  // the frequencies of its words together
+    float score = 1;
+  };
+
+  // `old`: the key's record so far, and its length. Text that is the same is not read again.
+  Result make(const Definition& definition, const Source& source, std::string_view old,
+              uint32_t old_length);
+
+ private:
+  absl::Status add_field(const Field& field, const Source& source);
+  absl::Status add_value(const Field& field, std::string_view value);
+  uint32_t add_words(const Definition& definition, const Source& source);
+  void add_cell(std::string_view cell);
+
+  std::string record_, numbers_, sort_cell_, tag_;
+  TermList terms_, missing_;
+  uint64_t text_hash_ = 0;
+  size_t value_bytes_ = 0;
+};
+
+// The text that SORTBY compares.
+[[nodiscard]] std::string sort_text_of(const Field& field, std::string_view value);
+
+}  // namespace kvorum::search

@@ -1,0 +1,94 @@
+#include "storage/search/words.h"
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include "base/long_work.h"
+#include "storage/search/unicode.h"
+
+namespace kvorum::search {
+namespace {
+
+constexpr std::array<bool, 256> kInWord = [] {
+  std::array<bool, 256> in_word{};
+  for (size_t c = 0; c < in_word.size(); ++c) {
+    in_word[c] = c >= 0x80 || c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') ||
+                 (c >= 'A' && c <= 'Z');
+  }
+  return in_word;
+}();
+
+bool is_in_word(char c) { return kInWord[static_cast<unsigned char>(c)]; }
+
+bool is_white(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
+
+std::string_view trimmed(std::string_view text) {
+  while (!text.empty() && is_white(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_white(text.back())) text.remove_suffix(1);
+  return text;
+}
+
+bool begins_with_escape(std::string_view text) {
+  return text.size() >= 2 && text[0] == '\\' && is_escapable(text[1]);
+}
+
+}  // namespace
+
+StopWords::StopWords(std::span<const std::string> words) {
+  for (const std::string& word : words) {
+    longest_ = std::max(longest_, words_.insert(to_lower(word)).first->size());
+  }
+}
+
+StopWords StopWords::of_english() {
+  const std::vector<std::string_view> words = base::split(
+      "a an and are as at be but by for if in into is it no not of on or such that the their then "
+      "there these they this to was will with",
+      " ");
+  return StopWords(std::vector<std::string>(words.begin(), words.end()));
+}
+
+bool is_escapable(char c) {
+  return is_white(c) || c == '_' || (c > ' ' && c < '\x7f' && !is_in_word(c));
+}
+
+std::string without_escapes(std::string_view text) {
+  std::string plain;
+  for (; !text.empty(); text.remove_prefix(1)) {
+    if (begins_with_escape(text)) text.remove_prefix(1);
+    plain += text.front();
+  }
+  return plain;
+}
+
+void for_each_word(std::string_view text, VisitText visit) {
+  std::string word;
+  for (base::LongLoop loop; !text.empty(); loop.step()) {
+    const auto run = static_cast<size_t>(std::ranges::find_if_not(text, is_in_word) - text.begin());
+    word += text.substr(0, run);
+    text.remove_prefix(run);
+    if (begins_with_escape(text)) {
+      word += text[1];
+      text.remove_prefix(2);
+      if (!text.empty()) continue;
+    }
+    if (!text.empty()) text.remove_prefix(1);
+    if (word.empty()) continue;
+    make_lower(word);
+    visit(word);
+    word.clear();
+  }
+}
+
+void for_each_tag(std::string_view text, std::optional<char> separator, VisitText visit) {
+  if (!separator.has_value()) return visit(text);
+  for (base::LongLoop loop;; loop.step()) {
+    const size_t end = text.find(*separator);
+    visit(trimmed(text.substr(0, end)));
+    if (end == std::string_view::npos) return;
+    text.remove_prefix(end + 1);
+  }
+}
+
+}  // namespace kvorum::search

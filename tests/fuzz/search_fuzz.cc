@@ -1,0 +1,86 @@
+// Definitions of indexes, and queries. Whatever is accepted runs on a few keys, made of the same
+// bytes, and finds each key at most once. Removing the keys leaves no row.
+//
+// Input: lines. The first has the arguments of FT.CREATE after the name, the second is a query, the
+// third has its options. Each further one is a document, and a hash of its words.
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "storage/json/text.h"
+#include "storage/keyspace/keyspace.h"
+#include "storage/search/results.h"
+#include "storage/values/collection.h"
+
+namespace kvorum::search {
+namespace {
+
+void store_fuzzed_key(storage::Keyspace& keyspace, storage::ValueType type, std::string_view key,
+                      std::string_view line) {
+  std::string value;
+  if (type == storage::ValueType::kDocument) {
+    value = json::normalize(line).value_or("null");
+  } else {
+    const std::vector<std::string_view> words = base::split(line, "\t");
+    storage::begin_put(value);
+    storage::append_row({.name = "all", .value = line}, storage::RowTail::kValue, value);
+    for (size_t i = 0; i + 1 < words.size(); i += 2)
+      append_row(storage::Row{words[i], words[i + 1]}, storage::RowTail::kValue, value);
+  }
+  const bool is_hash = type == storage::ValueType::kHash;
+  storage::Inverse inverse;
+  keyspace.apply({.kind = is_hash ? storage::EffectKind::kChange : storage::EffectKind::kSet,
+                  .type = type,
+                  .key = key,
+                  .value = value},
+                 {}, inverse);
+}
+
+void check_fuzzed_query(Arguments arguments, const Index& index,
+                        const storage::Keyspace& keyspace) {
+  const absl::StatusOr<Request> request = parse_request(arguments, index.definition());
+  if (!request.ok()) return;
+  Effort effort([checks = 0](size_t) mutable {
+    return ++checks < 100 ? absl::OkStatus() : absl::DeadlineExceededError("");
+  });
+  const absl::StatusOr<Results> results = find_results(*request, index, keyspace, effort);
+  if (!results.ok()) return;
+  CHECK(results->page.size() <= results->total && results->total <= index.size());
+  std::set<std::string_view> keys;
+  for (const Result& result : results->page) CHECK(keys.insert(result.document->key()).second);
+}
+
+void fuzz_search(std::string_view input) {
+  const std::vector<std::string_view> lines = base::split(input, "\n");
+  if (lines.size() < 3) return;
+  const absl::StatusOr<Definition> definition =
+      decode_definition("i", encode_definition(base::split(lines[0], " ")));
+  if (!definition.ok()) return;
+  storage::Keyspace keyspace(1);
+  Index index(*definition, keyspace.hash_seed());
+  RecordMaker maker;
+  const std::string_view keys[] = {"a", "b", "c", "d"};
+  for (size_t i = 3; i < lines.size(); ++i) {
+    const std::string_view key = keys[i % std::size(keys)];
+    store_fuzzed_key(keyspace, definition->type, key, lines[i]);
+    index.update(key, keyspace.find(0, key), maker);
+  }
+  std::vector<std::string_view> arguments = base::split(lines[2], " ");
+  arguments.insert(arguments.begin(), lines[1]);
+  check_fuzzed_query(arguments, index, keyspace);
+  for (const std::string_view key : keys) index.update(key, nullptr, maker);
+  CHECK(index.row_count() == 0 && index.words().term_count() == 0 && index.total_length() == 0);
+}
+
+}  // namespace
+}  // namespace kvorum::search
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  kvorum::search::fuzz_search({reinterpret_cast<const char*>(data), size});
+  return 0;
+}

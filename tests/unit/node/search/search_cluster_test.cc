@@ -1,0 +1,71 @@
+// Searches at any node see every acknowledged write.
+#include "server/engine/keys/index_upkeep.h"
+#include "tests/unit/node/three_nodes.h"
+
+namespace kvorum::server {
+namespace {
+
+class SearchInCluster : public ThreeNodes {
+ protected:
+  SearchInCluster() {
+    start_three();
+    EXPECT_EQ(say(*asked, {"FT.CREATE", "i", "SCHEMA", "t", "TAG"}), "+OK\r\n");
+  }
+  std::string count(Member& at) { return say(at, {"FT.SEARCH", "i", "@t:{x}", "LIMIT", "0", "0"}); }
+  static std::string counted(int keys) { return base::concat("*1\r\n:", keys, "\r\n"); }
+};
+
+TEST_F(SearchInCluster, AWriteAtOneNodeIsFoundAtTheOthersAtOnce) {
+  const std::vector<Member*> nodes = {leads, asked, third};
+  for (int i = 0; i < 9; ++i) {
+    ASSERT_EQ(say(*nodes[i % 3], {"HSET", base::concat("k", i), "t", "x"}), ":1\r\n");
+    EXPECT_EQ(count(*nodes[i / 3]), counted(i + 1));
+  }
+  EXPECT_NE(third->node->indexes().indexes().find("i")->uses, 0u) << "a follower answers itself";
+}
+
+TEST_F(SearchInCluster, APipelineAtAFollowerKeepsItsOrder) {
+  const Words search = {"FT.SEARCH", "i", "@t:{x}", "LIMIT", "0", "0"};
+  EXPECT_EQ(
+      all_replies(send(
+          *asked,
+          {{"HSET", "a", "t", "x"}, search, {"FT.DROPINDEX", "i", "DD"}, search, {"EXISTS", "a"}})),
+      ":1\r\n" + counted(1) + "+OK\r\n-i: no such index\r\n:0\r\n");
+}
+
+TEST_F(SearchInCluster, WhatADeposedLeaderTakesBackIsNotFound) {
+  say(*leads, {"HSET", "kept", "t", "x"});
+  isolate(*leads);
+  // Without replies, the old leader does not pass these on to the next one.
+  send(*leads, {{"CLIENT", "REPLY", "OFF"}, {"HSET", "lost", "t", "x"}, {"DEL", "kept"}});
+  ASSERT_TRUE(
+      wait_for([&] { return asked->node->log().leading() || third->node->log().leading(); }));
+  EXPECT_EQ(count(*asked), counted(1));
+  heal();
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  run_ms(1000);
+  for (Member* member : alive())
+    EXPECT_EQ(say(*member, {"FT.SEARCH", "i", "*", "NOCONTENT"}), "*2\r\n:1\r\n$4\r\nkept\r\n");
+}
+
+TEST_F(SearchInCluster, AFollowerThatIsStillBuildingAsksTheLeader) {
+  say(*leads, {"EVAL", "for i=1,20000 do redis.call('HSET','k'..i,'t','x') end", "0"});
+  leads->host.us_per_look = 0;  // so it builds in one slice
+  say(*leads, {"FT.DROPINDEX", "i"});
+  say(*leads, {"FT.CREATE", "i", "SCHEMA", "t", "TAG", "SORTABLE"});
+  IndexUpkeep& upkeep = third->node->indexes();
+  EXPECT_EQ(count(*third), counted(20'000));
+  EXPECT_TRUE(upkeep.indexes().building());
+  EXPECT_EQ(upkeep.indexes().find("i")->uses, 0u);
+}
+
+TEST_F(SearchInCluster, AUsersRightsHoldAtEveryNode) {
+  say(*asked, {"ACL", "SETUSER", "u", "on", "nopass", "+@all", "~app:*"});
+  // Behind a write the search is forwarded.
+  EXPECT_THAT(all_replies(send(
+                  *third, {{"AUTH", "u", "x"}, {"SET", "app:1", "1"}, {"FT.SEARCH", "i", "*"}})),
+              testing::StartsWith("+OK\r\n+OK\r\n-NOPERM "));
+}
+
+}  // namespace
+}  // namespace kvorum::server

@@ -1,0 +1,237 @@
+// Indexes follow all that happens to keys, are built in slices, and count as memory.
+#include "storage/values/relocation.h"
+#include "tests/unit/node/search/search_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+class SearchUpkeep : public SearchFixture {
+ protected:
+  void create() { check("FT.CREATE i PREFIX 1 k SCHEMA t TAG x TEXT -> +OK"); }
+  // Each has a tag and a few words of its own.
+  void fill(int keys, int first = 0) {
+    check(base::concat("EVAL for\ti=", first, ",", first + keys - 1,
+                       "\tdo\tredis.call('HSET','k'..i,'t','all,t'..i,'x','a'..i..',b'..i)\tend"
+                       " 0 -> nil"));
+  }
+  std::string count(std::string_view query) {
+    return run_waiting({"FT.SEARCH", "i", std::string(query), "LIMIT", "0", "0"}).substr(4);
+  }
+};
+
+TEST_F(SearchUpkeep, RenamesCopiesMovesAndOtherTypes) {
+  create();
+  check(R"(
+    HSET k1 t x -> :1
+    COPY k1 k2 -> :1
+    COPY k1 k3 -> :1
+    COPY k1 k4 -> :1
+    RENAME k1 elsewhere -> +OK
+    MOVE k2 1 -> :1
+    SET k3 text -> +OK)");
+  EXPECT_EQ(find("@t:{x}"), "k4");
+  check("RENAME elsewhere k5 -> +OK");
+  EXPECT_EQ(find("@t:{x}"), "k4 k5");
+  check("SWAPDB 0 1 -> +OK");
+  EXPECT_EQ(find("@t:{x}"), "k2");
+  check(R"(
+    SELECT 1 -> +OK
+    DEL k4 -> :1
+    SWAPDB 0 1 -> +OK
+    SELECT 0 -> +OK)");
+  EXPECT_EQ(find("@t:{x}"), "k5");
+}
+
+TEST_F(SearchUpkeep, AFlushOfDatabase0DeletesTheDefinitions) {
+  create();
+  check(R"(
+    SELECT 1 -> +OK
+    FLUSHDB -> +OK
+    FT._LIST -> *1 +i
+    SELECT 0 -> +OK
+    FLUSHDB -> +OK
+    FT._LIST -> *0)");
+  create();
+  check(R"(
+    FLUSHALL -> +OK
+    FT._LIST -> *0)");
+}
+
+TEST_F(SearchUpkeep, AScriptSeesItsOwnChangesAndTheirRollbackIsFollowed) {
+  create();
+  check(R"(
+    HSET k1 t x -> :1
+    CLIENT ROLLBACK ON -> +OK)");
+  for (const std::string change :
+       {"redis.call('DEL','k1')", "redis.call('HSET','k1','t','y')",
+        "redis.call('FLUSHALL') redis.call('FT.CREATE','i','SCHEMA','t','TAG')",
+        "redis.call('SWAPDB',0,1)"}) {
+    EXPECT_THAT(run({"EVAL",
+                     change + " return redis.error_reply('found ' .. "
+                              "redis.call('FT.SEARCH','i','@t:{x}')[1])",
+                     "0"}),
+                HasSubstr("found 0"));
+    EXPECT_EQ(find("@t:{x}"), "k1") << change;
+  }
+}
+
+TEST_F(SearchUpkeep, WhatHasExpiredIsNotFoundThoughNothingHasRemovedItYet) {
+  create();
+  check(R"(
+    HSET k1 t x -> :1
+    HSET k2 t x x word -> :2
+    HSET k3 t x -> :1
+    PEXPIRE k1 10 -> :1
+    HPEXPIRE k2 10 FIELDS 1 t -> *1 :1)");
+  EXPECT_EQ(info("num_docs"), "3");
+  advance_ms(20);
+  EXPECT_EQ(find("@t:{x}"), "k3");
+  EXPECT_EQ(find("word"), "k2");
+  EXPECT_EQ(info("num_docs"), "2");
+}
+
+TEST_F(SearchUpkeep, ExpiredKeysThatAPauseKeepsAreHidden) {
+  create();
+  check(R"(
+    HSET k1 t x -> :1
+    HSET k2 t x x word -> :2
+    PEXPIRE k1 10 -> :1
+    HPEXPIRE k2 10 FIELDS 1 t -> *1 :1
+    CLIENT PAUSE 100000 WRITE -> +OK)");
+  advance_ms(20);
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(find("@t:{x}"), "");
+    check("FT.SEARCH i word -> *3 :1 k2 *2 x word");
+  }
+  EXPECT_EQ(node->keyspace().size(0), 2u);
+}
+
+TEST_F(SearchUpkeep, ASearchWaitsWhileManyExpiredKeysAreRemovedInSlices) {
+  create();
+  fill(5000);
+  check("EVAL for\ti=0,4999\tdo\tredis.call('PEXPIRE','k'..i,10)\tend 0 -> nil");
+  advance_ms(20);
+  EXPECT_EQ(execute(*client, {"FT.SEARCH", "i", "*"}), Execution::kComeAgain);
+  EXPECT_EQ(count("*"), ":0\r\n");
+}
+
+TEST_F(SearchUpkeep, ABuildTakesManyTicksAndNoResultIsPartial) {
+  fill(5000);
+  create();
+  EXPECT_EQ(info("num_docs"), "5000");
+  EXPECT_EQ(info("indexing"), "1");
+  EXPECT_LT(std::stod(info("percent_indexed")), 0.5);
+  EXPECT_THAT(ask("EVAL return\tredis.call('FT.SEARCH','i','*') 0"), StartsWith("-LOADING "));
+  EXPECT_EQ(execute(*client, {"FT.SEARCH", "i", "*"}), Execution::kComeAgain);
+  client = &connect();
+  fill(100, 4950);
+  check("DEL k0 k1 k2 -> :3");
+  EXPECT_EQ(count("@t:{all}"), ":5047\r\n");
+  EXPECT_EQ(info("indexing"), "0");
+  EXPECT_EQ(info("percent_indexed"), "1");
+}
+
+TEST_F(SearchUpkeep, AQueryIsRefusedOnceTheBuildHasTakenTheWriteTimeout) {
+  fill(5000);
+  create();
+  tick();
+  advance_ms(5000);
+  EXPECT_THAT(ask("FT.SEARCH i *"), StartsWith("-LOADING the index is being built: "));
+}
+
+TEST_F(SearchUpkeep, AStartServesKeysAtOnceAndIsReadyWithItsIndexes) {
+  create();
+  fill(3000);
+  check("SAVE -> +OK");
+  fill(10, 3000);
+  const std::string before = find("@t:{all}");
+  restart();
+  tick();
+  check("HGET k7 t -> all,t7");
+  EXPECT_TRUE(node->indexes().is_rebuilding());
+  EXPECT_EQ(find("@t:{all}"), before);
+  tick();
+  EXPECT_FALSE(node->indexes().is_rebuilding());
+  // A new index does not take the node out of service.
+  check("FT.CREATE j SCHEMA t TAG -> +OK");
+  tick();
+  EXPECT_FALSE(node->indexes().is_rebuilding());
+}
+
+TEST_F(SearchUpkeep, WritersCannotOutrunTheIndex) {
+  create();
+  tick();
+  for (int i = 0; i < 1000; ++i) {
+    execute(*client, {"HSET", base::concat("k", i), "t", "x"});
+    ASSERT_LE(node->indexes().indexes().backlog(), 32u);
+  }
+}
+
+TEST_F(SearchUpkeep, IndexesCountAsMemoryButNotForSnapshots) {
+  fill(2000);
+  const size_t used = node->used_bytes(), snapshot = node->keyspace().snapshot_limit_bytes();
+  create();
+  count("*");
+  EXPECT_GT(index_bytes(), 200'000u);
+  EXPECT_GE(node->used_bytes(), used + index_bytes());
+  EXPECT_LT(node->keyspace().snapshot_limit_bytes(), snapshot + 200'000);
+}
+
+TEST_F(SearchUpkeep, KeysThatComeAndGoLeaveNoMemoryBehind) {
+  create();
+  size_t after_first = 0;
+  for (int round = 0; round < 5; ++round) {
+    fill(1000, 10'000 + 1000 * round);
+    check("EVAL redis.call('DEL',unpack(redis.call('KEYS','*'))) 0 -> nil");
+    if (round == 0) after_first = index_bytes();
+  }
+  EXPECT_LE(index_bytes(), after_first + after_first / 10);
+  EXPECT_EQ(info("num_terms"), "0");
+  EXPECT_EQ(info("num_records"), "0");
+}
+
+TEST_F(SearchUpkeep, EvictionTakesNoMoreKeysThanNeeded) {
+  create();
+  fill(4000);
+  const size_t limit = node->used_bytes() - index_bytes() / 10;
+  set_option("maxmemory-policy", "allkeys-random");
+  set_option("maxmemory", std::to_string(limit));
+  for (int i = 0; i < 100; ++i, settle()) tick();
+  EXPECT_LE(node->used_bytes(), limit);
+  EXPECT_GT(node->used_bytes(), limit - limit / 200);
+  EXPECT_EQ(count("@t:{all}"), base::concat(":", node->keyspace().size(0), "\r\n"));
+}
+
+TEST_F(SearchUpkeep, AnIndexThatDoesNotFitIsGivenUpAndBuiltWhenThereIsRoom) {
+  set_option("memory-limit", "128mb");
+  fill(20'000);
+  for (int i = 0; ask(base::concat("SETRANGE ballast", i, " 1000000 x")) == ":1000001";) ++i;
+  std::string fields;
+  for (int i = 0; i < 8; ++i) fields += base::concat(" t AS t", i, " TAG");
+  check("DEL ballast0 ballast1 ballast2 -> :3");
+  check("FT.CREATE i PREFIX 1 k SCHEMA" + fields + " -> +OK");
+  EXPECT_EQ(find("*"), "-OOM the index does not fit into this node's memory-limit");
+  EXPECT_TRUE(node->indexes().lacks_memory());
+  EXPECT_EQ(index_bytes(), 0u);
+  EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("does not fit into memory-limit")));
+  check("EVAL redis.call('DEL',unpack(redis.call('KEYS','ballast*'))) 0 -> nil");
+  tick();
+  EXPECT_EQ(count("@t7:{all}"), ":20000\r\n");
+  EXPECT_FALSE(node->indexes().lacks_memory());
+}
+
+TEST_F(SearchUpkeep, DefragmentingMovesAllBlocksAndChangesNoResult) {
+  create();
+  fill(3000);
+  const std::string before = find("@t:{t1*} | b2*");
+  storage::Relocation relocation{[](const void*) { return true; }};
+  while (node->indexes().indexes().relocate_some(relocation)) continue;
+  EXPECT_GT(relocation.seen_bytes, index_bytes() * 3 / 4);
+  EXPECT_EQ(find("@t:{t1*} | b2*"), before);
+}
+
+}  // namespace
+}  // namespace kvorum::server
