@@ -6,6 +6,7 @@ memory for five copies of the data."""
 import collections
 import contextlib
 import os
+import shutil
 import signal
 import statistics
 import time
@@ -13,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Optional
 
+from archive_sections import info
 from cluster_sections import FAILOVER_CLIENTS, running
 from clusters import NODES, Cluster
 from comparison import compare, compare_once
@@ -30,12 +32,19 @@ PIPELINES = (1, 16)
 LONG_PIPELINE = 16
 PERIODS = 3
 PERIOD_LIMIT_S = 1800
+# Each turn and each failover restarts a node, which reads all its data. Above this there are fewer.
+MUCH_DATA_GB = 1
+FEW_ROUNDS = 2
+# What the nodes' directories grow to in the snapshot periods, on average.
+DISK_PER_DATA = 8
+DISK_BASE_GB = 2
 LOOK_S = 0.1
 # A second of this is more than the 16 MiB that a leader sends to a silent follower.
 LAG_RATE = 20_000
 LAG_MS = 1000
 FETCHED = "stored the snapshot at lsn"
 CARETAKER = "is the caretaker"
+ELECTED = ": leading, log ends"
 MB = 1e6
 
 
@@ -57,8 +66,7 @@ def disk_bytes(directory: Path) -> int:
 
 
 def info_number(server: Server, section: str, name: str) -> int:
-    with contextlib.closing(server.client()) as client:
-        return int(client.info(section)[name])
+    return int(info(server, section)[name])
 
 
 def received_bytes(server: Server) -> int:
@@ -66,8 +74,7 @@ def received_bytes(server: Server) -> int:
 
 
 def lag_bytes(leader: Server, follower_id: int) -> int:
-    with contextlib.closing(leader.client()) as client:
-        fields = client.info("quorum")[f"follower{follower_id}"]
+    fields = info(leader, "quorum")[f"follower{follower_id}"]
     return int(dict(pair.split("=") for pair in fields.split(","))["lag_bytes"])
 
 
@@ -83,6 +90,11 @@ class Comparison:
         self._cluster = cluster
         self._section = f"witness, {bench.scale.data_gb:g} GB"
         self._keys = int(bench.scale.data_gb * 1e9 / VALUE_BYTES)
+        self._turn_pairs, self._failovers = bench.scale.witness_turns, bench.scale.witness_failovers
+        if bench.scale.data_gb > MUCH_DATA_GB:
+            self._turn_pairs = min(self._turn_pairs, FEW_ROUNDS)
+            self._failovers = min(self._failovers, FEW_ROUNDS)
+        self._free_gb = shutil.disk_usage(bench.workspace.path).free / 1e9
         self._last = cluster.servers[-1]
         self._data_flags = self._last.more_flags
         self._peaks_mib: dict[str, float] = collections.defaultdict(float)
@@ -116,10 +128,16 @@ class Comparison:
 
     def costs(self) -> None:
         """From one fetched snapshot to a later one. Three data nodes then write for as long."""
+        needed_gb = NODES * (DISK_PER_DATA * self._bench.scale.data_gb + DISK_BASE_GB)
+        if self._free_gb < needed_gb:
+            self.rows[-1].add_note(f"the snapshot periods are left out: they need {needed_gb:.0f} "
+                                   f"GB of disk, and {self._free_gb:.0f} are free")
+            return
         self._become(WITH_WITNESS)
         leader = self._leader()
         follower = self._data_follower(leader)
         load = self._load(pipeline=LONG_PIPELINE, slice_ms=(PERIODS + 1) * PERIOD_LIMIT_S * 1000)
+        elections = self._elections()
         self._watch_periods(1, [])
         begin, writes = time.monotonic(), info_number(leader, "stats", "total_commands_processed")
         witness, data_node = self._watch_periods(PERIODS, [self._last, follower])
@@ -128,6 +146,7 @@ class Comparison:
         load.stop()
         load.results()
         self._note_peak("snapshot periods")
+        elections = self._elections() - elections
         self._become(THREE_DATA_NODES)
         (target,) = self._load(pipeline=LONG_PIPELINE, slice_ms=int(seconds * 1000)).results()
         self.rows.append(compare_once(
@@ -140,13 +159,14 @@ class Comparison:
                 ("the witness's disk, peak", witness.peak_disk_mb, data_node.peak_disk_mb)):
             self.rows.append(compare_once(self._section, label, "MB",
                                           {"witness": ours, "the follower": theirs}))
+        if elections:
+            self.rows[-1].add_note(f"{elections} changes of leader distort the last four rows")
 
     def failovers(self) -> None:
-        scale = self._bench.scale
         in_step, lagging, lags_mb = by_role(), by_role(), by_role()
         for role in self._turns():
             self._become(role)
-            for _ in range(scale.witness_failovers):
+            for _ in range(self._failovers):
                 in_step[role].append(self._fail_over(None))
                 lagging[role].append(self._fail_over(lags_mb[role]))
             self._note_peak("failovers")
@@ -165,7 +185,7 @@ class Comparison:
 
     def _turns(self) -> list[str]:
         """Each role is first in every other pair."""
-        return [role for pair in range(self._bench.scale.witness_turns)
+        return [role for pair in range(self._turn_pairs)
                 for role in (ROLES[::-1] if pair % 2 else ROLES)]
 
     def _configure(self, role: str) -> None:
@@ -190,6 +210,9 @@ class Comparison:
             if server is not leader:
                 wait_until_in_step(server, offset_of(leader))
         return leader
+
+    def _elections(self) -> int:
+        return sum(server.log().count(ELECTED) for server in self._cluster.servers)
 
     def _data_follower(self, leader: Server) -> Server:
         return next(server for server in self._cluster.servers if server is not leader)
