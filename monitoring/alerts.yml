@@ -117,6 +117,13 @@ groups:
         annotations:
           summary: "The files of {{ $labels.instance }} differ from the users or options in force"
 
+      - alert: KvorumIndexGivenUp
+        expr: kvorum_alarm{alarm="index_given_up"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A search index does not fit into the memory of {{ $labels.instance }}"
+
       - alert: KvorumShardsDiffer
         expr: kvorum_alarm{alarm="shards_differ"} == 1
         for: 30m

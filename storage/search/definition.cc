@@ -64,11 +64,14 @@ void DefinitionParser::read_option() {
     Field& field = result_.score_field.emplace();
     field.name = field.identifier = in_.take("SCORE_FIELD");
     field.type = FieldType::kNumeric;
+  } else if (in_.accept("INDEXALL")) {  // an index always lists all its keys
+    if (in_.accept_any("ENABLE DISABLE").empty())
+      in_.fail("Invalid argument for `INDEXALL`, use ENABLE/DISABLE");
   } else if (const auto hint = in_.accept_any("NOFREQS NOFIELDS NOOFFSETS NOHL MAXTEXTFIELDS");
              !hint.empty()) {
     result_.hints.push_back(hint);
-  } else if (const auto absent = in_.accept_any(
-                 "FILTER LANGUAGE_FIELD PAYLOAD_FIELD TEMPORARY SKIPINITIALSCAN INDEXALL");
+  } else if (const auto absent =
+                 in_.accept_any("FILTER LANGUAGE_FIELD PAYLOAD_FIELD TEMPORARY SKIPINITIALSCAN");
              !absent.empty()) {
     in_.fail(not_supported(absent));
   } else if (in_.accept_any("ASYNC NOSCOREIDX").empty()) {  // Redis ignores these two
@@ -166,6 +169,7 @@ void DefinitionParser::find_path(Field& field) {
 
 void DefinitionParser::add(Field field) {
   const std::string_view name = excerpt(field.name);
+  if (name.empty()) return in_.fail("Field name cannot be empty");
   if (result_.find(field.name) != nullptr)
     return in_.fail(base::concat("Duplicate field in schema - ", name));
   if (field.no_index && field.index_missing) {

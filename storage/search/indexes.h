@@ -38,8 +38,8 @@ struct NamedIndex {
   std::unique_ptr<Index> index;  // null if kGivenUp
   Stage stage = Stage::kWaiting;
   int64_t begun_us = 0;        // when its build began
-  uint64_t uses = 0;           // queries at this node
-  unsigned used_dialects = 0;  // by them, a bit for each
+  uint64_t uses = 0;           // by FT.SEARCH and FT.INFO, at this node
+  unsigned used_dialects = 0;  // a bit for each
 };
 
 class Indexes {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 namespace kvorum::search {
@@ -12,7 +13,7 @@ using Position = int64_t;
 // For each part, where it finds its words; rising, and not empty.
 using Places = std::vector<std::span<const Position>>;
 
-// Between two values, as in Redis.
+// Between the values of an array. As in Redis, there is none between fields.
 constexpr Position kGapBetweenValues = 100;
 
 // The least distance from the first word to the last one, if each comes after the one before.
@@ -57,7 +58,9 @@ void find_positions(DocumentNumber document, const std::vector<const Matcher*>& 
   Position position = 0;
   for (const Field& field : definition.fields) {
     if (field.bit == 0) continue;
+    bool is_first = true;
     std::ignore = for_each_value(source, field, [&](std::string_view value) {
+      if (!std::exchange(is_first, false)) position += kGapBetweenValues - 1;
       for_each_word(value, [&](std::string_view word) {
         if (definition.stop_words.has(word) || !context.effort.spend(4 * parts.size())) return;
         ++position;
@@ -65,7 +68,6 @@ void find_positions(DocumentNumber document, const std::vector<const Matcher*>& 
           if (parts[i]->has_word(word, field)) positions[i].push_back(position);
         }
       });
-      position += kGapBetweenValues - 1;
     });
   }
 }

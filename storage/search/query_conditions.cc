@@ -101,7 +101,11 @@ QueryPart read_phrase(TokenReader& in, TextFields fields) {
   };
   if (in.accept("\"")) {
     do {
+      const Token& token = in.peek();
+      const size_t before = words.size();
       add(take_term(in));
+      // As in Redis. Redis OM turns this error into advice on stop words.
+      if (before < 2 && words.size() == before) in.fail_at(token);
     } while (in.status().ok() && !in.accept("\""));
   } else {
     const std::string_view text = in.take().contents();

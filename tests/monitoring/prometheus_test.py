@@ -78,6 +78,7 @@ CASES = [
     ({'kvorum_alarm alarm="memory_low"': "1x120"}, "KvorumMemoryNearCgroupLimit"),
     ({'kvorum_alarm alarm="settings_differ"': "1x120"}, "KvorumSettingsDiffer"),
     ({'kvorum_alarm alarm="shards_differ"': "1x120"}, "KvorumShardsDiffer"),
+    ({'kvorum_alarm alarm="index_given_up"': "1x120"}, "KvorumIndexGivenUp"),
     ({'kvorum_alarm alarm="bad_certificate"': "1x120"}, "KvorumBadCertificate"),
     ({'kvorum_alarm alarm="alarm_logged"': "1x120"}, "KvorumAlarmLogged"),
     ({'kvorum_log_lines_total level="error"': "0x115 1x4"}, "KvorumErrorLogged"),

@@ -60,6 +60,8 @@ void SearchContents::add_column(const search::Returned& item) {
   if (const search::Field* field = definition_.find(item.source)) {
     columns_.push_back(
         {item.name, field->identifier, field->path, field->type == search::FieldType::kNumeric});
+  } else if (item.source == "__key") {
+    name_of_key_ = item.name;
   } else if (!definition_.is_of_documents()) {
     columns_.push_back({item.name, item.source, {}});
   } else if (item.source.starts_with('$')) {
@@ -75,6 +77,11 @@ void SearchContents::reply(const storage::Entry& entry) {
     for (const Column& column : columns_) pairs += reply_of_document(entry.string(), column);
   } else {
     pairs = reply_of_hash(entry);
+  }
+  if (name_of_key_.has_value()) {
+    context_.reply.bulk(*name_of_key_);
+    context_.reply.bulk(entry.key());
+    ++pairs;
   }
   context_.reply.end_map(mark, pairs);
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +43,7 @@ class SearchContents {
   const search::Definition& definition_;
   const search::Request& request_;
   std::vector<Column> columns_;
+  std::optional<std::string_view> name_of_key_;  // if RETURN has __key
 };
 
 }  // namespace kvorum::server

@@ -82,6 +82,11 @@ void ft_dropindex_command(CommandContext& context) {
     return context.reply.error("Unknown argument");
   if (!check_index_rights(context, *named, with_keys ? kReadsAndWritesKey : kReadsKey)) return;
   if (with_keys) {
+    // A source or a file has run it already, and cannot be told to wait.
+    while (context.node.clock().replays() && named->is_building()) {
+      context.node.indexes().build_slice();
+      base::keep_alive();
+    }
     if (!check_index_stage(context, *named, search::NamedIndex::Stage::kReady)) return;
     leave_out_expired(context, *named);
     delete_indexed_keys(context, named->index->documents());

@@ -165,13 +165,14 @@ void add_errors(InfoMap& map, const search::Index& index) {
 
 // FT.INFO index
 void ft_info_command(CommandContext& context) {
-  const NamedIndex* const named = find_index(context);
+  NamedIndex* const named = find_index(context);
   if (named == nullptr) return context.reply.error("Unknown index name");
   // Programs name new keys by num_docs, so it is never too low.
   if (!check_index_rights(context, *named, kReadsKey) ||
       !check_index_stage(context, *named, NamedIndex::Stage::kReading)) {
     return;
   }
+  ++named->uses;
   leave_out_expired(context, *named);
   const search::Definition& definition = *named->definition;
   resp::ReplyWriter& reply = context.reply;

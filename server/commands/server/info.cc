@@ -3,6 +3,7 @@
 #include "server/archive/handlers.h"
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/commands/info_replication.h"
+#include "server/commands/search/info_section.h"
 #include "server/commands/server/info_sections.h"
 #include "server/engine/node.h"
 #include "server/engine/options/redis_modules.h"
@@ -47,6 +48,7 @@ constexpr Section kSections[] = {
     {"tls", "TLS", false, write_tls_section},
     {"cpu", "CPU", true, write_cpu_section},
     {"modules", "Modules", true, write_modules_section},
+    {"search", "Search", false, write_search_section},
     {"commandstats", "Commandstats", false, write_commandstats_section},
     {"errorstats", "Errorstats", true, write_errorstats_section},
     {"latencystats", "Latencystats", false, write_latencystats_section},

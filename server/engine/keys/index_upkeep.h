@@ -33,6 +33,8 @@ class IndexUpkeep {
   // Afterwards the indexes show every change so far.
   void refresh() { refresh_down_to(0); }
 
+  // Works on the indexes that are being built for about a millisecond. REQUIRES: as after open().
+  void build_slice();
   // The index of this name, refreshed; null if there is none. A short build is finished first.
   [[nodiscard]] search::NamedIndex* open(std::string_view name);
   // Without a refresh.
@@ -54,7 +56,6 @@ class IndexUpkeep {
   // False: this node has no keys to index, or none yet.
   bool follow();
   void refresh_down_to(size_t keys);
-  void build_slice();
   void look_at_memory();
   // Null if there is none.
   const search::NamedIndex* lacked_index(const Session& session, const Command& command,

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/save_rules.h"
+#include "storage/keyspace/indexes_key.h"
 
 namespace kvorum::server {
 
@@ -81,6 +82,8 @@ void Dump::finish(absl::Status status) {
     saved_unix_s_ = task_.host.wall_us() / 1'000'000;
     task_.host.log(LogLevel::kInfo,
                    base::concat("the dump ", task_.options.dbfilename, " is written"));
+    if (storage::find_index_definitions(task_.keyspace()) != nullptr)
+      task_.host.log(LogLevel::kInfo, "the dump has no search indexes: a backup has them");
     return;
   }
   task_.host.run(

@@ -7,6 +7,7 @@
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/shown_text.h"
 #include "server/migration/feed/feed_id.h"
+#include "storage/keyspace/indexes_key.h"
 
 namespace kvorum::server {
 
@@ -42,6 +43,8 @@ void OutsideReplica::begin_with_copy(bool uses_psync) {
   if (options_.only_copy) copy_->release_log();
   ++node_.statistics().full_syncs;
   log(LogLevel::kInfo, "gets a full copy");
+  if (storage::find_index_definitions(node_.keyspace()) != nullptr)
+    log(LogLevel::kWarning, "gets no search indexes: create them there");
 }
 
 void OutsideReplica::go_on_with(std::shared_ptr<Feed> feed) {

@@ -173,7 +173,8 @@ bool CopyLoader::load_script(SourceSession& session) {
 std::string CopyLoader::finish(SourceSession& session) {
   if (rest_->module_data) {
     task_.host.log(LogLevel::kWarning,
-                   "the source's copy has data of modules outside its keys, which is left out");
+                   "the source's copy has data of modules outside its keys, of which only search "
+                   "indexes are taken");
   }
   if (task_.cluster.status.version >= storage::kSourceServerVersion) {
     task_.changes.apply_here({.database = storage::kSystemDatabase,
@@ -191,6 +192,8 @@ std::string CopyLoader::finish(SourceSession& session) {
   }
   return {};
 }
+
+bool CopyLoader::has_module_data() const { return rest_->module_data; }
 
 int CopyLoader::database() const { return rest_->database; }
 

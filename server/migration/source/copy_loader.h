@@ -20,6 +20,8 @@ class CopyLoader {
   bool load_some();
   // All keys are logged. finish() adds the functions.
   [[nodiscard]] bool has_all_keys() const { return parts_.finished(); }
+  // Outside its keys, as search indexes are. REQUIRES: has_all_keys().
+  [[nodiscard]] bool has_module_data() const;
   // Logs the next script that the source's commands may name by its SHA-1. False: none is left.
   // REQUIRES: has_all_keys(); no record is open.
   bool load_script(SourceSession& session);

@@ -255,6 +255,11 @@ bool SourceLink::load_copy() {
   }
   if (!loader_->has_all_keys()) return false;
   if (!session_.has_value()) session_.emplace(node_, state_.address, loader_->database());
+  if (loader_->has_module_data()) {
+    if (!indexes_.has_value()) indexes_.emplace(node_.tasks(), state_.address);
+    if (!indexes_->has_answers()) return false;
+    if (indexes_->create_next(*session_)) return true;
+  }
   if (!loader_->load_script(*session_)) finish_copy();
   return true;
 }

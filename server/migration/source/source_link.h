@@ -15,6 +15,7 @@
 #include "server/migration/source/copy_loader.h"
 #include "server/migration/source/source_commands.h"
 #include "server/migration/source/source_connection.h"
+#include "server/migration/source/source_indexes.h"
 #include "server/migration/source/source_state.h"
 
 namespace kvorum::server {
@@ -97,6 +98,7 @@ class SourceLink final : public ChannelListener {
   bool spills_ = false;  // input_ may use its file again, because the link has stalled
   std::optional<CopyLoader> loader_;
   std::optional<SourceSession> session_;
+  std::optional<SourceIndexes> indexes_;
   std::optional<SourceCommands> commands_;
   bool commands_wait_ = false;  // commands_ holds input that it has not run yet
   // Records that are not committed yet, with the offsets that they reach.

@@ -14,7 +14,7 @@
 namespace kvorum::server {
 
 inline constexpr Dialler::Slot kSwitchProbeSlot = 3, kNewMasterProbeSlot = 4, kRoleWatchSlot = 5,
-                               kOldServerProbeSlot = 6;
+                               kOldServerProbeSlot = 6, kSourceIndexesSlot = 7;
 
 class SourceProbe final : public ChannelListener {
  public:

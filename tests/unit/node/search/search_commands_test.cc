@@ -32,6 +32,7 @@ TEST_F(SearchCommands, RepliesOfHashes) {
     FT.SEARCH i * LIMIT 5 1 -> *1 :2
     FT.SEARCH i * LIMIT 1 1 NOCONTENT -> *2 :2 b
     FT.SEARCH i * RETURN 0 -> *3 :2 a b
+    FT.SEARCH i * RETURN 1 __key LIMIT 0 1 -> *3 :2 a *2 __key a
     FT.SEARCH i * RETURN 4 more tag AS x -> *5 :2 a *2 x x b *4 more y x x
     FT.SEARCH i * SORTBY n RETURN 2 tag n -> *5 :2 b *4 n 1 tag x a *4 n 2.5 tag x
     FT.SEARCH i * SORTBY n DESC LIMIT 0 1 -> *3 :2 a *4 n 2.5 t x
@@ -133,9 +134,11 @@ TEST_F(SearchCommands, PhrasesAndSlop) {
   add_books();
   for (const char* dialect : {"DIALECT 1", "DIALECT 2"}) {
     EXPECT_EQ(find_set("\"quick fox\"", dialect), "b1");
-    EXPECT_EQ(find_set("\"fox is running quick\"", dialect), "b2");
-    EXPECT_EQ(find_set("\"fox runs\"", dialect), "") << "not from one field into the next";
+    EXPECT_EQ(find_set("\"days fox is running\"", dialect), "b2");
+    EXPECT_EQ(find_set("\"fox quick\"", dialect), "");
   }
+  EXPECT_EQ(find_set("\"the quick fox\""), "b1");
+  EXPECT_EQ(find_set("\"the quick fox\"", "DIALECT 1"), "-Syntax error at offset 1 near the");
   EXPECT_EQ(find_set("quick fox", "SLOP 0"), "b1");
   EXPECT_EQ(find_set("quick fox", "SLOP 1"), "b1 b2");
   EXPECT_EQ(find_set("(fox quick)=>{$slop: 1; $inorder: true}"), "b2");

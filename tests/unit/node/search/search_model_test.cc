@@ -138,8 +138,9 @@ class SearchModel : public SearchFixture, public testing::WithParamInterface<uin
       case 3:
         return {base::concat("\"", one, " ", two, "\""), [=](const ModelKey& key) {
                   const Words phrase = {one, two};
-                  return !std::ranges::search(key.title, phrase).empty() ||
-                         !std::ranges::search(key.body, phrase).empty();
+                  Words text = key.title;
+                  text.insert(text.end(), key.body.begin(), key.body.end());
+                  return !std::ranges::search(text, phrase).empty();
                 }};
       default:
         return in_text(one, [=](const std::string& each, bool is_stemmed) {
