@@ -86,7 +86,7 @@ Persistence::Persistence(const TaskContext& task, Events events)
       retention_(task),
       room_(task, retention_, taker_),
       schedule_(task, retention_, room_),
-      fetch_(task, retention_),
+      fetch_(task, retention_, room_, schedule_),
       dump_(std::make_unique<Dump>(task, *this)) {}
 
 Persistence::~Persistence() = default;
@@ -251,7 +251,6 @@ void Persistence::snapshot_installed(PublishedSnapshot snapshot) {
   retention_.retire();
   if (!task_.options.witness) return;
   fetch_.arrived();
-  writes_need_snapshot_ = false;
   schedule_.snapshot_ended(absl::OkStatus());
   schedule_.draw_limit();
   room_.look_again();
@@ -292,26 +291,14 @@ bool Persistence::step(SpareTime& time) {
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
   if (snapshot_requested_) return start_snapshot().ok() && !snapshot_requested_;
-  if (!another_plan && !writes_need_snapshot_ && !awaits_turn_ &&
+  if (!another_plan && !writes_need_snapshot_ && !fetch_.short_of_room() && !awaits_turn_ &&
       task_.clock.monotonic_us() - last_check_us_ < kCheckIntervalUs)
     return false;
   last_check_us_ = task_.clock.monotonic_us();
   if (events_.stopping()) return false;
   if (!task_.options.witness) return begin_what_is_due();
-  fetch_what_is_due();
+  fetch_.fetch_what_is_due(changes_since_snapshot());
   return false;
-}
-
-void Persistence::fetch_what_is_due() {
-  fetch_.tick();
-  const bool disk_is_full = task_.log.disk().waits_for_room();
-  if (!disk_is_full && room_.plan_has_room(0)) writes_need_snapshot_ = false;
-  const bool short_of_room =
-      (writes_need_snapshot_ || disk_is_full) && changes_since_snapshot() > 0;
-  if (!short_of_room && snapshot_due() == Due::kNo) return;
-  if (room_.plan().spare_to_give > 0 && room_.plan().snapshot_fits)
-    retention_.release_spares(room_.plan().spare_to_give);
-  fetch_.want(short_of_room);
 }
 
 bool Persistence::begin_what_is_due() {
@@ -340,13 +327,10 @@ bool Persistence::must_wait_for_room(uint64_t bytes) {
   const bool unplanned = room_.plan().snapshot_at == UINT64_MAX && !task_.log.leading();
   if (unplanned && task_.log.wal().appended_bytes() + bytes > kUnplannedBytes) return true;
   if (room_.has_room(bytes) || retention_.snapshot_is_futile()) return false;
-  // The leader's snapshot may have to wait for this record's commit, so a witness goes on for as
-  // long as it can. But if its disk ran full, its log could keep everybody from being elected.
   if (task_.options.witness) {
-    writes_need_snapshot_ |= !room_.plan_has_room(bytes);
-    if (room_.leaves_room_for_elections(bytes)) return false;
-    if (writes_need_snapshot_) tell_of_waiting();
-    return true;
+    const bool waits = fetch_.must_wait_for_room(bytes);
+    if (waits && fetch_.short_of_room()) tell_of_waiting();
+    return waits;
   }
   // If the last plan has room, wait only until the disk is looked at again.
   if (!room_.plan_has_room(bytes)) {

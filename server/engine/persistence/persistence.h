@@ -161,7 +161,7 @@ class Persistence {
   bool must_wait_for_room(uint64_t bytes);
   // True while writes wait for a new snapshot, or would have to.
   bool writes_wait() const {
-    return writes_need_snapshot_ ||
+    return writes_need_snapshot_ || fetch_.short_of_room() ||
            (freeing_room() && !room_.plan_has_room(0) && !retention_.snapshot_is_futile());
   }
   // True while writes wait because a snapshot keeps too much in memory.
@@ -206,7 +206,6 @@ class Persistence {
   using Due = SnapshotSchedule::Due;
   Due snapshot_due() const;
   bool begin_what_is_due();
-  void fetch_what_is_due();
   absl::Status may_copy_keyspace() const;
   void update_fsync();
   // Describes a snapshot of the keyspace as it is now; nullopt: it has to wait. `another_node`: it

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "storage/log/log_reader.h"
 #include "storage/log/wal.h"
 #include "storage/snapshot/snapshot_reader.h"
@@ -25,12 +26,34 @@ absl::Status read_to_end(storage::LogReader& log) {
 
 }  // namespace
 
+void SnapshotFetch::fetch_what_is_due(uint64_t changes) {
+  check_files_if_due();
+  const bool disk_is_full = task_.log.disk().waits_for_room();
+  if (retention_.snapshot_is_futile() || (!disk_is_full && room_.plan_has_room(0)))
+    short_of_room_ = false;
+  if (changes == 0) return;
+  const bool urgent = short_of_room_ || disk_is_full;
+  if (!urgent && (schedule_.rests_after_failure() ||
+                  schedule_.due(changes, /*frees_room=*/false) == SnapshotSchedule::Due::kNo))
+    return;
+  if (room_.plan().spare_to_give > 0 && room_.plan().snapshot_fits)
+    retention_.release_spares(room_.plan().spare_to_give);
+  want(urgent);
+}
+
+// The leader's snapshot may have to wait for this record's commit, so a witness goes on for as long
+// as it can. But if its disk ran full, its log could keep everybody from being elected.
+bool SnapshotFetch::must_wait_for_room(uint64_t bytes) {
+  short_of_room_ |= !room_.plan_has_room(bytes);
+  return !room_.leaves_room_for_elections(bytes);
+}
+
 // A cut in the newer half of the log frees enough to be worth the transfer, and often spares the
 // leader a snapshot of its own.
-void SnapshotFetch::want(bool short_of_room) {
+void SnapshotFetch::want(bool urgent) {
   const Lsn stored = retention_.newest_lsn();
   const Lsn middle{(stored.value() + task_.log.applied().lsn.value()) / 2};
-  if (short_of_room) {
+  if (urgent) {
     wanted_ = stored.next();
   } else if (wanted_ == Lsn{0}) {
     wanted_ = middle.next();
@@ -40,13 +63,14 @@ void SnapshotFetch::want(bool short_of_room) {
 Lsn SnapshotFetch::wanted() const { return damaged() ? repair_from_ : wanted_; }
 
 void SnapshotFetch::arrived() {
+  short_of_room_ = false;
   wanted_ = Lsn{0};
   if (retention_.newest_lsn() >= repair_from_) repair_from_ = Lsn{0};
   verified_us_ = task_.clock.monotonic_us();
   ++arrivals_;
 }
 
-void SnapshotFetch::tick() {
+void SnapshotFetch::check_files_if_due() {
   const int64_t now_us = task_.clock.monotonic_us();
   if (verified_us_ == 0) verified_us_ = now_us;
   if (checking_ || damaged() || (!suspects_ && now_us - verified_us_ < kCheckIntervalUs)) return;
