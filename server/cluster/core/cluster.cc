@@ -98,7 +98,8 @@ Cluster::Cluster(Node& node)
       file_edits_(
           node, *this, handshake_.start_number(),
           [this](const replication::Membership& changed) { driver_.change_membership(changed); }),
-      witnesses_(node, *this, driver_, standings_, snapshots_, file_edits_.peer_files()),
+      witnesses_(node, *this, driver_, standings_, file_edits_.peer_files()),
+      stuck_snapshot_watch_(node, *this, driver_, snapshots_),
       dispatcher_(node, *this, {birth_,          sessions_,         versions_,
                                 member_links_,   own_membership_,   handshake_,
                                 leader_watch_,   read_index_,       snapshots_,
@@ -245,6 +246,7 @@ void Cluster::tick() {
   if (!started()) return;
   if (handshake_.hears_other_cluster() && replica().leading()) driver_.step_down();
   witnesses_.tick();
+  stuck_snapshot_watch_.tick();
   update_may_campaign();
   // Wait until the boot counter is on disk, which a full disk prevents. Otherwise an earlier
   // process may have used the same value, and answers to its requests would be taken for ours.

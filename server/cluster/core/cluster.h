@@ -17,6 +17,7 @@
 #include "server/cluster/core/peer_dispatcher.h"
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/snapshot_turns.h"
+#include "server/cluster/core/stuck_snapshot_watch.h"
 #include "server/cluster/core/succession.h"
 #include "server/cluster/core/witnesses.h"
 #include "server/cluster/core/write_path.h"
@@ -195,6 +196,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   KeyspaceCheck keyspace_check_;
   FileEdits file_edits_;
   Witnesses witnesses_;
+  StuckSnapshotWatch stuck_snapshot_watch_;
   PeerDispatcher dispatcher_;
 };
 

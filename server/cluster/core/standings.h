@@ -43,6 +43,7 @@ class Standings {
   void set_declared(uint64_t digest);  // see declared_members.h
   void set_snapshot(peer::Standing::Snapshot state);
   void set_data_bytes(uint64_t bytes);  // see Witnesses
+  uint64_t data_bytes() const { return own_.data_bytes; }
   // See ClusterStorage for these two.
   void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from);
   std::optional<storage::Lsn> leaders_archive_hold() const;

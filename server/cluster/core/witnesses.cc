@@ -8,8 +8,6 @@
 #include "server/cluster/settings/cluster_memory.h"
 #include "server/cluster/settings/edit_applier.h"
 #include "server/engine/node.h"
-#include "server/engine/options/write_timeout.h"
-#include "server/engine/persistence/persistence.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
 #include "storage/keyspace/witness_keys.h"
@@ -36,7 +34,6 @@ void Witnesses::tick() {
   update();
   store_list();
   announce_data_bytes();
-  step_down_if_snapshot_is_stuck();
   const bool majority = are_majority();
   const bool was_majority = std::exchange(warned_of_majority_, majority);
   if (majority && !was_majority) {
@@ -70,27 +67,8 @@ void Witnesses::store_list() {
 void Witnesses::announce_data_bytes() {
   if (node_.is_witness() || !cluster_.replica().has_witness()) return;
   const uint64_t bytes = node_.keyspace().snapshot_limit_bytes();
-  if (bytes > data_bytes_ || bytes < data_bytes_ / 4 * 3) data_bytes_ = bytes + bytes / 8;
-  standings_.set_data_bytes(data_bytes_);
-}
-
-// A leader's snapshot has its uncommitted records too, and is finished only when they are
-// committed. That may need a witness which has no room for them before it gets this snapshot.
-// A follower's snapshot has only committed records.
-void Witnesses::step_down_if_snapshot_is_stuck() {
-  const int64_t now_us = node_.clock().monotonic_us();
-  const RecordLog& log = node_.log();
-  const bool waits = cluster_.leads() && log.commit() < log.last() &&
-                     node_.persistence().snapshot_waits_for_log() && snapshots_.witness_waits();
-  if (std::exchange(commit_, log.commit().lsn) != commit_ || !waits) commit_moved_us_ = now_us;
-  if (!waits || now_us - commit_moved_us_ <
-                    write_timeout_us(node_.options().values(), log.uncommitted_record_bytes()))
-    return;
-  node_.host().log(
-      LogLevel::kWarning,
-      "writes wait for a witness that waits for a snapshot: stepping down to take one. "
-      "Give the witness more disk");
-  if (node_.persistence().restart_snapshot_later()) driver_.step_down();
+  const uint64_t announced = standings_.data_bytes();
+  if (bytes > announced || bytes < announced / 4 * 3) standings_.set_data_bytes(bytes + bytes / 8);
 }
 
 std::optional<uint64_t> Witnesses::announced_data_bytes() const {
