@@ -70,6 +70,20 @@ TEST_F(PackedBatchTest, ACommandKeepsNoOptionalFieldOfTheOneBefore) {
   EXPECT_EQ(optional_fields(), "0 0 ");
 }
 
+TEST_F(PackedBatchTest, TheRequestForAStreamsLastIdsIsBit32768) {
+  add({{"XREAD"}});
+  const std::string plain = std::exchange(bytes_, {});
+  ASSERT_EQ(plain[0], 0);
+  peer::PackedCommand command;
+  command.returns_last_ids = true;
+  add({{"XREAD"}}, command);
+  EXPECT_EQ(bytes_, "\x80\x80\x02" + plain.substr(1));
+  std::string_view rest = bytes_;
+  command = {};
+  ASSERT_TRUE(peer::take_command(rest, command));
+  EXPECT_TRUE(command.returns_last_ids);
+}
+
 TEST_F(PackedBatchTest, LookingAheadFindsKeysInsideTransactionsToo) {
   add({{"SET", "a", "1"}});
   add({{"DBSIZE"}});

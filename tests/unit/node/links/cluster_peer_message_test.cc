@@ -174,13 +174,6 @@ std::vector<Golden> other_messages() {
        "REPLCONF SNAPSHOT 7 6 41 100 64 1 chunk"},
       {SnapshotAck{Term{7}, {Term{6}, Lsn{41}}, 69, true}, "REPLCONF SNAPSHOT-ACK 7 6 41 69 1"},
       {Sync{Lsn{41}}, "REPLCONF SYNC 41"},
-      {Standing{10, Term{7}, {storage::NodeId{3}}}, "REPLCONF STANDING 10 7 1 3 1"},
-      {Standing{10, Term{7}, {}, true, Standing::Snapshot::kWaiting},
-       "REPLCONF STANDING 10 7 0 1 1 0 0"},
-      {Standing{10, Term{7}, {}, true, Standing::Snapshot::kWriting},
-       "REPLCONF STANDING 10 7 0 1 0 1 0"},
-      {Standing{10, Term{7}, {}, true, {}, Lsn{9}}, "REPLCONF STANDING 10 7 0 1 0 0 9"},
-      {Standing{10, Term{7}, {}, true, {}, Lsn{0}, 77}, "REPLCONF STANDING 10 7 0 1 0 0 0 77"},
       {Leaderless{{{0xab}, true, {Term{7}, Lsn{41}}, {Term{7}, Lsn{43}}, false, true}},
        "REPLCONF LEADERLESS ab000000000000000000000000000000 1 7 41 7 43 0 1"},
       {Files{5, "users", "options", "own", true, 64}, "REPLCONF FILES 5 users options own 1 64"},
@@ -211,6 +204,21 @@ std::vector<Golden> other_messages() {
       {OrphansAck{Term{7}, {Term{6}, Lsn{41}}, 3, 2, 1, true},
        "REPLCONF ORPHANS-ACK 7 6 41 3 2 1 1"},
       {Part{true, "piece"}, "REPLCONF PART 1 piece"},
+  };
+}
+
+std::vector<Golden> standings() {
+  return {
+      {Standing{10, Term{7}, {storage::NodeId{3}}}, "REPLCONF STANDING 10 7 1 3 1"},
+      {Standing{10, Term{7}, {}, true, Standing::Snapshot::kWaiting},
+       "REPLCONF STANDING 10 7 0 1 1 0 0"},
+      {Standing{10, Term{7}, {}, true, Standing::Snapshot::kWriting},
+       "REPLCONF STANDING 10 7 0 1 0 1 0"},
+      {Standing{10, Term{7}, {}, true, {}, Lsn{9}}, "REPLCONF STANDING 10 7 0 1 0 0 9"},
+      {Standing{10, Term{7}, {}, true, {}, Lsn{0}, 77}, "REPLCONF STANDING 10 7 0 1 0 0 0 77"},
+      {Standing{.priority = 10, .archives_from = Lsn{5}}, "REPLCONF STANDING 10 0 0 1 0 0 0 0 5"},
+      {Standing{.priority = 10, .witness = true}, "REPLCONF STANDING 10 0 0 1 0 0 0 0 0 1"},
+      {Standing{.priority = 10, .data_bytes = 900}, "REPLCONF STANDING 10 0 0 1 0 0 0 0 0 0 900"},
   };
 }
 
@@ -247,6 +255,7 @@ std::vector<Golden> packed_messages() {
 std::vector<Golden> golden() {
   std::vector<Golden> all = replication_messages();
   for (Golden& one : other_messages()) all.push_back(std::move(one));
+  for (Golden& one : standings()) all.push_back(std::move(one));
   for (Golden& one : operators_messages()) all.push_back(std::move(one));
   for (Golden& one : packed_messages()) all.push_back(std::move(one));
   return all;
@@ -482,7 +491,12 @@ bool may_lack(const Message& message, size_t fields) {
   if (const auto* files = std::get_if<Files>(&message))
     return files->usable_memory != 0 && fields == 1;
   if (const auto* standing = std::get_if<Standing>(&message)) {
-    if (standing->declared != 0) return fields == 1 || fields == 4;
+    // Each of the last four fields may be the end. The three before them come together.
+    const size_t single = standing->data_bytes != 0           ? 4
+                          : standing->witness                 ? 3
+                          : standing->archives_from != Lsn{0} ? 2
+                                                              : standing->declared != 0;
+    if (single != 0) return fields <= single || fields == single + 3;
     return (standing->snapshot != Standing::Snapshot::kNone || standing->archive_hold != Lsn{0}) &&
            fields == 3;
   }
