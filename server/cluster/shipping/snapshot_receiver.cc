@@ -161,12 +161,20 @@ void SnapshotReceiver::begin(const peer::SnapshotChunk& chunk) {
 void SnapshotReceiver::write_on() {
   if (writing_ || queue_.empty()) return;
   writing_ = true;
-  transfer_->writing.swap(queue_);
-  storage::SpareSnapshot spare;
+  std::optional<storage::SpareSnapshot> spare = storage::SpareSnapshot();
   if (written_ == 0 && events_.take_spare != nullptr) spare = events_.take_spare();
+  if (!spare.has_value()) {
+    // Jobs end in order, so this empty one ends after the one that reserves the file.
+    return run_on_lane([](Transfer&) { return absl::OkStatus(); },
+                       [this] {
+                         writing_ = false;
+                         write_on();
+                       });
+  }
+  transfer_->writing.swap(queue_);
   run_on_lane(
       [&files = host_.file_system(), directory = directory_, cut = cut_, total = total_bytes_,
-       spare = std::move(spare)](Transfer& transfer) {
+       spare = *std::move(spare)](Transfer& transfer) {
         if (transfer.file == nullptr) {
           auto file = create_file(files, directory, cut, total, spare);
           if (!file.ok()) return file.status();

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,8 +35,9 @@ class SnapshotReceiver {
         installed;
     // The transfer is over, and the leader was told so. The message names what is wrong.
     std::function<void(const absl::Status& status)> failed;
-    // Room in the directory that a transfer may take for its file; may be null.
-    std::function<storage::SpareSnapshot()> take_spare = nullptr;
+    // Room in the directory that a transfer may take for its file; may be null. nullopt: a job on
+    // the background thread is still reserving it.
+    std::function<std::optional<storage::SpareSnapshot>()> take_spare = nullptr;
     // For the entries that are loaded.
     std::function<storage::AccessClock()> access_clock;
   };

@@ -389,12 +389,9 @@ absl::Status Persistence::start_snapshot() {
   if (absl::Status status = may_copy_keyspace(); !status.ok()) return status;
   if (taker_.in_progress()) return absl::UnavailableError("Background save already in progress");
   cancelled_ = false;
-  // The snapshot waits while a backup takes one. It also waits while its file is being reserved, as
-  // a second file would take the room twice.
-  const bool reserving =
-      retention_.retiring() && room_.plan().hold > 0 && retention_.spare().bytes == 0;
   std::optional<storage::SnapshotInfo> info;
-  if (!backup_.writing() && !reserving) info = cut(/*another_node=*/false);
+  // It waits while a backup takes a snapshot, and while its file is being reserved.
+  if (!backup_.writing() && !retention_.reserving()) info = cut(/*another_node=*/false);
   snapshot_requested_ = !info.has_value();
   if (snapshot_requested_) return absl::OkStatus();
   started_us_ = task_.clock.monotonic_us();

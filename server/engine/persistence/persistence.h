@@ -102,8 +102,11 @@ class Persistence {
   void suspect_damage() { fetch_.suspect_damage(); }
   // A received snapshot is of no use: its file is removed with the next old one.
   void snapshot_refused(const std::string& path) { retention_.drop(path); }
-  // The reserved file, for a snapshot that is going to be received.
-  storage::SpareSnapshot take_spare() { return retention_.take_spare(); }
+  // The reserved file, for a snapshot that is going to be received. nullopt: the background thread
+  // has it.
+  std::optional<storage::SpareSnapshot> take_spare() {
+    return retention_.reserving() ? std::nullopt : std::optional(retention_.take_spare());
+  }
   // Makes a snapshot or backup in progress let go of its keys, and begin again as soon as it can.
   // False: it is already being published.
   bool restart_snapshot_later();

@@ -288,6 +288,7 @@ void Retention::release_spares(uint64_t bytes) {
 
 void Retention::start(std::shared_ptr<Job> job) {
   retiring_ = true;
+  reserving_ = job->held_bytes > 0 || !job->reused.empty();
   task_.host.run(
       Lane::kBackground, [this, job] { run(*job); },
       [this, job, newest = newest_lsn()] {
@@ -321,7 +322,7 @@ void Retention::run(Job& job) const {
 }
 
 void Retention::finish(Job& job) {
-  retiring_ = false;
+  retiring_ = reserving_ = false;
   if (job.log != nullptr) job.status.Update(task_.log.wal().finish(std::move(job.log)));
   give_back(std::move(job.spare));
   for (const std::string& name : job.removed_copies) {

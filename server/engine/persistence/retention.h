@@ -78,6 +78,9 @@ class Retention {
   const storage::SpareSnapshot& spare() const { return spare_; }
   storage::SpareSnapshot take_spare() { return std::exchange(spare_, {}); }
   void give_back(storage::SpareSnapshot spare);
+  // True while the background thread prepares that file. A snapshot has to wait for it, as a second
+  // file would take the room twice.
+  bool reserving() const { return reserving_; }
 
  private:
   struct Job;
@@ -114,7 +117,8 @@ class Retention {
   int64_t saved_unix_ms_ = 0;  // 0: there is none
   std::vector<std::string> dropped_;
   storage::SpareSnapshot spare_;
-  bool retiring_ = false;  // a job is on the background thread
+  bool retiring_ = false;   // a job is on the background thread
+  bool reserving_ = false;  // that job ends with a spare
 };
 
 }  // namespace kvorum::server

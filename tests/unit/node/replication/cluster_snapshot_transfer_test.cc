@@ -85,8 +85,7 @@ class SnapshotTransferTest : public ::testing::Test {
         std::make_unique<SnapshotSender>(leader_, source_, term, keyspace_only, std::move(events));
     sender_->start();
   }
-  void receive_anew() {
-    SnapshotReceiver::Events events;
+  void receive_anew(SnapshotReceiver::Events events = {}) {
     events.access_clock = [] { return storage::AccessClock(); };
     events.acknowledge = [this](const peer::SnapshotAck& ack) { acks_.push_back(ack); };
     events.installed = [this](std::unique_ptr<Keyspace> keyspace, const storage::SnapshotInfo& info,
@@ -169,6 +168,24 @@ class SnapshotTransferTest : public ::testing::Test {
   size_t acks_before_install_ = 0;
   bool destroy_at_install_ = false;
 };
+
+TEST_F(SnapshotTransferTest, WaitsForTheFileThatIsBeingReservedForIt) {
+  follower_.disk.set_capacity(source_.bytes * 3 / 2);
+  std::optional<storage::SpareSnapshot> reserved, handed_over;
+  SnapshotReceiver::Events events;
+  events.take_spare = [&] { return handed_over; };
+  receive_anew(events);
+  follower_.run(
+      Lane::kBackground,
+      [&] { reserved = *storage::grow_spare_snapshot(follower_.disk, "data", {}, source_.bytes); },
+      [&] { handed_over = reserved; });
+  send_anew();
+  while (chunks_.empty()) ASSERT_TRUE(leader_.run_one(Lane::kBackground));
+  deliver();
+  settle();
+  EXPECT_TRUE(failed_.ok()) << failed_;
+  expect_arrived();
+}
 
 TEST_F(SnapshotTransferTest, ArrivesWholeAndIsLoaded) {
   ASSERT_GT(source_.bytes, 3 * SnapshotSender::kWindowBytes);
