@@ -35,6 +35,18 @@ class SmallWitness(WitnessTest):
         self.assertEqual(leader.ask("CONFIG", "GET", "maxmemory"), before)
         self.assertEqual(leader.ask("DBSIZE"), 1001)
 
+    def test_removing_maxmemory_at_the_witness_does_not_lower_it(self):
+        leader = self.group.leader()
+        leader.ask("CONFIG", "SET", "maxmemory", "1500mb")
+        self.restart(self.witness, "--maxmemory", "1500mb")
+        self.witness.wait_for_line("files were edited")
+        del self.witness.command[-2:]
+        # Both edits would reach the leader together.
+        self.restart(self.witness, "--maxmemory-samples", "7")
+        wait_for(lambda: "7" in str(leader.ask("CONFIG", "GET", "maxmemory-samples")),
+                 "the leader has the other edit")
+        self.assertEqual(int(leader.info("memory")["maxmemory"]), 1500 * MIB)
+
     def test_the_data_nodes_may_set_more_maxmemory_than_the_witness_has(self):
         for node in self.data_nodes:
             self.restart(node, "--maxmemory", "600mb")
