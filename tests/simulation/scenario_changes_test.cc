@@ -58,6 +58,20 @@ TEST(ScenarioChangesTest, WritesOfACutOffLeaderAreNeverShown) {
   story.expect_recovery();
 }
 
+TEST(ScenarioChangesTest, ACutOffNodeThatCannotTakeASnapshotSaysSo) {
+  Scenario story(3);
+  story.elect();
+  const Endpoint old = story.leader();
+  const std::string removed = std::to_string(story.follower(0));
+  ASSERT_EQ(story.client(old).ask({"SET", "k", "v"}), "OK");
+  story.cut_off(old);
+  ScenarioClient administrator = story.client(old);
+  administrator.send({"MEMBER", "REMOVE", removed});
+  story.run_ms(2000);
+  EXPECT_THAT(story.client(old).ask({"CHANGES", "SNAPSHOT", "BLOCK", "0"}, 20'000),
+              testing::StartsWith("-CLUSTERDOWN "));
+}
+
 TEST(ScenarioChangesTest, PositionOutlastsRestartsAndHoldsAtEveryNode) {
   Scenario story(3);
   story.elect();

@@ -20,6 +20,14 @@ std::optional<std::string> SnapshotParts::next() {
   return parts_->next();
 }
 
+// A snapshot begins only when the log's newest membership is applied, and ends only when its cut is
+// committed.
+bool SnapshotParts::waits_for_commit() const {
+  if (parts_.has_value() || log_.commit() >= log_.last()) return false;
+  return !persistence_.writes_snapshot() ||
+         (persistence_.snapshot_waits_for_log() && log_.commit() < log_.applied());
+}
+
 void SnapshotParts::find_snapshot() {
   snapshot_ = persistence_.lend_snapshot(cut_);
   if (snapshot_ != nullptr) {

@@ -23,6 +23,8 @@ class SnapshotParts {
 
   // nullopt: none is ready now. Call it with each tick at least, while parts are wanted.
   std::optional<std::string> next();
+  // True while there is no snapshot yet, and none comes before this node learns of a later commit.
+  [[nodiscard]] bool waits_for_commit() const;
   [[nodiscard]] bool finished() const { return parts_.has_value() && parts_->finished(); }
   // An error is permanent.
   [[nodiscard]] const absl::Status& status() const { return parts_ ? parts_->status() : status_; }

@@ -29,6 +29,7 @@ class SnapshotCursor {
   [[nodiscard]] std::string error() const;
   // True once the snapshot was read to its end, or reading has failed.
   [[nodiscard]] bool ended() const { return parts_.finished() || !parts_.status().ok(); }
+  [[nodiscard]] bool waits_for_commit() const { return parts_.waits_for_commit(); }
   [[nodiscard]] size_t part_bytes() const { return part_.size(); }
 
  private:

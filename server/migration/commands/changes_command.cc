@@ -90,6 +90,13 @@ struct AskedPosition {
   int64_t at_us = 0;  // monotonic
 };
 
+// A node that is cut off would tell its client for ever that nothing changes.
+bool refuse_if_cut_off(Node& node, Session& session) {
+  if (!node.cluster_status().removed && !cluster_of(node).outage()) return false;
+  session.writer().error(why_not_sent(cluster_of(node)));
+  return true;
+}
+
 // False: there is nothing to say yet.
 bool answer_from_log(Node& node, Session& session, const ChangesArguments& given,
                      const AskedPosition& asked, ChangeCursor& cursor) {
@@ -105,13 +112,8 @@ bool answer_from_log(Node& node, Session& session, const ChangesArguments& given
         "were renewed in time: begin with SNAPSHOT.");
     return true;
   }
-  // A node that is cut off would tell its client for ever that nothing changes.
-  if (reply.empty() && progress != ReadProgress::kMore && !cursor.reads_disk()) {
-    if (node.cluster_status().removed || cluster_of(node).outage()) {
-      session.writer().error(why_not_sent(cluster_of(node)));
-      return true;
-    }
-  }
+  const bool has_nothing = reply.empty() && progress != ReadProgress::kMore && !cursor.reads_disk();
+  if (has_nothing && refuse_if_cut_off(node, session)) return true;
   const bool waits = progress == ReadProgress::kWaits ||
                      (progress == ReadProgress::kAtEnd && given.block_ms.has_value());
   if (waits && reply.empty() && !asked.is_stale(node, cursor)) return false;
@@ -142,7 +144,7 @@ void read_changes_of_snapshot(CommandContext& context, const ChangesArguments& g
   const auto send_nothing = [given, cursor, step](Session& session) {
     ChangeReply(session, given.request).send(text_of(SnapshotPosition{cursor->id(), step}));
   };
-  const auto finish = [given, cursor, step, send_nothing](Session& session) {
+  const auto finish = [&node = context.node, given, cursor, step, send_nothing](Session& session) {
     if (!cursor->has_step(step)) {  // another connection has gone on with it
       send_nothing(session);
       return true;
@@ -152,7 +154,8 @@ void read_changes_of_snapshot(CommandContext& context, const ChangesArguments& g
     const ReadProgress progress = cursor->read(step, reply, next);
     if (progress == ReadProgress::kFailed) session.writer().error(cursor->error());
     if (progress == ReadProgress::kMore) reply.send(next);
-    return progress != ReadProgress::kWaits;
+    if (progress != ReadProgress::kWaits) return true;
+    return cursor->waits_for_commit() && refuse_if_cut_off(node, session);
   };
   wait_for_changes(context, given, finish, send_nothing);
 }
