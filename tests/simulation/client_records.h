@@ -20,6 +20,7 @@ struct ClientRecords {
   std::deque<size_t> writers;        // of each token but 0: the operation
   std::deque<bool> weak;             // acknowledged by less than a majority: may be lost
   uint64_t next_token = 1;
+  uint64_t value_bytes = 0;  // of all values that were written
   CollectionHistory collections;
   RequestHistory requests;
   // Voters of the smallest and of the largest membership there has been.

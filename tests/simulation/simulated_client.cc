@@ -183,7 +183,14 @@ size_t SimulatedClient::begin(Operation operation) {
   uint64_t token = 0;
   if (marked) {
     token = records_.next_token++;
-    operation.value.assign(random_.below(world_.parameters.value_bytes + 1), 'x');
+    // The checkers and the simulated disks keep about ten copies of each value, so a long run with
+    // long values would take gigabytes.
+    constexpr uint64_t kMostValueBytes = 100 << 20;
+    constexpr size_t kShortValueBytes = 100;
+    size_t longest = world_.parameters.value_bytes;
+    if (records_.value_bytes > kMostValueBytes) longest = std::min(longest, kShortValueBytes);
+    operation.value.assign(random_.below(longest + 1), 'x');
+    records_.value_bytes += operation.value.size();
     operation.value += token_text(token);
     records_.writers.push_back(records_.operations.size());
   }
