@@ -139,20 +139,26 @@ void PubSub::deliver(std::string_view fanned_out, std::string_view message,
   if (kind == kShard) send(shard_channels_, "smessage", channel, message, {}, subscribed_by_us);
 }
 
+// In the order of their ids, so that what happens does not depend on the addresses that the tables
+// hash with.
 size_t PubSub::disconnect(int64_t subscribed_by_us) {
-  size_t closed = 0;
+  Listeners chosen;
   base::LongLoop loop;
   for (const Subscription kind : kSubscriptionKinds) {
     with_table(*this, kind, [&](const auto& table) {
       for (const auto& [name, listeners] : table) {
         for (const auto& [id, listener] : listeners) {
           loop.step();
-          if (listener.since_us > subscribed_by_us) continue;
-          closed += listener.session->state() != SessionState::kClosed ? 1 : 0;
-          listener.session->close_now();
+          if (listener.since_us <= subscribed_by_us) chosen.emplace(id, listener);
         }
       }
     });
+  }
+  size_t closed = 0;
+  for (const auto& [id, listener] : chosen) {
+    loop.step();
+    closed += listener.session->state() != SessionState::kClosed ? 1 : 0;
+    listener.session->close_now();
   }
   return closed;
 }

@@ -24,6 +24,15 @@ TEST_F(PubSubCommands, AMessageReachesEveryListenerInItsProtocol) {
   EXPECT_EQ(take(modern), ">3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$4\r\na\r\nb\r\n");
 }
 
+TEST_F(PubSubCommands, SubscribersAreDisconnectedInTheOrderOfTheirIds) {
+  std::vector<Session*> sessions;
+  for (int i = 0; i < 20; ++i) sessions.push_back(&listener({"SUBSCRIBE", std::to_string(i)}));
+  for (Session* session : sessions) session->looked_at();
+  host.ready.clear();
+  EXPECT_EQ(node->pubsub().disconnect(INT64_MAX), sessions.size());
+  EXPECT_EQ(host.ready, sessions);
+}
+
 TEST_F(PubSubCommands, PatternsSayWhichPatternMatched) {
   Session& session = listener({"PSUBSCRIBE", "n?ws", "x*"});
   EXPECT_EQ(run({"PUBLISH", "news", "1"}), ":1\r\n");
