@@ -62,6 +62,8 @@ bool check_index_rights(CommandContext& context, const NamedIndex& named, KeyUse
 }
 
 bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIndex::Stage needed) {
+  // It was created while this cluster was becoming one of several shards.
+  if (context.node.shard_status().checks_slots) return fail_with(context, kNoIndexesInShards);
   if (!named.definition.ok()) {
     return fail_with(context, base::concat("ERR this build of kvorum cannot use the index: ",
                                            base::view(named.definition.status().message())));

@@ -8,6 +8,9 @@
 
 namespace kvorum::server {
 
+// The answer of one shard would look complete.
+inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no search indexes";
+
 // The index that argument 1 names; null if there is none.
 [[nodiscard]] search::NamedIndex* find_index(CommandContext& context);
 

@@ -23,8 +23,7 @@ std::string obstacle_to_indexes(CommandContext& context) {
   if (context.session.database != storage::kIndexedDatabase)
     return "Cannot create index on db != 0";
   if (node.region_status().active) return "ERR regions have no search indexes";
-  // The answer of one shard would look complete.
-  if (node.shard_status().checks_slots) return "ERR shards have no search indexes";
+  if (node.shard_status().checks_slots) return std::string(kNoIndexesInShards);
   return version_refusal(node, "ERR a search index", storage::kSearchVersion);
 }
 

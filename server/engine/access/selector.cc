@@ -37,7 +37,8 @@ bool is_name_of_other_servers(std::string_view name) {
       "module|unload trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember "
       "vrange vrem vsetattr vsim";
   return std::ranges::count(base::split(kAbsentNames, " "), name) != 0 ||
-         find_absent_feature(name) != nullptr;
+         find_absent_feature(name) != nullptr ||
+         name.starts_with("ft.");  // search is built in part
 }
 
 // The error, if the name of a rule with + or - stands for nothing.

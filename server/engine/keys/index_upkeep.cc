@@ -23,9 +23,13 @@ constexpr size_t kLongestBacklog = 512;
 bool IndexUpkeep::follow() {
   if (!task_.cluster.status.started || task_.options.witness) return false;
   indexes_.follow(task_.keyspace(), task_.clock.monotonic_us());
-  if (std::exchange(keyspace_, &task_.keyspace()) != keyspace_) caught_up_ = false;
-  caught_up_ |= !indexes_.building();
+  if (std::exchange(keyspace_, &task_.keyspace()) != keyspace_) was_ready_ = false;
   return true;
+}
+
+bool IndexUpkeep::delays_readiness() {
+  if (!follow() || !indexes_.building()) was_ready_ = true;
+  return !was_ready_;
 }
 
 void IndexUpkeep::refresh_down_to(size_t keys) {

@@ -46,8 +46,9 @@ class IndexUpkeep {
   // The same, unless waiting is of no use, or the build has taken write-timeout-ms already.
   [[nodiscard]] bool delays(const Session& session, const Command& command,
                             resp::Arguments arguments);
-  // For /ready: an index that was there at the start, or came with a snapshot, is not built yet.
-  [[nodiscard]] bool is_rebuilding() const { return !caught_up_; }
+  // For /ready, once the node has caught up with the log: true until the indexes that were there at
+  // its start, or came with a snapshot, are built. A later one takes no node out of service.
+  [[nodiscard]] bool delays_readiness();
   [[nodiscard]] bool lacks_memory() const { return data_when_given_up_.has_value(); }
 
  private:
@@ -66,7 +67,7 @@ class IndexUpkeep {
   TaskContext& task_;
   search::Indexes indexes_;
   const storage::Keyspace* keyspace_ = nullptr;  // only compared
-  bool caught_up_ = true;
+  bool was_ready_ = false;                       // with this keyspace
   // While indexes are given up: the memory of the data then, and the limit.
   std::optional<uint64_t> data_when_given_up_;
   uint64_t limit_when_given_up_ = 0;

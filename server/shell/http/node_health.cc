@@ -103,7 +103,6 @@ std::string_view why_state_is_not_ready(Node& node) {
   if (cluster_of(node).file_edits().memory().too_small() && !cluster.leads_alone()) {
     return "its memory-limit is too small for the data";
   }
-  if (node.indexes().is_rebuilding()) return "building search indexes";
   if (cluster.leads()) return cluster.replica().settled() ? "" : "taking over as leader";
   if (!has_caught_up(node) || cluster.replica().doubtful()) return "catching up with the leader";
   if (waits_for_vote(cluster)) return "not yet a voter";
@@ -119,6 +118,7 @@ bool has_lost_source(Node& node) {
 
 std::string_view why_not_ready(Node& node, const FailureWatch::Findings& found) {
   if (const std::string_view why = why_state_is_not_ready(node); !why.empty()) return why;
+  if (node.indexes().delays_readiness()) return "building search indexes";
   return found.sync_hung ? "the disk hangs" : "";
 }
 

@@ -1,5 +1,6 @@
 // Searches at any node see every acknowledged write.
 #include "server/engine/keys/index_upkeep.h"
+#include "tests/unit/node/scripted_fixture.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {
@@ -65,6 +66,20 @@ TEST_F(SearchInCluster, AUsersRightsHoldAtEveryNode) {
   EXPECT_THAT(all_replies(send(
                   *third, {{"AUTH", "u", "x"}, {"SET", "app:1", "1"}, {"FT.SEARCH", "i", "*"}})),
               testing::StartsWith("+OK\r\n+OK\r\n-NOPERM "));
+}
+
+class SearchElsewhere : public ScriptedFixture {};
+
+TEST_F(SearchElsewhere, IndexesAndRegionsExcludeEachOther) {
+  set_option("region-name", "east");
+  set_option("region-secret", "a secret of both regions");
+  check(R"(
+    FT.CREATE i SCHEMA t TAG -> +OK
+    REGION CREATE -> -ERR a cluster with search indexes cannot be a region
+    FT.DROPINDEX i -> +OK
+    REGION CREATE -> +OK)");
+  tick();
+  check("FT.CREATE i SCHEMA t TAG -> -ERR regions have no search indexes");
 }
 
 }  // namespace

@@ -274,7 +274,7 @@ TEST_F(SearchCommands, AUserNeedsTheRightsForAllPrefixes) {
     FT.CREATE i PREFIX 2 app:a app:b SCHEMA t TAG -> +OK
     ACL SETUSER one on nopass +@all ~app:a* ~app:b -> +OK
     ACL SETUSER other on nopass +@search (+get ~*) -> +OK
-    ACL SETUSER reader on nopass +@search %R~app:* -> +OK)");
+    ACL SETUSER reader on nopass +@search -ft.sugadd %R~app:* -> +OK)");
   for (const char* user : {"one", "other"}) {
     run({"AUTH", user, "x"});
     for (const char* command : {"FT.SEARCH i *", "FT.INFO i", "FT.DROPINDEX i"})

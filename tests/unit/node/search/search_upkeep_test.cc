@@ -151,14 +151,14 @@ TEST_F(SearchUpkeep, AStartServesKeysAtOnceAndIsReadyWithItsIndexes) {
   restart();
   tick();
   check("HGET k7 t -> all,t7");
-  EXPECT_TRUE(node->indexes().is_rebuilding());
+  EXPECT_TRUE(node->indexes().delays_readiness());
   EXPECT_EQ(find("@t:{all}"), before);
   tick();
-  EXPECT_FALSE(node->indexes().is_rebuilding());
+  EXPECT_FALSE(node->indexes().delays_readiness());
   // A new index does not take the node out of service.
   check("FT.CREATE j SCHEMA t TAG -> +OK");
   tick();
-  EXPECT_FALSE(node->indexes().is_rebuilding());
+  EXPECT_FALSE(node->indexes().delays_readiness());
 }
 
 TEST_F(SearchUpkeep, WritersCannotOutrunTheIndex) {
