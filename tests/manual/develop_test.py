@@ -42,6 +42,15 @@ class Develop(ManualTest):
         self.assertEqual(self.node.send("JSON.GET cart:7 $.tags"), '"[]"')
         self.play(self.node, page["BF.RESERVE"])
 
+    @of_page("develop/search.md")
+    def test_search(self, page):
+        self.play(self.node, page["ON HASH"])
+        self.play(self.node, page["ON JSON"])
+        self.assertIn("order:1", self.leader.send("FT.SEARCH orders @sku:{tea} NOCONTENT"))
+        self.play(self.node, page["ACL SETUSER"])
+        self.node.restart()
+        self.assertIn("product:3", self.node.send("FT.SEARCH products coffee NOCONTENT"))
+
     @of_page("develop/pubsub-caching.md")
     def test_messages(self, page):
         subscriber = self.leader.start("kvorum-cli subscribe news")
