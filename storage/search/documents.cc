@@ -35,32 +35,32 @@ DocumentNumber Documents::add(std::string_view key) {
   std::string row;
   append_row({.name = key, .score = static_cast<double>(number)}, RowTail::kScore, row);
   numbers_.insert(row);
-  set_record(number, std::string_view(row).substr(0, row.size() - sizeof(double)));
+  set_extract(number, std::string_view(row).substr(0, row.size() - sizeof(double)));
   return number;
 }
 
 void Documents::remove(DocumentNumber number) {
   numbers_.erase(numbers_.find(all_[number].key()));
-  set_record(number, {});
+  set_extract(number, {});
   all_[number] = {.length = std::exchange(first_free_, number)};
 }
 
-void Documents::set_record(DocumentNumber number, std::string_view record) {
-  CHECK(record.size() <= UINT32_MAX);
+void Documents::set_extract(DocumentNumber number, std::string_view extract) {
+  CHECK(extract.size() <= UINT32_MAX);
   Document& document = all_[number];
-  if (record.size() != document.size) {
-    if (document.size != 0) record_bytes_ -= storage::allocation_bytes(document.size);
+  if (extract.size() != document.size) {
+    if (document.size != 0) extract_bytes_ -= storage::allocation_bytes(document.size);
     ::operator delete(std::exchange(document.bytes, nullptr));
-    document.size = static_cast<uint32_t>(record.size());
-    if (record.empty()) return;
-    document.bytes = static_cast<char*>(::operator new(record.size()));
-    record_bytes_ += storage::allocation_bytes(record.size());
+    document.size = static_cast<uint32_t>(extract.size());
+    if (extract.empty()) return;
+    document.bytes = static_cast<char*>(::operator new(extract.size()));
+    extract_bytes_ += storage::allocation_bytes(extract.size());
   }
-  base::copy_long(document.bytes, record);
+  base::copy_long(document.bytes, extract);
 }
 
 bool Documents::release(size_t max) {
-  for (; max > 0 && !all_.empty(); --max, all_.pop_back()) set_record(end() - 1, {});
+  for (; max > 0 && !all_.empty(); --max, all_.pop_back()) set_extract(end() - 1, {});
   return !all_.empty();
 }
 

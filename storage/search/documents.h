@@ -1,4 +1,4 @@
-// The keys of one index: their numbers and their records. It holds no pointer into the keyspace,
+// The keys of one index: their numbers and their extracts. It holds no pointer into the keyspace,
 // as entries move. Belongs to the node's loop.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "storage/disk/types.h"
-#include "storage/search/record.h"
+#include "storage/search/extract.h"
 #include "storage/values/tree.h"
 
 namespace kvorum::search {
@@ -22,13 +22,13 @@ struct Document {
     kIndexed,
   };
 
-  [[nodiscard]] std::string_view record() const { return {bytes, size}; }
-  [[nodiscard]] std::string_view key() const { return key_in(record()); }
+  [[nodiscard]] std::string_view extract() const { return {bytes, size}; }
+  [[nodiscard]] std::string_view key() const { return key_in(extract()); }
 
   char* bytes = nullptr;  // owned by Documents
   storage::Hlc stamp{0};  // of the key's last change
   uint32_t size = 0;
-  uint32_t length = 0;  // see RecordMaker::Result; if kFree, the next free number
+  uint32_t length = 0;  // see ExtractMaker::Result; if kFree, the next free number
   float score = 1;
   uint16_t failed_field = 0;
   State state = State::kFree;
@@ -46,7 +46,7 @@ class Documents {
   DocumentNumber add(std::string_view key);
   void remove(DocumentNumber number);
   // REQUIRES: the key stays.
-  void set_record(DocumentNumber number, std::string_view record);
+  void set_extract(DocumentNumber number, std::string_view extract);
 
   // All numbers are below this.
   [[nodiscard]] DocumentNumber end() const { return static_cast<DocumentNumber>(all_.size()); }
@@ -54,12 +54,12 @@ class Documents {
   [[nodiscard]] const Document& operator[](DocumentNumber number) const { return all_[number]; }
   [[nodiscard]] size_t size() const { return numbers_.size(); }
   [[nodiscard]] size_t memory_bytes() const {
-    return all_.size() * sizeof(Document) + record_bytes_;  // without tree()
+    return all_.size() * sizeof(Document) + extract_bytes_;  // without tree()
   }
 
   // For the owner, who frees and defragments all its trees alike.
   [[nodiscard]] storage::Tree& tree() { return numbers_; }
-  // Frees up to `max` records. True: there are more. Nothing else may be done afterwards.
+  // Frees up to `max` extracts. True: there are more. Nothing else may be done afterwards.
   bool release(size_t max);
 
  private:
@@ -68,7 +68,7 @@ class Documents {
   storage::Tree numbers_;  // a key's number is its score
   std::deque<Document> all_;
   DocumentNumber first_free_ = kNone;
-  size_t record_bytes_ = 0;
+  size_t extract_bytes_ = 0;
 };
 
 }  // namespace kvorum::search

@@ -31,7 +31,7 @@ Index::Index(const Definition& definition, uint64_t hash_seed)
   }
 }
 
-void Index::update(std::string_view key, const storage::Entry* entry, RecordMaker& maker) {
+void Index::update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker) {
   const std::optional<DocumentNumber> known = documents_.find(key);
   if (known.has_value()) uncount(documents_[*known]);
   if (entry == nullptr || entry->type() != definition_.type) {
@@ -41,10 +41,10 @@ void Index::update(std::string_view key, const storage::Entry* entry, RecordMake
   }
   const DocumentNumber number = known.has_value() ? *known : documents_.add(key);
   Document& document = documents_[number];
-  const RecordMaker::Result made =
-      maker.make(definition_, {*entry, hash_seed_}, document.record(), document.length);
-  replace_rows(number, made.record);
-  documents_.set_record(number, made.record);
+  const ExtractMaker::Result made =
+      maker.make(definition_, {*entry, hash_seed_}, document.extract(), document.length);
+  replace_rows(number, made.extract);
+  documents_.set_extract(number, made.extract);
   document.stamp = entry->stamp().hlc;
   document.length = made.length;
   document.score = made.score;
@@ -67,8 +67,8 @@ void Index::uncount(const Document& document) {
   --columns_[document.failed_field].failures.count;
 }
 
-void Index::replace_rows(DocumentNumber number, std::string_view record) {
-  Cells before(documents_[number].record()), after(record);
+void Index::replace_rows(DocumentNumber number, std::string_view extract) {
+  Cells before(documents_[number].extract()), after(extract);
   const auto replace_in = [&](auto& column) {
     column.replace(number, before.next(), after.next());
   };
@@ -97,7 +97,7 @@ void Index::list(const storage::Entry& entry) {
   ++listed_;
 }
 
-bool Index::read_listed(const storage::Keyspace& keyspace, RecordMaker& maker) {
+bool Index::read_listed(const storage::Keyspace& keyspace, ExtractMaker& maker) {
   if (listed_ == 0) return false;
   for (; documents_[next_listed_].state != State::kListed; ++next_listed_)
     CHECK(next_listed_ + 1 < documents_.end());

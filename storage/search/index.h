@@ -12,8 +12,8 @@
 #include "storage/keyspace/keyspace.h"
 #include "storage/search/definition.h"
 #include "storage/search/documents.h"
+#include "storage/search/extract_maker.h"
 #include "storage/search/number_column.h"
-#include "storage/search/record_maker.h"
 #include "storage/search/stemmer.h"
 #include "storage/search/term_column.h"
 #include "storage/values/relocation.h"
@@ -33,11 +33,11 @@ class Index {
 
   // Makes the index show `entry` for the key. Null, or another type: nothing.
   // REQUIRES: the key has one of the prefixes.
-  void update(std::string_view key, const storage::Entry* entry, RecordMaker& maker);
+  void update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker);
   // Counts the key at once, and leaves its value to read_listed().
   void list(const storage::Entry& entry);
   // Reads the next listed key. False: there is none.
-  bool read_listed(const storage::Keyspace& keyspace, RecordMaker& maker);
+  bool read_listed(const storage::Keyspace& keyspace, ExtractMaker& maker);
 
   [[nodiscard]] const Definition& definition() const { return definition_; }
   [[nodiscard]] const Documents& documents() const { return documents_; }
@@ -74,7 +74,7 @@ class Index {
   };
 
   const Column& column(const Field& field) const { return columns_[definition_.number_of(field)]; }
-  void replace_rows(DocumentNumber number, std::string_view record);
+  void replace_rows(DocumentNumber number, std::string_view extract);
   // Takes the document out of the sums.
   void uncount(const Document& document);
 

@@ -94,7 +94,7 @@ class Indexes {
   std::vector<size_t> prefix_sizes_;  // rising
   std::vector<NamedIndex*> building_;
   uint64_t cursor_ = 0;  // of the walk, while an index is kListing
-  RecordMaker maker_;
+  ExtractMaker maker_;
   size_t memory_bytes_ = 0;
   std::vector<std::unique_ptr<Index>> dropped_;
   std::string relocated_name_;

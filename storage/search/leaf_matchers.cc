@@ -229,7 +229,7 @@ class NumberMatcher final : public Matcher {
     if (!context_.reserve(hits, candidates.size())) return {};
     for (const Hit& candidate : candidates) {
       const std::string_view cell =
-          values_in(context_.index.documents()[candidate.document].record(), field);
+          values_in(context_.index.documents()[candidate.document].extract(), field);
       if (!context_.effort.spend(kRowsPerLookup * (1 + count_numbers(cell)))) break;
       size_t i = 0;
       while (i < count_numbers(cell) && !fits(number_at(cell, i))) ++i;

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "storage/disk/byte_order.h"
-#include "storage/search/record.h"
+#include "storage/search/extract.h"
 #include "storage/values/tree.h"
 
 namespace kvorum::search {

@@ -11,14 +11,14 @@ namespace {
 
 void find_sort_key(const Field& field, DocumentNumber number, const QueryContext& context,
                    Result& result) {
-  const std::string_view record = result.document->record();
+  const std::string_view extract = result.document->extract();
   const size_t at = context.index.definition().number_of(field);
   result.sort_key = {};
   if (field.type == FieldType::kNumeric) {
-    const std::string_view cell = values_in(record, at);
+    const std::string_view cell = values_in(extract, at);
     if (!cell.empty()) result.sort_key = number_at(cell, 0);
   } else if (field.sortable) {
-    if (const auto text = sort_text_in(record, at)) result.sort_key = std::string(*text);
+    if (const auto text = sort_text_in(extract, at)) result.sort_key = std::string(*text);
   } else {
     const Source source = context.source_of(number);
     context.effort.spend(32);

@@ -59,7 +59,7 @@ void insert_numbered(Tree& tree, std::string_view name, TermNumber number) {
 
 storage::Elements::Place place_of_name(const Tree& tree, std::string_view name) {
   const auto place = tree.lower_bound(name);
-  CHECK(!place.at_end() && place.row().name == name) << "a record and its index differ";
+  CHECK(!place.at_end() && place.row().name == name) << "an extract and its index differ";
   return place;
 }
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "storage/search/record.h"
+#include "storage/search/extract.h"
 #include "storage/search/stemmer.h"
 #include "storage/values/tree.h"
 

@@ -63,7 +63,7 @@ void fuzz_search(std::string_view input) {
   if (!definition.ok()) return;
   storage::Keyspace keyspace(1);
   Index index(*definition, keyspace.hash_seed());
-  RecordMaker maker;
+  ExtractMaker maker;
   const std::string_view keys[] = {"a", "b", "c", "d"};
   for (size_t i = 3; i < lines.size(); ++i) {
     const std::string_view key = keys[i % std::size(keys)];

@@ -7,6 +7,7 @@
 #include "base/long_work.h"
 #include "server/engine/access/account.h"
 #include "server/engine/arguments.h"
+#include "server/engine/dispatch/rights.h"
 #include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
 #include "storage/keyspace/indexes_key.h"
@@ -42,21 +43,24 @@ NamedIndex* find_index(CommandContext& context) {
   return context.node.indexes().open(context.arguments[1]);
 }
 
-bool check_index_rights(CommandContext& context, const NamedIndex& named, KeyUse use) {
+bool check_index_rights(CommandContext& context,
+                        const absl::StatusOr<search::Definition>& definition, KeyUse use) {
   if (!context.session.login.restricted) return true;
-  const auto allows = [&](const Selector& selector) {
+  const std::vector<std::string> prefixes =
+      definition.ok() ? definition->prefixes : std::vector<std::string>(1);
+  const auto is_index = [&](std::string_view name) { return is_word(context.arguments[1], name); };
+  std::string_view denied;
+  for (const Selector& selector : context.session.login.account->user().selectors()) {
     const Selector::Verdict verdict = selector.verdict_on(context.command);
-    const auto is_index = [&](std::string_view name) {
-      return is_word(context.arguments[1], name);
-    };
-    if (!verdict.allowed && std::ranges::none_of(verdict.first_arguments, is_index)) return false;
-    if (!named.definition.ok()) return selector.allows_all_keys(use);
-    return std::ranges::all_of(named.definition->prefixes, [&](const std::string& prefix) {
-      return selector.allows_prefix(prefix, use);
-    });
-  };
-  if (std::ranges::any_of(context.session.login.account->user().selectors(), allows)) return true;
-  ++context.node.statistics().denied_keys;
+    if (!verdict.allowed && std::ranges::none_of(verdict.first_arguments, is_index)) continue;
+    const auto first_denied = std::ranges::find_if_not(
+        prefixes, [&](const std::string& prefix) { return selector.allows_prefix(prefix, use); });
+    if (first_denied == prefixes.end()) return true;
+    denied = *first_denied;
+  }
+  // For ACL LOG. The error is Redis's for indexes.
+  std::ignore = deny(context.node, context.session, context.command,
+                     {Denial::Reason::kKey, base::concat(denied, "*")});
   return fail_with(context,
                    "NOPERM User does not have the required permissions to query the index");
 }

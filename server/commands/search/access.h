@@ -14,8 +14,9 @@ inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no searc
 // The index that argument 1 names; null if there is none.
 [[nodiscard]] search::NamedIndex* find_index(CommandContext& context);
 
-// The user needs these rights for all of the index's prefixes.
-[[nodiscard]] bool check_index_rights(CommandContext& context, const search::NamedIndex& named,
+// The user needs these rights for all of the index's prefixes. If those are unknown, for all keys.
+[[nodiscard]] bool check_index_rights(CommandContext& context,
+                                      const absl::StatusOr<search::Definition>& definition,
                                       KeyUse use);
 // Fails if this node has not built the index as far as that.
 [[nodiscard]] bool check_index_stage(CommandContext& context, const search::NamedIndex& named,

@@ -57,8 +57,9 @@ void ft_create_command(CommandContext& context) {
     }
   }
   const resp::Arguments arguments = context.arguments.subspan(2);
-  if (const absl::Status status = search::parse_definition(name, arguments).status(); !status.ok())
-    return context.reply.error(base::view(status.message()));
+  const absl::StatusOr<search::Definition> definition = search::parse_definition(name, arguments);
+  if (!definition.ok()) return context.reply.error(base::view(definition.status().message()));
+  if (!check_index_rights(context, definition, kReadsKey)) return;
   if (indexes >= search::kMaxIndexes)
     return context.reply.error(
         base::concat("ERR there can be at most ", search::kMaxIndexes, " indexes"));
@@ -79,7 +80,8 @@ void ft_dropindex_command(CommandContext& context) {
       context.arguments.size() == 3 && !is_word(context.arguments[2], "_FORCEKEEPDOCS");
   if (with_keys && !is_word(context.arguments[2], "DD"))
     return context.reply.error("Unknown argument");
-  if (!check_index_rights(context, *named, with_keys ? kReadsAndWritesKey : kReadsKey)) return;
+  if (!check_index_rights(context, named->definition, with_keys ? kReadsAndWritesKey : kReadsKey))
+    return;
   if (with_keys) {
     // A source or a file has run it already, and cannot be told to wait.
     while (context.node.clock().replays() && named->is_building()) {

@@ -96,22 +96,22 @@ void reply_attribute(resp::ReplyWriter& reply, const Field& field) {
 void add_sizes(InfoMap& map, const search::Index& index) {
   constexpr double kMegabyte = 1 << 20;
   const auto all_bytes = static_cast<double>(index.memory_bytes());
-  const auto record_bytes = static_cast<double>(index.documents().memory_bytes());
+  const auto extract_bytes = static_cast<double>(index.documents().memory_bytes());
   const auto rows = static_cast<double>(index.row_count());
   map.count("num_docs", index.size());
   map.count("max_doc_id", index.documents().end());
   map.count("num_terms", index.words().term_count());
   map.count("num_records", index.row_count());
-  map.real("inverted_sz_mb", (all_bytes - record_bytes) / kMegabyte);
+  map.real("inverted_sz_mb", (all_bytes - extract_bytes) / kMegabyte);
   map.zeros("vector_index_sz_mb");
   map.count("total_inverted_index_blocks", 0);
   map.zeros("offset_vectors_sz_mb");
-  map.real("doc_table_size_mb", record_bytes / kMegabyte);
+  map.real("doc_table_size_mb", extract_bytes / kMegabyte);
   map.zeros("sortable_values_size_mb key_table_size_mb tag_overhead_sz_mb text_overhead_sz_mb");
   map.real("total_index_memory_sz_mb", all_bytes / kMegabyte);
   map.zeros("geoshapes_sz_mb");
   map.real("records_per_doc_avg", rows / std::max(static_cast<double>(index.size()), 1.0));
-  map.real("bytes_per_record_avg", rows == 0 ? 0 : (all_bytes - record_bytes) / rows);
+  map.real("bytes_per_record_avg", rows == 0 ? 0 : (all_bytes - extract_bytes) / rows);
   map.zeros("offsets_per_term_avg offset_bits_per_record_avg");
 }
 
@@ -168,7 +168,7 @@ void ft_info_command(CommandContext& context) {
   NamedIndex* const named = find_index(context);
   if (named == nullptr) return context.reply.error("Unknown index name");
   // Programs name new keys by num_docs, so it is never too low.
-  if (!check_index_rights(context, *named, kReadsKey) ||
+  if (!check_index_rights(context, named->definition, kReadsKey) ||
       !check_index_stage(context, *named, NamedIndex::Stage::kReading)) {
     return;
   }

@@ -76,7 +76,7 @@ void ft_search_command(CommandContext& context) {
   search::NamedIndex* const named = find_index(context);
   if (named == nullptr)  // LangGraph looks for these words in lower case
     return reply.error(base::concat(search::excerpt(context.arguments[1]), ": no such index"));
-  if (!check_index_rights(context, *named, kReadsKey) ||
+  if (!check_index_rights(context, named->definition, kReadsKey) ||
       !check_index_stage(context, *named, search::NamedIndex::Stage::kReady)) {
     return;
   }

@@ -75,8 +75,7 @@ void IndexUpkeep::look_at_memory() {
   const Options& options = task_.options;
   const uint64_t data = task_.keyspace().kept_bytes();
   if (lacks_memory() &&
-      (options.memory_limit != limit_when_given_up_ ||
-       data < *data_when_given_up_ - *data_when_given_up_ / 8 || !indexes_.has_given_up())) {
+      (data < *data_when_given_up_ - *data_when_given_up_ / 8 || !indexes_.has_given_up())) {
     data_when_given_up_.reset();
     indexes_.build_given_up(task_.keyspace(), task_.clock.monotonic_us());
   }
@@ -86,7 +85,6 @@ void IndexUpkeep::look_at_memory() {
   if (data <= std::max((marks.tight_bytes + marks.full_bytes) / 2, options.maxmemory)) return;
   indexes_.give_up_building(task_.keyspace());
   data_when_given_up_ = task_.keyspace().kept_bytes();
-  limit_when_given_up_ = options.memory_limit;
   task_.host.log(LogLevel::kError,
                  "a search index does not fit into memory-limit, and this node has given it up: "
                  "raise the limit, delete keys, or drop the index");

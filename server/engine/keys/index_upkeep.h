@@ -68,9 +68,8 @@ class IndexUpkeep {
   search::Indexes indexes_;
   const storage::Keyspace* keyspace_ = nullptr;  // only compared
   bool was_ready_ = false;                       // with this keyspace
-  // While indexes are given up: the memory of the data then, and the limit.
+  // While indexes are given up: the memory of the data then.
   std::optional<uint64_t> data_when_given_up_;
-  uint64_t limit_when_given_up_ = 0;
 };
 
 }  // namespace kvorum::server

@@ -42,9 +42,11 @@ class SearchIndexes(MigrationTest):
             with contextlib.suppress(OSError), listener.accept()[0] as link:
                 while b"PSYNC" not in (said := link.recv(1000)) and said:
                     link.sendall(b"+OK\r\n" * said.count(b"*"))
-                link.sendall(b"+FULLRESYNC %s 0\r\n$%d\r\n%s" % (b"a" * 40, len(COPY), COPY + stream))
+                link.sendall(b"+FULLRESYNC %s 0\r\n$%d\r\n" % (b"a" * 40, len(COPY)))
+                link.sendall(COPY + stream)
                 while True:
-                    pair = listener.accept()[0], socket.create_connection(("127.0.0.1", behind.port))
+                    pair = (listener.accept()[0],
+                            socket.create_connection(("127.0.0.1", behind.port)))
                     for ends in pair, pair[::-1]:
                         self.addCleanup(ends[0].close)
                         threading.Thread(target=copy_between, args=ends, daemon=True).start()

@@ -83,7 +83,6 @@ TEST_F(SearchCommands, BadDefinitionsAreRefusedWithTheirCause) {
   check(R"(
     FT.CREATE i ON SET SCHEMA t TAG -> -Invalid rule type: SET
     FT.CREATE i PREFIX 1 a SHEMA t TAG -> -Unknown argument `SHEMA`
-    FT.CREATE i PREFIX 9 a SCHEMA t TAG -> -Bad arguments for PREFIX: Expected an argument, but none provided
     FT.CREATE i ON HASH NOHL -> -No schema found
     FT.CREATE i SCHEMA t TAG u -> -Field `u` does not have a type
     FT.CREATE i SCHEMA t TAGS -> -Invalid field type for field `t`
@@ -92,6 +91,7 @@ TEST_F(SearchCommands, BadDefinitionsAreRefusedWithTheirCause) {
     FT.CREATE i ON JSON SCHEMA $[ AS t TAG -> -Invalid JSONPath '$[' in attribute 't' in index 'i'
     FT.CREATE i TEMPORARY 5 SCHEMA t TAG -> -ERR TEMPORARY is not supported by kvorum's search
     FT._LIST -> *0)");
+  EXPECT_THAT(ask("FT.CREATE i PREFIX 9 a SCHEMA t TAG"), StartsWith("-Bad arguments for PREFIX"));
   EXPECT_THAT(ask("FT.SUGADD a b 1"), testing::EndsWith("(not supported by kvorum's search)"));
 }
 
@@ -277,9 +277,12 @@ TEST_F(SearchCommands, AUserNeedsTheRightsForAllPrefixes) {
     ACL SETUSER reader on nopass +@search -ft.sugadd %R~app:* -> +OK)");
   for (const char* user : {"one", "other"}) {
     run({"AUTH", user, "x"});
-    for (const char* command : {"FT.SEARCH i *", "FT.INFO i", "FT.DROPINDEX i"})
+    for (const char* command :
+         {"FT.SEARCH i *", "FT.INFO i", "FT.DROPINDEX i", "FT.CREATE j PREFIX 1 app: SCHEMA t TAG"})
       EXPECT_THAT(ask(command), StartsWith("-NOPERM ")) << user << " " << command;
   }
+  run({"AUTH", "one", "x"});
+  EXPECT_THAT(ask("ACL LOG"), HasSubstr(" object app:b* username one "));
   check(R"(
     AUTH reader x -> +OK
     FT.SEARCH i * -> *1 :0

@@ -1,5 +1,5 @@
-// What an index has taken from one key: its *record*. A record tells which rows to remove when the
-// key changes, and has the values to sort by. It is a run of *cells*, each a row without a tail
+// What an index has taken from one key: its *extract*. An extract tells which rows to remove when
+// the key changes, and has the values to sort by. It is a run of *cells*, each a row without a tail
 // (storage/values/row.h):
 //
 // | cell | holds |
@@ -10,7 +10,7 @@
 // | next | a hash of its text |
 // | last | the words of all text fields, as terms |
 //
-// Terms are rows with a value, sorted and without repeats. Records are only in memory. Pure.
+// Terms are rows with a value, sorted and without repeats. Extracts are only in memory. Pure.
 #pragma once
 
 #include <cstddef>
@@ -31,7 +31,7 @@ using DocumentNumber = uint32_t;
 // Reads cells in their order. Those past the end are empty.
 class Cells {
  public:
-  explicit Cells(std::string_view record) : rest_(record) {}
+  explicit Cells(std::string_view extract) : rest_(extract) {}
 
   std::string_view next() {
     if (rest_.empty()) return {};
@@ -49,16 +49,16 @@ class Cells {
   std::string_view rest_;
 };
 
-[[nodiscard]] inline std::string_view key_in(std::string_view record) {
-  return Cells(record).next();
+[[nodiscard]] inline std::string_view key_in(std::string_view extract) {
+  return Cells(extract).next();
 }
-[[nodiscard]] inline std::string_view values_in(std::string_view record, size_t field) {
-  return Cells(record).skip(1 + 2 * field).next();
+[[nodiscard]] inline std::string_view values_in(std::string_view extract, size_t field) {
+  return Cells(extract).skip(1 + 2 * field).next();
 }
 // A first byte tells an empty text from none.
-[[nodiscard]] inline std::optional<std::string_view> sort_text_in(std::string_view record,
+[[nodiscard]] inline std::optional<std::string_view> sort_text_in(std::string_view extract,
                                                                   size_t field) {
-  const std::string_view cell = Cells(record).skip(2 + 2 * field).next();
+  const std::string_view cell = Cells(extract).skip(2 + 2 * field).next();
   return cell.empty() ? std::nullopt : std::optional(cell.substr(1));
 }
 

@@ -1,4 +1,5 @@
-// Makes the record (record.h) of a key. It keeps its buffers from one key to the next. One thread.
+// Makes the extract (extract.h) of a key. It keeps its buffers from one key to the next. One
+// thread.
 #pragma once
 
 #include <cstddef>
@@ -9,8 +10,8 @@
 
 #include "absl/status/status.h"
 #include "storage/search/definition.h"
+#include "storage/search/extract.h"
 #include "storage/search/field_values.h"
-#include "storage/search/record.h"
 
 namespace kvorum::search {
 
@@ -36,17 +37,17 @@ class TermList {
   size_t joined_ = 0;  // terms after the last sort_and_join()
 };
 
-class RecordMaker {
+class ExtractMaker {
  public:
   struct Result {
-    std::string_view record;  // valid until the next call; only the key after an error
+    std::string_view extract;  // valid until the next call; only the key after an error
     absl::Status error;
     size_t failed_field = 0;
     uint32_t length = 0;  // the frequencies of its words together
     float score = 1;
   };
 
-  // `old`: the key's record so far, and its length. Text that is the same is not read again.
+  // `old`: the key's extract so far, and its length. Text that is the same is not read again.
   Result make(const Definition& definition, const Source& source, std::string_view old,
               uint32_t old_length);
 
@@ -56,7 +57,7 @@ class RecordMaker {
   uint32_t add_words(const Definition& definition, const Source& source);
   void add_cell(std::string_view cell);
 
-  std::string record_, numbers_, sort_cell_, tag_;
+  std::string extract_, numbers_, sort_cell_, tag_;
   TermList terms_, missing_;
   uint64_t text_hash_ = 0;
   size_t value_bytes_ = 0;

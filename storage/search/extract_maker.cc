@@ -1,4 +1,4 @@
-#include "storage/search/record_maker.h"
+#include "storage/search/extract_maker.h"
 
 #include <algorithm>
 #include <cstring>
@@ -74,24 +74,24 @@ std::string sort_text_of(const Field& field, std::string_view value) {
   return field.sortable && !field.sorts_as_written ? to_lower(value) : std::string(value);
 }
 
-RecordMaker::Result RecordMaker::make(const Definition& definition, const Source& source,
-                                      std::string_view old, uint32_t old_length) {
+ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Source& source,
+                                        std::string_view old, uint32_t old_length) {
   constexpr size_t kKeptBytes = 64 << 10;
   if (value_bytes_ > kKeptBytes) {
-    const RecordMaker large = std::exchange(*this, {});  // frees the buffers
+    const ExtractMaker large = std::exchange(*this, {});  // frees the buffers
   }
-  record_.clear();
+  extract_.clear();
   value_bytes_ = 0;
   text_hash_ = source.hash_seed;
   add_cell(source.entry.key());
-  const size_t key_bytes = record_.size();
+  const size_t key_bytes = extract_.size();
   Result result;
   for (const Field& field : definition.fields) {
     result.error = add_field(field, source);
     if (result.error.ok()) continue;
     std::ignore = missing_.take_cell();
     result.failed_field = definition.number_of(field);
-    result.record = std::string_view(record_).substr(0, key_bytes);
+    result.extract = std::string_view(extract_).substr(0, key_bytes);
     return result;
   }
   add_cell(missing_.take_cell());
@@ -104,11 +104,11 @@ RecordMaker::Result RecordMaker::make(const Definition& definition, const Source
     add_cell(same_text ? old_cells.next() : terms_.take_cell());
   }
   result.score = score_of_key(definition, source);
-  result.record = record_;
+  result.extract = extract_;
   return result;
 }
 
-absl::Status RecordMaker::add_field(const Field& field, const Source& source) {
+absl::Status ExtractMaker::add_field(const Field& field, const Source& source) {
   numbers_.clear();
   sort_cell_.clear();
   absl::Status status;
@@ -122,7 +122,7 @@ absl::Status RecordMaker::add_field(const Field& field, const Source& source) {
   return status;
 }
 
-absl::Status RecordMaker::add_value(const Field& field, std::string_view value) {
+absl::Status ExtractMaker::add_value(const Field& field, std::string_view value) {
   value_bytes_ += value.size() + 1;
   if (value_bytes_ > kMaxIndexedBytes)
     return absl::OutOfRangeError("The indexed fields of a key are limited to 64 MiB");
@@ -155,7 +155,7 @@ absl::Status RecordMaker::add_value(const Field& field, std::string_view value) 
 }
 
 // Returns the length.
-uint32_t RecordMaker::add_words(const Definition& definition, const Source& source) {
+uint32_t ExtractMaker::add_words(const Definition& definition, const Source& source) {
   uint64_t length = 0;
   for (const Field& field : definition.fields) {
     if (field.bit == 0) continue;
@@ -172,8 +172,8 @@ uint32_t RecordMaker::add_words(const Definition& definition, const Source& sour
   return static_cast<uint32_t>(std::min<uint64_t>(length, UINT32_MAX));
 }
 
-void RecordMaker::add_cell(std::string_view cell) {
-  storage::append_row({.name = cell}, storage::RowTail::kNothing, record_);
+void ExtractMaker::add_cell(std::string_view cell) {
+  storage::append_row({.name = cell}, storage::RowTail::kNothing, extract_);
 }
 
 }  // namespace kvorum::search

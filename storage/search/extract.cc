@@ -1,4 +1,4 @@
-#include "storage/search/record.h"
+#include "storage/search/extract.h"
 
 #include <array>
 
