@@ -116,7 +116,9 @@ uint64_t Index::row_count() const {
 }
 
 size_t Index::memory_bytes() const {
-  size_t bytes = sizeof(Index) + trees_.size() * sizeof(storage::Tree) + documents_.memory_bytes();
+  constexpr size_t kEmptyBytes = 8 << 10;  // with its stemmer and the usual stop words
+  size_t bytes = kEmptyBytes + columns_.size() * (sizeof(Field) + sizeof(Column)) +
+                 trees_.size() * sizeof(storage::Tree) + documents_.memory_bytes();
   for (const storage::Tree* tree : trees_) bytes += tree->memory_bytes();
   return bytes;
 }

@@ -6,7 +6,7 @@
 
 namespace kvorum::search {
 
-inline constexpr size_t kMaxIndexes = 10'000;
+inline constexpr size_t kMaxIndexes = 1000;  // each change of a definition looks at all
 inline constexpr size_t kMaxFields = 1024;
 inline constexpr size_t kMaxTextFields = 128;
 inline constexpr size_t kMaxDefinitionBytes = size_t{1} << 20;

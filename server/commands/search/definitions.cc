@@ -1,6 +1,7 @@
 // Commands that create, drop and list indexes. They change only storage::kIndexesKey, which each
 // node's indexes then follow.
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "base/long_work.h"
@@ -64,6 +65,7 @@ void ft_create_command(CommandContext& context) {
     return context.reply.error(
         base::concat("ERR there can be at most ", search::kMaxIndexes, " indexes"));
   put_system_field(context, storage::kIndexesKey, name, search::encode_definition(arguments));
+  std::ignore = find_index(context);  // an index of few keys is ready with the reply
   context.reply.ok();
 }
 

@@ -390,7 +390,7 @@ void Dispatch::call(CommandContext& context) {
     context.keys.depend_on(node_.log().last().lsn);
   }
   basis.reads |= (command.flags & (command_flag::kReadOnly | command_flag::kWrite)) != 0;
-  if (command.flags & command_flag::kWrite) indexes_.keep_up();
+  if (command.flags & command_flag::kWrite) indexes_.keep_up(context.keys);
   node_.clock().command_ended(node_.host().rough_monotonic_us());
   if (monitors_.anyone() || session.proxy.call_report != nullptr) show_to_monitors(context);
   if (tracking_.anyone()) tracking_.command_ran(context);

@@ -11,6 +11,7 @@
 #include "server/engine/command/command.h"
 #include "server/engine/keys/task_context.h"
 #include "storage/search/indexes.h"
+#include "server/engine/keys/key_access.h"
 
 namespace kvorum::server {
 
@@ -26,8 +27,9 @@ class IndexUpkeep {
   void end_turn();
   // Call it after each write command. Writers pay for their keys, so they cannot outrun the
   // indexes.
-  void keep_up() {
-    if (indexes_.backlog() > kBacklogOfWriters) [[unlikely]]
+  // A command that is refused is about to be undone: following it might drop an index.
+  void keep_up(const KeyAccess& keys) {
+    if (indexes_.backlog() > kBacklogOfWriters && !keys.refused()) [[unlikely]]
       refresh_down_to(kBacklogOfWriters / 2);
   }
   // Afterwards the indexes show every change so far.

@@ -76,7 +76,7 @@ TEST_F(ConnectionCommands, HelloAuthenticatesNamesAndSwitches) {
       run(session, {"HELLO", "3", "AUTH", "default", "secret", "SETNAME", "bob"});
   EXPECT_THAT(reply, StartsWith("%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n"));
   EXPECT_THAT(reply, HasSubstr("$5\r\nproto\r\n:3\r\n"));
-  EXPECT_THAT(reply, HasSubstr("$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*2\r\n"));
+  EXPECT_THAT(reply, HasSubstr("$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*3\r\n"));
   EXPECT_EQ(run(session, {"CLIENT", "GETNAME"}), "$3\r\nbob\r\n");
 }
 

@@ -60,7 +60,7 @@ TEST_F(SearchCommands, InfoHasRedissFieldsInTheirPlaces) {
   check("FT.CREATE i PREFIX 2 a b STOPWORDS 0 SCHEMA x AS y TEXT NOSTEM t TAG SORTABLE -> +OK");
   EXPECT_THAT(
       ask("FT.INFO i"),
-      StartsWith("*68 +index_name +i +index_options *0 +index_definition *8 +key_type +HASH "
+      StartsWith("*70 +index_name +i +index_options *0 +index_definition *8 +key_type +HASH "
                  "+prefixes *2 +a +b +default_score 1 +indexes_all +false +attributes *2 *9 "
                  "+identifier +x +attribute +y +type +TEXT +WEIGHT 1 +NOSTEM *9 +identifier +t "
                  "+attribute +t +type +TAG +SEPARATOR +, +SORTABLE +num_docs :0 "));

@@ -145,7 +145,12 @@ TEST_F(SearchUpkeep, AQueryIsRefusedOnceTheBuildHasTakenTheWriteTimeout) {
 TEST_F(SearchUpkeep, AStartServesKeysAtOnceAndIsReadyWithItsIndexes) {
   create();
   fill(3000);
-  check("SAVE -> +OK");
+  std::string saved = run({"SAVE"});
+  for (; saved.empty(); saved = take(*client)) {
+    tick();
+    settle();
+  }
+  ASSERT_EQ(saved, kOk);
   fill(10, 3000);
   const std::string before = find("@t:{all}");
   restart();
@@ -196,8 +201,8 @@ TEST_F(SearchUpkeep, KeysThatComeAndGoLeaveNoMemoryBehind) {
 TEST_F(SearchUpkeep, EvictionTakesNoMoreKeysThanNeeded) {
   create();
   fill(4000);
-  const size_t limit = node->used_bytes() - index_bytes() / 10;
   set_option("maxmemory-policy", "allkeys-random");
+  const size_t limit = node->used_bytes() - index_bytes() / 10;
   set_option("maxmemory", std::to_string(limit));
   for (int i = 0; i < 100; ++i, settle()) tick();
   EXPECT_LE(node->used_bytes(), limit);
