@@ -105,7 +105,7 @@ def hello(reference: Reply, subject: Reply, _argument: str = "") -> bool:
 
 
 def built_in_modules(reference: Reply, subject: Reply, _argument: str = "") -> bool:
-    """The reference lists no module, and the subject exactly the two that kvorum has built in."""
+    """The reference lists no module, and the subject exactly the three that kvorum has built in."""
     def fields(name: bytes) -> Sequence[Reply]:
         text = partial(Reply, b"$")
         return (text(b"name"), text(name), text(b"ver"), Reply(b":", b"80800"),
@@ -113,7 +113,7 @@ def built_in_modules(reference: Reply, subject: Reply, _argument: str = "") -> b
 
     listed = [module.children() for module in subject.children()]
     return (reference == Reply(b"*", ()) and subject.kind == b"*"
-            and listed == [fields(b"ReJSON"), fields(b"bf")])
+            and listed == [fields(b"ReJSON"), fields(b"bf"), fields(b"search")])
 
 
 def hello_with_modules(reference: Reply, subject: Reply, _argument: str = "") -> bool:

@@ -302,6 +302,38 @@ each(function(v) redis.call('HSETEX', 'k', 'EX', 999999, 'FIELDS', 1, v, 1) end)
     removal("HEXPIRE k 0 FIELDS", COUNTED_PRESENT),
 ])
 
+# Search indexes. Each hash has a tag, a word and a number of its own, and a word that all share.
+
+SCHEMA = "SCHEMA t TAG SORTABLE w TEXT n NUMERIC"
+ALL_RESULTS = "LIMIT 0 1000000"
+WIDE_SCHEMA = Many("f{n}" + "v" * 900 + " TAG", most=1000)  # a definition has at most 1 MiB
+
+INDEXED = tiny_and_long("indexed", """
+each(function(v, number)
+  redis.call('HSET', 'h' .. v, 't', v, 'w', 'all w' .. v, 'n', number)
+end)""", [
+    *(form(f"FT.SEARCH i {query}", times=2) for query in (
+        f"* {ALL_RESULTS}", f"all WITHSCORES {ALL_RESULTS}",
+        f"@n:[0,inf] SORTBY t DESC WITHSORTKEYS {ALL_RESULTS}", "@t:{10*} LIMIT 999999 1")),
+    form(f"FT.SEARCH i * {ALL_RESULTS} RETURN 3000", Many("t AS f{n}", most=1000), times=2),
+    form("FT.SEARCH i", Long("all|", "", "all", 100_000), "LIMIT 0 1 TIMEOUT 500", times=2,
+         tolerates="Timeout"),
+    *(form("FT.SEARCH i", query, f"NOCONTENT {ALL_RESULTS}", times=2, tolerates="may match at most")
+      for query in ("w1*", Long("w10* ", "", "all", 100))),
+    form(f"FT.CREATE new{{i}} {SCHEMA}", times=3),
+    form("FT.DROPINDEX i DD", modes=("alone", "script"), times=1),  # its record names every key
+    removal("FT._DROPINDEXIFX i", modes=("alone",)),
+], tiny=[
+    form("FT.CREATE new{i} PREFIX 1 other SCHEMA", WIDE_SCHEMA, times=40),
+    form(f"FT._CREATEIFNX n{{index}} PREFIX 1 other {SCHEMA}", times=9000),
+    form("FT.INFO wide", before=[("FT._CREATEIFNX wide PREFIX 1 other SCHEMA", WIDE_SCHEMA)],
+         times=100, lingers=True),
+    form("FT._LIST", times=400, lingers=True,
+         before=[(f"FT._CREATEIFNX {number:01000} PREFIX 1 other {SCHEMA}",)
+                 for number in range(300)]),
+    form("HSET h{i} w", Long("a b ")),
+], setup=((f"FT.CREATE i PREFIX 1 h {SCHEMA}",),))
+
 # Sorted sets. Scores and names have the same order, and the scores are places on the earth.
 
 EVERYWHERE = "FROMLONLAT 0 0 BYRADIUS 30000 km"
@@ -589,7 +621,7 @@ GROUPS = {
     "Strings": [PAGES, STRINGS],
     "Lists": LISTS,
     "Sets": SETS,
-    "Hashes": [*HASHES, LONG_VALUES, EXPIRING_FIELDS],
+    "Hashes": [*HASHES, LONG_VALUES, EXPIRING_FIELDS, *INDEXED],
     "SortedSets": SORTED_SETS,
     "Streams": [*STREAMS, *PENDING, *CONSUMERS, STREAM_GROUPS, PRODUCERS],
     "JsonAndBloom": [DOCUMENTS, FILTERS],

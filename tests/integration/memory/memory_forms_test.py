@@ -196,6 +196,9 @@ class FormsTest(MigrationTest):
         self.followers = [node for node in self.nodes if node is not self.leader]
         self.is_fresh = True
         self.settled_digest()
+        for node in self.nodes:  # an index counts as data, but is built after the start
+            for index in node.ask("FT._LIST"):
+                node.ask("FT.SEARCH", index, "*", "LIMIT", 0, 0)  # waits for it
 
     def set_election_timeout(self, milliseconds):
         wait_for(lambda: self.members.leader().ask("CONFIG", "SET", "election-timeout-ms",

@@ -34,7 +34,7 @@ class CopyTest(MigrationTest):
         self.origin, self.grammar = self.client(origin), Grammar(self.client(node))
         self.cases, self.failures, self.reported = {}, [], set()
         self.names = [name for name in sorted(self.grammar.docs) if self.origin.knows(name)
-                      and self.grammar.group(name) not in PREPARED_OF_MODULES]
+                      and self.grammar.group(name) not in (*PREPARED_OF_MODULES, "search")]
         self.given = {"host": ["127.0.0.1"], "port": [self.peer().port]}
 
     def prepare_keys(self, groups=PREPARED):

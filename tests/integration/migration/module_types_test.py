@@ -381,11 +381,12 @@ class Modules(ModuleTypesTest):
         node = self.start_with("redisbloom", "redisearch", "rejson", "redistimeseries")
         self.wait_until_serving(node)
         self.assertEqual(node.ask_all(["JSON.SET", "j", "$", 1], ["BF.ADD", "b", 1]), [b"OK", 1])
+        self.assertEqual(node.ask("FT.CREATE", "i", "SCHEMA", "t", "TAG"), b"OK")
         for command, feature in (("CF.ADD", "cuckoo filters"), ("TS.GET", "time series")):
-            node.wait_for_line(f"ignored: kvorum has no {feature}")
             with self.assertRaisesRegex(Refused, f"kvorum has no {feature}"):
                 node.ask(command, "k")
-        self.assertEqual(node.log().count("ignored: kvorum has no"), 2)
+        node.wait_for_line("ignored: kvorum has no time series")
+        self.assertEqual(node.log().count("ignored: kvorum has no"), 1)
 
     def test_another_module_stops_the_start(self):
         node = self.start_with("rejson", "libredis_cell")
@@ -393,14 +394,16 @@ class Modules(ModuleTypesTest):
         node.kill()
         self.assertIn("kvorum cannot load modules", node.log())
 
-    def test_clients_find_two_modules_and_their_categories(self):
+    def test_clients_find_three_modules_and_their_categories(self):
         node = self.node()
         expected = [[b"name", name, b"ver", 80800, b"path", b"", b"args", []]
-                    for name in (b"ReJSON", b"bf")]
+                    for name in (b"ReJSON", b"bf", b"search")]
         self.assertEqual(node.ask("MODULE", "LIST"), expected)
         self.assertEqual(as_map(node.ask("HELLO", 3))["modules"], expected)
-        self.assertRegex(node.ask("INFO", "modules"), b"name=ReJSON,ver=80800.*\n.*name=bf,")
-        for category, command in ((b"json", b"json.get"), (b"bloom", b"bf.card")):
+        self.assertRegex(node.ask("INFO", "modules"),
+                         b"name=ReJSON,ver=80800.*\n.*name=bf,.*\n.*name=search,")
+        for category, command in ((b"json", b"json.get"), (b"bloom", b"bf.card"),
+                                  (b"search", b"ft.info")):
             self.assertIn(category, node.ask("ACL", "CAT"))
             self.assertIn(command, node.ask("ACL", "CAT", category))
             node.ask("ACL", "SETUSER", "u", "~*", "+@all", b"-@" + category)
