@@ -118,7 +118,9 @@ def while_leaders_die(trial: Trial, server_command: str) -> None:
         cluster.start(victim)
     trial.wait_for_progress()
     trial.finish()
-    problems = [f"error {each}" for node in survivors for each in error_replies(cluster, node)]
+    expected = {word for each in trial.running for word in each.application.expected_errors}
+    errors = [each for node in survivors for each in error_replies(cluster, node)]
+    problems = [f"error {each}" for each in errors if each.split(":")[0] not in expected]
     # A few applications alone may all be idle at each kill.
     if len(trial.running) == len(APPLICATIONS) and all(
         b"replies_from_log:0" in cluster.ask(node, "INFO", "stats") for node in survivors

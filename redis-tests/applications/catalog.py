@@ -1,6 +1,6 @@
 """The applications. docs/develop/applications.md gives the reason for each promise."""
 
-from typing import List, NamedTuple, Optional
+from typing import List, NamedTuple, Optional, Tuple
 
 from applications.promises import Promise
 from clients.versions import OLDER, Versions
@@ -23,6 +23,8 @@ class Application(NamedTuple):
     worker_may_exit: bool = False
     # Needs a package that is not installed beside the newest libraries.
     older_only: bool = False
+    # The first words of errors that its library provokes and handles.
+    expected_errors: Tuple[str, ...] = ()
 
 
 APPLICATIONS = [
@@ -63,6 +65,20 @@ APPLICATIONS = [
     Application("redlock", "node redlock.mjs"),
     Application("redis-py-lock", f"{PYTHON} redis_py_lock.py"),
 ]
+
+# These need search indexes, which redis-server 7.0 lacks. search_test.py runs them.
+LANGGRAPH = [
+    # The saver creates its indexes again before each call: "Index already exists".
+    Application("langgraph-saver", "node langgraph_saver.mjs", expected_errors=("Index",)),
+    Application("langgraph-store", "node langgraph_store.mjs"),
+]
+# Redis OM first drops its index, or asks for it: "Unknown index name".
+REDIS_OM_NODE = Application("redis-om-node", "node redis_om.mjs", expected_errors=("Unknown",))
+
+
+def redis_om_python(python: str) -> Application:
+    program = f"{python} -B redis_om_models.py"
+    return Application("redis-om-python", program, expected_errors=("Unknown",))
 
 
 def arq(python: str) -> Application:

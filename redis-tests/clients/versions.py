@@ -10,6 +10,8 @@ DEBIAN_PYTHON = "/usr/bin/python3"
 PYTHON_CHECK = "import celery, redis, rq; assert redis.VERSION >= (7, 4)"
 ARQ_FOLDER = Path(__file__).resolve().parents[2] / "build" / "arq" / "bin"
 ARQ_IS_MISSING = "no python3 with arq; scripts/install-dependencies gets one if micromamba is there"
+REDIS_OM_FOLDER = ARQ_FOLDER.parents[1] / "redis-om" / "bin"
+REDIS_OM_IS_MISSING = ARQ_IS_MISSING.replace("arq", "Redis OM")
 
 
 class Versions(NamedTuple):
@@ -46,6 +48,11 @@ def find_python(check: str, *more_folders: str) -> Optional[str]:
 
 def python_with_arq() -> Optional[str]:
     return find_python("import arq", str(ARQ_FOLDER), os.path.dirname(DEBIAN_PYTHON))
+
+
+def python_with_redis_om() -> Optional[str]:
+    """Only the pinned one: version 0.3.5 does not work with the newest pydantic."""
+    return shutil.which("python3", path=REDIS_OM_FOLDER)
 
 
 def newest_python() -> Versions:
