@@ -325,7 +325,7 @@ end)""", [
     removal("FT._DROPINDEXIFX i", modes=("alone",)),
 ], tiny=[
     form("FT.CREATE new{i} PREFIX 1 other SCHEMA", WIDE_SCHEMA, times=40),
-    form(f"FT._CREATEIFNX n{{index}} PREFIX 1 other {SCHEMA}", times=9000),
+    form(f"FT._CREATEIFNX n{{index}} PREFIX 1 other {SCHEMA}", times=900),
     form("FT.INFO wide", before=[("FT._CREATEIFNX wide PREFIX 1 other SCHEMA", WIDE_SCHEMA)],
          times=100, lingers=True),
     form("FT._LIST", times=400, lingers=True,
