@@ -27,17 +27,17 @@ WRITE = ("HSET key:{0} user u{0} kind book price {0} created {7} stock {9} text 
 BUILD_LIMIT_S = 900
 
 
-class Question(NamedTuple):
+class QueryKind(NamedTuple):
     label: str
     query: Callable[[int], str]  # for one of the groups of MATCHES keys
 
 
-QUESTIONS = (
-    Question("by tag", lambda group: f"@user:{{u{group}}}"),
-    Question("by range",
-             lambda group: f"@created:[{group * MATCHES} {group * MATCHES + MATCHES - 1}]"),
-    Question("by a rare and a common tag",
-             lambda group: f"@kind:{{{KINDS[group % len(KINDS)]}}} @user:{{u{group}}}"))
+QUERY_KINDS = (
+    QueryKind("by tag", lambda group: f"@user:{{u{group}}}"),
+    QueryKind("by range",
+              lambda group: f"@created:[{group * MATCHES} {group * MATCHES + MATCHES - 1}]"),
+    QueryKind("by a rare and a common tag",
+              lambda group: f"@kind:{{{KINDS[group % len(KINDS)]}}} @user:{{u{group}}}"))
 
 
 def create(client: Client, fields: str) -> None:
@@ -55,7 +55,7 @@ def texts(rng: random.Random) -> list[str]:
 
 
 def hashes(count: int) -> Iterator[bytes]:
-    """Of about 1 kB, in random order."""
+    """HSET commands for so many hashes of about 1 kB, in random order."""
     rng = random.Random(1)
     some_texts = texts(rng)
     for number in rng.sample(range(count), count):
@@ -71,33 +71,33 @@ def fill(server: Server, count: int) -> None:
         client.pipeline(hashes(count))
 
 
-def query_us(server: Server, question: Question, count: int, rng: random.Random) -> float:
-    """Of one in a pipeline. The replies have one field of each match."""
-    requests = [("FT.SEARCH", "index", question.query(rng.randrange(count // MATCHES)), "RETURN", 1,
+def query_us(server: Server, kind: QueryKind, count: int, rng: random.Random) -> float:
+    """The mean time of a query in a pipeline. Each reply has one field of each match."""
+    requests = [("FT.SEARCH", "index", kind.query(rng.randrange(count // MATCHES)), "RETURN", 1,
                  "price") for _ in range(QUERIES_IN_A_SLICE)]
     data = b"".join(map(encode, [*requests[1:], ("ECHO", "the end")]))
     with contextlib.closing(server.client()) as client:
         if (found := client.command(*requests[0])[0]) != MATCHES:
-            raise BenchError(f"{server.name} finds {found} keys {question.label}")
+            raise BenchError(f"{server.name} finds {found} keys {kind.label}")
         begin = time.perf_counter()
         client.exchange(data, b"the end\r\n")
         return (time.perf_counter() - begin) * 1e6 / (len(requests) - 1)
 
 
-def query_rows(bench: Bench, question: Question, sizes: dict[Server, int]) -> list[Row]:
+def query_rows(bench: Bench, kind: QueryKind, sizes: dict[Server, int]) -> list[Row]:
     """`sizes` has our large server, our small one, and perhaps two of Kvrocks likewise."""
     rng = random.Random(2)
     times: dict[Server, list[float]] = {server: [] for server in sizes}
     for turn in range(bench.scale.slices // 2):
         for server in rotated(list(sizes), turn):
-            times[server].append(query_us(server, question, sizes[server], rng))
+            times[server].append(query_us(server, kind, sizes[server], rng))
     large, small, *peers = sizes
-    rows = [compare("ten times the size", f"FT.SEARCH {question.label}", "µs",
+    rows = [compare("ten times the size", f"FT.SEARCH {kind.label}", "µs",
                     {server.name: times[server] for server in (large, small)},
                     goal=Goal("ratio", at_most=2))]
     for ours in large, small:
         beside = [ours, *(peer for peer in peers if sizes[peer] == sizes[ours])]
-        rows.append(compare("search", f"FT.SEARCH {question.label}, {ours.name}", "/s",
+        rows.append(compare("search", f"FT.SEARCH {kind.label}, {ours.name}", "/s",
                             {each.name: [1e6 / us for us in times[each]] for each in beside},
                             higher_is_better=True, goal=Goal("ratio", at_least=5),
                             left_out={} if peers else {"Kvrocks": kvrocks.MISSING}))
@@ -123,7 +123,7 @@ def start_row(server: Server, label: str) -> Row:
             if time.monotonic() - begin > BUILD_LIMIT_S:
                 raise BenchError(f"{server.name} has not built its index")
             time.sleep(0.02)
-    return compare_once("search", f"a start, until an index of {label} is ready, {server.name}",
+    return compare_once("search", f"restart until the index of {label} is ready, {server.name}",
                         "s", {"index": time.monotonic() - begin, "keys": keys_s})
 
 
@@ -137,7 +137,7 @@ def at_two_sizes(bench: Bench) -> list[Row]:
             sizes = dict(zip([*ours, *peers], counts * 2))
             for server, count in sizes.items():
                 fill(server, count)
-            rows = [row for each in QUESTIONS for row in query_rows(bench, each, sizes)]
+            rows = [row for each in QUERY_KINDS for row in query_rows(bench, each, sizes)]
         for server in ours:
             rows.append(memory_row(server, "tags and numbers", Goal("ratio", at_most=0.3)))
             rows.append(start_row(server, "tags and numbers"))

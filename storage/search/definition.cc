@@ -98,7 +98,7 @@ void DefinitionParser::read_field() {
     if (in_.accept("SORTABLE")) {
       field.sortable = true;
       field.sorts_as_written = in_.accept("UNF") || field.type == FieldType::kNumeric ||
-                               field.case_sensitive || result_.is_of_documents();
+                               field.case_sensitive || result_.is_on_json();
     } else if (in_.accept("NOINDEX")) {
       field.no_index = true;
     } else {
@@ -116,7 +116,7 @@ void DefinitionParser::read_type(Field& field) {
        {FieldType::kText, FieldType::kTag, FieldType::kNumeric, FieldType::kGeo}) {
     if (!in_.accept(name_of(type))) continue;
     field.type = type;
-    if (type == FieldType::kTag && !result_.is_of_documents()) field.separator = ',';
+    if (type == FieldType::kTag && !result_.is_on_json()) field.separator = ',';
     return;
   }
   const std::string_view absent = in_.accept_any("VECTOR GEOSHAPE");
@@ -124,7 +124,7 @@ void DefinitionParser::read_type(Field& field) {
                           : not_supported(base::concat("the field type ", absent)));
 }
 
-// False: the next argument is none.
+// Returns false if the next argument is not an option of this field's type.
 bool DefinitionParser::read_option_of_type(Field& field) {
   const bool text = field.type == FieldType::kText, tag = field.type == FieldType::kTag;
   if (in_.accept("INDEXMISSING")) {
@@ -157,7 +157,7 @@ bool DefinitionParser::read_option_of_type(Field& field) {
 }
 
 void DefinitionParser::find_path(Field& field) {
-  if (!result_.is_of_documents()) return;
+  if (!result_.is_on_json()) return;
   absl::StatusOr<json::Path> path = json::parse_path(field.identifier);
   if (path.ok()) {
     field.path = *std::move(path);

@@ -1,5 +1,5 @@
 // What FT.CREATE says of an index. The log holds its arguments, and each node parses them. So a
-// later build must accept all that this one does, with the same meaning. Pure.
+// later version must accept all that this one does, with the same meaning. Pure.
 #pragma once
 
 #include <cstddef>
@@ -52,7 +52,7 @@ struct Definition {
   [[nodiscard]] size_t number_of(const Field& field) const {
     return static_cast<size_t>(&field - fields.data());
   }
-  [[nodiscard]] bool is_of_documents() const { return type == storage::ValueType::kDocument; }
+  [[nodiscard]] bool is_on_json() const { return type == storage::ValueType::kDocument; }
   [[nodiscard]] bool has_prefix_of(std::string_view key) const;
 
   storage::ValueType type = storage::ValueType::kHash;

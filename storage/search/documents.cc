@@ -35,7 +35,9 @@ DocumentNumber Documents::add(std::string_view key) {
   std::string row;
   append_row({.name = key, .score = static_cast<double>(number)}, RowTail::kScore, row);
   numbers_.insert(row);
-  set_extract(number, std::string_view(row).substr(0, row.size() - sizeof(double)));
+  row.clear();
+  append_row({.name = key}, RowTail::kNothing, row);
+  set_extract(number, row);
   return number;
 }
 

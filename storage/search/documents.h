@@ -1,5 +1,5 @@
-// The keys of one index: their numbers and their extracts. It holds no pointer into the keyspace,
-// as entries move. Belongs to the node's loop.
+// The *documents* of one index, which are its keys, whether hashes or JSON: their numbers and their
+// extracts. It holds no pointer into the keyspace, as entries move. Belongs to the node's loop.
 #pragma once
 
 #include <cstddef>

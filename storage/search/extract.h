@@ -55,11 +55,16 @@ class Cells {
 [[nodiscard]] inline std::string_view values_in(std::string_view extract, size_t field) {
   return Cells(extract).skip(1 + 2 * field).next();
 }
-// A first byte tells an empty text from none.
+// The cell begins with '$', so that an empty text differs from a missing one.
 [[nodiscard]] inline std::optional<std::string_view> sort_text_in(std::string_view extract,
                                                                   size_t field) {
   const std::string_view cell = Cells(extract).skip(2 + 2 * field).next();
   return cell.empty() ? std::nullopt : std::optional(cell.substr(1));
+}
+
+// At the cell with the hash of the text, which that of the words follows.
+[[nodiscard]] inline Cells text_cells_in(std::string_view extract, size_t fields) {
+  return Cells(extract).skip(2 + 2 * fields);
 }
 
 // A cell of numbers has them in the key's order. A place on the earth is its score (earth.h).

@@ -70,10 +70,6 @@ std::string_view TermList::take_cell() {
   return cell_;
 }
 
-std::string sort_text_of(const Field& field, std::string_view value) {
-  return field.sortable && !field.sorts_as_written ? to_lower(value) : std::string(value);
-}
-
 ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Source& source,
                                         std::string_view old, uint32_t old_length) {
   constexpr size_t kKeptBytes = 64 << 10;
@@ -98,8 +94,8 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Sour
   if (text_hash_ != source.hash_seed) {
     const std::string_view hash(reinterpret_cast<const char*>(&text_hash_), sizeof(text_hash_));
     add_cell(hash);
-    Cells old_cells(old);
-    const bool same_text = old_cells.skip(2 + 2 * definition.fields.size()).next() == hash;
+    Cells old_cells = text_cells_in(old, definition.fields.size());
+    const bool same_text = old_cells.next() == hash;
     result.length = same_text ? old_length : add_words(definition, source);
     add_cell(same_text ? old_cells.next() : terms_.take_cell());
   }
@@ -127,7 +123,7 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
   if (value_bytes_ > kMaxIndexedBytes)
     return absl::OutOfRangeError("The indexed fields of a key are limited to 64 MiB");
   if (field.sortable && field.type != FieldType::kNumeric && sort_cell_.empty())
-    sort_cell_ = base::concat("$", sort_text_of(field, value));
+    sort_cell_ = base::concat("$", field.sorts_as_written ? std::string(value) : to_lower(value));
   std::optional<double> number;
   if (field.type == FieldType::kNumeric) {
     number = parse_real(value);

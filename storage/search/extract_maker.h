@@ -63,7 +63,4 @@ class ExtractMaker {
   size_t value_bytes_ = 0;
 };
 
-// The text that SORTBY compares.
-[[nodiscard]] std::string sort_text_of(const Field& field, std::string_view value);
-
 }  // namespace kvorum::search

@@ -71,11 +71,6 @@ absl::StatusOr<bool> for_each_value(const Source& source, const Field& field, Vi
   return !place.at_end();
 }
 
-bool is_on_map(storage::GeoPoint point) {
-  return std::abs(point.longitude) <= storage::kMaxLongitude &&
-         std::abs(point.latitude) <= storage::kMaxLatitude;
-}
-
 std::optional<storage::GeoPoint> parse_point(std::string_view text) {
   constexpr size_t kLongestPoint = 128;
   if (text.size() > kLongestPoint) return std::nullopt;

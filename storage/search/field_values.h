@@ -25,6 +25,5 @@ absl::StatusOr<bool> for_each_value(const Source& source, const Field& field, Vi
 
 // "longitude,latitude". Nullopt also for a point that is not on the map.
 [[nodiscard]] std::optional<storage::GeoPoint> parse_point(std::string_view text);
-[[nodiscard]] bool is_on_map(storage::GeoPoint point);
 
 }  // namespace kvorum::search

@@ -76,8 +76,8 @@ void Index::replace_rows(DocumentNumber number, std::string_view extract) {
     before.next();
     after.next();
   };
-  skip();
-  for (size_t i = 0; i < columns_.size(); ++i, skip()) {
+  skip();  // the key
+  for (size_t i = 0; i < columns_.size(); ++i) {
     if (columns_[i].tags != nullptr) {
       replace_in(*columns_[i].tags);
     } else if (columns_[i].numbers != nullptr && !definition_.fields[i].no_index) {
@@ -85,9 +85,10 @@ void Index::replace_rows(DocumentNumber number, std::string_view extract) {
     } else {
       skip();
     }
+    skip();  // the text to sort by
   }
   replace_in(missing_fields_);
-  skip();
+  skip();  // the hash of the text
   replace_in(words_);
 }
 

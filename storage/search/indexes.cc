@@ -30,7 +30,7 @@ void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
   }
   if (definitions != nullptr) load_definitions(keyspace, now_us);
   definitions_digest_ = digest;
-  make_lists();
+  rebuild_lookup_tables();
   keyspace.set_index_bytes(memory_bytes_);
 }
 
@@ -70,7 +70,7 @@ void Indexes::drop_index(NamedIndex& named) {
   dropped_.push_back(std::move(named.index));
 }
 
-void Indexes::make_lists() {
+void Indexes::rebuild_lookup_tables() {
   by_prefix_.clear();
   prefix_sizes_.clear();
   building_.clear();
@@ -120,7 +120,7 @@ void Indexes::refresh_some(Keyspace& keyspace) {
   keyspace.set_index_bytes(memory_bytes_);
 }
 
-void Indexes::pretend(std::string_view key, const storage::Entry* entry) {
+void Indexes::override_until_refresh(std::string_view key, const storage::Entry* entry) {
   change_indexes_of(key, [&](NamedIndex& named) { named.index->update(key, entry, maker_); });
   backlog_->add(key);
 }
@@ -168,7 +168,7 @@ void Indexes::list_some(const Keyspace& keyspace) {
 
 void Indexes::give_up_building(Keyspace& keyspace) {
   for (NamedIndex* named : building_) drop_index(*named);
-  make_lists();
+  rebuild_lookup_tables();
   keyspace.set_index_bytes(memory_bytes_);
 }
 
@@ -178,11 +178,11 @@ bool Indexes::has_given_up() const {
   });
 }
 
-void Indexes::build_given_up(const Keyspace& keyspace, int64_t now_us) {
+void Indexes::restart_given_up_builds(const Keyspace& keyspace, int64_t now_us) {
   for (auto& [name, named] : all_) {
     if (named.stage == Stage::kGivenUp) begin_build(named, keyspace, now_us);
   }
-  make_lists();
+  rebuild_lookup_tables();
 }
 
 bool Indexes::release_some() {

@@ -28,7 +28,8 @@ struct NamedIndex {
     kListing,  // that walk finds its keys
     kReading,  // their values, so its size is known
     kReady,
-    kGivenUp,  // for lack of memory, or as this build does not understand the definition
+    kGivenUp,  // for lack of memory, or as this version of kvorum does not understand the
+               // definition
   };
 
   [[nodiscard]] bool is_building() const { return stage < Stage::kReady; }
@@ -55,7 +56,7 @@ class Indexes {
   // Takes a few keys off the backlog.
   void refresh_some(storage::Keyspace& keyspace);
   // Until the next refresh, the indexes show `entry` in place of what the keyspace has. Null: none.
-  void pretend(std::string_view key, const storage::Entry* entry);
+  void override_until_refresh(std::string_view key, const storage::Entry* entry);
 
   [[nodiscard]] bool building() const { return !building_.empty(); }
   // Works on the new indexes for about 100 µs. REQUIRES: building().
@@ -63,7 +64,7 @@ class Indexes {
   // Frees the indexes that are being built.
   void give_up_building(storage::Keyspace& keyspace);
   [[nodiscard]] bool has_given_up() const;
-  void build_given_up(const storage::Keyspace& keyspace, int64_t now_us);
+  void restart_given_up_builds(const storage::Keyspace& keyspace, int64_t now_us);
 
   // Frees a little of the dropped indexes. True: there is more.
   bool release_some();
@@ -81,7 +82,7 @@ class Indexes {
   void begin_build(NamedIndex& named, const storage::Keyspace& keyspace, int64_t now_us);
   void drop_index(NamedIndex& named);
   // After indexes have come or gone.
-  void make_lists();
+  void rebuild_lookup_tables();
   void list_some(const storage::Keyspace& keyspace);
   // Calls `change` for each index that has a prefix of the key, and counts its memory.
   void change_indexes_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> change);

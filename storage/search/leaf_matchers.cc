@@ -11,7 +11,7 @@
 namespace kvorum::search {
 namespace {
 
-// To look one document up takes about as long as to list so many.
+// One lookup costs about as much as scanning this many rows.
 constexpr uint64_t kRowsPerLookup = 8;
 
 // Okapi BM25, with the constants of Redis's scorer BM25STD.
@@ -23,17 +23,16 @@ class Bm25 {
         mean_length_(static_cast<double>(index.total_length()) / std::max(count_, 1.0)) {}
 
   // Of a word that so many documents have.
-  double rarity(uint64_t documents) const {
+  double idf(uint64_t documents) const {
     const double having = std::min(static_cast<double>(documents), count_);
     return std::log(1 + (count_ - having + 0.5) / (having + 0.5));
   }
-  // Is multiplied by the rarity.
+  // Is multiplied by the idf.
   double score(DocumentNumber document, uint64_t frequency) const {
-    constexpr double kSaturation = 1.2, kShareOfLength = 0.75;
+    constexpr double kK1 = 1.2, kB = 0.75;
     const double length = mean_length_ == 0 ? 1 : documents_[document].length / mean_length_;
     const auto times = static_cast<double>(frequency);
-    return times * (kSaturation + 1) /
-           (times + kSaturation * (1 - kShareOfLength + kShareOfLength * length));
+    return times * (kK1 + 1) / (times + kK1 * (1 - kB + kB * length));
   }
 
  private:
@@ -71,7 +70,7 @@ class TermMatcher final : public Matcher {
     return collect(
         [&](const Term& term, const auto& note) {
           for (Postings each = column_.postings(term.number);
-               !each.at_end() && context_.effort.spend(); each.next()) {
+               !each.at_end() && context_.budget.spend(); each.next()) {
             note(each);
           }
         },
@@ -87,7 +86,7 @@ class TermMatcher final : public Matcher {
           Postings each = column_.postings(term.number, candidates.front().document);
           for (const Hit& candidate : candidates) {
             each.skip_to(candidate.document);
-            if (each.at_end() || !context_.effort.spend(kRowsPerLookup)) return;
+            if (each.at_end() || !context_.budget.spend(kRowsPerLookup)) return;
             if (each.document() == candidate.document) note(each);
           }
         },
@@ -111,7 +110,7 @@ class TermMatcher final : public Matcher {
   struct Group {
     TextFields fields = 0;
     std::vector<Term> terms = {};  // sorted
-    uint64_t documents = 0;        // for the rarity of all its terms; 0: each has its own
+    uint64_t documents = 0;        // for the idf of all its terms; 0: each has its own
   };
 
   bool add_to_last_group(std::string_view text, TermNumber number) {
@@ -119,7 +118,7 @@ class TermMatcher final : public Matcher {
     groups_.back().terms.push_back({text, number, documents});
     postings_ += documents;
     ++term_count_;
-    return context_.effort.spend(4 * kRowsPerLookup);
+    return context_.budget.spend(4 * kRowsPerLookup);
   }
 
   void add_term(std::string_view text, TextFields fields) {
@@ -141,10 +140,10 @@ class TermMatcher final : public Matcher {
     groups_.push_back({fields});
     TermFilter filter(query_.term);
     column_.visit_with_prefix(filter.prefix(), [&](std::string_view text, TermNumber number) {
-      if (!context_.effort.spend(1 + text.size() * query_.term.text.size() / 16)) return false;
+      if (!context_.budget.spend(1 + text.size() * query_.term.text.size() / 16)) return false;
       if (!filter.passes(text)) return true;
       if (++context_.expansions > kMaxExpansions) {
-        context_.effort.fail(absl::OutOfRangeError(base::concat(
+        context_.budget.fail(absl::OutOfRangeError(base::concat(
             "ERR the patterns of a query may match at most ", kMaxExpansions, " words and tags")));
       }
       return add_to_last_group(text, number);
@@ -161,7 +160,7 @@ class TermMatcher final : public Matcher {
       if (!context_.reserve(found, most)) return {};
       for (const Term& term : group.terms) {
         const double factor =
-            query_.weight * bm25_.rarity(group.documents != 0 ? group.documents : term.documents);
+            query_.weight * bm25_.idf(group.documents != 0 ? group.documents : term.documents);
         walk(term, [&](const Postings& each) {
           if (!is_of_words()) return found.push_back({each.document(), 0});
           const Occurrences occurrences = each.occurrences();
@@ -170,12 +169,12 @@ class TermMatcher final : public Matcher {
               {each.document(), factor * bm25_.score(each.document(), occurrences.frequency)});
         });
       }
-      if (group.terms.size() > 1) sort_and_join(found, Joining::kBest, context_.effort);
+      if (group.terms.size() > 1) sort_and_join(found, Joining::kBest, context_.budget);
       if (hits.empty()) {
         hits = std::move(found);
       } else {
         hits.insert(hits.end(), found.begin(), found.end());
-        sort_and_join(hits, Joining::kSum, context_.effort);
+        sort_and_join(hits, Joining::kSum, context_.budget);
       }
     }
     return hits;
@@ -204,7 +203,7 @@ class NumberMatcher final : public Matcher {
       }
     }
     for (const Interval interval : intervals_) rows_ += column_.count(interval);
-    context.effort.spend(intervals_.size() * 4 * kRowsPerLookup);
+    context.budget.spend(intervals_.size() * 4 * kRowsPerLookup);
   }
 
   uint64_t estimate() const override { return rows_; }
@@ -215,10 +214,10 @@ class NumberMatcher final : public Matcher {
     for (const Interval interval : intervals_) {
       column_.visit(interval, [&](DocumentNumber document, double number) {
         if (fits(number)) hits.push_back({document, 0});
-        return context_.effort.spend(query_.kind == Query::Kind::kNumber ? 1 : kRowsPerLookup);
+        return context_.budget.spend(query_.kind == Query::Kind::kNumber ? 1 : kRowsPerLookup);
       });
     }
-    sort_and_join(hits, Joining::kBest, context_.effort);
+    sort_and_join(hits, Joining::kBest, context_.budget);
     return hits;
   }
 
@@ -230,7 +229,7 @@ class NumberMatcher final : public Matcher {
     for (const Hit& candidate : candidates) {
       const std::string_view cell =
           values_in(context_.index.documents()[candidate.document].extract(), field);
-      if (!context_.effort.spend(kRowsPerLookup * (1 + count_numbers(cell)))) break;
+      if (!context_.budget.spend(kRowsPerLookup * (1 + count_numbers(cell)))) break;
       size_t i = 0;
       while (i < count_numbers(cell) && !fits(number_at(cell, i))) ++i;
       if (i < count_numbers(cell)) hits.push_back({candidate.document, 0});
@@ -260,7 +259,8 @@ class EverythingMatcher final : public Matcher {
   uint64_t estimate() const override { return context_.index.size(); }
   Hits all() override { return scored(all_documents(context_)); }
   Hits among(const Hits& candidates) override {
-    return context_.effort.may_take(candidates.size() * sizeof(Hit)) ? scored(candidates) : Hits();
+    return context_.budget.may_allocate(candidates.size() * sizeof(Hit)) ? scored(candidates)
+                                                                         : Hits();
   }
 
  private:
@@ -298,7 +298,7 @@ Hits hits_of_key(std::string_view key, const Documents& documents) {
 std::unique_ptr<Matcher> make_leaf_matcher(const Query& query, QueryContext& context) {
   using enum Query::Kind;
   const bool can_match =
-      context.effort.spend() && (query.field == nullptr || !query.field->no_index);
+      context.budget.spend() && (query.field == nullptr || !query.field->no_index);
   switch (can_match ? query.kind : kNothing) {
     case kWord:
     case kTag:
@@ -321,7 +321,7 @@ Hits all_documents(const QueryContext& context) {
   const Documents& documents = context.index.documents();
   Hits hits;
   if (!context.reserve(hits, context.index.size())) return {};
-  for (DocumentNumber number = 0; number < documents.end() && context.effort.spend(); ++number) {
+  for (DocumentNumber number = 0; number < documents.end() && context.budget.spend(); ++number) {
     if (documents[number].state == Document::State::kIndexed) hits.push_back({number, 0});
   }
   return hits;

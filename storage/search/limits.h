@@ -13,7 +13,10 @@ inline constexpr size_t kMaxDefinitionBytes = size_t{1} << 20;
 inline constexpr size_t kMaxIndexedBytes = size_t{64} << 20;  // of one key's fields together
 
 inline constexpr size_t kMaxQueryBytes = size_t{1} << 20;
-inline constexpr size_t kMaxQueryParts = 65'536;  // tokens
+inline constexpr size_t kMaxQueryTokens = 65'536;
+inline constexpr size_t kMaxInKeys = 65'536;
+inline constexpr size_t kMaxFilters = 1024;
+inline constexpr size_t kMaxReturnedFields = 1024;
 inline constexpr size_t kMaxQueryDepth = 256;
 inline constexpr size_t kMaxExpansions = 200'000;  // words and tags that a query's patterns match
 inline constexpr size_t kMaxPatternBytes = 1024;

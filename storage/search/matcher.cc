@@ -35,9 +35,9 @@ void add_scores(Hits& hits, const Hits& others) {
   pair_up(hits, others, [](Hit& hit, const Hit* other) { hit.score += other ? other->score : 0; });
 }
 
-class OfChildren : public Matcher {
+class CompositeMatcher : public Matcher {
  public:
-  OfChildren(const Query& query, QueryContext& context) : query_(query), context_(context) {
+  CompositeMatcher(const Query& query, QueryContext& context) : query_(query), context_(context) {
     for (const Query& child : query.children) children_.push_back(make_matcher(child, context));
   }
 
@@ -45,7 +45,7 @@ class OfChildren : public Matcher {
     return std::ranges::any_of(children_, &Matcher::is_of_words);
   }
   bool has_word(std::string_view word, const Field& field) const override {
-    context_.effort.spend(children_.size());
+    context_.budget.spend(children_.size());
     return std::ranges::any_of(children_,
                                [&](const auto& child) { return child->has_word(word, field); });
   }
@@ -61,9 +61,9 @@ class OfChildren : public Matcher {
   Matchers children_;
 };
 
-class Intersection final : public OfChildren {
+class Intersection final : public CompositeMatcher {
  public:
-  Intersection(const Query& query, QueryContext& context) : OfChildren(query, context) {
+  Intersection(const Query& query, QueryContext& context) : CompositeMatcher(query, context) {
     for (const auto& child : children_) rarest_first_.emplace_back(child->estimate(), child.get());
     std::ranges::stable_sort(rarest_first_, {}, &Ranked::first);
   }
@@ -90,9 +90,9 @@ class Intersection final : public OfChildren {
   std::vector<Ranked> rarest_first_;
 };
 
-class Union final : public OfChildren {
+class Union final : public CompositeMatcher {
  public:
-  Union(const Query& query, QueryContext& context) : OfChildren(query, context) {
+  Union(const Query& query, QueryContext& context) : CompositeMatcher(query, context) {
     for (const auto& child : children_) estimate_ += child->estimate();
   }
 
@@ -117,11 +117,11 @@ class Union final : public OfChildren {
       hits.insert(hits.end(), more.begin(), more.end());
       // Many children may find the same documents.
       if (hits.size() > 2 * joined + context_.index.size()) {
-        sort_and_join(hits, Joining::kSum, context_.effort);
+        sort_and_join(hits, Joining::kSum, context_.budget);
         joined = hits.size();
       }
     }
-    sort_and_join(hits, Joining::kSum, context_.effort);
+    sort_and_join(hits, Joining::kSum, context_.budget);
     return weighted(std::move(hits));
   }
 
@@ -129,9 +129,9 @@ class Union final : public OfChildren {
 };
 
 // kNot and kOptional, which both begin with all documents.
-class Complement final : public OfChildren {
+class NotOrOptional final : public CompositeMatcher {
  public:
-  using OfChildren::OfChildren;
+  using CompositeMatcher::CompositeMatcher;
 
   uint64_t estimate() const override { return context_.index.size(); }
   Hits all() override { return among(all_documents(context_)); }
@@ -161,7 +161,7 @@ Source QueryContext::source_of(DocumentNumber document) const {
 }
 
 bool QueryContext::reserve(Hits& hits, uint64_t count) const {
-  if (!effort.may_take(count * sizeof(Hit))) return false;
+  if (!budget.may_allocate(count * sizeof(Hit))) return false;
   hits.reserve(count);
   return true;
 }
@@ -174,7 +174,7 @@ std::unique_ptr<Matcher> make_matcher(const Query& query, QueryContext& context)
       return std::make_unique<Union>(query, context);
     case Query::Kind::kNot:
     case Query::Kind::kOptional:
-      return std::make_unique<Complement>(query, context);
+      return std::make_unique<NotOrOptional>(query, context);
     default:
       return make_leaf_matcher(query, context);
   }
@@ -186,11 +186,11 @@ Hits only_among(Hits hits, const Hits& candidates) {
 }
 
 // Stable, so that every node adds the scores of a document in the same order.
-void sort_and_join(Hits& hits, Joining joining, Effort& effort) {
-  if (!effort.may_take(hits.size() * sizeof(Hit))) return hits.clear();
+void sort_and_join(Hits& hits, Joining joining, QueryBudget& budget) {
+  if (!budget.may_allocate(hits.size() * sizeof(Hit))) return hits.clear();
   if (!std::ranges::is_sorted(hits, {}, &Hit::document)) {
     std::ranges::stable_sort(hits, [&](const Hit& a, const Hit& b) {
-      effort.spend();
+      budget.spend();
       return a.document < b.document;
     });
   }

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "storage/keyspace/keyspace.h"
-#include "storage/search/effort.h"
 #include "storage/search/index.h"
 #include "storage/search/query.h"
+#include "storage/search/query_budget.h"
 
 namespace kvorum::search {
 
@@ -25,13 +25,13 @@ using Hits = std::vector<Hit>;
 struct QueryContext {
   // The value of a document's key. REQUIRES: the index has no backlog.
   [[nodiscard]] Source source_of(DocumentNumber document) const;
-  // False, and nothing is reserved, if the effort is spent.
+  // False, and nothing is reserved, if the budget is spent.
   bool reserve(Hits& hits, uint64_t count) const;
 
   const Index& index;
   const storage::Keyspace& keyspace;
   Stemmer& stemmer;  // of the query's language
-  Effort& effort;
+  QueryBudget& budget;
   size_t expansions = 0;
 };
 
@@ -61,6 +61,6 @@ using Matchers = std::vector<std::unique_ptr<Matcher>>;
 [[nodiscard]] Hits only_among(Hits hits, const Hits& candidates);
 // Sorts any hits, and joins those of one document.
 enum class Joining : uint8_t { kSum, kBest };
-void sort_and_join(Hits& hits, Joining joining, Effort& effort);
+void sort_and_join(Hits& hits, Joining joining, QueryBudget& budget);
 
 }  // namespace kvorum::search

@@ -11,13 +11,13 @@ namespace {
 
 using Position = int64_t;
 // For each part, where it finds its words; rising, and not empty.
-using Places = std::vector<std::span<const Position>>;
+using PositionLists = std::vector<std::span<const Position>>;
 
 // Between the values of an array. As in Redis, there is none between fields.
 constexpr Position kGapBetweenValues = 100;
 
 // The least distance from the first word to the last one, if each comes after the one before.
-std::optional<Position> least_span_in_order(Places places) {
+std::optional<Position> least_span_in_order(PositionLists places) {
   std::optional<Position> least;
   for (const Position first : places.front()) {
     Position last = first;
@@ -31,10 +31,10 @@ std::optional<Position> least_span_in_order(Places places) {
   return least;
 }
 
-Position least_span(Places places, Effort& effort) {
+Position least_span(PositionLists places, QueryBudget& budget) {
   const auto front = [](std::span<const Position> part) { return part.front(); };
   Position least = INT64_MAX;
-  while (effort.spend(places.size())) {
+  while (budget.spend(places.size())) {
     const auto [first, last] = std::ranges::minmax_element(places, {}, front);
     least = std::min(least, last->front() - first->front());
     *first = first->subspan(1);
@@ -43,10 +43,10 @@ Position least_span(Places places, Effort& effort) {
   return least;
 }
 
-bool is_near(const Places& places, Nearness nearness, Effort& effort) {
+bool is_near(const PositionLists& places, Nearness nearness, QueryBudget& budget) {
   if (places.size() < 2) return true;
   const std::optional<Position> span =
-      nearness.in_order ? least_span_in_order(places) : least_span(places, effort);
+      nearness.in_order ? least_span_in_order(places) : least_span(places, budget);
   return span.has_value() &&
          (nearness.slop < 0 || *span - (std::ssize(places) - 1) <= nearness.slop);
 }
@@ -62,7 +62,7 @@ void find_positions(DocumentNumber document, const std::vector<const Matcher*>& 
     std::ignore = for_each_value(source, field, [&](std::string_view value) {
       if (!std::exchange(is_first, false)) position += kGapBetweenValues - 1;
       for_each_word(value, [&](std::string_view word) {
-        if (definition.stop_words.has(word) || !context.effort.spend(4 * parts.size())) return;
+        if (definition.stop_words.has(word) || !context.budget.spend(4 * parts.size())) return;
         ++position;
         for (size_t i = 0; i < parts.size(); ++i) {
           if (parts[i]->has_word(word, field)) positions[i].push_back(position);
@@ -82,14 +82,14 @@ void keep_near(Hits& hits, const Matchers& parts, Nearness nearness, QueryContex
   if (of_words.size() < 2) return;
   std::vector<std::vector<Position>> positions(of_words.size());
   std::erase_if(hits, [&](const Hit& hit) {
-    if (!context.effort.spend(positions.size())) return true;
+    if (!context.budget.spend(positions.size())) return true;
     for (std::vector<Position>& each : positions) each.clear();
     find_positions(hit.document, of_words, context, positions);
-    Places places;
+    PositionLists places;
     for (const std::vector<Position>& each : positions) {
       if (!each.empty()) places.emplace_back(each);
     }
-    return !is_near(places, nearness, context.effort);
+    return !is_near(places, nearness, context.budget);
   });
 }
 

@@ -6,7 +6,7 @@
 
 namespace kvorum::search {
 
-// Keeps the hits in which the parts find words that are so near. Parts that find none are ignored.
+// Keeps the hits whose words satisfy SLOP and INORDER. Parts without words are ignored.
 void keep_near(Hits& hits, const Matchers& parts, Nearness nearness, QueryContext& context);
 
 }  // namespace kvorum::search

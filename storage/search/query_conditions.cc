@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "storage/search/field_values.h"
 #include "storage/search/limits.h"
 #include "storage/search/unicode.h"
 
@@ -95,7 +94,7 @@ Query empty_text_query(TokenReader& in, TextFields fields) {
 QueryPart read_phrase(TokenReader& in, TextFields fields) {
   std::vector<Query> words;
   const auto add = [&](std::string_view word) {
-    if (words.size() == kMaxQueryParts) return in.fail("ERR a phrase is too long");
+    if (words.size() == kMaxQueryTokens) return in.fail("ERR a phrase is too long");
     Query query = word_query({.text = std::string(word)}, fields);
     if (!is_stop_word(in, query.term.text)) words.push_back(std::move(query));
   };
@@ -135,8 +134,8 @@ Interval take_interval(TokenReader& in, const Token& field) {
                          std::to_string(low), " ", std::to_string(high), "]"));
   }
   if ((without_low || without_high) && low == high) return {1, 0};
-  return {without_low ? without_end(low, true) : low,
-          without_high ? without_end(high, false) : high};
+  return {without_low ? exclusive_bound(low, true) : low,
+          without_high ? exclusive_bound(high, false) : high};
 }
 
 bool is_circle(const TokenReader& in) {
@@ -248,8 +247,10 @@ QueryPart read_comparison(TokenReader& in, const Token& name) {
   const double number = in.take_number();
   const bool is_strict = how.size() == 1;
   query.interval = {number, number};
-  if (how[0] == '<') query.interval = {-INFINITY, is_strict ? without_end(number, false) : number};
-  if (how[0] == '>') query.interval = {is_strict ? without_end(number, true) : number, INFINITY};
+  if (how[0] == '<')
+    query.interval = {-INFINITY, is_strict ? exclusive_bound(number, false) : number};
+  if (how[0] == '>')
+    query.interval = {is_strict ? exclusive_bound(number, true) : number, INFINITY};
   if (is_strict && query.interval.contains(number)) return Query();  // beyond infinity
   if (how != "!=") return query;
   return Query{.kind = Query::Kind::kNot, .children = {std::move(query)}};
@@ -281,18 +282,15 @@ void read_attributes(TokenReader& in, QueryPart& part) {
 
 absl::StatusOr<Query::Circle> make_circle(storage::GeoPoint center, double radius,
                                           std::string_view unit) {
-  constexpr std::pair<std::string_view, double> kUnits[] = {
-      {"m", 1}, {"km", 1000}, {"ft", 0.3048}, {"mi", 1609.34}};
-  const auto* const found = std::ranges::find_if(
-      kUnits, [&](const auto& each) { return base::equal_ignoring_case(each.first, unit); });
-  if (found == std::end(kUnits)) return absl::InvalidArgumentError("Invalid GeoFilter unit");
+  const std::optional<double> unit_m = storage::meters_per_unit(unit);
+  if (!unit_m.has_value()) return absl::InvalidArgumentError("Invalid GeoFilter unit");
   if (!is_on_map(center)) return absl::InvalidArgumentError("Invalid GeoFilter lat/lon");
   if (radius <= 0) return absl::InvalidArgumentError("Invalid GeoFilter radius");
   constexpr double kAroundTheEarthM = 1e8;
-  return Query::Circle{center, std::min(radius * found->second, kAroundTheEarthM)};
+  return Query::Circle{center, std::min(radius * *unit_m, kAroundTheEarthM)};
 }
 
-double without_end(double end, bool is_low) {
+double exclusive_bound(double end, bool is_low) {
   return std::nextafter(end, is_low ? INFINITY : -INFINITY);
 }
 

@@ -19,10 +19,10 @@ using QueryPart = std::optional<Query>;
 // A word, a pattern or a phrase.
 QueryPart read_text(TokenReader& in, TextFields fields);
 
-// These three begin after the field's token and its colon.
-QueryPart read_tags(TokenReader& in, const Token& field);
-QueryPart read_brackets(TokenReader& in, const Token& field);
-QueryPart read_comparison(TokenReader& in, const Token& field);
+// Call these after "@name:", and the last one after "@name".
+QueryPart read_tags(TokenReader& in, const Token& name);
+QueryPart read_brackets(TokenReader& in, const Token& name);
+QueryPart read_comparison(TokenReader& in, const Token& name);
 
 // ismissing(@field)
 QueryPart read_missing(TokenReader& in);
@@ -33,6 +33,6 @@ void read_attributes(TokenReader& in, QueryPart& part);
 [[nodiscard]] absl::StatusOr<Query::Circle> make_circle(storage::GeoPoint center, double radius,
                                                         std::string_view unit);
 // The nearest number inside an end that is left out.
-[[nodiscard]] double without_end(double end, bool is_low);
+[[nodiscard]] double exclusive_bound(double end, bool is_low);
 
 }  // namespace kvorum::search

@@ -55,7 +55,7 @@ template <Token::Kind kKind, class Rule>
 struct Action<As<kKind, Rule>> {
   template <class Input>
   static void apply(const Input& input, std::vector<Token>& tokens) {
-    if (tokens.size() <= kMaxQueryParts) tokens.push_back({kKind, input.string_view()});
+    if (tokens.size() <= kMaxQueryTokens) tokens.push_back({kKind, input.string_view()});
   }
 };
 
@@ -79,9 +79,9 @@ absl::StatusOr<std::vector<Token>> cut_into_tokens(std::string_view query, int d
   } else {
     pegtl::parse<grammar::SecondDialect, grammar::Action>(input, tokens);
   }
-  if (tokens.size() > kMaxQueryParts) {
+  if (tokens.size() > kMaxQueryTokens) {
     return absl::OutOfRangeError(
-        base::concat("ERR a query is limited to ", kMaxQueryParts, " words and symbols"));
+        base::concat("ERR a query is limited to ", kMaxQueryTokens, " words and symbols"));
   }
   tokens.push_back({Token::Kind::kEnd, query.substr(query.size())});
   return tokens;

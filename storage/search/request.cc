@@ -131,15 +131,15 @@ bool RequestParser::read_filter() {
   } else if (in_.accept("INKEYS")) {
     const Arguments names = in_.take_list("INKEYS");
     std::vector<Query> keys;
-    for (const std::string_view key : names.first(std::min(names.size(), kMaxQueryParts + 1)))
+    for (const std::string_view key : names.first(std::min(names.size(), kMaxInKeys + 1)))
       keys.push_back({.kind = Query::Kind::kKey, .term = {.text = std::string(key)}});
-    if (keys.size() > kMaxQueryParts)
-      in_.fail(base::concat("ERR INKEYS is limited to ", kMaxQueryParts, " keys"));
+    if (keys.size() > kMaxInKeys)
+      in_.fail(base::concat("ERR INKEYS is limited to ", kMaxInKeys, " keys"));
     filters_.push_back(join(Query::Kind::kOr, std::move(keys)).value_or(Query()));
   } else {
     return false;
   }
-  if (filters_.size() > kMaxFields) in_.fail("ERR too many filters");
+  if (filters_.size() > kMaxFilters) in_.fail("ERR too many filters");
   return true;
 }
 
@@ -160,7 +160,7 @@ double RequestParser::take_range_end(bool is_low) {
   const std::optional<double> end = parse_real(text.substr(left_out ? 1 : 0));
   if (!end.has_value())
     in_.fail(base::concat("Bad ", is_low ? "lower" : "upper", " range: ", excerpt(text)));
-  return left_out ? without_end(end.value_or(0), is_low) : end.value_or(0);
+  return left_out ? exclusive_bound(end.value_or(0), is_low) : end.value_or(0);
 }
 
 void RequestParser::read_dialect() {
@@ -220,8 +220,8 @@ void RequestParser::read_return() {
       if (items.accept("AS")) return in_.fail("Alias for RETURN cannot be `AS`");
       item.name = items.take({});
     }
-    if (result_.returned->size() == kMaxFields)
-      return in_.fail(base::concat("ERR RETURN is limited to ", kMaxFields, " fields"));
+    if (result_.returned->size() == kMaxReturnedFields)
+      return in_.fail(base::concat("ERR RETURN is limited to ", kMaxReturnedFields, " fields"));
     if (std::ranges::count(*result_.returned, item.name, &Returned::name) == 0)
       result_.returned->push_back(item);
   }

@@ -21,13 +21,13 @@ void find_sort_key(const Field& field, DocumentNumber number, const QueryContext
     if (const auto text = sort_text_in(extract, at)) result.sort_key = std::string(*text);
   } else {
     const Source source = context.source_of(number);
-    context.effort.spend(32);
+    context.budget.spend(32);
     std::ignore = for_each_value(source, field, [&](std::string_view value) {
       if (result.sort_key.index() == 0) result.sort_key = std::string(value);
     });
   }
   if (const auto* text = std::get_if<std::string>(&result.sort_key))
-    context.effort.may_take(text->size());
+    context.budget.may_allocate(text->size());
 }
 
 bool is_older(const Result& a, const Result& b) {
@@ -37,7 +37,7 @@ bool is_older(const Result& a, const Result& b) {
 
 struct ComesBefore {
   bool operator()(const Result& a, const Result& b) const {
-    effort.spend();
+    budget.spend();
     if (request.sort_by == nullptr) return a.score != b.score ? a.score > b.score : is_older(a, b);
     // Keys without a value come last, in both directions.
     if (a.sort_key.index() != b.sort_key.index()) return b.sort_key.index() == 0;
@@ -48,19 +48,20 @@ struct ComesBefore {
   }
 
   const Request& request;
-  Effort& effort;
+  QueryBudget& budget;
 };
 
 // The first `wanted` hits in the request's order.
 std::vector<Result> best_of(const Hits& hits, size_t wanted, const Request& request,
                             const QueryContext& context) {
-  const ComesBefore comes_before{request, context.effort};
+  const ComesBefore comes_before{request, context.budget};
   std::vector<Result> best;  // a heap, whose top is the last of them
-  if (wanted == 0 || !context.effort.may_take(wanted * sizeof(Result))) return best;
+  if (wanted == 0 || !context.budget.may_allocate(wanted * sizeof(Result))) return best;
   best.reserve(wanted);
-  // Numbers mostly rise with the stamps. Against that order each hit would enter the heap.
+  // Newer keys mostly have higher numbers, and DESC mostly puts them first. Scan backwards then, so
+  // that few hits enter the heap.
   const bool backwards = request.descending;
-  for (size_t i = 0; i < hits.size() && context.effort.spend(4); ++i) {
+  for (size_t i = 0; i < hits.size() && context.budget.spend(4); ++i) {
     const Hit& hit = hits[backwards ? hits.size() - 1 - i : i];
     Result result{.document = &context.index.documents()[hit.document]};
     result.score = hit.score * result.document->score;
@@ -74,23 +75,23 @@ std::vector<Result> best_of(const Hits& hits, size_t wanted, const Request& requ
     best.push_back(std::move(result));
     std::ranges::push_heap(best, comes_before);
   }
-  if (context.effort.status().ok()) std::ranges::sort(best, comes_before);
+  if (context.budget.status().ok()) std::ranges::sort(best, comes_before);
   return best;
 }
 
 }  // namespace
 
 absl::StatusOr<Results> find_results(const Request& request, const Index& index,
-                                     const storage::Keyspace& keyspace, Effort& effort) {
+                                     const storage::Keyspace& keyspace, QueryBudget& budget) {
   std::optional<Stemmer> other_stemmer;
   if (!request.language.empty()) other_stemmer.emplace(request.language);
-  QueryContext context{index, keyspace, other_stemmer ? *other_stemmer : index.stemmer(), effort};
+  QueryContext context{index, keyspace, other_stemmer ? *other_stemmer : index.stemmer(), budget};
   const Hits hits = make_matcher(request.query, context)->all();
   const size_t wanted = request.offset >= hits.size()
                             ? 0
                             : std::min<size_t>(request.offset + request.count, hits.size());
   Results results{hits.size(), best_of(hits, wanted, request, context)};
-  if (!effort.status().ok()) return effort.status();
+  if (!budget.status().ok()) return budget.status();
   const auto skipped = static_cast<ptrdiff_t>(std::min<size_t>(request.offset, wanted));
   results.page.erase(results.page.begin(), results.page.begin() + skipped);
   return results;

@@ -9,8 +9,8 @@
 
 #include "absl/status/statusor.h"
 #include "storage/keyspace/keyspace.h"
-#include "storage/search/effort.h"
 #include "storage/search/index.h"
+#include "storage/search/query_budget.h"
 #include "storage/search/request.h"
 
 namespace kvorum::search {
@@ -29,6 +29,6 @@ struct Results {
 // REQUIRES: the index is ready, and has no backlog.
 [[nodiscard]] absl::StatusOr<Results> find_results(const Request& request, const Index& index,
                                                    const storage::Keyspace& keyspace,
-                                                   Effort& effort);
+                                                   QueryBudget& budget);
 
 }  // namespace kvorum::search

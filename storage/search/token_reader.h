@@ -37,10 +37,8 @@ class TokenReader {
   [[nodiscard]] const Token& peek(size_t ahead = 0) const {
     return tokens_[std::min(next_ + ahead, tokens_.size() - 1)];
   }
-  // True if nothing stands between that token and the one after it.
-  [[nodiscard]] bool touches_next(size_t ahead = 0) const {
-    return peek(ahead).text.end() == peek(ahead + 1).text.begin();
-  }
+  // True if nothing stands between the next token and the one after it.
+  [[nodiscard]] bool touches_next() const { return peek().text.end() == peek(1).text.begin(); }
   const Token& take();
   bool accept(std::string_view symbol);
   void expect(std::string_view symbol);

@@ -29,6 +29,10 @@ std::string_view trimmed(std::string_view text) {
   return text;
 }
 
+bool is_escapable(char c) {
+  return is_white(c) || c == '_' || (c > ' ' && c < '\x7f' && !is_in_word(c));
+}
+
 bool begins_with_escape(std::string_view text) {
   return text.size() >= 2 && text[0] == '\\' && is_escapable(text[1]);
 }
@@ -47,10 +51,6 @@ StopWords StopWords::of_english() {
       "there these they this to was will with",
       " ");
   return StopWords(std::vector<std::string>(words.begin(), words.end()));
-}
-
-bool is_escapable(char c) {
-  return is_white(c) || c == '_' || (c > ' ' && c < '\x7f' && !is_in_word(c));
 }
 
 std::string without_escapes(std::string_view text) {

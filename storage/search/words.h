@@ -37,8 +37,6 @@ void for_each_word(std::string_view text, VisitText visit);
 // The parts between the separators, without blanks at their ends. Empty ones too.
 void for_each_tag(std::string_view text, std::optional<char> separator, VisitText visit);
 
-// True if a backslash before this character is an escape.
-[[nodiscard]] bool is_escapable(char c);
 [[nodiscard]] std::string without_escapes(std::string_view text);
 
 }  // namespace kvorum::search

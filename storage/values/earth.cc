@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/long_work.h"
+#include "base/text.h"
 
 namespace kvorum::storage {
 namespace {
@@ -195,6 +196,19 @@ ScoreRange range_of_cell(uint64_t cell, int bits) {
 }
 
 }  // namespace
+
+bool is_on_map(GeoPoint point) {
+  return std::abs(point.longitude) <= kMaxLongitude && std::abs(point.latitude) <= kMaxLatitude;
+}
+
+std::optional<double> meters_per_unit(std::string_view unit) {
+  constexpr std::pair<std::string_view, double> kMeters[] = {
+      {"m", 1}, {"km", 1000}, {"ft", 0.3048}, {"mi", 1609.34}};
+  for (const auto& [name, meters] : kMeters) {
+    if (base::equal_ignoring_case(unit, name)) return meters;
+  }
+  return std::nullopt;
+}
 
 uint64_t score_of_point(GeoPoint point) { return finest_cell(point, kMaxLatitude); }
 

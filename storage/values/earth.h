@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace kvorum::storage {
@@ -19,6 +20,10 @@ struct GeoPoint {
   double longitude = 0;
   double latitude = 0;
 };
+
+[[nodiscard]] bool is_on_map(GeoPoint point);
+// For m, km, ft and mi, in any case.
+[[nodiscard]] std::optional<double> meters_per_unit(std::string_view unit);
 
 [[nodiscard]] uint64_t score_of_point(GeoPoint point);
 // The middle of the score's cell. Any score gives a point: ZADD may have written it.

@@ -45,10 +45,10 @@ void check_fuzzed_query(Arguments arguments, const Index& index,
                         const storage::Keyspace& keyspace) {
   const absl::StatusOr<Request> request = parse_request(arguments, index.definition());
   if (!request.ok()) return;
-  Effort effort([checks = 0](size_t) mutable {
+  QueryBudget budget([checks = 0](size_t) mutable {
     return ++checks < 100 ? absl::OkStatus() : absl::DeadlineExceededError("");
   });
-  const absl::StatusOr<Results> results = find_results(*request, index, keyspace, effort);
+  const absl::StatusOr<Results> results = find_results(*request, index, keyspace, budget);
   if (!results.ok()) return;
   CHECK(results->page.size() <= results->total && results->total <= index.size());
   std::set<std::string_view> keys;

@@ -55,6 +55,16 @@ bool MemberChanger::change_option() {
   return true;
 }
 
+// The fields are those that collection_commands.cc writes most often.
+void MemberChanger::change_index() {
+  if (!idle() || stopped_ || !random_.one_in(3)) return;
+  const std::string name = base::concat("index", random_.below(2));
+  if (random_.one_in(4)) return say({"FT.DROPINDEX", name}, {});
+  say({"FT.CREATE", name, "SCHEMA", "e0", "TAG", "INDEXMISSING", "e1", "TAG", "SORTABLE", "e2",
+       "TEXT", "e3", "TEXT", "n0", "NUMERIC", "n1", "NUMERIC"},
+      {});
+}
+
 void MemberChanger::lengthen_timing() {
   if (!idle()) return;
   say({"CONFIG", "SET", "election-timeout-ms", "3300", "heartbeat-ms", "1050"},

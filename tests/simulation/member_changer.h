@@ -24,6 +24,8 @@ class MemberChanger {
   bool upgrade();
   // Sets an option of the membership. False: a change is in progress.
   bool change_option();
+  // Creates or drops a search index. Does nothing while a change is in progress.
+  void change_index();
   // Also after stop(). Does nothing while a change is in progress.
   void lengthen_timing();
   // REQUIRES: idle().

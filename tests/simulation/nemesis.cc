@@ -34,6 +34,7 @@ void Nemesis::schedule_next() {
     if (!active_) return;
     Fault fault;
     if (!in_a_row_ && draw(fault)) strike(fault);
+    if (world_.parameters.has_indexes()) changer_.change_index();
     schedule_next();
   });
 }

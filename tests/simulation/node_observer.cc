@@ -10,6 +10,7 @@
 #include "server/engine/persistence/persistence.h"
 #include "storage/log/wal.h"
 #include "tests/simulation/earlier_readers.h"
+#include "tests/simulation/index_checker.h"
 
 namespace kvorum::simulation {
 
@@ -245,6 +246,11 @@ void NodeObserver::follow_keyspace(SimulatedNode& machine, Seen& seen) {
     seen.keyspace_damaged = differs || !seen.damage_found;
     seen.damage_found = seen.damage_found || differs;
     return;
+  }
+  constexpr uint64_t kTurnsPerComparison = 64;
+  if (world_.parameters.has_indexes() && ++seen.turns % kTurnsPerComparison == 0) {
+    const std::string difference = difference_in_indexes(*machine.node());
+    if (!difference.empty()) world_.fail("at node ", machine.id(), " ", difference);
   }
   const RecordLog& log = machine.node()->log();
   const Position shown = log.applied();

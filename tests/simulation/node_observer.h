@@ -38,7 +38,7 @@ class NodeObserver {
     // When the voters were last compared.
     storage::Lsn voters_of{0};
     storage::Position voters_in;
-    uint64_t replies_from_log = 0;
+    uint64_t replies_from_log = 0, turns = 0;
     bool may_have_lost = false;
     bool leads = false, campaigns_early = false;
     storage::Lsn stored_cut{0};  // at a witness

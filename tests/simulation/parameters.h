@@ -105,6 +105,10 @@ struct Parameters {
   bool has_module_types() const {
     return seed % 3 == 0 && first_build >= storage::kModuleTypesVersion;
   }
+  // An operator creates and drops search indexes of the hashes in database 0.
+  bool has_indexes() const {
+    return seed % 3 == 2 && !collections.empty() && first_build >= storage::kSearchVersion;
+  }
   // Most voters' clocks are right at any time, so keys have to expire on time. Not if machines may
   // be suspended: one that goes on may show a state as old as its clocks.
   bool judges_expiry() const {

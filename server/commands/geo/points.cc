@@ -40,21 +40,15 @@ bool read_point(CommandContext& context, resp::Arguments words, GeoPoint& point)
       !read_double(context, words[1], point.latitude)) {
     return false;
   }
-  if (std::abs(point.longitude) <= storage::kMaxLongitude &&
-      std::abs(point.latitude) <= storage::kMaxLatitude) {
-    return true;
-  }
+  if (is_on_map(point)) return true;
   return fail_with(
       context, base::concat("ERR invalid longitude,latitude pair ", std::to_string(point.longitude),
                             ",", std::to_string(point.latitude)));
 }
 
 bool read_distance_unit(CommandContext& context, std::string_view word, double& unit_m) {
-  constexpr std::pair<std::string_view, double> kMeters[] = {
-      {"M", 1}, {"KM", 1000}, {"FT", 0.3048}, {"MI", 1609.34}};
-  for (const auto& [name, meters] : kMeters) {
-    if (!is_word(word, name)) continue;
-    unit_m = meters;
+  if (const std::optional<double> meters = storage::meters_per_unit(word)) {
+    unit_m = *meters;
     return true;
   }
   return fail_with(context, "ERR unsupported unit provided. please use M, KM, FT, MI");

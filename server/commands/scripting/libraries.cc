@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "server/commands/scripting/script_error.h"
 #include "server/commands/scripting/stored_scripts.h"
+#include "server/commands/system_keys.h"
 
 namespace kvorum::server {
 

@@ -5,6 +5,7 @@
 #include "server/commands/scripting/script_error.h"
 #include "server/commands/scripting/scripts.h"
 #include "server/commands/scripting/stored_scripts.h"
+#include "server/commands/system_keys.h"
 #include "server/engine/arguments.h"
 #include "server/engine/flush_mode.h"
 

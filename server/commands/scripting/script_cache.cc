@@ -7,6 +7,7 @@
 #include "base/long_work.h"
 #include "server/commands/scripting/sha1.h"
 #include "server/commands/scripting/stored_scripts.h"
+#include "server/commands/system_keys.h"
 
 namespace kvorum::server {
 

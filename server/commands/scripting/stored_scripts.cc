@@ -1,61 +1,14 @@
 #include "server/commands/scripting/stored_scripts.h"
 
-#include <string>
-
-#include "server/commands/collections.h"
-
 namespace kvorum::server {
-
-using storage::kSystemDatabase;
-
-namespace {
-
-void change_system_hash(KeyAccess& keys, std::string_view key, std::string_view change) {
-  keys.change({.kind = storage::EffectKind::kChange,
-               .database = kSystemDatabase,
-               .type = storage::ValueType::kHash,
-               .raw = true,
-               .key = key,
-               .value = change});
-}
-
-}  // namespace
 
 std::optional<std::string_view> stored_script(const storage::Keyspace& keyspace,
                                               std::string_view sha) {
-  const storage::Entry* entry = keyspace.find(kSystemDatabase, storage::kScriptsKey);
+  const storage::Entry* entry = keyspace.find(storage::kSystemDatabase, storage::kScriptsKey);
   if (entry == nullptr || entry->type() != storage::ValueType::kHash) return std::nullopt;
   const storage::Elements::Place place = entry->elements_by_name(keyspace.hash_seed()).find(sha);
   if (place.at_end()) return std::nullopt;
   return place.row().value;
-}
-
-void put_system_field(CommandContext& context, std::string_view key, std::string_view name,
-                      std::string_view value) {
-  std::string change;
-  storage::begin_put(change);
-  storage::append_row({.name = name, .value = value}, storage::RowTail::kValue, change);
-  const storage::Entry* entry = context.keys.keyspace().find(kSystemDatabase, key);
-  const uint64_t bytes = entry == nullptr ? 0 : entry->value_bytes();
-  if (refuse_too_large(context, bytes + change.size(), change.size())) return;
-  change_system_hash(context.keys, key, change);
-}
-
-void take_system_field(KeyAccess& keys, std::string_view key, std::string_view name) {
-  std::string change;
-  storage::begin_take(change);
-  storage::append_row({.name = name}, storage::RowTail::kNothing, change);
-  change_system_hash(keys, key, change);
-}
-
-void set_system_key(KeyAccess& keys, std::string_view key, std::string_view value) {
-  keys.change(
-      {.kind = storage::EffectKind::kSet, .database = kSystemDatabase, .key = key, .value = value});
-}
-
-void delete_system_key(KeyAccess& keys, std::string_view key) {
-  if (!keys.depend_on_system_key(key)) return;
-  keys.change({.kind = storage::EffectKind::kDelete, .database = kSystemDatabase, .key = key});
 }
 
 }  // namespace kvorum::server

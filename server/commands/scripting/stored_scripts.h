@@ -1,4 +1,4 @@
-// Reads and changes the keys of storage/keyspace/script_keys.h. Belongs to the loop.
+// Reads the keys of storage/keyspace/script_keys.h. Belongs to the loop.
 #pragma once
 
 #include <optional>
@@ -13,11 +13,5 @@ namespace kvorum::server {
 // wait for the commit of that key: see KeyAccess::depend_on_system_key().
 [[nodiscard]] std::optional<std::string_view> stored_script(const storage::Keyspace& keyspace,
                                                             std::string_view sha);
-
-void put_system_field(CommandContext& context, std::string_view key, std::string_view name,
-                      std::string_view value);
-void take_system_field(KeyAccess& keys, std::string_view key, std::string_view name);
-void set_system_key(KeyAccess& keys, std::string_view key, std::string_view value);
-void delete_system_key(KeyAccess& keys, std::string_view key);
 
 }  // namespace kvorum::server

@@ -69,15 +69,14 @@ bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIn
   // It was created while this cluster was becoming one of several shards.
   if (context.node.shard_status().checks_slots) return fail_with(context, kNoIndexesInShards);
   if (!named.definition.ok()) {
-    return fail_with(context, base::concat("ERR this build of kvorum cannot use the index: ",
+    return fail_with(context, base::concat("ERR this version of kvorum cannot use the index: ",
                                            base::view(named.definition.status().message())));
   }
   if (named.stage == NamedIndex::Stage::kGivenUp)
     return fail_with(context, "OOM the index does not fit into this node's memory-limit");
   if (named.stage >= needed) return true;
-  return fail_with(context,
-                   base::concat("LOADING the index is being built: ",
-                                static_cast<int>(100 * progress_of(named)), " % are done"));
+  return fail_with(context, base::concat("LOADING the index is being built: ",
+                                         static_cast<int>(100 * progress_of(named)), " % done"));
 }
 
 void leave_out_expired(CommandContext& context, const NamedIndex& named) {
@@ -96,7 +95,7 @@ void leave_out_expired(CommandContext& context, const NamedIndex& named) {
   upkeep.refresh();
   for (const std::string_view key : hidden) {
     loop.step(16);
-    upkeep.indexes().pretend(key, context.keys.lookup_whole(key, Lookup::kPeek));
+    upkeep.indexes().override_until_refresh(key, context.keys.lookup_whole(key, Lookup::kPeek));
   }
 }
 

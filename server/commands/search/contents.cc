@@ -46,7 +46,7 @@ SearchContents::SearchContents(CommandContext& context, const search::Definition
   const search::Field* const sort_by = request.sort_by;
   if (!request.returned.has_value()) {
     if (sort_by != nullptr) add_column({sort_by->name, sort_by->name});
-    if (definition.is_of_documents()) columns_.push_back({.name = "$", .in_hash = {}, .path = {}});
+    if (definition.is_on_json()) columns_.push_back({.name = "$", .in_hash = {}, .path = {}});
     return;
   }
   for (const search::Returned& item : *request.returned) add_column(item);
@@ -62,7 +62,7 @@ void SearchContents::add_column(const search::Returned& item) {
         {item.name, field->identifier, field->path, field->type == search::FieldType::kNumeric});
   } else if (item.source == "__key") {
     name_of_key_ = item.name;
-  } else if (!definition_.is_of_documents()) {
+  } else if (!definition_.is_on_json()) {
     columns_.push_back({item.name, item.source, {}});
   } else if (item.source.starts_with('$')) {
     if (absl::StatusOr<json::Path> path = json::parse_path(item.source); path.ok())
@@ -73,7 +73,7 @@ void SearchContents::add_column(const search::Returned& item) {
 void SearchContents::reply(const storage::Entry& entry) {
   const size_t mark = context_.reply.begin_map();
   size_t pairs = 0;
-  if (definition_.is_of_documents()) {
+  if (definition_.is_on_json()) {
     for (const Column& column : columns_) pairs += reply_of_document(entry.string(), column);
   } else {
     pairs = reply_of_hash(entry);

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "base/long_work.h"
-#include "server/commands/scripting/stored_scripts.h"
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
+#include "server/commands/system_keys.h"
 #include "server/engine/arguments.h"
 #include "server/engine/dispatch/refusals.h"
 #include "server/engine/keys/index_upkeep.h"
@@ -77,7 +77,7 @@ void ft_dropindex_command(CommandContext& context) {
     if (context.command.name == "ft._dropindexifx") return context.reply.ok();
     return context.reply.error("Unknown Index name");  // Redis OM compares the whole text
   }
-  // A Redis tells its replicas so that it has deleted the keys by commands of their own.
+  // Redis sends _FORCEKEEPDOCS to its replicas, as it replicates the deletions separately.
   const bool with_keys =
       context.arguments.size() == 3 && !is_word(context.arguments[2], "_FORCEKEEPDOCS");
   if (with_keys && !is_word(context.arguments[2], "DD"))
@@ -85,7 +85,7 @@ void ft_dropindex_command(CommandContext& context) {
   if (!check_index_rights(context, named->definition, with_keys ? kReadsAndWritesKey : kReadsKey))
     return;
   if (with_keys) {
-    // A source or a file has run it already, and cannot be told to wait.
+    // A command from a migration's source or from a file cannot be retried, so finish the build.
     while (context.node.clock().replays() && named->is_building()) {
       context.node.indexes().build_slice();
       base::keep_alive();

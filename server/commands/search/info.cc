@@ -52,7 +52,7 @@ class InfoMap {
 
 void reply_definition(resp::ReplyWriter& reply, const search::Definition& definition) {
   InfoMap map(reply);
-  map.text("key_type", definition.is_of_documents() ? "JSON" : "HASH");
+  map.text("key_type", definition.is_on_json() ? "JSON" : "HASH");
   map.list("prefixes", definition.prefixes);
   if (definition.language != "english") map.text("default_language", definition.language);
   if (definition.score != 0) map.real("default_score", definition.score);
@@ -167,7 +167,7 @@ void add_errors(InfoMap& map, const search::Index& index) {
 void ft_info_command(CommandContext& context) {
   NamedIndex* const named = find_index(context);
   if (named == nullptr) return context.reply.error("Unknown index name");
-  // Programs name new keys by num_docs, so it is never too low.
+  // Not before all keys are counted: some clients derive the names of new keys from num_docs.
   if (!check_index_rights(context, named->definition, kReadsKey) ||
       !check_index_stage(context, *named, NamedIndex::Stage::kReading)) {
     return;

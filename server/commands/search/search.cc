@@ -11,7 +11,7 @@
 namespace kvorum::server {
 namespace {
 
-search::Effort::Check limits_of_query(CommandContext& context, uint64_t timeout_ms) {
+search::QueryBudget::Check limits_of_query(CommandContext& context, uint64_t timeout_ms) {
   return [&context, timeout_ms, begin_us = context.node.host().stopwatch_us()](size_t bytes) {
     if (!context.keys.has_room(bytes))
       return absl::ResourceExhaustedError(std::string(kNoRoomToWork));
@@ -86,8 +86,8 @@ void ft_search_command(CommandContext& context) {
   ++named->uses;
   named->used_dialects |= 1U << request->dialect;
   leave_out_expired(context, *named);
-  search::Effort effort(limits_of_query(context, request->timeout_ms));
-  const auto results = find_results(*request, *named->index, context.keys.keyspace(), effort);
+  search::QueryBudget budget(limits_of_query(context, request->timeout_ms));
+  const auto results = find_results(*request, *named->index, context.keys.keyspace(), budget);
   if (!results.ok()) return reply.error(base::view(results.status().message()));
 
   if (reply.protocol() == resp::Protocol::kResp2)

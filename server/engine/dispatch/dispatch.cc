@@ -65,7 +65,7 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
 
 bool waits_for_background_work(Node& node, const Session& session, const Invocation& invocation) {
   const Invocation inner = without_request_id(node.commands(), session, invocation);
-  return node.indexes().delays(session, inner.command, inner.arguments) ||
+  return node.indexes().must_wait_for_build(session, inner.command, inner.arguments) ||
          node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 

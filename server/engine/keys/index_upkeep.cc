@@ -14,8 +14,8 @@ using search::NamedIndex;
 namespace {
 
 constexpr int64_t kIndexingSliceUs = 1000;
-// A follower applies many records at once. Beyond this backlog a slice does not end, as the next
-// query would have to index all of it.
+// Indexing goes on past its time slice while more keys than this are waiting, as they can at a
+// follower. Otherwise the next query would have to index them all.
 constexpr size_t kLongestBacklog = 512;
 
 }  // namespace
@@ -56,7 +56,7 @@ bool IndexUpkeep::tick() {
          indexes_.release_some() && !slice.over_now();) {
     }
   }
-  if (lacks_memory()) look_at_memory();
+  if (gave_up_for_memory()) retry_builds_if_data_shrank();
   build_slice();
   return tick_wanted();
 }
@@ -67,19 +67,21 @@ void IndexUpkeep::build_slice() {
   do {
     indexes_.build_some(task_.keyspace());
   } while (indexes_.building() && !slice.over_now());
-  look_at_memory();
+  give_up_builds_if_memory_is_short();
+}
+
+void IndexUpkeep::retry_builds_if_data_shrank() {
+  const uint64_t before = *data_when_given_up_;
+  if (task_.keyspace().kept_bytes() >= before - before / 8 && indexes_.has_given_up()) return;
+  data_when_given_up_.reset();
+  indexes_.restart_given_up_builds(task_.keyspace(), task_.clock.monotonic_us());
 }
 
 // The definition is in the log. Without this, one FT.CREATE could kill every node, at every start.
-void IndexUpkeep::look_at_memory() {
+void IndexUpkeep::give_up_builds_if_memory_is_short() {
   const Options& options = task_.options;
-  const uint64_t data = task_.keyspace().kept_bytes();
-  if (lacks_memory() &&
-      (data < *data_when_given_up_ - *data_when_given_up_ / 8 || !indexes_.has_given_up())) {
-    data_when_given_up_.reset();
-    indexes_.build_given_up(task_.keyspace(), task_.clock.monotonic_us());
-  }
   if (options.memory_limit == 0 || !indexes_.building()) return;
+  const uint64_t data = task_.keyspace().kept_bytes();
   // Halfway between the marks: above what writes may fill, so that a full node can start again.
   const HeapMarks marks = heap_marks(options);
   if (data <= std::max((marks.tight_bytes + marks.full_bytes) / 2, options.maxmemory)) return;
@@ -98,7 +100,8 @@ NamedIndex* IndexUpkeep::open(std::string_view name) {
 }
 
 template <class Arguments>
-const NamedIndex* IndexUpkeep::lacked_by(const Command& command, const Arguments& arguments) {
+const NamedIndex* IndexUpkeep::unready_index_of(const Command& command,
+                                                const Arguments& arguments) {
   using Stage = NamedIndex::Stage;
   if (!(command.flags & command_flag::kUsesIndex)) return nullptr;
   // FT.DROPINDEX reads the index only for its option DD.
@@ -109,23 +112,23 @@ const NamedIndex* IndexUpkeep::lacked_by(const Command& command, const Arguments
   return counts && named->stage == Stage::kReading ? nullptr : named;
 }
 
-const NamedIndex* IndexUpkeep::lacked_index(const Session& session, const Command& command,
-                                            resp::Arguments arguments) {
-  if (!(command.flags & command_flag::kExec)) return lacked_by(command, arguments);
+const NamedIndex* IndexUpkeep::first_unready_index(const Session& session, const Command& command,
+                                                   resp::Arguments arguments) {
+  if (!(command.flags & command_flag::kExec)) return unready_index_of(command, arguments);
   for (const QueuedCommand& queued : session.multi.queued) {
-    if (const NamedIndex* named = lacked_by(*queued.command, queued.arguments)) return named;
+    if (const NamedIndex* named = unready_index_of(*queued.command, queued.arguments)) return named;
   }
   return nullptr;
 }
 
-bool IndexUpkeep::lacks_index(const Session& session, const Command& command,
-                              resp::Arguments arguments) {
-  return lacked_index(session, command, arguments) != nullptr;
+bool IndexUpkeep::needs_unready_index(const Session& session, const Command& command,
+                                      resp::Arguments arguments) {
+  return first_unready_index(session, command, arguments) != nullptr;
 }
 
-bool IndexUpkeep::delays(const Session& session, const Command& command,
-                         resp::Arguments arguments) {
-  const NamedIndex* const named = lacked_index(session, command, arguments);
+bool IndexUpkeep::must_wait_for_build(const Session& session, const Command& command,
+                                      resp::Arguments arguments) {
+  const NamedIndex* const named = first_unready_index(session, command, arguments);
   return named != nullptr && named->is_building() &&
          task_.clock.monotonic_us() - named->begun_us < task_.options.write_timeout_ms * 1000;
 }

@@ -9,9 +9,9 @@
 
 #include "resp/parser.h"
 #include "server/engine/command/command.h"
+#include "server/engine/keys/key_access.h"
 #include "server/engine/keys/task_context.h"
 #include "storage/search/indexes.h"
-#include "server/engine/keys/key_access.h"
 
 namespace kvorum::server {
 
@@ -35,7 +35,8 @@ class IndexUpkeep {
   // Afterwards the indexes show every change so far.
   void refresh() { refresh_down_to(0); }
 
-  // Works on the indexes that are being built for about a millisecond. REQUIRES: as after open().
+  // Works on the indexes that are being built for about a millisecond. REQUIRES: no definition has
+  // changed since open().
   void build_slice();
   // The index of this name, refreshed; null if there is none. A short build is finished first.
   [[nodiscard]] search::NamedIndex* open(std::string_view name);
@@ -43,15 +44,15 @@ class IndexUpkeep {
   [[nodiscard]] search::Indexes& indexes() { return indexes_; }
 
   // True if the command, or one of its transaction, needs an index that this node cannot show yet.
-  [[nodiscard]] bool lacks_index(const Session& session, const Command& command,
-                                 resp::Arguments arguments);
+  [[nodiscard]] bool needs_unready_index(const Session& session, const Command& command,
+                                         resp::Arguments arguments);
   // The same, unless waiting is of no use, or the build has taken write-timeout-ms already.
-  [[nodiscard]] bool delays(const Session& session, const Command& command,
-                            resp::Arguments arguments);
+  [[nodiscard]] bool must_wait_for_build(const Session& session, const Command& command,
+                                         resp::Arguments arguments);
   // For /ready, once the node has caught up with the log: true until the indexes that were there at
   // its start, or came with a snapshot, are built. A later one takes no node out of service.
   [[nodiscard]] bool delays_readiness();
-  [[nodiscard]] bool lacks_memory() const { return data_when_given_up_.has_value(); }
+  [[nodiscard]] bool gave_up_for_memory() const { return data_when_given_up_.has_value(); }
 
  private:
   static constexpr size_t kBacklogOfWriters = 32;
@@ -59,12 +60,13 @@ class IndexUpkeep {
   // False: this node has no keys to index, or none yet.
   bool follow();
   void refresh_down_to(size_t keys);
-  void look_at_memory();
+  void retry_builds_if_data_shrank();
+  void give_up_builds_if_memory_is_short();
   // Null if there is none.
-  const search::NamedIndex* lacked_index(const Session& session, const Command& command,
-                                         resp::Arguments arguments);
+  const search::NamedIndex* first_unready_index(const Session& session, const Command& command,
+                                                resp::Arguments arguments);
   template <class Arguments>
-  const search::NamedIndex* lacked_by(const Command& command, const Arguments& arguments);
+  const search::NamedIndex* unready_index_of(const Command& command, const Arguments& arguments);
 
   TaskContext& task_;
   search::Indexes indexes_;

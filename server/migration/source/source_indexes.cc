@@ -50,8 +50,7 @@ void add_attribute(const Reply& attribute, std::vector<std::string>& out) {
   out.insert(out.end(), last.begin(), last.end());
 }
 
-}  // namespace
-
+// The arguments of FT.CREATE after the name, for a reply of FT.INFO in RESP2.
 std::vector<std::string> definition_in_info(const Reply& info) {
   struct Setting {
     std::string_view name, option;
@@ -79,6 +78,8 @@ std::vector<std::string> definition_in_info(const Reply& info) {
   return out;
 }
 
+}  // namespace
+
 SourceIndexes::SourceIndexes(TaskContext& task, const std::string& address)
     : task_(task),
       channel_(task.host, LinkKind::kMigration, kSourceIndexesSlot, *this),
@@ -101,9 +102,9 @@ void SourceIndexes::received(std::string_view bytes) {
 
 void SourceIndexes::take(const Reply& reply) {
   const bool failed = reply.type == Reply::Type::kError;
-  if (std::exchange(awaits_login_, false)) return;  // without it FT._LIST fails
+  if (std::exchange(awaits_login_, false)) return;  // if it has failed, FT._LIST says so
   if (std::exchange(awaits_list_, false)) {
-    // The copy's data may be that of another module.
+    // A source without search does not know FT._LIST. That is no error.
     if (failed && !reply.text.starts_with("ERR unknown command")) return give_up(reply.text);
     std::string commands;
     for (const Reply& name : reply.elements)
@@ -130,7 +131,7 @@ void SourceIndexes::give_up(std::string_view reason) {
                               shown_text(reason)));
 }
 
-bool SourceIndexes::has_answers() {
+bool SourceIndexes::poll_done() {
   constexpr int64_t kPatienceUs = 10'000'000;
   if (channel_.active() && task_.clock.patience_us() - heard_us_ > kPatienceUs)
     give_up("it does not answer");

@@ -16,9 +16,6 @@
 
 namespace kvorum::server {
 
-// The arguments of FT.CREATE after the name, for a reply of FT.INFO in RESP2.
-[[nodiscard]] std::vector<std::string> definition_in_info(const resp::Reply& info);
-
 class SourceIndexes final : public ChannelListener {
  public:
   // Dials.
@@ -28,10 +25,10 @@ class SourceIndexes final : public ChannelListener {
   void received(std::string_view bytes) override;
   void closed(std::string_view reason) override { give_up(reason); }
 
-  // False while answers may still come.
-  [[nodiscard]] bool has_answers();
-  // Logs the next definition, or warns that it is left out. False: none is left.
-  // REQUIRES: has_answers(); no record is open.
+  // True once all replies have come, or the attempt has failed. Gives up after a long silence.
+  [[nodiscard]] bool poll_done();
+  // Creates the next index, or warns that it is left out. False: none is left.
+  // REQUIRES: poll_done(); no record is open.
   bool create_next(SourceSession& session);
 
  private:

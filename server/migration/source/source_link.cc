@@ -257,7 +257,7 @@ bool SourceLink::load_copy() {
   if (!session_.has_value()) session_.emplace(node_, state_.address, loader_->database());
   if (loader_->has_module_data()) {
     if (!indexes_.has_value()) indexes_.emplace(node_.tasks(), state_.address);
-    if (!indexes_->has_answers()) return false;
+    if (!indexes_->poll_done()) return false;
     if (indexes_->create_next(*session_)) return true;
   }
   if (!loader_->load_script(*session_)) finish_copy();

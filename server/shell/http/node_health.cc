@@ -181,7 +181,7 @@ std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const Node
       {"out_of_memory", "Memory is above maxmemory and no key can be evicted: writes are refused.",
        member && node.options().values().maxmemory != 0 && node.eviction().out_of_memory()},
       {"index_given_up", "A search index does not fit into this node's memory-limit.",
-       node.indexes().lacks_memory()},
+       node.indexes().gave_up_for_memory()},
       {"settings_differ", "This node's files differ from the users or options in force.",
        member && std::ranges::any_of(cluster_of(node).file_edits().differences(),
                                      &SettingDifference::alarm)},

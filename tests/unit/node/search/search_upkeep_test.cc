@@ -219,13 +219,13 @@ TEST_F(SearchUpkeep, AnIndexThatDoesNotFitIsGivenUpAndBuiltWhenThereIsRoom) {
   check("DEL ballast0 ballast1 ballast2 -> :3");
   check("FT.CREATE i PREFIX 1 k SCHEMA" + fields + " -> +OK");
   EXPECT_EQ(find("*"), "-OOM the index does not fit into this node's memory-limit");
-  EXPECT_TRUE(node->indexes().lacks_memory());
+  EXPECT_TRUE(node->indexes().gave_up_for_memory());
   EXPECT_EQ(index_bytes(), 0u);
   EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("does not fit into memory-limit")));
   check("EVAL redis.call('DEL',unpack(redis.call('KEYS','ballast*'))) 0 -> nil");
   tick();
   EXPECT_EQ(count("@t7:{all}"), ":20000\r\n");
-  EXPECT_FALSE(node->indexes().lacks_memory());
+  EXPECT_FALSE(node->indexes().gave_up_for_memory());
 }
 
 TEST_F(SearchUpkeep, DefragmentingMovesAllBlocksAndChangesNoResult) {

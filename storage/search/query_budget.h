@@ -11,28 +11,28 @@
 
 namespace kvorum::search {
 
-class Effort {
+class QueryBudget {
  public:
   // Is asked now and then, with the bytes that are about to be allocated. An error ends the query.
   using Check = std::function<absl::Status(size_t bytes)>;
 
-  explicit Effort(Check check) : check_(std::move(check)) {}
+  explicit QueryBudget(Check check) : check_(std::move(check)) {}
 
   // A step takes some ten nanoseconds. False: stop.
   bool spend(size_t steps = 1) {
     constexpr size_t kStepsPerCheck = 8192;
-    return (steps_ += steps) < kStepsPerCheck ? status_.ok() : look(0);
+    return (steps_ += steps) < kStepsPerCheck ? status_.ok() : check_limits(0);
   }
   // Call it before allocating.
-  bool may_take(size_t bytes) {
+  bool may_allocate(size_t bytes) {
     constexpr size_t kNotableBytes = 64 << 10;
-    return bytes < kNotableBytes ? spend(1 + bytes / 16) : look(bytes);
+    return bytes < kNotableBytes ? spend(1 + bytes / 16) : check_limits(bytes);
   }
   void fail(const absl::Status& error) { status_.Update(error); }
   [[nodiscard]] const absl::Status& status() const { return status_; }
 
  private:
-  bool look(size_t bytes) {
+  bool check_limits(size_t bytes) {
     steps_ = 0;
     base::keep_alive();
     if (status_.ok()) status_ = check_(bytes);
