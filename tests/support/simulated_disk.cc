@@ -135,6 +135,7 @@ class SimulatedFile final : public File {
   }
 
   SimulatedDisk& disk_;
+  const std::shared_ptr<char> counted_ = disk_.open_;
   std::shared_ptr<SimulatedDisk::Inode> inode_;
   std::string path_;
   uint64_t generation_;

@@ -95,6 +95,7 @@ class SimulatedDisk final : public FileSystem {
   const std::vector<std::pair<uint64_t, uint64_t>>& written_back() const { return written_back_; }
   uint64_t used_bytes() const;
   uint64_t calls(DiskOperation operation) const;
+  int open_files() const { return static_cast<int>(open_.use_count() - 1); }
 
   // Straight to the medium: durable, and seen by readers at once.
   void set_contents(const std::string& path, std::string contents);
@@ -148,6 +149,7 @@ class SimulatedDisk final : public FileSystem {
   uint64_t inodes_ = 0;  // made so far
   uint64_t mounts_ = 0;
   uint64_t generation_ = 0;  // of the process: open files and locks of earlier ones are dead
+  const std::shared_ptr<char> open_ = std::make_shared<char>();  // each open file has a copy
   Names names_;
   Names durable_names_;
   std::vector<NameChange> unsynced_names_;

@@ -70,7 +70,7 @@ bool Shipper::ship_recent(Replica& replica, NodeId follower, PeerLink& link,
 bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
                              const Shipment& shipment) {
   std::shared_ptr<SegmentReader>& catchup = catchups_[follower];
-  if (catchup == nullptr) catchup = std::make_shared<SegmentReader>();
+  if (catchup == nullptr) catchup = std::make_shared<SegmentReader>(host_);
   if (catchup->busy()) return false;
   if (!catchup->status().ok()) {
     const absl::Status status = catchup->status();
@@ -87,7 +87,7 @@ bool Shipper::ship_from_disk(Replica& replica, NodeId follower, PeerLink& link,
   }
   storage::LogReader::Slice* const slice = catchup->take_slice();
   if (slice == nullptr || slice->first != shipment.first || slice->last.lsn > shipment.last) {
-    catchup->begin(host_, log_.wal(), shipment.first, kShippedSliceBytes, read_);
+    catchup->begin(log_.wal(), shipment.first, kShippedSliceBytes, read_);
     return false;
   }
   const Message message =

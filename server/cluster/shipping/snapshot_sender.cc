@@ -44,7 +44,13 @@ SnapshotSender::SnapshotSender(Host& host, Source source, storage::Term term, bo
       events_(std::move(events)),
       reading_(std::make_shared<Reading>()) {}
 
-SnapshotSender::~SnapshotSender() { reading_->abandoned = true; }
+// A newer snapshot may have had the file removed. Closing it then frees its blocks, which would
+// stop the loop for long enough to cause an election.
+SnapshotSender::~SnapshotSender() {
+  reading_->abandoned = true;
+  host_.run(
+      Lane::kBackground, [reading = reading_] { reading->file = nullptr; }, [] {});
+}
 
 void SnapshotSender::start() {
   acknowledged_us_ = host_.monotonic_us();

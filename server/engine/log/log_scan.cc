@@ -44,7 +44,7 @@ void LogScan::forget_disk() {
 }
 
 bool LogScan::take_slice() {
-  if (reader_ == nullptr) reader_ = std::make_shared<SegmentReader>();
+  if (reader_ == nullptr) reader_ = std::make_shared<SegmentReader>(host_);
   if (reader_->busy()) return false;
   status_ = reader_->status();
   if (!status_.ok()) return false;
@@ -63,7 +63,7 @@ bool LogScan::take_slice() {
 
 void LogScan::read_from_disk(Lsn first) {
   constexpr size_t kSliceBytes = size_t{1} << 20;
-  reader_->begin(host_, log_.wal(), first, kSliceBytes, [] {});
+  reader_->begin(log_.wal(), first, kSliceBytes, [] {});
 }
 
 }  // namespace kvorum::server

@@ -14,19 +14,33 @@ namespace kvorum::server {
 
 class SegmentReader {
  public:
+  explicit SegmentReader(Host& host) : host_(host) {}
+  SegmentReader(const SegmentReader&) = delete;
+  SegmentReader& operator=(const SegmentReader&) = delete;
+  // The open segment may have been removed. Closing it then frees its blocks, which takes too long
+  // for the loop.
+  ~SegmentReader() {
+    if (job_->busy || job_->reader != nullptr)
+      host_.run(
+          Lane::kBackground, [job = job_] { job->reader = nullptr; }, [] {});
+  }
+
   // Reads about `bytes` from the record `first` on, then calls `done`. REQUIRES: !busy().
-  void begin(Host& host, storage::Wal& wal, storage::Lsn first, size_t bytes,
-             std::function<void()> done) {
+  void begin(storage::Wal& wal, storage::Lsn first, size_t bytes, std::function<void()> done) {
     if (job_->reader != nullptr && job_->reader->next() == first) {
       job_->reader->extend(wal.plan(first));
     } else {
-      job_->reader =
-          std::make_unique<storage::LogReader>(host.file_system(), wal.plan(first), first);
+      job_->replaced = std::exchange(
+          job_->reader,
+          std::make_unique<storage::LogReader>(host_.file_system(), wal.plan(first), first));
     }
     job_->busy = true;
-    host.run(
+    host_.run(
         Lane::kBackground,
-        [job = job_, bytes] { job->found = job->reader->read_some(bytes, job->slice); },
+        [job = job_, bytes] {
+          job->replaced = nullptr;
+          job->found = job->reader->read_some(bytes, job->slice);
+        },
         [job = job_, done = std::move(done)] {
           job->busy = false;
           done();
@@ -44,11 +58,13 @@ class SegmentReader {
  private:
   struct Job {
     std::unique_ptr<storage::LogReader> reader;
+    std::unique_ptr<storage::LogReader> replaced;  // to be closed on the background thread
     storage::LogReader::Slice slice;
     absl::StatusOr<bool> found = false;
     bool busy = false;  // the other fields belong to the background thread meanwhile
   };
 
+  Host& host_;
   const std::shared_ptr<Job> job_ = std::make_shared<Job>();
 };
 

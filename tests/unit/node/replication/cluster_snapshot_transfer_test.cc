@@ -379,6 +379,15 @@ TEST_F(SnapshotTransferTest, AFileThatIsRemovedWhileItIsSentStillArrives) {
   EXPECT_TRUE(finished_->ok());
 }
 
+// Closing a removed file of gigabytes takes longer than an election timeout.
+TEST_F(SnapshotTransferTest, TheSenderClosesItsFileInTheBackground) {
+  send_anew();
+  while (!finished_.has_value()) ASSERT_TRUE(run_lanes() || deliver());
+  EXPECT_EQ(leader_.disk.open_files(), 1);
+  settle();
+  EXPECT_EQ(leader_.disk.open_files(), 0);
+}
+
 TEST_F(SnapshotTransferTest, WhatIsQueuedIsBounded) {
   peer::SnapshotChunk chunk;
   chunk.term = Term{5};
