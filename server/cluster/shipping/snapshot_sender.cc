@@ -1,7 +1,6 @@
 #include "server/cluster/shipping/snapshot_sender.h"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "base/text.h"
@@ -10,27 +9,32 @@
 namespace kvorum::server {
 namespace {
 
-constexpr uint64_t kReadBytes = 256 << 10;
+// While this node writes a snapshot, each read waits for a job that writes and syncs up to 4 MiB.
+// Smaller reads would get only a small share of the background thread.
+constexpr uint64_t kReadBytes = 4 << 20;
+constexpr size_t kBlocksAhead = 2;
+// Sent between two calls of must_give_way.
+constexpr uint64_t kBurstBytes = 256 << 10;
 
 }  // namespace
 
 struct SnapshotSender::Reading {
   std::unique_ptr<storage::File> file;
-  uint64_t offset = 0;
-  std::string bytes;  // wanted, then read
+  Block block;
   absl::Status status;
   bool abandoned = false;  // the loop's: the sender is gone
 
   // On the background thread.
-  absl::Status read(storage::FileSystem& files, const std::string& path) {
+  absl::Status read(storage::FileSystem& files, const std::string& path, uint64_t size) {
     if (file == nullptr) {
       auto opened = files.open(path, storage::OpenMode::kRead);
       if (!opened.ok()) return opened.status();
       file = *std::move(opened);
     }
-    const auto got = file->read_at(offset, bytes.data(), bytes.size());
+    block.bytes.resize(size);
+    const auto got = file->read_at(block.offset, block.bytes.data(), size);
     if (!got.ok()) return got.status();
-    if (*got == bytes.size()) return absl::OkStatus();
+    if (*got == size) return absl::OkStatus();
     return absl::DataLossError(base::concat(path, ": shorter than it was when it was written"));
   }
 };
@@ -67,7 +71,7 @@ void SnapshotSender::acknowledged(const peer::SnapshotAck& ack) {
   acknowledged_ = ack.offset;
   acknowledged_us_ = host_.monotonic_us();
   if (acknowledged_ == source_.bytes) return finish(absl::OkStatus());
-  read_on();
+  send_on();
 }
 
 void SnapshotSender::tick() {
@@ -75,49 +79,63 @@ void SnapshotSender::tick() {
   if (finished_ || now_us - acknowledged_us_ < kResendUs) return;
   acknowledged_us_ = now_us;
   sent_ = acknowledged_;
+  blocks_.clear();
   read_on();
 }
 
 void SnapshotSender::read_on() {
-  const uint64_t end = std::min(source_.bytes, acknowledged_ + kWindowBytes);
-  if (busy_ || finished_ || sent_ >= end) return;
-  if (sent_ > acknowledged_ && events_.must_give_way && events_.must_give_way()) return;
+  const uint64_t offset = blocks_.empty() ? sent_ : blocks_.back().end();
+  if (busy_ || blocks_.size() >= kBlocksAhead || offset >= source_.bytes) return;
   busy_ = true;
-  reading_->offset = sent_;
-  reading_->bytes.resize(std::min(kReadBytes, end - sent_));
+  reading_->block.offset = offset;
   host_.run(
       Lane::kBackground,
-      [reading = reading_, &files = host_.file_system(), path = source_.path] {
-        reading->status = reading->read(files, path);
+      [reading = reading_, &files = host_.file_system(), path = source_.path,
+       size = std::min(kReadBytes, source_.bytes - offset)] {
+        reading->status = reading->read(files, path, size);
       },
       [this, reading = reading_] {
-        if (!reading->abandoned) send_chunks();
+        if (!reading->abandoned) block_read();
       });
 }
 
-void SnapshotSender::send_chunks() {
-  const std::shared_ptr<Reading> reading = reading_;  // `send` may destroy this
+void SnapshotSender::block_read() {
   if (finished_) return;
-  if (!reading->status.ok()) return finish(reading->status);
-  std::string_view rest = reading->bytes;
-  uint64_t offset = reading->offset;
-  // Stops if sending has gone back to another offset meanwhile.
-  while (!rest.empty() && offset == sent_) {
+  if (!reading_->status.ok()) return finish(reading_->status);
+  busy_ = false;
+  blocks_.push_back(std::exchange(reading_->block, {}));
+  send_on();
+}
+
+void SnapshotSender::send_on() {
+  const uint64_t end = acknowledged_ + kWindowBytes;
+  while (true) {
+    // Also drops what was read before sending went back to an earlier offset.
+    while (!blocks_.empty() && (sent_ < blocks_.front().offset || sent_ >= blocks_.front().end()))
+      blocks_.pop_front();
+    if (blocks_.empty() || sent_ >= end) break;
+    if (sent_ > acknowledged_ && events_.must_give_way && events_.must_give_way()) break;
+    if (!send_chunks(std::min({end, sent_ + kBurstBytes, blocks_.front().end()}))) return;
+  }
+  read_on();
+}
+
+bool SnapshotSender::send_chunks(uint64_t end) {
+  const std::shared_ptr<Reading> reading = reading_;  // `send` may destroy this
+  const Block& block = blocks_.front();
+  while (sent_ < end) {
     peer::SnapshotChunk chunk;
     chunk.term = term_;
     chunk.cut = source_.cut;
     chunk.total_bytes = source_.bytes;
-    chunk.offset = offset;
+    chunk.offset = sent_;
     chunk.keyspace_only = keyspace_only_;
-    chunk.bytes = rest.substr(0, kChunkBytes);
-    rest.remove_prefix(chunk.bytes.size());
-    offset += chunk.bytes.size();
-    sent_ = offset;
+    chunk.bytes = block.bytes.substr(sent_ - block.offset, std::min(kChunkBytes, end - sent_));
+    sent_ += chunk.bytes.size();
     events_.send(std::move(chunk));
-    if (reading->abandoned) return;
+    if (reading->abandoned) return false;
   }
-  busy_ = false;
-  read_on();
+  return true;
 }
 
 void SnapshotSender::finish(const absl::Status& status) {

@@ -1,9 +1,10 @@
 // Sends one snapshot file to one follower, in chunks, while no more than a window of them is
-// unacknowledged. The file is read on a background thread. Knows nothing of sockets: chunks leave
-// through a callback, acknowledgements come in. Belongs to the loop.
+// unacknowledged. The file is read ahead on a background thread. Knows nothing of sockets: chunks
+// leave through a callback, acknowledgements come in. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -29,7 +30,7 @@ class SnapshotSender {
   };
   // Called on the loop; each may destroy the sender.
   struct Events {
-    // Never from inside start(), acknowledged() or tick().
+    // Never from inside start() or tick().
     std::function<void(peer::SnapshotChunk&& chunk)> send;
     // The follower has verified and loaded all of it (OK), or why that will not be: nothing more is
     // sent. kNotFound: the file is gone; kAborted: the follower could not.
@@ -57,10 +58,19 @@ class SnapshotSender {
   uint64_t acknowledged_bytes() const { return acknowledged_; }
 
  private:
+  struct Block {
+    uint64_t end() const { return offset + bytes.size(); }
+
+    uint64_t offset = 0;
+    std::string bytes;
+  };
   struct Reading;
 
   void read_on();
-  void send_chunks();
+  void block_read();
+  void send_on();
+  // False: the sender was destroyed.
+  bool send_chunks(uint64_t end);
   void finish(const absl::Status& status);
 
   Host& host_;
@@ -69,6 +79,7 @@ class SnapshotSender {
   const bool keyspace_only_;
   const Events events_;
   const std::shared_ptr<Reading> reading_;  // shared with the background job
+  std::deque<Block> blocks_;                // read, and not all sent
   uint64_t sent_ = 0;                       // everything before it was given to `send`
   uint64_t acknowledged_ = 0;
   int64_t acknowledged_us_ = 0;  // when that moved, or was sent again

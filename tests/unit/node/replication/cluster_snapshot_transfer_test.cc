@@ -197,6 +197,32 @@ TEST_F(SnapshotTransferTest, ArrivesWholeAndIsLoaded) {
   EXPECT_EQ(receiver_->left_bytes(), 0u);
 }
 
+// While the leader writes another snapshot, each job waits for a slow write.
+TEST_F(SnapshotTransferTest, TakesFewJobsOfTheLeadersBackgroundThread) {
+  fill(280);
+  source_ = take_snapshot(kCut);
+  send_anew();
+  uint64_t jobs = 0;
+  for (; !finished_.has_value(); ++jobs) {
+    ASSERT_TRUE(leader_.run_one(Lane::kBackground));
+    while (follower_.run_one(Lane::kBackground) || deliver()) {
+      if (receiver_->verified()) receiver_->load();
+    }
+  }
+  expect_arrived();
+  EXPECT_LE(jobs, source_.bytes / (4 << 20) + 1);
+}
+
+TEST_F(SnapshotTransferTest, GoesBackToBytesThatAreNoLongerInMemory) {
+  fill(280);
+  source_ = take_snapshot(kCut);
+  send_anew();
+  settle_until(source_.bytes / 2);
+  receive_anew();
+  settle();
+  expect_arrived();
+}
+
 TEST_F(SnapshotTransferTest, NoMoreThanAWindowIsUnderWay) {
   send_anew();
   while (leader_.run_one(Lane::kBackground)) {
