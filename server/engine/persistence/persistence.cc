@@ -49,6 +49,22 @@ absl::Status differing_keyspace() {
       "the keyspace of this node differs from the majority's: back up another node");
 }
 
+// A snapshot names the members, so it waits until the log's newest membership is applied. A node
+// that is removed or cut off may never learn whether that one is committed.
+bool waits_for_membership(const ClusterStorage& cluster) {
+  return !cluster.keyspace_dropped() && !cluster.snapshot_label(/*another_node=*/false).has_value();
+}
+
+// An error once a snapshot or backup has waited for that as long as a write would.
+absl::Status check_membership_wait(const TaskContext& task, int64_t since_us) {
+  if (task.clock.monotonic_us() - since_us < 1000 * task.options.write_timeout_ms ||
+      !waits_for_membership(task.cluster->storage()))
+    return absl::OkStatus();
+  return absl::UnavailableError(
+      "this node does not know whether the last change of members is committed: try again, or use "
+      "another node");
+}
+
 storage::WalOptions wal_options(const Options& options, Host& host,
                                 const storage::DataDirectory& directory, uint64_t sector_bytes) {
   storage::WalOptions result;
@@ -392,10 +408,20 @@ absl::Status Persistence::start_snapshot() {
   std::optional<storage::SnapshotInfo> info;
   // It waits while a backup takes a snapshot, and while its file is being reserved.
   if (!backup_.writing() && !retention_.reserving()) info = cut(/*another_node=*/false);
-  snapshot_requested_ = !info.has_value();
+  // Until the snapshot begins, `started_us_` is the start of its wait for the membership.
+  if (!snapshot_requested_ || !waits_for_membership(cluster()))
+    started_us_ = task_.clock.monotonic_us();
+  const absl::Status status = check_membership_wait(task_, started_us_);
+  snapshot_requested_ = !info.has_value() && status.ok();
   if (snapshot_requested_) return absl::OkStatus();
-  started_us_ = task_.clock.monotonic_us();
   writes_need_snapshot_ = false;
+  if (!info.has_value()) {
+    SnapshotTaker::Outcome outcome;
+    outcome.status = status;
+    outcome.info.position = task_.log.applied();
+    snapshot_taken(outcome);
+    return status;
+  }
   if (room_.plan().spare_to_give > 0) retention_.release_spares(room_.plan().spare_to_give);
   schedule_.snapshot_begins();
   room_.snapshot_begins(info->position.lsn);
@@ -476,7 +502,11 @@ bool Persistence::step_backup(SpareTime& time) {
   if (!current.ok()) backup_.fail(current.status());
   if (!current.value_or(false)) return false;
   std::optional<storage::SnapshotInfo> info = cut(/*another_node=*/true);
-  if (!info.has_value()) return false;
+  if (!info.has_value()) {
+    const absl::Status status = check_membership_wait(task_, backup_.waits_since_us());
+    if (!status.ok()) backup_.fail(status);
+    return false;
+  }
   backup_.write(task_.keyspace(), *std::move(info), cluster().version());
   return true;
 }
