@@ -248,6 +248,7 @@ void Node::apply_options() {
   const uint32_t events = *parse_keyspace_events(options.notify_keyspace_events);
   keys_.changes().set_max_record_bytes(options.max_record_bytes);
   eviction_->options_changed();
+  indexes_->options_changed();
   gates_->options_changed();
   dispatch_.options_changed();
   for (LoopParticipant* each : participants_) each->options_changed();

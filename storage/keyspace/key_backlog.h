@@ -1,7 +1,9 @@
 // The hashes and documents of a table that have changed, in that order, until the search indexes
-// (storage/search/) have followed. A key may be listed again. Belongs to the node's loop.
+// (storage/search/) have followed. A key that still waits is mostly not listed again. Belongs to
+// the node's loop.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -28,7 +30,10 @@ class KeyBacklog {
 
  private:
   std::string rows_;
-  size_t first_ = 0, last_ = 0;  // offsets in rows_, if size_ > 0
+  // Positions count all bytes that were ever added, from 1 on.
+  size_t begin_ = 1;                  // of rows_
+  size_t first_ = 1;                  // of the oldest key that waits
+  std::array<size_t, 256> recent_{};  // of the last key with this hash
   size_t size_ = 0;
   bool closed_ = false;
 };

@@ -45,6 +45,9 @@ void Documents::remove(DocumentNumber number) {
   numbers_.erase(numbers_.find(all_[number].key()));
   set_extract(number, {});
   all_[number] = {.length = std::exchange(first_free_, number)};
+  if (size() != 0) return;
+  all_ = std::deque<Document>();
+  first_free_ = kNone;
 }
 
 void Documents::set_extract(DocumentNumber number, std::string_view extract) {

@@ -71,11 +71,10 @@ std::string_view TermList::take_cell() {
 }
 
 ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Source& source,
-                                        std::string_view old, uint32_t old_length) {
-  constexpr size_t kKeptBytes = 64 << 10;
-  if (value_bytes_ > kKeptBytes) {
-    const ExtractMaker large = std::exchange(*this, {});  // frees the buffers
-  }
+                                        std::string_view old, uint32_t old_length,
+                                        size_t room_bytes) {
+  room_bytes_ = room_bytes;
+  fits_ = true;
   extract_.clear();
   value_bytes_ = 0;
   text_hash_ = source.hash_seed;
@@ -101,6 +100,7 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Sour
   }
   result.score = score_of_key(definition, source);
   result.extract = extract_;
+  result.fits = fits_;
   return result;
 }
 
@@ -143,7 +143,7 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
       if (tag.empty() && !field.index_empty) return;
       tag_ = tag;
       if (!field.case_sensitive) make_lower(tag_);
-      terms_.add(tag_);
+      add_term(tag_);
     });
   }
   if (number.has_value()) numbers_.append(reinterpret_cast<const char*>(&*number), sizeof(double));
@@ -157,15 +157,28 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const Source& sou
     if (field.bit == 0) continue;
     const Occurrences once{static_cast<uint64_t>(std::clamp(field.weight, 1.0, 1e6)), field.bit};
     std::ignore = for_each_value(source, field, [&](std::string_view value) {
-      if (value.empty() && field.index_empty) terms_.add({}, once);
+      if (value.empty() && field.index_empty) add_term({}, once);
       for_each_word(value, [&](std::string_view word) {
         if (definition.stop_words.has(word)) return;
-        terms_.add(word, once);
+        add_term(word, once);
         length += once.frequency;
       });
     });
   }
   return static_cast<uint32_t>(std::min<uint64_t>(length, UINT32_MAX));
+}
+
+void ExtractMaker::trim() {
+  constexpr size_t kKeptBytes = 64 << 10;
+  if (std::max(value_bytes_, extract_.size()) <= kKeptBytes) return;
+  ExtractMaker empty;
+  std::swap(*this, empty);
+}
+
+void ExtractMaker::add_term(std::string_view term, Occurrences occurrences) {
+  // The extract stands for the terms of earlier fields, each of which has at least three bytes.
+  fits_ = fits_ && terms_.needed_bytes() + 16 * extract_.size() <= room_bytes_;
+  if (fits_) terms_.add(term, occurrences);
 }
 
 void ExtractMaker::add_cell(std::string_view cell) {

@@ -21,6 +21,8 @@ class TermList {
   void add(std::string_view term, Occurrences occurrences = {});
   // Returns the cell, and forgets the terms. Valid until the next call.
   std::string_view take_cell();
+  // About what indexing the terms would take, with these buffers.
+  [[nodiscard]] size_t needed_bytes() const { return 160 * terms_.size() + 4 * texts_.size(); }
 
  private:
   struct Term {
@@ -45,22 +47,27 @@ class ExtractMaker {
     size_t failed_field = 0;
     uint32_t length = 0;  // the frequencies of its words together
     float score = 1;
+    bool fits = true;  // false: it would need more than the room, and the rest means nothing
   };
 
   // `old`: the key's extract so far, and its length. Text that is the same is not read again.
   Result make(const Definition& definition, const Source& source, std::string_view old,
-              uint32_t old_length);
+              uint32_t old_length, size_t room_bytes);
+  // Frees the buffers if a long value has made them large.
+  void trim();
 
  private:
   absl::Status add_field(const Field& field, const Source& source);
   absl::Status add_value(const Field& field, std::string_view value);
   uint32_t add_words(const Definition& definition, const Source& source);
   void add_cell(std::string_view cell);
+  void add_term(std::string_view term, Occurrences occurrences = {});
 
   std::string extract_, numbers_, sort_cell_, tag_;
   TermList terms_, missing_;
   uint64_t text_hash_ = 0;
-  size_t value_bytes_ = 0;
+  size_t value_bytes_ = 0, room_bytes_ = 0;
+  bool fits_ = true;
 };
 
 }  // namespace kvorum::search

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "storage/keyspace/indexes_key.h"
 
 namespace kvorum::search {
 
@@ -31,32 +30,38 @@ Index::Index(const Definition& definition, uint64_t hash_seed)
   }
 }
 
-void Index::update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker) {
+bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker,
+                   size_t room_bytes) {
   const std::optional<DocumentNumber> known = documents_.find(key);
   if (known.has_value()) uncount(documents_[*known]);
   if (entry == nullptr || entry->type() != definition_.type) {
-    if (!known.has_value()) return;
+    if (!known.has_value()) return true;
     replace_rows(*known, {});
-    return documents_.remove(*known);
+    documents_.remove(*known);
+    return true;
   }
   const DocumentNumber number = known.has_value() ? *known : documents_.add(key);
   Document& document = documents_[number];
-  const ExtractMaker::Result made =
-      maker.make(definition_, {*entry, hash_seed_}, document.extract(), document.length);
-  replace_rows(number, made.extract);
-  documents_.set_extract(number, made.extract);
+  const ExtractMaker::Result made = maker.make(definition_, {*entry, hash_seed_},
+                                               document.extract(), document.length, room_bytes);
+  if (made.fits) {
+    replace_rows(number, made.extract);
+    documents_.set_extract(number, made.extract);
+  }
+  maker.trim();
   document.stamp = entry->stamp().hlc;
   document.length = made.length;
   document.score = made.score;
   document.failed_field = static_cast<uint16_t>(made.failed_field);
   document.state = made.error.ok() ? State::kIndexed : State::kFailed;
   total_length_ += made.length;
-  if (made.error.ok()) return;
+  if (made.error.ok()) return made.fits;
   for (Failures* failures : {&failures_, &columns_[made.failed_field].failures}) {
     ++failures->count;
     failures->last_error = std::string(made.error.message());
     failures->last_key = excerpt(entry->key());
   }
+  return true;
 }
 
 void Index::uncount(const Document& document) {
@@ -98,13 +103,10 @@ void Index::list(const storage::Entry& entry) {
   ++listed_;
 }
 
-bool Index::read_listed(const storage::Keyspace& keyspace, ExtractMaker& maker) {
-  if (listed_ == 0) return false;
+std::string_view Index::next_listed_key() {
   for (; documents_[next_listed_].state != State::kListed; ++next_listed_)
     CHECK(next_listed_ + 1 < documents_.end());
-  const std::string_view key = documents_[next_listed_].key();
-  update(key, keyspace.find(storage::kIndexedDatabase, key), maker);
-  return true;
+  return documents_[next_listed_].key();
 }
 
 uint64_t Index::row_count() const {

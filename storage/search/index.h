@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/keyspace/keyspace.h"
+#include "storage/keyspace/entry.h"
 #include "storage/search/definition.h"
 #include "storage/search/documents.h"
 #include "storage/search/extract_maker.h"
@@ -32,12 +32,14 @@ class Index {
   Index(const Definition& definition, uint64_t hash_seed);
 
   // Makes the index show `entry` for the key. Null, or another type: nothing.
+  // False: that would take more than the room, and the index is of no further use.
   // REQUIRES: the key has one of the prefixes.
-  void update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker);
-  // Counts the key at once, and leaves its value to read_listed().
+  bool update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker,
+              size_t room_bytes = SIZE_MAX);
+  // Counts the key at once, and leaves its value to a later update().
   void list(const storage::Entry& entry);
-  // Reads the next listed key. False: there is none.
-  bool read_listed(const storage::Keyspace& keyspace, ExtractMaker& maker);
+  // Valid until that key is updated. REQUIRES: listed() > 0.
+  [[nodiscard]] std::string_view next_listed_key();
 
   [[nodiscard]] const Definition& definition() const { return definition_; }
   [[nodiscard]] const Documents& documents() const { return documents_; }

@@ -31,7 +31,7 @@ void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
   if (definitions != nullptr) load_definitions(keyspace, now_us);
   definitions_digest_ = digest;
   rebuild_lookup_tables();
-  keyspace.set_index_bytes(memory_bytes_);
+  keyspace.set_index_bytes(told_bytes_ = memory_bytes_);
 }
 
 void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
@@ -92,16 +92,38 @@ void Indexes::rebuild_lookup_tables() {
   prefix_sizes_.erase(std::unique(prefix_sizes_.begin(), prefix_sizes_.end()), prefix_sizes_.end());
 }
 
-void Indexes::change_indexes_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> change) {
+void Indexes::begin_changes(const Keyspace& keyspace) {
+  most_bytes_ = SIZE_MAX;
+  if (data_limit_bytes_ == SIZE_MAX) return;
+  size_t others = keyspace.kept_bytes() - told_bytes_;
+  for (const auto& index : dropped_) others += index->memory_bytes();
+  most_bytes_ = data_limit_bytes_ - std::min(data_limit_bytes_, others);
+}
+
+void Indexes::end_changes(Keyspace& keyspace) {
+  most_bytes_ = SIZE_MAX;
+  if (gave_up_) rebuild_lookup_tables();
+  keyspace.set_index_bytes(told_bytes_ = memory_bytes_);
+}
+
+void Indexes::change_index(NamedIndex& named, Change change) {
+  if (named.index == nullptr) return;
+  const size_t before = named.index->memory_bytes();
+  const bool fits = change(named, most_bytes_ - std::min(most_bytes_, memory_bytes_));
+  const size_t after = named.index->memory_bytes();
+  memory_bytes_ += after - before;
+  if (fits && (after <= before || memory_bytes_ <= most_bytes_)) return;
+  drop_index(named);
+  most_bytes_ -= std::min(most_bytes_, after);  // it is freed only later
+  gave_up_ = true;
+}
+
+void Indexes::change_indexes_of(std::string_view key, Change change) {
   for (const size_t size : prefix_sizes_) {
     if (size > key.size()) return;
     const auto found = by_prefix_.find(key.substr(0, size));
     if (found == by_prefix_.end()) continue;
-    for (NamedIndex* named : found->second) {
-      memory_bytes_ -= named->index->memory_bytes();
-      change(*named);
-      memory_bytes_ += named->index->memory_bytes();
-    }
+    for (NamedIndex* named : found->second) change_index(*named, change);
   }
 }
 
@@ -111,17 +133,19 @@ void Indexes::refresh_some(Keyspace& keyspace) {
   if (keys.empty()) return;
   for (std::string_view& key : keys) key = backlog_->take();
   keyspace.prefetch(kIndexedDatabase, keys);
+  begin_changes(keyspace);
   for (const std::string_view key : keys) {
-    change_indexes_of(key, [&](NamedIndex& named) {
-      named.index->update(key, keyspace.find(kIndexedDatabase, key), maker_);
+    change_indexes_of(key, [&](NamedIndex& named, size_t room_bytes) {
+      return named.index->update(key, keyspace.find(kIndexedDatabase, key), maker_, room_bytes);
     });
   }
   backlog_->compact();
-  keyspace.set_index_bytes(memory_bytes_);
+  end_changes(keyspace);
 }
 
 void Indexes::override_until_refresh(std::string_view key, const storage::Entry* entry) {
-  change_indexes_of(key, [&](NamedIndex& named) { named.index->update(key, entry, maker_); });
+  change_indexes_of(
+      key, [&](NamedIndex& named, size_t) { return named.index->update(key, entry, maker_); });
   backlog_->add(key);
 }
 
@@ -130,6 +154,7 @@ void Indexes::build_some(Keyspace& keyspace) {
   const auto is_in = [](Stage stage) {
     return [stage](const NamedIndex* named) { return named->stage == stage; };
   };
+  begin_changes(keyspace);
   if (!std::ranges::all_of(building_, is_in(Stage::kReading))) {
     // One walk serves all indexes that are waiting when it begins.
     if (std::ranges::none_of(building_, is_in(Stage::kListing))) cursor_ = 0;
@@ -144,32 +169,30 @@ void Indexes::build_some(Keyspace& keyspace) {
     // The shortest job first, so that a small index does not wait for a large one.
     constexpr int kKeys = 4;
     const auto listed = [](const NamedIndex* named) { return named->index->listed(); };
-    Index& index = *(*std::ranges::min_element(building_, {}, listed))->index;
-    memory_bytes_ -= index.memory_bytes();
-    for (int i = 0; i < kKeys && index.read_listed(keyspace, maker_);) ++i;
-    memory_bytes_ += index.memory_bytes();
+    NamedIndex& next = **std::ranges::min_element(building_, {}, listed);
+    for (int i = 0; i < kKeys && next.index != nullptr && next.index->listed() != 0; ++i) {
+      change_index(next, [&](NamedIndex& named, size_t room_bytes) {
+        const std::string_view key = named.index->next_listed_key();
+        return named.index->update(key, keyspace.find(kIndexedDatabase, key), maker_, room_bytes);
+      });
+    }
   }
   std::erase_if(building_, [](NamedIndex* named) {
     if (named->stage == Stage::kReading && named->index->listed() == 0)
       named->stage = Stage::kReady;
     return !named->is_building();
   });
-  keyspace.set_index_bytes(memory_bytes_);
+  end_changes(keyspace);
 }
 
 void Indexes::list_some(const Keyspace& keyspace) {
   constexpr size_t kKeys = 128;
   cursor_ = keyspace.scan(kIndexedDatabase, cursor_, kKeys, [&](const storage::Entry& entry) {
-    change_indexes_of(entry.key(), [&](NamedIndex& named) {
+    change_indexes_of(entry.key(), [&](NamedIndex& named, size_t) {
       if (named.stage == Stage::kListing) named.index->list(entry);
+      return true;
     });
   });
-}
-
-void Indexes::give_up_building(Keyspace& keyspace) {
-  for (NamedIndex* named : building_) drop_index(*named);
-  rebuild_lookup_tables();
-  keyspace.set_index_bytes(memory_bytes_);
 }
 
 bool Indexes::has_given_up() const {

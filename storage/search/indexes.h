@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -61,8 +62,12 @@ class Indexes {
   [[nodiscard]] bool building() const { return !building_.empty(); }
   // Works on the new indexes for about 100 µs. REQUIRES: building().
   void build_some(storage::Keyspace& keyspace);
-  // Frees the indexes that are being built.
-  void give_up_building(storage::Keyspace& keyspace);
+
+  // An index that would take the keyspace's kept_bytes() above this is given up. Its definition is
+  // in the log, so otherwise one command could kill every node, at every start.
+  void set_data_limit(size_t bytes) { data_limit_bytes_ = bytes; }
+  // True if that has happened since the last call.
+  bool take_gave_up() { return std::exchange(gave_up_, false); }
   [[nodiscard]] bool has_given_up() const;
   void restart_given_up_builds(const storage::Keyspace& keyspace, int64_t now_us);
 
@@ -84,8 +89,14 @@ class Indexes {
   // After indexes have come or gone.
   void rebuild_lookup_tables();
   void list_some(const storage::Keyspace& keyspace);
-  // Calls `change` for each index that has a prefix of the key, and counts its memory.
-  void change_indexes_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> change);
+  // `change` gets the bytes that it may take, and returns false if they are too few.
+  using Change = absl::FunctionRef<bool(NamedIndex&, size_t room_bytes)>;
+  // Calls it for each index that has a prefix of the key.
+  void change_indexes_of(std::string_view key, Change change);
+  void change_index(NamedIndex& named, Change change);
+  // Call these before and after some changes.
+  void begin_changes(const storage::Keyspace& keyspace);
+  void end_changes(storage::Keyspace& keyspace);
 
   ByName all_;
   uint64_t definitions_digest_ = 0;
@@ -97,6 +108,10 @@ class Indexes {
   uint64_t cursor_ = 0;  // of the walk, while an index is kListing
   ExtractMaker maker_;
   size_t memory_bytes_ = 0;
+  size_t told_bytes_ = 0;  // to the keyspace
+  size_t data_limit_bytes_ = SIZE_MAX;
+  size_t most_bytes_ = SIZE_MAX;  // for memory_bytes_, during changes
+  bool gave_up_ = false;
   std::vector<std::unique_ptr<Index>> dropped_;
   std::string relocated_name_;
   uint64_t relocation_cursor_ = 0;

@@ -140,8 +140,8 @@ class TermMatcher final : public Matcher {
     groups_.push_back({fields});
     TermFilter filter(query_.term);
     column_.visit_with_prefix(filter.prefix(), [&](std::string_view text, TermNumber number) {
-      if (!context_.budget.spend(1 + text.size() * query_.term.text.size() / 16)) return false;
-      if (!filter.passes(text)) return true;
+      if (!context_.budget.spend()) return false;
+      if (!filter.passes(text, context_.budget)) return true;
       if (++context_.expansions > kMaxExpansions) {
         context_.budget.fail(absl::OutOfRangeError(base::concat(
             "ERR the patterns of a query may match at most ", kMaxExpansions, " words and tags")));

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "storage/keyspace/indexes_key.h"
 #include "storage/search/leaf_matchers.h"
 #include "storage/search/nearness.h"
 
@@ -154,10 +153,9 @@ class NotOrOptional final : public CompositeMatcher {
 }  // namespace
 
 Source QueryContext::source_of(DocumentNumber document) const {
-  const storage::Entry* const entry =
-      keyspace.find(storage::kIndexedDatabase, index.documents()[document].key());
-  CHECK(entry != nullptr && entry->type() == index.definition().type) << "a stale index";
-  return {*entry, keyspace.hash_seed()};
+  const Source source = find_source(index.documents()[document].key());
+  CHECK(source.entry.type() == index.definition().type) << "a stale index";
+  return source;
 }
 
 bool QueryContext::reserve(Hits& hits, uint64_t count) const {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/keyspace/keyspace.h"
+#include "absl/functional/function_ref.h"
 #include "storage/search/index.h"
 #include "storage/search/query.h"
 #include "storage/search/query_budget.h"
@@ -22,6 +22,9 @@ struct Hit {
 // By rising document, without repeats.
 using Hits = std::vector<Hit>;
 
+// The value of an indexed key, without fields that have expired.
+using FindSource = absl::FunctionRef<Source(std::string_view key)>;
+
 struct QueryContext {
   // The value of a document's key. REQUIRES: the index has no backlog.
   [[nodiscard]] Source source_of(DocumentNumber document) const;
@@ -29,7 +32,7 @@ struct QueryContext {
   bool reserve(Hits& hits, uint64_t count) const;
 
   const Index& index;
-  const storage::Keyspace& keyspace;
+  FindSource find_source;
   Stemmer& stemmer;  // of the query's language
   QueryBudget& budget;
   size_t expansions = 0;

@@ -4,8 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "storage/search/matcher.h"
-
 namespace kvorum::search {
 namespace {
 
@@ -21,7 +19,8 @@ void find_sort_key(const Field& field, DocumentNumber number, const QueryContext
     if (const auto text = sort_text_in(extract, at)) result.sort_key = std::string(*text);
   } else {
     const Source source = context.source_of(number);
-    context.budget.spend(32);
+    context.budget.spend(
+        32 + (context.index.definition().is_on_json() ? source.entry.value_bytes() / 16 : 0));
     std::ignore = for_each_value(source, field, [&](std::string_view value) {
       if (result.sort_key.index() == 0) result.sort_key = std::string(value);
     });
@@ -82,10 +81,11 @@ std::vector<Result> best_of(const Hits& hits, size_t wanted, const Request& requ
 }  // namespace
 
 absl::StatusOr<Results> find_results(const Request& request, const Index& index,
-                                     const storage::Keyspace& keyspace, QueryBudget& budget) {
+                                     FindSource find_source, QueryBudget& budget) {
   std::optional<Stemmer> other_stemmer;
   if (!request.language.empty()) other_stemmer.emplace(request.language);
-  QueryContext context{index, keyspace, other_stemmer ? *other_stemmer : index.stemmer(), budget};
+  QueryContext context{index, find_source, other_stemmer ? *other_stemmer : index.stemmer(),
+                       budget};
   const Hits hits = make_matcher(request.query, context)->all();
   const size_t wanted = request.offset >= hits.size()
                             ? 0

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "storage/keyspace/keyspace.h"
 #include "storage/search/index.h"
+#include "storage/search/matcher.h"
 #include "storage/search/query_budget.h"
 #include "storage/search/request.h"
 
@@ -28,7 +28,6 @@ struct Results {
 
 // REQUIRES: the index is ready, and has no backlog.
 [[nodiscard]] absl::StatusOr<Results> find_results(const Request& request, const Index& index,
-                                                   const storage::Keyspace& keyspace,
-                                                   QueryBudget& budget);
+                                                   FindSource find_source, QueryBudget& budget);
 
 }  // namespace kvorum::search

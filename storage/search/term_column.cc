@@ -164,6 +164,13 @@ void TermColumn::remove_term(std::string_view term, TermNumber number) {
   if (const std::string name = stem_row_name(term); !name.empty())
     stems_.erase(place_of_name(stems_, name));
   insert_numbered(free_numbers_, {}, number);
+  // The highest numbers need not be listed: add_term() comes to them by counting.
+  while (free_numbers_.size() != 0) {
+    const auto last = free_numbers_.at_rank(free_numbers_.size() - 1);
+    if (static_cast<uint64_t>(last.row().score) + 1 != dictionary_.size() + free_numbers_.size())
+      break;
+    free_numbers_.erase(last);
+  }
 }
 
 std::string TermColumn::stem_row_name(std::string_view word) const {

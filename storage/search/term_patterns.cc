@@ -4,7 +4,6 @@
 #include <numeric>
 #include <utility>
 
-#include "base/long_work.h"
 #include "storage/search/unicode.h"
 
 namespace kvorum::search {
@@ -22,9 +21,10 @@ bool take_match(std::string_view& pattern, std::string_view& text) {
 }
 
 // After a mismatch only the last star has to take more.
-bool matches_wildcard(std::string_view pattern, std::string_view text) {
+bool matches_wildcard(std::string_view pattern, std::string_view text, QueryBudget& budget) {
   std::optional<std::pair<std::string_view, std::string_view>> after_star;
-  for (base::LongLoop loop; !text.empty(); loop.step()) {
+  while (!text.empty()) {
+    if (!budget.spend()) return false;
     if (pattern.starts_with('*')) {
       pattern.remove_prefix(1);
       if (pattern.empty()) return true;
@@ -53,9 +53,10 @@ TermFilter::TermFilter(const TermPattern& pattern) : pattern_(pattern) {
   }
 }
 
-bool TermFilter::passes(std::string_view term) {
+bool TermFilter::passes(std::string_view term, QueryBudget& budget) {
+  budget.spend(letters_.size() * std::min(letters_.size(), term.size()) / 8);
   return pattern_.kind == TermPattern::Kind::kFuzzy ? is_near(term)
-                                                    : matches_wildcard(pattern_.text, term);
+                                                    : matches_wildcard(pattern_.text, term, budget);
 }
 
 // Levenshtein's distance, a row for each letter of the term.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "storage/search/query.h"
+#include "storage/search/query_budget.h"
 
 namespace kvorum::search {
 
@@ -16,8 +17,7 @@ class TermFilter {
 
   // All terms that pass begin so.
   [[nodiscard]] std::string_view prefix() const { return prefix_; }
-  // Takes at most as many steps as the lengths of the term and the pattern multiplied.
-  [[nodiscard]] bool passes(std::string_view term);
+  [[nodiscard]] bool passes(std::string_view term, QueryBudget& budget);
 
  private:
   bool is_near(std::string_view term);

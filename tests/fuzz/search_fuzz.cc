@@ -48,7 +48,10 @@ void check_fuzzed_query(Arguments arguments, const Index& index,
   QueryBudget budget([checks = 0](size_t) mutable {
     return ++checks < 100 ? absl::OkStatus() : absl::DeadlineExceededError("");
   });
-  const absl::StatusOr<Results> results = find_results(*request, index, keyspace, budget);
+  const auto source = [&](std::string_view key) {
+    return Source{*keyspace.find(0, key), keyspace.hash_seed()};
+  };
+  const absl::StatusOr<Results> results = find_results(*request, index, source, budget);
   if (!results.ok()) return;
   CHECK(results->page.size() <= results->total && results->total <= index.size());
   std::set<std::string_view> keys;

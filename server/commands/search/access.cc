@@ -75,13 +75,15 @@ bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIn
   if (named.stage == NamedIndex::Stage::kGivenUp)
     return fail_with(context, "OOM the index does not fit into this node's memory-limit");
   if (named.stage >= needed) return true;
-  return fail_with(context, base::concat("LOADING the index is being built: ",
+  // Clients retry after -LOADING, but a script or transaction may have written already.
+  const std::string_view code = context.session.inside.any() ? "ERR" : "LOADING";
+  return fail_with(context, base::concat(code, " the index is being built: ",
                                          static_cast<int>(100 * progress_of(named)), " % done"));
 }
 
-void leave_out_expired(CommandContext& context, const NamedIndex& named) {
+bool leave_out_expired(CommandContext& context, const NamedIndex& named) {
   const std::vector<std::string> keys = due_keys_of(context, *named.definition);
-  if (keys.empty()) return;
+  if (keys.empty()) return true;
   base::LongLoop loop;
   std::vector<std::string_view> hidden;
   for (const std::string& key : keys) {
@@ -97,6 +99,7 @@ void leave_out_expired(CommandContext& context, const NamedIndex& named) {
     loop.step(16);
     upkeep.indexes().override_until_refresh(key, context.keys.lookup_whole(key, Lookup::kPeek));
   }
+  return check_index_stage(context, named, NamedIndex::Stage::kWaiting);
 }
 
 void reply_index_text(resp::ReplyWriter& reply, std::string_view text) {

@@ -23,8 +23,8 @@ inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no searc
                                      search::NamedIndex::Stage needed);
 
 // Removes or hides what has expired among the index's keys, as a lookup of each would.
-// REQUIRES: this node has not given the index up.
-void leave_out_expired(CommandContext& context, const search::NamedIndex& named);
+// Fails if that makes this node give the index up. REQUIRES: it has not done so yet.
+[[nodiscard]] bool leave_out_expired(CommandContext& context, const search::NamedIndex& named);
 
 // A simple string as in Redis, unless a line break in it needs a bulk string.
 void reply_index_text(resp::ReplyWriter& reply, std::string_view text);

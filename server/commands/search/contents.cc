@@ -40,8 +40,8 @@ std::string text_of_indexed_number(double number) {
 }
 
 SearchContents::SearchContents(CommandContext& context, const search::Definition& definition,
-                               const search::Request& request)
-    : context_(context), definition_(definition), request_(request) {
+                               const search::Request& request, search::QueryBudget& budget)
+    : context_(context), definition_(definition), request_(request), budget_(budget) {
   if (!request.with_content) return;
   const search::Field* const sort_by = request.sort_by;
   if (!request.returned.has_value()) {
@@ -116,9 +116,11 @@ size_t SearchContents::reply_of_hash(const storage::Entry& hash) {
 }
 
 size_t SearchContents::reply_of_document(std::string_view document, const Column& column) {
+  if (!budget_.spend(column.path.is_root() ? 1 : document.size() / 16)) return 0;
   const absl::StatusOr<json::Matches> matches = json::find_matches(document, column.path.steps);
   if (!matches.ok())
-    context_.keys.refuse(base::concat("ERR ", base::view(matches.status().message())));
+    budget_.fail(
+        absl::OutOfRangeError(base::concat("ERR ", base::view(matches.status().message()))));
   if (!matches.ok() || matches->empty()) return 0;
   resp::ReplyWriter& reply = context_.reply;
   reply.bulk(column.name);

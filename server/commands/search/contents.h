@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "server/engine/command/command.h"
 #include "storage/keyspace/entry.h"
+#include "storage/search/query_budget.h"
 #include "storage/search/request.h"
 
 namespace kvorum::server {
@@ -21,7 +22,7 @@ class SearchContents {
  public:
   // The arguments outlive it.
   SearchContents(CommandContext& context, const search::Definition& definition,
-                 const search::Request& request);
+                 const search::Request& request, search::QueryBudget& budget);
 
   // A map of names and values.
   void reply(const storage::Entry& entry);
@@ -42,6 +43,7 @@ class SearchContents {
   CommandContext& context_;
   const search::Definition& definition_;
   const search::Request& request_;
+  search::QueryBudget& budget_;
   std::vector<Column> columns_;
   std::optional<std::string_view> name_of_key_;  // if RETURN has __key
 };

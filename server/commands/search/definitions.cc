@@ -65,7 +65,8 @@ void ft_create_command(CommandContext& context) {
     return context.reply.error(
         base::concat("ERR there can be at most ", search::kMaxIndexes, " indexes"));
   put_system_field(context, storage::kIndexesKey, name, search::encode_definition(arguments));
-  std::ignore = find_index(context);  // an index of few keys is ready with the reply
+  // So an index of few keys is ready with the reply. An import has no use for it.
+  if (!context.node.clock().replays()) std::ignore = find_index(context);
   context.reply.ok();
 }
 
@@ -91,7 +92,7 @@ void ft_dropindex_command(CommandContext& context) {
       base::keep_alive();
     }
     if (!check_index_stage(context, *named, search::NamedIndex::Stage::kReady)) return;
-    leave_out_expired(context, *named);
+    if (!leave_out_expired(context, *named)) return;
     delete_indexed_keys(context, named->index->documents());
   }
   take_system_field(context.keys, storage::kIndexesKey, context.arguments[1]);

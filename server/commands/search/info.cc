@@ -173,7 +173,7 @@ void ft_info_command(CommandContext& context) {
     return;
   }
   ++named->uses;
-  leave_out_expired(context, *named);
+  if (!leave_out_expired(context, *named)) return;
   const search::Definition& definition = *named->definition;
   resp::ReplyWriter& reply = context.reply;
   InfoMap map(reply);

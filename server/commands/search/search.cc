@@ -31,7 +31,8 @@ void reply_sort_key(resp::ReplyWriter& reply, const search::Result& result) {
 
 // In RESP3 a result is a map. RESP2 has its values one after the other, in the reply's array.
 void reply_page(CommandContext& context, const search::Definition& definition,
-                const search::Request& request, const search::Results& results) {
+                const search::Request& request, const search::Results& results,
+                search::QueryBudget& budget) {
   resp::ReplyWriter& reply = context.reply;
   const bool in_maps = reply.protocol() == resp::Protocol::kResp3;
   const auto name = [&](std::string_view text) {
@@ -41,10 +42,10 @@ void reply_page(CommandContext& context, const search::Definition& definition,
       size_t{1} + request.with_scores + request.with_sort_keys + request.with_content;
   reply.array(in_maps ? results.page.size() : 1 + parts * results.page.size());
   if (!in_maps) reply.integer(static_cast<int64_t>(results.total));
-  SearchContents contents(context, definition, request);
+  SearchContents contents(context, definition, request, budget);
   LongReply room(context);
   for (const search::Result& result : results.page) {
-    if (!room.make_room()) return;
+    if (!room.make_room() || !budget.spend()) return;
     if (in_maps) reply.map(parts + 1);
     name("id");
     reply.bulk(result.document->key());
@@ -68,6 +69,34 @@ void reply_page(CommandContext& context, const search::Definition& definition,
   }
 }
 
+void reply_results(CommandContext& context, const search::Definition& definition,
+                   const search::Request& request, const search::Results& results,
+                   search::QueryBudget& budget) {
+  resp::ReplyWriter& reply = context.reply;
+  if (reply.protocol() == resp::Protocol::kResp2)
+    return reply_page(context, definition, request, results, budget);
+  reply.map(5);
+  reply.simple_string("attributes");
+  reply.array(0);
+  reply.simple_string("format");
+  reply.simple_string("STRING");
+  reply.simple_string("results");
+  reply_page(context, definition, request, results, budget);
+  reply.simple_string("total_results");
+  reply.integer(static_cast<int64_t>(results.total));
+  reply.simple_string("warning");
+  reply.array(0);
+}
+
+search::Source visible_source(CommandContext& context, std::string_view key) {
+  const storage::Keyspace& keyspace = context.keys.keyspace();
+  const storage::Entry* entry = keyspace.find(context.session.database, key);
+  CHECK(entry != nullptr) << "a stale index";
+  const storage::Entry* visible =
+      entry->fields_expire() ? context.keys.lookup_whole(key, Lookup::kPeek) : nullptr;
+  return {visible != nullptr ? *visible : *entry, keyspace.hash_seed()};
+}
+
 }  // namespace
 
 // FT.SEARCH index query [option ...]
@@ -85,24 +114,15 @@ void ft_search_command(CommandContext& context) {
   if (!request.ok()) return reply.error(base::view(request.status().message()));
   ++named->uses;
   named->used_dialects |= 1U << request->dialect;
-  leave_out_expired(context, *named);
+  if (!leave_out_expired(context, *named)) return;
   search::QueryBudget budget(limits_of_query(context, request->timeout_ms));
-  const auto results = find_results(*request, *named->index, context.keys.keyspace(), budget);
-  if (!results.ok()) return reply.error(base::view(results.status().message()));
-
-  if (reply.protocol() == resp::Protocol::kResp2)
-    return reply_page(context, definition, *request, *results);
-  reply.map(5);
-  reply.simple_string("attributes");
-  reply.array(0);
-  reply.simple_string("format");
-  reply.simple_string("STRING");
-  reply.simple_string("results");
-  reply_page(context, definition, *request, *results);
-  reply.simple_string("total_results");
-  reply.integer(static_cast<int64_t>(results->total));
-  reply.simple_string("warning");
-  reply.array(0);
+  const auto find_source = [&](std::string_view key) { return visible_source(context, key); };
+  const auto results = find_results(*request, *named->index, find_source, budget);
+  const size_t reply_begin = context.session.output.buffer().size();
+  if (results.ok()) reply_results(context, definition, *request, *results, budget);
+  if (budget.status().ok()) return;
+  context.session.output.drop_from(reply_begin);
+  reply.error(base::view(budget.status().message()));
 }
 
 }  // namespace kvorum::server

@@ -20,8 +20,18 @@ constexpr size_t kLongestBacklog = 512;
 
 }  // namespace
 
+// The limit is above what writes may fill, so that a full node can start again.
+void IndexUpkeep::options_changed() {
+  if (task_.options.memory_limit == 0) return;
+  const HeapMarks marks = heap_marks(task_.options);
+  const uint64_t margin = (marks.full_bytes - marks.tight_bytes) / 2;
+  indexes_.set_data_limit(std::max(marks.tight_bytes, task_.options.maxmemory) + margin);
+}
+
 bool IndexUpkeep::follow() {
-  if (!task_.cluster.status.started || task_.options.witness) return false;
+  // An import replays its commands before the start.
+  if (!(task_.cluster.status.started || task_.clock.replays()) || task_.options.witness)
+    return false;
   indexes_.follow(task_.keyspace(), task_.clock.monotonic_us());
   if (std::exchange(keyspace_, &task_.keyspace()) != keyspace_) was_ready_ = false;
   return true;
@@ -38,6 +48,7 @@ void IndexUpkeep::refresh_down_to(size_t keys) {
     indexes_.refresh_some(task_.keyspace());
     if (indexes_.backlog() > keys) base::keep_alive();
   }
+  report_giving_up();
 }
 
 void IndexUpkeep::end_turn() {
@@ -65,9 +76,10 @@ void IndexUpkeep::build_slice() {
   if (!indexes_.building()) return;
   TimeSlice slice(task_.budget, kIndexingSliceUs);
   do {
-    indexes_.build_some(task_.keyspace());
+    // The build may need the room of a dropped index.
+    if (!indexes_.release_some()) indexes_.build_some(task_.keyspace());
   } while (indexes_.building() && !slice.over_now());
-  give_up_builds_if_memory_is_short();
+  report_giving_up();
 }
 
 void IndexUpkeep::retry_builds_if_data_shrank() {
@@ -77,15 +89,8 @@ void IndexUpkeep::retry_builds_if_data_shrank() {
   indexes_.restart_given_up_builds(task_.keyspace(), task_.clock.monotonic_us());
 }
 
-// The definition is in the log. Without this, one FT.CREATE could kill every node, at every start.
-void IndexUpkeep::give_up_builds_if_memory_is_short() {
-  const Options& options = task_.options;
-  if (options.memory_limit == 0 || !indexes_.building()) return;
-  const uint64_t data = task_.keyspace().kept_bytes();
-  // Halfway between the marks: above what writes may fill, so that a full node can start again.
-  const HeapMarks marks = heap_marks(options);
-  if (data <= std::max((marks.tight_bytes + marks.full_bytes) / 2, options.maxmemory)) return;
-  indexes_.give_up_building(task_.keyspace());
+void IndexUpkeep::report_giving_up() {
+  if (!indexes_.take_gave_up()) return;
   data_when_given_up_ = task_.keyspace().kept_bytes();
   task_.host.log(LogLevel::kError,
                  "a search index does not fit into memory-limit, and this node has given it up: "

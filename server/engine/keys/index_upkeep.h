@@ -19,6 +19,7 @@ class IndexUpkeep {
  public:
   explicit IndexUpkeep(TaskContext& task) : task_(task) {}
 
+  void options_changed();
   // See Node::tick() and Node::tick_wanted().
   bool tick();
   [[nodiscard]] bool tick_wanted() const {
@@ -61,7 +62,7 @@ class IndexUpkeep {
   bool follow();
   void refresh_down_to(size_t keys);
   void retry_builds_if_data_shrank();
-  void give_up_builds_if_memory_is_short();
+  void report_giving_up();
   // Null if there is none.
   const search::NamedIndex* first_unready_index(const Session& session, const Command& command,
                                                 resp::Arguments arguments);

@@ -7,8 +7,8 @@ import socket
 import threading
 import unittest
 
-from integration.migration_fixture import (MigrationTest, as_map, encode_command, replication,
-                                           wait_for)
+from integration.migration import module_types_test
+from integration.migration_fixture import as_map, encode_command, replication, wait_for
 
 MODULE_DATA = b"\xf7\x01\x02\x01\x00"
 HASH = b"\x04\x03k:1\x02\x01t\x03A;b\x01x\x07H\xc3\xa4user"
@@ -32,7 +32,7 @@ def definition(node, name):
             info.get("stopwords_list"))
 
 
-class SearchIndexes(MigrationTest):
+class SearchIndexes(module_types_test.ModuleTypesTest):
     def source(self, behind, *commands):
         """Returns its port."""
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
@@ -78,6 +78,17 @@ class SearchIndexes(MigrationTest):
             "FT._CREATEIFNX brief PREFIX 1 k SCHEMA t TAG", "FT._DROPINDEXIFX brief DD")
         self.assertEqual(node.ask("FT._LIST"), [b"new"])
         self.assertEqual(node.ask("EXISTS", "k:1"), 0)
+
+    def test_an_import_drops_indexes_as_the_file_says(self):
+        lines = ("FT.CREATE i SCHEMA old TAG", "HSET gone old a", "FT.DROPINDEX i DD",
+                 "FT._CREATEIFNX i SCHEMA other TAG", "FT._DROPINDEXIFX i _FORCEKEEPDOCS",
+                 "FT._CREATEIFNX i SCHEMA new TAG", "HSET kept new a")
+        path = self.directory / "appendonly.aof"
+        path.write_bytes(b"".join(encode_command(line.encode().split()) for line in lines))
+        node = self.imported(path)
+        self.assertEqual(node.ask("KEYS", "*"), [b"kept"])
+        self.assertEqual(node.ask("FT.SEARCH", "i", "@new:{a}", "NOCONTENT", "DIALECT", 2),
+                         [1, b"kept"])
 
     def test_without_the_right_the_keys_come_and_a_warning_names_the_commands(self):
         behind, node = self.node(), self.node()

@@ -256,6 +256,15 @@ TEST_F(SearchCommands, TooManyExpansionsAndATimeoutAreErrorsAndNoPartialResults)
   EXPECT_THAT(find("@t:{w'a*'}"), HasSubstr("at most 200000 words and tags"));
 }
 
+TEST_F(SearchCommands, TheTimeoutEndsALongPatternAndALongReply) {
+  check("FT.CREATE i ON JSON SCHEMA $.t AS t TAG -> +OK");
+  for (int i = 0; i < 40; ++i)
+    run({"JSON.SET", base::concat(i), "$", R"({"t":")" + std::string(200'000, 'a') + R"("})"});
+  EXPECT_EQ(find("@t:{*" + std::string(1000, 'a') + "b*}", "TIMEOUT 1"),
+            "-Timeout limit was reached");
+  check("FT.SEARCH i * RETURN 1 $..x LIMIT 0 40 TIMEOUT 1 -> -Timeout limit was reached");
+}
+
 TEST_F(SearchCommands, DropindexDeletesKeysOnlyWithDd) {
   add_books();
   check(R"(

@@ -105,6 +105,7 @@ TEST_F(SearchUpkeep, ExpiredKeysThatAPauseKeepsAreHidden) {
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(find("@t:{x}"), "");
     check("FT.SEARCH i word -> *3 :1 k2 *2 x word");
+    check("FT.SEARCH i word SORTBY t WITHSORTKEYS NOCONTENT -> *3 :1 k2 nil");
   }
   EXPECT_EQ(node->keyspace().size(0), 2u);
 }
@@ -124,7 +125,8 @@ TEST_F(SearchUpkeep, ABuildTakesManyTicksAndNoResultIsPartial) {
   EXPECT_EQ(info("num_docs"), "5000");
   EXPECT_EQ(info("indexing"), "1");
   EXPECT_LT(std::stod(info("percent_indexed")), 0.5);
-  EXPECT_THAT(ask("EVAL return\tredis.call('FT.SEARCH','i','*') 0"), StartsWith("-LOADING "));
+  EXPECT_THAT(ask("EVAL return\tredis.call('FT.SEARCH','i','*') 0"),
+              StartsWith("-ERR the index is being built"));
   EXPECT_EQ(execute(*client, {"FT.SEARCH", "i", "*"}), Execution::kComeAgain);
   client = &connect();
   fill(100, 4950);
@@ -175,6 +177,24 @@ TEST_F(SearchUpkeep, WritersCannotOutrunTheIndex) {
   }
 }
 
+TEST_F(SearchUpkeep, KeysThatAreWrittenInTurnsWaitOnlyOnce) {
+  create();
+  for (int i = 0; i < 30; ++i) execute(*client, {"HINCRBY", base::concat("k", i % 3), "n", "1"});
+  EXPECT_EQ(node->indexes().indexes().backlog(), 3u);
+}
+
+TEST_F(SearchUpkeep, AWriteWhoseWordsDoNotFitGivesAReadyIndexUp) {
+  set_option("memory-limit", "128mb");
+  create();
+  std::string words;
+  for (int i = 0; i < 1'000'000; ++i) words += base::concat(i, " ");
+  EXPECT_EQ(run({"HSET", "k", "x", words}), ":1\r\n");
+  EXPECT_THAT(find("*"), StartsWith("-OOM "));
+  check("DEL k -> :1");
+  tick();
+  EXPECT_EQ(count("*"), ":0\r\n");
+}
+
 TEST_F(SearchUpkeep, IndexesCountAsMemoryButNotForSnapshots) {
   fill(2000);
   const size_t used = node->used_bytes(), snapshot = node->keyspace().snapshot_limit_bytes();
@@ -187,13 +207,10 @@ TEST_F(SearchUpkeep, IndexesCountAsMemoryButNotForSnapshots) {
 
 TEST_F(SearchUpkeep, KeysThatComeAndGoLeaveNoMemoryBehind) {
   create();
-  size_t after_first = 0;
-  for (int round = 0; round < 5; ++round) {
-    fill(1000, 10'000 + 1000 * round);
-    check("EVAL redis.call('DEL',unpack(redis.call('KEYS','*'))) 0 -> nil");
-    if (round == 0) after_first = index_bytes();
-  }
-  EXPECT_LE(index_bytes(), after_first + after_first / 10);
+  const size_t empty = index_bytes();
+  fill(3000);
+  check("EVAL redis.call('DEL',unpack(redis.call('KEYS','*'))) 0 -> nil");
+  EXPECT_EQ(index_bytes(), empty);
   EXPECT_EQ(info("num_terms"), "0");
   EXPECT_EQ(info("num_records"), "0");
 }
