@@ -76,8 +76,8 @@ std::optional<storage::GeoPoint> parse_point(std::string_view text) {
   if (text.size() > kLongestPoint) return std::nullopt;
   const std::vector<std::string_view> parts = base::split(text, ", ");
   if (parts.size() != 2) return std::nullopt;
-  const storage::GeoPoint point{parse_real(parts[0]).value_or(INFINITY),
-                                parse_real(parts[1]).value_or(INFINITY)};
+  const storage::GeoPoint point{parse_real(parts[0]).value_or(HUGE_VAL),
+                                parse_real(parts[1]).value_or(HUGE_VAL)};
   return is_on_map(point) ? std::optional(point) : std::nullopt;
 }
 

@@ -248,9 +248,9 @@ QueryPart read_comparison(TokenReader& in, const Token& name) {
   const bool is_strict = how.size() == 1;
   query.interval = {number, number};
   if (how[0] == '<')
-    query.interval = {-INFINITY, is_strict ? exclusive_bound(number, false) : number};
+    query.interval = {-HUGE_VAL, is_strict ? exclusive_bound(number, false) : number};
   if (how[0] == '>')
-    query.interval = {is_strict ? exclusive_bound(number, true) : number, INFINITY};
+    query.interval = {is_strict ? exclusive_bound(number, true) : number, HUGE_VAL};
   if (is_strict && query.interval.contains(number)) return Query();  // beyond infinity
   if (how != "!=") return query;
   return Query{.kind = Query::Kind::kNot, .children = {std::move(query)}};
@@ -291,7 +291,7 @@ absl::StatusOr<Query::Circle> make_circle(storage::GeoPoint center, double radiu
 }
 
 double exclusive_bound(double end, bool is_low) {
-  return std::nextafter(end, is_low ? INFINITY : -INFINITY);
+  return std::nextafter(end, is_low ? HUGE_VAL : -HUGE_VAL);
 }
 
 }  // namespace kvorum::search

@@ -83,6 +83,7 @@ void fuzz_search(std::string_view input) {
 }  // namespace
 }  // namespace kvorum::search
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer prescribes the name
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   kvorum::search::fuzz_search({reinterpret_cast<const char*>(data), size});
   return 0;

@@ -51,7 +51,7 @@ SearchContents::SearchContents(CommandContext& context, const search::Definition
   }
   for (const search::Returned& item : *request.returned) add_column(item);
   // As in Redis, what is sorted by comes first.
-  std::ranges::stable_partition(columns_, [&](const Column& column) {
+  std::stable_partition(columns_.begin(), columns_.end(), [&](const Column& column) {
     return sort_by != nullptr && column.name == sort_by->name;
   });
 }

@@ -39,7 +39,7 @@ class SearchFixture : public ScriptedFixture {
   }
   // The same, sorted by name.
   std::string find_set(const std::string& query, std::string_view options = "DIALECT 2") {
-    const std::string found = find(query, options);
+    std::string found = find(query, options);
     if (found.starts_with('-')) return found;
     std::vector<std::string_view> keys = base::split(found, " ");
     std::ranges::sort(keys);
@@ -49,7 +49,7 @@ class SearchFixture : public ScriptedFixture {
   }
   // A value of FT.INFO that is one line.
   std::string info(std::string_view name) {
-    const std::string reply = run_waiting({"FT.INFO", "i"});
+    std::string reply = run_waiting({"FT.INFO", "i"});
     const std::vector<std::string_view> lines = base::split(reply, "\r\n");
     auto line = std::ranges::find(lines, base::concat("+", name));
     if (line == lines.end()) return reply;

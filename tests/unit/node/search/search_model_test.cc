@@ -140,7 +140,8 @@ class SearchModel : public SearchFixture, public testing::WithParamInterface<uin
                   const Words phrase = {one, two};
                   Words text = key.title;
                   text.insert(text.end(), key.body.begin(), key.body.end());
-                  return !std::ranges::search(text, phrase).empty();
+                  return std::search(text.begin(), text.end(), phrase.begin(), phrase.end()) !=
+                         text.end();
                 }};
       default:
         return in_text(one, [=](const std::string& each, bool is_stemmed) {
