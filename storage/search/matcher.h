@@ -26,7 +26,7 @@ using Hits = std::vector<Hit>;
 using FindSource = absl::FunctionRef<Source(std::string_view key)>;
 
 struct QueryContext {
-  // The value of a document's key. REQUIRES: the index has no backlog.
+  // The value of a document's key. REQUIRES: the index is up to date for that key.
   [[nodiscard]] Source source_of(DocumentNumber document) const;
   // False, and nothing is reserved, if the budget is spent.
   bool reserve(Hits& hits, uint64_t count) const;

@@ -26,7 +26,7 @@ struct Results {
   std::vector<Result> page;  // those within LIMIT
 };
 
-// REQUIRES: the index is ready, and has no backlog.
+// REQUIRES: the index is ready, and up to date with what `find_source` returns.
 [[nodiscard]] absl::StatusOr<Results> find_results(const Request& request, const Index& index,
                                                    FindSource find_source, QueryBudget& budget);
 

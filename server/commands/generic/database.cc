@@ -1,5 +1,6 @@
 // Commands on whole databases.
 #include "server/commands/generic/handlers.h"
+#include "server/commands/system_keys.h"
 #include "server/engine/arguments.h"
 #include "server/engine/flush_mode.h"
 #include "server/engine/node.h"
@@ -18,12 +19,8 @@ void flush(CommandContext& context, int database) {
   if (!has_valid_flush_mode(context.arguments, 1)) return context.reply.error(kSyntaxError);
   context.keys.change(Effect{.kind = EffectKind::kFlush, .database = database});
   // As in Redis, the search indexes go too.
-  if ((database == storage::kIndexedDatabase || database == storage::kAllDatabases) &&
-      storage::find_index_definitions(context.keys.keyspace()) != nullptr) {
-    context.keys.change(Effect{.kind = EffectKind::kDelete,
-                               .database = storage::kSystemDatabase,
-                               .key = storage::kIndexesKey});
-  }
+  if (database == storage::kIndexedDatabase || database == storage::kAllDatabases)
+    delete_system_key(context.keys, storage::kIndexesKey);
   context.reply.ok();
 }
 

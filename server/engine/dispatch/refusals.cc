@@ -55,6 +55,12 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
   return has_flag(a.session, inner.command, flags);
 }
 
+[[gnu::noinline]] bool names_index(Attempt a) {
+  const Command& inner =
+      without_request_id(a.node.commands(), a.session, {a.command, a.arguments}).command;
+  return inner.group == "search" && (inner.flags & (kUsesIndex | kWrite));
+}
+
 // Only the leader refuses writes: a follower may not have heard yet that the switch is made. A
 // script asks write_refusal() itself.
 [[gnu::noinline]] bool waits_for_source(Attempt a) {
@@ -217,7 +223,7 @@ constexpr RefusalRule kRefusals[] = {
     // The same for an index, whose prefixes only the node that runs the command checks.
     {[](const Attempt& a) {
        return a.session.login.restricted && !a.leads() && !a.cluster().only_voter &&
-              !a.node.access().users().in_log() && inner_has(a, kUsesIndex);
+              !a.node.access().users().in_log() && names_index(a);
      },
      {RefusalKind::kTryAgain,
       "The users of this node are not in the log yet, so only the leader can search for them"}},

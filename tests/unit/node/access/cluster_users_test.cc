@@ -229,6 +229,18 @@ TEST_F(ClusterUsersTest, FileOfALeaderSeedsTheLog) {
   EXPECT_EQ(ask(bob_at(*third), {"SET", "k", "v"}), kDone);
 }
 
+TEST_F(ClusterUsersTest, UserWhomTheLeaderDoesNotKnowReachesNoIndex) {
+  start_three();
+  ASSERT_EQ(say(*leads, {"FT.CREATE", "all", "SCHEMA", "t", "TAG"}), kDone);
+  restart_with_file(*asked, "user bob on >pw ~k* +@all\n");
+  TestClient& bob = bob_at(*asked);
+  const auto refused = HasSubstr("not in the log yet");
+  EXPECT_THAT(ask(bob, {"FT.CREATE", "other", "SCHEMA", "t", "TAG"}), refused);
+  EXPECT_THAT(ask(bob, {"FT.SEARCH", "all", "*"}), refused);
+  EXPECT_THAT(ask(bob, {"FT.DROPINDEX", "all", "DD"}), refused);
+  EXPECT_EQ(ask(bob, {"FT._LIST"}), "*1\r\n+all\r\n");
+}
+
 TEST_F(ClusterUsersTest, OlderClusterKeepsUsersOutOfItsLog) {
   builds = {{1, 9}, {2, 9}, {3, 9}};
   start_three();
