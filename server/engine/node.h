@@ -164,7 +164,7 @@ class Node {
   ScriptInterface& scripts() { return *scripts_; }
   ExpiryPiles& expiry_piles() { return *expiry_piles_; }
   Eviction& eviction() { return *eviction_; }
-  IndexUpkeep& indexes() { return *indexes_; }
+  IndexUpkeep& index_upkeep() { return *indexes_; }
   const Defragmenter& defragmenter() const { return *defragmenter_; }
   ClientEviction& client_eviction() { return *client_eviction_; }
   Persistence& persistence() { return *persistence_; }

@@ -73,11 +73,11 @@ void Keyspace::set_observer(KeyspaceObserver* observer) {
   observer_ = observer;
 }
 
-void Keyspace::set_backlog(int database, std::shared_ptr<KeyBacklog> backlog) {
+void Keyspace::set_backlog(int database, std::shared_ptr<KeysToIndex> backlog) {
   writable_table(database).set_backlog(std::move(backlog));
 }
 
-const KeyBacklog* Keyspace::backlog(int database) const {
+const KeysToIndex* Keyspace::backlog(int database) const {
   return database_table(database).backlog();
 }
 

@@ -24,7 +24,7 @@
 namespace kvorum::storage {
 
 class DroppedTrees;
-class KeyBacklog;
+class KeysToIndex;
 class Table;
 class Tombstones;
 
@@ -156,8 +156,8 @@ class Keyspace {
   size_t unreclaimed_bytes() const;
 
   // For search indexes. The backlog stays with the table, which a flush or a swap takes elsewhere.
-  void set_backlog(int database, std::shared_ptr<KeyBacklog> backlog);
-  const KeyBacklog* backlog(int database) const;
+  void set_backlog(int database, std::shared_ptr<KeysToIndex> backlog);
+  const KeysToIndex* backlog(int database) const;
   void set_index_bytes(size_t bytes) { index_bytes_ = bytes; }
 
   // For snapshots (snapshot_writer.h, snapshot_loader.h). At most one observer at a time; null:

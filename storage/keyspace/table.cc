@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "storage/keyspace/entry_access.h"
-#include "storage/keyspace/key_backlog.h"
+#include "storage/keyspace/keys_to_index.h"
 
 namespace kvorum::storage {
 

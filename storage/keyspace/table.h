@@ -20,7 +20,7 @@
 
 namespace kvorum::storage {
 
-class KeyBacklog;
+class KeysToIndex;
 
 class Table {
  public:
@@ -56,8 +56,8 @@ class Table {
   // Makes room for about `size` entries in all.
   void reserve(size_t size);
   // Changed entries are noted there from now on.
-  void set_backlog(std::shared_ptr<KeyBacklog> backlog) { backlog_ = std::move(backlog); }
-  [[nodiscard]] const KeyBacklog* backlog() const { return backlog_.get(); }
+  void set_backlog(std::shared_ptr<KeysToIndex> backlog) { backlog_ = std::move(backlog); }
+  [[nodiscard]] const KeysToIndex* backlog() const { return backlog_.get(); }
 
   [[nodiscard]] size_t size() const { return size_; }
   [[nodiscard]] size_t memory_bytes() const {
@@ -149,7 +149,7 @@ class Table {
   const uint64_t hash_seed_;
   std::unique_ptr<Partitions> partitions_;  // made with the first entry
   mutable std::unique_ptr<SlotCounts> slot_counts_;
-  std::shared_ptr<KeyBacklog> backlog_;
+  std::shared_ptr<KeysToIndex> backlog_;
   ExpiryIndex expiries_;
   ExpiryIndex field_expiries_;
   size_t size_ = 0;

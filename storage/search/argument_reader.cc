@@ -1,9 +1,7 @@
 #include "storage/search/argument_reader.h"
 
-#include <charconv>
-#include <cmath>
-
 #include "base/text.h"
+#include "storage/search/numbers.h"
 
 namespace kvorum::search {
 namespace {
@@ -12,21 +10,6 @@ constexpr std::string_view kNoArgument = "Expected an argument, but none provide
 constexpr std::string_view kOtherType = "Could not convert argument to expected type";
 
 }  // namespace
-
-std::optional<double> parse_real(std::string_view text) {
-  if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
-  double value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size() || std::isnan(value))
-    return std::nullopt;
-  return value == 0 ? 0 : value;  // not -0
-}
-
-std::string_view excerpt(std::string_view text) { return text.substr(0, 128); }
-
-std::string not_supported(std::string_view feature) {
-  return base::concat("ERR ", feature, " is not supported by kvorum's search");
-}
 
 bool ArgumentReader::accept(std::string_view word) {
   const bool found = left() > 0 && base::equal_ignoring_case(arguments_[next_], word);

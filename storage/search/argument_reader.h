@@ -1,12 +1,10 @@
-// Reads the arguments of FT.CREATE and FT.SEARCH from left to right, and keeps the first error.
+// Reads the arguments of a search command from left to right, and keeps the first error.
 // After an error there are no more arguments. Pure.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <span>
-#include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -14,13 +12,6 @@
 namespace kvorum::search {
 
 using Arguments = std::span<const std::string_view>;
-
-// Also "inf", "+1" and "1e3", but no "nan".
-[[nodiscard]] std::optional<double> parse_real(std::string_view text);
-// The beginning of a client's text, for an error.
-[[nodiscard]] std::string_view excerpt(std::string_view text);
-// The error for a feature of Redis's search that kvorum lacks.
-[[nodiscard]] std::string not_supported(std::string_view feature);
 
 class ArgumentReader {
  public:

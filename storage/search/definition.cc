@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/search/errors.h"
 #include "storage/search/limits.h"
+#include "storage/search/numbers.h"
 #include "storage/search/stemmer.h"
 #include "storage/values/row.h"
 

@@ -6,17 +6,19 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "storage/search/errors.h"
 #include "storage/search/limits.h"
+#include "storage/search/numbers.h"
 #include "storage/search/unicode.h"
 #include "storage/values/digest.h"
 
 namespace kvorum::search {
 namespace {
 
-float score_of_key(const Definition& definition, const Source& source) {
+float score_of_key(const Definition& definition, const IndexedValue& stored) {
   std::optional<double> score;
   if (definition.score_field.has_value()) {
-    std::ignore = for_each_value(source, *definition.score_field,
+    std::ignore = for_each_value(stored, *definition.score_field,
                                  [&](std::string_view value) { score = parse_real(value); });
   }
   return static_cast<float>(std::clamp(score.value_or(definition.score), -1e30, 1e30));
@@ -70,19 +72,19 @@ std::string_view TermList::take_cell() {
   return cell_;
 }
 
-ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Source& source,
+ExtractMaker::Result ExtractMaker::make(const Definition& definition, const IndexedValue& stored,
                                         std::string_view old, uint32_t old_length,
                                         size_t room_bytes) {
   room_bytes_ = room_bytes;
   fits_ = true;
   extract_.clear();
   value_bytes_ = 0;
-  text_hash_ = source.hash_seed;
-  add_cell(source.entry.key());
+  text_hash_ = stored.hash_seed;
+  add_cell(stored.entry.key());
   const size_t key_bytes = extract_.size();
   Result result;
   for (const Field& field : definition.fields) {
-    result.error = add_field(field, source);
+    result.error = add_field(field, stored);
     if (result.error.ok()) continue;
     std::ignore = missing_.take_cell();
     result.failed_field = definition.number_of(field);
@@ -90,25 +92,25 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Sour
     return result;
   }
   add_cell(missing_.take_cell());
-  if (text_hash_ != source.hash_seed) {
+  if (text_hash_ != stored.hash_seed) {
     const std::string_view hash(reinterpret_cast<const char*>(&text_hash_), sizeof(text_hash_));
     add_cell(hash);
     Cells old_cells = text_cells_in(old, definition.fields.size());
     const bool same_text = old_cells.next() == hash;
-    result.length = same_text ? old_length : add_words(definition, source);
+    result.length = same_text ? old_length : add_words(definition, stored);
     add_cell(same_text ? old_cells.next() : terms_.take_cell());
   }
-  result.score = score_of_key(definition, source);
+  result.score = score_of_key(definition, stored);
   result.extract = extract_;
   result.fits = fits_;
   return result;
 }
 
-absl::Status ExtractMaker::add_field(const Field& field, const Source& source) {
+absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& stored) {
   numbers_.clear();
   sort_cell_.clear();
   absl::Status status;
-  const absl::StatusOr<bool> present = for_each_value(source, field, [&](std::string_view value) {
+  const absl::StatusOr<bool> present = for_each_value(stored, field, [&](std::string_view value) {
     if (status.ok()) status = add_value(field, value);
   });
   add_cell(field.type == FieldType::kTag ? terms_.take_cell() : numbers_);
@@ -151,12 +153,12 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
 }
 
 // Returns the length.
-uint32_t ExtractMaker::add_words(const Definition& definition, const Source& source) {
+uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValue& stored) {
   uint64_t length = 0;
   for (const Field& field : definition.fields) {
     if (field.bit == 0) continue;
     const Occurrences once{static_cast<uint64_t>(std::clamp(field.weight, 1.0, 1e6)), field.bit};
-    std::ignore = for_each_value(source, field, [&](std::string_view value) {
+    std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       if (value.empty() && field.index_empty) add_term({}, once);
       for_each_word(value, [&](std::string_view word) {
         if (definition.stop_words.has(word)) return;

@@ -51,15 +51,15 @@ class ExtractMaker {
   };
 
   // `old`: the key's extract so far, and its length. Text that is the same is not read again.
-  Result make(const Definition& definition, const Source& source, std::string_view old,
+  Result make(const Definition& definition, const IndexedValue& stored, std::string_view old,
               uint32_t old_length, size_t room_bytes);
   // Frees the buffers if a long value has made them large.
   void trim();
 
  private:
-  absl::Status add_field(const Field& field, const Source& source);
+  absl::Status add_field(const Field& field, const IndexedValue& stored);
   absl::Status add_value(const Field& field, std::string_view value);
-  uint32_t add_words(const Definition& definition, const Source& source);
+  uint32_t add_words(const Definition& definition, const IndexedValue& stored);
   void add_cell(std::string_view cell);
   void add_term(std::string_view term, Occurrences occurrences = {});
 

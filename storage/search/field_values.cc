@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "storage/json/matches.h"
 #include "storage/json/quoting.h"
+#include "storage/search/numbers.h"
 
 namespace kvorum::search {
 namespace {
@@ -63,10 +64,11 @@ absl::StatusOr<bool> visit_matches(std::string_view document, const Field& field
 
 }  // namespace
 
-absl::StatusOr<bool> for_each_value(const Source& source, const Field& field, VisitText visit) {
-  if (source.entry.type() == storage::ValueType::kDocument)
-    return visit_matches(source.entry.string(), field, visit);
-  const auto place = source.entry.elements(source.hash_seed).find(field.identifier);
+absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& field,
+                                    VisitText visit) {
+  if (stored.entry.type() == storage::ValueType::kDocument)
+    return visit_matches(stored.entry.string(), field, visit);
+  const auto place = stored.entry.elements(stored.hash_seed).find(field.identifier);
   if (!place.at_end()) visit(place.row().value);
   return !place.at_end();
 }

@@ -14,14 +14,15 @@
 namespace kvorum::search {
 
 // A key of the index's type.
-struct Source {
+struct IndexedValue {
   const storage::Entry& entry;
   uint64_t hash_seed;  // of its keyspace
 };
 
 // Calls `visit` with the text of each value: a hash has one, a path or an array may give several.
 // False: the key lacks the field. An error: a JSON value has a type that the field does not take.
-absl::StatusOr<bool> for_each_value(const Source& source, const Field& field, VisitText visit);
+absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& field,
+                                    VisitText visit);
 
 // "longitude,latitude". Nullopt also for a point that is not on the map.
 [[nodiscard]] std::optional<storage::GeoPoint> parse_point(std::string_view text);

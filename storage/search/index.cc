@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "storage/search/errors.h"
 
 namespace kvorum::search {
 

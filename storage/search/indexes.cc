@@ -25,7 +25,7 @@ void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
     for (auto& [name, named] : all_) drop_index(named);
     all_.clear();
     if (backlog_ != nullptr) backlog_->close();
-    backlog_ = definitions == nullptr ? nullptr : std::make_shared<storage::KeyBacklog>();
+    backlog_ = definitions == nullptr ? nullptr : std::make_shared<storage::KeysToIndex>();
     keyspace.set_backlog(kIndexedDatabase, backlog_);
   }
   if (definitions != nullptr) load_definitions(keyspace, now_us);

@@ -16,7 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "base/text.h"
-#include "storage/keyspace/key_backlog.h"
+#include "storage/keyspace/keys_to_index.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/search/index.h"
 
@@ -100,7 +100,7 @@ class Indexes {
 
   ByName all_;
   uint64_t definitions_digest_ = 0;
-  std::shared_ptr<storage::KeyBacklog> backlog_;  // null if there is no index
+  std::shared_ptr<storage::KeysToIndex> backlog_;  // null if there is no index
   // No prefix of an index begins with another one of the same index.
   absl::flat_hash_map<std::string_view, std::vector<NamedIndex*>> by_prefix_;
   std::vector<size_t> prefix_sizes_;  // rising

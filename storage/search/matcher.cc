@@ -152,10 +152,10 @@ class NotOrOptional final : public CompositeMatcher {
 
 }  // namespace
 
-Source QueryContext::source_of(DocumentNumber document) const {
-  const Source source = find_source(index.documents()[document].key());
-  CHECK(source.entry.type() == index.definition().type) << "a stale index";
-  return source;
+IndexedValue QueryContext::value_of(DocumentNumber document) const {
+  const IndexedValue stored = find_value(index.documents()[document].key());
+  CHECK(stored.entry.type() == index.definition().type) << "a stale index";
+  return stored;
 }
 
 bool QueryContext::reserve(Hits& hits, uint64_t count) const {

@@ -23,16 +23,16 @@ struct Hit {
 using Hits = std::vector<Hit>;
 
 // The value of an indexed key, without fields that have expired.
-using FindSource = absl::FunctionRef<Source(std::string_view key)>;
+using FindValue = absl::FunctionRef<IndexedValue(std::string_view key)>;
 
 struct QueryContext {
   // The value of a document's key. REQUIRES: the index is up to date for that key.
-  [[nodiscard]] Source source_of(DocumentNumber document) const;
+  [[nodiscard]] IndexedValue value_of(DocumentNumber document) const;
   // False, and nothing is reserved, if the budget is spent.
   bool reserve(Hits& hits, uint64_t count) const;
 
   const Index& index;
-  FindSource find_source;
+  FindValue find_value;
   Stemmer& stemmer;  // of the query's language
   QueryBudget& budget;
   size_t expansions = 0;

@@ -54,12 +54,12 @@ bool is_near(const PositionLists& places, Nearness nearness, QueryBudget& budget
 void find_positions(DocumentNumber document, const std::vector<const Matcher*>& parts,
                     QueryContext& context, std::vector<std::vector<Position>>& positions) {
   const Definition& definition = context.index.definition();
-  const Source source = context.source_of(document);
+  const IndexedValue stored = context.value_of(document);
   Position position = 0;
   for (const Field& field : definition.fields) {
     if (field.bit == 0) continue;
     bool is_first = true;
-    std::ignore = for_each_value(source, field, [&](std::string_view value) {
+    std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       if (!std::exchange(is_first, false)) position += kGapBetweenValues - 1;
       for_each_word(value, [&](std::string_view word) {
         if (definition.stop_words.has(word) || !context.budget.spend(4 * parts.size())) return;

@@ -1,5 +1,5 @@
 // Bounds the time and the memory of one query. Once it is spent, all loops end early, and their
-// results mean nothing. One thread.
+// results mean nothing. It also tells a query when to let other clients have the loop. One thread.
 #pragma once
 
 #include <cstddef>
@@ -29,6 +29,9 @@ class QueryBudget {
     return bytes < kNotableBytes ? spend(1 + bytes / 16) : check_limits(bytes);
   }
   void fail(const absl::Status& error) { status_.Update(error); }
+  // Ask it wherever the query can be left and taken up again. Also true after an error.
+  [[nodiscard]] bool must_pause() const { return slice_is_over_ || !status_.ok(); }
+  void set_slice_over(bool over) { slice_is_over_ = over; }
   [[nodiscard]] const absl::Status& status() const { return status_; }
 
  private:
@@ -41,6 +44,7 @@ class QueryBudget {
 
   const Check check_;
   size_t steps_ = 0;
+  bool slice_is_over_ = false;
   absl::Status status_;
 };
 

@@ -10,8 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "storage/search/definition.h"
-#include "storage/search/limits.h"
-#include "storage/search/query.h"
+#include "storage/search/query_request.h"
 
 namespace kvorum::search {
 
@@ -21,12 +20,7 @@ struct Returned {
   std::string_view name;    // in the reply
 };
 
-struct Request {
-  Query query;
-  int dialect = 1;
-  std::string language;                     // of its words; empty: the index's
-  uint64_t timeout_ms = kDefaultTimeoutMs;  // 0: none
-
+struct Request : QueryRequest {
   const Field* sort_by = nullptr;  // null: the score
   bool descending = false;
   uint64_t offset = 0, count = 10;

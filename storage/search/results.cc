@@ -18,10 +18,10 @@ void find_sort_key(const Field& field, DocumentNumber number, const QueryContext
   } else if (field.sortable) {
     if (const auto text = sort_text_in(extract, at)) result.sort_key = std::string(*text);
   } else {
-    const Source source = context.source_of(number);
+    const IndexedValue stored = context.value_of(number);
     context.budget.spend(
-        32 + (context.index.definition().is_on_json() ? source.entry.value_bytes() / 16 : 0));
-    std::ignore = for_each_value(source, field, [&](std::string_view value) {
+        32 + (context.index.definition().is_on_json() ? stored.entry.value_bytes() / 16 : 0));
+    std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       if (result.sort_key.index() == 0) result.sort_key = std::string(value);
     });
   }
@@ -81,11 +81,10 @@ std::vector<Result> best_of(const Hits& hits, size_t wanted, const Request& requ
 }  // namespace
 
 absl::StatusOr<Results> find_results(const Request& request, const Index& index,
-                                     FindSource find_source, QueryBudget& budget) {
+                                     FindValue find_value, QueryBudget& budget) {
   std::optional<Stemmer> other_stemmer;
   if (!request.language.empty()) other_stemmer.emplace(request.language);
-  QueryContext context{index, find_source, other_stemmer ? *other_stemmer : index.stemmer(),
-                       budget};
+  QueryContext context{index, find_value, other_stemmer ? *other_stemmer : index.stemmer(), budget};
   const Hits hits = make_matcher(request.query, context)->all();
   const size_t wanted = request.offset >= hits.size()
                             ? 0

@@ -26,8 +26,8 @@ struct Results {
   std::vector<Result> page;  // those within LIMIT
 };
 
-// REQUIRES: the index is ready, and up to date with what `find_source` returns.
+// REQUIRES: the index is ready, and up to date with what `find_value` returns.
 [[nodiscard]] absl::StatusOr<Results> find_results(const Request& request, const Index& index,
-                                                   FindSource find_source, QueryBudget& budget);
+                                                   FindValue find_value, QueryBudget& budget);
 
 }  // namespace kvorum::search

@@ -1,7 +1,9 @@
 #include "storage/search/token_reader.h"
 
 #include "base/text.h"
+#include "storage/search/errors.h"
 #include "storage/search/limits.h"
+#include "storage/search/numbers.h"
 
 namespace kvorum::search {
 

@@ -49,7 +49,7 @@ void check_fuzzed_query(Arguments arguments, const Index& index,
     return ++checks < 100 ? absl::OkStatus() : absl::DeadlineExceededError("");
   });
   const auto source = [&](std::string_view key) {
-    return Source{*keyspace.find(0, key), keyspace.hash_seed()};
+    return IndexedValue{*keyspace.find(0, key), keyspace.hash_seed()};
   };
   const absl::StatusOr<Results> results = find_results(*request, index, source, budget);
   if (!results.ok()) return;

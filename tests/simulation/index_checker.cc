@@ -33,8 +33,8 @@ std::string difference_to_rebuilt(const search::Index& kept, const storage::Keys
 }  // namespace
 
 std::string difference_in_indexes(server::Node& node) {
-  node.indexes().refresh();
-  for (const auto& [name, named] : node.indexes().indexes().all()) {
+  node.index_upkeep().refresh();
+  for (const auto& [name, named] : node.index_upkeep().indexes().all()) {
     if (named.stage != search::NamedIndex::Stage::kReady) continue;
     const std::string difference = difference_to_rebuilt(*named.index, node.keyspace());
     if (!difference.empty()) return base::concat("the index ", name, " ", difference);

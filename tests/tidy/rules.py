@@ -346,7 +346,7 @@ def banned_code(files):
 
 # The code that may name a type of storage/types, besides the type's own folder there.
 TYPE_USERS = {
-    "Document": ["server/commands/json/", "storage/keyspace/key_backlog.h", "storage/search/"],
+    "Document": ["server/commands/json/", "storage/keyspace/keys_to_index.h", "storage/search/"],
     "Filter": ["server/commands/bloom/"],
     "Stream": [
         "server/commands/stream/",

@@ -160,7 +160,7 @@ Route route_of_read(Node& node, Session& session, const Command& command,
   if (meets_due_key(node, session, command, arguments)) return route_of_due_key(node);
   // After a start, this node builds its search indexes anew. The leader mostly has them.
   const bool lacks_index = (command.flags & (kUsesIndex | kExec)) &&
-                           node.indexes().needs_unready_index(session, command, arguments) &&
+                           node.index_upkeep().needs_unready_index(session, command, arguments) &&
                            !cluster.outage() && cluster.leader() != storage::NodeId{0};
   return lacks_index ? Route::kLeader : Route::kHere;
 }

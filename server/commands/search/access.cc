@@ -40,7 +40,7 @@ std::vector<std::string> due_keys_of(CommandContext& context,
 
 NamedIndex* find_index(CommandContext& context) {
   if (context.session.database != storage::kIndexedDatabase) return nullptr;
-  return context.node.indexes().open(context.arguments[1]);
+  return context.node.index_upkeep().open(context.arguments[1]);
 }
 
 bool check_index_rights(CommandContext& context,
@@ -93,7 +93,7 @@ bool leave_out_expired(CommandContext& context, const NamedIndex& named) {
       hidden.push_back(key);
     }
   }
-  IndexUpkeep& upkeep = context.node.indexes();
+  IndexUpkeep& upkeep = context.node.index_upkeep();
   upkeep.refresh();
   for (const std::string_view key : hidden) {
     loop.step(16);

@@ -9,6 +9,7 @@
 #include "storage/json/matches.h"
 #include "storage/json/number.h"
 #include "storage/json/quoting.h"
+#include "storage/search/numbers.h"
 
 namespace kvorum::server {
 namespace {

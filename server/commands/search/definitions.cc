@@ -88,7 +88,7 @@ void ft_dropindex_command(CommandContext& context) {
   if (with_keys) {
     // A command from a migration's source or from a file cannot be retried, so finish the build.
     while (context.node.clock().replays() && named->is_building()) {
-      context.node.indexes().build_slice();
+      context.node.index_upkeep().build_slice();
       base::keep_alive();
     }
     if (!check_index_stage(context, *named, search::NamedIndex::Stage::kReady)) return;
@@ -102,8 +102,8 @@ void ft_dropindex_command(CommandContext& context) {
 // FT._LIST
 void ft_list_command(CommandContext& context) {
   if (context.arguments.size() > 2) return reply_wrong_arity(context);
-  context.node.indexes().refresh();
-  const search::Indexes::ByName& all = context.node.indexes().indexes().all();
+  context.node.index_upkeep().refresh();
+  const search::Indexes::ByName& all = context.node.index_upkeep().indexes().all();
   context.reply.set(all.size());
   for (const auto& [name, named] : all) reply_index_text(context.reply, name);
 }

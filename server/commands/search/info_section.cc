@@ -7,7 +7,7 @@ namespace kvorum::server {
 
 // Of this node alone, unlike FT.INFO, which the leader may answer.
 void write_search_section(Node& node, InfoLines& lines) {
-  const search::Indexes& indexes = node.indexes().indexes();
+  const search::Indexes& indexes = node.index_upkeep().indexes();
   size_t building = 0, given_up = 0, keys = 0, unread_keys = 0, failures = 0;
   for (const auto& [name, named] : indexes.all()) {
     if (named.index == nullptr) {

@@ -6,6 +6,7 @@
 #include "server/commands/search/contents.h"
 #include "server/commands/search/handlers.h"
 #include "server/engine/node.h"
+#include "storage/search/errors.h"
 #include "storage/search/results.h"
 
 namespace kvorum::server {
@@ -88,7 +89,7 @@ void reply_results(CommandContext& context, const search::Definition& definition
   reply.array(0);
 }
 
-search::Source visible_source(CommandContext& context, std::string_view key) {
+search::IndexedValue visible_value(CommandContext& context, std::string_view key) {
   const storage::Keyspace& keyspace = context.keys.keyspace();
   const storage::Entry* entry = keyspace.find(context.session.database, key);
   CHECK(entry != nullptr) << "a stale index";
@@ -116,8 +117,8 @@ void ft_search_command(CommandContext& context) {
   named->used_dialects |= 1U << request->dialect;
   if (!leave_out_expired(context, *named)) return;
   search::QueryBudget budget(limits_of_query(context, request->timeout_ms));
-  const auto find_source = [&](std::string_view key) { return visible_source(context, key); };
-  const auto results = find_results(*request, *named->index, find_source, budget);
+  const auto find_value = [&](std::string_view key) { return visible_value(context, key); };
+  const auto results = find_results(*request, *named->index, find_value, budget);
   const size_t reply_begin = context.session.output.buffer().size();
   if (results.ok()) reply_results(context, definition, *request, *results, budget);
   if (budget.status().ok()) return;

@@ -65,7 +65,7 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
 
 bool waits_for_background_work(Node& node, const Session& session, const Invocation& invocation) {
   const Invocation inner = without_request_id(node.commands(), session, invocation);
-  return node.indexes().must_wait_for_build(session, inner.command, inner.arguments) ||
+  return node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments) ||
          node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 
@@ -156,7 +156,7 @@ Dispatch::Dispatch(Node& node)
       waits_(node.waits()),
       monitors_(node.monitors()),
       tracking_(node.tracking()),
-      indexes_(node.indexes()),
+      indexes_(node.index_upkeep()),
       blocked_(node, *this) {}
 
 void Dispatch::options_changed() {

@@ -118,7 +118,7 @@ bool has_lost_source(Node& node) {
 
 std::string_view why_not_ready(Node& node, const FailureWatch::Findings& found) {
   if (const std::string_view why = why_state_is_not_ready(node); !why.empty()) return why;
-  if (node.indexes().delays_readiness()) return "building search indexes";
+  if (node.index_upkeep().delays_readiness()) return "building search indexes";
   return found.sync_hung ? "the disk hangs" : "";
 }
 
@@ -181,7 +181,7 @@ std::vector<AlarmSample> alarms_of(Node& node, const TlsFigures& tls, const Node
       {"out_of_memory", "Memory is above maxmemory and no key can be evicted: writes are refused.",
        member && node.options().values().maxmemory != 0 && node.eviction().out_of_memory()},
       {"index_given_up", "A search index does not fit into this node's memory-limit.",
-       node.indexes().gave_up_for_memory()},
+       node.index_upkeep().gave_up_for_memory()},
       {"settings_differ", "This node's files differ from the users or options in force.",
        member && std::ranges::any_of(cluster_of(node).file_edits().differences(),
                                      &SettingDifference::alarm)},

@@ -22,7 +22,8 @@ TEST_F(SearchInCluster, AWriteAtOneNodeIsFoundAtTheOthersAtOnce) {
     ASSERT_EQ(say(*nodes[i % 3], {"HSET", base::concat("k", i), "t", "x"}), ":1\r\n");
     EXPECT_EQ(count(*nodes[i / 3]), counted(i + 1));
   }
-  EXPECT_NE(third->node->indexes().indexes().find("i")->uses, 0u) << "a follower answers itself";
+  EXPECT_NE(third->node->index_upkeep().indexes().find("i")->uses, 0u)
+      << "a follower answers itself";
 }
 
 TEST_F(SearchInCluster, APipelineAtAFollowerKeepsItsOrder) {
@@ -54,7 +55,7 @@ TEST_F(SearchInCluster, AFollowerThatIsStillBuildingAsksTheLeader) {
   leads->host.us_per_look = 0;  // so it builds in one slice
   say(*leads, {"FT.DROPINDEX", "i"});
   say(*leads, {"FT.CREATE", "i", "SCHEMA", "t", "TAG", "SORTABLE"});
-  IndexUpkeep& upkeep = third->node->indexes();
+  IndexUpkeep& upkeep = third->node->index_upkeep();
   EXPECT_EQ(count(*third), counted(20'000));
   EXPECT_TRUE(upkeep.indexes().building());
   EXPECT_EQ(upkeep.indexes().find("i")->uses, 0u);

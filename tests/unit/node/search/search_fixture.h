@@ -57,8 +57,8 @@ class SearchFixture : public ScriptedFixture {
     return std::string(line->starts_with('$') ? *++line : line->substr(1));
   }
   size_t index_bytes() {
-    node->indexes().refresh();
-    return node->indexes().indexes().memory_bytes();
+    node->index_upkeep().refresh();
+    return node->index_upkeep().indexes().memory_bytes();
   }
 };
 

@@ -158,14 +158,14 @@ TEST_F(SearchUpkeep, AStartServesKeysAtOnceAndIsReadyWithItsIndexes) {
   restart();
   tick();
   check("HGET k7 t -> all,t7");
-  EXPECT_TRUE(node->indexes().delays_readiness());
+  EXPECT_TRUE(node->index_upkeep().delays_readiness());
   EXPECT_EQ(find("@t:{all}"), before);
   tick();
-  EXPECT_FALSE(node->indexes().delays_readiness());
+  EXPECT_FALSE(node->index_upkeep().delays_readiness());
   // A new index does not take the node out of service.
   check("FT.CREATE j SCHEMA t TAG -> +OK");
   tick();
-  EXPECT_FALSE(node->indexes().delays_readiness());
+  EXPECT_FALSE(node->index_upkeep().delays_readiness());
 }
 
 TEST_F(SearchUpkeep, WritersCannotOutrunTheIndex) {
@@ -173,14 +173,14 @@ TEST_F(SearchUpkeep, WritersCannotOutrunTheIndex) {
   tick();
   for (int i = 0; i < 1000; ++i) {
     execute(*client, {"HSET", base::concat("k", i), "t", "x"});
-    ASSERT_LE(node->indexes().indexes().backlog(), 32u);
+    ASSERT_LE(node->index_upkeep().indexes().backlog(), 32u);
   }
 }
 
 TEST_F(SearchUpkeep, KeysThatAreWrittenInTurnsWaitOnlyOnce) {
   create();
   for (int i = 0; i < 30; ++i) execute(*client, {"HINCRBY", base::concat("k", i % 3), "n", "1"});
-  EXPECT_EQ(node->indexes().indexes().backlog(), 3u);
+  EXPECT_EQ(node->index_upkeep().indexes().backlog(), 3u);
 }
 
 TEST_F(SearchUpkeep, AWriteWhoseWordsDoNotFitGivesAReadyIndexUp) {
@@ -236,13 +236,13 @@ TEST_F(SearchUpkeep, AnIndexThatDoesNotFitIsGivenUpAndBuiltWhenThereIsRoom) {
   check("DEL ballast0 ballast1 ballast2 -> :3");
   check("FT.CREATE i PREFIX 1 k SCHEMA" + fields + " -> +OK");
   EXPECT_EQ(find("*"), "-OOM the index does not fit into this node's memory-limit");
-  EXPECT_TRUE(node->indexes().gave_up_for_memory());
+  EXPECT_TRUE(node->index_upkeep().gave_up_for_memory());
   EXPECT_EQ(index_bytes(), 0u);
   EXPECT_THAT(host.log_lines, testing::Contains(HasSubstr("does not fit into memory-limit")));
   check("EVAL redis.call('DEL',unpack(redis.call('KEYS','ballast*'))) 0 -> nil");
   tick();
   EXPECT_EQ(count("@t7:{all}"), ":20000\r\n");
-  EXPECT_FALSE(node->indexes().gave_up_for_memory());
+  EXPECT_FALSE(node->index_upkeep().gave_up_for_memory());
 }
 
 TEST_F(SearchUpkeep, DefragmentingMovesAllBlocksAndChangesNoResult) {
@@ -250,7 +250,7 @@ TEST_F(SearchUpkeep, DefragmentingMovesAllBlocksAndChangesNoResult) {
   fill(3000);
   const std::string before = find("@t:{t1*} | b2*");
   storage::Relocation relocation{[](const void*) { return true; }};
-  while (node->indexes().indexes().relocate_some(relocation)) continue;
+  while (node->index_upkeep().indexes().relocate_some(relocation)) continue;
   EXPECT_GT(relocation.seen_bytes, index_bytes() * 3 / 4);
   EXPECT_EQ(find("@t:{t1*} | b2*"), before);
 }

@@ -12,7 +12,7 @@
 
 namespace kvorum::storage {
 
-class KeyBacklog {
+class KeysToIndex {
  public:
   // The entry has come, gone or changed.
   void note(const Entry& entry) {

@@ -1,4 +1,4 @@
-#include "storage/keyspace/key_backlog.h"
+#include "storage/keyspace/keys_to_index.h"
 
 #include "base/check.h"
 #include "storage/values/digest.h"
@@ -6,7 +6,7 @@
 
 namespace kvorum::storage {
 
-void KeyBacklog::add(std::string_view key) {
+void KeysToIndex::add(std::string_view key) {
   if (closed_) return;
   size_t& recent = recent_[hash_key(key, 0) % recent_.size()];
   if (recent >= first_) {
@@ -19,7 +19,7 @@ void KeyBacklog::add(std::string_view key) {
   ++size_;
 }
 
-std::string_view KeyBacklog::take() {
+std::string_view KeysToIndex::take() {
   CHECK(size_ > 0);
   Row row;
   const char* const next = load_row(&rows_[first_ - begin_], RowTail::kNothing, row);
@@ -28,7 +28,7 @@ std::string_view KeyBacklog::take() {
   return row.name;
 }
 
-void KeyBacklog::compact() {
+void KeysToIndex::compact() {
   constexpr size_t kKeptBytes = 64 << 10;
   if (first_ - begin_ <= rows_.size() / 2) return;
   rows_.erase(0, first_ - begin_);
@@ -36,7 +36,7 @@ void KeyBacklog::compact() {
   if (rows_.capacity() > kKeptBytes + 4 * rows_.size()) rows_.shrink_to_fit();
 }
 
-void KeyBacklog::close() {
+void KeysToIndex::close() {
   closed_ = true;
   size_ = 0;
   first_ = begin_ + rows_.size();
