@@ -24,5 +24,6 @@ pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
 pkg_check_modules(nettle REQUIRED IMPORTED_TARGET nettle)
 pkg_check_modules(luajit REQUIRED IMPORTED_TARGET luajit)
 find_library(KVORUM_STEMMER stemmer REQUIRED)
+find_file(KVORUM_HNSWLIB hnswlib/hnswlib.h REQUIRED)
 # Not by pkg-config, which would add a second Lua to the program.
 find_library(KVORUM_LUA_CJSON lua5.1-cjson REQUIRED)

@@ -16,6 +16,7 @@ from servers import BenchError, Client, Server, encode
 SIZE_FACTOR = 10
 MATCHES = 10  # of each query, at both sizes
 QUERIES_IN_A_SLICE = 200
+LONGEST_SLICE_S = 1
 KINDS = ("book", "disc", "game", "tool", "toy")
 VOCABULARY = 50_000
 TEXT_BYTES = 900
@@ -75,10 +76,13 @@ def query_us(server: Server, kind: QueryKind, count: int, rng: random.Random) ->
     """The mean time of a query in a pipeline. Each reply has one field of each match."""
     requests = [("FT.SEARCH", "index", kind.query(rng.randrange(count // MATCHES)), "RETURN", 1,
                  "price") for _ in range(QUERIES_IN_A_SLICE)]
-    data = b"".join(map(encode, [*requests[1:], ("ECHO", "the end")]))
     with contextlib.closing(server.client()) as client:
+        begin = time.perf_counter()
         if (found := client.command(*requests[0])[0]) != MATCHES:
             raise BenchError(f"{server.name} finds {found} keys {kind.label}")
+        # A peer may scan all keys with the common tag.
+        del requests[2 + int(LONGEST_SLICE_S / (time.perf_counter() - begin)):]
+        data = b"".join(map(encode, [*requests[1:], ("ECHO", "the end")]))
         begin = time.perf_counter()
         client.exchange(data, b"the end\r\n")
         return (time.perf_counter() - begin) * 1e6 / (len(requests) - 1)

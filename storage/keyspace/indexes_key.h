@@ -9,6 +9,7 @@
 namespace kvorum::storage {
 
 // A hash from each index's name to the further arguments of its FT.CREATE, as the rows of a list.
+// It has the aliases too (storage/search/definition.h).
 inline constexpr std::string_view kIndexesKey = "indexes";
 // As in Redis, no other database has indexes.
 inline constexpr int kIndexedDatabase = 0;

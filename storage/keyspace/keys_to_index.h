@@ -5,8 +5,10 @@
 
 #include <array>
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "storage/keyspace/entry.h"
 
@@ -14,9 +16,20 @@ namespace kvorum::storage {
 
 class KeysToIndex {
  public:
-  // The entry has come, gone or changed.
+  using Warn = std::function<void(const Entry&)>;
+
+  // `warn` is called before an entry changes or goes, for the searches that are under way.
+  explicit KeysToIndex(Warn warn) : warn_(std::move(warn)) {}
+
+  // The entry has come.
   void note(const Entry& entry) {
-    if (entry.type() == ValueType::kHash || entry.type() == ValueType::kDocument) add(entry.key());
+    if (can_be_indexed(entry)) add(entry.key());
+  }
+  // The entry leaves the table, or is about to change in place.
+  void note_end_of(const Entry& entry) {
+    if (!can_be_indexed(entry) || closed_) return;
+    warn_(entry);
+    add(entry.key());
   }
   void add(std::string_view key);
   // The oldest key, valid until the next add() or compact(). REQUIRES: size() > 0.
@@ -29,6 +42,11 @@ class KeysToIndex {
   [[nodiscard]] size_t size() const { return size_; }
 
  private:
+  static bool can_be_indexed(const Entry& entry) {
+    return entry.type() == ValueType::kHash || entry.type() == ValueType::kDocument;
+  }
+
+  const Warn warn_;
   std::string rows_;
   // Positions count all bytes that were ever added, from 1 on.
   size_t begin_ = 1;                  // of rows_

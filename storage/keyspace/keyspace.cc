@@ -345,6 +345,10 @@ uint64_t Keyspace::entry_digest(const Entry& entry) const {
   return EntryAccess::hash(entry, hash_seed_);
 }
 
+EntryPtr Keyspace::copy_of(const Entry& entry) {
+  return EntryAccess::make_sharing(entry, entry.key(), entry.expiry_ms(), entry.stamp());
+}
+
 EntryPtr Keyspace::copy_without_due_fields(const Entry& hash, ExpiryMs until_ms) const {
   Collection::Reference rest =
       EntryAccess::is_large(hash)

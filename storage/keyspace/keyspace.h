@@ -139,7 +139,9 @@ class Keyspace {
   // Hashes with fields that expire: how many there are, and the one whose field is first, or null.
   size_t hashes_with_expiring_fields(int database) const;
   const Entry* next_with_expiring_field(int database) const;
-  // A copy that belongs to no database. REQUIRES: some of its fields are not due.
+  // A copy that belongs to no database. It shares a large value.
+  static EntryPtr copy_of(const Entry& entry);
+  // The same without some fields. REQUIRES: some of its fields are not due.
   EntryPtr copy_without_due_fields(const Entry& hash, ExpiryMs until_ms) const;
   // How many fields were removed one by one as due. The length of a record does not tell.
   uint64_t due_fields_taken() const { return due_fields_taken_; }
@@ -159,6 +161,7 @@ class Keyspace {
   void set_backlog(int database, std::shared_ptr<KeysToIndex> backlog);
   const KeysToIndex* backlog(int database) const;
   void set_index_bytes(size_t bytes) { index_bytes_ = bytes; }
+  size_t index_bytes() const { return index_bytes_; }
 
   // For snapshots (snapshot_writer.h, snapshot_loader.h). At most one observer at a time; null:
   // none.

@@ -55,6 +55,7 @@ inline Table::Counted& Table::counted(const Entry& entry) {
 }
 
 void Table::begin_change(HashPrefix prefix, const Entry& entry) {
+  if (backlog_ != nullptr) backlog_->note_end_of(entry);
   add_to_digest(partition(prefix), -count_out(entry));
   entry_memory_bytes_ -= entry.memory_bytes();
   if (entry.fields_expire()) field_expiries_.remove(entry, entry.first_field_expiry_ms());
@@ -63,7 +64,6 @@ void Table::begin_change(HashPrefix prefix, const Entry& entry) {
 void Table::end_change(HashPrefix prefix, const Entry& entry) {
   add_to_digest(partition(prefix), count_in(entry));
   entry_memory_bytes_ += entry.memory_bytes();
-  if (backlog_ != nullptr) backlog_->note(entry);
   if (entry.fields_expire()) field_expiries_.add(entry, entry.first_field_expiry_ms());
 }
 
@@ -91,7 +91,7 @@ EntryPtr Table::exchange(HashPrefix prefix, EntryPtr entry) {
   if (added.anything_expires()) add_expiries(added);
   if (backlog_ != nullptr) [[unlikely]] {
     backlog_->note(added);
-    if (old != nullptr) backlog_->note(*old);
+    if (old != nullptr) backlog_->note_end_of(*old);
   }
   return old;
 }
@@ -119,7 +119,7 @@ EntryPtr Table::remove(HashPrefix prefix, std::string_view key) {
   const size_t slot_memory_before = home.memory_bytes();
   EntryPtr old(home.remove(tag_of(prefix), key));
   if (old == nullptr) return nullptr;
-  if (backlog_ != nullptr) backlog_->note(*old);
+  if (backlog_ != nullptr) backlog_->note_end_of(*old);
   add_to_digest(home, -count_out(*old));
   entry_memory_bytes_ -= old->memory_bytes();
   if (old->anything_expires()) remove_expiries(*old);

@@ -1,6 +1,7 @@
 #include "storage/search/definition.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <utility>
 
@@ -114,14 +115,15 @@ void DefinitionParser::read_field() {
 void DefinitionParser::read_type(Field& field) {
   const std::string_view name = excerpt(field.name);
   if (in_.left() == 0) return in_.fail(base::concat("Field `", name, "` does not have a type"));
-  for (const FieldType type :
-       {FieldType::kText, FieldType::kTag, FieldType::kNumeric, FieldType::kGeo}) {
+  for (const FieldType type : {FieldType::kText, FieldType::kTag, FieldType::kNumeric,
+                               FieldType::kGeo, FieldType::kVector}) {
     if (!in_.accept(name_of(type))) continue;
     field.type = type;
     if (type == FieldType::kTag && !result_.is_on_json()) field.separator = ',';
+    if (type == FieldType::kVector) field.vector = read_vector_field(in_);
     return;
   }
-  const std::string_view absent = in_.accept_any("VECTOR GEOSHAPE");
+  const std::string_view absent = in_.accept_any("GEOSHAPE");
   in_.fail(absent.empty() ? base::concat("Invalid field type for field `", name, "`")
                           : not_supported(base::concat("the field type ", absent)));
 }
@@ -178,6 +180,8 @@ void DefinitionParser::add(Field field) {
     return in_.fail(base::concat(
         "'Field cannot be defined with both `NOINDEX` and `INDEXMISSING` `", name, "` '"));
   }
+  if (field.type == FieldType::kVector && (field.sortable || field.no_index))
+    return in_.fail(base::concat("Vector field `", name, "` cannot be SORTABLE or NOINDEX"));
   if (result_.fields.size() == kMaxFields)
     return in_.fail(base::concat("Schema is limited to ", kMaxFields, " fields"));
   if (field.type == FieldType::kText && !field.no_index) {
@@ -192,7 +196,7 @@ void DefinitionParser::add(Field field) {
 }  // namespace
 
 std::string_view name_of(FieldType type) {
-  constexpr std::string_view kNames[] = {"TEXT", "TAG", "NUMERIC", "GEO"};
+  constexpr std::string_view kNames[] = {"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"};
   return kNames[static_cast<size_t>(type)];
 }
 
@@ -227,6 +231,35 @@ absl::StatusOr<Definition> decode_definition(std::string_view index, std::string
       return absl::DataLossError("its definition is damaged");
   }
   return parse_definition(index, arguments);
+}
+
+absl::StatusOr<std::string> with_more_fields(std::string_view index, std::string_view bytes,
+                                             Arguments fields) {
+  const absl::StatusOr<Definition> before = decode_definition(index, bytes);
+  if (!before.ok()) return before.status();
+  // They must be whole fields by themselves, and not options of the last one before them.
+  const std::array<std::string_view, 3> head = {"ON", before->is_on_json() ? "JSON" : "HASH",
+                                                "SCHEMA"};
+  const std::string added = encode_definition(fields);
+  const absl::StatusOr<Definition> alone =
+      decode_definition(index, encode_definition(head) + added);
+  if (!alone.ok()) return alone.status();
+  std::string all = base::concat(bytes, added);
+  const absl::StatusOr<Definition> after = decode_definition(index, all);
+  if (!after.ok()) return after.status();
+  if (after->fields.size() == before->fields.size() + alone->fields.size()) return all;
+  return absl::InvalidArgumentError("ERR the first new field has the name of an option");
+}
+
+std::string encode_alias(std::string_view index) {
+  return encode_definition(std::array<std::string_view, 2>{"ALIAS", index});
+}
+
+std::optional<std::string_view> decode_alias(std::string_view bytes) {
+  storage::Row word, index;
+  const bool is_alias = take_row(bytes, storage::RowTail::kNothing, word) && word.name == "ALIAS" &&
+                        take_row(bytes, storage::RowTail::kNothing, index);
+  return is_alias ? std::optional(index.name) : std::nullopt;
 }
 
 }  // namespace kvorum::search

@@ -13,12 +13,13 @@
 #include "absl/status/statusor.h"
 #include "storage/json/path.h"
 #include "storage/search/argument_reader.h"
+#include "storage/search/vectors/vector_field.h"
 #include "storage/search/words.h"
 #include "storage/values/value_type.h"
 
 namespace kvorum::search {
 
-enum class FieldType : uint8_t { kText, kTag, kNumeric, kGeo };
+enum class FieldType : uint8_t { kText, kTag, kNumeric, kGeo, kVector };
 
 // As in FT.CREATE.
 [[nodiscard]] std::string_view name_of(FieldType type);
@@ -35,6 +36,7 @@ struct Field {
   TextFields bit = 0;             // of a text field that is indexed
   double weight = 1;              // of a text field
   std::optional<char> separator;  // of a tag field
+  VectorField vector;
   bool case_sensitive = false;
   bool sortable = false;
   bool sorts_as_written = false;  // UNF
@@ -75,5 +77,14 @@ struct Definition {
 [[nodiscard]] std::string encode_definition(Arguments arguments);
 [[nodiscard]] absl::StatusOr<Definition> decode_definition(std::string_view index,
                                                            std::string_view bytes);
+// The same bytes with further fields, for FT.ALTER.
+[[nodiscard]] absl::StatusOr<std::string> with_more_fields(std::string_view index,
+                                                           std::string_view bytes,
+                                                           Arguments fields);
+
+// An alias stands there like an index, with the arguments ALIAS and the index's name.
+[[nodiscard]] std::string encode_alias(std::string_view index);
+// The index's name; nullopt if the bytes are a definition.
+[[nodiscard]] std::optional<std::string_view> decode_alias(std::string_view bytes);
 
 }  // namespace kvorum::search

@@ -10,7 +10,8 @@
 // | next | a hash of its text |
 // | last | the words of all text fields, as terms |
 //
-// Terms are rows with a value, sorted and without repeats. Extracts are only in memory. Pure.
+// Terms are rows with a value, sorted and without repeats. Vectors are in their columns alone.
+// Extracts are only in memory. Pure.
 #pragma once
 
 #include <cstddef>
@@ -76,6 +77,24 @@ class Cells {
   std::memcpy(&number, cell.data() + at * sizeof(double), sizeof(double));
   return number;
 }
+
+// Reads a cell of terms.
+class TermReader {
+ public:
+  explicit TermReader(std::string_view cell) : at_(cell.data()), end_(at_ + cell.size()) { next(); }
+
+  void next() {
+    has_term = at_ != end_;
+    if (has_term) at_ = load_row(at_, storage::RowTail::kValue, term);
+  }
+
+  bool has_term = false;
+  storage::Row term;
+
+ private:
+  const char* at_;
+  const char* const end_;
+};
 
 // The value of a word's term.
 struct Occurrences {

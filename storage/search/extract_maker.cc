@@ -10,6 +10,7 @@
 #include "storage/search/limits.h"
 #include "storage/search/numbers.h"
 #include "storage/search/unicode.h"
+#include "storage/search/vectors/vector_bytes.h"
 #include "storage/values/digest.h"
 
 namespace kvorum::search {
@@ -78,7 +79,7 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Inde
   room_bytes_ = room_bytes;
   fits_ = true;
   extract_.clear();
-  value_bytes_ = 0;
+  value_bytes_ = vector_fields_ = 0;
   text_hash_ = stored.hash_seed;
   add_cell(stored.entry.key());
   const size_t key_bytes = extract_.size();
@@ -102,6 +103,7 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Inde
   }
   result.score = score_of_key(definition, stored);
   result.extract = extract_;
+  result.vectors = std::span(vectors_).first(vector_fields_);
   result.fits = fits_;
   return result;
 }
@@ -109,9 +111,16 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Inde
 absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& stored) {
   numbers_.clear();
   sort_cell_.clear();
+  const bool is_vector = field.type == FieldType::kVector;
+  if (is_vector) {
+    vectors_.resize(std::max(vectors_.size(), ++vector_fields_));
+    vectors_[vector_fields_ - 1].clear();
+  }
   absl::Status status;
   const absl::StatusOr<bool> present = for_each_value(stored, field, [&](std::string_view value) {
     if (status.ok()) status = add_value(field, value);
+    if (status.ok() && is_vector)
+      status = add_vector(field, value, stored.entry.type() != storage::ValueType::kHash);
   });
   add_cell(field.type == FieldType::kTag ? terms_.take_cell() : numbers_);
   add_cell(sort_cell_);
@@ -150,6 +159,15 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
   }
   if (number.has_value()) numbers_.append(reinterpret_cast<const char*>(&*number), sizeof(double));
   return absl::OkStatus();
+}
+
+absl::Status ExtractMaker::add_vector(const Field& field, std::string_view value, bool is_json) {
+  std::string& vectors = vectors_[vector_fields_ - 1];
+  if (vectors.size() == kMaxVectorsOfKey * field.vector.bytes()) {
+    return absl::OutOfRangeError(
+        base::concat("A field of a key is limited to ", kMaxVectorsOfKey, " vectors"));
+  }
+  return append_vector(field.vector, value, is_json, vectors);
 }
 
 // Returns the length.

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,6 +45,7 @@ class ExtractMaker {
   struct Result {
     std::string_view extract;  // valid until the next call; only the key after an error
     absl::Status error;
+    std::span<const std::string> vectors;  // of each vector field; none after an error
     size_t failed_field = 0;
     uint32_t length = 0;  // the frequencies of its words together
     float score = 1;
@@ -59,12 +61,15 @@ class ExtractMaker {
  private:
   absl::Status add_field(const Field& field, const IndexedValue& stored);
   absl::Status add_value(const Field& field, std::string_view value);
+  absl::Status add_vector(const Field& field, std::string_view value, bool is_json);
   uint32_t add_words(const Definition& definition, const IndexedValue& stored);
   void add_cell(std::string_view cell);
   void add_term(std::string_view term, Occurrences occurrences = {});
 
   std::string extract_, numbers_, sort_cell_, tag_;
   TermList terms_, missing_;
+  std::vector<std::string> vectors_;
+  size_t vector_fields_ = 0;  // so far, of this key
   uint64_t text_hash_ = 0;
   size_t value_bytes_ = 0, room_bytes_ = 0;
   bool fits_ = true;

@@ -45,13 +45,24 @@ absl::Status visit_scalar(std::string_view value, const Field& field, VisitText 
   return absl::OkStatus();
 }
 
+absl::Status visit_vector(std::string_view value, VisitText visit) {
+  if (json::kind_of(value) == json::Kind::kArray) {
+    visit(value);
+  } else if (json::kind_of(value) != json::Kind::kNull) {
+    return absl::InvalidArgumentError("Invalid JSON type: a VECTOR field must hold an array");
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<bool> visit_matches(std::string_view document, const Field& field, VisitText visit) {
   const absl::StatusOr<json::Matches> matches = json::find_matches(document, field.path.steps);
   if (!matches.ok()) return matches.status();
   absl::Status status;
   for (const json::Match& match : *matches) {
     const std::string_view value = match.in(document);
-    if (matches->size() == 1 && json::kind_of(value) == json::Kind::kArray) {
+    if (field.type == FieldType::kVector) {
+      status = visit_vector(value, visit);
+    } else if (matches->size() == 1 && json::kind_of(value) == json::Kind::kArray) {
       for (json::Children each(value); status.ok() && each.next();)
         status = visit_scalar(each.value(), field, visit);
     } else {

@@ -20,6 +20,7 @@ struct IndexedValue {
 };
 
 // Calls `visit` with the text of each value: a hash has one, a path or an array may give several.
+// A vector's value in a document is the text of its array.
 // False: the key lacks the field. An error: a JSON value has a type that the field does not take.
 absl::StatusOr<bool> for_each_value(const IndexedValue& stored, const Field& field,
                                     VisitText visit);

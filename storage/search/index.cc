@@ -1,6 +1,7 @@
 #include "storage/search/index.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "storage/search/errors.h"
@@ -25,6 +26,9 @@ Index::Index(const Definition& definition, uint64_t hash_seed)
     Column& column = columns_.emplace_back();
     if (field.type == FieldType::kTag) {
       add_trees(*(column.tags = std::make_unique<TermColumn>()));
+    } else if (field.type == FieldType::kVector) {
+      column.vectors = std::make_unique<VectorColumn>(field.vector);
+      vector_columns_.push_back(column.vectors.get());
     } else if (field.type != FieldType::kText) {
       trees_.push_back(&(column.numbers = std::make_unique<NumberColumn>())->tree());
     }
@@ -34,19 +38,21 @@ Index::Index(const Definition& definition, uint64_t hash_seed)
 bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMaker& maker,
                    size_t room_bytes) {
   const std::optional<DocumentNumber> known = documents_.find(key);
-  if (known.has_value()) uncount(documents_[*known]);
-  if (entry == nullptr || entry->type() != definition_.type) {
-    if (!known.has_value()) return true;
-    replace_rows(*known, {});
-    documents_.remove(*known);
+  const bool stays = entry != nullptr && entry->type() == definition_.type;
+  if (!known.has_value() && !stays) return true;
+  const DocumentNumber number = known.has_value() ? *known : documents_.add(key);
+  for (IndexReader* reader : readers_) reader->document_changes(number);
+  if (known.has_value()) uncount(documents_[number]);
+  if (!stays) {
+    replace_rows(number, {});
+    documents_.remove(number);
     return true;
   }
-  const DocumentNumber number = known.has_value() ? *known : documents_.add(key);
   Document& document = documents_[number];
   const ExtractMaker::Result made = maker.make(definition_, {*entry, hash_seed_},
                                                document.extract(), document.length, room_bytes);
   if (made.fits) {
-    replace_rows(number, made.extract);
+    replace_rows(number, made);
     documents_.set_extract(number, made.extract);
   }
   maker.trim();
@@ -73,8 +79,11 @@ void Index::uncount(const Document& document) {
   --columns_[document.failed_field].failures.count;
 }
 
-void Index::replace_rows(DocumentNumber number, std::string_view extract) {
-  Cells before(documents_[number].extract()), after(extract);
+void Index::replace_rows(DocumentNumber number, const ExtractMaker::Result& made) {
+  for (size_t i = 0; i < vector_columns_.size(); ++i)
+    vector_columns_[i]->replace(number,
+                                made.vectors.empty() ? std::string_view() : made.vectors[i]);
+  Cells before(documents_[number].extract()), after(made.extract);
   const auto replace_in = [&](auto& column) {
     column.replace(number, before.next(), after.next());
   };
@@ -96,6 +105,17 @@ void Index::replace_rows(DocumentNumber number, std::string_view extract) {
   replace_in(missing_fields_);
   skip();  // the hash of the text
   replace_in(words_);
+}
+
+void Index::value_changes(const storage::Entry& entry) {
+  if (readers_.empty() || entry.type() != definition_.type) return;
+  const std::optional<DocumentNumber> number = documents_.find(entry.key());
+  if (!number.has_value()) return;
+  for (IndexReader* reader : readers_) reader->value_changes(*number, entry);
+}
+
+void Index::end_readers() {
+  for (IndexReader* reader : std::exchange(readers_, {})) reader->index_goes();
 }
 
 void Index::list(const storage::Entry& entry) {
@@ -124,11 +144,15 @@ size_t Index::memory_bytes() const {
   size_t bytes = kEmptyBytes + columns_.size() * (sizeof(Field) + sizeof(Column)) +
                  trees_.size() * sizeof(storage::Tree) + documents_.memory_bytes();
   for (const storage::Tree* tree : trees_) bytes += tree->memory_bytes();
+  for (const VectorColumn* column : vector_columns_) bytes += column->memory_bytes();
   return bytes;
 }
 
 bool Index::release() {
   constexpr size_t kBlocks = 256;
+  for (VectorColumn* column : vector_columns_) {
+    if (column->release(kBlocks)) return true;
+  }
   while (!trees_.empty() && !trees_.back()->release(kBlocks)) trees_.pop_back();
   return !trees_.empty() || documents_.release(kBlocks);
 }

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,9 +17,24 @@
 #include "storage/search/number_column.h"
 #include "storage/search/stemmer.h"
 #include "storage/search/term_column.h"
+#include "storage/search/vectors/vector_column.h"
 #include "storage/values/relocation.h"
 
 namespace kvorum::search {
+
+// A search that is under way. Each call comes before the event.
+class IndexReader {
+ public:
+  // The keyspace changes or loses this value. The index follows later.
+  virtual void value_changes(DocumentNumber document, const storage::Entry& entry) = 0;
+  // The index updates or removes the document, or reads it for the first time.
+  virtual void document_changes(DocumentNumber document) = 0;
+  // The reader is removed with that.
+  virtual void index_goes() = 0;
+
+ protected:
+  ~IndexReader() = default;
+};
 
 class Index {
  public:
@@ -30,6 +46,9 @@ class Index {
 
   // `definition` outlives the index, except for release() and the destructor.
   Index(const Definition& definition, uint64_t hash_seed);
+  ~Index() { end_readers(); }
+  Index(const Index&) = delete;
+  Index& operator=(const Index&) = delete;
 
   // Makes the index show `entry` for the key. Null, or another type: nothing.
   // False: that would take more than the room, and the index is of no further use.
@@ -41,8 +60,17 @@ class Index {
   // Valid until that key is updated. REQUIRES: listed() > 0.
   [[nodiscard]] std::string_view next_listed_key();
 
+  void add_reader(IndexReader& reader) { readers_.push_back(&reader); }
+  void remove_reader(IndexReader& reader) { std::erase(readers_, &reader); }
+  // Call it before the keyspace changes or loses an entry with one of the prefixes.
+  void value_changes(const storage::Entry& entry);
+  void end_readers();
+
   [[nodiscard]] const Definition& definition() const { return definition_; }
   [[nodiscard]] const Documents& documents() const { return documents_; }
+  [[nodiscard]] bool is_indexed(DocumentNumber number) const {
+    return number < documents_.end() && documents_[number].state == Document::State::kIndexed;
+  }
   [[nodiscard]] const TermColumn& words() const { return words_; }
   [[nodiscard]] const TermColumn& missing_fields() const { return missing_fields_; }
   // REQUIRES: the field has that type.
@@ -50,6 +78,10 @@ class Index {
   [[nodiscard]] const NumberColumn& numbers(const Field& field) const {
     return *column(field).numbers;
   }
+  [[nodiscard]] const VectorColumn& vectors(const Field& field) const {
+    return *column(field).vectors;
+  }
+  [[nodiscard]] std::span<VectorColumn* const> vector_columns() const { return vector_columns_; }
   [[nodiscard]] Stemmer& stemmer() const { return *stemmer_; }
 
   // The listed keys count, as most of them will be indexed.
@@ -72,11 +104,12 @@ class Index {
   struct Column {
     std::unique_ptr<TermColumn> tags;
     std::unique_ptr<NumberColumn> numbers;
+    std::unique_ptr<VectorColumn> vectors;
     Failures failures;
   };
 
   const Column& column(const Field& field) const { return columns_[definition_.number_of(field)]; }
-  void replace_rows(DocumentNumber number, std::string_view extract);
+  void replace_rows(DocumentNumber number, const ExtractMaker::Result& made);
   // Takes the document out of the sums.
   void uncount(const Document& document);
 
@@ -87,6 +120,8 @@ class Index {
   std::vector<Column> columns_;  // one for each field
   TermColumn words_, missing_fields_;
   std::vector<storage::Tree*> trees_;  // of all the above
+  std::vector<VectorColumn*> vector_columns_;
+  std::vector<IndexReader*> readers_;
   size_t listed_ = 0;
   DocumentNumber next_listed_ = 0;  // none below it is listed
   uint64_t total_length_ = 0;

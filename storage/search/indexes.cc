@@ -25,13 +25,17 @@ void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
     for (auto& [name, named] : all_) drop_index(named);
     all_.clear();
     if (backlog_ != nullptr) backlog_->close();
-    backlog_ = definitions == nullptr ? nullptr : std::make_shared<storage::KeysToIndex>();
+    const auto warn = [this](const storage::Entry& entry) {
+      for_each_index_of(entry.key(), [&](NamedIndex& named) { named.index->value_changes(entry); });
+    };
+    backlog_ = definitions == nullptr ? nullptr : std::make_shared<storage::KeysToIndex>(warn);
     keyspace.set_backlog(kIndexedDatabase, backlog_);
   }
+  aliases_.clear();
   if (definitions != nullptr) load_definitions(keyspace, now_us);
   definitions_digest_ = digest;
   rebuild_lookup_tables();
-  keyspace.set_index_bytes(told_bytes_ = memory_bytes_);
+  keyspace.set_index_bytes(memory_bytes_);
 }
 
 void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
@@ -46,8 +50,13 @@ void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
   base::LongLoop loop;
   for (auto place = stored.begin(); !place.at_end(); place.next(), loop.step(16)) {
     const storage::Row row = place.row();
+    if (const auto index = decode_alias(row.value)) {
+      aliases_.emplace(row.name, *index);
+      continue;
+    }
     if (all_.contains(row.name)) continue;
     NamedIndex& named = all_[std::string(row.name)];
+    named.name = row.name;
     named.stored = row.value;
     named.definition = decode_definition(row.name, row.value);
     named.stage = Stage::kGivenUp;
@@ -67,6 +76,8 @@ void Indexes::drop_index(NamedIndex& named) {
   named.stage = Stage::kGivenUp;
   if (named.index == nullptr) return;
   memory_bytes_ -= named.index->memory_bytes();
+  named.index->end_readers();
+  if (std::ranges::count(named.index->vector_columns(), linking_) != 0) linking_ = nullptr;
   dropped_.push_back(std::move(named.index));
 }
 
@@ -74,9 +85,13 @@ void Indexes::rebuild_lookup_tables() {
   by_prefix_.clear();
   prefix_sizes_.clear();
   building_.clear();
+  with_graphs_.clear();
   for (auto& [name, named] : all_) {
     if (named.index == nullptr) continue;
     if (named.is_building()) building_.push_back(&named);
+    for (VectorColumn* column : named.index->vector_columns()) {
+      if (column->store().field().has_graph) with_graphs_.emplace_back(&named, column);
+    }
     const std::vector<std::string>& own = named.definition->prefixes;
     std::vector<std::string_view> prefixes(own.begin(), own.end());
     std::ranges::sort(prefixes);
@@ -95,7 +110,7 @@ void Indexes::rebuild_lookup_tables() {
 void Indexes::begin_changes(const Keyspace& keyspace) {
   most_bytes_ = SIZE_MAX;
   if (data_limit_bytes_ == SIZE_MAX) return;
-  size_t others = keyspace.kept_bytes() - told_bytes_;
+  size_t others = keyspace.kept_bytes() - keyspace.index_bytes();
   for (const auto& index : dropped_) others += index->memory_bytes();
   most_bytes_ = data_limit_bytes_ - std::min(data_limit_bytes_, others);
 }
@@ -103,7 +118,7 @@ void Indexes::begin_changes(const Keyspace& keyspace) {
 void Indexes::end_changes(Keyspace& keyspace) {
   most_bytes_ = SIZE_MAX;
   if (gave_up_) rebuild_lookup_tables();
-  keyspace.set_index_bytes(told_bytes_ = memory_bytes_);
+  keyspace.set_index_bytes(memory_bytes_);
 }
 
 void Indexes::change_index(NamedIndex& named, Change change) {
@@ -119,11 +134,17 @@ void Indexes::change_index(NamedIndex& named, Change change) {
 }
 
 void Indexes::change_indexes_of(std::string_view key, Change change) {
+  for_each_index_of(key, [&](NamedIndex& named) { change_index(named, change); });
+}
+
+void Indexes::for_each_index_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> visit) {
   for (const size_t size : prefix_sizes_) {
     if (size > key.size()) return;
     const auto found = by_prefix_.find(key.substr(0, size));
     if (found == by_prefix_.end()) continue;
-    for (NamedIndex* named : found->second) change_index(*named, change);
+    for (NamedIndex* named : found->second) {
+      if (named->index != nullptr) visit(*named);
+    }
   }
 }
 
@@ -195,6 +216,26 @@ void Indexes::list_some(const Keyspace& keyspace) {
   });
 }
 
+// The columns take turns. A graph is begun once its index is ready, when its size is known.
+LinkJob Indexes::next_link_job(Keyspace& keyspace) {
+  if (linking_ != nullptr) std::exchange(linking_, nullptr)->end_job();
+  if (with_graphs_.empty()) return nullptr;
+  LinkJob job;
+  begin_changes(keyspace);
+  for (size_t tried = 0; tried < with_graphs_.size() && job == nullptr; ++tried) {
+    const auto& each = with_graphs_[++next_with_graph_ % with_graphs_.size()];
+    if (each.first->stage != Stage::kReady) continue;
+    change_index(*each.first, [&](NamedIndex&, size_t) {
+      job = each.second->begin_job();
+      if (job != nullptr) linking_ = each.second;
+      return true;
+    });
+    if (each.first->index == nullptr) job = nullptr;  // the graph does not fit
+  }
+  end_changes(keyspace);
+  return job;
+}
+
 bool Indexes::has_given_up() const {
   return std::ranges::any_of(all_, [](const auto& each) {
     return each.second.stage == Stage::kGivenUp && each.second.definition.ok();
@@ -225,7 +266,8 @@ bool Indexes::relocate_some(storage::Relocation& relocation) {
 }
 
 NamedIndex* Indexes::find(std::string_view name) {
-  const auto found = all_.find(name);
+  const auto alias = aliases_.find(name);
+  const auto found = all_.find(alias == aliases_.end() ? name : alias->second);
   return found == all_.end() ? nullptr : &found->second;
 }
 

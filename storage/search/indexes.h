@@ -35,7 +35,7 @@ struct NamedIndex {
 
   [[nodiscard]] bool is_building() const { return stage < Stage::kReady; }
 
-  std::string stored;
+  std::string name, stored;
   absl::StatusOr<Definition> definition;
   std::unique_ptr<Index> index;  // null if kGivenUp
   Stage stage = Stage::kWaiting;
@@ -47,6 +47,7 @@ struct NamedIndex {
 class Indexes {
  public:
   using ByName = std::map<std::string, NamedIndex, std::less<>>;
+  using Aliases = std::map<std::string, std::string, std::less<>>;
 
   // Notices changed definitions, and a table or keyspace that has been replaced. Call it before the
   // functions below, which REQUIRE that neither has happened since.
@@ -63,6 +64,9 @@ class Indexes {
   // Works on the new indexes for about 100 µs. REQUIRES: building().
   void build_some(storage::Keyspace& keyspace);
 
+  // Work for the linker's thread; null if there is none now. REQUIRES: the last job has run.
+  [[nodiscard]] LinkJob next_link_job(storage::Keyspace& keyspace);
+
   // An index that would take the keyspace's kept_bytes() above this is given up. Its definition is
   // in the log, so otherwise one command could kill every node, at every start.
   void set_data_limit(size_t bytes) { data_limit_bytes_ = bytes; }
@@ -77,10 +81,18 @@ class Indexes {
   // A step of defragmenting. False: the pass is over, and the next call begins another.
   bool relocate_some(storage::Relocation& relocation);
 
-  // Null if there is none.
+  // By its name or an alias. Null if there is none.
   [[nodiscard]] NamedIndex* find(std::string_view name);
   [[nodiscard]] const ByName& all() const { return all_; }
+  // From each alias to the name of its index.
+  [[nodiscard]] const Aliases& aliases() const { return aliases_; }
   [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
+  // The part of it that the linker will free, but that removing keys does not.
+  [[nodiscard]] size_t passing_bytes() const {
+    size_t bytes = 0;
+    for (const auto& [named, column] : with_graphs_) bytes += column->passing_bytes();
+    return bytes;
+  }
 
  private:
   void load_definitions(const storage::Keyspace& keyspace, int64_t now_us);
@@ -91,7 +103,8 @@ class Indexes {
   void list_some(const storage::Keyspace& keyspace);
   // `change` gets the bytes that it may take, and returns false if they are too few.
   using Change = absl::FunctionRef<bool(NamedIndex&, size_t room_bytes)>;
-  // Calls it for each index that has a prefix of the key.
+  // These two call it for each index that has a prefix of the key.
+  void for_each_index_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> visit);
   void change_indexes_of(std::string_view key, Change change);
   void change_index(NamedIndex& named, Change change);
   // Call these before and after some changes.
@@ -99,16 +112,19 @@ class Indexes {
   void end_changes(storage::Keyspace& keyspace);
 
   ByName all_;
+  Aliases aliases_;
   uint64_t definitions_digest_ = 0;
   std::shared_ptr<storage::KeysToIndex> backlog_;  // null if there is no index
   // No prefix of an index begins with another one of the same index.
   absl::flat_hash_map<std::string_view, std::vector<NamedIndex*>> by_prefix_;
   std::vector<size_t> prefix_sizes_;  // rising
   std::vector<NamedIndex*> building_;
-  uint64_t cursor_ = 0;  // of the walk, while an index is kListing
+  std::vector<std::pair<NamedIndex*, VectorColumn*>> with_graphs_;
+  size_t next_with_graph_ = 0;
+  VectorColumn* linking_ = nullptr;  // has given the last job
+  uint64_t cursor_ = 0;              // of the walk, while an index is kListing
   ExtractMaker maker_;
   size_t memory_bytes_ = 0;
-  size_t told_bytes_ = 0;  // to the keyspace
   size_t data_limit_bytes_ = SIZE_MAX;
   size_t most_bytes_ = SIZE_MAX;  // for memory_bytes_, during changes
   bool gave_up_ = false;

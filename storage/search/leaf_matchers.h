@@ -1,5 +1,5 @@
-// The matchers that read an index: those of words, tags, numbers and places, and the scores that
-// words give. Belongs to the node's loop.
+// The matchers that read an index: those of numbers, places and keys. Those of terms and
+// vectors have files of their own. Belongs to the node's loop.
 #pragma once
 
 #include <memory>
@@ -10,8 +10,5 @@ namespace kvorum::search {
 
 // REQUIRES: the query has no children.
 [[nodiscard]] std::unique_ptr<Matcher> make_leaf_matcher(const Query& query, QueryContext& context);
-
-// Each with the score 0.
-[[nodiscard]] Hits all_documents(const QueryContext& context);
 
 }  // namespace kvorum::search

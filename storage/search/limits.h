@@ -7,10 +7,17 @@
 namespace kvorum::search {
 
 inline constexpr size_t kMaxIndexes = 1000;  // each change of a definition looks at all
+inline constexpr size_t kMaxAliases = 1000;
+inline constexpr size_t kMaxCursors = 128;  // of one index
 inline constexpr size_t kMaxFields = 1024;
 inline constexpr size_t kMaxTextFields = 128;
 inline constexpr size_t kMaxDefinitionBytes = size_t{1} << 20;
 inline constexpr size_t kMaxIndexedBytes = size_t{64} << 20;  // of one key's fields together
+
+inline constexpr size_t kMaxDimensions = 32'768;
+inline constexpr size_t kMaxVectorsOfKey = 1024;  // in one field
+inline constexpr uint64_t kMaxLinks = 512;        // M
+inline constexpr uint64_t kMaxEfConstruction = 4096;
 
 inline constexpr size_t kMaxQueryBytes = size_t{1} << 20;
 inline constexpr size_t kMaxQueryTokens = 65'536;

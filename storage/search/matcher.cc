@@ -1,10 +1,9 @@
-// The matchers of operators. Those of words, tags and numbers are in leaf_matchers.cc.
+// The matchers of operators. See leaf_matchers.h for the others.
 #include "storage/search/matcher.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "storage/search/leaf_matchers.h"
 #include "storage/search/nearness.h"
 
@@ -65,18 +64,14 @@ class Intersection final : public CompositeMatcher {
   Intersection(const Query& query, QueryContext& context) : CompositeMatcher(query, context) {
     for (const auto& child : children_) rarest_first_.emplace_back(child->estimate(), child.get());
     std::ranges::stable_sort(rarest_first_, {}, &Ranked::first);
+    marker_ = std::ranges::min_element(children_, {}, &Matcher::effort)->get();
   }
 
   uint64_t estimate() const override { return rarest_first_.front().first; }
-  Hits all() override { return narrow(rarest_first_.front().second->all()); }
+  uint64_t effort() const override { return marker_->effort(); }
+  bool mark(DocumentSet& candidates) override { return marker_->mark(candidates); }
   Hits among(const Hits& candidates) override {
-    return narrow(rarest_first_.front().second->among(candidates));
-  }
-
- private:
-  using Ranked = std::pair<uint64_t, Matcher*>;
-
-  Hits narrow(Hits hits) {
+    Hits hits = rarest_first_.front().second->among(candidates);
     for (size_t i = 1; i < rarest_first_.size() && !hits.empty(); ++i) {
       Hits fewer = rarest_first_[i].second->among(hits);
       add_scores(fewer, hits);
@@ -86,45 +81,45 @@ class Intersection final : public CompositeMatcher {
     return weighted(std::move(hits));
   }
 
+ private:
+  using Ranked = std::pair<uint64_t, Matcher*>;
+
   std::vector<Ranked> rarest_first_;
+  Matcher* marker_;
 };
 
 class Union final : public CompositeMatcher {
  public:
   Union(const Query& query, QueryContext& context) : CompositeMatcher(query, context) {
-    for (const auto& child : children_) estimate_ += child->estimate();
+    for (const auto& child : children_) {
+      estimate_ += child->estimate();
+      effort_ += child->effort();
+    }
   }
 
   uint64_t estimate() const override { return estimate_; }
-  Hits all() override {
-    return unite([](Matcher& child) { return child.all(); });
+  uint64_t effort() const override { return effort_; }
+  bool mark(DocumentSet& candidates) override {
+    while (marked_ < children_.size() && children_[marked_]->mark(candidates)) {
+      if (++marked_ < children_.size() && context_.budget.must_pause()) return false;
+    }
+    return marked_ == children_.size();
   }
   Hits among(const Hits& candidates) override {
-    if (estimate_ / children_.size() < candidates.size()) return only_among(all(), candidates);
-    return unite([&](Matcher& child) { return child.among(candidates); });
-  }
-
- private:
-  template <class Find>
-  Hits unite(Find find) {
     Hits hits;
-    size_t joined = 0;
-    for (const auto& child : children_) {
-      const Hits more = find(*child);
-      const size_t size = hits.size() + more.size();
-      if (size > hits.capacity() && !context_.reserve(hits, size + hits.size())) return {};
+    for (size_t i = 0; i < children_.size() && context_.budget.spend(); ++i) {
+      const Hits more = children_[i]->among(candidates);
       hits.insert(hits.end(), more.begin(), more.end());
       // Many children may find the same documents.
-      if (hits.size() > 2 * joined + context_.index.size()) {
-        sort_and_join(hits, Joining::kSum, context_.budget);
-        joined = hits.size();
-      }
+      if (hits.size() > 4 * candidates.size()) sort_and_join(hits, Joining::kSum, context_.budget);
     }
     sort_and_join(hits, Joining::kSum, context_.budget);
     return weighted(std::move(hits));
   }
 
-  uint64_t estimate_ = 0;
+ private:
+  uint64_t estimate_ = 0, effort_ = 0;
+  size_t marked_ = 0;  // children
 };
 
 // kNot and kOptional, which both begin with all documents.
@@ -133,11 +128,13 @@ class NotOrOptional final : public CompositeMatcher {
   using CompositeMatcher::CompositeMatcher;
 
   uint64_t estimate() const override { return context_.index.size(); }
-  Hits all() override { return among(all_documents(context_)); }
+  bool mark(DocumentSet& candidates) override {
+    candidates.add_below(context_.index.documents().end());
+    return true;
+  }
   Hits among(const Hits& candidates) override {
     const Hits found = children_.front()->among(candidates);
     Hits hits;
-    if (!context_.reserve(hits, candidates.size())) return {};
     for (const Hit& candidate : candidates) hits.push_back({candidate.document, 0});
     if (query_.kind == Query::Kind::kNot) {
       keep_by_partner(hits, found, false);
@@ -151,18 +148,6 @@ class NotOrOptional final : public CompositeMatcher {
 };
 
 }  // namespace
-
-IndexedValue QueryContext::value_of(DocumentNumber document) const {
-  const IndexedValue stored = find_value(index.documents()[document].key());
-  CHECK(stored.entry.type() == index.definition().type) << "a stale index";
-  return stored;
-}
-
-bool QueryContext::reserve(Hits& hits, uint64_t count) const {
-  if (!budget.may_allocate(count * sizeof(Hit))) return false;
-  hits.reserve(count);
-  return true;
-}
 
 std::unique_ptr<Matcher> make_matcher(const Query& query, QueryContext& context) {
   switch (query.kind) {

@@ -1,15 +1,20 @@
-// Evaluates a query. Each part of it becomes a matcher, which can list all its documents or pick
-// them from given ones. An intersection lists only its rarest part, so a selective query takes
-// little time in a large index. Valid until the index changes. Belongs to the node's loop.
+// Evaluates a query. Each part of it becomes a matcher, which can mark the documents that it may
+// match, and pick its matches from given ones. An intersection marks only by its rarest part, so a
+// selective query takes little time in a large index.
+//
+// The index may change during a pause. A matcher stays right for the documents that have not
+// changed since it was made, and must be given no others. Belongs to the node's loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
+#include "storage/search/document_set.h"
 #include "storage/search/index.h"
+#include "storage/search/kept_values.h"
 #include "storage/search/query.h"
 #include "storage/search/query_budget.h"
 
@@ -22,17 +27,12 @@ struct Hit {
 // By rising document, without repeats.
 using Hits = std::vector<Hit>;
 
-// The value of an indexed key, without fields that have expired.
-using FindValue = absl::FunctionRef<IndexedValue(std::string_view key)>;
+// See QueryBudget::spend(). A lookup in a tree takes about four times this.
+inline constexpr size_t kStepsPerLookup = 8;
 
 struct QueryContext {
-  // The value of a document's key. REQUIRES: the index is up to date for that key.
-  [[nodiscard]] IndexedValue value_of(DocumentNumber document) const;
-  // False, and nothing is reserved, if the budget is spent.
-  bool reserve(Hits& hits, uint64_t count) const;
-
   const Index& index;
-  FindValue find_value;
+  const KeptValues& values;
   Stemmer& stemmer;  // of the query's language
   QueryBudget& budget;
   size_t expansions = 0;
@@ -44,8 +44,12 @@ class Matcher {
 
   // No more documents than this match.
   [[nodiscard]] virtual uint64_t estimate() const = 0;
-  [[nodiscard]] virtual Hits all() = 0;
+  // About how many documents mark() looks at.
+  [[nodiscard]] virtual uint64_t effort() const { return estimate(); }
+  // Adds all matches, and perhaps other numbers. False: it has paused, and has to be called again.
+  [[nodiscard]] virtual bool mark(DocumentSet& candidates) = 0;
   // Those of the candidates that match, with the scores of this matcher alone.
+  // REQUIRES: there is a candidate.
   [[nodiscard]] virtual Hits among(const Hits& candidates) = 0;
 
   // For phrases: whether it looks for words at all, and for this one.

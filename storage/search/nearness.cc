@@ -54,7 +54,7 @@ bool is_near(const PositionLists& places, Nearness nearness, QueryBudget& budget
 void find_positions(DocumentNumber document, const std::vector<const Matcher*>& parts,
                     QueryContext& context, std::vector<std::vector<Position>>& positions) {
   const Definition& definition = context.index.definition();
-  const IndexedValue stored = context.value_of(document);
+  const IndexedValue stored = context.values.value_of(document);
   Position position = 0;
   for (const Field& field : definition.fields) {
     if (field.bit == 0) continue;

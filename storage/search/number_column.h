@@ -1,6 +1,7 @@
 // The documents of an index by the numbers in one field. Belongs to the node's loop.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string_view>
 
@@ -24,10 +25,14 @@ class NumberColumn {
 
   // A document counts once for each of its numbers.
   [[nodiscard]] uint64_t count(Interval interval) const;
-  // Calls visit(DocumentNumber, double) in the order of the numbers, until it returns false.
+  // Calls visit(DocumentNumber, double) in the order of the numbers, until it returns false. With
+  // `first`, it goes on where it has returned false for that document and interval.low.
   template <class Visit>
-  void visit(Interval interval, Visit visit) const {
-    for (auto place = rows_.lower_bound(interval.low, {}); !place.at_end(); place.next()) {
+  void visit(Interval interval, Visit visit, DocumentNumber first = 0) const {
+    std::array<char, sizeof(first)> name;
+    storage::store_little_endian(name.data(), first);
+    for (auto place = rows_.lower_bound(interval.low, {name.data(), name.size()}); !place.at_end();
+         place.next()) {
       const storage::Row row = place.row();
       if (row.score > interval.high) return;
       if (!visit(storage::load_little_endian<DocumentNumber>(row.name.data()), row.score)) return;

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "storage/search/definition.h"
 #include "storage/search/number_column.h"
+#include "storage/search/vectors/vector_query.h"
 #include "storage/values/earth.h"
 
 namespace kvorum::search {
@@ -41,18 +43,19 @@ struct Query {
     kOr,        // of `children`
     kNot,       // of one child
     kOptional,  // everything; those that its child matches score higher
-    kWord,      // `term`, in any of `text_fields`
-    kTag,       // `term`, in `field`
+    kWord,      // the one of `terms`, in any of `text_fields`
+    kTag,       // any of `terms`, in `field`
     kNumber,    // `interval`, in `field`
     kCircle,    // `circle`, in `field`
     kMissing,   // the key lacks `field`
-    kKey,       // the key is `term`
+    kKey,       // the key is any of `terms`
+    kVector,    // within the radius of `vector`
   };
 
   Kind kind = Kind::kNothing;
   std::vector<Query> children = {};
   const Field* field = nullptr;
-  TermPattern term = {};
+  std::vector<TermPattern> terms = {};
   TextFields text_fields = 0;
   Interval interval = {};
   struct Circle {
@@ -60,6 +63,7 @@ struct Query {
     double radius_m = 0;
   } circle = {};
   Nearness nearness = {};
+  std::shared_ptr<VectorQuery> vector = {};
   double weight = 1;  // multiplies its score
 };
 

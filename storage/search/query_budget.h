@@ -21,8 +21,9 @@ class QueryBudget {
   // A step takes some ten nanoseconds. False: stop.
   bool spend(size_t steps = 1) {
     constexpr size_t kStepsPerCheck = 8192;
-    return (steps_ += steps) < kStepsPerCheck ? status_.ok() : check_limits(0);
+    return (steps_ += steps) - checked_steps_ < kStepsPerCheck ? status_.ok() : check_limits(0);
   }
+  [[nodiscard]] size_t spent_steps() const { return steps_; }
   // Call it before allocating.
   bool may_allocate(size_t bytes) {
     constexpr size_t kNotableBytes = 64 << 10;
@@ -36,14 +37,14 @@ class QueryBudget {
 
  private:
   bool check_limits(size_t bytes) {
-    steps_ = 0;
+    checked_steps_ = steps_;
     base::keep_alive();
     if (status_.ok()) status_ = check_(bytes);
     return status_.ok();
   }
 
   const Check check_;
-  size_t steps_ = 0;
+  size_t steps_ = 0, checked_steps_ = 0;
   bool slice_is_over_ = false;
   absl::Status status_;
 };

@@ -65,7 +65,7 @@ std::optional<TermPattern> take_pattern(TokenReader& in) {
 
 Query word_query(TermPattern term, TextFields fields) {
   make_lower(term.text);
-  return {.kind = Query::Kind::kWord, .term = std::move(term), .text_fields = fields};
+  return {.kind = Query::Kind::kWord, .terms = {std::move(term)}, .text_fields = fields};
 }
 
 bool is_stop_word(const TokenReader& in, std::string_view word) {
@@ -98,7 +98,7 @@ QueryPart read_phrase(TokenReader& in, TextFields fields) {
   const auto add = [&](std::string_view word) {
     if (words.size() == kMaxQueryTokens) return in.fail("ERR a phrase is too long");
     Query query = word_query({.text = std::string(word)}, fields);
-    if (!is_stop_word(in, query.term.text)) words.push_back(std::move(query));
+    if (!is_stop_word(in, query.terms.front().text)) words.push_back(std::move(query));
   };
   if (in.accept("\"")) {
     do {
@@ -161,6 +161,7 @@ Query::Circle take_circle(TokenReader& in) {
 }
 
 void set_attribute(TokenReader& in, const std::string& name, std::string_view value, Query& query) {
+  if (query.vector != nullptr && set_vector_option(in, name, value, *query.vector)) return;
   const std::string word = base::lower(value);
   const bool yes = word == "true" || word == "1", no = word == "false" || word == "0";
   bool valid = yes || no;
@@ -203,14 +204,15 @@ QueryPart read_text(TokenReader& in, TextFields fields) {
   if (token.is("\"") || token.kind == TokenKind::kQuoted) return read_phrase(in, fields);
   const bool stems = !in.options.verbatim && (fields & in.definition.stemmed_fields) != 0;
   Query word = word_query({stems ? Form::kStemmed : Form::kExact, take_term(in)}, fields);
-  if (word.term.text.empty()) return empty_text_query(in, fields);
-  if (token.kind != TokenKind::kParameter && is_stop_word(in, word.term.text)) return std::nullopt;
+  if (word.terms.front().text.empty()) return empty_text_query(in, fields);
+  if (token.kind != TokenKind::kParameter && is_stop_word(in, word.terms.front().text))
+    return std::nullopt;
   return word;
 }
 
 QueryPart read_tags(TokenReader& in, const Token& name) {
   const Field* const field = in.field_of(name, FieldType::kTag);
-  std::vector<Query> tags;
+  Query tags{.kind = Query::Kind::kTag, .field = field};
   in.expect("{");
   do {
     std::optional<TermPattern> tag = take_tag(in);
@@ -218,21 +220,24 @@ QueryPart read_tags(TokenReader& in, const Token& name) {
     if (tag->kind == Form::kExact && tag->text.empty() && !field->index_empty)
       in.fail(kNeedsIndexEmpty);
     if (!field->case_sensitive) make_lower(tag->text);
-    tags.push_back({.kind = Query::Kind::kTag, .field = field, .term = *std::move(tag)});
+    tags.terms.push_back(*std::move(tag));
   } while (in.accept("|"));
   in.expect("}");
   if (field == nullptr) return std::nullopt;
-  return join(Query::Kind::kOr, std::move(tags)).value_or(Query());
+  return tags;
 }
 
 QueryPart read_brackets(TokenReader& in, const Token& name) {
   in.expect("[");
-  for (const std::string_view absent :
-       {"VECTOR_RANGE", "WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"}) {
+  for (const std::string_view absent : {"WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"}) {
     if (base::equal_ignoring_case(in.peek().text, absent)) in.fail(not_supported(absent));
   }
   Query query;
-  if (is_circle(in)) {
+  if (base::equal_ignoring_case(in.peek().text, "VECTOR_RANGE")) {
+    in.take();
+    auto range = std::make_shared<VectorQuery>(read_vector_range(in, name));
+    query = {.kind = Query::Kind::kVector, .field = range->field, .vector = range};
+  } else if (is_circle(in)) {
     query = {.kind = Query::Kind::kCircle, .field = in.field_of(name, FieldType::kGeo)};
     query.circle = take_circle(in);
   } else {
@@ -269,9 +274,11 @@ QueryPart read_missing(TokenReader& in) {
   return Query{.kind = Query::Kind::kMissing, .field = field};
 }
 
+bool begins_attributes(const TokenReader& in) { return in.peek().is("=>") && !in.peek(1).is("["); }
+
 void read_attributes(TokenReader& in, QueryPart& part) {
-  if (in.peek().is("[")) return in.fail(not_supported("KNN"));
   Query unused;
+  in.expect("=>");
   in.expect("{");
   while (in.peek().kind == TokenKind::kParameter) {
     const std::string name = base::lower(in.take().contents());

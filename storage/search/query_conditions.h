@@ -26,7 +26,8 @@ QueryPart read_comparison(TokenReader& in, const Token& name);
 
 // ismissing(@field)
 QueryPart read_missing(TokenReader& in);
-// What stands in the braces after "=>".
+// "=>{$name: value; …}"
+[[nodiscard]] bool begins_attributes(const TokenReader& in);
 void read_attributes(TokenReader& in, QueryPart& part);
 
 // An error for a point off the map, a radius that is not positive, or an unknown unit.

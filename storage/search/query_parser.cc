@@ -44,7 +44,7 @@ void add_part(QueryPart part, std::vector<Query>& parts) {
 QueryPart OperatorParser::everything() {
   in_.take();
   QueryPart all = Query{.kind = Query::Kind::kEverything};
-  while (in_.accept("=>")) read_attributes(in_, all);
+  while (begins_attributes(in_)) read_attributes(in_, all);
   return all;
 }
 
@@ -52,7 +52,7 @@ bool OperatorParser::at_operand(std::string_view stops) const {
   const Token& next = in_.peek();
   if (next.kind == Token::Kind::kSymbol && stops.find(next.text) != std::string_view::npos)
     return false;
-  return next.kind != Token::Kind::kEnd && !next.is(")") && !next.is("|");
+  return next.kind != Token::Kind::kEnd && !next.is(")") && !next.is("|") && !next.is("=>");
 }
 
 QueryPart OperatorParser::intersection(TextFields fields, std::string_view stops) {
@@ -116,7 +116,7 @@ QueryPart OperatorParser::operand(TextFields fields) {
   } else {
     in_.fail_at(in_.peek());
   }
-  while (in_.accept("=>")) read_attributes(in_, part);
+  while (begins_attributes(in_)) read_attributes(in_, part);
   return part;
 }
 
@@ -151,16 +151,23 @@ QueryPart OperatorParser::plain_words(TextFields fields) {
 
 }  // namespace
 
-absl::StatusOr<Query> parse_query(std::string_view text, const Definition& definition,
-                                  const QueryOptions& options) {
+absl::StatusOr<WholeQuery> parse_query(std::string_view text, const Definition& definition,
+                                       const QueryOptions& options) {
   absl::StatusOr<std::vector<Token>> tokens = cut_into_tokens(text, options.dialect);
   if (!tokens.ok()) return tokens.status();
-  if (tokens->size() == 1) return Query();
+  if (tokens->size() == 1) return WholeQuery();
   TokenReader in(text, *std::move(tokens), definition, options);
   QueryPart query = OperatorParser(in).whole(options.text_fields);
+  WholeQuery whole{std::move(query).value_or(Query())};
+  if (in.accept("=>")) {
+    QueryPart nearest = Query{.vector = std::make_shared<VectorQuery>(read_nearest(in))};
+    while (begins_attributes(in)) read_attributes(in, nearest);
+    whole.nearest = nearest->vector;
+    if (whole.query.kind == Query::Kind::kEverything) whole.query.weight = 0;
+  }
   if (in.peek().kind != Token::Kind::kEnd) in.fail_at(in.peek());
   if (!in.status().ok()) return in.status();
-  return std::move(query).value_or(Query());
+  return whole;
 }
 
 }  // namespace kvorum::search

@@ -16,8 +16,14 @@
 
 namespace kvorum::search {
 
+struct WholeQuery {
+  Query query;
+  std::shared_ptr<VectorQuery> nearest = {};  // KNN, for which `query` is the filter
+};
+
 // A syntax error names its offset.
-[[nodiscard]] absl::StatusOr<Query> parse_query(std::string_view text, const Definition& definition,
-                                                const QueryOptions& options);
+[[nodiscard]] absl::StatusOr<WholeQuery> parse_query(std::string_view text,
+                                                     const Definition& definition,
+                                                     const QueryOptions& options);
 
 }  // namespace kvorum::search

@@ -1,5 +1,6 @@
 #include "storage/search/query_request.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/long_work.h"
@@ -14,11 +15,37 @@ namespace kvorum::search {
 absl::StatusOr<QueryRequest> QueryRequestReader::finish(std::vector<Query> filters) {
   if (!in_.status().ok()) return in_.status();
   result_.dialect = options_.dialect;
-  absl::StatusOr<Query> query = parse_query(text_, definition_, options_);
-  if (!query.ok()) return query.status();
-  filters.push_back(*std::move(query));
+  absl::StatusOr<WholeQuery> whole = parse_query(text_, definition_, options_);
+  if (!whole.ok()) return whole.status();
+  if (VectorQuery* const nearest = whole->nearest.get()) {
+    if (nearest->distance_name.empty())
+      nearest->distance_name = base::concat("__", nearest->field->name, "_score");
+    add_distance(*nearest);
+  }
+  add_distances(whole->query);
+  if (!in_.status().ok()) return in_.status();
+  result_.nearest = whole->nearest;
+  filters.push_back(std::move(whole->query));
   result_.query = join(Query::Kind::kAnd, std::move(filters)).value_or(Query());
   return std::move(result_);
+}
+
+void QueryRequestReader::add_distances(const Query& query) {
+  if (query.vector != nullptr && !query.vector->distance_name.empty()) add_distance(*query.vector);
+  for (const Query& child : query.children) add_distances(child);
+}
+
+void QueryRequestReader::add_distance(const VectorQuery& query) {
+  const std::string& name = query.distance_name;
+  if (!in_.status().ok()) return;
+  if (definition_.find(name) != nullptr)
+    in_.fail(base::concat("Property `", excerpt(name), "` already exists in schema"));
+  if (std::ranges::count(result_.distance_names, name) != 0)
+    in_.fail(base::concat("Property `", excerpt(name), "` specified more than once"));
+  if (result_.distances.size() == kMaxReturnedFields)
+    in_.fail(base::concat("ERR a query is limited to ", kMaxReturnedFields, " distances"));
+  result_.distances.push_back(&query);
+  result_.distance_names.push_back(name);
 }
 
 bool QueryRequestReader::read_option() {
@@ -45,9 +72,7 @@ bool QueryRequestReader::read_option() {
     if (!is_language(result_.language))
       in_.fail(result_.language == "chinese" ? not_supported("Chinese") : "No such language");
   } else if (in_.accept("SCORER")) {
-    const std::string_view scorer = in_.take("SCORER");
-    if (!base::equal_ignoring_case(scorer, "BM25STD"))
-      in_.fail(base::concat("No such scorer ", excerpt(scorer), ": kvorum has only BM25STD"));
+    result_.scorer = base::upper(in_.take("SCORER"));
   } else if (in_.accept("TIMEOUT")) {
     if (in_.left() == 0) in_.fail("Need argument for TIMEOUT");
     const auto timeout_ms = base::parse_integer<uint64_t>(in_.take("TIMEOUT"));
@@ -81,6 +106,50 @@ void QueryRequestReader::read_parameters() {
     if (!options_.parameters.emplace(list[i], list[i + 1]).second)
       return in_.fail(base::concat("Duplicate parameter `", excerpt(list[i]), "`"));
   }
+}
+
+Limit QueryRequestReader::take_limit(uint64_t most) {
+  if (in_.left() < 2) in_.fail("LIMIT requires two arguments");
+  const auto offset = base::parse_integer<uint64_t>(in_.take("LIMIT"));
+  const auto count = base::parse_integer<uint64_t>(in_.take("LIMIT"));
+  if (!offset.has_value() || !count.has_value()) in_.fail("LIMIT needs two numeric arguments");
+  const Limit limit{offset.value_or(0), count.value_or(0)};
+  if (limit.count == 0 && limit.offset != 0)
+    in_.fail("The `offset` of the LIMIT must be 0 when `num` is 0");
+  if (limit.count > most) in_.fail(base::concat("LIMIT exceeds maximum of ", most));
+  if (limit.offset > most) in_.fail(base::concat("OFFSET exceeds maximum of ", most));
+  return limit;
+}
+
+std::vector<NamedField> QueryRequestReader::take_fields(std::string_view option) {
+  std::vector<NamedField> fields;
+  for (ArgumentReader items(in_.take_list(option)); items.left() > 0 && in_.status().ok();) {
+    if (fields.size() == kMaxReturnedFields)
+      in_.fail(base::concat("ERR ", option, " is limited to ", kMaxReturnedFields, " fields"));
+    NamedField& field = fields.emplace_back();
+    field.name = field.source = items.take({});
+    if (!items.accept("AS")) continue;
+    if (items.left() == 0)
+      in_.fail(base::concat(option, " path AS name - must be accompanied with NAME"));
+    if (items.accept("AS")) in_.fail(base::concat("Alias for ", option, " cannot be `AS`"));
+    field.name = items.take({});
+  }
+  return fields;
+}
+
+void QueryRequestReader::refuse_option() {
+  const std::string_view absent =
+      in_.accept_any("HIGHLIGHT SUMMARIZE WITHPAYLOADS PAYLOAD EXPLAINSCORE EXPANDER");
+  if (!absent.empty()) return in_.fail(not_supported(absent));
+  const size_t position = in_.position();
+  in_.fail(base::concat("Unknown argument `", excerpt(in_.take({})), "` at position ", position,
+                        " for <main>"));
+}
+
+absl::Status QueryRequest::check_scorer() const {
+  if (scorer == "BM25STD") return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      base::concat("No such scorer ", excerpt(scorer), ": kvorum has only BM25STD"));
 }
 
 }  // namespace kvorum::search

@@ -17,12 +17,28 @@
 namespace kvorum::search {
 
 struct QueryRequest {
+  // Call it if scores are used. Some clients name a scorer with every FT.AGGREGATE.
+  [[nodiscard]] absl::Status check_scorer() const;
+
   Query query;
-  // Of the distances that KNN and VECTOR_RANGE give to each match, as further fields.
+  std::shared_ptr<const VectorQuery> nearest;  // KNN, for which `query` is the filter
+  // Those parts that give each match a distance as a further field, KNN first; and their names.
+  std::vector<const VectorQuery*> distances;
   std::vector<std::string> distance_names;
   int dialect = 1;
+  std::string scorer = "BM25STD";
   std::string language;                     // of its words; empty: the index's
   uint64_t timeout_ms = kDefaultTimeoutMs;  // 0: none
+};
+
+// One item of RETURN or LOAD.
+struct NamedField {
+  std::string source;  // a field of the index or of the hash, or a path
+  std::string name;    // in the reply
+};
+
+struct Limit {
+  uint64_t offset = 0, count = 0;
 };
 
 class QueryRequestReader {
@@ -33,12 +49,19 @@ class QueryRequestReader {
 
   // False if the next argument is no option of the query.
   bool read_option();
+  // These read what follows the word of an option that each command uses in its own way.
+  Limit take_limit(uint64_t most);
+  std::vector<NamedField> take_fields(std::string_view option);
+  // Fails, with the reason why the next argument is no option.
+  void refuse_option();
   // Call it after the last option. A match must also meet the `filters`.
   absl::StatusOr<QueryRequest> finish(std::vector<Query> filters = {});
 
  private:
   void read_dialect();
   void read_parameters();
+  void add_distances(const Query& query);
+  void add_distance(const VectorQuery& query);
 
   ArgumentReader& in_;
   const Definition& definition_;

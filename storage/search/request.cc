@@ -23,10 +23,9 @@ class RequestParser {
   bool read_option_of_reply();
   bool read_filter();
 
-  void read_limit();
   void read_sort_by();
+  void find_what_is_sorted_by();
   void read_return();
-  void refuse_option();
   const Field* take_field(std::string_view option, FieldType type);
   double take_range_end(bool is_low);
 
@@ -39,17 +38,22 @@ class RequestParser {
 
 absl::StatusOr<Request> RequestParser::parse() {
   for (base::LongLoop loop; in_.left() > 0; loop.step()) {
-    if (!read_option_of_reply() && !query_.read_option() && !read_filter()) refuse_option();
+    if (!read_option_of_reply() && !query_.read_option() && !read_filter()) query_.refuse_option();
   }
   absl::StatusOr<QueryRequest> query = query_.finish(std::move(filters_));
   if (!query.ok()) return query.status();
   static_cast<QueryRequest&>(result_) = *std::move(query);
+  if (absl::Status scorer = result_.check_scorer(); !scorer.ok()) return scorer;
+  if (!result_.sort_by.empty()) find_what_is_sorted_by();
+  if (!in_.status().ok()) return in_.status();
   return std::move(result_);
 }
 
 bool RequestParser::read_option_of_reply() {
   if (in_.accept("LIMIT")) {
-    read_limit();
+    const Limit limit = query_.take_limit(kMaxResults);
+    result_.page.offset = limit.offset;
+    result_.page.count = limit.count;
   } else if (in_.accept("SORTBY")) {
     read_sort_by();
   } else if (in_.accept("RETURN")) {
@@ -81,12 +85,11 @@ bool RequestParser::read_filter() {
         {.kind = Query::Kind::kCircle, .field = field, .circle = circle.value_or(Query::Circle())});
   } else if (in_.accept("INKEYS")) {
     const Arguments names = in_.take_list("INKEYS");
-    std::vector<Query> keys;
-    for (const std::string_view key : names.first(std::min(names.size(), kMaxInKeys + 1)))
-      keys.push_back({.kind = Query::Kind::kKey, .term = {.text = std::string(key)}});
-    if (keys.size() > kMaxInKeys)
+    if (names.size() > kMaxInKeys)
       in_.fail(base::concat("ERR INKEYS is limited to ", kMaxInKeys, " keys"));
-    filters_.push_back(join(Query::Kind::kOr, std::move(keys)).value_or(Query()));
+    Query& keys = filters_.emplace_back(Query{.kind = Query::Kind::kKey});
+    for (const std::string_view key : names.first(std::min(names.size(), kMaxInKeys)))
+      keys.terms.push_back({.text = std::string(key)});
   } else {
     return false;
   }
@@ -114,57 +117,34 @@ double RequestParser::take_range_end(bool is_low) {
   return left_out ? exclusive_bound(end.value_or(0), is_low) : end.value_or(0);
 }
 
-void RequestParser::read_limit() {
-  if (in_.left() < 2) return in_.fail("LIMIT requires two arguments");
-  const auto offset = base::parse_integer<uint64_t>(in_.take("LIMIT"));
-  const auto count = base::parse_integer<uint64_t>(in_.take("LIMIT"));
-  if (!offset.has_value() || !count.has_value())
-    return in_.fail("LIMIT needs two numeric arguments");
-  if (*count == 0 && *offset != 0) in_.fail("The `offset` of the LIMIT must be 0 when `num` is 0");
-  if (*count > kMaxResults) in_.fail(base::concat("LIMIT exceeds maximum of ", kMaxResults));
-  if (*offset > kMaxResults) in_.fail(base::concat("OFFSET exceeds maximum of ", kMaxResults));
-  result_.offset = *offset;
-  result_.count = *count;
-}
-
 void RequestParser::read_sort_by() {
-  if (result_.sort_by != nullptr) return in_.fail("Multiple SORTBY steps are not allowed");
-  if (in_.left() == 0) return in_.fail("Bad SORTBY arguments");
-  const std::string_view name = in_.take("SORTBY");
-  result_.sort_by = definition_.find(name);
-  if (result_.sort_by == nullptr)
-    return in_.fail(base::concat("Property `", excerpt(name), "` not loaded nor in schema"));
-  result_.descending = in_.accept("DESC");
-  if (!result_.descending) in_.accept("ASC");
+  if (!result_.sort_by.empty()) return in_.fail("Multiple SORTBY steps are not allowed");
+  if (in_.left() != 0) result_.sort_by = in_.take("SORTBY");
+  if (result_.sort_by.empty()) return in_.fail("Bad SORTBY arguments");
+  result_.page.descending = in_.accept("DESC");
+  if (!result_.page.descending) in_.accept("ASC");
   if (in_.accept("MAX")) in_.fail("SORTBY MAX is not supported by FT.SEARCH");
 }
 
-void RequestParser::read_return() {
-  const Arguments list = in_.take_list("RETURN");
-  if (list.empty()) result_.with_content = false;
-  if (!result_.returned.has_value()) result_.returned.emplace();
-  for (ArgumentReader items(list); items.left() > 0;) {
-    Returned item;
-    item.name = item.source = items.take({});
-    if (items.accept("AS")) {
-      if (items.left() == 0) return in_.fail("RETURN path AS name - must be accompanied with NAME");
-      if (items.accept("AS")) return in_.fail("Alias for RETURN cannot be `AS`");
-      item.name = items.take({});
-    }
-    if (result_.returned->size() == kMaxReturnedFields)
-      return in_.fail(base::concat("ERR RETURN is limited to ", kMaxReturnedFields, " fields"));
-    if (std::ranges::count(*result_.returned, item.name, &Returned::name) == 0)
-      result_.returned->push_back(item);
+void RequestParser::find_what_is_sorted_by() {
+  const std::vector<std::string>& names = result_.distance_names;
+  if (const auto found = std::ranges::find(names, result_.sort_by); found != names.end()) {
+    result_.page.sort_distance = found - names.begin();
+  } else if ((result_.page.sort_field = definition_.find(result_.sort_by)) == nullptr) {
+    in_.fail(base::concat("Property `", excerpt(result_.sort_by), "` not loaded nor in schema"));
   }
 }
 
-void RequestParser::refuse_option() {
-  const std::string_view absent =
-      in_.accept_any("HIGHLIGHT SUMMARIZE WITHPAYLOADS PAYLOAD EXPLAINSCORE EXPANDER");
-  if (!absent.empty()) return in_.fail(not_supported(absent));
-  const size_t position = in_.position();
-  in_.fail(base::concat("Unknown argument `", excerpt(in_.take({})), "` at position ", position,
-                        " for <main>"));
+void RequestParser::read_return() {
+  std::vector<NamedField> fields = query_.take_fields("RETURN");
+  if (fields.empty()) result_.with_content = false;
+  if (!result_.returned.has_value()) result_.returned.emplace();
+  for (NamedField& field : fields) {
+    if (result_.returned->size() == kMaxReturnedFields)
+      return in_.fail(base::concat("ERR RETURN is limited to ", kMaxReturnedFields, " fields"));
+    if (std::ranges::count(*result_.returned, field.name, &NamedField::name) == 0)
+      result_.returned->push_back(std::move(field));
+  }
 }
 
 }  // namespace

@@ -1,5 +1,4 @@
-// The arguments of FT.SEARCH. A request holds views of them, and pointers into the definition.
-// Pure.
+// The arguments of FT.SEARCH. A request holds pointers into the definition. Pure.
 #pragma once
 
 #include <cstdint>
@@ -11,22 +10,16 @@
 #include "absl/status/statusor.h"
 #include "storage/search/definition.h"
 #include "storage/search/query_request.h"
+#include "storage/search/search.h"
 
 namespace kvorum::search {
 
-// One item of RETURN.
-struct Returned {
-  std::string_view source;  // a field of the index or of the hash, or a path
-  std::string_view name;    // in the reply
-};
-
 struct Request : QueryRequest {
-  const Field* sort_by = nullptr;  // null: the score
-  bool descending = false;
-  uint64_t offset = 0, count = 10;
+  Page page = {.by_score = true, .count = 10};
+  std::string sort_by;  // the name of the page's field or distance; empty: none
 
   bool with_content = true;
-  std::optional<std::vector<Returned>> returned;  // nullopt: the whole value
+  std::optional<std::vector<NamedField>> returned;  // nullopt: the whole value
   bool with_scores = false;
   bool with_sort_keys = false;
 };

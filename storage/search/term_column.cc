@@ -33,24 +33,6 @@ class Posting {
   std::array<char, 1 + kPostingKeyBytes + size_t{3} * storage::kMaxVarintBytes> bytes_;
 };
 
-// Reads a cell of terms.
-class TermReader {
- public:
-  explicit TermReader(std::string_view cell) : at_(cell.data()), end_(at_ + cell.size()) { next(); }
-
-  void next() {
-    has_term = at_ != end_;
-    if (has_term) at_ = load_row(at_, RowTail::kValue, term);
-  }
-
-  bool has_term = false;
-  Row term;
-
- private:
-  const char* at_;
-  const char* const end_;
-};
-
 void insert_numbered(Tree& tree, std::string_view name, TermNumber number) {
   std::string row;
   append_row({.name = name, .score = static_cast<double>(number)}, RowTail::kScore, row);

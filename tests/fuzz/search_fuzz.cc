@@ -2,7 +2,8 @@
 // bytes, and finds each key at most once. Removing the keys leaves no row.
 //
 // Input: lines. The first has the arguments of FT.CREATE after the name, the second is a query, the
-// third has its options. Each further one is a document, and a hash of its words.
+// third has its options, for FT.SEARCH and FT.AGGREGATE. Each further one is a document, and a hash
+// of its words.
 #include <cstddef>
 #include <cstdint>
 #include <set>
@@ -14,7 +15,9 @@
 #include "base/text.h"
 #include "storage/json/text.h"
 #include "storage/keyspace/keyspace.h"
-#include "storage/search/results.h"
+#include "storage/search/aggregate/pipeline.h"
+#include "storage/search/request.h"
+#include "storage/search/search.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::search {
@@ -41,21 +44,32 @@ void store_fuzzed_key(storage::Keyspace& keyspace, storage::ValueType type, std:
                  {}, inverse);
 }
 
-void check_fuzzed_query(Arguments arguments, const Index& index,
-                        const storage::Keyspace& keyspace) {
+QueryBudget::Check short_patience() {
+  return [checks = 0](size_t) mutable {
+    return ++checks < 100 ? absl::OkStatus() : absl::DeadlineExceededError("");
+  };
+}
+
+void check_fuzzed_query(Arguments arguments, Index& index, const storage::Keyspace& keyspace) {
   const absl::StatusOr<Request> request = parse_request(arguments, index.definition());
   if (!request.ok()) return;
-  QueryBudget budget([checks = 0](size_t) mutable {
-    return ++checks < 100 ? absl::OkStatus() : absl::DeadlineExceededError("");
-  });
-  const auto source = [&](std::string_view key) {
-    return IndexedValue{*keyspace.find(0, key), keyspace.hash_seed()};
-  };
-  const absl::StatusOr<Results> results = find_results(*request, index, source, budget);
-  if (!results.ok()) return;
-  CHECK(results->page.size() <= results->total && results->total <= index.size());
+  QueryBudget budget(short_patience());
+  Search search(*request, request->page, index, keyspace, budget);
   std::set<std::string_view> keys;
-  for (const Result& result : results->page) CHECK(keys.insert(result.document->key()).second);
+  while (search.advance() == Pull::kItem) {
+    CHECK(keys.insert(search.match().value.entry.key()).second);
+    CHECK(keys.size() <= search.total() && search.total() <= index.size());
+  }
+}
+
+void run_fuzzed_aggregate(Arguments arguments, Index& index, const storage::Keyspace& keyspace) {
+  const absl::StatusOr<AggregatePlan> plan = parse_aggregate(arguments, index.definition());
+  if (!plan.ok()) return;
+  QueryBudget budget(short_patience());
+  Search search(plan->request, {}, index, keyspace, budget);
+  Pipeline pipeline(*plan, search, budget, 1);
+  while (pipeline.advance() == Pull::kItem)
+    pipeline.visit_row([](std::string_view, const Value& value) { CHECK(!value.is_missing()); });
 }
 
 void fuzz_search(std::string_view input) {
@@ -76,6 +90,7 @@ void fuzz_search(std::string_view input) {
   std::vector<std::string_view> arguments = base::split(lines[2], " ");
   arguments.insert(arguments.begin(), lines[1]);
   check_fuzzed_query(arguments, index, keyspace);
+  run_fuzzed_aggregate(arguments, index, keyspace);
   for (const std::string_view key : keys) index.update(key, nullptr, maker);
   CHECK(index.row_count() == 0 && index.words().term_count() == 0 && index.total_length() == 0);
 }

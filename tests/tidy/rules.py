@@ -193,6 +193,7 @@ PACKAGES = [
     (r"simdjson", ["storage/json/text.cc"]),
     (r"cbor\.h$", ["storage/json/cbor.cc"]),
     (r"re2/", ["storage/json/patterns.cc"]),
+    (r"hnswlib/", ["storage/search/vectors/vector_graph.cc", "tests/benchmarks/"]),
     (r"libstemmer\.h$", ["storage/search/stemmer.cc"]),
     (r"utf8proc\.h$", ["storage/search/unicode.cc"]),
     (r"tao/", ["storage/search/query_tokens.cc"]),
@@ -244,7 +245,7 @@ BANNED_HEADERS = [
     (
         "storage/",
         CLOCKS,
-        [r"storage/(disk|archive)/posix_\w+\.(h|cc)"],
+        [r"storage/(disk|archive)/posix_\w+\.(h|cc)", r"storage/search/\w+/time_functions\.cc"],
         "storage is told the time; only the posix files know a clock",
     ),
     ("storage/", RANDOM, [], "storage is given its seeds"),

@@ -22,11 +22,11 @@ namespace {
 using namespace command_flag;
 using Repeat = ForwardedCommand::Repeat;
 
-// MEMBER ADD, or CONFIG SET in a transaction that could not be split.
+// MEMBER ADD, FT.CURSOR, or CONFIG SET in a transaction that could not be split.
 bool acts_outside_log(const Command& command) {
   if (command.flags & (kOfMembers | kRaisesVersion)) return (command.flags & kWrite) != 0;
   return !(command.flags & (kWrite | kExec | kWatches)) &&
-         ((command.flags & kAdmin) || belongs_to_own_node(command));
+         ((command.flags & (kAdmin | kOfCursor)) || belongs_to_own_node(command));
 }
 
 // `inner`: the command without ONCE. `version`: the cluster's.

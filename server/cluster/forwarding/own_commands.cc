@@ -21,7 +21,7 @@ using namespace command_flag;
 
 // It acts only through the log, and leaves the session as it was, but for its watches.
 bool can_be_repeated(const Command& command) {
-  constexpr uint64_t kActsOtherwise = kAdmin | kPubSub | kSendsKeys | kCopiesAllData;
+  constexpr uint64_t kActsOtherwise = kAdmin | kPubSub | kSendsKeys | kCopiesAllData | kOfCursor;
   return !(command.flags & kActsOtherwise) && is_about_data(command);
 }
 

@@ -12,6 +12,7 @@
 #include "server/engine/node.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/table.h"
+#include "storage/search/errors.h"
 
 namespace kvorum::server {
 
@@ -38,9 +39,23 @@ std::vector<std::string> due_keys_of(CommandContext& context,
 
 }  // namespace
 
-NamedIndex* find_index(CommandContext& context) {
+NamedIndex* find_index(CommandContext& context, size_t argument) {
   if (context.session.database != storage::kIndexedDatabase) return nullptr;
-  return context.node.index_upkeep().open(context.arguments[1]);
+  return context.node.index_upkeep().open(context.arguments[argument]);
+}
+
+NamedIndex* open_for_query(CommandContext& context) {
+  NamedIndex* const named = find_index(context);
+  if (named == nullptr) {  // LangGraph looks for these words in lower case
+    context.reply.error(base::concat(search::excerpt(context.arguments[1]), ": no such index"));
+    return nullptr;
+  }
+  if (!check_index_rights(context, named->definition, kReadsKey) ||
+      !check_index_stage(context, *named, NamedIndex::Stage::kReady)) {
+    return nullptr;
+  }
+  ++named->uses;
+  return named;
 }
 
 bool check_index_rights(CommandContext& context,
@@ -81,7 +96,7 @@ bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIn
                                          static_cast<int>(100 * progress_of(named)), " % done"));
 }
 
-bool leave_out_expired(CommandContext& context, const NamedIndex& named) {
+bool leave_out_expired(CommandContext& context, const NamedIndex& named, ShownValues* shown) {
   const std::vector<std::string> keys = due_keys_of(context, *named.definition);
   if (keys.empty()) return true;
   base::LongLoop loop;
@@ -97,7 +112,9 @@ bool leave_out_expired(CommandContext& context, const NamedIndex& named) {
   upkeep.refresh();
   for (const std::string_view key : hidden) {
     loop.step(16);
-    upkeep.indexes().override_until_refresh(key, context.keys.lookup_whole(key, Lookup::kPeek));
+    const storage::Entry* const visible = context.keys.lookup_whole(key, Lookup::kPeek);
+    upkeep.indexes().override_until_refresh(key, visible);
+    if (visible != nullptr && shown != nullptr) shown->push_back(visible);
   }
   return check_index_stage(context, named, NamedIndex::Stage::kWaiting);
 }

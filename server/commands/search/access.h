@@ -2,6 +2,8 @@
 // Belongs to the loop.
 #pragma once
 
+#include <vector>
+
 #include "server/engine/access/selector.h"
 #include "server/engine/command/command.h"
 #include "storage/search/indexes.h"
@@ -11,8 +13,10 @@ namespace kvorum::server {
 // The answer of one shard would look complete.
 inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no search indexes";
 
-// The index that argument 1 names; null if there is none.
-[[nodiscard]] search::NamedIndex* find_index(CommandContext& context);
+// The index that this argument names, perhaps by an alias; null if there is none.
+[[nodiscard]] search::NamedIndex* find_index(CommandContext& context, size_t argument = 1);
+// The index of argument 1, if it is ready and the user may read it. Else null, after an error.
+[[nodiscard]] search::NamedIndex* open_for_query(CommandContext& context);
 
 // The user needs these rights for all of the index's prefixes. If those are unknown, for all keys.
 [[nodiscard]] bool check_index_rights(CommandContext& context,
@@ -22,9 +26,12 @@ inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no searc
 [[nodiscard]] bool check_index_stage(CommandContext& context, const search::NamedIndex& named,
                                      search::NamedIndex::Stage needed);
 
+// Hashes without their hidden fields. Valid until the command ends.
+using ShownValues = std::vector<const storage::Entry*>;
 // Removes or hides what has expired among the index's keys, as a lookup of each would.
 // Fails if that makes this node give the index up. REQUIRES: it has not done so yet.
-[[nodiscard]] bool leave_out_expired(CommandContext& context, const search::NamedIndex& named);
+[[nodiscard]] bool leave_out_expired(CommandContext& context, const search::NamedIndex& named,
+                                     ShownValues* shown = nullptr);
 
 // A simple string as in Redis, unless a line break in it needs a bulk string.
 void reply_index_text(resp::ReplyWriter& reply, std::string_view text);

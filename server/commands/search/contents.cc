@@ -4,8 +4,7 @@
 #include <cmath>
 
 #include "base/long_work.h"
-#include "server/engine/arguments.h"
-#include "server/engine/keys/key_access.h"
+#include "base/text.h"
 #include "storage/json/matches.h"
 #include "storage/json/number.h"
 #include "storage/json/quoting.h"
@@ -40,61 +39,72 @@ std::string text_of_indexed_number(double number) {
   return std::string(resp::print_real(number, buffer));
 }
 
-SearchContents::SearchContents(CommandContext& context, const search::Definition& definition,
-                               const search::Request& request, search::QueryBudget& budget)
-    : context_(context), definition_(definition), request_(request), budget_(budget) {
+SearchContents::SearchContents(const search::Definition& definition, const search::Request& request,
+                               search::QueryBudget& budget)
+    : definition_(definition), request_(request), budget_(budget) {
   if (!request.with_content) return;
-  const search::Field* const sort_by = request.sort_by;
+  const search::Field* const sort_by = request.page.sort_field;
   if (!request.returned.has_value()) {
-    if (sort_by != nullptr) add_column({sort_by->name, sort_by->name});
+    for (const std::string& name : request.distance_names) add_column(name, name);
+    if (sort_by != nullptr) add_column(sort_by->name, sort_by->name);
     if (definition.is_on_json()) columns_.push_back({.name = "$", .in_hash = {}, .path = {}});
     return;
   }
-  for (const search::Returned& item : *request.returned) add_column(item);
+  for (const search::NamedField& item : *request.returned) add_column(item.source, item.name);
   // As in Redis, what is sorted by comes first.
   std::stable_partition(columns_.begin(), columns_.end(), [&](const Column& column) {
     return sort_by != nullptr && column.name == sort_by->name;
   });
 }
 
-void SearchContents::add_column(const search::Returned& item) {
-  if (const search::Field* field = definition_.find(item.source)) {
+void SearchContents::add_column(std::string_view source, std::string_view name) {
+  const std::vector<std::string>& distances = request_.distance_names;
+  if (const auto found = std::ranges::find(distances, source); found != distances.end()) {
+    distances_.emplace_back(found - distances.begin(), name);
+  } else if (const search::Field* field = definition_.find(source)) {
     columns_.push_back(
-        {item.name, field->identifier, field->path, field->type == search::FieldType::kNumeric});
-  } else if (item.source == "__key") {
-    name_of_key_ = item.name;
+        {name, field->identifier, field->path, field->type == search::FieldType::kNumeric});
+  } else if (source == "__key") {
+    name_of_key_ = name;
   } else if (!definition_.is_on_json()) {
-    columns_.push_back({item.name, item.source, {}});
-  } else if (item.source.starts_with('$')) {
-    if (absl::StatusOr<json::Path> path = json::parse_path(item.source); path.ok())
-      columns_.push_back({item.name, {}, *std::move(path)});
+    columns_.push_back({name, source, {}});
+  } else if (source.starts_with('$')) {
+    if (absl::StatusOr<json::Path> path = json::parse_path(source); path.ok())
+      columns_.push_back({name, {}, *std::move(path)});
   }
 }
 
-void SearchContents::reply(const storage::Entry& entry) {
-  const size_t mark = context_.reply.begin_map();
+void SearchContents::reply(resp::ReplyWriter& reply, const search::Match& match) {
+  const storage::Entry& entry = match.value.entry;
+  const size_t mark = reply.begin_map();
   size_t pairs = 0;
-  if (definition_.is_on_json()) {
-    for (const Column& column : columns_) pairs += reply_of_document(entry.string(), column);
-  } else {
-    pairs = reply_of_hash(entry);
-  }
-  if (name_of_key_.has_value()) {
-    context_.reply.bulk(*name_of_key_);
-    context_.reply.bulk(entry.key());
+  for (const auto& [which, name] : distances_) {
+    if (std::isnan(match.distances[which])) continue;
+    reply.bulk(name);
+    reply.bulk(search::text_of_computed(match.distances[which]));
     ++pairs;
   }
-  context_.reply.end_map(mark, pairs);
+  if (definition_.is_on_json()) {
+    for (const Column& column : columns_) pairs += reply_of_document(reply, entry.string(), column);
+  } else {
+    pairs += reply_of_hash(reply, match.value);
+  }
+  if (name_of_key_.has_value()) {
+    reply.bulk(*name_of_key_);
+    reply.bulk(entry.key());
+    ++pairs;
+  }
+  reply.end_map(mark, pairs);
 }
 
-size_t SearchContents::reply_of_hash(const storage::Entry& hash) {
-  resp::ReplyWriter& reply = context_.reply;
-  const storage::Elements fields = hash.elements(context_.keys.keyspace().hash_seed());
+size_t SearchContents::reply_of_hash(resp::ReplyWriter& reply, const search::IndexedValue& hash) {
+  const storage::Elements fields = hash.entry.elements(hash.hash_seed);
   size_t pairs = 0;
   for (const Column& column : columns_) {
     const auto place = fields.find(column.in_hash);
     if (place.at_end()) continue;
     const std::string_view value = place.row().value;
+    if (!budget_.may_allocate(2 * value.size())) break;
     const auto number = column.is_number ? search::parse_real(value) : std::nullopt;
     // An id of 19 digits keeps them all.
     const bool as_written = !number.has_value() || base::parse_integer<int64_t>(value).has_value();
@@ -102,7 +112,8 @@ size_t SearchContents::reply_of_hash(const storage::Entry& hash) {
     as_written ? reply.bulk(value) : reply.bulk(text_of_indexed_number(*number));
     ++pairs;
   }
-  if (request_.returned.has_value()) return pairs;
+  if (request_.returned.has_value() || !budget_.may_allocate(2 * hash.entry.value_bytes()))
+    return pairs;
   const bool has_first = pairs != 0;
   base::LongLoop loop;
   for (auto place = fields.begin(); !place.at_end(); place.next(), loop.step()) {
@@ -116,14 +127,15 @@ size_t SearchContents::reply_of_hash(const storage::Entry& hash) {
   return pairs;
 }
 
-size_t SearchContents::reply_of_document(std::string_view document, const Column& column) {
+size_t SearchContents::reply_of_document(resp::ReplyWriter& reply, std::string_view document,
+                                         const Column& column) {
   if (!budget_.spend(column.path.is_root() ? 1 : document.size() / 16)) return 0;
   const absl::StatusOr<json::Matches> matches = json::find_matches(document, column.path.steps);
   if (!matches.ok())
     budget_.fail(
         absl::OutOfRangeError(base::concat("ERR ", base::view(matches.status().message()))));
   if (!matches.ok() || matches->empty()) return 0;
-  resp::ReplyWriter& reply = context_.reply;
+  if (!budget_.may_allocate(2 * matches->front().in(document).size())) return 0;
   reply.bulk(column.name);
   if (request_.dialect < 3) {
     reply_as_scalar(reply, matches->front().in(document));
@@ -131,7 +143,7 @@ size_t SearchContents::reply_of_document(std::string_view document, const Column
   }
   std::string all;
   for (const json::Match& match : *matches) {
-    if (!context_.keys.has_room(2 * match.in(document).size())) break;
+    if (!budget_.may_allocate(2 * match.in(document).size())) break;
     all += all.empty() ? '[' : ',';
     base::append_long(all, match.in(document));
   }

@@ -7,9 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/status/status.h"
-#include "server/engine/command/command.h"
-#include "storage/keyspace/entry.h"
+#include "resp/reply_writer.h"
+#include "storage/search/match_stream.h"
 #include "storage/search/query_budget.h"
 #include "storage/search/request.h"
 
@@ -21,11 +20,11 @@ namespace kvorum::server {
 class SearchContents {
  public:
   // The arguments outlive it.
-  SearchContents(CommandContext& context, const search::Definition& definition,
-                 const search::Request& request, search::QueryBudget& budget);
+  SearchContents(const search::Definition& definition, const search::Request& request,
+                 search::QueryBudget& budget);
 
   // A map of names and values.
-  void reply(const storage::Entry& entry);
+  void reply(resp::ReplyWriter& reply, const search::Match& match);
 
  private:
   struct Column {
@@ -35,17 +34,18 @@ class SearchContents {
     bool is_number = false;
   };
 
-  void add_column(const search::Returned& item);
+  void add_column(std::string_view source, std::string_view name);
   // These return how many pairs they have written.
-  size_t reply_of_hash(const storage::Entry& hash);
-  size_t reply_of_document(std::string_view document, const Column& column);
+  size_t reply_of_hash(resp::ReplyWriter& reply, const search::IndexedValue& hash);
+  size_t reply_of_document(resp::ReplyWriter& reply, std::string_view document,
+                           const Column& column);
 
-  CommandContext& context_;
   const search::Definition& definition_;
   const search::Request& request_;
   search::QueryBudget& budget_;
   std::vector<Column> columns_;
-  std::optional<std::string_view> name_of_key_;  // if RETURN has __key
+  std::vector<std::pair<size_t, std::string_view>> distances_;  // which, and under what name
+  std::optional<std::string_view> name_of_key_;                 // if RETURN has __key
 };
 
 }  // namespace kvorum::server

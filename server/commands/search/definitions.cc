@@ -1,5 +1,5 @@
-// Commands that create, drop and list indexes. They change only storage::kIndexesKey, which each
-// node's indexes then follow.
+// Commands that create, alter, drop and list indexes. They change only storage::kIndexesKey, which
+// each node's indexes then follow.
 #include <string>
 #include <tuple>
 #include <vector>
@@ -14,6 +14,7 @@
 #include "server/engine/node.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
+#include "storage/search/errors.h"
 #include "storage/search/limits.h"
 
 namespace kvorum::server {
@@ -47,26 +48,43 @@ void ft_create_command(CommandContext& context) {
   if (const std::string obstacle = obstacle_to_indexes(context); !obstacle.empty())
     return context.reply.error(obstacle);
   const std::string_view name = context.arguments[1];
-  size_t indexes = 0;
-  const storage::Keyspace& keyspace = context.keys.keyspace();
-  if (const storage::Entry* stored = storage::find_index_definitions(keyspace)) {
-    const storage::Elements definitions = stored->elements(keyspace.hash_seed());
-    indexes = definitions.size();
-    if (!definitions.find(name).at_end()) {
-      if (context.command.name == "ft._createifnx") return context.reply.ok();
-      return context.reply.error("Index already exists");
-    }
+  if (find_index(context) != nullptr) {
+    if (context.command.name == "ft._createifnx") return context.reply.ok();
+    return context.reply.error("Index already exists");
   }
   const resp::Arguments arguments = context.arguments.subspan(2);
   const absl::StatusOr<search::Definition> definition = search::parse_definition(name, arguments);
   if (!definition.ok()) return context.reply.error(base::view(definition.status().message()));
   if (!check_index_rights(context, definition, kReadsKey)) return;
-  if (indexes >= search::kMaxIndexes)
+  if (context.node.index_upkeep().indexes().all().size() >= search::kMaxIndexes)
     return context.reply.error(
         base::concat("ERR there can be at most ", search::kMaxIndexes, " indexes"));
   put_system_field(context, storage::kIndexesKey, name, search::encode_definition(arguments));
   // So an index of few keys is ready with the reply. An import has no use for it.
   if (!context.node.clock().replays()) std::ignore = find_index(context);
+  context.reply.ok();
+}
+
+// FT.ALTER index SCHEMA ADD field ...
+void ft_alter_command(CommandContext& context) {
+  const search::NamedIndex* const named = find_index(context);
+  if (named == nullptr) return context.reply.error("Unknown index name");
+  if (!check_index_rights(context, named->definition, kReadsKey)) return;
+  search::ArgumentReader in(context.arguments.subspan(2));
+  if (in.accept("SKIPINITIALSCAN")) in.fail(search::not_supported("SKIPINITIALSCAN"));
+  if (!in.accept("SCHEMA")) in.fail("ALTER must be followed by SCHEMA");
+  if (!in.accept("ADD")) in.fail("Unknown action passed to ALTER SCHEMA");
+  if (in.left() == 0) in.fail("No fields provided");
+  if (!in.status().ok()) return context.reply.error(base::view(in.status().message()));
+  const absl::StatusOr<std::string> altered =
+      search::with_more_fields(named->name, named->stored, context.arguments.last(in.left()));
+  if (altered.ok()) {
+    put_system_field(context, storage::kIndexesKey, named->name, *altered);
+    if (!context.node.clock().replays()) std::ignore = find_index(context);
+  } else if (context.command.name == "ft.alter" ||
+             !base::view(altered.status().message()).starts_with("Duplicate field")) {
+    return context.reply.error(base::view(altered.status().message()));
+  }
   context.reply.ok();
 }
 
@@ -95,7 +113,11 @@ void ft_dropindex_command(CommandContext& context) {
     if (!leave_out_expired(context, *named)) return;
     delete_indexed_keys(context, named->index->documents());
   }
-  take_system_field(context.keys, storage::kIndexesKey, context.arguments[1]);
+  std::vector<std::string> names = {named->name};
+  for (const auto& [alias, index] : context.node.index_upkeep().indexes().aliases()) {
+    if (index == named->name) names.push_back(alias);
+  }
+  for (const std::string& name : names) take_system_field(context.keys, storage::kIndexesKey, name);
   context.reply.ok();
 }
 

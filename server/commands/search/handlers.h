@@ -5,7 +5,17 @@
 
 namespace kvorum::server {
 
-// definitions.cc; the first two serve the forms with IFNX and IFX too
+// aggregate.cc
+void ft_aggregate_command(CommandContext& context);
+void ft_cursor_read_command(CommandContext& context);
+void ft_cursor_del_command(CommandContext& context);
+
+// aliases.cc; these and the next three serve the forms with IFNX and IFX too
+void ft_aliasadd_command(CommandContext& context);
+void ft_aliasdel_command(CommandContext& context);
+
+// definitions.cc
+void ft_alter_command(CommandContext& context);
 void ft_create_command(CommandContext& context);
 void ft_dropindex_command(CommandContext& context);
 void ft_list_command(CommandContext& context);
@@ -15,5 +25,8 @@ void ft_info_command(CommandContext& context);
 
 // search.cc
 void ft_search_command(CommandContext& context);
+
+// tag_values.cc
+void ft_tagvals_command(CommandContext& context);
 
 }  // namespace kvorum::server

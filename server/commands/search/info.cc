@@ -6,7 +6,9 @@
 
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
+#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
+#include "storage/search/limits.h"
 
 namespace kvorum::server {
 namespace {
@@ -60,6 +62,20 @@ void reply_definition(resp::ReplyWriter& reply, const search::Definition& defini
   map.text("indexes_all", "false");
 }
 
+void reply_vector_options(resp::ReplyWriter& reply, const search::VectorField& field) {
+  const auto add = [&](std::string_view name) -> resp::ReplyWriter& {
+    reply.simple_string(name);
+    return reply;
+  };
+  add("algorithm").simple_string(field.has_graph ? "HNSW" : "FLAT");
+  add("data_type").simple_string(name_of(field.type));
+  add("dim").integer(static_cast<int64_t>(field.dimensions));
+  add("distance_metric").simple_string(name_of(field.metric));
+  if (!field.has_graph) return;
+  add("M").integer(static_cast<int64_t>(field.links));
+  add("ef_construction").integer(static_cast<int64_t>(field.ef_construction));
+}
+
 void reply_attribute(resp::ReplyWriter& reply, const Field& field) {
   std::vector<std::string_view> flags;
   for (const auto& [is_set, name] : {std::pair(field.case_sensitive, "CASESENSITIVE"),
@@ -72,7 +88,8 @@ void reply_attribute(resp::ReplyWriter& reply, const Field& field) {
                                      {field.index_missing, "INDEXMISSING"}}) {
     if (is_set) flags.emplace_back(name);
   }
-  const size_t pairs = field.type == FieldType::kText || field.type == FieldType::kTag ? 4 : 3;
+  size_t pairs = field.type == FieldType::kText || field.type == FieldType::kTag ? 4 : 3;
+  if (field.type == FieldType::kVector) pairs += field.vector.has_graph ? 6 : 4;
   const bool is_map = reply.protocol() == resp::Protocol::kResp3;
   is_map ? reply.map(pairs + 1) : reply.array(2 * pairs + flags.size());
   for (const std::string_view text : std::initializer_list<std::string_view>{
@@ -85,6 +102,8 @@ void reply_attribute(resp::ReplyWriter& reply, const Field& field) {
   } else if (field.type == FieldType::kTag) {
     reply.simple_string("SEPARATOR");
     reply_index_text(reply, field.separator.has_value() ? std::string(1, *field.separator) : "");
+  } else if (field.type == FieldType::kVector) {
+    reply_vector_options(reply, field.vector);
   }
   if (is_map) {
     reply.simple_string("flags");
@@ -97,13 +116,17 @@ void add_sizes(InfoMap& map, const search::Index& index) {
   constexpr double kMegabyte = 1 << 20;
   const auto all_bytes = static_cast<double>(index.memory_bytes());
   const auto extract_bytes = static_cast<double>(index.documents().memory_bytes());
+  double vector_bytes = 0;
+  for (const search::VectorColumn* column : index.vector_columns())
+    vector_bytes += static_cast<double>(column->memory_bytes());
+  const double row_bytes = all_bytes - extract_bytes - vector_bytes;
   const auto rows = static_cast<double>(index.row_count());
   map.count("num_docs", index.size());
   map.count("max_doc_id", index.documents().end());
   map.count("num_terms", index.words().term_count());
   map.count("num_records", index.row_count());
-  map.real("inverted_sz_mb", (all_bytes - extract_bytes) / kMegabyte);
-  map.zeros("vector_index_sz_mb");
+  map.real("inverted_sz_mb", row_bytes / kMegabyte);
+  map.real("vector_index_sz_mb", vector_bytes / kMegabyte);
   map.count("total_inverted_index_blocks", 0);
   map.zeros("offset_vectors_sz_mb");
   map.real("doc_table_size_mb", extract_bytes / kMegabyte);
@@ -111,11 +134,11 @@ void add_sizes(InfoMap& map, const search::Index& index) {
   map.real("total_index_memory_sz_mb", all_bytes / kMegabyte);
   map.zeros("geoshapes_sz_mb");
   map.real("records_per_doc_avg", rows / std::max(static_cast<double>(index.size()), 1.0));
-  map.real("bytes_per_record_avg", rows == 0 ? 0 : (all_bytes - extract_bytes) / rows);
+  map.real("bytes_per_record_avg", rows == 0 ? 0 : row_bytes / rows);
   map.zeros("offsets_per_term_avg offset_bits_per_record_avg");
 }
 
-void add_activity(InfoMap& map, const NamedIndex& named) {
+void add_activity(InfoMap& map, const NamedIndex& named, LongSearches& searches) {
   map.count("hash_indexing_failures", named.index->failures().count);
   map.zeros("total_indexing_time");
   map.count("indexing", named.is_building() ? 1 : 0);
@@ -127,8 +150,12 @@ void add_activity(InfoMap& map, const NamedIndex& named) {
           "bytes_collected total_ms_run total_cycles average_cycle_time_ms last_run_time_ms "
           "gc_numeric_trees_missed gc_blocks_denied");
   InfoMap cursors(map.add("cursor_stats"));
-  for (const char* name : {"global_idle", "global_total", "index_capacity", "index_total"})
-    cursors.count(name, 0);
+  const auto is_idle = [](const auto& each) { return each.second.job != nullptr; };
+  cursors.count("global_idle",
+                static_cast<uint64_t>(std::ranges::count_if(searches.cursors(), is_idle)));
+  cursors.count("global_total", searches.cursors().size());
+  cursors.count("index_capacity", search::kMaxCursors);
+  cursors.count("index_total", searches.count_cursors(named.name));
 }
 
 void reply_dialects(resp::ReplyWriter& reply, const NamedIndex& named) {
@@ -177,13 +204,13 @@ void ft_info_command(CommandContext& context) {
   const search::Definition& definition = *named->definition;
   resp::ReplyWriter& reply = context.reply;
   InfoMap map(reply);
-  map.text("index_name", context.arguments[1]);
+  map.text("index_name", named->name);
   map.list("index_options", definition.hints);
   reply_definition(map.add("index_definition"), definition);
   map.add("attributes").array(definition.fields.size());
   for (const Field& field : definition.fields) reply_attribute(reply, field);
   add_sizes(map, *named->index);
-  add_activity(map, *named);
+  add_activity(map, *named, context.node.index_upkeep().long_searches());
   if (definition.own_stop_words.has_value()) {
     map.add("stopwords_list").array(definition.own_stop_words->size());
     for (const std::string& word : *definition.own_stop_words) reply.bulk(word);

@@ -11,25 +11,55 @@ using namespace command_flag;
 constexpr uint64_t kCreatesIndex = kWrite | kDenyOom | kKeyspaceWide;
 constexpr uint64_t kDropsIndex = kWrite | kKeyspaceWide | kReadsIndex;
 constexpr uint64_t kShowsIndex = kReadOnly | kKeyspaceWide | kMeetsAnyKey;
+constexpr uint64_t kDropsAlias = kWrite | kKeyspaceWide;
 
 constexpr std::string_view kCreateSyntax =
     "index on(HASH|JSON)=ON? prefixes{count<integer> prefix*}=PREFIX? option?* field=SCHEMA*";
 
+constexpr std::string_view kAlterSyntax = "index SCHEMA ADD field*";
+
+constexpr Command kCursorTable[] = {
+    {"ft.cursor|del", 4, kReadOnly | kOfCursor, kNoKeys, ft_cursor_del_command, "search", "8.0.0",
+     "index cursor<integer>", "Close a cursor"},
+    {"ft.cursor|read", -4, kReadOnly | kOfCursor, kNoKeys, ft_cursor_read_command, "search",
+     "8.0.0", "index cursor<integer> count<integer>=COUNT?", "The next rows of a cursor"},
+};
+
 constexpr Command kSearchTable[] = {
+    {"ft._aliasaddifnx", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
+     "alias index", "FT.ALIASADD, unless the alias exists"},
+    {"ft._aliasdelifx", 2, kDropsAlias, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
+     "FT.ALIASDEL, if the alias exists"},
+    {"ft._alterifnx", -5, kCreatesIndex, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,
+     "FT.ALTER, unless a field exists"},
     {"ft._createifnx", -5, kCreatesIndex, kNoKeys, ft_create_command, "search", "8.0.0",
      kCreateSyntax, "FT.CREATE, unless the index exists"},
     {"ft._dropindexifx", -2, kDropsIndex, kNoKeys, ft_dropindex_command, "search", "8.0.0",
      "index DD?", "FT.DROPINDEX, if the index exists", "", "search dangerous"},
     {"ft._list", -1, kReadOnly | kKeyspaceWide, kNoKeys, ft_list_command, "search", "8.0.0", "",
      "The names of all indexes"},
+    {"ft.aggregate", -3, kShowsIndex | kReadsIndex | kOpensCursor, kNoKeys, ft_aggregate_command,
+     "search", "8.0.0", "index query step?*", "Group, compute and sort the matches of a query"},
+    {"ft.aliasadd", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
+     "alias index", "Give an index a further name"},
+    {"ft.aliasdel", 2, kDropsAlias, kNoKeys, ft_aliasdel_command, "search", "8.0.0", "alias",
+     "Remove an alias"},
+    {"ft.aliasupdate", 3, kCreatesIndex, kNoKeys, ft_aliasadd_command, "search", "8.0.0",
+     "alias index", "Add an alias, or move it to another index"},
+    {"ft.alter", -5, kCreatesIndex, kNoKeys, ft_alter_command, "search", "8.0.0", kAlterSyntax,
+     "Add fields to an index"},
     {"ft.create", -5, kCreatesIndex, kNoKeys, ft_create_command, "search", "8.0.0", kCreateSyntax,
      "Create an index of hashes or documents"},
+    container("ft.cursor", "search", "8.0.0", "Read the rows of FT.AGGREGATE in parts",
+              kCursorTable),
     {"ft.dropindex", -2, kDropsIndex, kNoKeys, ft_dropindex_command, "search", "8.0.0", "index DD?",
      "Delete an index, and with DD its keys", "", "search dangerous"},
     {"ft.info", 2, kShowsIndex | kCountsIndex, kNoKeys, ft_info_command, "search", "8.0.0", "index",
      "The definition, size and progress of an index"},
     {"ft.search", -3, kShowsIndex | kReadsIndex, kNoKeys, ft_search_command, "search", "8.0.0",
      "index query option?*", "The keys of an index that match a query"},
+    {"ft.tagvals", 3, kShowsIndex | kReadsIndex, kNoKeys, ft_tagvals_command, "search", "8.0.0",
+     "index field", "All tags of a field", "", "search dangerous"},
 };
 
 }  // namespace

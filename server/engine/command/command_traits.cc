@@ -18,7 +18,8 @@ bool has_keys(const Command& command) {
 }
 
 bool reads(const Command& command) {
-  return (command.flags & kReadOnly) && (has_keys(command) || (command.flags & kKeyspaceWide));
+  return (command.flags & kReadOnly) &&
+         (has_keys(command) || (command.flags & (kKeyspaceWide | kOfCursor)));
 }
 
 bool runs_inside_multi(const Command& command) { return (command.flags & kRunsInMulti) != 0; }

@@ -98,6 +98,18 @@ void account_for_call(const CommandContext& context, int64_t duration_us, std::s
     sample_latency(node.latency(), node.clock(), context.command, duration_us);
 }
 
+void account_for_late_work(const CommandContext& context, int64_t total_us, int64_t later_us) {
+  Statistics& statistics = context.node.statistics();
+  statistics.commands_us += static_cast<uint64_t>(later_us);
+  log_command(context, Measure::kMicroseconds, static_cast<uint64_t>(total_us));
+  CommandStatistics& figures = statistics.commands[&context.command];
+  figures.microseconds += static_cast<uint64_t>(later_us);
+  if (const std::string_view reply = context.session.output.unsealed(); reply.starts_with('-')) {
+    ++figures.failed_calls;
+    statistics.count_error(reply);
+  }
+}
+
 void account_for_refusal(Statistics& statistics, const Session& session, const Command* command,
                          std::string_view reply) {
   if (CallReport* report = session.proxy.call_report) {

@@ -7,13 +7,23 @@
 
 #include "server/engine/command/command.h"
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/session/session.h"
 #include "server/engine/stats/latency.h"
 #include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
 
+// For CLIENT LIST, and to spare most calls the lookup of their statistics.
+inline void note_last_command(Statistics& statistics, Session& session, const Command& command) {
+  if (&command == session.activity.last_command) return;
+  session.activity.last_command = &command;
+  session.activity.last_statistics = &statistics.commands[&command];
+}
 // A handler has run, also inside a transaction or a script, and has written `reply`.
 void account_for_call(const CommandContext& context, int64_t duration_us, std::string_view reply);
+// A command that was counted when it began (late_read.h) has written its reply. It has worked for
+// `total_us`, and for `later_us` of that since then.
+void account_for_late_work(const CommandContext& context, int64_t total_us, int64_t later_us);
 // `reply` is the error. `command` is null if there is no such command.
 void account_for_refusal(Statistics& statistics, const Session& session, const Command* command,
                          std::string_view reply);

@@ -295,10 +295,7 @@ Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
 void Dispatch::run(Session& session, const Command& command, resp::Arguments arguments) {
   RecordLog& log = node_.log();
   KeyAccess& keys = node_.keys();
-  if (&command != session.activity.last_command) {
-    session.activity.last_command = &command;
-    session.activity.last_statistics = &node_.statistics().commands[&command];
-  }
+  note_last_command(node_.statistics(), session, command);
   const int64_t begin_us = node_.clock().monotonic_us();
   const bool writing = writes(session, command);  // EXEC forgets what it carried
   const auto undo = command.flags & (command_flag::kExec | command_flag::kSetsOptions)
@@ -343,7 +340,11 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
     node_.publications().publish(recorded ? record : record_behind_messages(node_, session, gate),
                                  &session);
   }
-  if (session.waits_for == nullptr) session.apply_reply_mode();
+  if (session.waits_for == nullptr) {
+    session.apply_reply_mode();
+  } else {
+    session.waits_for->read_gate = gate;
+  }
   const bool answered = session.output.has_unsealed();
   const bool failed = undo != nullptr && session.output.unsealed().starts_with('-');
   seal(session, gate, kind);

@@ -58,7 +58,7 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
 [[gnu::noinline]] bool names_index(Attempt a) {
   const Command& inner =
       without_request_id(a.node.commands(), a.session, {a.command, a.arguments}).command;
-  return inner.group == "search" && (inner.flags & (kUsesIndex | kWrite));
+  return inner.group == "search" && (inner.flags & (kUsesIndex | kOfCursor | kWrite));
 }
 
 // Only the leader refuses writes: a follower may not have heard yet that the switch is made. A

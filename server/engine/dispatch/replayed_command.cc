@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/engine/dispatch/call_accounting.h"
 #include "server/engine/interfaces/script_interface.h"
 #include "server/engine/node.h"
 #include "storage/json/path.h"
@@ -63,10 +64,7 @@ std::string_view run_replayed(Node& node, Session& session, const Command& comma
     return "in Valkey this command, or its path, has another meaning";
   }
   session.output.drop_unsealed();
-  if (&command != session.activity.last_command) {
-    session.activity.last_command = &command;
-    session.activity.last_statistics = &node.statistics().commands[&command];
-  }
+  note_last_command(node.statistics(), session, command);
   if (command.group == "scripting") node.scripts().tick();
   if ((command.flags & command_flag::kScript) != 0) node.scripts().prepare(command, arguments[1]);
   KeyAccess& keys = node.keys();

@@ -111,16 +111,19 @@ void Eviction::note_arrivals(size_t bytes_before) {
 }
 
 // A deleted entry stays in memory until its record is committed, or longer. If it counted, a write
-// right after FLUSHALL would be refused, and with a slow disk all keys would be evicted. With an
-// eviction policy, tombstones and scripts do not count either: evicting cannot remove them.
-// Databases that only other regions may write never count.
+// right after FLUSHALL would be refused, and with a slow disk all keys would be evicted. The same
+// holds for its vector in a graph. With an eviction policy, tombstones and scripts do not count
+// either: evicting cannot remove them. Databases that only other regions may write never count.
 size_t Eviction::used_bytes() const {
   const storage::Keyspace& keyspace = keys_.keyspace();
   size_t bytes = order_ == Order::kNone
                      ? keyspace.kept_bytes() - bytes_of_ids_and_conflicts(keyspace)
                      : keyspace.live_bytes();
-  if (keys_.changes().foreign_databases() == 0) return bytes + document_indexes_.memory_bytes();
-  if (task_.features.migration.follows_source()) return bytes - keyspace.live_bytes();
+  const bool has_foreign = keys_.changes().foreign_databases() != 0;
+  if (has_foreign && task_.features.migration.follows_source())
+    return bytes - keyspace.live_bytes();
+  bytes -= std::min(keyspace.index_bytes(), indexes_.indexes().passing_bytes());
+  if (!has_foreign) return bytes + document_indexes_.memory_bytes();
   for (const int database : keyspace.databases()) {
     if (keys_.changes().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
   }
@@ -234,7 +237,8 @@ bool Eviction::evict_batch() {
     // A key may have been drawn twice. Its entry is still readable then, in the record's inverse.
     const auto [database, entry] = victims[next++];
     if (keys_.keyspace().find(database, entry->key()) == entry) evict(database, *entry);
-    indexes_.refresh();  // or the memory of its rows would cost further keys
+    if (indexes_.indexes().backlog() != 0)
+      indexes_.refresh();  // or the memory of its rows would cost further keys
   }
   keys_.changes().seal();
   return used_bytes() < bytes_before;

@@ -69,7 +69,21 @@ bool IndexUpkeep::tick() {
   }
   if (gave_up_for_memory()) retry_builds_if_data_shrank();
   build_slice();
+  link_vectors();
+  long_searches_.tick();
   return tick_wanted();
+}
+
+void IndexUpkeep::link_vectors() {
+  if (is_linking_ || !follow()) return;
+  search::LinkJob job = indexes_.next_link_job(task_.keyspace());
+  report_giving_up();
+  is_linking_ = job != nullptr;
+  if (!is_linking_) return;
+  task_.host.run(Lane::kLinker, std::move(job), [this] {
+    is_linking_ = false;
+    link_vectors();
+  });
 }
 
 void IndexUpkeep::build_slice() {
@@ -129,6 +143,26 @@ const NamedIndex* IndexUpkeep::first_unready_index(const Session& session, const
 bool IndexUpkeep::needs_unready_index(const Session& session, const Command& command,
                                       resp::Arguments arguments) {
   return first_unready_index(session, command, arguments) != nullptr;
+}
+
+template <class Arguments>
+bool IndexUpkeep::lacks_cursor(const Command& command, const Arguments& arguments) {
+  if (command.flags & command_flag::kOfCursor) {
+    return !long_searches_.cursors().contains(
+        base::parse_integer<uint64_t>(arguments[3]).value_or(0));
+  }
+  return (command.flags & command_flag::kOpensCursor) &&
+         std::ranges::any_of(arguments, [](std::string_view word) {
+           return base::equal_ignoring_case(word, "WITHCURSOR");
+         });
+}
+
+bool IndexUpkeep::needs_leader_for_cursor(const Session& session, const Command& command,
+                                          resp::Arguments arguments) {
+  if (!(command.flags & command_flag::kExec)) return lacks_cursor(command, arguments);
+  return std::ranges::any_of(session.multi.queued, [this](const QueuedCommand& queued) {
+    return lacks_cursor(*queued.command, queued.arguments);
+  });
 }
 
 bool IndexUpkeep::must_wait_for_build(const Session& session, const Command& command,

@@ -10,6 +10,7 @@
 #include "resp/parser.h"
 #include "server/engine/command/command.h"
 #include "server/engine/keys/key_access.h"
+#include "server/engine/keys/long_searches.h"
 #include "server/engine/keys/task_context.h"
 #include "storage/search/indexes.h"
 
@@ -23,7 +24,8 @@ class IndexUpkeep {
   // See Node::tick() and Node::tick_wanted().
   bool tick();
   [[nodiscard]] bool tick_wanted() const {
-    return indexes_.backlog() != 0 || indexes_.building() || indexes_.has_dropped();
+    return indexes_.backlog() != 0 || indexes_.building() || indexes_.has_dropped() ||
+           long_searches_.tick_wanted();
   }
   void end_turn();
   // Call it after each write command. Writers pay for their keys, so they cannot outrun the
@@ -43,6 +45,7 @@ class IndexUpkeep {
   [[nodiscard]] search::NamedIndex* open(std::string_view name);
   // Without a refresh.
   [[nodiscard]] search::Indexes& indexes() { return indexes_; }
+  [[nodiscard]] LongSearches& long_searches() { return long_searches_; }
 
   // True if the command, or one of its transaction, needs an index that this node cannot show yet.
   [[nodiscard]] bool needs_unready_index(const Session& session, const Command& command,
@@ -50,6 +53,10 @@ class IndexUpkeep {
   // The same, unless waiting is of no use, or the build has taken write-timeout-ms already.
   [[nodiscard]] bool must_wait_for_build(const Session& session, const Command& command,
                                          resp::Arguments arguments);
+  // True if it opens a cursor, or needs one that this node lacks. Cursors are kept at the leader,
+  // so that a client finds them through any node.
+  [[nodiscard]] bool needs_leader_for_cursor(const Session& session, const Command& command,
+                                             resp::Arguments arguments);
   // For /ready, once the node has caught up with the log: true until the indexes that were there at
   // its start, or came with a snapshot, are built. A later one takes no node out of service.
   [[nodiscard]] bool delays_readiness();
@@ -63,6 +70,9 @@ class IndexUpkeep {
   void refresh_down_to(size_t keys);
   void retry_builds_if_data_shrank();
   void report_giving_up();
+  void link_vectors();
+  template <class Arguments>
+  bool lacks_cursor(const Command& command, const Arguments& arguments);
   // Null if there is none.
   const search::NamedIndex* first_unready_index(const Session& session, const Command& command,
                                                 resp::Arguments arguments);
@@ -71,6 +81,8 @@ class IndexUpkeep {
 
   TaskContext& task_;
   search::Indexes indexes_;
+  LongSearches long_searches_{task_};
+  bool is_linking_ = false;
   const storage::Keyspace* keyspace_ = nullptr;  // only compared
   bool was_ready_ = false;                       // with this keyspace
   // While indexes are given up: the memory of the data then.

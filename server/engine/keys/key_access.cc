@@ -47,13 +47,19 @@ const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mod
   }
   if (mode == Lookup::kRead) ++statistics_.keyspace_hits;
   const Session* session = running_.session;
-  const bool touches = mode != Lookup::kPeek && (session == nullptr || !session->settings.no_touch);
-  if (touches && usage_ != nullptr) {
-    usage_->note(keyspace(), database, *entry);
-  } else if (touches) {
-    entry->touch(keyspace().access_clock().seconds());
-  }
+  if (mode != Lookup::kPeek && (session == nullptr || !session->settings.no_touch))
+    touch(database, *entry);
   return entry;
+}
+
+inline void KeyAccess::touch(int database, const Entry& entry) {
+  if (usage_ != nullptr) return usage_->note(keyspace(), database, entry);
+  entry.touch(keyspace().access_clock().seconds());
+}
+
+void KeyAccess::count_read(int database, const Entry& entry, bool touches) {
+  ++statistics_.keyspace_hits;
+  if (touches) touch(database, entry);
 }
 
 bool KeyAccess::check_expiry_is_known(int database, std::string_view key) {

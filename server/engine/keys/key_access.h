@@ -74,6 +74,8 @@ class KeyAccess {
     if (entry == nullptr || !entry->fields_expire()) return entry;
     return expiry_.without_pile(running_.session->database, *entry);
   }
+  // For a key that is shown without a lookup, also between commands. `touches`: for eviction.
+  void count_read(int database, const storage::Entry& entry, bool touches);
   // The reply of the running command waits for the last change of the key. True if the key exists.
   bool depend_on_system_key(std::string_view key) {
     return lookup_in(storage::kSystemDatabase, key, Lookup::kPeek) != nullptr;
@@ -174,6 +176,7 @@ class KeyAccess {
   [[nodiscard]] std::string_view take_back();
 
  private:
+  void touch(int database, const storage::Entry& entry);
   bool refuse_unless(bool has_room) {
     if (!has_room && !refused()) refuse(kNoRoomToWork);
     return has_room;

@@ -31,6 +31,26 @@ void add_counted(std::string_view option, const Reply& list, std::vector<std::st
   for (const Reply& each : list.elements) out.push_back(each.text);
 }
 
+// Takes the pairs of names and values from words[first] on, and returns where they end.
+size_t add_vector_options(const std::vector<Reply>& words, size_t first,
+                          std::vector<std::string>& out) {
+  std::vector<std::string> options;
+  size_t at = first;
+  for (; at + 1 < words.size() && words[at].text != "INDEXMISSING"; at += 2) {
+    const Reply& value = words[at + 1];
+    if (words[at].text == "algorithm") {
+      out.push_back(value.text);
+      continue;
+    }
+    options.push_back(words[at].text == "data_type" ? "TYPE" : words[at].text);
+    options.push_back(value.type == Reply::Type::kInteger ? std::to_string(value.integer)
+                                                          : value.text);
+  }
+  out.push_back(std::to_string(options.size()));
+  out.insert(out.end(), options.begin(), options.end());
+  return at;
+}
+
 // FT.INFO has the flags in another order than FT.CREATE takes them.
 void add_attribute(const Reply& attribute, std::vector<std::string>& out) {
   constexpr size_t kFirstOption = 6;
@@ -39,7 +59,8 @@ void add_attribute(const Reply& attribute, std::vector<std::string>& out) {
              {value_in_info(attribute, "identifier").text, "AS",
               value_in_info(attribute, "attribute").text, value_in_info(attribute, "type").text});
   std::vector<std::string> last;
-  for (size_t i = kFirstOption; i < words.size(); ++i) {
+  size_t i = out.back() == "VECTOR" ? add_vector_options(words, kFirstOption, out) : kFirstOption;
+  for (; i < words.size(); ++i) {
     const std::string& word = words[i].text;
     if (word == "SEPARATOR" && i + 1 < words.size() && words[i + 1].text.empty()) {
       ++i;

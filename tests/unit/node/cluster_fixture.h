@@ -297,6 +297,7 @@ class ClusterFixture : public testing::Test {
       if (!member->background_stuck) moved |= member->host.run_one(Lane::kBackground);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kWal);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kSync);
+      moved |= member->host.run_one(Lane::kLinker);
       if (!member->upload_stuck) moved |= member->host.run_one(Lane::kArchiveLog);
       if (!member->bulk_stuck) moved |= member->host.run_one(Lane::kArchiveBulk);
     }

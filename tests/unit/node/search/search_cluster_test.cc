@@ -35,6 +35,57 @@ TEST_F(SearchInCluster, APipelineAtAFollowerKeepsItsOrder) {
       ":1\r\n" + counted(1) + "+OK\r\n-i: no such index\r\n:0\r\n");
 }
 
+TEST_F(SearchInCluster, ACursorIsReadThroughAnyNode) {
+  for (const char* key : {"a", "b", "c"}) say(*leads, {"HSET", key, "t", key});
+  const std::string first =
+      say(*asked, {"FT.AGGREGATE", "i", "*", "LOAD", "1", "t", "WITHCURSOR", "COUNT", "1"});
+  const size_t colon = first.rfind(':');
+  const Words read = {"FT.CURSOR", "READ", "i", first.substr(colon + 1, first.size() - colon - 3)};
+  const auto part_with = [&](std::string_view tag) {
+    return base::concat("*2\r\n*2\r\n:3\r\n*2\r\n$1\r\nt\r\n$1\r\n", tag, "\r\n:", read.back(),
+                        "\r\n");
+  };
+  EXPECT_EQ(first, part_with("a"));
+  EXPECT_EQ(say(*third, read), part_with("b"));
+  EXPECT_EQ(say(*leads, read), part_with("c"));
+}
+
+TEST_F(SearchInCluster, ACursorLosesNoRowsWhenItsLeaderIsCutOff) {
+  for (const char* key : {"a", "b", "c"}) say(*leads, {"HSET", key, "t", key});
+  const std::string first =
+      say(*leads, {"FT.AGGREGATE", "i", "*", "LOAD", "1", "t", "WITHCURSOR", "COUNT", "1"});
+  const size_t colon = first.rfind(':');
+  const Words read = {"FT.CURSOR", "READ", "i", first.substr(colon + 1, first.size() - colon - 3)};
+  isolate(*leads);
+  ASSERT_TRUE(wait_for([&] {
+    return !leads->node->cluster_interface().quorum().lease_covers(
+        leads->node->clock().monotonic_us());
+  }));
+  TestClient& reader = send(*leads, {read});
+  ASSERT_TRUE(
+      wait_for([&] { return asked->node->log().leading() || third->node->log().leading(); }));
+  heal();
+  EXPECT_NE(all_replies(reader).find("$1\r\nb\r\n"), std::string::npos);
+}
+
+TEST_F(SearchInCluster, ALongSearchAtADeposedLeaderShowsNothingThatIsTakenBack) {
+  std::vector<Words> writes;
+  for (int i = 0; i < 3000; ++i) writes.push_back({"HSET", base::concat("k", i), "t", "x"});
+  all_replies(send(*leads, writes));
+  const Words search = {"FT.SEARCH", "i", "@t:{x}", "LIMIT", "0", "0"};
+  for (Member* member : alive()) member->host.us_per_look = 1000;
+  EXPECT_EQ(all_replies(send(*asked, {{"HSET", "a", "t", "x"}, search, {"DEL", "a"}, search})),
+            ":1\r\n" + counted(3001) + ":1\r\n" + counted(3000));
+  isolate(*leads);
+  send(*leads, {{"CLIENT", "REPLY", "OFF"}, {"HSET", "lost", "t", "x"}});
+  TestClient& reader = send(*leads, {search});
+  EXPECT_NE(reader.session().waits_for, nullptr);
+  ASSERT_TRUE(
+      wait_for([&] { return asked->node->log().leading() || third->node->log().leading(); }));
+  heal();
+  EXPECT_EQ(all_replies(reader), counted(3000));
+}
+
 TEST_F(SearchInCluster, WhatADeposedLeaderTakesBackIsNotFound) {
   say(*leads, {"HSET", "kept", "t", "x"});
   isolate(*leads);

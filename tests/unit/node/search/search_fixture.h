@@ -14,15 +14,18 @@ class SearchFixture : public ScriptedFixture {
  protected:
   using Words = std::vector<std::string>;
 
-  // As run(), but the command may wait for an index.
+  // As run(), but the command may wait for an index, or take several slices.
   std::string run_waiting(const Words& words) {
     if (client == nullptr) client = &connect();
     while (execute(*client, words) != Execution::kDone) {
       tick();
       settle();
     }
-    settle();
-    return take(*client);
+    return late_reply(*client);
+  }
+  std::string late_reply(Session& session) {
+    for (settle(); session.waits_for != nullptr; settle()) tick();
+    return take(session);
   }
 
   // The keys in the index "i" that match, in the reply's order with blanks between; or the error.

@@ -1,0 +1,194 @@
+// FT.AGGREGATE, and its cursors. A cursor is the paused job, so all its rows are of one moment.
+#include <memory>
+#include <utility>
+
+#include "server/commands/search/access.h"
+#include "server/commands/search/handlers.h"
+#include "server/commands/search/query_job.h"
+#include "server/engine/arguments.h"
+#include "server/engine/keys/index_upkeep.h"
+#include "server/engine/node.h"
+#include "storage/search/aggregate/pipeline.h"
+#include "storage/search/errors.h"
+#include "storage/search/search.h"
+
+namespace kvorum::server {
+namespace {
+
+void reply_aggregated(resp::ReplyWriter& reply, const search::Value& value) {
+  using Kind = search::Value::Kind;
+  if (value.kind() == Kind::kNull) return reply.null();
+  if (value.kind() == Kind::kText) return reply.bulk(value.text());
+  if (value.kind() == Kind::kNumber) return reply.bulk(text_of(value));
+  reply.array(value.list().size());
+  for (const search::Value& item : value.list()) reply_aggregated(reply, item);
+}
+
+class AggregateJob final : public QueryJob, public std::enable_shared_from_this<AggregateJob> {
+ public:
+  AggregateJob(Node& node, search::Index& index, search::AggregatePlan plan)
+      : QueryJob(node.tasks(), plan.request.timeout_ms),
+        searches_(node.index_upkeep().long_searches()),
+        plan_(std::move(plan)),
+        search_(plan_.request, {}, index, node.keyspace(), budget_),
+        pipeline_(plan_, search_, budget_, task_.host.random()),
+        wanted_rows_(plan_.with_cursor ? plan_.cursor_count : UINT64_MAX) {}
+
+  search::Search& search() { return search_; }
+  // It counts as open from now on, but can be read only after its first reply.
+  void open_cursor(std::string_view index) {
+    constexpr uint64_t kMostNumber = uint64_t{1} << 52;  // exact as a double, as in JavaScript
+    do {
+      cursor_ = 1 + task_.host.random() % kMostNumber;
+    } while (searches_.cursors().contains(cursor_));
+    searches_.cursors()[cursor_].index = index;
+  }
+  // 0: as many as the last time.
+  void want_rows(uint64_t count) {
+    if (count != 0) wanted_rows_ = count;
+    is_idle_ = false;
+    begin_next_reply();
+  }
+  bool release() override {
+    close_cursor_if_read();
+    return search_.release() || pipeline_.release();
+  }
+
+ private:
+  bool proceed() override;
+  void reply(resp::ReplyWriter& reply, std::string& output) override;
+  void write_row();
+  // A job that ends while it is being read takes its cursor along: rows would be missing.
+  void close_cursor_if_read() {
+    if (!is_idle_) searches_.cursors().erase(std::exchange(cursor_, 0));
+  }
+
+  LongSearches& searches_;
+  const search::AggregatePlan plan_;
+  search::Search search_;
+  search::Pipeline pipeline_;
+  uint64_t wanted_rows_;
+  uint64_t cursor_ = 0;
+  bool has_ended_ = false, is_idle_ = false;
+};
+
+bool AggregateJob::proceed() {
+  while (row_count() < wanted_rows_ && !has_ended_) {
+    const search::Pull pull = pipeline_.advance();
+    if (pull == search::Pull::kPause) return false;
+    has_ended_ = pull == search::Pull::kEnd;
+    if (!has_ended_) write_row();
+  }
+  return true;
+}
+
+void AggregateJob::write_row() {
+  resp::ReplyWriter reply = row_writer();
+  const bool in_maps = reply.protocol() == resp::Protocol::kResp3;
+  if (in_maps) {
+    reply.map(2);
+    reply.simple_string("extra_attributes");
+  }
+  const size_t mark = reply.begin_map();
+  size_t pairs = 0;
+  pipeline_.visit_row([&](std::string_view name, const search::Value& value) {
+    if (!budget_.may_allocate(2 * value.memory_bytes())) return;
+    reply.bulk(name);
+    reply_aggregated(reply, value);
+    ++pairs;
+  });
+  reply.end_map(mark, pairs);
+  if (in_maps) {
+    reply.simple_string("values");
+    reply.array(0);
+  }
+  row_written(1);
+}
+
+void AggregateJob::reply(resp::ReplyWriter& reply, std::string& output) {
+  if (plan_.with_cursor) reply.array(2);
+  reply_rows(reply, output, pipeline_.total());
+  if (!plan_.with_cursor) return;
+  reply.integer(has_ended_ ? 0 : static_cast<int64_t>(cursor_));
+  const auto cursor = searches_.cursors().find(cursor_);
+  is_idle_ = !has_ended_ && cursor != searches_.cursors().end();  // or FT.CURSOR DEL has come
+  if (!is_idle_) return;
+  cursor->second.job = shared_from_this();
+  cursor->second.idle_until_us =
+      task_.clock.monotonic_us() + 1000 * static_cast<int64_t>(plan_.cursor_idle_ms);
+}
+
+// Of FT.CURSOR's arguments. Null, after an error in the reply, if the user has no such cursor.
+// The index that it names does not matter: that may be an alias which has moved since.
+LongSearches::Cursor* find_cursor(CommandContext& context, std::string_view error_if_none) {
+  const std::optional<uint64_t> number = base::parse_integer<uint64_t>(context.arguments[3]);
+  if (!number.has_value()) {
+    context.reply.error("Bad cursor ID");
+    return nullptr;
+  }
+  IndexUpkeep& upkeep = context.node.index_upkeep();
+  const auto found = upkeep.long_searches().cursors().find(*number);
+  LongSearches::Cursor* const cursor =
+      found == upkeep.long_searches().cursors().end() ? nullptr : &found->second;
+  const search::NamedIndex* const named = cursor == nullptr ? nullptr : upkeep.open(cursor->index);
+  if (named == nullptr || cursor->has_failed()) {
+    context.reply.error(error_if_none);
+    return nullptr;
+  }
+  return check_index_rights(context, named->definition, kReadsKey) ? cursor : nullptr;
+}
+
+}  // namespace
+
+// FT.AGGREGATE index query [option or step ...]
+void ft_aggregate_command(CommandContext& context) {
+  search::NamedIndex* const named = open_for_query(context);
+  if (named == nullptr) return;
+  auto plan = search::parse_aggregate(context.arguments.subspan(2), *named->definition);
+  if (plan.ok() && plan->with_scores && !plan->request.check_scorer().ok())
+    plan = plan->request.check_scorer();
+  if (!plan.ok()) return context.reply.error(base::view(plan.status().message()));
+  named->used_dialects |= 1U << plan->request.dialect;
+  LongSearches& searches = context.node.index_upkeep().long_searches();
+  const bool with_cursor = plan->with_cursor;
+  if (with_cursor && searches.count_cursors(named->name) >= search::kMaxCursors) {
+    return context.reply.error(base::concat("INDEX_CURSOR_LIMIT of ", search::kMaxCursors,
+                                            " has been reached for an index"));
+  }
+  ShownValues shown;
+  if (!leave_out_expired(context, *named, &shown)) return;
+  const auto job =
+      searches.share(std::make_unique<AggregateJob>(context.node, *named->index, *std::move(plan)));
+  for (const storage::Entry* entry : shown) job->search().use_value(*entry);
+  if (with_cursor) job->open_cursor(named->name);
+  QueryJob::run(context, job);
+}
+
+// FT.CURSOR READ index cursor [COUNT count]
+void ft_cursor_read_command(CommandContext& context) {
+  std::optional<uint64_t> count = 0;
+  if (context.arguments.size() > 4) {
+    if (context.arguments.size() != 6 || !is_word(context.arguments[4], "COUNT"))
+      return context.reply.error(kSyntaxError);
+    count = base::parse_integer<uint64_t>(context.arguments[5]);
+    if (!count.has_value()) return context.reply.error("Bad value for COUNT");
+  }
+  const std::string missing =
+      base::concat("Cursor not found, id: ", search::excerpt(context.arguments[3]));
+  LongSearches::Cursor* const cursor = find_cursor(context, missing);
+  if (cursor == nullptr) return;
+  if (cursor->job == nullptr) return context.reply.error(missing);  // another client reads it
+  const auto job = std::static_pointer_cast<AggregateJob>(std::move(cursor->job));
+  job->want_rows(*count);
+  QueryJob::run(context, job);
+}
+
+// FT.CURSOR DEL index cursor
+void ft_cursor_del_command(CommandContext& context) {
+  if (find_cursor(context, "Cursor does not exist") == nullptr) return;
+  context.node.index_upkeep().long_searches().cursors().erase(
+      base::parse_integer<uint64_t>(context.arguments[3]).value_or(0));
+  context.reply.ok();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,72 @@
+#include "server/commands/search/query_job.h"
+
+#include <utility>
+#include <vector>
+
+#include "base/long_work.h"
+#include "server/engine/dispatch/call_accounting.h"
+#include "server/engine/dispatch/late_read.h"
+#include "server/engine/keys/index_upkeep.h"
+#include "server/engine/node.h"
+
+namespace kvorum::server {
+
+void QueryJob::run(CommandContext& context, const std::shared_ptr<QueryJob>& job) {
+  job->protocol_ = context.reply.protocol();
+  if (may_answer_late(context)) {
+    context.node.index_upkeep().long_searches().begin(job);
+  } else {
+    job->work(nullptr);
+  }
+  if (job->is_done()) return job->reply_or_fail(context);
+  answer_late(context, {.is_ready = [job] { return job->is_done(); },
+                        .reply =
+                            [job, counted_us = job->worked_us()](CommandContext& later) {
+                              const int64_t worked_us = job->worked_us();
+                              job->reply_or_fail(later);
+                              account_for_late_work(later, worked_us, worked_us - counted_us);
+                            }});
+}
+
+void QueryJob::reply_or_fail(CommandContext& context) {
+  if (!status().ok()) return context.reply.error(base::view(status().message()));
+  reply(context.reply, context.session.output.buffer());
+}
+
+void QueryJob::row_written(size_t elements) {
+  ++row_count_;
+  elements_ += elements;
+  budget_.spend(16 + (rows_.size() - std::exchange(counted_bytes_, rows_.size())) / 32);
+  if (rows_.size() > task_.options.max_reply_bytes)
+    budget_.fail(absl::OutOfRangeError(std::string(kReplyTooLong)));
+  // Short rows would otherwise make it grow unseen.
+  const bool grows_soon =
+      rows_.size() > base::kStretchBytes && rows_.size() > rows_.capacity() / 8 * 7;
+  if (grows_soon && budget_.may_allocate(2 * rows_.size())) base::reserve_long(rows_, rows_.size());
+}
+
+void QueryJob::reply_rows(resp::ReplyWriter& reply, std::string& output, uint64_t total) {
+  const bool in_maps = protocol_ == resp::Protocol::kResp3;
+  if (in_maps) {
+    reply.map(5);
+    reply.simple_string("attributes");
+    reply.array(0);
+    reply.simple_string("format");
+    reply.simple_string("STRING");
+    reply.simple_string("results");
+    reply.array(row_count_);
+  } else {
+    reply.array(1 + elements_);
+    reply.integer(static_cast<int64_t>(total));
+  }
+  if (reply.has_room(rows_.size())) base::append_long(output, rows_);
+  std::string().swap(rows_);
+  row_count_ = elements_ = counted_bytes_ = 0;
+  if (!in_maps) return;
+  reply.simple_string("total_results");
+  reply.integer(static_cast<int64_t>(total));
+  reply.simple_string("warning");
+  reply.array(0);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,41 @@
+// What FT.SEARCH and FT.AGGREGATE share: their rows are written apart from the session's output, as
+// other clients are served in between. Belongs to the loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "server/engine/command/command.h"
+#include "server/engine/keys/search_job.h"
+
+namespace kvorum::server {
+
+class QueryJob : public SearchJob {
+ public:
+  using SearchJob::SearchJob;
+
+  // Works on the job, and replies. A long one blocks the session, except in a script or
+  // transaction.
+  static void run(CommandContext& context, const std::shared_ptr<QueryJob>& job);
+
+ protected:
+  // Writes the whole reply. REQUIRES: it is complete.
+  virtual void reply(resp::ReplyWriter& reply, std::string& output) = 0;
+
+  [[nodiscard]] resp::ReplyWriter row_writer() { return {rows_, protocol_}; }
+  // Call it after each row, with its elements in the array of a RESP2 reply.
+  void row_written(size_t elements);
+  [[nodiscard]] size_t row_count() const { return row_count_; }
+  // The rows so far, with the first number of the reply. It forgets them.
+  void reply_rows(resp::ReplyWriter& reply, std::string& output, uint64_t total);
+
+ private:
+  void reply_or_fail(CommandContext& context);
+
+  resp::Protocol protocol_ = resp::Protocol::kResp2;
+  std::string rows_;
+  size_t row_count_ = 0, elements_ = 0, counted_bytes_ = 0;
+};
+
+}  // namespace kvorum::server

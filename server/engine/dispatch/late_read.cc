@@ -1,0 +1,59 @@
+#include "server/engine/dispatch/late_read.h"
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "server/engine/interfaces/cluster_interface.h"
+#include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/waiting_sessions.h"
+
+namespace kvorum::server {
+namespace {
+
+bool finish_late_read(Node& node, Session& session, const LateRead& read) {
+  Blocked& wait = *session.waits_for;
+  if (wait.read_gate.has_value()) {
+    if (!node.log().leading()) {
+      wait.elsewhere = std::move(wait.arguments);
+      return true;
+    }
+    if (node.clock().patience_us() >= wait.read_gate->deadline_us) {
+      session.output.buffer() += kTimeoutErrors.read;
+      return true;
+    }
+    if (!node.cluster_interface().quorum().gate_view().opens(*wait.read_gate)) return false;
+    wait.read_gate.reset();
+  }
+  if (!read.is_ready()) return false;
+  const std::vector<std::string_view> arguments(wait.arguments.begin(), wait.arguments.end());
+  CommandContext context{node, node.keys(), session, *wait.command, arguments, session.writer()};
+  read.reply(context);
+  return true;
+}
+
+}  // namespace
+
+// Dispatch replaces the reply after `expired_unlogged`, so that has to be there.
+bool may_answer_late(const CommandContext& context) {
+  return !context.session.inside.any() && !context.node.clock().replays() &&
+         !context.keys.basis().expired_unlogged && !context.keys.refused();
+}
+
+void answer_late(CommandContext& context, LateRead read) {
+  auto wait = std::make_unique<Blocked>();
+  wait->unblockable = false;
+  wait->command = &context.command;
+  wait->arguments.assign(context.arguments.begin(), context.arguments.end());
+  wait->try_finish = [&node = context.node, read = std::move(read)](Session& session) {
+    return finish_late_read(node, session, read);
+  };
+  // Other records may come in the place of those that it has seen.
+  wait->on_undo = [](Blocked& undone) {
+    if (undone.read_gate.has_value()) undone.read_gate->deadline_us = INT64_MIN;
+  };
+  context.node.waits().block(context.session, std::move(wait));
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,53 @@
+#include "server/engine/keys/long_searches.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kvorum::server {
+namespace {
+
+constexpr int64_t kSearchSliceUs = 1000;
+
+}  // namespace
+
+void LongSearches::Discard::operator()(SearchJob* job) const {
+  std::unique_ptr<SearchJob> owned(job);
+  const std::shared_ptr<Jobs> jobs = discarded.lock();
+  if (jobs != nullptr && owned->release()) jobs->push_back(std::move(owned));
+}
+
+// Many clients may begin a long search in one turn, so only the first of them gets a whole slice.
+void LongSearches::begin(const std::shared_ptr<SearchJob>& job) {
+  TimeSlice slice(task_.budget, running_.empty() ? kSearchSliceUs : kSearchSliceUs / 20);
+  job->work(&slice);
+  if (!job->is_done()) running_.push_front(job);  // it may be nearly done
+}
+
+void LongSearches::tick() {
+  if (const int64_t now_us = task_.clock.monotonic_us(); now_us - swept_us_ >= 100'000) {
+    swept_us_ = now_us;
+    std::erase_if(cursors_, [&](const auto& each) {
+      const Cursor& cursor = each.second;
+      return cursor.has_failed() || (cursor.job != nullptr && cursor.idle_until_us <= now_us);
+    });
+  }
+  if (!tick_wanted()) return;
+  for (TimeSlice slice(task_.budget, kSearchSliceUs); !running_.empty();) {
+    const std::shared_ptr<SearchJob> job = running_.front().lock();
+    running_.pop_front();
+    if (job != nullptr) job->work(&slice);
+    if (job != nullptr && !job->is_done()) running_.push_back(job);
+    if (slice.over_now()) break;
+  }
+  for (TimeSlice slice(task_.budget, kSearchSliceUs); !discarded_->empty();) {
+    if (!discarded_->back()->release()) discarded_->pop_back();
+    if (slice.over_now()) break;
+  }
+}
+
+size_t LongSearches::count_cursors(std::string_view index) const {
+  return static_cast<size_t>(std::ranges::count_if(
+      cursors_, [&](const auto& each) { return each.second.index == index; }));
+}
+
+}  // namespace kvorum::server

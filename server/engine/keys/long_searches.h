@@ -1,0 +1,62 @@
+// The searches that outlast their command: those that go on in slices, the cursors of aggregates,
+// and those whose memory is still being freed. Belongs to the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/engine/keys/search_job.h"
+
+namespace kvorum::server {
+
+class LongSearches {
+ public:
+  struct Cursor {
+    // While it was idle: its index has gone, or the keys that it keeps do not fit.
+    [[nodiscard]] bool has_failed() const { return job != nullptr && !job->status().ok(); }
+
+    std::shared_ptr<SearchJob> job;  // null while it is being read
+    std::string index;
+    int64_t idle_until_us = 0;  // monotonic
+  };
+
+  explicit LongSearches(TaskContext& task) : task_(task) {}
+
+  // When the last owner drops the job, it is freed in slices.
+  template <class Job>
+  std::shared_ptr<Job> share(std::unique_ptr<Job> job) {
+    return {job.release(), Discard{discarded_}};
+  }
+  // Gives it a first slice. If that is not enough, it gets more for as long as it has an owner.
+  void begin(const std::shared_ptr<SearchJob>& job);
+
+  // REQUIRES: the indexes have followed the keyspace. See Node::tick() and Node::tick_wanted().
+  void tick();
+  [[nodiscard]] bool tick_wanted() const { return !running_.empty() || !discarded_->empty(); }
+
+  // By their numbers, which are random, so that no other node has the same.
+  [[nodiscard]] std::map<uint64_t, Cursor>& cursors() { return cursors_; }
+  [[nodiscard]] size_t count_cursors(std::string_view index) const;
+
+ private:
+  using Jobs = std::vector<std::unique_ptr<SearchJob>>;
+  struct Discard {
+    void operator()(SearchJob* job) const;
+
+    std::weak_ptr<Jobs> discarded;  // a session may outlive this object
+  };
+
+  TaskContext& task_;
+  const std::shared_ptr<Jobs> discarded_ = std::make_shared<Jobs>();
+  std::deque<std::weak_ptr<SearchJob>> running_;  // they take turns
+  std::map<uint64_t, Cursor> cursors_;
+  int64_t swept_us_ = 0;
+};
+
+}  // namespace kvorum::server

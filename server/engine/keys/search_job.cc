@@ -1,0 +1,51 @@
+#include "server/engine/keys/search_job.h"
+
+#include <string>
+
+#include "server/engine/host/allocator.h"
+#include "server/engine/host/memory_budget.h"
+#include "server/engine/keys/key_access.h"
+
+namespace kvorum::server {
+
+SearchJob::SearchJob(TaskContext& task, uint64_t timeout_ms)
+    : task_(task),
+      budget_([this](size_t bytes) { return check_limits(bytes); }),
+      timeout_ms_(timeout_ms),
+      begun_us_(task.host.stopwatch_us()) {}
+
+void SearchJob::work(TimeSlice* slice) {
+  if (is_done()) return;
+  slice_ = slice;
+  is_working_ = has_begun_ = true;
+  begun_us_ = task_.host.stopwatch_us();
+  budget_.set_slice_over(false);
+  is_complete_ = proceed();
+  is_working_ = false;
+  worked_us_ += task_.host.stopwatch_us() - begun_us_;
+}
+
+// It is also called while the query is prepared, and when a write makes it judge a key.
+absl::Status SearchJob::check_limits(size_t bytes) {
+  if (!has_room(bytes)) return absl::ResourceExhaustedError(std::string(kNoRoomToWork));
+  if (!is_working_ && has_begun_) return absl::OkStatus();
+  if (is_working_ && slice_ != nullptr) budget_.set_slice_over(slice_->over_now());
+  const auto spent_ms =
+      static_cast<uint64_t>(worked_us_ + task_.host.stopwatch_us() - begun_us_) / 1000;
+  const bool in_time = timeout_ms_ == 0 || spent_ms < timeout_ms_;
+  return in_time ? absl::OkStatus() : absl::DeadlineExceededError("Timeout limit was reached");
+}
+
+// Looking at the heap takes time, and a full node must still answer usual searches.
+bool SearchJob::has_room(size_t bytes) {
+  Allocator* const allocator = task_.options.memory_limit == 0 ? nullptr : task_.host.allocator();
+  if (allocator == nullptr) return true;
+  const auto step = static_cast<int64_t>(MemoryBudget::notable_bytes(task_.options));
+  if (room_until_ == 0) room_until_ = allocator->taken_bytes() + step;
+  const int64_t wanted = allocator->taken_bytes() + static_cast<int64_t>(bytes);
+  if (wanted <= room_until_) return true;
+  room_until_ = wanted + step;
+  return MemoryBudget::heap_has_room(bytes, task_.host, task_.options);
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,64 @@
+// A step of FT.AGGREGATE while it runs, and what the stages of one pipeline share. One thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/random_numbers.h"
+#include "storage/search/aggregate/steps.h"
+#include "storage/search/match_stream.h"
+#include "storage/search/query_budget.h"
+
+namespace kvorum::search::aggregate {
+
+// Stages keep rows and values in B-trees, which never move all their items at once. A search in a
+// large one misses the cache a few times: so many steps of a QueryBudget.
+inline constexpr size_t kTreeSteps = 32;
+
+struct Run {
+  QueryBudget& budget;
+  base::RandomNumbers random;
+  std::optional<uint64_t> total = {};  // set by each stage that has seen all its input
+  // A further owner for each list that would take too long to free at once.
+  std::vector<Value> long_lists = {};
+};
+
+// Bounds the work of one Pipeline::release().
+class ReleaseSlice {
+ public:
+  void count(size_t freed_values) { freed_ += freed_values; }
+  [[nodiscard]] bool is_over() const { return freed_ >= kValuesPerSlice; }
+
+ private:
+  static constexpr size_t kValuesPerSlice = 2048;
+
+  size_t freed_ = 0;
+};
+
+[[nodiscard]] inline size_t bytes_of(std::span<const Value> values) {
+  size_t bytes = sizeof(Row);
+  for (const Value& value : values) bytes += value.memory_bytes();
+  return bytes;
+}
+
+class Stage {
+ public:
+  virtual ~Stage() = default;
+
+  // After an error in the budget, the row means nothing. REQUIRES: it has not given kEnd.
+  virtual Pull next(Row& row) = 0;
+  // Frees what it holds until the slice is over. It uses neither the plan nor the budget.
+  virtual void release(ReleaseSlice& /*slice*/) {}
+};
+
+std::unique_ptr<Stage> make_loader(const Steps& steps, MatchStream& matches, Run& run);
+std::unique_ptr<Stage> make_stage(const ApplyStep& step, Stage& input, Run& run);
+std::unique_ptr<Stage> make_stage(const FilterStep& step, Stage& input, Run& run);
+std::unique_ptr<Stage> make_stage(const PageStep& step, Stage& input, Run& run);
+std::unique_ptr<Stage> make_stage(const GroupStep& step, Stage& input, Run& run);
+
+}  // namespace kvorum::search::aggregate

@@ -1,0 +1,104 @@
+// The parts of a plan of FT.AGGREGATE, with all names resolved to slots. Data only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "storage/json/path.h"
+#include "storage/search/aggregate/expression.h"
+
+namespace kvorum::search::aggregate {
+
+// Fills one slot from a match.
+struct Load {
+  enum class Source : uint8_t {
+    kKey,
+    kScore,
+    kDistance,
+    kHashField,
+    kWholeHash,  // a list of names and values in turn
+    kFirstOfPath,
+    kAllOfPath,  // the text of a JSON array
+  };
+
+  Source source = Source::kKey;
+  Slot slot = 0;
+  size_t distance = 0;  // its place in Match::distances
+  std::string hash_field = {};
+  json::Path path = {};
+  bool is_number = false;
+  bool to_lower_case = false;
+};
+
+struct ApplyStep {
+  Expression expression;
+  Slot slot = 0;
+};
+
+struct FilterStep {
+  Expression condition;
+};
+
+struct SortKey {
+  Slot slot = 0;
+  bool descending = false;
+};
+
+// SORTBY and LIMIT. Without keys it keeps the order of the rows.
+struct PageStep {
+  std::vector<SortKey> keys;
+  uint64_t offset = 0;
+  uint64_t count = 0;  // 0: it only counts the rows
+};
+
+struct Reducer {
+  enum class Kind : uint8_t {
+    kCount,
+    kCountDistinct,
+    kSum,
+    kAverage,
+    kMin,
+    kMax,
+    kDeviation,
+    kQuantile,
+    kToList,
+    kFirstValue,
+    kSample,
+  };
+
+  Kind kind = Kind::kCount;
+  std::optional<Slot> input = {};
+  std::optional<SortKey> by = {};  // of FIRST_VALUE
+  double quantile = 0;
+  size_t sample_size = 0;
+};
+
+// Its rows begin with the keys, followed by the results of the reducers.
+struct GroupStep {
+  std::vector<Slot> keys;
+  std::vector<Reducer> reducers;
+  size_t row_size = 0;  // includes the slots that later steps fill
+};
+
+using Step = std::variant<ApplyStep, FilterStep, PageStep, GroupStep>;
+
+// A property of the rows in the reply.
+struct Column {
+  std::string name;
+  Slot slot = 0;
+};
+
+struct Steps {
+  // All that any step reads of a key, because a match cannot be read again later.
+  std::vector<Load> loads;
+  size_t row_size = 0;  // up to the first GROUPBY
+  std::vector<Step> in_order;
+  std::vector<Column> columns;
+  std::optional<Slot> whole_hash;  // of LOAD *; replied after the columns, which hide its fields
+};
+
+}  // namespace kvorum::search::aggregate

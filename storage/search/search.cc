@@ -1,0 +1,245 @@
+#include "storage/search/search.h"
+
+#include <algorithm>
+#include <cmath>
+#include <tuple>
+#include <utility>
+
+#include "storage/search/vectors/range_matcher.h"
+
+namespace kvorum::search {
+namespace {
+
+// KNN has the first of the distances.
+constexpr Order kNearestFirst = {.by = Order::By::kDistance};
+
+Order order_of(const Page& page, const QueryRequest& request) {
+  using enum Order::By;
+  if (page.sort_distance.has_value()) return {kDistance, page.descending, *page.sort_distance};
+  if (page.sort_field != nullptr)
+    return {page.sort_field->type == FieldType::kNumeric ? kNumber : kText, page.descending};
+  return request.nearest != nullptr ? kNearestFirst : Order{page.by_score ? kScore : kAge};
+}
+
+}  // namespace
+
+Search::Search(const QueryRequest& request, const Page& page, Index& index,
+               const storage::Keyspace& keyspace, QueryBudget& budget)
+    : request_(request),
+      page_(page),
+      index_(&index),
+      budget_(budget),
+      values_(index.documents(), keyspace),
+      context_{
+          index, values_,
+          request.language.empty() ? index.stemmer() : other_stemmer_.emplace(request.language),
+          budget},
+      matcher_(make_matcher(request.query, context_)),
+      nearest_(kNearestFirst, request.nearest == nullptr ? 0 : request.nearest->count, values_,
+               budget),
+      ranking_(order_of(page, request), page.offset + page.count, values_, budget) {
+  index.add_reader(*this);
+  if (request.nearest == nullptr) return;
+  const VectorColumn& column = index.vectors(*request.nearest->field);
+  if (!GraphWalk::is_worth_it(column, *request.nearest, matcher_->estimate())) return;
+  walk_.emplace(column, *request.nearest, matcher_->estimate());
+  candidates_.add_all(column.linked()->unlinked);
+  stage_ = Stage::kUnlinked;
+}
+
+// --- Changes of the index.
+
+void Search::use_value(const storage::Entry& entry) {
+  if (const auto document = index_->documents().find(entry.key())) values_.keep(*document, entry);
+}
+
+bool Search::is_open(DocumentNumber document) const {
+  return !judged_.has(document) && (stage_ < Stage::kJudging || candidates_.has(document));
+}
+
+void Search::value_changes(DocumentNumber document, const storage::Entry& entry) {
+  if ((ranked_.has(document) || is_open(document)) && budget_.may_allocate(entry.memory_bytes()))
+    values_.keep(document, entry);
+}
+
+void Search::document_changes(DocumentNumber document) {
+  if (!budget_.status().ok()) return;
+  if (is_open(document)) {
+    judged_.add(document);
+    if (index_->is_indexed(document)) judge({{document, 0}});
+  }
+  if (!ranked_.has(document)) return values_.forget(document);
+  // It may be hidden as expired, with a value that has not changed.
+  if (budget_.status().ok()) values_.keep(document, values_.value_of(document).entry);
+}
+
+void Search::index_goes() {
+  index_ = nullptr;
+  budget_.fail(absl::AbortedError("TRYAGAIN The index was dropped or rebuilt during the search"));
+}
+
+void Search::leave_index() {
+  if (index_ != nullptr) std::exchange(index_, nullptr)->remove_reader(*this);
+}
+
+// --- The stages.
+
+Pull Search::advance() {
+  if (current_.has_value()) drop(std::exchange(current_, std::nullopt)->document);
+  while (stage_ != Stage::kSorting) {
+    if (budget_.must_pause() || !run_stage()) return Pull::kPause;
+  }
+  if (budget_.must_pause() || !ranking_.sort()) return Pull::kPause;
+  for (; skipped_ < page_.offset && ranking_.size() != 0; ++skipped_) {
+    if (budget_.must_pause()) return Pull::kPause;
+    budget_.spend(4);
+    drop(ranking_.take_first().document);
+  }
+  if (ranking_.size() == 0) return Pull::kEnd;
+  budget_.spend(32);
+  current_ = ranking_.take_first();
+  return Pull::kItem;
+}
+
+bool Search::run_stage() {
+  if (stage_ == Stage::kWalking) return walk_graph();
+  const bool done = stage_ == Stage::kMarking    ? matcher_->mark(candidates_)
+                    : stage_ == Stage::kChoosing ? choose_nearest()
+                                                 : judge_candidates();
+  if (done) stage_ = static_cast<Stage>(static_cast<int>(stage_) + 1);
+  return done;
+}
+
+bool Search::judge_candidates() {
+  for (Hits batch; candidates_.size() != 0; batch.clear()) {
+    batch.reserve(std::min(candidates_.size(), batch_size_));
+    for (size_t i = std::min(candidates_.size(), batch_size_); i > 0; --i) {
+      const DocumentNumber document = next_candidate_ = *candidates_.first_from(next_candidate_);
+      candidates_.erase(document);
+      budget_.spend();
+      const bool is_new =
+          stage_ == Stage::kUnlinked ? judged_.add(document) : !judged_.has(document);
+      if (is_new && index_->is_indexed(document)) batch.push_back({document, 0});
+    }
+    if (!batch.empty()) judge_batch(batch);
+    if (budget_.must_pause()) return false;
+  }
+  next_candidate_ = 0;
+  return true;
+}
+
+// It cannot pause within a batch, so the cost of this one decides the size of the next.
+void Search::judge_batch(const Hits& batch) {
+  constexpr size_t kStepsPerBatch = 32'768, kLargestBatch = 256;
+  const size_t before = budget_.spent_steps();
+  judge(batch);
+  const size_t steps_of_each = 1 + (budget_.spent_steps() - before) / batch.size();
+  batch_size_ = std::clamp<size_t>(kStepsPerBatch / steps_of_each, 1, kLargestBatch);
+}
+
+bool Search::walk_graph() {
+  const GraphWalk::Outcome outcome = walk_->run(
+      [this](DocumentNumber document) {
+        return judged_.add(document) && judge({{document, 0}}) != 0;
+      },
+      budget_);
+  if (outcome == GraphWalk::Outcome::kPause) return false;
+  stage_ = outcome == GraphWalk::Outcome::kDone ? Stage::kChoosing : Stage::kMarking;
+  return true;
+}
+
+bool Search::choose_nearest() {
+  if (!nearest_.sort()) return false;
+  for (; nearest_.size() != 0; ++total_) {
+    if (budget_.must_pause()) return false;
+    rank(nearest_.take_first(), ranking_);
+  }
+  return true;
+}
+
+// --- Results.
+
+size_t Search::judge(const Hits& candidates) {
+  const Hits hits = matcher_->among(candidates);
+  if (request_.nearest == nullptr) {
+    total_ += hits.size();
+    for (size_t i = 0; i < hits.size() && page_.count != 0 && budget_.status().ok(); ++i)
+      rank(result_of(hits[i], NAN), ranking_);
+    return hits.size();
+  }
+  measure_hits(hits, index_->vectors(*request_.nearest->field).store(), *request_.nearest, budget_,
+               [this](const Hit& hit, double distance) {
+                 const Result* const last = nearest_.last_if_full();
+                 if (last == nullptr || distance <= last->more->distances.front())
+                   rank(result_of(hit, distance), nearest_);
+               });
+  return hits.size();
+}
+
+Result Search::result_of(const Hit& hit, double nearest_distance) {
+  const Document& document = index_->documents()[hit.document];
+  Result result{hit.document, document.stamp, hit.score * document.score};
+  if (std::isnan(result.score)) result.score = 0;  // weights have overflowed
+  const Field* const sort_field = page_.sort_field;
+  if (!request_.distances.empty() || (sort_field && sort_field->type != FieldType::kNumeric))
+    result.more = std::make_unique<Result::More>();
+  for (const VectorQuery* query : request_.distances) {
+    double distance = nearest_distance;
+    if (query->is_range()) {
+      const VectorStore& store = index_->vectors(*query->field).store();
+      budget_.spend(VectorStore::steps_for(store.vectors_of(hit.document).size()));
+      distance = store.distance(query->vector.data(), hit.document, hit.document);
+      if (distance > query->radius) distance = NAN;
+    }
+    result.more->distances.push_back(distance);
+  }
+  if (sort_field != nullptr) find_sort_key(*sort_field, result);
+  return result;
+}
+
+void Search::find_sort_key(const Field& field, Result& result) {
+  const std::string_view extract = index_->documents()[result.document].extract();
+  const size_t at = index_->definition().number_of(field);
+  budget_.spend(8);
+  if (field.type == FieldType::kNumeric) {
+    const std::string_view cell = values_in(extract, at);
+    if (!cell.empty()) result.sort_number = number_at(cell, 0);
+    return;
+  }
+  std::optional<std::string>& text = result.more->sort_text;
+  if (field.sortable) {
+    text = sort_text_in(extract, at);
+  } else {
+    const IndexedValue stored = values_.value_of(result.document);
+    budget_.spend(32 + (index_->definition().is_on_json() ? stored.entry.value_bytes() / 16 : 0));
+    std::ignore = for_each_value(stored, field, [&](std::string_view value) {
+      if (!text.has_value()) text = value;
+    });
+  }
+  if (text.has_value()) budget_.may_allocate(text->size());
+}
+
+void Search::rank(Result result, Ranking& ranking) {
+  const DocumentNumber document = result.document;
+  const std::optional<DocumentNumber> dropped = ranking.add(std::move(result));
+  if (dropped != document) ranked_.add(document);
+  if (dropped.has_value()) drop(*dropped);
+}
+
+void Search::drop(DocumentNumber document) {
+  ranked_.erase(document);
+  values_.forget(document);
+}
+
+Match Search::match() {
+  return {values_.value_of(current_->document), current_->score,
+          current_->more == nullptr ? std::span<const double>() : current_->more->distances};
+}
+
+bool Search::release() {
+  constexpr size_t kItems = 512;
+  leave_index();
+  return nearest_.release(kItems) || ranking_.release(kItems) || values_.release(kItems);
+}
+
+}  // namespace kvorum::search

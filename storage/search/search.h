@@ -1,0 +1,98 @@
+// One run of a query. It can pause, and yet gives the matches of the moment when it began.
+//
+// The matchers first *mark* candidates, and then *judge* them in batches. A document that is about
+// to change is judged at once, and its value is kept if it is among the results. So whatever is
+// left to judge has not changed. Belongs to the node's loop.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "storage/search/document_set.h"
+#include "storage/search/index.h"
+#include "storage/search/kept_values.h"
+#include "storage/search/match_stream.h"
+#include "storage/search/matcher.h"
+#include "storage/search/query_request.h"
+#include "storage/search/ranking.h"
+#include "storage/search/vectors/graph_walk.h"
+
+namespace kvorum::search {
+
+// Which matches are wanted. Without a field or a distance, KNN gives the nearest first.
+struct Page {
+  bool by_score = false;  // or by age, if nothing else is given
+  const Field* sort_field = nullptr;
+  std::optional<size_t> sort_distance = {};  // among QueryRequest::distance_names
+  bool descending = false;
+  uint64_t offset = 0, count = UINT64_MAX;
+};
+
+class Search final : public MatchStream, IndexReader {
+ public:
+  // The request and the budget outlive it. If the index goes first, the budget gets an error.
+  // REQUIRES: the index is ready, and up to date with the keyspace.
+  Search(const QueryRequest& request, const Page& page, Index& index,
+         const storage::Keyspace& keyspace, QueryBudget& budget);
+  ~Search() override { leave_index(); }
+  Search(const Search&) = delete;
+  Search& operator=(const Search&) = delete;
+
+  // For a key that the index shows with another value than the keyspace has.
+  void use_value(const storage::Entry& entry);
+
+  Pull advance() override;
+  Match match() override;
+  uint64_t total() const override { return total_; }
+  // Of match().
+  [[nodiscard]] const Result& result() const { return *current_; }
+
+  // Frees a little. True: there is more. Nothing else may be done with it afterwards.
+  bool release();
+
+ private:
+  enum class Stage : uint8_t { kUnlinked, kWalking, kMarking, kJudging, kChoosing, kSorting };
+
+  void value_changes(DocumentNumber document, const storage::Entry& entry) override;
+  void document_changes(DocumentNumber document) override;
+  void index_goes() override;
+  void leave_index();
+
+  // Does the rest of the stage, and goes to the next one. False: it has paused.
+  bool run_stage();
+  bool judge_candidates();
+  void judge_batch(const Hits& batch);
+  bool walk_graph();
+  bool choose_nearest();
+  [[nodiscard]] bool is_open(DocumentNumber document) const;
+  // Returns how many pass the query, or the filter of KNN.
+  size_t judge(const Hits& candidates);
+  [[nodiscard]] Result result_of(const Hit& hit, double nearest_distance);
+  void find_sort_key(const Field& field, Result& result);
+  void rank(Result result, Ranking& ranking);
+  void drop(DocumentNumber document);
+
+  const QueryRequest& request_;
+  const Page page_;
+  Index* index_;  // null once it has gone
+  QueryBudget& budget_;
+  KeptValues values_;
+  std::optional<Stemmer> other_stemmer_;
+  QueryContext context_;
+  const std::unique_ptr<Matcher> matcher_;
+  std::optional<GraphWalk> walk_;
+
+  Stage stage_ = Stage::kMarking;
+  DocumentSet candidates_;  // that are still to be judged
+  DocumentNumber next_candidate_ = 0;
+  size_t batch_size_ = 16;
+  DocumentSet judged_;  // before the marking was done
+  DocumentSet ranked_;  // those of the two rankings, and current_
+  Ranking nearest_, ranking_;
+  uint64_t total_ = 0, skipped_ = 0;
+  std::optional<Result> current_;
+};
+
+}  // namespace kvorum::search

@@ -1,0 +1,60 @@
+// Finds the documents near a vector in a column's graph, nearest nodes first. It is our own loop
+// over hnswlib's links, as the library's search can neither pause nor filter. The column may change
+// during a pause. Belongs to the node's loop.
+#pragma once
+
+#include <cstdint>
+#include <queue>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/functional/function_ref.h"
+#include "storage/search/query_budget.h"
+#include "storage/search/vectors/vector_column.h"
+#include "storage/search/vectors/vector_query.h"
+
+namespace kvorum::search {
+
+class GraphWalk {
+ public:
+  enum class Outcome : uint8_t {
+    kPause,
+    kDone,
+    kGivenUp,  // a scan is quicker, or the graph has gone
+  };
+  // Gets each document that may be near enough. False: it does not count, as a filter refuses it.
+  using Offer = absl::FunctionRef<bool(DocumentNumber)>;
+
+  // Whether a walk and the unlinked documents take less time than to compare `passing` documents,
+  // which is as many as a filter may let pass.
+  [[nodiscard]] static bool is_worth_it(const VectorColumn& column, const VectorQuery& query,
+                                        uint64_t passing);
+
+  // The first two outlive it. The caller sees to the documents that are unlinked now.
+  GraphWalk(const VectorColumn& column, const VectorQuery& query, uint64_t passing);
+
+  Outcome run(Offer offer, QueryBudget& budget);
+
+ private:
+  using Step = std::pair<double, NodeNumber>;  // with its distance
+
+  // The nodes that the given one has links to, with their distances. At level 0 only new ones.
+  void measure_links(NodeNumber from, int level, const VectorGraph::Reader& graph,
+                     QueryBudget& budget);
+  Step descend(const VectorGraph::Reader& graph, QueryBudget& budget);
+  void visit(Step step, const VectorGraph::Reader& graph, Offer offer);
+  // Nodes beyond this are of no interest.
+  [[nodiscard]] double reach() const;
+
+  const VectorColumn& column_;
+  const VectorQuery& query_;
+  const uint64_t generation_, breadth_, most_nodes_;
+  absl::flat_hash_set<NodeNumber> seen_;
+  std::priority_queue<Step, std::vector<Step>, std::greater<>> open_;
+  std::priority_queue<double> nearest_;  // of the documents that count, at most breadth_
+  std::vector<Step> measured_;
+  std::vector<const char*> vectors_;  // of measured_
+};
+
+}  // namespace kvorum::search

@@ -1,0 +1,85 @@
+// The vectors of one field, and for HNSW the graph that follows them. The graph only makes a search
+// quicker: documents that it lacks are *unlinked*, and a search compares each of those.
+//
+// A node whose vector is replaced or removed is *dead*. It still leads the way to others, so its
+// vector is kept. When many are dead, a second graph is built, and takes the first one's place.
+// Belongs to the node's loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "storage/search/document_set.h"
+#include "storage/search/vectors/vector_graph.h"
+#include "storage/search/vectors/vector_store.h"
+
+namespace kvorum::search {
+
+// Work for the linker's thread. It may outlive its column.
+using LinkJob = std::function<void()>;
+
+class VectorColumn {
+ public:
+  // Fewer vectors are compared as quickly without a graph.
+  static constexpr size_t kLeastForGraph = 1024;
+
+  // A graph, and what the loop knows of it.
+  struct Linked {
+    std::shared_ptr<VectorGraph> graph;
+    VectorGraph::Extent extent = {};  // after the last job
+    DocumentSet unlinked = {};        // with those of the running job
+    DocumentNumber next_unlinked = 0;
+    size_t capacity = 0, dead_nodes = 0;
+    std::deque<VectorBlock> dead_blocks = {};
+    size_t dead_bytes = 0;
+  };
+
+  explicit VectorColumn(const VectorField& field) : store_(field) {}
+  ~VectorColumn() { abandon_graphs(); }
+  VectorColumn(const VectorColumn&) = delete;
+  VectorColumn& operator=(const VectorColumn&) = delete;
+
+  // Empty `vectors`: the document has none.
+  void replace(DocumentNumber document, std::string_view vectors);
+
+  [[nodiscard]] const VectorStore& store() const { return store_; }
+  // Null if no graph can be read now.
+  [[nodiscard]] const Linked* linked() const;
+  // Changes when linked() is another graph than before.
+  [[nodiscard]] uint64_t generation() const { return generation_; }
+  [[nodiscard]] bool is_alive(const VectorGraph::Node& node) const;
+
+  // Null if there is nothing to do. REQUIRES: end_job() was called for the last one.
+  [[nodiscard]] LinkJob begin_job();
+  // Call it when the job has run.
+  void end_job();
+  // The documents that the graphs still lack.
+  [[nodiscard]] size_t to_link() const;
+
+  [[nodiscard]] size_t memory_bytes() const;
+  // The part of it that goes with the next graph: dead nodes, and the second graph.
+  [[nodiscard]] size_t passing_bytes() const;
+  // Frees up to `max` blocks. True: there are more. Nothing else may be done afterwards.
+  bool release(size_t max);
+
+ private:
+  void abandon_graphs();
+  std::unique_ptr<Linked> new_graph() const;
+  LinkJob discard(std::unique_ptr<Linked>& linked);
+  LinkJob begin_linking(Linked& linked);
+  [[nodiscard]] bool is_in_job(const Linked& linked, const VectorBlock& block) const;
+
+  VectorStore store_;
+  // A dead block belongs to the second graph if that has it, as the first one goes earlier.
+  std::unique_ptr<Linked> first_, second_;
+  Linked* in_job_ = nullptr;
+  std::vector<VectorGraph::Node> job_nodes_;  // none: the job makes the graph grow
+  uint64_t jobs_ = 0, generation_ = 0;
+};
+
+}  // namespace kvorum::search

@@ -1,0 +1,82 @@
+// An HNSW graph, which hnswlib builds on a background thread, the *linker*. Its nodes point to
+// vectors that others own, and are never removed. Nodes are numbered in the order of their linking.
+//
+// The loop may read the graph at any time. The linker holds a lock, but hands it over before it
+// computes a distance, when no list of links is half written. So a reader waits for microseconds.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <span>
+
+#include "storage/search/extract.h"
+#include "storage/search/vectors/distance.h"
+
+namespace kvorum::search {
+
+using NodeNumber = uint32_t;
+
+class VectorGraph {
+ public:
+  struct Node {
+    const char* vector = nullptr;
+    DocumentNumber document = 0;
+  };
+  // The graph after a link(). Nodes that come later may not have all their links yet.
+  struct Extent {
+    size_t nodes = 0;
+    NodeNumber entry = 0;
+    int top_level = 0;
+  };
+
+  explicit VectorGraph(const VectorField& field);
+  ~VectorGraph();
+
+  // --- For the linker.
+  // Makes room for so many nodes. It takes long. REQUIRES: nobody reads meanwhile.
+  void grow(size_t capacity);
+  // REQUIRES: there is room.
+  void link(std::span<const Node> nodes);
+
+  // --- For the loop.
+  // REQUIRES: the linker is not at work, and has linked a node.
+  [[nodiscard]] Extent extent() const;
+  // Afterwards the linker reads no vector, so they may be freed.
+  void abandon();
+  [[nodiscard]] size_t memory_bytes(size_t capacity) const;
+
+  // Keeps the linker waiting while it exists.
+  class Reader {
+   public:
+    explicit Reader(VectorGraph& graph);
+    ~Reader();
+    Reader(const Reader&) = delete;
+    Reader& operator=(const Reader&) = delete;
+
+    [[nodiscard]] Node node(NodeNumber number) const;
+    [[nodiscard]] std::span<const NodeNumber> links(NodeNumber number, int level) const;
+
+   private:
+    VectorGraph& graph_;
+  };
+
+ private:
+  class Library;
+
+  float distance_for_linker(const Node& a, const Node& b);
+
+  const VectorField field_;
+  const DistanceFunction distance_;
+  std::unique_ptr<Library> library_;  // made by the first grow()
+  std::mutex mutex_;
+  std::unique_lock<std::mutex> linker_lock_{mutex_, std::defer_lock};
+  std::condition_variable reader_left_;
+  std::atomic<bool> has_reader_ = false;  // or one that waits for the lock
+  std::atomic<bool> abandoned_ = false;
+};
+
+}  // namespace kvorum::search

@@ -1,0 +1,142 @@
+// Searches that take several slices show one moment, whatever is written in between.
+#include "tests/unit/node/search/vector_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+class LongSearch : public VectorFixture {
+ protected:
+  static constexpr uint64_t kKeys = 6000;
+
+  void prepare(std::string_view algorithm) {
+    create(algorithm);
+    fill(kKeys);
+    host.us_per_look = 600;
+    reader_ = &connect();
+  }
+  Words with_vector(std::string_view command, const std::string& query, std::string_view options) {
+    Words words = {std::string(command),   "i", query, "DIALECT", "2", "PARAMS", "2", "v",
+                   bytes_of(draw_vector())};
+    for (const std::string_view word : base::split(options, " ")) words.emplace_back(word);
+    return words;
+  }
+  // In a transaction it does not pause.
+  std::string at_once(const Words& words) {
+    run({"MULTI"});
+    run(words);
+    return run({"EXEC"}).substr(4);
+  }
+  void change_keys() {
+    for (int i = 0; i < 150; ++i) {
+      const uint64_t number = random_.below(kKeys + 100);
+      const std::string key = base::concat("k", number);
+      if (random_.one_in(2)) {
+        write(number);
+      } else if (random_.one_in(2)) {
+        remove(number);
+      } else if (random_.one_in(2)) {  // a large hash is changed in place
+        execute(*client, {"HSET", key, "long", std::string(random_.below(40'000), 'x')});
+      } else {
+        execute(*client, {"RENAME", key, base::concat("k", random_.below(kKeys))});
+      }
+    }
+    if (random_.one_in(2)) settle();
+  }
+  void expect_one_moment(const Words& words) {
+    const std::string expected = at_once(words);
+    ASSERT_TRUE(expected.starts_with('*')) << expected;
+    execute(*reader_, words);
+    EXPECT_NE(reader_->waits_for, nullptr) << words[2];
+    for (; reader_->waits_for != nullptr; tick()) change_keys();
+    settle();
+    take(*client);
+    EXPECT_TRUE(take(*reader_) == expected) << words[2];
+  }
+
+  Session* reader_ = nullptr;
+};
+
+TEST_F(LongSearch, ASearchGivesWhatItWouldHaveGivenAtOnce) {
+  prepare("FLAT");
+  for (const char* query :
+       {"*", "walk | red", "\"red oak\"", "@t:{t1*|t2*|t3*|t4*|t5*|t6*}", "@n:[3 90] -tall",
+        "wa* ~red", "*=>[KNN 300 @v $v]", "(@n:[0 70] | oak)=>[KNN 50 @v $v]",
+        "@v:[VECTOR_RANGE 450000 $v]=>{$yield_distance_as: d}"}) {
+    expect_one_moment(with_vector("FT.SEARCH", query, "WITHSCORES LIMIT 5 900"));
+    expect_one_moment(with_vector("FT.SEARCH", query, "SORTBY t DESC RETURN 2 t n"));
+  }
+}
+
+TEST_F(LongSearch, SoDoesAWalkThroughTheGraph) {
+  prepare("HNSW");
+  for (int i = 0; i < 3; ++i) {
+    // At this breadth the walk finds all of the nearest.
+    expect_one_moment(with_vector("FT.SEARCH", "*=>[KNN 5 @v $v EF_RUNTIME 150]", ""));
+    link();
+  }
+}
+
+TEST_F(LongSearch, SoDoesAnAggregate) {
+  prepare("FLAT");
+  for (const char* steps :
+       {"LOAD *",
+        "GROUPBY 0 REDUCE TOLIST 1 @t AS l GROUPBY 0 REDUCE TOLIST 1 @l REDUCE COUNT_DISTINCT 1 @l",
+        "GROUPBY 1 @t REDUCE SUM 1 @n AS s REDUCE TOLIST 1 @w",
+        "LOAD 1 @__key FILTER exists(@n) APPLY @n*2 AS m SORTBY 2 @m DESC MAX 500"}) {
+    expect_one_moment(with_vector("FT.AGGREGATE", "*", steps));
+  }
+}
+
+TEST_F(LongSearch, AllReadsOfACursorShowItsFirstMoment) {
+  prepare("FLAT");
+  const auto rows_in = [](const std::string& reply) {
+    const size_t first = reply.find("*4\r\n$5\r\n__key");
+    return first == reply.npos ? std::string() : reply.substr(first);
+  };
+  const std::string all = rows_in(at_once(with_vector("FT.AGGREGATE", "*", "LOAD 2 @__key @t")));
+  std::string read;
+  Words next = with_vector("FT.AGGREGATE", "*", "LOAD 2 @__key @t WITHCURSOR COUNT 700");
+  while (next.back() != "0") {
+    execute(*reader_, next);
+    const std::string reply = late_reply(*reader_);
+    ASSERT_TRUE(reply.starts_with('*')) << reply;
+    const size_t last = reply.rfind("\n:") + 1;
+    read += rows_in(reply.substr(0, last));
+    next = {"FT.CURSOR", "READ", "i", reply.substr(last + 1, reply.size() - last - 3)};
+    change_keys();
+  }
+  EXPECT_GT(all.size(), kKeys * 20);
+  EXPECT_TRUE(read == all);
+  tick();
+  EXPECT_TRUE(node->index_upkeep().long_searches().cursors().empty());
+}
+
+TEST_F(LongSearch, ItFailsIfItsIndexGoes) {
+  prepare("FLAT");
+  execute(*reader_, with_vector("FT.SEARCH", "*", "SORTBY t"));
+  run({"FLUSHALL"});
+  EXPECT_EQ(late_reply(*reader_),
+            "-TRYAGAIN The index was dropped or rebuilt during the search\r\n");
+}
+
+TEST_F(LongSearch, ItEndsWithItsClient) {
+  prepare("FLAT");
+  execute(*reader_, with_vector("FT.AGGREGATE", "*", "LOAD * WITHCURSOR"));
+  EXPECT_EQ(info("index_total"), "1");
+  node->disconnect(*reader_);
+  EXPECT_EQ(info("index_total"), "0");
+  for (int i = 0; i < 100; ++i) tick();
+  EXPECT_FALSE(node->index_upkeep().tick_wanted());
+}
+
+TEST_F(LongSearch, OnlyItsOwnWorkCountsForItsTimeout) {
+  prepare("FLAT");
+  execute(*reader_, with_vector("FT.SEARCH", "*", "SORTBY t TIMEOUT 5"));
+  EXPECT_EQ(late_reply(*reader_), "-Timeout limit was reached\r\n");
+  execute(*reader_, with_vector("FT.SEARCH", "*", "SORTBY t TIMEOUT 1000 LIMIT 0 1"));
+  host.stopwatch_now_us += 10'000'000;
+  EXPECT_TRUE(late_reply(*reader_).starts_with("*3\r\n:6000\r\n"));
+}
+
+}  // namespace
+}  // namespace kvorum::server
