@@ -72,6 +72,8 @@ LANGGRAPH = [
     Application("langgraph-saver", "node langgraph_saver.mjs", expected_errors=("Index",)),
     Application("langgraph-store", "node langgraph_store.mjs"),
 ]
+# The store first asks for its index: "Unknown index name".
+LANGCHAIN = Application("langchain", "node langchain_vectors.mjs", expected_errors=("Unknown",))
 # Redis OM first drops its index, or asks for it: "Unknown index name".
 REDIS_OM_NODE = Application("redis-om-node", "node redis_om.mjs", expected_errors=("Unknown",))
 
@@ -79,6 +81,13 @@ REDIS_OM_NODE = Application("redis-om-node", "node redis_om.mjs", expected_error
 def redis_om_python(python: str) -> Application:
     program = f"{python} -B redis_om_models.py"
     return Application("redis-om-python", program, expected_errors=("Unknown",))
+
+
+def redisvl(python: str) -> List[Application]:
+    return [
+        Application("redisvl-indexes", f"{python} -B redisvl_indexes.py"),
+        Application("redisvl-extensions", f"{python} -B redisvl_extensions.py"),
+    ]
 
 
 def arq(python: str) -> Application:

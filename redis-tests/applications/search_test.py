@@ -1,4 +1,4 @@
-"""Libraries that need search indexes: LangGraph's saver and store, and Redis OM."""
+"""Libraries that need search indexes: LangGraph's saver and store, LangChain, Redis OM, redisvl."""
 
 import json
 import os
@@ -12,10 +12,15 @@ from typing import Dict, Optional
 
 from applications import applications_test
 from applications.applications_test import KILLS, TIMEOUT_S, Trial, run_trial, start_cluster
-from applications.catalog import LANGGRAPH, REDIS_OM_NODE, redis_om_python
+from applications.catalog import LANGCHAIN, LANGGRAPH, REDIS_OM_NODE, redis_om_python, redisvl
 from applications.running import PROGRAMS, kill_with_children
 from clients.client_programs import FOLDER, install_node_packages
-from clients.versions import REDIS_OM_IS_MISSING, python_with_redis_om
+from clients.versions import (
+    REDIS_OM_IS_MISSING,
+    REDISVL_IS_MISSING,
+    python_with_redis_om,
+    python_with_redisvl,
+)
 from harness.cluster import StartedCluster, eventually
 from harness.processes import spawn
 from harness.report import Report
@@ -30,7 +35,7 @@ SETTINGS = {
 # For each setting, the kills during LangGraph's suites.
 KILLS_IN_SUITES = {"follower": (), "leader-dies": KILLS}
 SUITES = "langgraph-suites"
-TESTS_IN_SUITES = 718 + 17  # of the saver and the store
+TESTS_IN_SUITES = 718 + 22  # of the saver and the store
 CALLS_BETWEEN_KILLS = 80  # of about 900 searches and writes
 OLDEST_NODE = 20
 
@@ -112,11 +117,14 @@ def run_suites(server_command: str, setting: str) -> Optional[str]:
 
 def run(report: Report, server_command: str) -> None:
     python = python_with_redis_om()
-    applications = [*LANGGRAPH, REDIS_OM_NODE, redis_om_python(python or "")]
-    missing = {} if python else {applications[-1].name: REDIS_OM_IS_MISSING}
+    redis_om, with_redisvl = redis_om_python(python or ""), redisvl(python or "")
+    applications = [*LANGGRAPH, LANGCHAIN, REDIS_OM_NODE, redis_om, *with_redisvl]
+    missing = {} if python else {redis_om.name: REDIS_OM_IS_MISSING}
+    if not python_with_redisvl():
+        missing |= {each.name: REDISVL_IS_MISSING for each in with_redisvl}
     if node_version() < OLDEST_NODE:
-        names = [SUITES, *(each.name for each in LANGGRAPH)]
-        missing |= dict.fromkeys(names, f"LangGraph needs Node.js {OLDEST_NODE}")
+        names = [SUITES, LANGCHAIN.name, *(each.name for each in LANGGRAPH)]
+        missing |= dict.fromkeys(names, f"LangGraph and LangChain need Node.js {OLDEST_NODE}")
 
     def can_run(prefix: str, name: str) -> bool:
         if name in missing:

@@ -12,6 +12,7 @@ ARQ_FOLDER = Path(__file__).resolve().parents[2] / "build" / "arq" / "bin"
 ARQ_IS_MISSING = "no python3 with arq; scripts/install-dependencies gets one if micromamba is there"
 REDIS_OM_FOLDER = ARQ_FOLDER.parents[1] / "redis-om" / "bin"
 REDIS_OM_IS_MISSING = ARQ_IS_MISSING.replace("arq", "Redis OM")
+REDISVL_IS_MISSING = ARQ_IS_MISSING.replace("arq", "redisvl")
 
 
 class Versions(NamedTuple):
@@ -53,6 +54,11 @@ def python_with_arq() -> Optional[str]:
 def python_with_redis_om() -> Optional[str]:
     """Only the pinned one: version 0.3.5 does not work with the newest pydantic."""
     return shutil.which("python3", path=REDIS_OM_FOLDER)
+
+
+def python_with_redisvl() -> Optional[str]:
+    """It shares Redis OM's environment. `rvl` is its program."""
+    return python_with_redis_om() if (REDIS_OM_FOLDER / "rvl").exists() else None
 
 
 def newest_python() -> Versions:
