@@ -44,7 +44,7 @@ class ReplyError(Exception):
 
 
 def encode(words: Iterable[object]) -> bytes:
-    encoded = [str(word).encode() for word in words]
+    encoded = [word if isinstance(word, bytes) else str(word).encode() for word in words]
     return b"*%d\r\n" % len(encoded) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w) for w in encoded)
 
 

@@ -49,6 +49,11 @@ endif()
 target_link_libraries(keyspace_benchmark PRIVATE kvorum_storage benchmark::benchmark
                                                  ${keyspace_benchmark_allocator})
 
+# The peer of the section `vectors`. hnswlib chooses its vector instructions when it is compiled.
+add_executable(kvorum_vector_peer EXCLUDE_FROM_ALL vector_peer.cc)
+target_compile_options(kvorum_vector_peer PRIVATE -O3 -march=native -ffp-contract=fast)
+set_target_properties(kvorum_vector_peer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
 # Only for comparing with etcd: scripts/bench installs what it needs.
 pkg_check_modules(gRPC IMPORTED_TARGET grpc++)
 if(gRPC_FOUND)
