@@ -162,7 +162,7 @@ bool DefinitionParser::read_option_of_type(Field& field) {
 
 void DefinitionParser::find_path(Field& field) {
   if (!result_.is_on_json()) return;
-  absl::StatusOr<json::Path> path = json::parse_path(field.identifier);
+  absl::StatusOr<json::Path> path = parse_field_path(field.identifier);
   if (path.ok()) {
     field.path = *std::move(path);
   } else {
@@ -215,6 +215,11 @@ absl::StatusOr<Definition> parse_definition(std::string_view index, Arguments ar
   if (bytes > kMaxDefinitionBytes)
     return absl::InvalidArgumentError("ERR the definition of an index is limited to 1 MiB");
   return DefinitionParser(index, arguments).parse();
+}
+
+absl::StatusOr<json::Path> parse_field_path(std::string_view text) {
+  const bool lacks_dot = text.size() > 1 && text[0] == '$' && text[1] != '.' && text[1] != '[';
+  return lacks_dot ? json::parse_path(base::concat("$.", text.substr(1))) : json::parse_path(text);
 }
 
 std::string encode_definition(Arguments arguments) {

@@ -73,6 +73,9 @@ struct Definition {
 [[nodiscard]] absl::StatusOr<Definition> parse_definition(std::string_view index,
                                                           Arguments arguments);
 
+// As in Redis's search, "$name" is short for "$.name".
+[[nodiscard]] absl::StatusOr<json::Path> parse_field_path(std::string_view text);
+
 // The arguments as storage::kIndexesKey holds them.
 [[nodiscard]] std::string encode_definition(Arguments arguments);
 [[nodiscard]] absl::StatusOr<Definition> decode_definition(std::string_view index,

@@ -115,7 +115,7 @@ void Index::value_changes(const storage::Entry& entry) {
 }
 
 void Index::end_readers() {
-  for (IndexReader* reader : std::exchange(readers_, {})) reader->index_goes();
+  for (IndexReader* reader : std::exchange(readers_, {})) reader->index_dropped();
 }
 
 void Index::list(const storage::Entry& entry) {

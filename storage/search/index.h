@@ -30,7 +30,7 @@ class IndexReader {
   // The index updates or removes the document, or reads it for the first time.
   virtual void document_changes(DocumentNumber document) = 0;
   // The reader is removed with that.
-  virtual void index_goes() = 0;
+  virtual void index_dropped() = 0;
 
  protected:
   ~IndexReader() = default;

@@ -88,9 +88,9 @@ class Indexes {
   [[nodiscard]] const Aliases& aliases() const { return aliases_; }
   [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
   // The part of it that the linker will free, but that removing keys does not.
-  [[nodiscard]] size_t passing_bytes() const {
+  [[nodiscard]] size_t reclaimable_bytes() const {
     size_t bytes = 0;
-    for (const auto& [named, column] : with_graphs_) bytes += column->passing_bytes();
+    for (const auto& [named, column] : with_graphs_) bytes += column->reclaimable_bytes();
     return bytes;
   }
 

@@ -33,6 +33,7 @@ class RequestParser {
   ArgumentReader in_;
   QueryRequestReader query_;
   Request result_;
+  std::string_view sort_by_;    // the name of a field or distance; empty: none
   std::vector<Query> filters_;  // of FILTER, GEOFILTER and INKEYS
 };
 
@@ -44,7 +45,7 @@ absl::StatusOr<Request> RequestParser::parse() {
   if (!query.ok()) return query.status();
   static_cast<QueryRequest&>(result_) = *std::move(query);
   if (absl::Status scorer = result_.check_scorer(); !scorer.ok()) return scorer;
-  if (!result_.sort_by.empty()) find_what_is_sorted_by();
+  if (!sort_by_.empty()) find_what_is_sorted_by();
   if (!in_.status().ok()) return in_.status();
   return std::move(result_);
 }
@@ -118,9 +119,9 @@ double RequestParser::take_range_end(bool is_low) {
 }
 
 void RequestParser::read_sort_by() {
-  if (!result_.sort_by.empty()) return in_.fail("Multiple SORTBY steps are not allowed");
-  if (in_.left() != 0) result_.sort_by = in_.take("SORTBY");
-  if (result_.sort_by.empty()) return in_.fail("Bad SORTBY arguments");
+  if (!sort_by_.empty()) return in_.fail("Multiple SORTBY steps are not allowed");
+  if (in_.left() != 0) sort_by_ = in_.take("SORTBY");
+  if (sort_by_.empty()) return in_.fail("Bad SORTBY arguments");
   result_.page.descending = in_.accept("DESC");
   if (!result_.page.descending) in_.accept("ASC");
   if (in_.accept("MAX")) in_.fail("SORTBY MAX is not supported by FT.SEARCH");
@@ -128,10 +129,10 @@ void RequestParser::read_sort_by() {
 
 void RequestParser::find_what_is_sorted_by() {
   const std::vector<std::string>& names = result_.distance_names;
-  if (const auto found = std::ranges::find(names, result_.sort_by); found != names.end()) {
+  if (const auto found = std::ranges::find(names, sort_by_); found != names.end()) {
     result_.page.sort_distance = found - names.begin();
-  } else if ((result_.page.sort_field = definition_.find(result_.sort_by)) == nullptr) {
-    in_.fail(base::concat("Property `", excerpt(result_.sort_by), "` not loaded nor in schema"));
+  } else if ((result_.page.sort_field = definition_.find(sort_by_)) == nullptr) {
+    in_.fail(base::concat("Property `", excerpt(sort_by_), "` not loaded nor in schema"));
   }
 }
 

@@ -1,10 +1,7 @@
 // The arguments of FT.SEARCH. A request holds pointers into the definition. Pure.
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -16,7 +13,6 @@ namespace kvorum::search {
 
 struct Request : QueryRequest {
   Page page = {.by_score = true, .count = 10};
-  std::string sort_by;  // the name of the page's field or distance; empty: none
 
   bool with_content = true;
   std::optional<std::vector<NamedField>> returned;  // nullopt: the whole value

@@ -41,10 +41,12 @@ Search::Search(const QueryRequest& request, const Page& page, Index& index,
   index.add_reader(*this);
   if (request.nearest == nullptr) return;
   const VectorColumn& column = index.vectors(*request.nearest->field);
+  vectors_ = &column.store();
   if (!GraphWalk::is_worth_it(column, *request.nearest, matcher_->estimate())) return;
   walk_.emplace(column, *request.nearest, matcher_->estimate());
   candidates_.add_all(column.linked()->unlinked);
-  stage_ = Stage::kUnlinked;
+  judges_while_walking_ = has_filter() || !vectors_->has_one_vector_each();
+  phase_ = Phase::kUnlinked;
 }
 
 // --- Changes of the index.
@@ -53,18 +55,19 @@ void Search::use_value(const storage::Entry& entry) {
   if (const auto document = index_->documents().find(entry.key())) values_.keep(*document, entry);
 }
 
-bool Search::is_open(DocumentNumber document) const {
-  return !judged_.has(document) && (stage_ < Stage::kJudging || candidates_.has(document));
+bool Search::is_still_to_judge(DocumentNumber document) const {
+  return !judged_.has(document) && (phase_ < Phase::kJudging || candidates_.has(document));
 }
 
 void Search::value_changes(DocumentNumber document, const storage::Entry& entry) {
-  if ((ranked_.has(document) || is_open(document)) && budget_.may_allocate(entry.memory_bytes()))
+  if ((ranked_.has(document) || is_still_to_judge(document)) &&
+      budget_.may_allocate(entry.memory_bytes()))
     values_.keep(document, entry);
 }
 
 void Search::document_changes(DocumentNumber document) {
   if (!budget_.status().ok()) return;
-  if (is_open(document)) {
+  if (is_still_to_judge(document)) {
     judged_.add(document);
     if (index_->is_indexed(document)) judge({{document, 0}});
   }
@@ -73,7 +76,7 @@ void Search::document_changes(DocumentNumber document) {
   if (budget_.status().ok()) values_.keep(document, values_.value_of(document).entry);
 }
 
-void Search::index_goes() {
+void Search::index_dropped() {
   index_ = nullptr;
   budget_.fail(absl::AbortedError("TRYAGAIN The index was dropped or rebuilt during the search"));
 }
@@ -82,12 +85,12 @@ void Search::leave_index() {
   if (index_ != nullptr) std::exchange(index_, nullptr)->remove_reader(*this);
 }
 
-// --- The stages.
+// --- The phases.
 
 Pull Search::advance() {
   if (current_.has_value()) drop(std::exchange(current_, std::nullopt)->document);
-  while (stage_ != Stage::kSorting) {
-    if (budget_.must_pause() || !run_stage()) return Pull::kPause;
+  while (phase_ != Phase::kSorting) {
+    if (budget_.must_pause() || !run_phase()) return Pull::kPause;
   }
   if (budget_.must_pause() || !ranking_.sort()) return Pull::kPause;
   for (; skipped_ < page_.offset && ranking_.size() != 0; ++skipped_) {
@@ -101,13 +104,18 @@ Pull Search::advance() {
   return Pull::kItem;
 }
 
-bool Search::run_stage() {
-  if (stage_ == Stage::kWalking) return walk_graph();
-  const bool done = stage_ == Stage::kMarking    ? matcher_->mark(candidates_)
-                    : stage_ == Stage::kChoosing ? choose_nearest()
+bool Search::run_phase() {
+  if (phase_ == Phase::kWalking) return walk_graph();
+  const bool done = phase_ == Phase::kMarking    ? matcher_->mark(candidates_)
+                    : phase_ == Phase::kChoosing ? choose_nearest()
                                                  : judge_candidates();
-  if (done) stage_ = static_cast<Stage>(static_cast<int>(stage_) + 1);
+  if (done) phase_ = static_cast<Phase>(static_cast<int>(phase_) + 1);
   return done;
+}
+
+// Only an indexed document has a vector, and a scan of vectors has no time to read its record.
+bool Search::may_match(DocumentNumber document) const {
+  return vectors_ == nullptr ? index_->is_indexed(document) : vectors_->documents().has(document);
 }
 
 bool Search::judge_candidates() {
@@ -118,8 +126,8 @@ bool Search::judge_candidates() {
       candidates_.erase(document);
       budget_.spend();
       const bool is_new =
-          stage_ == Stage::kUnlinked ? judged_.add(document) : !judged_.has(document);
-      if (is_new && index_->is_indexed(document)) batch.push_back({document, 0});
+          phase_ == Phase::kUnlinked ? judged_.add(document) : !judged_.has(document);
+      if (is_new && may_match(document)) batch.push_back({document, 0});
     }
     if (!batch.empty()) judge_batch(batch);
     if (budget_.must_pause()) return false;
@@ -137,14 +145,18 @@ void Search::judge_batch(const Hits& batch) {
   batch_size_ = std::clamp<size_t>(kStepsPerBatch / steps_of_each, 1, kLargestBatch);
 }
 
+// Most documents that a walk meets are outdone later. It judges them only if that decides whether
+// they count, which it does with a filter, or if it may meet one again by another of its vectors.
 bool Search::walk_graph() {
   const GraphWalk::Outcome outcome = walk_->run(
       [this](DocumentNumber document) {
+        if (!judges_while_walking_) return !judged_.has(document);
         return judged_.add(document) && judge({{document, 0}}) != 0;
       },
       budget_);
   if (outcome == GraphWalk::Outcome::kPause) return false;
-  stage_ = outcome == GraphWalk::Outcome::kDone ? Stage::kChoosing : Stage::kMarking;
+  if (outcome == GraphWalk::Outcome::kDone) walk_->take_nearest(candidates_);
+  phase_ = outcome == GraphWalk::Outcome::kDone ? Phase::kJudging : Phase::kMarking;
   return true;
 }
 
@@ -160,19 +172,20 @@ bool Search::choose_nearest() {
 // --- Results.
 
 size_t Search::judge(const Hits& candidates) {
-  const Hits hits = matcher_->among(candidates);
+  // Without a filter, KNN leaves the scores to the few that are near enough.
+  const bool scores_later = request_.nearest != nullptr && !has_filter();
+  const Hits hits = scores_later ? candidates : matcher_->among(candidates);
   if (request_.nearest == nullptr) {
     total_ += hits.size();
     for (size_t i = 0; i < hits.size() && page_.count != 0 && budget_.status().ok(); ++i)
       rank(result_of(hits[i], NAN), ranking_);
     return hits.size();
   }
-  measure_hits(hits, index_->vectors(*request_.nearest->field).store(), *request_.nearest, budget_,
-               [this](const Hit& hit, double distance) {
-                 const Result* const last = nearest_.last_if_full();
-                 if (last == nullptr || distance <= last->more->distances.front())
-                   rank(result_of(hit, distance), nearest_);
-               });
+  measure_hits(hits, *vectors_, *request_.nearest, budget_, [&](const Hit& hit, double distance) {
+    const Result* const last = nearest_.last_if_full();
+    if (last != nullptr && distance > last->more->distances.front()) return;
+    rank(result_of(scores_later ? matcher_->among({hit}).front() : hit, distance), nearest_);
+  });
   return hits.size();
 }
 

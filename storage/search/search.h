@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <string_view>
 
 #include "storage/search/document_set.h"
 #include "storage/search/index.h"
@@ -53,20 +52,23 @@ class Search final : public MatchStream, IndexReader {
   bool release();
 
  private:
-  enum class Stage : uint8_t { kUnlinked, kWalking, kMarking, kJudging, kChoosing, kSorting };
+  // In running order. Without a graph a search starts at kMarking; a completed walk skips that.
+  enum class Phase : uint8_t { kUnlinked, kWalking, kMarking, kJudging, kChoosing, kSorting };
 
   void value_changes(DocumentNumber document, const storage::Entry& entry) override;
   void document_changes(DocumentNumber document) override;
-  void index_goes() override;
+  void index_dropped() override;
   void leave_index();
 
-  // Does the rest of the stage, and goes to the next one. False: it has paused.
-  bool run_stage();
+  // Does the rest of the phase, and goes to the next one. False: it has paused.
+  bool run_phase();
   bool judge_candidates();
+  [[nodiscard]] bool may_match(DocumentNumber document) const;
   void judge_batch(const Hits& batch);
   bool walk_graph();
+  [[nodiscard]] bool has_filter() const { return request_.query.kind != Query::Kind::kEverything; }
   bool choose_nearest();
-  [[nodiscard]] bool is_open(DocumentNumber document) const;
+  [[nodiscard]] bool is_still_to_judge(DocumentNumber document) const;
   // Returns how many pass the query, or the filter of KNN.
   size_t judge(const Hits& candidates);
   [[nodiscard]] Result result_of(const Hit& hit, double nearest_distance);
@@ -82,9 +84,11 @@ class Search final : public MatchStream, IndexReader {
   std::optional<Stemmer> other_stemmer_;
   QueryContext context_;
   const std::unique_ptr<Matcher> matcher_;
+  const VectorStore* vectors_ = nullptr;  // of KNN
   std::optional<GraphWalk> walk_;
+  bool judges_while_walking_ = false;
 
-  Stage stage_ = Stage::kMarking;
+  Phase phase_ = Phase::kMarking;
   DocumentSet candidates_;  // that are still to be judged
   DocumentNumber next_candidate_ = 0;
   size_t batch_size_ = 16;

@@ -21,6 +21,11 @@ std::string difference_to_rebuilt(const search::Index& kept, const storage::Keys
     const search::Document& document = kept.documents()[*found];
     if (document.extract() != wanted.extract() || document.stamp != wanted.stamp)
       return base::concat("has an old value of ", wanted.key());
+    for (size_t i = 0; i < kept.vector_columns().size(); ++i) {
+      if (kept.vector_columns()[i]->store().vectors_of(*found) !=
+          rebuilt.vector_columns()[i]->store().vectors_of(number))
+        return base::concat("has an old vector of ", wanted.key());
+    }
   }
   const auto sums = [](const search::Index& index) {
     return base::concat(index.documents().size(), " keys, ", index.row_count(), " rows, ",

@@ -59,7 +59,14 @@ bool MemberChanger::change_option() {
 void MemberChanger::change_index() {
   if (!idle() || stopped_ || !random_.one_in(3)) return;
   const std::string name = base::concat("index", random_.below(2));
-  if (random_.one_in(4)) return say({"FT.DROPINDEX", name}, {});
+  const uint64_t choice = random_.below(4);
+  if (choice == 0) return say({"FT.DROPINDEX", name}, {});
+  // A number of two characters is a vector here, and any other leaves its key out.
+  if (choice == 1) {
+    return say({"FT.ALTER", name, "SCHEMA", "ADD", "n1", "AS", "v", "VECTOR", "FLAT", "6", "TYPE",
+                "INT8", "DIM", "2", "DISTANCE_METRIC", "L2"},
+               {});
+  }
   say({"FT.CREATE", name, "SCHEMA", "e0", "TAG", "INDEXMISSING", "e1", "TAG", "SORTABLE", "e2",
        "TEXT", "e3", "TEXT", "n0", "NUMERIC", "n1", "NUMERIC"},
       {});

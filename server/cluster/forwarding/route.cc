@@ -158,10 +158,10 @@ Route route_of_read(Node& node, Session& session, const Command& command,
   const Route route = route_of_local_read(node, session);
   if (route != Route::kHere) return route;
   if (meets_due_key(node, session, command, arguments)) return route_of_due_key(node);
-  // After a start, this node builds its search indexes anew. The leader mostly has them.
   if (!(command.flags & (kUsesIndex | kOfCursor | kExec)) || cluster.outage()) return Route::kHere;
   IndexUpkeep& upkeep = node.index_upkeep();
   if (upkeep.needs_leader_for_cursor(session, command, arguments)) return Route::kLeader;
+  // After a start, this node builds its search indexes anew. The leader mostly has them.
   const bool lacks_index = upkeep.needs_unready_index(session, command, arguments);
   return lacks_index && cluster.leader() != storage::NodeId{0} ? Route::kLeader : Route::kHere;
 }

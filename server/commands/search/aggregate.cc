@@ -69,7 +69,7 @@ class AggregateJob final : public QueryJob, public std::enable_shared_from_this<
   search::Pipeline pipeline_;
   uint64_t wanted_rows_;
   uint64_t cursor_ = 0;
-  bool has_ended_ = false, is_idle_ = false;
+  bool has_replied_ = false, has_ended_ = false, is_idle_ = false;
 };
 
 bool AggregateJob::proceed() {
@@ -107,7 +107,7 @@ void AggregateJob::write_row() {
 
 void AggregateJob::reply(resp::ReplyWriter& reply, std::string& output) {
   if (plan_.with_cursor) reply.array(2);
-  reply_rows(reply, output, pipeline_.total());
+  reply_rows(reply, output, std::exchange(has_replied_, true) ? row_count() : pipeline_.total());
   if (!plan_.with_cursor) return;
   reply.integer(has_ended_ ? 0 : static_cast<int64_t>(cursor_));
   const auto cursor = searches_.cursors().find(cursor_);

@@ -5,10 +5,10 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
-#include "storage/json/matches.h"
 #include "storage/json/number.h"
 #include "storage/json/quoting.h"
 #include "storage/search/numbers.h"
+#include "storage/search/path_values.h"
 
 namespace kvorum::server {
 namespace {
@@ -46,7 +46,7 @@ SearchContents::SearchContents(const search::Definition& definition, const searc
   const search::Field* const sort_by = request.page.sort_field;
   if (!request.returned.has_value()) {
     for (const std::string& name : request.distance_names) add_column(name, name);
-    if (sort_by != nullptr) add_column(sort_by->name, sort_by->name);
+    if (sort_by != nullptr) columns_.push_back({sort_by->name, sort_by->identifier, sort_by->path});
     if (definition.is_on_json()) columns_.push_back({.name = "$", .in_hash = {}, .path = {}});
     return;
   }
@@ -69,7 +69,7 @@ void SearchContents::add_column(std::string_view source, std::string_view name) 
   } else if (!definition_.is_on_json()) {
     columns_.push_back({name, source, {}});
   } else if (source.starts_with('$')) {
-    if (absl::StatusOr<json::Path> path = json::parse_path(source); path.ok())
+    if (absl::StatusOr<json::Path> path = search::parse_field_path(source); path.ok())
       columns_.push_back({name, {}, *std::move(path)});
   }
 }
@@ -129,25 +129,14 @@ size_t SearchContents::reply_of_hash(resp::ReplyWriter& reply, const search::Ind
 
 size_t SearchContents::reply_of_document(resp::ReplyWriter& reply, std::string_view document,
                                          const Column& column) {
-  if (!budget_.spend(column.path.is_root() ? 1 : document.size() / 16)) return 0;
-  const absl::StatusOr<json::Matches> matches = json::find_matches(document, column.path.steps);
-  if (!matches.ok())
-    budget_.fail(
-        absl::OutOfRangeError(base::concat("ERR ", base::view(matches.status().message()))));
-  if (!matches.ok() || matches->empty()) return 0;
-  if (!budget_.may_allocate(2 * matches->front().in(document).size())) return 0;
+  const json::Matches matches = search::find_path_matches(document, column.path, budget_);
+  if (matches.empty() || !budget_.may_allocate(2 * matches.front().in(document).size())) return 0;
   reply.bulk(column.name);
   if (request_.dialect < 3) {
-    reply_as_scalar(reply, matches->front().in(document));
-    return 1;
+    reply_as_scalar(reply, matches.front().in(document));
+  } else {
+    reply.bulk(search::as_json_array(document, matches, budget_));
   }
-  std::string all;
-  for (const json::Match& match : *matches) {
-    if (!budget_.may_allocate(2 * match.in(document).size())) break;
-    all += all.empty() ? '[' : ',';
-    base::append_long(all, match.in(document));
-  }
-  reply.bulk(all += ']');
   return 1;
 }
 

@@ -39,7 +39,7 @@ void QueryJob::row_written(size_t elements) {
   budget_.spend(16 + (rows_.size() - std::exchange(counted_bytes_, rows_.size())) / 32);
   if (rows_.size() > task_.options.max_reply_bytes)
     budget_.fail(absl::OutOfRangeError(std::string(kReplyTooLong)));
-  // Short rows would otherwise make it grow unseen.
+  // Grow the buffer here, in a copy that checks the memory limit and sends heartbeats.
   const bool grows_soon =
       rows_.size() > base::kStretchBytes && rows_.size() > rows_.capacity() / 8 * 7;
   if (grows_soon && budget_.may_allocate(2 * rows_.size())) base::reserve_long(rows_, rows_.size());

@@ -7,13 +7,13 @@
 #include <string>
 
 #include "server/engine/command/command.h"
-#include "server/engine/keys/search_job.h"
+#include "server/engine/keys/sliced_query.h"
 
 namespace kvorum::server {
 
-class QueryJob : public SearchJob {
+class QueryJob : public SlicedQuery {
  public:
-  using SearchJob::SearchJob;
+  using SlicedQuery::SlicedQuery;
 
   // Works on the job, and replies. A long one blocks the session, except in a script or
   // transaction.

@@ -16,9 +16,9 @@
 namespace kvorum::server {
 namespace {
 
-class PageJob final : public QueryJob {
+class SearchJob final : public QueryJob {
  public:
-  PageJob(CommandContext& context, search::Index& index, search::Request request)
+  SearchJob(CommandContext& context, search::Index& index, search::Request request)
       : QueryJob(context.node.tasks(), request.timeout_ms),
         keys_(context.keys),
         touches_(!context.session.settings.no_touch),
@@ -49,7 +49,7 @@ class PageJob final : public QueryJob {
 };
 
 // In RESP3 a row is a map. RESP2 has its values one after the other, in the reply's array.
-void PageJob::write_row() {
+void SearchJob::write_row() {
   resp::ReplyWriter reply = row_writer();
   const bool in_maps = reply.protocol() == resp::Protocol::kResp3;
   const auto name = [&](std::string_view text) {
@@ -79,7 +79,7 @@ void PageJob::write_row() {
   row_written(parts);
 }
 
-void PageJob::write_sort_key(resp::ReplyWriter& reply) const {
+void SearchJob::write_sort_key(resp::ReplyWriter& reply) const {
   const search::Result& result = search_.result();
   const std::optional<size_t> distance = request_.page.sort_distance;
   if (distance.has_value() && !std::isnan(result.more->distances[*distance]))
@@ -103,7 +103,7 @@ void ft_search_command(CommandContext& context) {
   ShownValues shown;
   if (!leave_out_expired(context, *named, &shown)) return;
   const auto job = context.node.index_upkeep().long_searches().share(
-      std::make_unique<PageJob>(context, *named->index, *std::move(request)));
+      std::make_unique<SearchJob>(context, *named->index, *std::move(request)));
   for (const storage::Entry* entry : shown) job->search().use_value(*entry);
   QueryJob::run(context, job);
 }

@@ -90,7 +90,7 @@ inline constexpr uint64_t kCatchesUp = 1ul << 54;      // a follower first asks 
 inline constexpr uint64_t kReadsIndex = 1ul << 55;     // needs the whole search index of argument 1
 inline constexpr uint64_t kCountsIndex = 1ul << 56;    // needs only the number of its keys
 inline constexpr uint64_t kOpensCursor = 1ul << 57;    // with the word WITHCURSOR
-inline constexpr uint64_t kOfCursor = 1ul << 58;       // argument 3 is the number of one
+inline constexpr uint64_t kOfCursor = 1ul << 58;       // argument 3 is a cursor's number
 inline constexpr uint64_t kUsesIndex = kReadsIndex | kCountsIndex;
 }  // namespace command_flag
 

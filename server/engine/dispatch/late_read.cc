@@ -35,7 +35,7 @@ bool finish_late_read(Node& node, Session& session, const LateRead& read) {
 
 }  // namespace
 
-// Dispatch replaces the reply after `expired_unlogged`, so that has to be there.
+// If `expired_unlogged` is set, dispatch replaces the reply, so it must be written at once.
 bool may_answer_late(const CommandContext& context) {
   return !context.session.inside.any() && !context.node.clock().replays() &&
          !context.keys.basis().expired_unlogged && !context.keys.refused();
@@ -49,7 +49,7 @@ void answer_late(CommandContext& context, LateRead read) {
   wait->try_finish = [&node = context.node, read = std::move(read)](Session& session) {
     return finish_late_read(node, session, read);
   };
-  // Other records may come in the place of those that it has seen.
+  // The records that the read saw may have been taken back, so make it time out.
   wait->on_undo = [](Blocked& undone) {
     if (undone.read_gate.has_value()) undone.read_gate->deadline_us = INT64_MIN;
   };

@@ -13,7 +13,7 @@ struct LateRead {
   std::function<void(CommandContext&)> reply;  // not called if the read is given up
 };
 
-// Not in a script or transaction, for one.
+// False in a script, transaction or replay, and if dispatch will replace the reply.
 [[nodiscard]] bool may_answer_late(const CommandContext& context);
 // Blocks the session. If this node stops leading before the gate opens, the next leader runs the
 // command again. REQUIRES: may_answer_late().

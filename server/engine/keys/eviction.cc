@@ -122,7 +122,7 @@ size_t Eviction::used_bytes() const {
   const bool has_foreign = keys_.changes().foreign_databases() != 0;
   if (has_foreign && task_.features.migration.follows_source())
     return bytes - keyspace.live_bytes();
-  bytes -= std::min(keyspace.index_bytes(), indexes_.indexes().passing_bytes());
+  bytes -= std::min(keyspace.index_bytes(), indexes_.indexes().reclaimable_bytes());
   if (!has_foreign) return bytes + document_indexes_.memory_bytes();
   for (const int database : keyspace.databases()) {
     if (keys_.changes().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();

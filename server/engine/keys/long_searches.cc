@@ -10,14 +10,14 @@ constexpr int64_t kSearchSliceUs = 1000;
 
 }  // namespace
 
-void LongSearches::Discard::operator()(SearchJob* job) const {
-  std::unique_ptr<SearchJob> owned(job);
+void LongSearches::Discard::operator()(SlicedQuery* job) const {
+  std::unique_ptr<SlicedQuery> owned(job);
   const std::shared_ptr<Jobs> jobs = discarded.lock();
   if (jobs != nullptr && owned->release()) jobs->push_back(std::move(owned));
 }
 
 // Many clients may begin a long search in one turn, so only the first of them gets a whole slice.
-void LongSearches::begin(const std::shared_ptr<SearchJob>& job) {
+void LongSearches::begin(const std::shared_ptr<SlicedQuery>& job) {
   TimeSlice slice(task_.budget, running_.empty() ? kSearchSliceUs : kSearchSliceUs / 20);
   job->work(&slice);
   if (!job->is_done()) running_.push_front(job);  // it may be nearly done
@@ -33,7 +33,7 @@ void LongSearches::tick() {
   }
   if (!tick_wanted()) return;
   for (TimeSlice slice(task_.budget, kSearchSliceUs); !running_.empty();) {
-    const std::shared_ptr<SearchJob> job = running_.front().lock();
+    const std::shared_ptr<SlicedQuery> job = running_.front().lock();
     running_.pop_front();
     if (job != nullptr) job->work(&slice);
     if (job != nullptr && !job->is_done()) running_.push_back(job);

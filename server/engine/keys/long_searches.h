@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/keys/search_job.h"
+#include "server/engine/keys/sliced_query.h"
 
 namespace kvorum::server {
 
@@ -21,7 +21,7 @@ class LongSearches {
     // While it was idle: its index has gone, or the keys that it keeps do not fit.
     [[nodiscard]] bool has_failed() const { return job != nullptr && !job->status().ok(); }
 
-    std::shared_ptr<SearchJob> job;  // null while it is being read
+    std::shared_ptr<SlicedQuery> job;  // null while it is being read
     std::string index;
     int64_t idle_until_us = 0;  // monotonic
   };
@@ -34,7 +34,7 @@ class LongSearches {
     return {job.release(), Discard{discarded_}};
   }
   // Gives it a first slice. If that is not enough, it gets more for as long as it has an owner.
-  void begin(const std::shared_ptr<SearchJob>& job);
+  void begin(const std::shared_ptr<SlicedQuery>& job);
 
   // REQUIRES: the indexes have followed the keyspace. See Node::tick() and Node::tick_wanted().
   void tick();
@@ -45,16 +45,16 @@ class LongSearches {
   [[nodiscard]] size_t count_cursors(std::string_view index) const;
 
  private:
-  using Jobs = std::vector<std::unique_ptr<SearchJob>>;
+  using Jobs = std::vector<std::unique_ptr<SlicedQuery>>;
   struct Discard {
-    void operator()(SearchJob* job) const;
+    void operator()(SlicedQuery* job) const;
 
     std::weak_ptr<Jobs> discarded;  // a session may outlive this object
   };
 
   TaskContext& task_;
   const std::shared_ptr<Jobs> discarded_ = std::make_shared<Jobs>();
-  std::deque<std::weak_ptr<SearchJob>> running_;  // they take turns
+  std::deque<std::weak_ptr<SlicedQuery>> running_;  // they take turns
   std::map<uint64_t, Cursor> cursors_;
   int64_t swept_us_ = 0;
 };

@@ -68,7 +68,7 @@ bool Grouper::gather() {
     const Pull pull = is_amid_row_ ? Pull::kItem : input_.next(input_row_);
     if (pull == Pull::kItem) is_amid_row_ = add_more_of_row();
     has_seen_all_ = pull == Pull::kEnd;
-    if (has_seen_all_) run_.total = groups_.size();
+    if (has_seen_all_) run_.set_total(groups_.size());
     if (pull == Pull::kPause || run_.budget.must_pause()) return false;
   }
   return true;

@@ -2,13 +2,12 @@
 #include <cmath>
 #include <string>
 
-#include "base/long_work.h"
 #include "base/text.h"
-#include "storage/json/matches.h"
 #include "storage/json/number.h"
 #include "storage/json/quoting.h"
 #include "storage/search/aggregate/stage.h"
 #include "storage/search/numbers.h"
+#include "storage/search/path_values.h"
 #include "storage/search/unicode.h"
 
 namespace kvorum::search::aggregate {
@@ -94,20 +93,10 @@ Value Loader::of_whole_hash(const IndexedValue& hash) {
 }
 
 Value Loader::of_path(const Load& load, std::string_view document) {
-  if (!budget_.spend(document.size() / 16)) return {};
-  const absl::StatusOr<json::Matches> matches = json::find_matches(document, load.path.steps);
-  if (!matches.ok())
-    budget_.fail(
-        absl::OutOfRangeError(base::concat("ERR ", base::view(matches.status().message()))));
-  if (!matches.ok() || matches->empty()) return {};
-  if (load.source == Load::Source::kFirstOfPath) return of_json(matches->front().in(document));
-  std::string all;
-  for (const json::Match& match : *matches) {
-    if (!budget_.may_allocate(2 * match.in(document).size())) return {};
-    all += all.empty() ? '[' : ',';
-    base::append_long(all, match.in(document));
-  }
-  return of_text(all += ']');
+  const json::Matches matches = find_path_matches(document, load.path, budget_);
+  if (matches.empty()) return {};
+  if (load.source == Load::Source::kFirstOfPath) return of_json(matches.front().in(document));
+  return of_text(as_json_array(document, matches, budget_));
 }
 
 Value Loader::of_json(std::string_view text) {

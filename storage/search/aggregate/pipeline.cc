@@ -37,7 +37,9 @@ void Pipeline::visit_row(absl::FunctionRef<void(std::string_view, const Value&)>
   }
 }
 
-uint64_t Pipeline::total() const { return run_.total ? *run_.total : matches_.total(); }
+uint64_t Pipeline::total() const {
+  return (run_.total ? *run_.total : matches_.total()) - run_.filtered_out;
+}
 
 bool Pipeline::release() {
   aggregate::ReleaseSlice slice;

@@ -28,8 +28,8 @@ class Pipeline {
   Pull advance();
   // Leaves out what the row lacks. REQUIRES: the last advance() gave kItem.
   void visit_row(absl::FunctionRef<void(std::string_view name, const Value&)> visit) const;
-  // The first number of the reply: the groups of the last GROUPBY, or the rows that a later SORTBY
-  // or LIMIT 0 0 got, or else the matches. REQUIRES: advance() has given kItem or kEnd.
+  // The matches, or the groups of the last GROUPBY, without those that a FILTER has dropped so far.
+  // REQUIRES: advance() has given kItem or kEnd.
   [[nodiscard]] uint64_t total() const;
 
   // Frees a little. True: there is more. Nothing else may be done with it afterwards.

@@ -78,6 +78,8 @@ class PlanParser {
   Properties properties_;
   AggregatePlan plan_;
   std::optional<size_t> page_at_;
+  bool has_filter_ = false;  // since the last GROUPBY
+  bool with_count_ = false;
   size_t steps_ = 0, step_bytes_ = 0, expression_parts_ = 0;
 };
 
@@ -86,6 +88,10 @@ absl::StatusOr<AggregatePlan> PlanParser::parse() {
     if (!read_step() && !read_option() && !query_.read_option()) query_.refuse_option();
     if (steps_ > kMaxAggregateSteps)
       in_.fail(base::concat("ERR FT.AGGREGATE is limited to ", kMaxAggregateSteps, " steps"));
+  }
+  if (with_count_ && has_filter_) {
+    if (!page_at_.has_value()) page().count = kMaxAggregateLimit;
+    page().counts_all = true;
   }
   absl::StatusOr<QueryRequest> request = query_.finish();
   if (!request.ok()) return request.status();
@@ -102,6 +108,7 @@ bool PlanParser::read_step() {
   } else if (in_.accept("APPLY")) {
     read_apply();
   } else if (in_.accept("FILTER")) {
+    has_filter_ = true;
     plan_.steps.in_order.emplace_back(FilterStep{to_expression(in_.take("APPLY/FILTER"))});
   } else if (in_.accept("GROUPBY")) {
     read_group_by();
@@ -131,6 +138,10 @@ bool PlanParser::check_bytes(size_t further) {
 bool PlanParser::read_option() {
   if (in_.accept("ADDSCORES")) {
     plan_.with_scores = true;
+    return true;
+  }
+  if (in_.accept("WITHCOUNT")) {
+    with_count_ = true;
     return true;
   }
   if (!in_.accept("WITHCURSOR")) return false;
@@ -209,7 +220,7 @@ void PlanParser::read_sort_by() {
   }
   if (in_.accept("MAX")) {
     const uint64_t most = std::min(in_.take_count("MAX"), kMaxAggregateLimit);
-    if (most != 0) page().count = most;
+    if (most != 0 && page().count != 0) page().count = most;
   }
   if (keys.empty()) return;
   if (!page().keys.empty())
@@ -241,6 +252,7 @@ void PlanParser::read_group_by() {
   properties_.begin_groups(names);
   plan_.steps.in_order.emplace_back(std::move(step));
   page_at_.reset();
+  has_filter_ = false;
 }
 
 Reducer PlanParser::take_reducer(std::string& result_name) {

@@ -53,9 +53,9 @@ void Properties::load(std::string_view source, std::string_view name) {
   if (!may_load()) return;
   if (const Column* column = find(name)) {
     const auto earlier = std::ranges::find(wanted_, column->slot, &Wanted::slot);
-    if (earlier == wanted_.end() || earlier->error_if_unknown.empty()) return;
+    if (earlier == wanted_.end() || !earlier->error_if_unknown.has_value()) return;
   }
-  wanted_.push_back({std::string(source), write(name), {}});
+  wanted_.push_back({std::string(source), write(name), std::nullopt});
 }
 
 void Properties::load_all() {
@@ -118,7 +118,7 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
   if (const auto found = std::ranges::find(distances, wanted.source); found != distances.end())
     return Load{kDistance, wanted.slot, static_cast<size_t>(found - distances.begin())};
   if (wanted.source == kScoreProperty && plan.with_scores) return Load{kScore, wanted.slot};
-  const bool is_named = wanted.error_if_unknown.empty() || loads_all_;
+  const bool is_named = !wanted.error_if_unknown.has_value() || loads_all_;
   if (const Field* field = definition_.find(wanted.source)) {
     return Load{.source = definition_.is_on_json() ? kFirstOfPath : kHashField,
                 .slot = wanted.slot,
@@ -128,11 +128,11 @@ std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePl
                 .to_lower_case = !is_named && sorts_in_lower_case(*field)};
   }
   if (wanted.source == kKeyProperty) return Load{kKey, wanted.slot};
-  if (!is_named) in_.fail(wanted.error_if_unknown);
+  if (!is_named) in_.fail(*wanted.error_if_unknown);
   if (!definition_.is_on_json())
     return Load{.source = kHashField, .slot = wanted.slot, .hash_field = wanted.source};
   if (!wanted.source.starts_with('$')) return std::nullopt;
-  absl::StatusOr<json::Path> path = json::parse_path(wanted.source);
+  absl::StatusOr<json::Path> path = parse_field_path(wanted.source);
   if (!path.ok()) return std::nullopt;
   return Load{.source = kFirstOfPath, .slot = wanted.slot, .path = *std::move(path)};
 }

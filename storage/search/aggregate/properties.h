@@ -32,7 +32,7 @@ class Properties {
   struct Wanted {
     std::string source;
     Slot slot;
-    std::string error_if_unknown;  // empty: LOAD has named it
+    std::optional<std::string> error_if_unknown;  // nullopt: LOAD has named it
   };
 
   Column* find(std::string_view name);

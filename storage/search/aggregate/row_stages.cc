@@ -26,21 +26,22 @@ class Applier final : public Stage {
 
 class RowFilter final : public Stage {
  public:
-  RowFilter(const FilterStep& step, Stage& input, QueryBudget& budget)
-      : step_(step), input_(input), budget_(budget) {}
+  RowFilter(const FilterStep& step, Stage& input, Run& run)
+      : step_(step), input_(input), run_(run) {}
 
   Pull next(Row& row) override {
     do {
       const Pull pull = input_.next(row);
-      if (pull != Pull::kItem || is_true(evaluate(step_.condition, row, budget_))) return pull;
-    } while (!budget_.must_pause());
+      if (pull != Pull::kItem || is_true(evaluate(step_.condition, row, run_.budget))) return pull;
+      ++run_.filtered_out;
+    } while (!run_.budget.must_pause());
     return Pull::kPause;
   }
 
  private:
   const FilterStep& step_;
   Stage& input_;
-  QueryBudget& budget_;
+  Run& run_;
 };
 
 // LIMIT alone. It asks for no more rows than it needs.
@@ -90,7 +91,7 @@ class Sorter final : public Stage {
         const std::weak_ordering order = compare_values(x, y);
         if (std::is_neq(order)) return key.descending ? std::is_gt(order) : std::is_lt(order);
       }
-      return keys->back().descending ? a.number > b.number : a.number < b.number;
+      return !keys->empty() && keys->back().descending ? a.number > b.number : a.number < b.number;
     }
 
     const std::vector<SortKey>* keys;
@@ -112,7 +113,7 @@ Pull Sorter::next(Row& row) {
     const Pull pull = input_.next(row);
     if (pull == Pull::kItem) add(row);
     has_seen_all_ = pull == Pull::kEnd;
-    if (has_seen_all_) run_.total = seen_;
+    if (has_seen_all_) run_.set_total(seen_);
     if (pull == Pull::kPause || run_.budget.must_pause()) return Pull::kPause;
   }
   while (!kept_.empty()) {
@@ -144,11 +145,12 @@ std::unique_ptr<Stage> make_stage(const ApplyStep& step, Stage& input, Run& run)
 }
 
 std::unique_ptr<Stage> make_stage(const FilterStep& step, Stage& input, Run& run) {
-  return std::make_unique<RowFilter>(step, input, run.budget);
+  return std::make_unique<RowFilter>(step, input, run);
 }
 
 std::unique_ptr<Stage> make_stage(const PageStep& step, Stage& input, Run& run) {
-  if (step.keys.empty() && step.count != 0) return std::make_unique<Pager>(step, input, run.budget);
+  if (step.keys.empty() && step.count != 0 && !step.counts_all)
+    return std::make_unique<Pager>(step, input, run.budget);
   return std::make_unique<Sorter>(step, input, run);
 }
 

@@ -20,9 +20,15 @@ namespace kvorum::search::aggregate {
 inline constexpr size_t kTreeSteps = 32;
 
 struct Run {
+  void set_total(uint64_t rows) {
+    total = rows;
+    filtered_out = 0;
+  }
+
   QueryBudget& budget;
   base::RandomNumbers random;
-  std::optional<uint64_t> total = {};  // set by each stage that has seen all its input
+  std::optional<uint64_t> total = {};  // by the last stage that has seen all its input
+  uint64_t filtered_out = 0;           // of those rows, or of the matches
   // A further owner for each list that would take too long to free at once.
   std::vector<Value> long_lists = {};
 };

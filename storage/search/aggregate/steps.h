@@ -52,7 +52,8 @@ struct SortKey {
 struct PageStep {
   std::vector<SortKey> keys;
   uint64_t offset = 0;
-  uint64_t count = 0;  // 0: it only counts the rows
+  uint64_t count = 0;       // 0: it only counts the rows
+  bool counts_all = false;  // also those after its page
 };
 
 struct Reducer {

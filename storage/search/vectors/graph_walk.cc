@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/prefetch.h"
+
 namespace kvorum::search {
 namespace {
 
@@ -16,7 +18,7 @@ uint64_t breadth_of(const VectorQuery& query) {
 
 bool GraphWalk::is_worth_it(const VectorColumn& column, const VectorQuery& query,
                             uint64_t passing) {
-  const VectorColumn::Linked* const linked = column.linked();
+  const VectorColumn::GraphState* const linked = column.linked();
   if (linked == nullptr || query.is_exact) return false;
   const auto compared = static_cast<double>(std::min(passing, column.store().documents().size()));
   // A walk measures about so many nodes for each that it keeps, and more if few of them pass.
@@ -31,7 +33,7 @@ GraphWalk::GraphWalk(const VectorColumn& column, const VectorQuery& query, uint6
       query_(query),
       generation_(column.generation()),
       breadth_(breadth_of(query)),
-      // The filter may pass far fewer than its estimate. More would also stall as seen_ grows.
+      // Give up when a scan would have been cheaper. The cap keeps a rehash of seen_ short.
       most_nodes_(std::min({passing, column.store().documents().size(), uint64_t{1} << 18})) {}
 
 GraphWalk::Outcome GraphWalk::run(Offer offer, QueryBudget& budget) {
@@ -80,7 +82,8 @@ void GraphWalk::measure_links(NodeNumber from, int level, const VectorGraph::Rea
   for (const NodeNumber node : graph.links(from, level)) {
     if (node < nodes && (level > 0 || seen_.insert(node).second)) measured_.emplace_back(0, node);
   }
-  for (const Step& step : measured_) vectors_.push_back(graph.node(step.second).vector);
+  for (const Step& step : measured_)
+    base::prefetch(vectors_.emplace_back(graph.node(step.second).vector));
   const VectorStore& store = column_.store();
   for (size_t i = 0; i < measured_.size(); ++i) {
     measured_[i].first = store.distance(query_.vector.data(), vectors_[i],
@@ -90,20 +93,27 @@ void GraphWalk::measure_links(NodeNumber from, int level, const VectorGraph::Rea
 }
 
 void GraphWalk::visit(Step step, const VectorGraph::Reader& graph, Offer offer) {
-  if (nearest_.size() == breadth_ && step.first >= nearest_.top() &&
+  if (nearest_.size() == breadth_ && step.first >= nearest_.top().first &&
       (!query_.is_range() || step.first > reach())) {
     return;
   }
   open_.push(step);
   const VectorGraph::Node node = graph.node(step.second);
-  if (!column_.is_alive(node) || !offer(node.document)) return;
-  nearest_.push(step.first);
+  const bool is_alive = column_.linked()->dead_nodes == 0 || column_.is_alive(node);
+  if (!is_alive || !offer(node.document)) return;
+  nearest_.emplace(step.first, node.document);
   if (nearest_.size() > breadth_) nearest_.pop();
+}
+
+void GraphWalk::take_nearest(DocumentSet& documents) {
+  for (; !nearest_.empty(); nearest_.pop()) {
+    if (nearest_.size() <= query_.count) documents.add(nearest_.top().second);
+  }
 }
 
 double GraphWalk::reach() const {
   if (nearest_.size() < breadth_) return HUGE_VAL;
-  return std::max(nearest_.top(), query_.radius.value_or(-HUGE_VAL) * (1 + query_.epsilon));
+  return std::max(nearest_.top().first, query_.radius.value_or(-HUGE_VAL) * (1 + query_.epsilon));
 }
 
 }  // namespace kvorum::search

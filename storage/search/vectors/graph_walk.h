@@ -35,6 +35,8 @@ class GraphWalk {
   GraphWalk(const VectorColumn& column, const VectorQuery& query, uint64_t passing);
 
   Outcome run(Offer offer, QueryBudget& budget);
+  // Adds as many of the documents that counted as KNN asks for. REQUIRES: run() gave kDone.
+  void take_nearest(DocumentSet& documents);
 
  private:
   using Step = std::pair<double, NodeNumber>;  // with its distance
@@ -52,7 +54,7 @@ class GraphWalk {
   const uint64_t generation_, breadth_, most_nodes_;
   absl::flat_hash_set<NodeNumber> seen_;
   std::priority_queue<Step, std::vector<Step>, std::greater<>> open_;
-  std::priority_queue<double> nearest_;  // of the documents that count, at most breadth_
+  std::priority_queue<std::pair<double, DocumentNumber>> nearest_;  // at most breadth_
   std::vector<Step> measured_;
   std::vector<const char*> vectors_;  // of measured_
 };

@@ -12,6 +12,9 @@ namespace kvorum::search {
 [[nodiscard]] std::unique_ptr<Matcher> make_range_matcher(const VectorQuery& query,
                                                           QueryContext& context);
 
+// One vector is compared in less time than memory takes to answer.
+inline constexpr size_t kVectorsAhead = 3;
+
 // Calls visit(const Hit&, double distance) for those of the hits that have a vector.
 template <class Visit>
 void measure_hits(const Hits& hits, const VectorStore& store, const VectorQuery& query,
@@ -20,7 +23,7 @@ void measure_hits(const Hits& hits, const VectorStore& store, const VectorQuery&
     const size_t bytes = store.vectors_of(hits[i].document).size();
     if (bytes == 0) continue;
     if (!budget.spend(VectorStore::steps_for(bytes))) return;
-    const DocumentNumber next = hits[std::min(i + 1, hits.size() - 1)].document;
+    const DocumentNumber next = hits[std::min(i + kVectorsAhead, hits.size() - 1)].document;
     visit(hits[i], store.distance(query.vector.data(), hits[i].document, next));
   }
 }

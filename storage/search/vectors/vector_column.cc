@@ -10,8 +10,8 @@ namespace kvorum::search {
 void VectorColumn::replace(DocumentNumber document, std::string_view vectors) {
   if (store_.vectors_of(document) == vectors) return;
   VectorBlock old = store_.exchange(document, vectors);
-  Linked* keeper = nullptr;
-  for (Linked* linked : {first_.get(), second_.get()}) {
+  GraphState* keeper = nullptr;
+  for (GraphState* linked : {current_.get(), replacement_.get()}) {
     if (linked == nullptr) continue;
     const bool was_unlinked = linked->unlinked.erase(document);
     if (!vectors.empty()) linked->unlinked.add(document);
@@ -24,14 +24,14 @@ void VectorColumn::replace(DocumentNumber document, std::string_view vectors) {
   keeper->dead_blocks.push_back(std::move(old));
 }
 
-bool VectorColumn::is_in_job(const Linked& linked, const VectorBlock& block) const {
+bool VectorColumn::is_in_job(const GraphState& linked, const VectorBlock& block) const {
   return in_job_ == &linked &&
          std::ranges::count(job_nodes_, block.bytes.get(), &VectorGraph::Node::vector) != 0;
 }
 
-const VectorColumn::Linked* VectorColumn::linked() const {
-  const bool grows = in_job_ == first_.get() && job_nodes_.empty();
-  return first_ == nullptr || grows || first_->extent.nodes == 0 ? nullptr : first_.get();
+const VectorColumn::GraphState* VectorColumn::linked() const {
+  const bool grows = in_job_ == current_.get() && job_nodes_.empty();
+  return current_ == nullptr || grows || current_->extent.nodes == 0 ? nullptr : current_.get();
 }
 
 // No other block can have the address of a dead one, as that is kept.
@@ -41,39 +41,43 @@ bool VectorColumn::is_alive(const VectorGraph::Node& node) const {
          std::less()(node.vector, vectors.data() + vectors.size());
 }
 
-std::unique_ptr<VectorColumn::Linked> VectorColumn::new_graph() const {
-  auto linked = std::make_unique<Linked>();
+std::unique_ptr<VectorColumn::GraphState> VectorColumn::new_graph() const {
+  auto linked = std::make_unique<GraphState>();
   linked->graph = std::make_shared<VectorGraph>(store_.field());
   linked->unlinked.add_all(store_.documents());
   return linked;
 }
 
-LinkJob VectorColumn::discard(std::unique_ptr<Linked>& linked) {
+LinkJob VectorColumn::discard(std::unique_ptr<GraphState>& linked) {
   ++generation_;
-  return [gone = std::shared_ptr<Linked>(std::move(linked))]() mutable { gone.reset(); };
+  return [gone = std::shared_ptr<GraphState>(std::move(linked))]() mutable { gone.reset(); };
 }
 
 LinkJob VectorColumn::begin_job() {
   CHECK(in_job_ == nullptr);
   const size_t documents = store_.documents().size();
-  if (first_ == nullptr) {
+  if (current_ == nullptr) {
     if (!store_.field().has_graph || documents < kLeastForGraph) return nullptr;
-    first_ = new_graph();
+    current_ = new_graph();
   }
   const bool is_needless = documents < kLeastForGraph / 2;
-  if (is_needless || (second_ != nullptr && second_->unlinked.size() <= first_->unlinked.size())) {
-    std::swap(first_, second_);
-    return discard(second_);
+  if (is_needless ||
+      (replacement_ != nullptr && replacement_->unlinked.size() <= current_->unlinked.size())) {
+    std::swap(current_, replacement_);
+    return discard(replacement_);
   }
-  // So the dead take a quarter more memory, and each of them costs four further links.
-  if (second_ == nullptr && first_->dead_nodes > first_->extent.nodes / 5) second_ = new_graph();
+  // Rebuild when a fifth of the nodes are dead. That bounds their memory to a quarter of that of
+  // the living, and costs four further insertions for each removal.
+  if (replacement_ == nullptr && current_->dead_nodes > current_->extent.nodes / 5)
+    replacement_ = new_graph();
   // The second one gets more of the time, or it might never overtake the first.
-  const bool first_has_work = first_->unlinked.size() != 0;
-  if (second_ != nullptr && (!first_has_work || ++jobs_ % 3 != 0)) return begin_linking(*second_);
-  return first_has_work ? begin_linking(*first_) : nullptr;
+  const bool current_has_work = current_->unlinked.size() != 0;
+  if (replacement_ != nullptr && (!current_has_work || ++jobs_ % 3 != 0))
+    return begin_linking(*replacement_);
+  return current_has_work ? begin_linking(*current_) : nullptr;
 }
 
-LinkJob VectorColumn::begin_linking(Linked& linked) {
+LinkJob VectorColumn::begin_linking(GraphState& linked) {
   constexpr size_t kNodesPerJob = 32;
   DocumentNumber from = linked.next_unlinked;
   if (!linked.unlinked.first_from(from).has_value()) from = 0;
@@ -96,7 +100,7 @@ LinkJob VectorColumn::begin_linking(Linked& linked) {
 }
 
 void VectorColumn::end_job() {
-  Linked* const linked = std::exchange(in_job_, nullptr);
+  GraphState* const linked = std::exchange(in_job_, nullptr);
   if (job_nodes_.empty()) return;
   linked->extent = linked->graph->extent();
   for (const VectorGraph::Node& node : std::exchange(job_nodes_, {})) {
@@ -106,35 +110,35 @@ void VectorColumn::end_job() {
 
 size_t VectorColumn::to_link() const {
   const size_t documents = store_.documents().size();
-  if (first_ == nullptr)
+  if (current_ == nullptr)
     return store_.field().has_graph && documents >= kLeastForGraph ? documents : 0;
-  return first_->unlinked.size() + (second_ == nullptr ? 0 : second_->unlinked.size());
+  return current_->unlinked.size() + (replacement_ == nullptr ? 0 : replacement_->unlinked.size());
 }
 
 size_t VectorColumn::memory_bytes() const {
   size_t bytes = store_.memory_bytes();
-  for (const Linked* linked : {first_.get(), second_.get()}) {
+  for (const GraphState* linked : {current_.get(), replacement_.get()}) {
     if (linked != nullptr)
       bytes += linked->graph->memory_bytes(linked->capacity) + linked->dead_bytes;
   }
   return bytes;
 }
 
-size_t VectorColumn::passing_bytes() const {
-  if (first_ == nullptr) return 0;
-  const size_t living = first_->capacity - std::min(first_->capacity, first_->dead_nodes);
-  return memory_bytes() - store_.memory_bytes() - first_->graph->memory_bytes(living);
+size_t VectorColumn::reclaimable_bytes() const {
+  if (current_ == nullptr) return 0;
+  const size_t living = current_->capacity - std::min(current_->capacity, current_->dead_nodes);
+  return memory_bytes() - store_.memory_bytes() - current_->graph->memory_bytes(living);
 }
 
 void VectorColumn::abandon_graphs() {
-  for (const Linked* linked : {first_.get(), second_.get()}) {
+  for (const GraphState* linked : {current_.get(), replacement_.get()}) {
     if (linked != nullptr) linked->graph->abandon();
   }
 }
 
 bool VectorColumn::release(size_t max) {
   abandon_graphs();
-  for (std::unique_ptr<Linked>* linked : {&first_, &second_}) {
+  for (std::unique_ptr<GraphState>* linked : {&current_, &replacement_}) {
     if (*linked == nullptr) continue;
     std::deque<VectorBlock>& dead = (*linked)->dead_blocks;
     dead.resize(dead.size() - std::min(dead.size(), max));

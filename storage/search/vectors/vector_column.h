@@ -29,7 +29,7 @@ class VectorColumn {
   static constexpr size_t kLeastForGraph = 1024;
 
   // A graph, and what the loop knows of it.
-  struct Linked {
+  struct GraphState {
     std::shared_ptr<VectorGraph> graph;
     VectorGraph::Extent extent = {};  // after the last job
     DocumentSet unlinked = {};        // with those of the running job
@@ -49,7 +49,7 @@ class VectorColumn {
 
   [[nodiscard]] const VectorStore& store() const { return store_; }
   // Null if no graph can be read now.
-  [[nodiscard]] const Linked* linked() const;
+  [[nodiscard]] const GraphState* linked() const;
   // Changes when linked() is another graph than before.
   [[nodiscard]] uint64_t generation() const { return generation_; }
   [[nodiscard]] bool is_alive(const VectorGraph::Node& node) const;
@@ -62,22 +62,22 @@ class VectorColumn {
   [[nodiscard]] size_t to_link() const;
 
   [[nodiscard]] size_t memory_bytes() const;
-  // The part of it that goes with the next graph: dead nodes, and the second graph.
-  [[nodiscard]] size_t passing_bytes() const;
+  // Dead nodes and the second graph: freed when that graph replaces the first.
+  [[nodiscard]] size_t reclaimable_bytes() const;
   // Frees up to `max` blocks. True: there are more. Nothing else may be done afterwards.
   bool release(size_t max);
 
  private:
   void abandon_graphs();
-  std::unique_ptr<Linked> new_graph() const;
-  LinkJob discard(std::unique_ptr<Linked>& linked);
-  LinkJob begin_linking(Linked& linked);
-  [[nodiscard]] bool is_in_job(const Linked& linked, const VectorBlock& block) const;
+  std::unique_ptr<GraphState> new_graph() const;
+  LinkJob discard(std::unique_ptr<GraphState>& linked);
+  LinkJob begin_linking(GraphState& linked);
+  [[nodiscard]] bool is_in_job(const GraphState& linked, const VectorBlock& block) const;
 
   VectorStore store_;
   // A dead block belongs to the second graph if that has it, as the first one goes earlier.
-  std::unique_ptr<Linked> first_, second_;
-  Linked* in_job_ = nullptr;
+  std::unique_ptr<GraphState> current_, replacement_;
+  GraphState* in_job_ = nullptr;
   std::vector<VectorGraph::Node> job_nodes_;  // none: the job makes the graph grow
   uint64_t jobs_ = 0, generation_ = 0;
 };

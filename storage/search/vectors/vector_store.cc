@@ -18,6 +18,7 @@ VectorBlock VectorStore::exchange(DocumentNumber document, std::string_view vect
     if (document >= blocks_.size()) blocks_.resize(size_t{document} + 1);
   }
   block_bytes_ += block.memory_bytes() - blocks_[document].memory_bytes();
+  vector_count_ += block.size / vector_bytes_ - blocks_[document].size / vector_bytes_;
   std::swap(block, blocks_[document]);
   if (documents_.size() == 0) blocks_ = std::deque<VectorBlock>();
   return block;

@@ -49,6 +49,7 @@ class VectorStore {
   [[nodiscard]] size_t vector_bytes() const { return vector_bytes_; }
   // Those with a vector.
   [[nodiscard]] const DocumentSet& documents() const { return documents_; }
+  [[nodiscard]] bool has_one_vector_each() const { return vector_count_ == documents_.size(); }
   [[nodiscard]] size_t memory_bytes() const {
     return block_bytes_ + blocks_.size() * sizeof(VectorBlock);
   }
@@ -61,7 +62,7 @@ class VectorStore {
   const DistanceFunction distance_;
   std::deque<VectorBlock> blocks_;
   DocumentSet documents_;
-  size_t block_bytes_ = 0;
+  size_t block_bytes_ = 0, vector_count_ = 0;
 };
 
 }  // namespace kvorum::search

@@ -17,7 +17,9 @@ DEFINITIONS = (
     "hashes PREFIX 2 k: l: LANGUAGE german SCORE 0.5 STOPWORDS 1 und SCHEMA"
     " t AS tag TAG SEPARATOR ; CASESENSITIVE INDEXMISSING SORTABLE"
     " x TEXT WEIGHT 2.5 INDEXEMPTY SORTABLE UNF n NUMERIC SORTABLE NOINDEX g GEO",
-    "documents ON JSON SCORE 0 SCORE_FIELD $.s NOOFFSETS SCHEMA $.a[*] AS a TAG $.b TEXT NOSTEM")
+    "documents ON JSON SCORE 0 SCORE_FIELD $.s NOOFFSETS SCHEMA $.a[*] AS a TAG $.b TEXT NOSTEM"
+    " $.v AS v VECTOR HNSW 8 TYPE FLOAT16 DIM 3 DISTANCE_METRIC COSINE M 7 INDEXMISSING"
+    " $.w VECTOR FLAT 6 TYPE FLOAT64 DIM 2 DISTANCE_METRIC IP")
 
 
 def copy_between(source, target):
@@ -75,7 +77,9 @@ class SearchIndexes(module_types_test.ModuleTypesTest):
         behind.ask("FT.CREATE", "new", "SCHEMA", "t", "TAG")
         self.follow_until_marked(
             node, behind, "FT._DROPINDEXIFX gone _FORCEKEEPDOCS", "FT._CREATEIFNX new SCHEMA t TAG",
-            "FT._CREATEIFNX brief PREFIX 1 k SCHEMA t TAG", "FT._DROPINDEXIFX brief DD")
+            "FT._CREATEIFNX brief PREFIX 1 k SCHEMA t TAG", "FT._DROPINDEXIFX brief DD",
+            "FT._ALTERIFNX new SCHEMA ADD t TAG", "FT._ALIASADDIFNX alias new")
+        self.assertEqual(definition(node, "alias"), definition(behind, "new"))
         self.assertEqual(node.ask("FT._LIST"), [b"new"])
         self.assertEqual(node.ask("EXISTS", "k:1"), 0)
 

@@ -52,7 +52,9 @@ LOAD * FILTER exists(@more) GROUPBY 0 REDUCE COUNT 0 AS c -> *2 :1 *2 c 2
 APPLY @w AS v LIMIT 0 1 -> *2 :4 *4 w tea v tea
 APPLY @w AS v LOAD 1 @w LIMIT 0 1 -> *2 :4 *4 w Tea v tea
 APPLY 1+1 LIMIT 0 1 -> *2 :4 *2 1+1 2
-FILTER exists(@n)&&@n>2 LIMIT 0 0 -> *1 :2)");
+FILTER exists(@n)&&@n>2 LIMIT 0 0 -> *1 :2
+FILTER @w=='tea' -> *3 :2 *2 w tea *2 w tea
+FILTER @w=='tea' LIMIT 0 1 WITHCOUNT -> *2 :2 *2 w tea)");
   check("FT.AGGREGATE i pot ADDSCORES APPLY @__score>0 AS p GROUPBY 1 @p -> *2 :1 *2 p 1");
 }
 
@@ -62,6 +64,7 @@ SORTBY 2 @n DESC -> *5 :4 *2 n 10 *2 n 3 *2 n 1.5 *0
 SORTBY 4 @t DESC @n desc MAX 2 -> *3 :4 *4 t b n 1.5 *4 t a n 10
 SORTBY 1 @n APPLY 1 AS o LIMIT 1 1 -> *2 :4 *4 n 3 o 1
 LIMIT 0 1 APPLY strlen(@w) AS s SORTBY 1 @w -> *2 :4 *4 w cup s 3
+LIMIT 0 0 SORTBY 1 @n MAX 2 -> *1 :4
 SORTBY 1 @n MAX 2 GROUPBY 0 REDUCE SUM 1 n AS s -> *2 :1 *2 s 4.5)");
   for (int i = 0; i < 20; ++i) run({"HSET", base::concat("kk", i), "n", "0"});
   EXPECT_TRUE(ask("FT.AGGREGATE i * SORTBY 1 @n").starts_with("*11 :24 "));
@@ -224,7 +227,9 @@ TEST_F(Aggregates, DocumentsAreLoadedByFieldOrPath) {
 JSON.SET d1 $ {"t":["a","b"],"n":9007199254740993,"o":{"p":null}} -> +OK
 FT.AGGREGATE j * LOAD 10 @t @n $.o AS o $.o.p AS p $.no more
 ... -> *2 :1 *8 t a n 9007199254740993 o {"p":null} p nil
-FT.AGGREGATE j * LOAD 1 @t APPLY upper(@t) AS u DIALECT 3 -> *2 :1 *4 t ["a","b"] u A)");
+FT.AGGREGATE j * LOAD 1 @t APPLY upper(@t) AS u DIALECT 3 -> *2 :1 *4 t ["a","b"] u A
+FT.CREATE no_dot ON JSON PREFIX 1 d SCHEMA $t AS t TAG -> +OK
+FT.AGGREGATE no_dot @t:{b} LOAD 3 $n AS n -> *2 :1 *2 n 9007199254740993)");
   EXPECT_TRUE(run({"FT.AGGREGATE", "j", "*", "LOAD", "*"})
                   .ends_with("*2\r\n$1\r\n$\r\n" + run({"JSON.GET", "d1"})));
 }

@@ -63,7 +63,7 @@ FT.TAGVALS i n -> -No such field)");
 
 TEST_F(IndexChanges, ACursorEndsWhenItIsReadDeletedOrIdle) {
   std::string cursor = open_cursor();
-  EXPECT_EQ(ask("FT.CURSOR READ i " + cursor + " COUNT 5"), "*2 *2 :2 *2 n 2 :0");
+  EXPECT_EQ(ask("FT.CURSOR READ i " + cursor + " COUNT 5"), "*2 *2 :1 *2 n 2 :0");
   EXPECT_EQ(ask("FT.CURSOR READ i " + cursor), "-Cursor not found, id: " + cursor);
   cursor = open_cursor();
   EXPECT_EQ(ask("FT.CURSOR DEL i " + cursor), "+OK");
@@ -83,7 +83,7 @@ TEST_F(IndexChanges, ACursorOutlastsAMoveOfItsAliasButNoAlter) {
   const std::string first = open_cursor(), second = open_cursor();
   check(R"(FT.CREATE j SCHEMA t TAG -> +OK
 FT.ALIASADD a j -> +OK)");
-  EXPECT_EQ(ask("FT.CURSOR READ a " + first + " COUNT 5"), "*2 *2 :2 *2 n 2 :0");
+  EXPECT_EQ(ask("FT.CURSOR READ a " + first + " COUNT 5"), "*2 *2 :1 *2 n 2 :0");
   check("FT.ALTER i SCHEMA ADD n NUMERIC -> +OK");
   EXPECT_EQ(ask("FT.CURSOR READ i " + second), "-Cursor not found, id: " + second);
 }

@@ -42,8 +42,8 @@ TEST_F(SearchInCluster, ACursorIsReadThroughAnyNode) {
   const size_t colon = first.rfind(':');
   const Words read = {"FT.CURSOR", "READ", "i", first.substr(colon + 1, first.size() - colon - 3)};
   const auto part_with = [&](std::string_view tag) {
-    return base::concat("*2\r\n*2\r\n:3\r\n*2\r\n$1\r\nt\r\n$1\r\n", tag, "\r\n:", read.back(),
-                        "\r\n");
+    return base::concat("*2\r\n*2\r\n:", tag == "a" ? 3 : 1, "\r\n*2\r\n$1\r\nt\r\n$1\r\n", tag,
+                        "\r\n:", read.back(), "\r\n");
   };
   EXPECT_EQ(first, part_with("a"));
   EXPECT_EQ(say(*third, read), part_with("b"));

@@ -35,7 +35,7 @@ TEST_F(SearchCommands, RepliesOfHashes) {
     FT.SEARCH i * RETURN 1 __key LIMIT 0 1 -> *3 :2 a *2 __key a
     FT.SEARCH i * RETURN 4 more tag AS x -> *5 :2 a *2 x x b *4 more y x x
     FT.SEARCH i * SORTBY n RETURN 2 tag n -> *5 :2 b *4 n 1 tag x a *4 n 2.5 tag x
-    FT.SEARCH i * SORTBY n DESC LIMIT 0 1 -> *3 :2 a *4 n 2.5 t x
+    FT.SEARCH i * SORTBY n DESC LIMIT 0 1 -> *3 :2 a *4 n 2.50 t x
     FT.SEARCH i * SORTBY n WITHSORTKEYS WITHSCORES NOCONTENT -> *7 :2 b 1 #1 a 1 #2.5
     FT._LIST -> *1 +i)");
   run({"HELLO", "3"});

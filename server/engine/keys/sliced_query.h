@@ -10,13 +10,13 @@
 
 namespace kvorum::server {
 
-class SearchJob {
+class SlicedQuery {
  public:
   // `timeout_ms`: of its own work, for each reply; 0: none.
-  SearchJob(TaskContext& task, uint64_t timeout_ms);
-  virtual ~SearchJob() = default;
-  SearchJob(const SearchJob&) = delete;
-  SearchJob& operator=(const SearchJob&) = delete;
+  SlicedQuery(TaskContext& task, uint64_t timeout_ms);
+  virtual ~SlicedQuery() = default;
+  SlicedQuery(const SlicedQuery&) = delete;
+  SlicedQuery& operator=(const SlicedQuery&) = delete;
 
   // Until the reply is complete, or the slice is over. Null: there is no slice.
   void work(TimeSlice* slice);

@@ -1,4 +1,4 @@
-#include "server/engine/keys/search_job.h"
+#include "server/engine/keys/sliced_query.h"
 
 #include <string>
 
@@ -8,13 +8,13 @@
 
 namespace kvorum::server {
 
-SearchJob::SearchJob(TaskContext& task, uint64_t timeout_ms)
+SlicedQuery::SlicedQuery(TaskContext& task, uint64_t timeout_ms)
     : task_(task),
       budget_([this](size_t bytes) { return check_limits(bytes); }),
       timeout_ms_(timeout_ms),
       begun_us_(task.host.stopwatch_us()) {}
 
-void SearchJob::work(TimeSlice* slice) {
+void SlicedQuery::work(TimeSlice* slice) {
   if (is_done()) return;
   slice_ = slice;
   is_working_ = has_begun_ = true;
@@ -26,7 +26,7 @@ void SearchJob::work(TimeSlice* slice) {
 }
 
 // It is also called while the query is prepared, and when a write makes it judge a key.
-absl::Status SearchJob::check_limits(size_t bytes) {
+absl::Status SlicedQuery::check_limits(size_t bytes) {
   if (!has_room(bytes)) return absl::ResourceExhaustedError(std::string(kNoRoomToWork));
   if (!is_working_ && has_begun_) return absl::OkStatus();
   if (is_working_ && slice_ != nullptr) budget_.set_slice_over(slice_->over_now());
@@ -37,7 +37,7 @@ absl::Status SearchJob::check_limits(size_t bytes) {
 }
 
 // Looking at the heap takes time, and a full node must still answer usual searches.
-bool SearchJob::has_room(size_t bytes) {
+bool SlicedQuery::has_room(size_t bytes) {
   Allocator* const allocator = task_.options.memory_limit == 0 ? nullptr : task_.host.allocator();
   if (allocator == nullptr) return true;
   const auto step = static_cast<int64_t>(MemoryBudget::notable_bytes(task_.options));
