@@ -116,6 +116,13 @@ def memory_row(server: Server, label: str, goal: Goal | None) -> Row:
                         {"index": index / 1e6, "data": data / 1e6}, goal=goal)
 
 
+def is_built(client: Client) -> bool:
+    """A node answers PING a moment before it looks at its indexes."""
+    info = client.info("search")
+    building = info["search_number_of_active_indexes_indexing"]
+    return info["search_number_of_indexes"] == "1" and building == "0"
+
+
 def start_row(server: Server, label: str) -> Row:
     with contextlib.closing(server.client()) as client:
         client.command("SAVE")
@@ -123,7 +130,7 @@ def start_row(server: Server, label: str) -> Row:
     begin = time.monotonic()
     keys_s = server.start("none")
     with contextlib.closing(server.client()) as client:
-        while client.info("search")["search_number_of_active_indexes_indexing"] != "0":
+        while not is_built(client):
             if time.monotonic() - begin > BUILD_LIMIT_S:
                 raise BenchError(f"{server.name} has not built its index")
             time.sleep(0.02)

@@ -23,6 +23,10 @@ std::string_view KeptValues::key_of(DocumentNumber document) const {
   return copy != copies_.end() ? copy->second->key() : documents_[document].key();
 }
 
+void KeptValues::prefetch(std::span<const std::string_view> keys) const {
+  keyspace_.prefetch(storage::kIndexedDatabase, keys);
+}
+
 bool KeptValues::release(size_t max) {
   for (; max > 0 && !copies_.empty(); --max) copies_.erase(std::prev(copies_.end()));
   return !copies_.empty();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <string_view>
 
 #include "absl/container/btree_map.h"
@@ -27,6 +28,9 @@ class KeptValues {
   // REQUIRES of both: the document's value is kept, or has not changed.
   [[nodiscard]] IndexedValue value_of(DocumentNumber document) const;
   [[nodiscard]] std::string_view key_of(DocumentNumber document) const;
+
+  // As Keyspace::prefetch().
+  void prefetch(std::span<const std::string_view> keys) const;
 
   // Frees up to `max` values. True: there are more.
   bool release(size_t max);

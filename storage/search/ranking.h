@@ -53,6 +53,8 @@ class Ranking {
   bool sort();
   // REQUIRES: sort() is done, and size() > 0.
   Result take_first();
+  // REQUIRES: sort() is done, and place < size().
+  [[nodiscard]] DocumentNumber document_at(size_t place) const { return results_[place].document; }
 
   [[nodiscard]] size_t size() const { return results_.size(); }
   // Frees up to `max` results. True: there are more.

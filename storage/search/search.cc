@@ -1,10 +1,12 @@
 #include "storage/search/search.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <tuple>
 #include <utility>
 
+#include "base/prefetch.h"
 #include "storage/search/vectors/range_matcher.h"
 
 namespace kvorum::search {
@@ -100,8 +102,16 @@ Pull Search::advance() {
   }
   if (ranking_.size() == 0) return Pull::kEnd;
   budget_.spend(32);
+  if (given_++ % storage::Keyspace::kMaxPrefetched == 0) prefetch_values();
   current_ = ranking_.take_first();
   return Pull::kItem;
+}
+
+void Search::prefetch_values() const {
+  std::array<std::string_view, storage::Keyspace::kMaxPrefetched> keys;
+  const size_t count = std::min(keys.size(), ranking_.size());
+  for (size_t i = 0; i < count; ++i) keys[i] = values_.key_of(ranking_.document_at(i));
+  values_.prefetch(std::span(keys).first(count));
 }
 
 bool Search::run_phase() {
@@ -127,8 +137,10 @@ bool Search::judge_candidates() {
       budget_.spend();
       const bool is_new =
           phase_ == Phase::kUnlinked ? judged_.add(document) : !judged_.has(document);
-      if (is_new && may_match(document)) batch.push_back({document, 0});
+      if (is_new) batch.push_back({document, 0});
     }
+    // A loop of its own, so that the reads of the documents overlap.
+    std::erase_if(batch, [this](const Hit& hit) { return !may_match(hit.document); });
     if (!batch.empty()) judge_batch(batch);
     if (budget_.must_pause()) return false;
   }
@@ -177,6 +189,8 @@ size_t Search::judge(const Hits& candidates) {
   const Hits hits = scores_later ? candidates : matcher_->among(candidates);
   if (request_.nearest == nullptr) {
     total_ += hits.size();
+    for (size_t i = 0; i < hits.size() && ranking_.size() + i < page_.count; ++i)
+      base::prefetch(index_->documents()[hits[i].document].bytes);  // for its key
     for (size_t i = 0; i < hits.size() && page_.count != 0 && budget_.status().ok(); ++i)
       rank(result_of(hits[i], NAN), ranking_);
     return hits.size();

@@ -68,6 +68,8 @@ class Search final : public MatchStream, IndexReader {
   bool walk_graph();
   [[nodiscard]] bool has_filter() const { return request_.query.kind != Query::Kind::kEverything; }
   bool choose_nearest();
+  // Of the next results.
+  void prefetch_values() const;
   [[nodiscard]] bool is_still_to_judge(DocumentNumber document) const;
   // Returns how many pass the query, or the filter of KNN.
   size_t judge(const Hits& candidates);
@@ -95,7 +97,7 @@ class Search final : public MatchStream, IndexReader {
   DocumentSet judged_;  // before the marking was done
   DocumentSet ranked_;  // those of the two rankings, and current_
   Ranking nearest_, ranking_;
-  uint64_t total_ = 0, skipped_ = 0;
+  uint64_t total_ = 0, skipped_ = 0, given_ = 0;
   std::optional<Result> current_;
 };
 
