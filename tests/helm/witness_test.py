@@ -12,8 +12,8 @@ import threading
 import unittest
 from pathlib import Path
 
-from chart_test import (CHART, EVERYTHING, POD_NAME, ROOT, SKIPPED, Rendered, annotation,
-                        arguments_of, helm, selects)
+from chart_test import (CHART, EVERYTHING, POD_NAME, ROOT, SKIPPED, Rendered, arguments_of, helm,
+                        selects)
 from hooks_test import RESTART, environment
 from lookups_test import InstalledTest
 from parent_chart import parent_chart
@@ -131,18 +131,14 @@ class Objects(unittest.TestCase):
     def test_only_a_hook_restarts_it_and_has_the_rights_by_then(self):
         chart = Rendered(ON)
         self.assertEqual(witness_of(chart)["updateStrategy"], {"type": "OnDelete"})
-        for event, job in (("pre-upgrade", "check"), ("pre-rollback", "check"),
-                           ("post-upgrade", "restart"), ("post-rollback", "restart")):
+        for event in "post-upgrade", "post-rollback":
             hooks = [(each["kind"], each["metadata"]["name"].removeprefix("kvorum-witness-"))
                      for each in chart.hooks_of(event)]
             order = [hooks.index(each)
-                     for each in (("Role", "hook"), ("RoleBinding", "hook"), ("Job", job))]
+                     for each in (("Role", "hook"), ("RoleBinding", "hook"), ("Job", "restart"))]
             self.assertEqual(order, sorted(order))
-            self.assertEqual(chart.job(f"witness-{job}")["spec"]["serviceAccountName"],
+            self.assertEqual(chart.job("witness-restart")["spec"]["serviceAccountName"],
                              chart.one("ServiceAccount")["metadata"]["name"])
-        asking = [chart.one("Job", name) for name in ("kvorum-witness-check", "kvorum-members")]
-        self.assertEqual(*(annotation(each, "helm.sh/hook-weight") for each in asking))
-        self.assertEqual(Rendered({**ON, "checks": {"restarts": False}}).jobs("check"), [])
 
     def test_its_settings_are_tried_when_it_is_added_or_changed(self):
         pod = Rendered(ON).job("witness-settings")
@@ -266,48 +262,33 @@ class Jobs(unittest.TestCase):
         subprocess.run([ROOT / "scripts/certificates", "--dir", folder, "kubernetes.default.svc"],
                        capture_output=True, check=True)
 
-    def run_job(self, name, data, witness, installed=None, **variables):
+    def run_job(self, data, witness, **variables):
         """Returns whether the Job has succeeded, and its log."""
         self.api.sets, self.api.evicted = {"kvorum": data, "kvorum-witness": witness}, []
         chart = Rendered({**ON, "hookTimeoutSeconds": 2})
-        (container,) = chart.job(f"witness-{name}")["spec"]["containers"]
+        (container,) = chart.job("witness-restart")["spec"]["containers"]
         command = [word.replace("$$", "$").replace("/run/kvorum/account", str(self.folder))
                    for word in container["command"] + container["args"]]
         result = subprocess.run(command, capture_output=True, text=True, timeout=60, env={
-            **environment(container, installed), "PATH": os.environ["PATH"], **variables,
+            **environment(container, None), "PATH": os.environ["PATH"], **variables,
             "KUBERNETES_SERVICE_HOST": "127.0.0.1",
             "KUBERNETES_SERVICE_PORT": str(self.api.server_port)})
         self.assertEqual(result.stderr, "")
         return result.returncode == 0, result.stdout
 
-    def test_data_nodes_restart_only_with_the_witness_up_or_as_a_repair(self):
-        changed = {**ON, **RESTART}
-        for data, witness, installed, passes in (
-            (status(2, 2, 2), status(1, 1, 1), changed, True),
-            (status(2, 2, 2), status(1, 1, 0), changed, False),
-            (status(2, 2, 0), status(1, 1, 0), changed, True),
-            (status(2, 2, 2), status(1, 1, 0), ON, True),
-            (status(2, 2, 2), None, RESTART, True),
-            (None, None, None, True),
-        ):
-            with self.subTest(data=data, witness=witness, installed=installed):
-                passed, log = self.run_job("check", data, witness, installed)
-                self.assertEqual(passed, passes, log)
-                self.assertEqual(f"refused: {POD} is not ready" in log, not passes)
-
     def test_the_witness_is_evicted_once_after_the_data_nodes(self):
-        passed, log = self.run_job("restart", status(2, 2, 2), status(1, 0, 1))
+        passed, log = self.run_job(status(2, 2, 2), status(1, 0, 1))
         self.assertTrue(passed, log)
         self.assertEqual(self.api.evicted, [(f"/api/v1/namespaces/ns/pods/{POD}/eviction", POD)])
 
     def test_the_witness_stays_while_the_data_nodes_restart(self):
         for data in (status(2, 1, 2), status(2, 2, 1), status(2, 2, 2, generation=3), None):
-            passed, log = self.run_job("restart", data, status(1, 0, 1))
+            passed, log = self.run_job(data, status(1, 0, 1))
             self.assertEqual((passed, self.api.evicted), (False, []), log)
 
     def test_an_unchanged_witness_is_left_alone_and_a_new_one_is_awaited(self):
         for is_new, passes in (("no", True), ("yes", False)):
-            passed, log = self.run_job("restart", status(2, 2, 2), status(1, 1, 0), IS_NEW=is_new)
+            passed, log = self.run_job(status(2, 2, 2), status(1, 1, 0), IS_NEW=is_new)
             self.assertEqual((passed, self.api.evicted), (passes, []), log)
 
     def test_a_failed_restart_says_why(self):
@@ -315,7 +296,7 @@ class Jobs(unittest.TestCase):
                                     (status(1, 0, 1), f"{POD} is not ready"),
                                     (status(1, 1, 0), f"{POD} is not ready")):
             self.api.replacement = replacement
-            passed, log = self.run_job("restart", status(2, 2, 2), status(1, 0, 1))
+            passed, log = self.run_job(status(2, 2, 2), status(1, 0, 1))
             self.assertFalse(passed)
             self.assertRegex(log, f"failed: .*{reason}")
             self.assertLessEqual(len(self.api.evicted), 1)
@@ -323,7 +304,7 @@ class Jobs(unittest.TestCase):
     def test_an_api_with_another_authority_is_not_trusted(self):
         self.write_certificate(self.folder / "other")
         shutil.copy(self.folder / "other/ca.crt", self.folder)
-        passed, log = self.run_job("restart", status(2, 2, 2), status(1, 1, 1))
+        passed, log = self.run_job(status(2, 2, 2), status(1, 1, 1))
         self.assertFalse(passed)
         self.assertIn("verify", log)
 

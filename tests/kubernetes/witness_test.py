@@ -55,8 +55,8 @@ class Witness(WitnessTest):
                 self.release.refused_upgrade(podAnnotations={"restart": "now"})
             finally:
                 self.namespace.signal(WITNESS, "CONT")
-        self.assertIn(f"refused: {WITNESS} is not ready",
-                      self.namespace.kubectl("logs", "job/kvorum-witness-check").stdout)
+        self.assertIn("node 100 (witness) is not answering. Nothing has changed",
+                      self.namespace.kubectl("logs", "job/kvorum-members").stdout)
         for pod in ("kvorum-1", "kvorum-2"):
             self.assertEqual(self.namespace.containers()[pod], containers[pod])
 

@@ -1,13 +1,10 @@
 #!/bin/bash
-# Keeps the witness and a data node from being down together. The first argument is the task:
-#   check    before data nodes restart: fails if the witness stays down
-#   restart  afterwards: replaces the witness's pod, if its template has changed
-# The second is a directory with the token and the authority of the Kubernetes API.
+# Replaces the witness's pod, if its template has changed, once the data nodes are up again.
+# The argument is a directory with the token and the authority of the Kubernetes API.
 # DATA_NODES and WITNESS name the StatefulSets. IS_NEW is yes if this upgrade adds the witness.
-# kvorum.rolloutEnv in _hooks.tpl explains the other variables.
-account=$2
+account=$1
 
-# Takes METHOD PATH [BODY], and sets `reply` and `code`. The image has no curl, but its
+# Takes METHOD PATH [BODY], and sets `reply`. The image has no curl, but its
 # ca-certificates need openssl.
 request() {
   reply=$(
@@ -18,9 +15,7 @@ request() {
         -CAfile "$account/ca.crt" -verify_hostname kubernetes.default.svc \
         -connect "[$KUBERNETES_SERVICE_HOST]:$KUBERNETES_SERVICE_PORT" 2>&1
   )
-  code=
-  [[ ! $reply =~ HTTP/1\.[01]\ ([0-9]+) ]] || code=${BASH_REMATCH[1]}
-  [[ $code != 2?? ]] || return 0
+  [[ ! $reply =~ HTTP/1\.[01]\ 2[0-9][0-9] ]] || return 0
   [[ ! $reply =~ \"message\":\ *\"((\\.|[^\\\"])*) ]] || reply=${BASH_REMATCH[1]}
   reason="Kubernetes did not accept $1 $2: ${reply:-no answer}"
   return 1
@@ -35,18 +30,9 @@ number() {
 read_pods() {
   request GET "/apis/apps/v1/namespaces/$NAMESPACE/statefulsets/$1" || return
   wanted=$(number replicas) updated=$(number updatedReplicas)
-  ready=$(number readyReplicas) available=$(number availableReplicas)
+  available=$(number availableReplicas)
   reason="Kubernetes has not yet acted on the change of $1"
   (($(number observedGeneration) >= $(number generation)))
-}
-
-check() {
-  read_pods "$WITNESS" || { [[ $code = 404 ]]; return; }
-  ((ready == 0)) || return 0
-  read_pods "$DATA_NODES" || return
-  reason="$WITNESS_POD is not ready, so a restart of a data node could stop the writes"
-  # A cluster that is down has nothing to lose, and this may be its repair.
-  ((ready == 0))
 }
 
 restart() {
@@ -70,21 +56,11 @@ restart() {
   return 1
 }
 
-if [[ $1 = check &&
-  (-z $INSTALLED_PEERS$INSTALLED_PODS || $INSTALLED_PODS = "$WANTED_PODS") ]]; then
-  echo "no data node will restart"
-  exit 0
-fi
-until if [[ $1 = check ]]; then check; else restart; fi; do
+until restart; do
   [[ $reason = "$last_reason" ]] || echo "waiting: $reason"
   last_reason=$reason
   if ((SECONDS >= TIMEOUT)); then
-    if [[ $1 = check ]]; then
-      echo "refused: $reason." \
-        "To go on anyway, upgrade with checks.restarts=false, or roll back with --no-hooks."
-    else
-      echo "failed: $reason. Repeat the upgrade when that has changed."
-    fi
+    echo "failed: $reason. Repeat the upgrade when that has changed."
     exit 1
   fi
   sleep 1

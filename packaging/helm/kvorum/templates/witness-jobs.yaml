@@ -1,15 +1,13 @@
 {{- /*
 Kubernetes updates two StatefulSets at the same time, whatever the disruption budget says. So the witness's
 has the strategy OnDelete, and the Job `restart` evicts its pod when all data nodes have been replaced.
-The Job `members` assumes that the highest id restarts first, and so overlooks a witness that is down.
-The Job `check` covers that case.
 
-These are the only hooks with rights in Kubernetes. Their account exists only while they run.
+This is the only hook with rights in Kubernetes. Its account exists only while it runs.
 */ -}}
 {{- define "kvorum.witnessJobs" -}}
 {{- $name := include "kvorum.witnessName" . -}}
 {{- $annotations := dict
-  "helm.sh/hook" "pre-upgrade,pre-rollback,post-upgrade,post-rollback"
+  "helm.sh/hook" "post-upgrade,post-rollback"
   "helm.sh/hook-weight" "-2"
   "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed"
 -}}
@@ -42,9 +40,6 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-hook}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}-hook, namespace: {{ quote .Release.Namespace }}}
-{{- if dig "checks" "restarts" true (omit .Values) }}
-{{ include "kvorum.witnessJob" (list "pre-upgrade,pre-rollback" . "check" 0) }}
-{{- end }}
 {{ include "kvorum.witnessJob" (list "post-upgrade,post-rollback" . "restart" 1) }}
 {{- end }}
 
@@ -64,9 +59,8 @@ subjects:
         - name: {{ index . 2 }}
           {{- include "kvorum.container" $hook | nindent 10 }}
           {{- include "kvorum.script" (list $hook "witness.sh") | nindent 10 }}
-          args: [{{ index . 2 }}, /run/kvorum/account]
+          args: [/run/kvorum/account]
           env:
-            {{- include "kvorum.rolloutEnv" $shard | nindent 12 }}
             - {name: NAMESPACE, value: {{ quote $root.Release.Namespace }}}
             - {name: DATA_NODES, value: {{ include "kvorum.shardName" $root | quote }}}
             - {name: WITNESS, value: {{ quote $name }}}
