@@ -56,10 +56,14 @@ TEST_F(ScenarioWitnessTest, ALaggingDataNodeLeadsSoonAfterOneTimeout) {
 }
 
 TEST_F(ScenarioWitnessTest, AfterALongAbsenceADataNodeGetsEverythingFromTheWitness) {
+  const storage::Lsn first_missed = story.node(other).node()->log().last().lsn.next();
   story.crash(other);
   write_much();
+  story.crash(kWitness);  // or it would send the records from memory
+  story.start(kWitness);
+  story.wait_for_leader();
   write_without_other();
-  EXPECT_GT(story.node(kWitness).node()->log().wal().oldest_lsn(), storage::Lsn{10});
+  EXPECT_GT(story.node(kWitness).node()->log().wal().oldest_lsn(), first_missed);
   story.node(other).restart_after(1000);
   expect_other_to_lead_within_ms(1500);
 }

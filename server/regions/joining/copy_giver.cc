@@ -7,6 +7,7 @@
 #include "server/engine/script_numbers.h"
 #include "server/regions/state/quorum_members.h"
 #include "server/regions/state/stored_state.h"
+#include "storage/keyspace/table.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/regions/table_change.h"
 #include "storage/types/filter/filter_header.h"
