@@ -51,6 +51,7 @@ target_link_libraries(keyspace_benchmark PRIVATE kvorum_storage benchmark::bench
 
 # The peer of the section `vectors`. hnswlib chooses its vector instructions when it is compiled.
 add_executable(kvorum_vector_peer EXCLUDE_FROM_ALL vector_peer.cc)
+target_include_directories(kvorum_vector_peer PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_options(kvorum_vector_peer PRIVATE -O3 -march=native -ffp-contract=fast)
 set_target_properties(kvorum_vector_peer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 

@@ -108,8 +108,9 @@ void Properties::show_what_the_query_gives(const AggregatePlan& plan) {
   for (const std::string& name : names) {
     if (find(name) == nullptr) load(name, name);
   }
-  std::ranges::stable_partition(
-      columns_, [&](const Column& column) { return std::ranges::count(names, column.name) != 0; });
+  std::stable_partition(columns_.begin(), columns_.end(), [&](const Column& column) {
+    return std::ranges::count(names, column.name) != 0;
+  });
 }
 
 std::optional<Load> Properties::load_for(const Wanted& wanted, const AggregatePlan& plan) {

@@ -105,9 +105,9 @@ std::optional<Value> Reduction::finish(const Reducer& reducer, Run& run) {
     case Reducer::Kind::kAverage:
       return Value::of_number(count_ == 0 ? NAN : number_ / count);
     case Reducer::Kind::kMin:
-      return count_ == 0 ? Value::of_number(INFINITY) : value_;
+      return count_ == 0 ? Value::of_number(HUGE_VAL) : value_;
     case Reducer::Kind::kMax:
-      return count_ == 0 ? Value::of_number(-INFINITY) : value_;
+      return count_ == 0 ? Value::of_number(-HUGE_VAL) : value_;
     case Reducer::Kind::kDeviation:
       return Value::of_number(count_ < 2 ? 0 : std::sqrt(squares_ / (count - 1)));
     case Reducer::Kind::kQuantile:
