@@ -29,6 +29,13 @@ class QueryBudget {
     constexpr size_t kNotableBytes = 64 << 10;
     return bytes < kNotableBytes ? spend(1 + bytes / 16) : check_limits(bytes);
   }
+  // At once. spend() and may_allocate() do it only now and then.
+  bool check_limits(size_t bytes) {
+    checked_steps_ = steps_;
+    base::keep_alive();
+    if (status_.ok()) status_ = check_(bytes);
+    return status_.ok();
+  }
   void fail(const absl::Status& error) { status_.Update(error); }
   // Ask it wherever the query can be left and taken up again. Also true after an error.
   [[nodiscard]] bool must_pause() const { return slice_is_over_ || !status_.ok(); }
@@ -36,13 +43,6 @@ class QueryBudget {
   [[nodiscard]] const absl::Status& status() const { return status_; }
 
  private:
-  bool check_limits(size_t bytes) {
-    checked_steps_ = steps_;
-    base::keep_alive();
-    if (status_.ok()) status_ = check_(bytes);
-    return status_.ok();
-  }
-
   const Check check_;
   size_t steps_ = 0, checked_steps_ = 0;
   bool slice_is_over_ = false;

@@ -27,7 +27,7 @@ void reply_aggregated(resp::ReplyWriter& reply, const search::Value& value) {
 class AggregateJob final : public QueryJob, public std::enable_shared_from_this<AggregateJob> {
  public:
   AggregateJob(Node& node, search::Index& index, search::AggregatePlan plan)
-      : QueryJob(node.tasks(), plan.request.timeout_ms),
+      : QueryJob(node, plan.request.timeout_ms),
         searches_(node.index_upkeep().long_searches()),
         plan_(std::move(plan)),
         search_(plan_.request, {}, index, node.keyspace(), budget_),
@@ -42,6 +42,7 @@ class AggregateJob final : public QueryJob, public std::enable_shared_from_this<
       cursor_ = 1 + task_.host.random() % kMostNumber;
     } while (searches_.cursors().contains(cursor_));
     searches_.cursors()[cursor_].index = index;
+    budget_.check_limits(0);  // many small cursors add up
   }
   // 0: as many as the last time.
   void want_rows(uint64_t count) {

@@ -11,6 +11,9 @@
 
 namespace kvorum::server {
 
+QueryJob::QueryJob(Node& node, uint64_t timeout_ms)
+    : SlicedQuery(node.tasks(), timeout_ms, !node.index_upkeep().long_searches().holds_memory()) {}
+
 void QueryJob::run(CommandContext& context, const std::shared_ptr<QueryJob>& job) {
   job->protocol_ = context.reply.protocol();
   if (may_answer_late(context)) {

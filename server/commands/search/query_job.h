@@ -13,7 +13,7 @@ namespace kvorum::server {
 
 class QueryJob : public SlicedQuery {
  public:
-  using SlicedQuery::SlicedQuery;
+  QueryJob(Node& node, uint64_t timeout_ms);
 
   // Works on the job, and replies. A long one blocks the session, except in a script or
   // transaction.

@@ -19,7 +19,7 @@ namespace {
 class SearchJob final : public QueryJob {
  public:
   SearchJob(CommandContext& context, search::Index& index, search::Request request)
-      : QueryJob(context.node.tasks(), request.timeout_ms),
+      : QueryJob(context.node, request.timeout_ms),
         keys_(context.keys),
         touches_(!context.session.settings.no_touch),
         request_(std::move(request)),

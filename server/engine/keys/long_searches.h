@@ -39,6 +39,7 @@ class LongSearches {
   // REQUIRES: the indexes have followed the keyspace. See Node::tick() and Node::tick_wanted().
   void tick();
   [[nodiscard]] bool tick_wanted() const { return !running_.empty() || !discarded_->empty(); }
+  [[nodiscard]] bool holds_memory() const { return tick_wanted() || !cursors_.empty(); }
 
   // By their numbers, which are random, so that no other node has the same.
   [[nodiscard]] std::map<uint64_t, Cursor>& cursors() { return cursors_; }

@@ -8,10 +8,11 @@
 
 namespace kvorum::server {
 
-SlicedQuery::SlicedQuery(TaskContext& task, uint64_t timeout_ms)
+SlicedQuery::SlicedQuery(TaskContext& task, uint64_t timeout_ms, bool is_alone)
     : task_(task),
       budget_([this](size_t bytes) { return check_limits(bytes); }),
       timeout_ms_(timeout_ms),
+      is_alone_(is_alone),
       begun_us_(task.host.stopwatch_us()) {}
 
 void SlicedQuery::work(TimeSlice* slice) {
@@ -36,14 +37,15 @@ absl::Status SlicedQuery::check_limits(size_t bytes) {
   return in_time ? absl::OkStatus() : absl::DeadlineExceededError("Timeout limit was reached");
 }
 
-// Looking at the heap takes time, and a full node must still answer usual searches.
+// Looking at the heap takes time, and a full node must still answer usual searches. So a query gets
+// its first step unchecked, unless that could add up with the steps of others.
 bool SlicedQuery::has_room(size_t bytes) {
   Allocator* const allocator = task_.options.memory_limit == 0 ? nullptr : task_.host.allocator();
   if (allocator == nullptr) return true;
   const auto step = static_cast<int64_t>(MemoryBudget::notable_bytes(task_.options));
-  if (room_until_ == 0) room_until_ = allocator->taken_bytes() + step;
+  if (room_until_ == 0 && is_alone_) room_until_ = allocator->taken_bytes() + step;
   const int64_t wanted = allocator->taken_bytes() + static_cast<int64_t>(bytes);
-  if (wanted <= room_until_) return true;
+  if (room_until_ != 0 && wanted <= room_until_) return true;
   room_until_ = wanted + step;
   return MemoryBudget::heap_has_room(bytes, task_.host, task_.options);
 }

@@ -12,8 +12,9 @@ namespace kvorum::server {
 
 class SlicedQuery {
  public:
-  // `timeout_ms`: of its own work, for each reply; 0: none.
-  SlicedQuery(TaskContext& task, uint64_t timeout_ms);
+  // `timeout_ms`: of its own work, for each reply; 0: none. `is_alone`: no other query holds
+  // memory.
+  SlicedQuery(TaskContext& task, uint64_t timeout_ms, bool is_alone);
   virtual ~SlicedQuery() = default;
   SlicedQuery(const SlicedQuery&) = delete;
   SlicedQuery& operator=(const SlicedQuery&) = delete;
@@ -44,6 +45,7 @@ class SlicedQuery {
   bool has_room(size_t bytes);
 
   const uint64_t timeout_ms_;
+  const bool is_alone_;
   bool is_complete_ = false, is_working_ = false, has_begun_ = false;
   TimeSlice* slice_ = nullptr;
   int64_t worked_us_ = 0, begun_us_ = 0;  // the latter of the running work()

@@ -320,6 +320,15 @@ end)""", [
          tolerates="Timeout"),
     *(form("FT.SEARCH i", query, f"NOCONTENT {ALL_RESULTS}", times=2, tolerates="may match at most")
       for query in ("w1*", Long("w10* ", "", "all", 100))),
+    *(form(f"FT.AGGREGATE i * {steps}", times=2) for steps in (
+        "LOAD * SORTBY 2 @t DESC MAX 1000000", "GROUPBY 1 @t REDUCE TOLIST 1 @w",
+        "GROUPBY 0 REDUCE TOLIST 1 @t REDUCE QUANTILE 2 @n 0.5")),
+    form("FT.AGGREGATE i * SORTBY 1 @t MAX 1000000 WITHCURSOR COUNT 1 MAXIDLE 500", times=100,
+         tolerates="INDEX_CURSOR_LIMIT"),
+    form("FT.TAGVALS i t", times=2),
+    form("FT.ALTER i SCHEMA ADD t AS t{i} TAG", times=3, tolerates="Duplicate field"),
+    form("FT._ALTERIFNX i SCHEMA ADD t AS v VECTOR HNSW 6 TYPE INT8 DIM 7 DISTANCE_METRIC L2",
+         times=1),
     form(f"FT.CREATE new{{i}} {SCHEMA}", times=3),
     form("FT.DROPINDEX i DD", modes=("alone", "script"), times=1),  # its record names every key
     removal("FT._DROPINDEXIFX i", modes=("alone",)),
@@ -331,6 +340,8 @@ end)""", [
     form("FT._LIST", times=400, lingers=True,
          before=[(f"FT._CREATEIFNX {number:01000} PREFIX 1 other {SCHEMA}",)
                  for number in range(300)]),
+    *(form(f"{command} {{index}}{'a' * 1000} i", times=900, tolerates="already exists")
+      for command in ("FT.ALIASADD", "FT._ALIASADDIFNX", "FT.ALIASUPDATE")),
     form("HSET h{i} w", Long("a b ")),
 ], setup=((f"FT.CREATE i PREFIX 1 h {SCHEMA}",),))
 
@@ -663,6 +674,8 @@ WITHOUT_FORM = {
         "discard quit reset shutdown unwatch wait waitaof", client="kill pause unblock unpause",
         commandlog="reset", config="resetstat", function="delete flush kill", hotkeys="reset stop",
         latency="reset", memory="purge", region="wait", script="flush kill", slowlog="reset"),
+    "They remove an alias or a cursor, or go on with FT.AGGREGATE.": [
+        "ft.aliasdel", "ft._aliasdelifx", "ft.cursor|del", "ft.cursor|read"],
     "They change options or use the operator's files, which also set the limits.": names(
         "", acl="load save", config="rewrite set"),
     "They change the leader or the members. memory_limit_test.py has a member's catch-up.": names(

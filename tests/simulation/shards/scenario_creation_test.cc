@@ -70,6 +70,19 @@ TEST(ShardCreationTest, AShardHasNoWriterBesideItsClients) {
   EXPECT_THAT(story.ask(kA, "SHARD CREATE"), HasSubstr("it has divergence merge"));
 }
 
+TEST(ShardCreationTest, AClusterWithAnIndexCannotShareItsSlots) {
+  ShardScenario story({1, 1}, without_secret);
+  EXPECT_EQ(story.ask(kA, "FT.CREATE i SCHEMA t TAG"), "OK");
+  EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("it has search indexes"));
+}
+
+TEST(ShardCreationTest, AShardGetsNoIndex) {
+  ShardScenario story({1, 1});
+  story.create();
+  EXPECT_THAT(story.ask(kA, "FT.CREATE i SCHEMA t TAG"),
+              HasSubstr("shards have no search indexes"));
+}
+
 TEST(ShardCreationTest, OptionsDoNotMakeAStandaloneShardMergeOrJoinARegion) {
   ShardScenario story({1, 1});
   story.create();

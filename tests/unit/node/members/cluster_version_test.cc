@@ -86,6 +86,17 @@ TEST_F(VersionTest, ACommandThatNeedsANewerOneSaysWhoHoldsItBack) {
   EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), ":1\r\n");
 }
 
+TEST_F(VersionTest, SearchIndexesNeedVersion16) {
+  builds = {{3, 15}};
+  start(3);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  const std::vector<std::string> create = {"FT.CREATE", "i", "SCHEMA", "t", "TAG"};
+  EXPECT_THAT(say(follower(), create), HasSubstr("needs version 16 of the cluster"));
+  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
+  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
+  EXPECT_EQ(say(follower(), create), kOk);
+}
+
 TEST_F(VersionTest, DocumentsAndFiltersNeedVersion15) {
   builds = {{3, 14}};
   start(3);
