@@ -45,8 +45,10 @@ class Develop(ManualTest):
     @of_page("develop/search.md")
     def test_search(self, page):
         self.play(self.node, page["ON HASH"])
-        self.play(self.node, page["ON JSON"])
+        self.play(self.node, page["orders ON JSON"])
         self.assertIn("order:1", self.leader.send("FT.SEARCH orders @sku:{tea} NOCONTENT"))
+        self.play(self.node, page["KNN"])
+        self.play(self.node, page["FT.AGGREGATE"])
         self.play(self.node, page["ACL SETUSER"])
         self.node.restart()
         self.assertIn("product:3", self.node.send("FT.SEARCH products coffee NOCONTENT"))
