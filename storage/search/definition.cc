@@ -123,9 +123,8 @@ void DefinitionParser::read_type(Field& field) {
     if (type == FieldType::kVector) field.vector = read_vector_field(in_);
     return;
   }
-  const std::string_view absent = in_.accept_any("GEOSHAPE");
-  in_.fail(absent.empty() ? base::concat("Invalid field type for field `", name, "`")
-                          : not_supported(base::concat("the field type ", absent)));
+  if (in_.accept("GEOSHAPE")) return in_.fail(not_supported("the field type GEOSHAPE"));
+  in_.fail(base::concat("Invalid field type for field `", name, "`"));
 }
 
 // Returns false if the next argument is not an option of this field's type.

@@ -6,7 +6,6 @@
 // changed since it was made, and must be given no others. Belongs to the node's loop.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string_view>

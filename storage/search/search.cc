@@ -47,7 +47,8 @@ Search::Search(const QueryRequest& request, const Page& page, Index& index,
   if (!GraphWalk::is_worth_it(column, *request.nearest, matcher_->estimate())) return;
   walk_.emplace(column, *request.nearest, matcher_->estimate());
   candidates_.add_all(column.linked()->unlinked);
-  judges_while_walking_ = has_filter() || !vectors_->has_one_vector_each();
+  const bool has_filter = request.query.kind != Query::Kind::kEverything;
+  judges_while_walking_ = has_filter || !vectors_->has_one_vector_each();
   phase_ = Phase::kUnlinked;
 }
 
@@ -123,7 +124,7 @@ bool Search::run_phase() {
   return done;
 }
 
-// Only an indexed document has a vector, and a scan of vectors has no time to read its record.
+// Only an indexed document has a vector. So KNN asks the bitmap, which spares a cache miss.
 bool Search::may_match(DocumentNumber document) const {
   return vectors_ == nullptr ? index_->is_indexed(document) : vectors_->documents().has(document);
 }
@@ -157,8 +158,8 @@ void Search::judge_batch(const Hits& batch) {
   batch_size_ = std::clamp<size_t>(kStepsPerBatch / steps_of_each, 1, kLargestBatch);
 }
 
-// Most documents that a walk meets are outdone later. It judges them only if that decides whether
-// they count, which it does with a filter, or if it may meet one again by another of its vectors.
+// Nearer documents displace most of those that a walk meets, so it judges only the final ones. With
+// a filter, or several vectors in a document, it must judge each at once to know whether it counts.
 bool Search::walk_graph() {
   const GraphWalk::Outcome outcome = walk_->run(
       [this](DocumentNumber document) {
@@ -184,9 +185,7 @@ bool Search::choose_nearest() {
 // --- Results.
 
 size_t Search::judge(const Hits& candidates) {
-  // Without a filter, KNN leaves the scores to the few that are near enough.
-  const bool scores_later = request_.nearest != nullptr && !has_filter();
-  const Hits hits = scores_later ? candidates : matcher_->among(candidates);
+  const Hits hits = matcher_->among(candidates);
   if (request_.nearest == nullptr) {
     total_ += hits.size();
     for (size_t i = 0; i < hits.size() && ranking_.size() + i < page_.count; ++i)
@@ -198,7 +197,7 @@ size_t Search::judge(const Hits& candidates) {
   measure_hits(hits, *vectors_, *request_.nearest, budget_, [&](const Hit& hit, double distance) {
     const Result* const last = nearest_.last_if_full();
     if (last != nullptr && distance > last->more->distances.front()) return;
-    rank(result_of(scores_later ? matcher_->among({hit}).front() : hit, distance), nearest_);
+    rank(result_of(hit, distance), nearest_);
   });
   return hits.size();
 }

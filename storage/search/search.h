@@ -66,7 +66,6 @@ class Search final : public MatchStream, IndexReader {
   [[nodiscard]] bool may_match(DocumentNumber document) const;
   void judge_batch(const Hits& batch);
   bool walk_graph();
-  [[nodiscard]] bool has_filter() const { return request_.query.kind != Query::Kind::kEverything; }
   bool choose_nearest();
   // Of the next results.
   void prefetch_values() const;

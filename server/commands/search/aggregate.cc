@@ -119,24 +119,20 @@ void AggregateJob::reply(resp::ReplyWriter& reply, std::string& output) {
       task_.clock.monotonic_us() + 1000 * static_cast<int64_t>(plan_.cursor_idle_ms);
 }
 
-// Of FT.CURSOR's arguments. Null, after an error in the reply, if the user has no such cursor.
-// The index that it names does not matter: that may be an alias which has moved since.
-LongSearches::Cursor* find_cursor(CommandContext& context, std::string_view error_if_none) {
+// The number in FT.CURSOR's arguments. Nullopt, after an error in the reply, if the user has no
+// such cursor. The index that it names does not matter: that may be an alias which has moved since.
+std::optional<uint64_t> find_cursor(CommandContext& context, std::string_view error_if_none) {
   const std::optional<uint64_t> number = base::parse_integer<uint64_t>(context.arguments[3]);
-  if (!number.has_value()) {
-    context.reply.error("Bad cursor ID");
-    return nullptr;
-  }
   IndexUpkeep& upkeep = context.node.index_upkeep();
-  const auto found = upkeep.long_searches().cursors().find(*number);
-  LongSearches::Cursor* const cursor =
-      found == upkeep.long_searches().cursors().end() ? nullptr : &found->second;
-  const search::NamedIndex* const named = cursor == nullptr ? nullptr : upkeep.open(cursor->index);
-  if (named == nullptr || cursor->has_failed()) {
-    context.reply.error(error_if_none);
-    return nullptr;
+  const auto& cursors = upkeep.long_searches().cursors();
+  const auto found = number.has_value() ? cursors.find(*number) : cursors.end();
+  const search::NamedIndex* const named =
+      found == cursors.end() ? nullptr : upkeep.open(found->second.index);
+  if (named == nullptr || found->second.has_failed()) {
+    context.reply.error(number.has_value() ? error_if_none : "Bad cursor ID");
+    return std::nullopt;
   }
-  return check_index_rights(context, named->definition, kReadsKey) ? cursor : nullptr;
+  return check_index_rights(context, named->definition, kReadsKey) ? number : std::nullopt;
 }
 
 }  // namespace
@@ -146,8 +142,6 @@ void ft_aggregate_command(CommandContext& context) {
   search::NamedIndex* const named = open_for_query(context);
   if (named == nullptr) return;
   auto plan = search::parse_aggregate(context.arguments.subspan(2), *named->definition);
-  if (plan.ok() && plan->with_scores && !plan->request.check_scorer().ok())
-    plan = plan->request.check_scorer();
   if (!plan.ok()) return context.reply.error(base::view(plan.status().message()));
   named->used_dialects |= 1U << plan->request.dialect;
   LongSearches& searches = context.node.index_upkeep().long_searches();
@@ -176,19 +170,20 @@ void ft_cursor_read_command(CommandContext& context) {
   }
   const std::string missing =
       base::concat("Cursor not found, id: ", search::excerpt(context.arguments[3]));
-  LongSearches::Cursor* const cursor = find_cursor(context, missing);
-  if (cursor == nullptr) return;
-  if (cursor->job == nullptr) return context.reply.error(missing);  // another client reads it
-  const auto job = std::static_pointer_cast<AggregateJob>(std::move(cursor->job));
+  const std::optional<uint64_t> number = find_cursor(context, missing);
+  if (!number.has_value()) return;
+  LongSearches::Cursor& cursor = context.node.index_upkeep().long_searches().cursors().at(*number);
+  if (cursor.job == nullptr) return context.reply.error(missing);  // another client reads it
+  const auto job = std::static_pointer_cast<AggregateJob>(std::move(cursor.job));
   job->want_rows(*count);
   QueryJob::run(context, job);
 }
 
 // FT.CURSOR DEL index cursor
 void ft_cursor_del_command(CommandContext& context) {
-  if (find_cursor(context, "Cursor does not exist") == nullptr) return;
-  context.node.index_upkeep().long_searches().cursors().erase(
-      base::parse_integer<uint64_t>(context.arguments[3]).value_or(0));
+  const std::optional<uint64_t> number = find_cursor(context, "Cursor does not exist");
+  if (!number.has_value()) return;
+  context.node.index_upkeep().long_searches().cursors().erase(*number);
   context.reply.ok();
 }
 

@@ -19,6 +19,7 @@ inline void note_last_command(Statistics& statistics, Session& session, const Co
   session.activity.last_command = &command;
   session.activity.last_statistics = &statistics.commands[&command];
 }
+
 // A handler has run, also inside a transaction or a script, and has written `reply`.
 void account_for_call(const CommandContext& context, int64_t duration_us, std::string_view reply);
 // A command that was counted when it began (late_read.h) has written its reply. It has worked for

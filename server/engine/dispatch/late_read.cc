@@ -49,7 +49,7 @@ void answer_late(CommandContext& context, LateRead read) {
   wait->try_finish = [&node = context.node, read = std::move(read)](Session& session) {
     return finish_late_read(node, session, read);
   };
-  // The records that the read saw may have been taken back, so make it time out.
+  // The records that the read saw may have been undone, so make it time out.
   wait->on_undo = [](Blocked& undone) {
     if (undone.read_gate.has_value()) undone.read_gate->deadline_us = INT64_MIN;
   };

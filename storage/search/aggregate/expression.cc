@@ -12,11 +12,6 @@ namespace {
 
 Value of_truth(bool truth) { return Value::of_number(truth ? 1 : 0); }
 
-Value fail_with(QueryBudget& budget, std::string_view error) {
-  budget.fail(absl::InvalidArgumentError(std::string(error)));
-  return Value::null();
-}
-
 // A text is compared with a number as the number that it spells.
 Value compare(const Value& a, Operator how, const Value& b, QueryBudget& budget) {
   budget.spend(std::min(a.memory_bytes(), b.memory_bytes()) / 64);
@@ -86,6 +81,11 @@ Value call_function(const Expression& expression, const Row& row, QueryBudget& b
 }
 
 }  // namespace
+
+Value fail_with(QueryBudget& budget, std::string_view error) {
+  budget.fail(absl::InvalidArgumentError(std::string(error)));
+  return Value::null();
+}
 
 Value evaluate(const Expression& expression, const Row& row, QueryBudget& budget) {
   const std::vector<Expression>& operands = expression.operands;

@@ -58,6 +58,9 @@ absl::StatusOr<Expression> parse_expression(std::string_view text, FindSlot find
 // An error goes to the budget, and the result then means nothing.
 [[nodiscard]] Value evaluate(const Expression& expression, const Row& row, QueryBudget& budget);
 
+// Gives the error to the budget, and returns null.
+Value fail_with(QueryBudget& budget, std::string_view error);
+
 // False for null, zero, and an empty text or list.
 [[nodiscard]] bool is_true(const Value& value);
 

@@ -6,7 +6,6 @@
 #include <cstring>
 #include <functional>
 #include <string>
-#include <tuple>
 
 #include "base/text.h"
 #include "storage/search/aggregate/limits.h"
@@ -24,8 +23,8 @@ Value of_real(const Call& call) {
 
 Value text_to_number(const Call& call) {
   if (const auto number = number_in(call.arguments[0])) return Value::of_number(*number);
-  return call.fail(
-      base::concat("to_number: cannot convert string '", excerpt(text_of(call.arguments[0])), "'"));
+  return fail_with(call.budget, base::concat("to_number: cannot convert string '",
+                                             excerpt(text_of(call.arguments[0])), "'"));
 }
 
 Value value_to_text(const Call& call) { return Value::of_text(text_of(call.arguments[0])); }
@@ -80,18 +79,19 @@ Value format_text(const Call& call) {
     } else if (rest.starts_with("%%")) {
       text += '%';
     } else if (rest.size() == 1) {
-      return call.fail("Bad format string!");
+      return fail_with(call.budget, "Bad format string!");
     } else if (next == call.arguments.size()) {
-      return call.fail("Not enough arguments for format");
+      return fail_with(call.budget, "Not enough arguments for format");
     } else if (rest[1] != 's') {
-      return call.fail("Unknown format specifier passed");
+      return fail_with(call.budget, "Unknown format specifier passed");
     } else {
       const Value& argument = call.arguments[next++];
       text += argument.is_null() ? "(null)" : text_of(argument);
     }
     rest.remove_prefix(plain != 0 ? plain : 2);
     if (text.size() > kMaxFormattedBytes)
-      return call.fail(base::concat("ERR format() is limited to ", kMaxFormattedBytes, " bytes"));
+      return fail_with(call.budget,
+                       base::concat("ERR format() is limited to ", kMaxFormattedBytes, " bytes"));
   }
   return Value::of_text(text);
 }
@@ -112,7 +112,8 @@ Value split_text(const Call& call) {
     while (!part.empty() && is_stripped(part.back())) part.remove_suffix(1);
     if (part.empty()) continue;
     if (parts.size() == kMaxSplitParts)
-      return call.fail(base::concat("ERR split() is limited to ", kMaxSplitParts, " parts"));
+      return fail_with(call.budget,
+                       base::concat("ERR split() is limited to ", kMaxSplitParts, " parts"));
     parts.push_back(Value::of_text(part));
   }
   return Value::of_list(std::move(parts));
@@ -162,8 +163,8 @@ constexpr Function kFunctions[] = {
 };
 
 void refuse_argument(const Call& call, size_t index, std::string_view wanted) {
-  std::ignore = call.fail(base::concat("Invalid type for argument ", index, " in function '",
-                                       call.function.name, "'. Expected ", wanted));
+  fail_with(call.budget, base::concat("Invalid type for argument ", index, " in function '",
+                                      call.function.name, "'. Expected ", wanted));
 }
 
 }  // namespace
@@ -178,11 +179,6 @@ double Call::number(size_t index) const {
   if (arguments[index].kind() == Value::Kind::kNumber) return arguments[index].number();
   refuse_argument(*this, index, "number");
   return 0;
-}
-
-Value Call::fail(std::string_view error) const {
-  budget.fail(absl::InvalidArgumentError(std::string(error)));
-  return Value::null();
 }
 
 const Function* find_function(std::string_view name) {

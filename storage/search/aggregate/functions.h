@@ -13,8 +13,6 @@ struct Call {
   // These two fail if the argument is of another kind.
   [[nodiscard]] std::string_view text(size_t index) const;
   [[nodiscard]] double number(size_t index) const;
-  // Returns null.
-  [[nodiscard]] Value fail(std::string_view error) const;
 
   const Function& function;
   std::span<const Value> arguments;

@@ -106,7 +106,9 @@ Value Loader::of_json(std::string_view text) {
     case json::Kind::kBoolean:
       return Value::of_number(text == "true" ? 1 : 0);
     case json::Kind::kNumber:
-      return of_number(text).value_or(Value::of_stored_number(json::to_double(text)));
+      if (const auto integer = base::parse_integer<int64_t>(text))
+        return Value::of_stored_integer(*integer);
+      return Value::of_stored_number(json::to_double(text));
     case json::Kind::kString:
       return budget_.may_allocate(text.size()) ? of_text(json::unquote(text)) : Value();
     default:

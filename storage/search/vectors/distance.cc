@@ -33,10 +33,7 @@ struct Elements {
   static constexpr bool kIsDouble = kType == ElementType::kFloat64;
   using Lanes = std::conditional_t<kIsDouble, DoubleLanes, FloatLanes>;
   static constexpr size_t kLanes = kIsDouble ? 4 : 8;
-  static constexpr size_t kBytes = kIsDouble                        ? 8
-                                   : kType == ElementType::kFloat32 ? 4
-                                   : kType < ElementType::kInt8     ? 2
-                                                                    : 1;
+  static constexpr size_t kBytes = element_bytes(kType);
 
   static void load(const char* bytes, Lanes& lanes) {
     if constexpr (kBytes >= 4) {

@@ -2,7 +2,7 @@
 // quicker: documents that it lacks are *unlinked*, and a search compares each of those.
 //
 // A node whose vector is replaced or removed is *dead*. It still leads the way to others, so its
-// vector is kept. When many are dead, a second graph is built, and takes the first one's place.
+// vector is kept. When many are dead, a second graph is built as the current one's *replacement*.
 // Belongs to the node's loop.
 #pragma once
 

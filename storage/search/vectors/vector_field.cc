@@ -109,11 +109,6 @@ uint64_t VectorFieldParser::count(std::string_view name, std::string_view value,
 std::string_view name_of(ElementType type) { return kElementNames[static_cast<size_t>(type)]; }
 std::string_view name_of(Metric metric) { return kMetricNames[static_cast<size_t>(metric)]; }
 
-size_t VectorField::bytes() const {
-  constexpr std::array<size_t, kElementNames.size()> kElementBytes = {4, 8, 2, 2, 1, 1};
-  return dimensions * kElementBytes[static_cast<size_t>(type)];
-}
-
 VectorField read_vector_field(ArgumentReader& in) { return VectorFieldParser(in).parse(); }
 
 }  // namespace kvorum::search

@@ -16,9 +16,14 @@ enum class Metric : uint8_t { kL2, kInnerProduct, kCosine };
 [[nodiscard]] std::string_view name_of(ElementType type);
 [[nodiscard]] std::string_view name_of(Metric metric);
 
+[[nodiscard]] constexpr size_t element_bytes(ElementType type) {
+  constexpr size_t kBytes[] = {4, 8, 2, 2, 1, 1};
+  return kBytes[static_cast<size_t>(type)];
+}
+
 struct VectorField {
   // Of one vector.
-  [[nodiscard]] size_t bytes() const;
+  [[nodiscard]] size_t bytes() const { return dimensions * element_bytes(type); }
 
   ElementType type = ElementType::kFloat32;
   Metric metric = Metric::kL2;

@@ -216,6 +216,8 @@ APPLY @__score AS s -> -Property not loaded nor in pipeline: `__score`
 APPLY 1 AS -> -AS needs argument
 LIMIT 0 2147483649 -> -LIMIT exceeds maximum of 2147483648
 WITHCURSOR COUNT 0 -> -Bad arguments for COUNT: Value is outside acceptable bounds
+ADDSCORES SCORER TFIDF -> -No such scorer TFIDF: kvorum has only BM25STD
+SCORER TFIDF LIMIT 0 0 -> *1 :4
 RETURN 1 n -> -Unknown argument `RETURN` at position 1 for <main>)");
   std::string many = "FT.AGGREGATE i *";
   for (int i = 0; i < 257; ++i) many += " FILTER 1";
@@ -258,10 +260,12 @@ TEST_F(Aggregates, ManyRandomKeysAgreeWithAModel) {
   }
   std::string expected = base::concat("*", 1 + rows.size(), " :", rows.size());
   for (const auto& [order, row] : rows) expected += row;
+  host.us_per_look = 2000;  // each look at the clock ends a slice
   EXPECT_TRUE(expected ==
               ask_waiting("FT.AGGREGATE i * FILTER @n%7 GROUPBY 1 @t REDUCE SUM 1 @n AS s "
                           "REDUCE COUNT_DISTINCT 1 @n AS d REDUCE QUANTILE 2 @n 0.5 AS m "
-                          "REDUCE TOLIST 1 @n AS l SORTBY 3 @s DESC @t MAX 9999"));
+                          "REDUCE TOLIST 1 @n AS l SORTBY 3 @s DESC @t MAX 9999 TIMEOUT 0"));
+  EXPECT_GT(waited_ticks_, 100);
 }
 
 }  // namespace

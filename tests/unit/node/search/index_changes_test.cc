@@ -11,9 +11,9 @@ class IndexChanges : public SearchFixture {
 HSET k1 t Red,blue n 1 -> :2
 HSET k2 t red n 2 -> :2)");
   }
-  std::string open_cursor(std::string_view options = {}) {
+  std::string open_cursor(std::string_view options = {}, std::string_view index = "i") {
     const std::string reply =
-        ask(base::concat("FT.AGGREGATE i * LOAD 1 n WITHCURSOR COUNT 1 ", options));
+        ask(base::concat("FT.AGGREGATE ", index, " * LOAD 1 n WITHCURSOR COUNT 1 ", options));
     EXPECT_TRUE(reply.starts_with("*2 *2 :2 *2 n 1 :")) << reply;
     return reply.substr(reply.rfind(':') + 1);
   }
@@ -68,6 +68,7 @@ TEST_F(IndexChanges, ACursorEndsWhenItIsReadDeletedOrIdle) {
   cursor = open_cursor();
   EXPECT_EQ(ask("FT.CURSOR DEL i " + cursor), "+OK");
   EXPECT_EQ(ask("FT.CURSOR DEL i " + cursor), "-Cursor does not exist");
+  check("FT.CURSOR DEL i x -> -Bad cursor ID");
   cursor = open_cursor("MAXIDLE 500");
   advance_ms(600);
   tick();
@@ -80,9 +81,10 @@ TEST_F(IndexChanges, ACursorEndsWhenItIsReadDeletedOrIdle) {
 }
 
 TEST_F(IndexChanges, ACursorOutlastsAMoveOfItsAliasButNoAlter) {
-  const std::string first = open_cursor(), second = open_cursor();
+  check("FT.ALIASADD a i -> +OK");
+  const std::string first = open_cursor("", "a"), second = open_cursor();
   check(R"(FT.CREATE j SCHEMA t TAG -> +OK
-FT.ALIASADD a j -> +OK)");
+FT.ALIASUPDATE a j -> +OK)");
   EXPECT_EQ(ask("FT.CURSOR READ a " + first + " COUNT 5"), "*2 *2 :1 *2 n 2 :0");
   check("FT.ALTER i SCHEMA ADD n NUMERIC -> +OK");
   EXPECT_EQ(ask("FT.CURSOR READ i " + second), "-Cursor not found, id: " + second);

@@ -13,6 +13,15 @@ class SearchInCluster : public ThreeNodes {
     EXPECT_EQ(say(*asked, {"FT.CREATE", "i", "SCHEMA", "t", "TAG"}), "+OK\r\n");
   }
   std::string count(Member& at) { return say(at, {"FT.SEARCH", "i", "@t:{x}", "LIMIT", "0", "0"}); }
+  // Over the tags a, b and c, one at a time. Returns the first reply.
+  std::string open_cursor(Member& at) {
+    for (const char* key : {"a", "b", "c"}) say(*leads, {"HSET", key, "t", key});
+    return say(at, {"FT.AGGREGATE", "i", "*", "LOAD", "1", "t", "WITHCURSOR", "COUNT", "1"});
+  }
+  static Words read_after(const std::string& reply) {
+    const size_t colon = reply.rfind(':');
+    return {"FT.CURSOR", "READ", "i", reply.substr(colon + 1, reply.size() - colon - 3)};
+  }
   static std::string counted(int keys) { return base::concat("*1\r\n:", keys, "\r\n"); }
 };
 
@@ -36,11 +45,8 @@ TEST_F(SearchInCluster, APipelineAtAFollowerKeepsItsOrder) {
 }
 
 TEST_F(SearchInCluster, ACursorIsReadThroughAnyNode) {
-  for (const char* key : {"a", "b", "c"}) say(*leads, {"HSET", key, "t", key});
-  const std::string first =
-      say(*asked, {"FT.AGGREGATE", "i", "*", "LOAD", "1", "t", "WITHCURSOR", "COUNT", "1"});
-  const size_t colon = first.rfind(':');
-  const Words read = {"FT.CURSOR", "READ", "i", first.substr(colon + 1, first.size() - colon - 3)};
+  const std::string first = open_cursor(*asked);
+  const Words read = read_after(first);
   const auto part_with = [&](std::string_view tag) {
     return base::concat("*2\r\n*2\r\n:", tag == "a" ? 3 : 1, "\r\n*2\r\n$1\r\nt\r\n$1\r\n", tag,
                         "\r\n:", read.back(), "\r\n");
@@ -51,11 +57,7 @@ TEST_F(SearchInCluster, ACursorIsReadThroughAnyNode) {
 }
 
 TEST_F(SearchInCluster, ACursorLosesNoRowsWhenItsLeaderIsCutOff) {
-  for (const char* key : {"a", "b", "c"}) say(*leads, {"HSET", key, "t", key});
-  const std::string first =
-      say(*leads, {"FT.AGGREGATE", "i", "*", "LOAD", "1", "t", "WITHCURSOR", "COUNT", "1"});
-  const size_t colon = first.rfind(':');
-  const Words read = {"FT.CURSOR", "READ", "i", first.substr(colon + 1, first.size() - colon - 3)};
+  const Words read = read_after(open_cursor(*leads));
   isolate(*leads);
   ASSERT_TRUE(wait_for([&] {
     return !leads->node->cluster_interface().quorum().lease_covers(

@@ -24,7 +24,7 @@ class SearchFixture : public ScriptedFixture {
     return late_reply(*client);
   }
   std::string late_reply(Session& session) {
-    for (settle(); session.waits_for != nullptr; settle()) tick();
+    for (settle(); session.waits_for != nullptr; settle(), ++waited_ticks_) tick();
     return take(session);
   }
 
@@ -63,6 +63,8 @@ class SearchFixture : public ScriptedFixture {
     node->index_upkeep().refresh();
     return node->index_upkeep().indexes().memory_bytes();
   }
+
+  int waited_ticks_ = 0;  // in late_reply()
 };
 
 }  // namespace kvorum::server

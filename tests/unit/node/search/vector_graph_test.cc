@@ -124,7 +124,13 @@ TEST_F(VectorGraphs, EvictionDoesNotWaitForDeadNodesToGo) {
   const size_t of_keys = used - (sizeof(std::mutex) << 16);  // hnswlib's locks stay
   const std::string maxmemory = std::to_string(used - of_keys / 5);
   execute(*client, {"CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory", maxmemory});
-  for (int i = 0; i < 100; ++i) link();
+  // The linker gets no turn, as it is far slower than eviction.
+  for (int i = 0; i < 1000; ++i) {
+    node->tick();
+    node->end_turn();
+    while (host.run_one(Lane::kSync) || host.run_one(Lane::kWal)) continue;
+  }
+  EXPECT_GT(column().reclaimable_bytes(), of_keys / 20);
   EXPECT_GT(node->keyspace().size(0), 4300u);
   EXPECT_LT(node->keyspace().size(0), 4900u);
 }
