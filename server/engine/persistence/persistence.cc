@@ -15,9 +15,9 @@
 #include "server/engine/persistence/region_fsync.h"
 #include "server/engine/persistence/sector_choice.h"
 #include "server/engine/persistence/start_checks.h"
+#include "server/engine/persistence/wal_start.h"
 #include "server/engine/session/session_token.h"
 #include "storage/keyspace/source_key.h"
-#include "storage/log/trust.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
@@ -25,9 +25,6 @@ namespace kvorum::server {
 namespace {
 constexpr int64_t kCheckIntervalUs = 1'000'000;  // for a snapshot that is due
 constexpr int64_t kWaitLogIntervalUs = 10'000'000;
-// Retired segments that are only overwritten when the disk is full: one to go on writing until
-// there is a snapshot, one for a restart before that.
-constexpr size_t kHeldSpares = 2;
 
 // A fresh identity, for a directory that has none yet. A cluster of several is born when all of
 // them are there (birth.h); a lone node is born at once.
@@ -63,31 +60,6 @@ absl::Status check_membership_wait(const TaskContext& task, int64_t since_us) {
   return absl::UnavailableError(
       "this node does not know whether the last change of members is committed: try again, or use "
       "another node");
-}
-
-storage::WalOptions wal_options(const Options& options, Host& host,
-                                const storage::DataDirectory& directory, uint64_t sector_bytes) {
-  storage::WalOptions result;
-  if (!directory.saved) {
-    result.prepare = [&files = host.file_system(), path = directory.path,
-                      identity = directory.identity]() mutable {
-      return storage::save_identity(files, path, identity);
-    };
-  }
-  result.log = [&host](std::string_view message) { host.log(LogLevel::kWarning, message); };
-  result.directory = options.data_dir;
-  result.segment_bytes = options.segment_size;
-  result.grow_bytes = growth_of_segments(options.segment_size);
-  result.sector_bytes = sector_bytes;
-  result.max_spares = kHeldSpares + 2;
-  result.held_spares = kHeldSpares;
-  result.fsync = options.fsync;
-  result.marks_end = host.newest_version() >= storage::kEndMarkVersion;
-  result.begins_early = directory.identity.version >= storage::kEarlyStartVersion;
-  result.keep_bytes = options.keep_bytes;
-  result.kernel_boot = host.kernel_boot();
-  result.monotonic_us = host.lane_clock_us();
-  return result;
 }
 
 }  // namespace
@@ -149,83 +121,14 @@ void Persistence::loaded(const absl::Status& status, LoadedLog result) {
   warn_of_keys_beyond_databases(task_);
 }
 
-// Decides whether this node still has all that it acknowledged, and acts on that.
-absl::Status Persistence::judge_directory(LoadedLog& result) {
-  if (directory_.identity.restored) {
-    // It has acknowledged nothing, unless it is a copy that was made during an earlier start.
-    result.log.claim_unknown = cluster().has_peers() && directory_.identity.boot > 1;
-    if (result.log.claim_unknown) {
-      task_.host.log(
-          LogLevel::kWarning,
-          base::concat("the data directory ", directory_.path,
-                       " was restored, and its first start did not finish: it may be a "
-                       "copy from that time; this node votes again when it has caught up"));
-    }
-    return absl::OkStatus();
-  }
-  storage::Findings found{directory_.path, directory_.identity, result.log, result.mark};
-  found.first_start_unfinished = directory_.first_start_unfinished;
-  found.has_snapshot = !result.snapshots.empty();
-  // The log shows a member even if its founding record is lost.
-  found.member = cluster().has_peers() || (!result.memberships.empty() &&
-                                           result.memberships.back().second.members.size() > 1);
-  // Older builds did not store their policy, so it is taken to be that of this start.
-  if (task_.options.fsync != storage::FsyncPolicy::kAlways &&
-      !ended_as_region(task_.keyspace(), result.recent)) {
-    const bool same_boot = result.log.kernel_boot == task_.host.kernel_boot();
-    found.kept_by_older_build = same_boot ? storage::Kept::kInCache : storage::Kept::kInLostCache;
-  }
-  const storage::TrustVerdict verdict = storage::judge_directory(found);
-  if (verdict.trust == storage::Trust::kRefused) return absl::DataLossError(verdict.reason);
-  if (verdict.trust != storage::Trust::kWhole) {
-    task_.host.log(LogLevel::kWarning, base::concat("the data directory ", verdict.reason));
-  }
-  directory_.identity.copied = verdict.copied;
-  storage::apply_trust(verdict.trust, result.mark, result.log);
-  if (verdict.trust != storage::Trust::kNewInstance) return absl::OkStatus();
-  return storage::renew_instance(task_.host.file_system(), directory_, random_id(task_.host));
-}
-
-// What has to be done and noted after loading, before the log is written to.
-absl::Status Persistence::prepare_log(LoadedLog& result) {
-  const bool empty = storage::is_empty(result.log) && result.snapshots.empty();
-  newborn_ = empty && !directory_.identity.has_log;
-  if (absl::Status status = judge_directory(result); !status.ok()) return status;
-  if (result.log.damaged) {
-    task_.host.log(LogLevel::kError,
-                   base::concat("ALARM: ", result.log.damage,
-                                "; the log ends before it, the rest comes from the other nodes"));
-  }
-  if (!result.log.clean_stop && !empty) {
-    task_.host.log(LogLevel::kInfo,
-                   base::concat("the log ends with lsn ", result.log.last.lsn.value(),
-                                " and without a clean stop"));
-  }
-  // The new segment's start names the newest membership: the one whose record was read. The log may
-  // name a later one, whose record did not reach the disk.
-  if (!result.log.cut_by_damage && !result.memberships.empty()) {
-    result.log.membership = result.memberships.back().first;
-  }
-  return absl::OkStatus();
-}
-
 absl::Status Persistence::start_log(LoadedLog result) {
-  if (!cluster().has_peers()) {
-    absl::Status status = check_no_dump_was_added(task_, directory_.path, result);
-    if (!status.ok()) return status;
-  }
-  if (absl::Status status = prepare_log(result); !status.ok()) return status;
-  storage::FileSystem& files = task_.host.file_system();
-  storage::WalOptions settings = wal_options(task_.options, task_.host, directory_, sector_bytes_);
-  // A member or a region would tell the others that it has synced all of its log.
-  settings.may_defer_recovery_sync =
-      !holds_region(task_.keyspace()) &&
-      (!cluster().has_peers() || task_.options.fsync != storage::FsyncPolicy::kAlways);
-  auto wal = storage::Wal::start(files, std::move(settings), directory_.identity, result.log);
+  const bool is_newborn = is_empty(result) && !directory_.identity.has_log;
+  auto wal = start_wal(task_, directory_, sector_bytes_, result);
   if (!wal.ok()) return wal.status();
   const storage::Identity found = directory_.identity;
   if ((*wal)->begun()) {
-    if (absl::Status status = storage::note_log(files, directory_); !status.ok()) return status;
+    if (absl::Status status = storage::note_log(task_.host.file_system(), directory_); !status.ok())
+      return status;
   } else {
     task_.host.log(LogLevel::kError,
                    "the disk is full: writes are refused until there is room, reads are answered");
@@ -253,7 +156,7 @@ absl::Status Persistence::start_log(LoadedLog result) {
   task_.host.log(LogLevel::kInfo, base::concat("loaded: ", loader_->progress().loaded_keys,
                                                " keys, lsn ", result.log.last.lsn.value(),
                                                ", term ", result.log.hard_state.term.value()));
-  cluster().start(std::move(result), newborn_);
+  cluster().start(std::move(result), is_newborn);
   return absl::OkStatus();
 }
 

@@ -203,8 +203,6 @@ class Persistence {
   void load();
   void loaded(const absl::Status& status, LoadedLog result);
   absl::Status start_log(LoadedLog result);
-  absl::Status judge_directory(LoadedLog& result);
-  absl::Status prepare_log(LoadedLog& result);
   ClusterStorage& cluster() const;
   using Due = SnapshotSchedule::Due;
   Due snapshot_due() const;
@@ -238,7 +236,6 @@ class Persistence {
   storage::DataDirectory directory_;
   uint64_t sector_bytes_ = 0;
   std::string replication_id_;
-  bool newborn_ = false;  // its log begins with this start
   std::unique_ptr<Loader> loader_;
   SnapshotTaker taker_;
   SnapshotBudget budget_;
