@@ -40,33 +40,27 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-hook}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}-hook, namespace: {{ quote .Release.Namespace }}}
-{{ include "kvorum.witnessJob" (list "post-upgrade,post-rollback" . "restart" 1) }}
-{{- end }}
-
-{{- /* Takes (list HOOKS ROOT NAME WEIGHT). It is placed like the other hooks: the witness's machine may be down. */}}
-{{- define "kvorum.witnessJob" -}}
-{{- $root := index . 1 -}}
-{{- $name := include "kvorum.witnessName" $root -}}
-{{- $shard := set (omit $root "witness") "Values" $root.dataValues -}}
-{{- $hook := set (omit $shard) "Values" (set (omit $shard.Values) "serviceAccountName" (print $name "-hook")) -}}
+{{- /* The Job is placed like the other hooks: the witness's machine may be down. */}}
+{{- $shard := set (omit . "witness") "Values" .dataValues }}
+{{- $hook := set (omit $shard) "Values" (set (omit $shard.Values) "serviceAccountName" (print $name "-hook")) }}
 ---
-{{ include "kvorum.hookJobHead" . }}
+{{ include "kvorum.hookJobHead" (list "post-upgrade,post-rollback" . "restart" 1) }}
   template:
     {{- include "kvorum.jobPodMetadata" $hook | nindent 4 }}
     spec:
       {{- include "kvorum.hookPodFields" $hook | nindent 6 }}
       containers:
-        - name: {{ index . 2 }}
+        - name: restart
           {{- include "kvorum.container" $hook | nindent 10 }}
           {{- include "kvorum.script" (list $hook "witness.sh") | nindent 10 }}
           args: [/run/kvorum/account]
           env:
-            - {name: NAMESPACE, value: {{ quote $root.Release.Namespace }}}
-            - {name: DATA_NODES, value: {{ include "kvorum.shardName" $root | quote }}}
+            - {name: NAMESPACE, value: {{ quote .Release.Namespace }}}
+            - {name: DATA_NODES, value: {{ include "kvorum.shardName" . | quote }}}
             - {name: WITNESS, value: {{ quote $name }}}
-            - {name: WITNESS_POD, value: {{ include "kvorum.witnessPod" $root | quote }}}
-            - {name: IS_NEW, value: {{ lookup "apps/v1" "StatefulSet" $root.Release.Namespace $name | empty | and $root.Release.IsUpgrade | include "kvorum.text" | quote }}}
-            - {name: TIMEOUT, value: {{ int $root.Values.hookTimeoutSeconds | quote }}}
+            - {name: WITNESS_POD, value: {{ include "kvorum.witnessPod" . | quote }}}
+            - {name: IS_NEW, value: {{ lookup "apps/v1" "StatefulSet" .Release.Namespace $name | empty | and .Release.IsUpgrade | include "kvorum.text" | quote }}}
+            - {name: TIMEOUT, value: {{ int .Values.hookTimeoutSeconds | quote }}}
           resources:
             requests: {cpu: 50m, memory: 64Mi}
             limits: {cpu: 200m, memory: 64Mi}
