@@ -55,6 +55,33 @@ struct Elements {
   }
 };
 
+template <class Real>
+double cosine_distance(Real both, Real of_a, Real of_b) {
+  const Real lengths = std::sqrt(of_a * of_b);
+  return lengths == 0 ? 1 : std::max(static_cast<double>(1 - both / lengths), 0.0);
+}
+
+// For elements whose squares are too large or too small for the lanes. Slow.
+template <ElementType kType>
+[[gnu::noinline]] double wide_cosine_distance(const char* a, const char* b, size_t bytes) {
+  using Type = Elements<kType>;
+  long double both = 0, of_a = 0, of_b = 0;
+  const auto element = [](const char* at) -> long double {
+    std::array<char, Type::kLanes * Type::kBytes> padded{};
+    std::memcpy(padded.data(), at, Type::kBytes);
+    typename Type::Lanes lanes;
+    Type::load(padded.data(), lanes);
+    return lanes[0];
+  };
+  for (size_t at = 0; at < bytes; at += Type::kBytes) {
+    const long double x = element(a + at), y = element(b + at);
+    both += x * y;
+    of_a += x * x;
+    of_b += y * y;
+  }
+  return cosine_distance(both, of_a, of_b);
+}
+
 // Four sums side by side keep the adders busy.
 template <ElementType kType, Metric kMetric>
 class DistanceSums {
@@ -79,11 +106,14 @@ class DistanceSums {
     }
   }
 
-  double distance() const {
+  // The arguments are the whole vectors.
+  double distance(const char* a, const char* b, size_t bytes) const {
     double result = total(both_);
     if constexpr (kMetric == Metric::kCosine) {
-      const double lengths = std::sqrt(total(of_a_) * total(of_b_));
-      result = lengths == 0 ? 1 : std::max(1 - result / lengths, 0.0);
+      const double of_a = total(of_a_), of_b = total(of_b_);
+      const bool in_range = std::min(of_a, of_b) > 1e-30 && std::isfinite(of_a * of_b);
+      result =
+          in_range ? cosine_distance(result, of_a, of_b) : wide_cosine_distance<kType>(a, b, bytes);
     } else if constexpr (kMetric == Metric::kInnerProduct) {
       result = 1 - result;
     }
@@ -121,7 +151,7 @@ double distance_between(const char* a, const char* b, size_t dimensions, const c
       base::prefetch(next + at);
       sums.add(rest_of_a.data(), rest_of_b.data());
     }
-    return sums.distance();
+    return sums.distance(a, b, bytes);
   });
 }
 

@@ -43,6 +43,21 @@ TEST(VectorDistances, AgreeWithPlainSumsForEveryTypeAndLength) {
   }
 }
 
+TEST(VectorDistances, TheCosineDoesNotDependOnTheLength) {
+  const auto between = [](ElementType type, std::string_view exponent) {
+    const search::VectorField field{type, Metric::kCosine, 2};
+    std::string a, b;
+    EXPECT_TRUE(
+        append_vector(field, base::concat("[3", exponent, ",4", exponent, "]"), true, a).ok());
+    EXPECT_TRUE(append_vector(field, "[1,0]", true, b).ok());
+    return distance_function(field)(a.data(), b.data(), 2, b.data());
+  };
+  for (const char* exponent : {"e20", "e37", "e-20", "e-25"})
+    EXPECT_NEAR(between(ElementType::kFloat32, exponent), 0.4, 1e-6) << exponent;
+  for (const char* exponent : {"e200", "e-200"})
+    EXPECT_NEAR(between(ElementType::kFloat64, exponent), 0.4, 1e-12) << exponent;
+}
+
 TEST(VectorDistances, ShortFloatsAreRoundedAsIeeeSays) {
   const auto bits = [](ElementType type, std::string_view number) {
     std::string bytes;
