@@ -24,7 +24,7 @@ class NumberMatcher final : public Matcher {
       }
     }
     for (const Interval interval : intervals_) rows_ += column_.count(interval);
-    context.budget.spend(intervals_.size() * 4 * kStepsPerLookup);
+    context.budget.spend(intervals_.size() * kTreeSteps);
   }
 
   uint64_t estimate() const override { return rows_; }
@@ -122,7 +122,7 @@ class KeyMatcher final : public Matcher {
  public:
   KeyMatcher(std::span<const TermPattern> keys, QueryContext& context) {
     for (const TermPattern& key : keys) {
-      context.budget.spend(4 * kStepsPerLookup);
+      context.budget.spend(kTreeSteps);
       if (const auto number = context.index.documents().find(key.text)) documents_.add(*number);
     }
   }

@@ -26,9 +26,6 @@ struct Hit {
 // By rising document, without repeats.
 using Hits = std::vector<Hit>;
 
-// See QueryBudget::spend(). A lookup in a tree takes about four times this.
-inline constexpr size_t kStepsPerLookup = 8;
-
 struct QueryContext {
   const Index& index;
   const KeptValues& values;

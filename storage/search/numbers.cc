@@ -6,6 +6,18 @@
 #include <cstdint>
 
 namespace kvorum::search {
+namespace {
+
+bool is_integer(double number) { return std::abs(number) < 0x1p63 && number == std::trunc(number); }
+
+template <class... Format>
+std::string printed(double number, Format... format) {
+  std::array<char, 32> text;
+  return {text.data(),
+          std::to_chars(text.data(), text.data() + text.size(), number, format...).ptr};
+}
+
+}  // namespace
 
 std::optional<double> parse_real(std::string_view text) {
   if (text.starts_with('+') && !text.starts_with("+-")) text.remove_prefix(1);
@@ -16,14 +28,16 @@ std::optional<double> parse_real(std::string_view text) {
   return value == 0 ? 0 : value;  // not -0
 }
 
+std::string text_of_stored(double number) {
+  if (is_integer(number)) return std::to_string(static_cast<int64_t>(number));
+  const bool is_plain = std::abs(number) >= 1e-4 && std::abs(number) < 0x1p63;
+  return printed(number, is_plain ? std::chars_format::fixed : std::chars_format::scientific);
+}
+
 std::string text_of_computed(double number) {
   if (std::isnan(number)) return "nan";
-  if (std::abs(number) < 0x1p63 && number == std::trunc(number))
-    return std::to_string(static_cast<int64_t>(number));
-  std::array<char, 32> text;
-  return {text.data(), std::to_chars(text.data(), text.data() + text.size(), number,
-                                     std::chars_format::general, 12)
-                           .ptr};
+  if (is_integer(number)) return std::to_string(static_cast<int64_t>(number));
+  return printed(number, std::chars_format::general, 12);
 }
 
 }  // namespace kvorum::search

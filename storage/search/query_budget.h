@@ -11,6 +11,9 @@
 
 namespace kvorum::search {
 
+// See QueryBudget::spend(). A search in a large B-tree misses the cache a few times.
+inline constexpr size_t kStepsPerLookup = 8, kTreeSteps = 4 * kStepsPerLookup;
+
 class QueryBudget {
  public:
   // Is asked now and then, with the bytes that are about to be allocated. An error ends the query.

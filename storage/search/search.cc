@@ -130,32 +130,32 @@ bool Search::may_match(DocumentNumber document) const {
 }
 
 bool Search::judge_candidates() {
-  for (Hits batch; candidates_.size() != 0; batch.clear()) {
-    batch.reserve(std::min(candidates_.size(), batch_size_));
-    for (size_t i = std::min(candidates_.size(), batch_size_); i > 0; --i) {
+  for (Hits portion; candidates_.size() != 0; portion.clear()) {
+    portion.reserve(std::min(candidates_.size(), portion_size_));
+    for (size_t i = std::min(candidates_.size(), portion_size_); i > 0; --i) {
       const DocumentNumber document = next_candidate_ = *candidates_.first_from(next_candidate_);
       candidates_.erase(document);
       budget_.spend();
       const bool is_new =
           phase_ == Phase::kUnlinked ? judged_.add(document) : !judged_.has(document);
-      if (is_new) batch.push_back({document, 0});
+      if (is_new) portion.push_back({document, 0});
     }
     // A loop of its own, so that the reads of the documents overlap.
-    std::erase_if(batch, [this](const Hit& hit) { return !may_match(hit.document); });
-    if (!batch.empty()) judge_batch(batch);
+    std::erase_if(portion, [this](const Hit& hit) { return !may_match(hit.document); });
+    if (!portion.empty()) judge_portion(portion);
     if (budget_.must_pause()) return false;
   }
   next_candidate_ = 0;
   return true;
 }
 
-// It cannot pause within a batch, so the cost of this one decides the size of the next.
-void Search::judge_batch(const Hits& batch) {
-  constexpr size_t kStepsPerBatch = 32'768, kLargestBatch = 256;
+// It cannot pause within a portion, so the cost of this one decides the size of the next.
+void Search::judge_portion(const Hits& portion) {
+  constexpr size_t kStepsPerPortion = 32'768, kLargestPortion = 256;
   const size_t before = budget_.spent_steps();
-  judge(batch);
-  const size_t steps_of_each = 1 + (budget_.spent_steps() - before) / batch.size();
-  batch_size_ = std::clamp<size_t>(kStepsPerBatch / steps_of_each, 1, kLargestBatch);
+  judge(portion);
+  const size_t steps_of_each = 1 + (budget_.spent_steps() - before) / portion.size();
+  portion_size_ = std::clamp<size_t>(kStepsPerPortion / steps_of_each, 1, kLargestPortion);
 }
 
 // Nearer documents displace most of those that a walk meets, so it judges only the final ones. With

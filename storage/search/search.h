@@ -1,6 +1,6 @@
 // One run of a query. It can pause, and yet gives the matches of the moment when it began.
 //
-// The matchers first *mark* candidates, and then *judge* them in batches. A document that is about
+// The matchers first *mark* candidates, and then *judge* them in portions. A document that is about
 // to change is judged at once, and its value is kept if it is among the results. So whatever is
 // left to judge has not changed. Belongs to the node's loop.
 #pragma once
@@ -64,7 +64,7 @@ class Search final : public MatchStream, IndexReader {
   bool run_phase();
   bool judge_candidates();
   [[nodiscard]] bool may_match(DocumentNumber document) const;
-  void judge_batch(const Hits& batch);
+  void judge_portion(const Hits& portion);
   bool walk_graph();
   bool choose_nearest();
   // Of the next results.
@@ -92,7 +92,7 @@ class Search final : public MatchStream, IndexReader {
   Phase phase_ = Phase::kMarking;
   DocumentSet candidates_;  // that are still to be judged
   DocumentNumber next_candidate_ = 0;
-  size_t batch_size_ = 16;
+  size_t portion_size_ = 16;
   DocumentSet judged_;  // before the marking was done
   DocumentSet ranked_;  // those of the two rankings, and current_
   Ranking nearest_, ranking_;

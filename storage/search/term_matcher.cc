@@ -36,7 +36,7 @@ class TermMatcher final : public Matcher {
     std::string text;
     TermNumber number = 0;
     uint64_t documents = 0;
-    // No posting lies between these two, or at the first. It spares most batches a lookup.
+    // No posting lies between these two, or at the first. It spares most portions a lookup.
     DocumentNumber gap_begin = 0, gap_end = 0;
   };
   struct Group {
@@ -92,7 +92,7 @@ bool TermMatcher::add_to_last_group(std::string_view text, TermNumber number) {
   const uint64_t documents = column_.count_documents(number);
   groups_.back().terms.push_back({std::string(text), number, documents});
   postings_ += documents;
-  return context_.budget.spend(4 * kStepsPerLookup);
+  return context_.budget.spend(kTreeSteps);
 }
 
 void TermMatcher::add_pattern(const TermPattern& pattern) {
@@ -128,7 +128,7 @@ bool TermMatcher::mark(DocumentSet& candidates) {
   for (; marked_groups_ < groups_.size(); ++marked_groups_, marked_terms_ = 0) {
     const std::vector<Term>& terms = groups_[marked_groups_].terms;
     for (; marked_terms_ < terms.size(); ++marked_terms_, next_to_mark_ = 0) {
-      context_.budget.spend(4 * kStepsPerLookup);
+      context_.budget.spend(kTreeSteps);
       for (Postings each = column_.postings(terms[marked_terms_].number, next_to_mark_);
            !each.at_end(); each.next()) {
         candidates.add(each.document());
@@ -168,7 +168,7 @@ void TermMatcher::find_by_postings(const Group& group, Term& term, const Hits& c
   context_.budget.spend();
   if (candidates.front().document >= term.gap_begin && candidates.back().document < term.gap_end)
     return;
-  context_.budget.spend(4 * kStepsPerLookup);
+  context_.budget.spend(kTreeSteps);
   auto candidate = candidates.begin();
   term.gap_begin = candidate->document;
   Postings each = column_.postings(term.number, term.gap_begin);

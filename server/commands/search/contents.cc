@@ -1,7 +1,6 @@
 #include "server/commands/search/contents.h"
 
 #include <algorithm>
-#include <cmath>
 
 #include "base/long_work.h"
 #include "base/text.h"
@@ -24,20 +23,13 @@ void reply_as_scalar(resp::ReplyWriter& reply, std::string_view value) {
       return reply.bulk(json::unquote(value));
     case json::Kind::kNumber:
       if (json::is_integer(value)) return reply.bulk(value);
-      return reply.bulk(text_of_indexed_number(json::to_double(value)));
+      return reply.bulk(search::text_of_stored(json::to_double(value)));
     default:
       return reply.bulk(value);
   }
 }
 
 }  // namespace
-
-std::string text_of_indexed_number(double number) {
-  if (std::abs(number) < 0x1p63 && number == std::trunc(number))
-    return std::to_string(static_cast<int64_t>(number));
-  std::array<char, resp::kRealBytes> buffer;
-  return std::string(resp::print_real(number, buffer));
-}
 
 SearchContents::SearchContents(const search::Definition& definition, const search::Request& request,
                                search::QueryBudget& budget)
@@ -109,7 +101,7 @@ size_t SearchContents::reply_of_hash(resp::ReplyWriter& reply, const search::Ind
     // An id of 19 digits keeps them all.
     const bool as_written = !number.has_value() || base::parse_integer<int64_t>(value).has_value();
     reply.bulk(column.name);
-    as_written ? reply.bulk(value) : reply.bulk(text_of_indexed_number(*number));
+    as_written ? reply.bulk(value) : reply.bulk(search::text_of_stored(*number));
     ++pairs;
   }
   if (request_.returned.has_value() || !budget_.may_allocate(2 * hash.entry.value_bytes()))

@@ -14,9 +14,6 @@
 
 namespace kvorum::server {
 
-// Whole numbers without a point, the others in their shortest form.
-[[nodiscard]] std::string text_of_indexed_number(double number);
-
 class SearchContents {
  public:
   // The arguments outlive it.

@@ -86,7 +86,7 @@ void SearchJob::write_sort_key(resp::ReplyWriter& reply) const {
     return reply.bulk(
         base::concat("#", search::text_of_computed(result.more->distances[*distance])));
   if (!std::isnan(result.sort_number))
-    return reply.bulk(base::concat("#", text_of_indexed_number(result.sort_number)));
+    return reply.bulk(base::concat("#", search::text_of_stored(result.sort_number)));
   const bool has_text = result.more != nullptr && result.more->sort_text.has_value();
   has_text ? reply.bulk(base::concat("$", *result.more->sort_text)) : reply.null();
 }

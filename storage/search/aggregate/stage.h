@@ -15,10 +15,6 @@
 
 namespace kvorum::search::aggregate {
 
-// Stages keep rows and values in B-trees, which never move all their items at once. A search in a
-// large one misses the cache a few times: so many steps of a QueryBudget.
-inline constexpr size_t kTreeSteps = 32;
-
 struct Run {
   void set_total(uint64_t rows) {
     total = rows;

@@ -1,8 +1,6 @@
 #include "storage/search/aggregate/value.h"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <cmath>
 
 #include "storage/search/numbers.h"
@@ -39,11 +37,8 @@ std::string text_of(const Value& value) {
   if (value.kind() == Value::Kind::kText) return std::string(value.text());
   if (value.kind() != Value::Kind::kNumber) return {};
   if (const auto* integer = std::get_if<int64_t>(&value.content_)) return std::to_string(*integer);
-  const double number = value.number();
-  const bool is_integer = std::abs(number) < 0x1p63 && number == std::trunc(number);
-  if (is_integer || std::holds_alternative<double>(value.content_)) return text_of_computed(number);
-  std::array<char, 32> text;
-  return {text.data(), std::to_chars(text.data(), text.data() + text.size(), number).ptr};
+  const bool is_computed = std::holds_alternative<double>(value.content_);
+  return is_computed ? text_of_computed(value.number()) : text_of_stored(value.number());
 }
 
 std::optional<double> number_in(const Value& value) {

@@ -58,6 +58,25 @@ FILTER @w=='tea' LIMIT 0 1 WITHCOUNT -> *2 :2 *2 w tea)");
   check("FT.AGGREGATE i pot ADDSCORES APPLY @__score>0 AS p GROUPBY 1 @p -> *2 :1 *2 p 1");
 }
 
+TEST_F(Aggregates, Resp3HasAMapForEachRow) {
+  run_waiting({"HELLO", "3"});
+  const std::string rows =
+      "%5 +attributes *0 +format +STRING +results *1 %2 +extra_attributes %1 n 3 +values *0 "
+      "+total_results :1 +warning *0";
+  EXPECT_EQ(ask_waiting("FT.AGGREGATE i @n:[2.5,3] LOAD 1 @n"), rows);
+  EXPECT_EQ(ask_waiting("FT.AGGREGATE i @n:[2.5,3] LOAD 1 @n WITHCURSOR"), "*2 " + rows + " :0");
+}
+
+TEST_F(Aggregates, AStoredNumberReadsAsInASearch) {
+  for (const std::string_view number : {"0.0001", "1.25e-07", "1234567.5", "1e+300"}) {
+    run_waiting({"HSET", "k5", "t", "only", "n", std::string(number)});
+    EXPECT_EQ(ask_waiting("FT.AGGREGATE i @t:{only} GROUPBY 1 @n"),
+              base::concat("*2 :1 *2 n ", number));
+    EXPECT_EQ(ask_waiting("FT.SEARCH i @t:{only} RETURN 1 n"),
+              base::concat("*3 :1 k5 *2 n ", number));
+  }
+}
+
 TEST_F(Aggregates, SortingPutsNullLastAndTakesItsLimit) {
   check_steps(R"(SORTBY 1 @n -> *5 :4 *2 n 1.5 *2 n 3 *2 n 10 *0
 SORTBY 2 @n DESC -> *5 :4 *2 n 10 *2 n 3 *2 n 1.5 *0

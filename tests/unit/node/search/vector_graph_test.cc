@@ -1,5 +1,6 @@
 // The graph of an HNSW field, against the distances of all vectors.
 #include <atomic>
+#include <set>
 #include <thread>
 
 #include "storage/search/vectors/graph_walk.h"
@@ -46,6 +47,40 @@ TEST_F(VectorGraphs, FindNearlyAllOfTheNearestWithAnyFilter) {
   EXPECT_GE(recall(100), 97);
   EXPECT_GE(recall(50), 97);
   EXPECT_EQ(recall(1), 100) << "a narrow filter takes the scan";
+}
+
+TEST_F(VectorGraphs, ADocumentWithSeveralVectorsIsFoundOnceByItsNearest) {
+  check(base::concat("FT.DROPINDEX i -> +OK\nFT.CREATE i ON JSON SCHEMA $[*] AS v VECTOR HNSW 6 ",
+                     "TYPE FLOAT32 DIM ", kDimensions, " DISTANCE_METRIC L2 -> +OK"));
+  std::vector<std::array<Vector, 3>> documents(2000);
+  for (size_t i = 0; i < documents.size(); ++i) {
+    std::string text;
+    for (Vector& vector : documents[i]) {
+      vector = draw_vector();
+      text += text.empty() ? "[" : "],";
+      for (const float& each : vector)
+        text += base::concat(&each == vector.data() ? "[" : ",", static_cast<int>(each));
+    }
+    execute(*client, {"JSON.SET", base::concat("k", i), "$", text + "]]"});
+  }
+  link();
+  ASSERT_TRUE(search::GraphWalk::is_worth_it(column(), {.count = 10, .ef_runtime = 24}, 2000));
+  int right = 0;
+  for (int i = 0; i < 50; ++i) {
+    const Vector query = draw_vector();
+    std::vector<double> nearest(documents.size(), HUGE_VAL);
+    for (size_t k = 0; k < documents.size(); ++k) {
+      for (const Vector& each : documents[k])
+        nearest[k] = std::min(nearest[k], squared_distance(query, each));
+    }
+    std::vector<double> sorted = nearest;
+    std::ranges::sort(sorted);
+    const std::vector<uint64_t> found = numbers("*=>[KNN 10 @v $v EF_RUNTIME 24]", query);
+    EXPECT_EQ(std::set(found.begin(), found.end()).size(), 10u);
+    EXPECT_TRUE(std::ranges::is_sorted(found, {}, [&](uint64_t k) { return nearest[k]; }));
+    for (const uint64_t k : found) right += nearest[k] <= sorted[9] ? 1 : 0;
+  }
+  EXPECT_GE(right, 485) << "of 500";
 }
 
 TEST_F(VectorGraphs, ARangeFindsNearlyAllWithinIt) {
