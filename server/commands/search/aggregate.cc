@@ -57,7 +57,7 @@ class AggregateJob final : public QueryJob, public std::enable_shared_from_this<
 
  private:
   bool proceed() override;
-  void reply(resp::ReplyWriter& reply, std::string& output) override;
+  void reply(CommandContext& context) override;
   void write_row();
   // A job that ends while it is being read takes its cursor along: rows would be missing.
   void close_cursor_if_read() {
@@ -106,15 +106,16 @@ void AggregateJob::write_row() {
   row_written(1);
 }
 
-void AggregateJob::reply(resp::ReplyWriter& reply, std::string& output) {
-  if (plan_.with_cursor) reply.array(2);
-  reply_rows(reply, output, std::exchange(has_replied_, true) ? row_count() : pipeline_.total());
+void AggregateJob::reply(CommandContext& context) {
+  if (plan_.with_cursor) context.reply.array(2);
+  reply_rows(context, std::exchange(has_replied_, true) ? row_count() : pipeline_.total());
   if (!plan_.with_cursor) return;
-  reply.integer(has_ended_ ? 0 : static_cast<int64_t>(cursor_));
+  context.reply.integer(has_ended_ ? 0 : static_cast<int64_t>(cursor_));
   const auto cursor = searches_.cursors().find(cursor_);
   is_idle_ = !has_ended_ && cursor != searches_.cursors().end();  // or FT.CURSOR DEL has come
   if (!is_idle_) return;
   cursor->second.job = shared_from_this();
+  cursor->second.lost_reply = context.session.output.watch_for_lost_reply();
   cursor->second.idle_until_us =
       task_.clock.monotonic_us() + 1000 * static_cast<int64_t>(plan_.cursor_idle_ms);
 }

@@ -33,7 +33,7 @@ void QueryJob::run(CommandContext& context, const std::shared_ptr<QueryJob>& job
 
 void QueryJob::reply_or_fail(CommandContext& context) {
   if (!status().ok()) return context.reply.error(base::view(status().message()));
-  reply(context.reply, context.session.output.buffer());
+  reply(context);
 }
 
 void QueryJob::row_written(size_t elements) {
@@ -48,7 +48,8 @@ void QueryJob::row_written(size_t elements) {
   if (grows_soon && budget_.may_allocate(2 * rows_.size())) base::reserve_long(rows_, rows_.size());
 }
 
-void QueryJob::reply_rows(resp::ReplyWriter& reply, std::string& output, uint64_t total) {
+void QueryJob::reply_rows(CommandContext& context, uint64_t total) {
+  resp::ReplyWriter& reply = context.reply;
   const bool in_maps = protocol_ == resp::Protocol::kResp3;
   if (in_maps) {
     reply.map(5);
@@ -62,7 +63,7 @@ void QueryJob::reply_rows(resp::ReplyWriter& reply, std::string& output, uint64_
     reply.array(1 + elements_);
     reply.integer(static_cast<int64_t>(total));
   }
-  if (reply.has_room(rows_.size())) base::append_long(output, rows_);
+  if (reply.has_room(rows_.size())) base::append_long(context.session.output.buffer(), rows_);
   std::string().swap(rows_);
   row_count_ = elements_ = counted_bytes_ = 0;
   if (!in_maps) return;

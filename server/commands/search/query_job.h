@@ -21,14 +21,14 @@ class QueryJob : public SlicedQuery {
 
  protected:
   // Writes the whole reply. REQUIRES: it is complete.
-  virtual void reply(resp::ReplyWriter& reply, std::string& output) = 0;
+  virtual void reply(CommandContext& context) = 0;
 
   [[nodiscard]] resp::ReplyWriter row_writer() { return {rows_, protocol_}; }
   // Call it after each row, with its elements in the array of a RESP2 reply.
   void row_written(size_t elements);
   [[nodiscard]] size_t row_count() const { return row_count_; }
   // The rows so far, with the first number of the reply. It forgets them.
-  void reply_rows(resp::ReplyWriter& reply, std::string& output, uint64_t total);
+  void reply_rows(CommandContext& context, uint64_t total);
 
  private:
   void reply_or_fail(CommandContext& context);

@@ -35,9 +35,7 @@ class SearchJob final : public QueryJob {
     while ((pull = search_.advance()) == search::Pull::kItem) write_row();
     return pull == search::Pull::kEnd;
   }
-  void reply(resp::ReplyWriter& reply, std::string& output) override {
-    reply_rows(reply, output, search_.total());
-  }
+  void reply(CommandContext& context) override { reply_rows(context, search_.total()); }
   void write_row();
   void write_sort_key(resp::ReplyWriter& reply) const;
 

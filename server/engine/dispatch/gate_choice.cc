@@ -91,8 +91,6 @@ std::optional<Gate> read_gate(Node& node, const Session& session, int64_t begin_
     gate.read_us = cluster.confirm_leadership(begin_us);
   }
   if (gate.lsn == Lsn{0} && gate.read_us == INT64_MIN) return std::nullopt;
-  // A cursor shows an earlier moment, whose gate has opened. A gate that failed would lose rows.
-  if (session.activity.last_command->flags & command_flag::kOfCursor) return std::nullopt;
   gate.deadline_us = node.gates().deadline_us();
   return gate;
 }

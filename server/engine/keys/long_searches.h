@@ -18,10 +18,14 @@ namespace kvorum::server {
 class LongSearches {
  public:
   struct Cursor {
-    // While it was idle: its index has gone, or the keys that it keeps do not fit.
-    [[nodiscard]] bool has_failed() const { return job != nullptr && !job->status().ok(); }
+    // While it was idle: its index has gone, the keys that it keeps do not fit, or its reader has
+    // got an error that may stand for its last rows, which a further read would skip.
+    [[nodiscard]] bool has_failed() const {
+      return job != nullptr && (!job->status().ok() || *lost_reply);
+    }
 
-    std::shared_ptr<SlicedQuery> job;  // null while it is being read
+    std::shared_ptr<SlicedQuery> job;        // null while it is being read
+    std::shared_ptr<const bool> lost_reply;  // set with `job`
     std::string index;
     int64_t idle_until_us = 0;  // monotonic
   };

@@ -119,6 +119,7 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
         rebuilt.append(mark.kind == OutputKind::kWrite ? errors.write : errors.read);
       }
       watched_replaced_ |= mark.watched;
+      if (lost_reply_ != nullptr) *std::exchange(lost_reply_, nullptr) = true;
       mark.undone = revokes && !(mark.kind == OutputKind::kWrite && errors.write_may_take_effect);
       if (!mark.undone) mark.gate.reset();  // else its deadline still holds
     }
@@ -274,6 +275,11 @@ OutputQueue::Fate OutputQueue::fate_of_watched() const {
     if (marks_[i].watched) return Fate::kUnknown;
   }
   return watched_replaced_ ? Fate::kReplaced : Fate::kKept;
+}
+
+std::shared_ptr<const bool> OutputQueue::watch_for_lost_reply() {
+  if (lost_reply_ == nullptr) lost_reply_ = std::make_shared<bool>(false);
+  return lost_reply_;
 }
 
 std::span<std::string_view> OutputQueue::sendable_pieces(std::span<std::string_view> room,

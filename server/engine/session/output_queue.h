@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -152,6 +153,8 @@ class OutputQueue {
   void watch_last_reply();
   enum class Fate : uint8_t { kUnknown, kKept, kReplaced };
   Fate fate_of_watched() const;
+  // Becomes true when an error next replaces a reply. It may outlive the queue.
+  std::shared_ptr<const bool> watch_for_lost_reply();
 
   bool gated() const { return !marks_.empty(); }
   // When the oldest gate gives up; INT64_MAX: none does.
@@ -210,6 +213,7 @@ class OutputQueue {
   size_t kept_end_ = 0;      // in commands_
   uint64_t kept_total_ = 0;  // bytes of all commands that were ever kept
   base::Ring<KeptWatches> kept_watches_;
+  std::shared_ptr<bool> lost_reply_;
   bool kept_in_doubt_ = false, must_repeat_ = false;
   bool revoked_ = false;
   bool watched_replaced_ = false;

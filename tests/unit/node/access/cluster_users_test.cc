@@ -237,6 +237,7 @@ TEST_F(ClusterUsersTest, UserWhomTheLeaderDoesNotKnowReachesNoIndex) {
   const auto refused = HasSubstr("not in the log yet");
   EXPECT_THAT(ask(bob, {"FT.CREATE", "other", "SCHEMA", "t", "TAG"}), refused);
   EXPECT_THAT(ask(bob, {"FT.SEARCH", "all", "*"}), refused);
+  EXPECT_THAT(ask(bob, {"FT.CURSOR", "READ", "all", "1"}), refused);
   EXPECT_THAT(ask(bob, {"FT.DROPINDEX", "all", "DD"}), refused);
   EXPECT_EQ(ask(bob, {"FT._LIST"}), "*1\r\n+all\r\n");
 }

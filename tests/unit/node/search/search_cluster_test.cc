@@ -56,18 +56,31 @@ TEST_F(SearchInCluster, ACursorIsReadThroughAnyNode) {
   EXPECT_EQ(say(*leads, read), part_with("c"));
 }
 
-TEST_F(SearchInCluster, ACursorLosesNoRowsWhenItsLeaderIsCutOff) {
-  const Words read = read_after(open_cursor(*leads));
-  isolate(*leads);
-  ASSERT_TRUE(wait_for([&] {
-    return !leads->node->cluster_interface().quorum().lease_covers(
-        leads->node->clock().monotonic_us());
-  }));
-  TestClient& reader = send(*leads, {read});
-  ASSERT_TRUE(
-      wait_for([&] { return asked->node->log().leading() || third->node->log().leading(); }));
-  heal();
-  EXPECT_NE(all_replies(reader).find("$1\r\nb\r\n"), std::string::npos);
+TEST_F(SearchInCluster, ACursorEndsIfAnErrorReplacesItsRows) {
+  for (const std::string_view way : {"alone", "MULTI", "EVAL_RO"}) {
+    SCOPED_TRACE(way);
+    Member& old = *leader();
+    const Words read = read_after(open_cursor(old));
+    isolate(old);
+    ASSERT_TRUE(wait_for([&] {
+      return !old.node->cluster_interface().quorum().lease_covers(old.node->clock().monotonic_us());
+    }));
+    std::vector<Words> commands = {read};
+    if (way == "MULTI") commands = {{"MULTI"}, read, {"GET", "k"}, {"EXEC"}};
+    if (way == "EVAL_RO") {
+      commands = {{"EVAL_RO", "return redis.call(unpack(ARGV))", "0"}};
+      commands[0].insert(commands[0].end(), read.begin(), read.end());
+    }
+    TestClient& reader = send(old, commands);
+    ASSERT_TRUE(wait_for([&] { return !old.node->log().leading(); }));
+    heal();
+    // Which error it is depends on how soon the node hears of the new leader.
+    const std::string replies = all_replies(reader);
+    EXPECT_THAT(replies, ::testing::ContainsRegex("TRYAGAIN|CLUSTERDOWN|Cursor not found"));
+    EXPECT_EQ(replies.find("$1\r\nb\r\n"), std::string::npos);
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    EXPECT_THAT(say(old, read), ::testing::StartsWith("-Cursor not found")) << "b would be skipped";
+  }
 }
 
 TEST_F(SearchInCluster, ALongSearchAtADeposedLeaderShowsNothingThatIsTakenBack) {
