@@ -12,7 +12,8 @@ namespace kvorum::storage {
 
 inline void append_varint(uint64_t number, std::string& out) {
   char bytes[kMaxVarintBytes];
-  out.append(bytes, static_cast<size_t>(store_varint(bytes, number) - bytes));
+  store_varint(bytes, number);
+  out.append(bytes, varint_size(number));
 }
 
 inline void append_sized(std::string_view text, std::string& out) {
