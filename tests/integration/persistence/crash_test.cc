@@ -160,13 +160,27 @@ TEST_F(CrashTest, NothingAcknowledgedIsLostWhenKilledWhileASnapshotIsWritten) {
       "snapshot.rename=kill",
       "snapshot.rename=kill-after",
       "snapshot.rename:after:1=kill-after",
-      "snapshot.remove=kill",
-      "snapshot.remove=kill-after",
-      "snapshot.remove:after:1=kill",
-      "snapshot.remove:after:2=kill-after",
       "snapshot.open=kill",
       "snapshot.read:after:1=kill-after",
   });
+}
+
+// An old snapshot becomes the spare, so files are removed only if several grow old together.
+TEST_F(CrashTest, NothingAcknowledgedIsLostWhenKilledWhileOldSnapshotsAreRemoved) {
+  for (const char* fail_point :
+       {"snapshot.remove=kill", "snapshot.remove=kill-after", "snapshot.remove:after:1=kill",
+        "snapshot.remove:after:2=kill-after"}) {
+    ASSERT_TRUE(server_.start({"--keep-for", "3600"})) << trace() << "\n" << server_.log();
+    ASSERT_NO_FATAL_FAILURE(check_after_restart());
+    for (int i = 0; i < 5; ++i) {
+      load_.start(server_.port(), 20);
+      load_.join();
+      ASSERT_TRUE(eventually([this] { return server_.ask({"SAVE"}) == "OK"; }));
+    }
+    ASSERT_EQ(server_.stop(SIGTERM), (Exit{0, 0})) << server_.log();
+    ASSERT_NO_FATAL_FAILURE(round(fail_point));
+  }
+  rounds({});
 }
 
 TEST_F(CrashTest, NothingAcknowledgedIsLostWhenKilledWhileTheDirectoryIsPrepared) {
