@@ -1,12 +1,24 @@
 """members-follow-peers with real servers; see container_fixture.py."""
 
+import contextlib
+import http.client
+import json
 import shutil
+import time
 import unittest
 
 from integration.container_fixture import ContainerTest
 from integration.migration_fixture import free_port, wait_for
 
 FOLLOW = ("--members-follow-peers", "yes")
+
+
+def has_sampled_after(port, unix_ms):
+    """/ready repeats the loop's last finding, which is at least as new as its last sample."""
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", int(port))) as connection:
+        connection.request("GET", "/status.json")
+        return any(point["time"] > unix_ms
+                   for point in json.load(connection.getresponse())["history"])
 
 
 class DeclaredTest(ContainerTest):
@@ -68,7 +80,9 @@ class Lists(DeclaredTest):
         only_new = self.peer_list(4).split(",")[3]
         for node in old:
             node.ask("CONFIG", "SET", "peers", only_new)
+        changed_ms = time.time() * 1000
         for port in ports:
+            wait_for(lambda: has_sampled_after(port, changed_ms), "it has seen the list")
             self.ctl("ready", port)
 
         self.put([new], "peers", self.peer_list(4))
