@@ -5,6 +5,8 @@
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <spawn.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -251,10 +253,24 @@ TEST_F(RcloneTest, CancelEndsTheCallInProgress) {
   EXPECT_TRUE(std::filesystem::exists(root_ + "/script.cleaned"));
 }
 
+// Not under qemu-user: there the child has its own memory, and can only exit with 127.
+bool spawn_reports_a_missing_program() {
+  std::string name = "no-such-rclone";
+  char* const arguments[] = {name.data(), nullptr};
+  pid_t child = 0;
+  if (::posix_spawnp(&child, name.c_str(), nullptr, nullptr, arguments, environ) != 0) return true;
+  ::waitpid(child, nullptr, 0);
+  return false;
+}
+
 TEST_F(RcloneTest, AMissingProgramIsNamed) {
   const auto store = remote("name:path", {.program = "no-such-rclone"});
-  EXPECT_EQ(store->list("f", {}, [](std::string_view, uint64_t) {}).message(),
-            "name:path: cannot start no-such-rclone: No such file or directory");
+  const std::string message(store->list("f", {}, [](std::string_view, uint64_t) {}).message());
+  if (spawn_reports_a_missing_program()) {
+    EXPECT_EQ(message, "name:path: cannot start no-such-rclone: No such file or directory");
+  } else {
+    EXPECT_THAT(message, HasSubstr("rclone lsf failed with exit code 127"));
+  }
 }
 
 TEST(Program, InheritsNoDescriptorAndNoSignalState) {
