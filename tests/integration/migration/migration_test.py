@@ -115,7 +115,9 @@ class Following(MigrationTest):
         source.ask_all(["SET", "k", "v", "PX", 100], ["WAIT", 1, 0])
         wait_for(lambda: node.ask("GET", "k") is None, "it is hidden")
         self.assertEqual(node.ask("DBSIZE"), 1)
-        source.ask_all(["GET", "k"], ["SET", "other", "v"], ["WAIT", 1, 0])
+        # Redis keeps a key through the millisecond of its expiry.
+        wait_for(lambda: source.ask("GET", "k") is None, "the source removes it")
+        source.ask_all(["SET", "other", "v"], ["WAIT", 1, 0])
         self.assertEqual(node.ask("KEYS", "*"), [b"other"])
         self.assertEqual(node.ask("DBSIZE"), 1)
 
