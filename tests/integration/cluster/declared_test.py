@@ -1,7 +1,5 @@
 """members-follow-peers with real servers; see container_fixture.py."""
 
-import contextlib
-import http.client
 import json
 import shutil
 import time
@@ -9,16 +7,15 @@ import unittest
 
 from integration.container_fixture import ContainerTest
 from integration.migration_fixture import free_port, wait_for
+from monitoring.nodes import get
 
 FOLLOW = ("--members-follow-peers", "yes")
 
 
 def has_sampled_after(port, unix_ms):
-    """/ready repeats the loop's last finding, which is at least as new as its last sample."""
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", int(port))) as connection:
-        connection.request("GET", "/status.json")
-        return any(point["time"] > unix_ms
-                   for point in json.load(connection.getresponse())["history"])
+    """If so, what /ready says is newer than that time too."""
+    _, status = get(int(port), "/status.json")
+    return any(point["time"] > unix_ms for point in json.loads(status)["history"])
 
 
 class DeclaredTest(ContainerTest):
