@@ -4,12 +4,11 @@ program."""
 import shutil
 import signal
 import unittest
-import urllib.error
-import urllib.request
 
 from integration.persistence.lost_records_test import Region, Servers, wait_for, wal_tool
 
 from harness.servers import free_port
+from monitoring.nodes import get
 
 RESTORING = "first start: restoring from"
 IGNORED = "restore-from is ignored"
@@ -121,22 +120,14 @@ class Standalone(Archives):
         self.expect_refusal(node, "has not finished", "--restore-from", "")
 
     def test_probes_are_answered_meanwhile_and_a_signal_ends_it(self):
-        def probe(path):
-            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-            try:
-                with opener.open(f"http://127.0.0.1:{port}/{path}", timeout=60) as response:
-                    return response.read()
-            except urllib.error.HTTPError as error:
-                with error:
-                    return error.read()
-
         node, = self.begin(1)
         self.destroy()
         port = free_port()
         node.command += ["--metrics-port", str(port)]
         self.start_with(node, STALLED)
         node.wait_for_line(RESTORING)
-        self.assertEqual([probe("live"), probe("ready")], [b"live\n", b"not ready: restoring\n"])
+        self.assertEqual([get(port, "/live"), get(port, "/ready")],
+                         [(200, "live\n"), (503, "not ready: restoring\n")])
         node.process.terminate()
         self.assertEqual(node.process.wait(60), 1)
         node.start()

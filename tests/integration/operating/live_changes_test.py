@@ -3,7 +3,6 @@ program."""
 
 import contextlib
 import dataclasses
-import http.client
 import ssl
 import subprocess
 import threading
@@ -15,6 +14,7 @@ from integration.persistence.lost_records_test import SERVER, Region, Servers, w
 
 from harness.regions import SECRET, Node, Regions, value_of  # isort: skip
 from harness.servers import free_port  # isort: skip
+from monitoring.nodes import get  # isort: skip
 
 CERTIFICATES = Path(__file__).resolve().parents[3] / "scripts/certificates"
 
@@ -169,9 +169,7 @@ class BadCertificate(Servers):
         node.start()
 
         def alarm_is(value):
-            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
-                connection.request("GET", "/metrics")
-                return b'"bad_certificate"} %d' % value in connection.getresponse().read()
+            return f'"bad_certificate"}} {value}' in get(port, "/metrics")[1]
 
         wait_for(lambda: alarm_is(0), "it has started")
         for folder, raised in ((other, 1), (own, 0)):
