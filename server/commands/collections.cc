@@ -27,13 +27,20 @@ using storage::Entry;
 using storage::Row;
 using storage::ValueType;
 
-bool refuse_too_large(CommandContext& context, uint64_t value_bytes, uint64_t record_bytes) {
+bool refuse_too_large(CommandContext& context, uint64_t value_bytes, uint64_t record_bytes,
+                      uint64_t inserted_rows) {
   constexpr uint64_t kMaxValueBytes = uint64_t{3} << 30;
   if (value_bytes > kMaxValueBytes) context.keys.refuse("ERR the value would be larger than 3 GiB");
   if (record_bytes > context.keys.room_in_record()) context.keys.refuse(kRecordTooLong);
-  // For the record, the value and the undo.
-  return context.keys.refused() ||
-         (record_bytes > base::kStretchBytes / 4 && !context.keys.has_room(3 * record_bytes));
+  if (context.keys.refused() || record_bytes <= base::kStretchBytes / 4)
+    return context.keys.refused();
+  // A leaf that outgrows its block moves to one that is at most a quarter larger. The old block's
+  // page stays in use until it is defragmented.
+  const uint64_t moved_bytes =
+      std::min({4 * record_bytes, inserted_rows * storage::Tree::kLeafBytes,
+                value_bytes - std::min(value_bytes, record_bytes)});
+  // The record, the value and the undo each take the rows.
+  return !context.keys.has_room(3 * record_bytes + moved_bytes);
 }
 
 bool refuse_long_removal(CommandContext& context, uint64_t record_bytes) {
@@ -185,7 +192,8 @@ void CollectionEdit::make(storage::CollectionEvent event) {
   const bool takes = storage::only_takes(change_);
   const uint64_t bytes = entry_ == nullptr || takes ? 0 : entry_->value_bytes();
   if (takes ? refuse_long_removal(context_, change_.size())
-            : refuse_too_large(context_, bytes + expiry_bytes_ + change_.size(), change_.size())) {
+            : refuse_too_large(context_, bytes + expiry_bytes_ + change_.size(), change_.size(),
+                               added_)) {
     return;
   }
   if (!undo_fits(takes)) return;
@@ -222,8 +230,8 @@ void CollectionEdit::make_shared(storage::CollectionEvent event, ChangeKind kind
   const bool shrinks = kind == ChangeKind::kRemoveLeft || kind == ChangeKind::kRemoveRight ||
                        storage::kind_of_change(meant) == storage::CollectionChange::kTake;
   const uint64_t bytes = entry_ == nullptr || shrinks ? 0 : entry_->value_bytes();
-  if (refuse_too_large(context_, bytes + std::max(meant.size(), change_.size()), meant.size()))
-    return;
+  const uint64_t value_bytes = bytes + std::max(meant.size(), change_.size());
+  if (refuse_too_large(context_, value_bytes, meant.size(), added_)) return;
   const bool outgrown = outgrows();
   if (!shrinks && drops_signs_of_zeros(context_, type_, outgrown)) {
     storage::clear_signs_of_zeros(meant, 1);

@@ -47,9 +47,9 @@ int64_t for_each_named(const storage::ElementsByName& elements, resp::Arguments 
                        absl::FunctionRef<void(std::string_view)> visit);
 
 // A value has to fit into a block of a snapshot, and a change into the record and the memory. True:
-// the command is refused.
+// the command is refused. `inserted_rows`: new rows that go between the old ones.
 [[nodiscard]] bool refuse_too_large(CommandContext& context, uint64_t value_bytes,
-                                    uint64_t record_bytes);
+                                    uint64_t record_bytes, uint64_t inserted_rows = 0);
 // The same for a change that only removes.
 [[nodiscard]] bool refuse_long_removal(CommandContext& context, uint64_t record_bytes);
 // True if a removal that would take so many bytes to name has to be logged as a range

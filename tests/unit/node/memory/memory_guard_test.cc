@@ -127,6 +127,22 @@ TEST_F(MemoryGuardTest, AChangeOfAFewLongRowsNeedsRoomForItsUndo) {
   EXPECT_EQ(run(remove), ":18\r\n") << "a removal may use the reserve";
 }
 
+TEST_F(MemoryGuardTest, ManyNewRowsNeedRoomForTheLeavesThatTheyMove) {
+  set_option("max-record-bytes", "16mb");
+  const auto add = [this](const char* command, const char* key, int first, int count) {
+    std::vector<std::string> words = {command, key};
+    for (int i = first; i < first + count; ++i) words.push_back("a member: " + std::to_string(i));
+    return run(words);
+  };
+  add("SADD", "s", 100'000, 200'000);
+  add("RPUSH", "l", 100'000, 200'000);
+  fill_heap();
+  EXPECT_THAT(add("SADD", "s", 300'000, 50'000), HasSubstr(kNoRoom));
+  EXPECT_EQ(add("SADD", "s", 300'000, 5000), ":5000\r\n");
+  EXPECT_EQ(add("SADD", "new", 300'000, 50'000), ":50000\r\n");
+  EXPECT_EQ(add("RPUSH", "l", 300'000, 50'000), ":250000\r\n");
+}
+
 TEST_F(MemoryGuardTest, OnlyScatteredEntriesOfAStreamNeedRoomToBeDeleted) {
   std::vector<std::string> scattered = {"XDEL", "s"}, adjacent = scattered;
   for (int i = 1; i <= 40; ++i) {
