@@ -32,14 +32,14 @@ bool refuse_too_large(CommandContext& context, uint64_t value_bytes, uint64_t re
   constexpr uint64_t kMaxValueBytes = uint64_t{3} << 30;
   if (value_bytes > kMaxValueBytes) context.keys.refuse("ERR the value would be larger than 3 GiB");
   if (record_bytes > context.keys.room_in_record()) context.keys.refuse(kRecordTooLong);
-  if (context.keys.refused() || record_bytes <= base::kStretchBytes / 4)
-    return context.keys.refused();
-  // A leaf that outgrows its block moves to one that is at most a quarter larger. The old block's
-  // page stays in use until it is defragmented.
+  if (context.keys.refused()) return true;
+  if (record_bytes <= base::kStretchBytes / 4) return false;
+  // A leaf moves to a larger block whenever it has grown by about a quarter, and the old page stays
+  // in use until it is defragmented. A row moves at most one leaf, and only old leaves count.
+  const uint64_t old_bytes = value_bytes - std::min(value_bytes, record_bytes);
   const uint64_t moved_bytes =
-      std::min({4 * record_bytes, inserted_rows * storage::Tree::kLeafBytes,
-                value_bytes - std::min(value_bytes, record_bytes)});
-  // The record, the value and the undo each take the rows.
+      std::min({4 * record_bytes, inserted_rows * storage::Tree::kLeafBytes, old_bytes});
+  // The rows are held three times: in the record, the value and the undo.
   return !context.keys.has_room(3 * record_bytes + moved_bytes);
 }
 
