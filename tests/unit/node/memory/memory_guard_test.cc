@@ -131,16 +131,24 @@ TEST_F(MemoryGuardTest, ManyNewRowsNeedRoomForTheLeavesThatTheyMove) {
   set_option("max-record-bytes", "16mb");
   const auto add = [this](const char* command, const char* key, int first, int count) {
     std::vector<std::string> words = {command, key};
-    for (int i = first; i < first + count; ++i) words.push_back("a member: " + std::to_string(i));
+    for (int i = first; i < first + count; ++i) {
+      if (words[0] == "ZADD") words.emplace_back("1");
+      words.push_back("a member: " + std::to_string(i));
+    }
     return run(words);
   };
   add("SADD", "s", 100'000, 200'000);
+  add("ZADD", "z", 100'000, 150'000);
   add("RPUSH", "l", 100'000, 200'000);
   fill_heap();
+  EXPECT_THAT(add("ZADD", "z", 300'000, 35'000), HasSubstr(kNoRoom));
+  EXPECT_EQ(add("ZADD", "other", 300'000, 35'000), ":35000\r\n");
   EXPECT_THAT(add("SADD", "s", 300'000, 50'000), HasSubstr(kNoRoom));
   EXPECT_EQ(add("SADD", "s", 300'000, 5000), ":5000\r\n");
   EXPECT_EQ(add("SADD", "new", 300'000, 50'000), ":50000\r\n");
   EXPECT_EQ(add("RPUSH", "l", 300'000, 50'000), ":250000\r\n");
+  node->region_status().shared = 1;
+  EXPECT_THAT(add("SADD", "s", 400'000, 50'000), HasSubstr(kNoRoom));
 }
 
 TEST_F(MemoryGuardTest, OnlyScatteredEntriesOfAStreamNeedRoomToBeDeleted) {
