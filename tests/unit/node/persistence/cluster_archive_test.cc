@@ -450,6 +450,27 @@ TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfARetiredSnapshot) {
   expect_whole();
 }
 
+// No write has to come and wait. After a failed snapshot, writes would take its room.
+TEST_F(ClusterArchive, ASnapshotWaitsForTheRoomThatAnUploadHolds) {
+  begin({{"segment-size", "64kb"}});
+  run_ms(1000);
+  leads->bulk_stuck = true;
+  write(300'000);
+  run_ms(1000);  // the upload begins, and hangs
+  write(300'000);
+  say(*leads, {"BGSAVE"});
+  run_ms(1000);
+  for (int i = 0; i < 10; ++i) write(300'000);
+  storage::SimulatedDisk& disk = leads->host.disk;
+  disk.set_capacity(disk.used_bytes());
+  run_ms(2000);
+  EXPECT_FALSE(has_logged(*leads, " failed: "));
+  disk.set_capacity(UINT64_MAX);
+  leads->bulk_stuck = false;
+  wait_until_current(70'000);
+  expect_whole();
+}
+
 TEST_F(ClusterArchive, PruningGoesOnWhileSnapshotsAreRefused) {
   begin({{"archive-keep-for", "20"}, {"archive-interval", "1"}});
   const auto snapshots = [&] {
