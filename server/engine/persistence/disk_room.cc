@@ -20,7 +20,7 @@ DiskPlan plan_disk(const DiskUse& use) {
   plan.log_left = minus(use.free + minus(use.log_held, use.spare_held), missing);
   const uint64_t whole = plan.log_left + use.log_since + use.history;  // that the log ever has
   plan.snapshot_at = whole / 2;
-  plan.excess = minus(whole / 4, plan.log_left);
+  plan.excess = minus(whole / 4, plan.log_left) + minus(plan.spare_to_give, use.spare_held);
   plan.low = whole / 16;
   plan.segment_bytes = (whole + use.backlog) / 32;
   // Reserve the room for the next snapshot: then others cannot take it, and a quota that the file

@@ -286,6 +286,8 @@ bool Persistence::may_try_snapshot() const {
 
 Persistence::Due Persistence::snapshot_due() const {
   if (changes_since_snapshot() == 0 || !may_try_snapshot()) return Due::kNo;
+  // The new plan may first remove the snapshot whose room this one needs.
+  if (room_.plan_is_outdated()) return Due::kNo;
   // On a short disk the upload is being ended, and its room comes back.
   if (upload_takes_room() && writes_wait()) return Due::kNo;
   if (writes_need_snapshot_) return Due::kNow;
@@ -438,7 +440,6 @@ void Persistence::snapshot_taken(const SnapshotTaker::Outcome& outcome) {
   last_seconds_ = (task_.host.monotonic_us() - started_us_) / 1'000'000;
   schedule_.snapshot_ended(outcome.status);
   room_.look_again();
-  last_check_us_ = task_.clock.monotonic_us();  // the next snapshot needs the new plan
   if (!outcome.status.ok()) {
     retention_.give_back(outcome.spare);
     task_.host.log(LogLevel::kError,

@@ -280,9 +280,10 @@ void Retention::hold(uint64_t bytes) {
 }
 
 void Retention::release_spares(uint64_t bytes) {
+  spares_to_release_ = std::max(spares_to_release_, bytes);
   if (retiring_) return;
   auto job = std::make_shared<Job>();
-  job->log = task_.log.wal().release_spares(bytes);
+  job->log = task_.log.wal().release_spares(std::exchange(spares_to_release_, 0));
   if (job->log != nullptr) start(std::move(job));
 }
 
@@ -294,6 +295,7 @@ void Retention::start(std::shared_ptr<Job> job) {
       [this, job, newest = newest_lsn()] {
         finish(*job);
         if (newest_lsn() != newest) retire();  // a snapshot has come meanwhile
+        if (spares_to_release_ > 0) release_spares(spares_to_release_);
       });
 }
 

@@ -62,7 +62,8 @@ class Retention {
   bool retiring() const { return retiring_; }
   // Reserves disk space for a snapshot of so many bytes.
   void hold(uint64_t bytes);
-  // Removes spare segments of so many bytes, for a snapshot that has no other room.
+  // Removes spare segments of so many bytes, for a snapshot that has no other room. If a job is
+  // running, this follows it.
   void release_spares(uint64_t bytes);
   // Bytes that retire() could be asked to remove as `excess`.
   uint64_t history_bytes() const;
@@ -117,8 +118,9 @@ class Retention {
   int64_t saved_unix_ms_ = 0;  // 0: there is none
   std::vector<std::string> dropped_;
   storage::SpareSnapshot spare_;
-  bool retiring_ = false;   // a job is on the background thread
-  bool reserving_ = false;  // that job ends with a spare
+  uint64_t spares_to_release_ = 0;  // bytes
+  bool retiring_ = false;           // a job is on the background thread
+  bool reserving_ = false;          // that job ends with a spare
 };
 
 }  // namespace kvorum::server

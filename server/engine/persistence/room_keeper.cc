@@ -33,7 +33,7 @@ uint64_t growth_of_segments(uint64_t segment_bytes) {
 }
 
 bool RoomKeeper::tick() {
-  if (!looking_ && (task_.clock.monotonic_us() >= next_look_us_ || !has_room(0))) {
+  if (!looking_ && (task_.clock.monotonic_us() >= next_look_us_ || outdated_ || !has_room(0))) {
     looking_ = true;
     next_look_us_ = task_.clock.monotonic_us() + kLookIntervalUs;
     auto free = std::make_shared<absl::StatusOr<uint64_t>>();
@@ -99,7 +99,8 @@ void RoomKeeper::expect_snapshot(DiskUse& use) const {
   if (!taker_.in_progress()) return;
   const double done = static_cast<double>(taker_.keys_done()) /
                       static_cast<double>(std::max<uint64_t>(taker_.keys_total(), 1));
-  const auto written = static_cast<uint64_t>(static_cast<double>(use.next_snapshot) * done);
+  const auto serialised = static_cast<uint64_t>(static_cast<double>(use.next_snapshot) * done);
+  const uint64_t written = serialised - std::min<uint64_t>(serialised, taker_.unwritten_bytes());
   use.snapshot_held = std::max(taker_.spare_bytes(), written);
 }
 
@@ -131,6 +132,7 @@ void RoomKeeper::limit_spares(const storage::WalStats& stats, uint64_t segment_b
 void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   looking_ = false;
   changed_ = true;
+  outdated_ = outdated_ && retention_.retiring();
   storage::Wal& wal = task_.log.wal();
   const PublishedSnapshot* last = retention_.newest();
   const storage::WalStats stats = wal.stats();

@@ -29,8 +29,9 @@ class RoomKeeper {
   bool tick();
   // Called when a snapshot of the keyspace as it is now begins.
   void snapshot_begins(storage::Lsn cut);
-  // The free space has changed: the next tick measures it.
-  void look_again() { next_look_us_ = 0; }
+  // A snapshot has ended. The plan is outdated until a look finds its old files retired.
+  void look_again() { outdated_ = true; }
+  bool plan_is_outdated() const { return outdated_; }
 
   const DiskPlan& plan() const { return plan_; }
   // True if there is room for a record of `bytes` and for the next snapshot, with something left.
@@ -75,7 +76,7 @@ class RoomKeeper {
   uint64_t appended_bytes_ = 0;  // to the log, when the plan was made
   // Of the snapshot that was begun last, and of the newest finished one if this process took it.
   Cut next_cut_, newest_cut_;
-  bool looking_ = false, changed_ = false, files_are_deleted_ = false;
+  bool looking_ = false, changed_ = false, outdated_ = false, files_are_deleted_ = false;
   int64_t next_look_us_ = 0, next_excess_us_ = 0;  // monotonic
 };
 

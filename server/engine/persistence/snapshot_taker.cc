@@ -68,10 +68,12 @@ bool SnapshotTaker::may_serialise() const {
          writer_->pending_bytes() < kMaxPendingBytes;
 }
 
-bool SnapshotTaker::has_backlog() const {
-  if (!in_progress()) return false;
-  return (blocks_.empty() ? 0 : bytes_of_blocks_) + writer_->pending_bytes() > 3 * kMaxPendingBytes;
+size_t SnapshotTaker::unwritten_bytes() const {
+  if (!in_progress()) return 0;
+  return (blocks_.empty() ? 0 : bytes_of_blocks_) + writer_->pending_bytes();
 }
+
+bool SnapshotTaker::has_backlog() const { return unwritten_bytes() > 3 * kMaxPendingBytes; }
 
 size_t SnapshotTaker::flushed_bytes() const { return in_progress() ? writer_->flushed_bytes() : 0; }
 

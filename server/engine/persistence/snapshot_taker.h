@@ -60,6 +60,8 @@ class SnapshotTaker {
   // Writes wait for its end, or soon would. So it does not yield to the log's syncs.
   void set_urgent(bool urgent) { urgent_ = urgent; }
 
+  // What has been serialised, and waits for the disk.
+  size_t unwritten_bytes() const;
   // More waits for the disk than step() would queue: what writes have replaced, or a long value
   // that they may change.
   bool has_backlog() const;

@@ -41,6 +41,11 @@ TEST(DiskRoomTest, HistoryGoesBeforeTheLogRunsOutAndNoSooner) {
             15 * kMB);
 }
 
+TEST(DiskRoomTest, HistoryAlsoGivesWhatTheNextSnapshotLacks) {
+  EXPECT_EQ(plan_disk({.free = 10 * kMB, .history = 80 * kMB, .next_snapshot = 50 * kMB}).excess,
+            60 * kMB);
+}
+
 // Simulates the node's files on a disk of `volume`, with `data` that is overwritten for ever. While
 // a snapshot is taken, `written_meanwhile` is written to the log. Returns the least room that the
 // log had left.
