@@ -35,7 +35,7 @@ struct DiskPlan {
   // How much should be reserved for the next snapshot; 0: leave it as it is.
   uint64_t hold = 0;
   bool snapshot_fits = false;
-  uint64_t spare_to_give = 0;   // bytes of spare segments that it needs
+  uint64_t spare_to_give = 0;   // bytes of spare segments that it needs, with a margin
   bool snapshot_helps = false;  // it fits, and frees enough of the log
 };
 

@@ -35,6 +35,14 @@ TEST(DiskRoomTest, ASnapshotThatDoesNotFitIsReported) {
   EXPECT_FALSE(plan_disk({.free = 9, .next_snapshot = 30, .snapshot_held = 20}).snapshot_fits);
 }
 
+TEST(DiskRoomTest, SpareSegmentsGoIfASnapshotWouldOnlyJustFit) {
+  DiskUse use{.free = 81, .log_held = 20, .spare_held = 20, .next_snapshot = 80};
+  EXPECT_EQ(plan_disk(use).spare_to_give, 9u);
+  use.snapshot_held = 80;
+  use.free = 0;
+  EXPECT_EQ(plan_disk(use).spare_to_give, 0u);
+}
+
 TEST(DiskRoomTest, HistoryGoesBeforeTheLogRunsOutAndNoSooner) {
   EXPECT_EQ(plan_disk({.free = 30 * kMB, .history = 70 * kMB}).excess, 0u);
   EXPECT_EQ(plan_disk({.free = 10 * kMB, .log_since = 10 * kMB, .history = 80 * kMB}).excess,
