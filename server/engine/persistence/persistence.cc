@@ -286,9 +286,9 @@ bool Persistence::may_try_snapshot() const {
 
 Persistence::Due Persistence::snapshot_due() const {
   if (changes_since_snapshot() == 0 || !may_try_snapshot()) return Due::kNo;
-  // The new plan may first remove the snapshot whose room this one needs.
+  // The next look at the disk may retire an old snapshot, whose room this one needs.
   if (room_.plan_is_outdated()) return Due::kNo;
-  // On a short disk the upload is being ended, and its room comes back.
+  // The archiver ends such an upload, which frees its room.
   if (upload_takes_room() && writes_wait()) return Due::kNo;
   if (writes_need_snapshot_) return Due::kNow;
   return schedule_.due(changes_since_snapshot(), snapshot_may_free_room());

@@ -428,15 +428,22 @@ TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfACompressedCopy) {
   expect_whole();
 }
 
-TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfARetiredSnapshot) {
-  begin({{"segment-size", "64kb"}});
-  run_ms(1000);
-  leads->bulk_stuck = true;
-  write(300'000);
-  run_ms(1000);  // the upload begins, and hangs
-  write(300'000);
-  say(*leads, {"BGSAVE"});
-  run_ms(1000);
+// The leader has taken a snapshot, while the upload of the one before it hangs.
+class ClusterArchiveWithHangingUpload : public ClusterArchive {
+ protected:
+  void SetUp() override {
+    begin({{"segment-size", "64kb"}});
+    run_ms(1000);
+    leads->bulk_stuck = true;
+    write(300'000);
+    run_ms(1000);  // the upload begins, and hangs
+    write(300'000);
+    say(*leads, {"BGSAVE"});
+    run_ms(1000);
+  }
+};
+
+TEST_F(ClusterArchiveWithHangingUpload, AShortageOfDiskEndsTheUploadOfARetiredSnapshot) {
   storage::SimulatedDisk& disk = leads->host.disk;
   disk.set_capacity(disk.used_bytes());
   ASSERT_TRUE(wait_for([&] { return leads->node->persistence().room_for_others() == 0; }));
@@ -450,16 +457,8 @@ TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfARetiredSnapshot) {
   expect_whole();
 }
 
-// No write has to come and wait. After a failed snapshot, writes would take its room.
-TEST_F(ClusterArchive, ASnapshotWaitsForTheRoomThatAnUploadHolds) {
-  begin({{"segment-size", "64kb"}});
-  run_ms(1000);
-  leads->bulk_stuck = true;
-  write(300'000);
-  run_ms(1000);  // the upload begins, and hangs
-  write(300'000);
-  say(*leads, {"BGSAVE"});
-  run_ms(1000);
+// Also if no write is waiting. If the snapshot failed, later writes would take its room.
+TEST_F(ClusterArchiveWithHangingUpload, ASnapshotWaitsForTheRoomThatAnUploadHolds) {
   for (int i = 0; i < 10; ++i) write(300'000);
   storage::SimulatedDisk& disk = leads->host.disk;
   disk.set_capacity(disk.used_bytes());
