@@ -285,9 +285,8 @@ bool Persistence::may_try_snapshot() const {
 }
 
 Persistence::Due Persistence::snapshot_due() const {
-  if (changes_since_snapshot() == 0 || !may_try_snapshot()) return Due::kNo;
-  // The next look at the disk may retire an old snapshot, whose room this one needs.
-  if (room_.plan_is_outdated()) return Due::kNo;
+  if (changes_since_snapshot() == 0 || !may_try_snapshot() || room_.plan_is_outdated())
+    return Due::kNo;
   // The archiver ends such an upload, which frees its room.
   if (upload_takes_room() && writes_wait()) return Due::kNo;
   if (writes_need_snapshot_) return Due::kNow;
@@ -313,8 +312,11 @@ absl::Status Persistence::start_snapshot() {
   if (taker_.in_progress()) return absl::UnavailableError("Background save already in progress");
   cancelled_ = false;
   std::optional<storage::SnapshotInfo> info;
-  // It waits while a backup takes a snapshot, and while its file is being reserved.
-  if (!backup_.writing() && !retention_.reserving()) info = cut(/*another_node=*/false);
+  // It waits while a backup takes a snapshot, and while its file is being reserved. On a small
+  // disk, the next look may also retire an old snapshot whose room this one needs.
+  awaits_disk_ = retention_.reserving() ||
+                 (room_.plan_is_outdated() && !room_.has_room(room_.snapshot_bytes()));
+  if (!backup_.writing() && !awaits_disk_) info = cut(/*another_node=*/false);
   // Until the snapshot begins, `started_us_` is the start of its wait for the membership.
   if (!snapshot_requested_ || !waits_for_membership(cluster()))
     started_us_ = task_.clock.monotonic_us();

@@ -221,8 +221,8 @@ class Persistence {
   // that waits for the log does not count: if writes waited for it, the log would not go on.
   bool freeing_room() const {
     const bool writing = taker_.in_progress() && !taker_.waits_for_log();
-    return writing || retention_.retiring() || (snapshot_requested_ && backup_.writing()) ||
-           upload_takes_room();
+    const bool begins_soon = snapshot_requested_ && (awaits_disk_ || backup_.writing());
+    return writing || begins_soon || retention_.retiring() || upload_takes_room();
   }
   // An open file keeps its room after it is removed.
   bool upload_takes_room() const {
@@ -246,6 +246,7 @@ class Persistence {
   SnapshotFetch fetch_;
   const std::unique_ptr<Dump> dump_;
   bool snapshot_requested_ = false;    // a snapshot was asked for, and has not begun yet
+  bool awaits_disk_ = false;           // that snapshot begins when its room is ready
   bool writes_need_snapshot_ = false;  // writes wait for the next snapshot
   bool awaits_turn_ = false;           // a snapshot or dump is due, but another member has one
   bool syncs_for_region_ = false;

@@ -223,7 +223,7 @@ uint64_t Retention::add_excess(uint64_t excess, size_t& first, Lsn& first_lsn) c
   return 0;
 }
 
-void Retention::retire(uint64_t excess) {
+void Retention::retire(uint64_t excess, bool may_reuse) {
   if (retiring_) return;  // tried again for each new snapshot
   note_backlog();
   const BacklogHold::Files kept = held();
@@ -262,7 +262,7 @@ void Retention::retire(uint64_t excess) {
     ++index;
   }
   // Do not overwrite one that is being sent: it is read to its end, even without its name.
-  bool reuses = spare_.path.empty() && !job->removed.empty();
+  bool reuses = may_reuse && spare_.path.empty() && !job->removed.empty();
   pinned_.for_each([&](const auto& each) { reuses = reuses && each.path != job->removed.back(); });
   if (reuses) {
     job->reused = std::move(job->removed.back());

@@ -53,8 +53,8 @@ class Retention {
 
   // Removes what nothing needs any more. Then removes `excess` bytes more, oldest first: what only
   // `keep-for`, `keep-bytes` or a follower that is far behind want, and at last copies that are
-  // kept for people to read.
-  void retire(uint64_t excess = 0);
+  // kept for people to read. `may_reuse`: an old snapshot may stay as the file of the next one.
+  void retire(uint64_t excess = 0, bool may_reuse = true);
   // Keeps the data of this lsn for `keep-moments-for` from now on. False: it is gone already.
   [[nodiscard]] bool keep_moment(storage::Lsn lsn);
   // For a disk that has too little room for the KeptMoments.
@@ -63,7 +63,7 @@ class Retention {
   // Reserves disk space for a snapshot of so many bytes.
   void hold(uint64_t bytes);
   // Removes spare segments of so many bytes, for a snapshot that has no other room. If a job is
-  // running, this follows it.
+  // running, they go when it ends.
   void release_spares(uint64_t bytes);
   // Bytes that retire() could be asked to remove as `excess`.
   uint64_t history_bytes() const;

@@ -49,9 +49,11 @@ bool RoomKeeper::tick() {
                                          storage::OpenMode::kRead)
                                    .status());
         },
-        [this, free, deleted] {
+        [this, free, deleted, was_outdated = outdated_] {
+          looking_ = false;
           files_are_deleted_ = *deleted;
-          looked(*free);
+          // If a snapshot has failed meanwhile, its file would count as room that is missing.
+          if (was_outdated || !outdated_) looked(*free);
         });
   }
   return std::exchange(changed_, false);
@@ -126,11 +128,11 @@ void RoomKeeper::limit_spares(const storage::WalStats& stats, uint64_t segment_b
   // A disk that has made the segments shorter has no room to spare.
   const bool has_room = segment_bytes == task_.options.segment_size;
   wal.set_extra_spares(has_room ? std::min(bytes / segment_bytes, kMostExtraSpares) : 0);
-  if (stats.spares > wal.max_spares()) retention_.release_spares(1);  // one for each look
+  // One for each look. A job that is running may change their number.
+  if (stats.spares > wal.max_spares() && !retention_.retiring()) retention_.release_spares(1);
 }
 
 void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
-  looking_ = false;
   changed_ = true;
   outdated_ = outdated_ && retention_.retiring();
   storage::Wal& wal = task_.log.wal();
@@ -163,7 +165,8 @@ void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   const bool looks_for_copies = task_.clock.monotonic_us() >= next_excess_us_;
   if (use.history == 0 && !looks_for_copies) return;
   if (looks_for_copies) next_excess_us_ = task_.clock.monotonic_us() + kCopiesIntervalUs;
-  retention_.retire(plan_.excess);
+  // A snapshot that has begun needs free room: it cannot change to another file.
+  retention_.retire(plan_.excess, /*may_reuse=*/!taker_.in_progress());
 }
 
 }  // namespace kvorum::server
