@@ -5,6 +5,7 @@
 #include <array>
 
 #include "base/long_work.h"
+#include "base/wide_vectors.h"
 
 namespace kvorum::storage {
 
@@ -39,6 +40,7 @@ constexpr auto kByteFactors = [] {
     auto* data = reinterpret_cast<unsigned char*>(const_cast<char*>(piece.data()));
     crc = crc32_iscsi(data, static_cast<int>(piece.size()), crc);
   });
+  base::end_wide_vectors();
   return ~crc;
 }
 

@@ -3,6 +3,7 @@
 #include <isa-l/crc64.h>
 
 #include "base/long_work.h"
+#include "base/wide_vectors.h"
 
 namespace kvorum::storage {
 
@@ -12,6 +13,7 @@ uint64_t crc64(std::string_view bytes, uint64_t before) {
   base::in_stretches(bytes, [&crc](std::string_view piece) {
     crc = crc64_jones_refl(crc, reinterpret_cast<const unsigned char*>(piece.data()), piece.size());
   });
+  base::end_wide_vectors();
   return ~crc;
 }
 
