@@ -12,6 +12,7 @@
 #include "server/commands/whole_node.h"
 #include "server/engine/node.h"
 #include "server/engine/options/options.h"
+#include "server/engine/persistence/persistence.h"
 #include "server/engine/session/session.h"
 #include "tests/support/test_host.h"
 
@@ -90,6 +91,12 @@ class NodeFixture : public testing::Test {
   void tick() {
     advance_ms(1);
     node->tick();
+  }
+  void finish_snapshot() {
+    while (node->persistence().snapshot_in_progress()) {
+      tick();
+      settle();
+    }
   }
   void set_option(std::string_view name, std::string_view value) {
     ASSERT_TRUE(options.set(*OptionTable::find(name), value).ok());

@@ -26,6 +26,7 @@ bool upper_halves_are_clear() {
   return halves == decltype(halves){};
 }
 
+// ISA-L only fills them on a processor with AVX-512.
 TEST(ChecksumRegistersTest, TheUpperHalvesAreClearAfterALongChecksum) {
   const std::string bytes(4096, 'x');
   static_cast<void>(crc32c(bytes));

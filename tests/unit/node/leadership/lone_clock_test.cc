@@ -48,13 +48,6 @@ class LoneClockTest : public NodeFixture {
       settle();
     }
   }
-  void finish_snapshot() {
-    while (node->persistence().snapshot_in_progress()) {
-      tick();
-      settle();
-    }
-    settle();
-  }
 };
 
 TEST_F(LoneClockTest, OnAFullDiskOnlyKeysThatWereReadAsExpiredStayGone) {

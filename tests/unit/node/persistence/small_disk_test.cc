@@ -28,7 +28,7 @@ class SmallDiskWithHistory : public NodeFixture {
     for (int snapshot = 0; snapshot < 2; ++snapshot) {
       advance_ms(7'200'000);
       begin_snapshot();
-      end_snapshot();
+      finish_snapshot();
     }
   }
 
@@ -37,21 +37,15 @@ class SmallDiskWithHistory : public NodeFixture {
     tick();
     settle();
   }
+  uint64_t free_bytes() { return *host.disk.free_bytes(options.values().data_dir); }
   void leave_free(uint64_t megabytes) {
-    const uint64_t used = kLargeDisk - *host.disk.free_bytes(options.values().data_dir);
-    host.disk.set_capacity(used + (megabytes << 20));
+    host.disk.set_capacity(kLargeDisk - free_bytes() + (megabytes << 20));
     look_at_disk();
   }
   void begin_snapshot() {
     look_at_disk();
     run({"INCR", "changes"});
     run({"BGSAVE"});
-  }
-  void end_snapshot() {
-    while (node->persistence().snapshot_in_progress()) {
-      tick();
-      settle();
-    }
   }
   size_t snapshots() {
     return storage::list_snapshots(host.disk, options.values().data_dir)->size();
@@ -61,15 +55,15 @@ class SmallDiskWithHistory : public NodeFixture {
 TEST_F(SmallDiskWithHistory, ASnapshotThatHasBegunGetsTheRoomOfAnOldOne) {
   begin_snapshot();
   leave_free(4);
-  end_snapshot();
+  finish_snapshot();
   EXPECT_EQ(node->persistence().figures().snapshots_taken, 3u);
 }
 
 TEST_F(SmallDiskWithHistory, ACancelledSnapshotCostsNoHistory) {
   leave_free(16);
-  const auto free = [this] { return *host.disk.free_bytes(options.values().data_dir); };
   begin_snapshot();
-  while (free() > 9 << 20) {
+  while (free_bytes() > 9 << 20) {
+    ASSERT_TRUE(node->persistence().snapshot_in_progress());
     tick();
     pump();
   }
@@ -83,9 +77,14 @@ TEST_F(SmallDiskWithHistory, ACancelledSnapshotCostsNoHistory) {
 TEST_F(SmallDiskWithHistory, AWriteWaitsForASnapshotThatWaitsForItsRoom) {
   leave_free(16);
   begin_snapshot();
-  end_snapshot();
+  finish_snapshot();
   run({"BGSAVE"});
-  EXPECT_NE(execute(connect(), {"SET", "long", std::string(4 << 20, 'v')}), Execution::kDone);
+  Session& writer = connect();
+  const std::string value(4 << 20, 'v');
+  EXPECT_NE(execute(writer, {"SET", "long", value}), Execution::kDone);
+  finish_snapshot();
+  for (int look = 0; look < 10 && writer.waits(); ++look) look_at_disk();
+  EXPECT_EQ(run(writer, {"SET", "long", value}), kOk);
 }
 
 struct Writer {

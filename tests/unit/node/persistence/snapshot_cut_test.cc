@@ -8,16 +8,7 @@
 namespace kvorum::server {
 namespace {
 
-class SnapshotCutTest : public DurabilityTest {
- protected:
-  // Lets a snapshot that is in progress end.
-  void finish_snapshot() {
-    while (node->persistence().snapshot_in_progress()) {
-      tick();
-      settle();
-    }
-  }
-};
+class SnapshotCutTest : public DurabilityTest {};
 
 TEST_F(SnapshotCutTest, ASnapshotHoldsItsCutAndTheLogTheRest) {
   for (int i = 0; i < 3000; ++i) run({"SET", "k" + std::to_string(i), "old"});
