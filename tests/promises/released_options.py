@@ -49,6 +49,8 @@ SAFE_VALUES = {
     "syslog-enabled": ["no"],
     "restore-optional": ["no"],
     "script-numbers": ["auto", "17-digits", "shortest"],
+    "witness": ["no"],
+    "keep-lsn": ["0"],
 }
 # The default of io-threads follows the cores. The lists are those of a machine with two.
 TWO_CORES = {**os.environ, "KVORUM_IO_THREADS": "1"}
