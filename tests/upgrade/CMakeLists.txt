@@ -17,7 +17,7 @@ target_link_libraries(upgrade_test PRIVATE kvorum_integration GTest::gmock GTest
 # upgrade_from(<name> <server> [<property of the tests> <value>]...)
 function(upgrade_from name server)
   set(filter "-MemoryUpgradeTest.*") # memory-limit came with version 14
-  if(name MATCHES "^from_(87c0ab8|e23231b)$")
+  if(name MATCHES "^from_(87c0ab8|e23231b|d69105a)$")
     set(filter "*")
   elseif(name STREQUAL "stand_in_14")
     set(filter "MemoryUpgradeTest.*")
@@ -47,9 +47,9 @@ target_link_libraries(kvorum_server_14 PRIVATE kvorum_shell)
 upgrade_from(stand_in_14 ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_14)
 
 # Built from the repository's history when their tests run, once for all build directories: the
-# releases a4ece05 (version 1), 451f3b7 (7), 39c35e5 (12), 8d87a45 (13), 87c0ab8 (14) and
-# e23231b (15), and 823f0a1 (3), the last that holds only strings.
-foreach(commit IN ITEMS a4ece05 823f0a1 451f3b7 39c35e5 8d87a45 87c0ab8 e23231b)
+# releases a4ece05 (version 1), 451f3b7 (7), 39c35e5 (12), 8d87a45 (13), 87c0ab8 (14),
+# e23231b (15) and d69105a (16), and 823f0a1 (3), the last that holds only strings.
+foreach(commit IN ITEMS a4ece05 823f0a1 451f3b7 39c35e5 8d87a45 87c0ab8 e23231b d69105a)
   set(directory ${CMAKE_SOURCE_DIR}/build/earlier-servers/${commit})
   add_test(NAME upgrade_test.from_${commit}.build
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_earlier_server ${commit} ${CMAKE_SOURCE_DIR}
@@ -71,7 +71,7 @@ endfunction()
 
 # Shards came with version 14.
 shard_upgrade_from(stand_in_14 ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_14)
-foreach(commit IN ITEMS 87c0ab8 e23231b)
+foreach(commit IN ITEMS 87c0ab8 e23231b d69105a)
   set(server ${CMAKE_SOURCE_DIR}/build/earlier-servers/${commit}/kvorum-server)
   shard_upgrade_from(from_${commit} ${server} FIXTURES_REQUIRED ${commit})
 endforeach()
