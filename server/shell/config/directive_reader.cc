@@ -123,6 +123,7 @@ absl::Status DirectiveReader::read_text(std::string_view text, const std::string
 
 DirectiveReader::Method DirectiveReader::method_for(std::string_view name) {
   static constexpr std::pair<std::string_view, Method> kMethods[] = {
+      {"appendfsync", &DirectiveReader::append_fsync},
       {"auto-aof-rewrite-min-size", &DirectiveReader::rewrite_size},
       {"auto-aof-rewrite-percentage", &DirectiveReader::rewrite_percentage},
       {"client-output-buffer-limit", &DirectiveReader::output_limit},
@@ -207,6 +208,7 @@ absl::Status DirectiveReader::apply(const Directive& directive) {
 
 absl::Status DirectiveReader::finish(bool as_redis) {
   options_.set_command_names(command_names_);
+  finish_append_fsync();
   const Options& values = options_.values();
   const Option& bind = *OptionTable::find("bind");
   if (as_redis && !options_.has_origin(bind) && values.peers.empty() && values.cluster_id.empty()) {
@@ -264,6 +266,7 @@ absl::Status DirectiveReader::apply_option(const Directive& directive, const Opt
     return status;
   const std::string& value = directive.values[0];
   if (option.name == "data-dir") last_dir_.reset();
+  if (option.name == "fsync") append_fsync_.reset();
   const std::optional<std::string> clamped = clamped_value(option, value);
   if (clamped && notes_.warnings.size() < kMaxWarnings) {
     notes_.warnings.push_back(
@@ -435,6 +438,40 @@ absl::Status DirectiveReader::rewrite_percentage(const Directive& directive) {
   if (*percent != 100) note_without_meaning(directive.name);
   if (!was_off) return absl::OkStatus();
   return set(directive, "snapshot-wal-size", std::to_string(Options().snapshot_wal_size));
+}
+
+// Redis ignores `appendfsync` without `appendonly yes`, so the `everysec` of its stock file is
+// nobody's choice. `appendonly` may still follow, so only `always`, which risks no write, is set
+// now.
+absl::Status DirectiveReader::append_fsync(const Directive& directive) {
+  if (absl::Status status = check_value_count(directive, 1); !status.ok()) return status;
+  const Option& option = *OptionTable::find("fsync");
+  OptionTable scratch;
+  if (absl::Status status = scratch.set(option, directive.values[0]); !status.ok())
+    return directive.error(base::view(status.message()));
+  const std::string policy = scratch.get(option);
+  if (policy == "always") {
+    append_fsync_.reset();
+    return set(directive, option.name, policy);
+  }
+  append_fsync_ = directive;
+  append_fsync_->values[0] = policy;
+  return absl::OkStatus();
+}
+
+void DirectiveReader::finish_append_fsync() {
+  const Option& option = *OptionTable::find("fsync");
+  const bool set_by_option_dir = !options_.belongs_in_file(option);
+  if (!append_fsync_ || set_by_option_dir) return;
+  const std::string& policy = append_fsync_->values[0];
+  if (options_.values().appendonly == "yes") {
+    set(*append_fsync_, option.name, policy).IgnoreError();  // append_fsync() has checked it
+  } else if (policy != options_.get(option)) {
+    notes_.warnings.push_back(append_fsync_->about(
+        base::concat("ignored without appendonly yes, as in Redis; if a power cut may lose "
+                     "answered writes, replace it by fsync ",
+                     policy)));
+  }
 }
 
 // A node of a sharded cluster has a part of the keys. It must not claim to have all.

@@ -76,6 +76,8 @@ class DirectiveReader {
   absl::Status output_limit(const Directive& directive);
   absl::Status rewrite_size(const Directive& directive);
   absl::Status rewrite_percentage(const Directive& directive);
+  absl::Status append_fsync(const Directive& directive);
+  void finish_append_fsync();
   absl::Status cluster_enabled(const Directive& directive);
   absl::Status load_module(const Directive& directive);
   void warn_of_module(const Directive& directive, const ModuleFeature& feature);
@@ -98,6 +100,8 @@ class DirectiveReader {
   CommandNames command_names_;
   // Checked by finish().
   std::optional<Directive> last_dir_, sharding_;
+  // The last `appendfsync`, with its value as `fsync` has it, unless the policy was set after it.
+  std::optional<Directive> append_fsync_;
 };
 
 }  // namespace kvorum::server

@@ -51,6 +51,10 @@ class RedisRewriter {
     OptionTable read;
     DirectiveReader reader(read, files_);
     if (absl::Status status = reader.read_text(text, name_); !status.ok()) return status;
+    // The next start takes it from option-dir again, and it decides whether `appendfsync` counts.
+    const Option& appendonly = *OptionTable::find("appendonly");
+    if (!options_.belongs_in_file(appendonly))
+      read.set(appendonly, options_.get(appendonly)).IgnoreError();  // a value in force is valid
     if (absl::Status status = reader.finish(/*as_redis=*/true); strict && !status.ok())
       return status;
     // The file has been deleted or edited, or an include now begins at another `dir`.
@@ -137,6 +141,8 @@ class RedisRewriter {
     std::string value = options_.get(option);
     if (name == "cluster-enabled") name = option.name;
     if (option.name == "data-dir") name = options_.values().data_dir_is_shared ? "dir" : "data-dir";
+    if (name == "appendfsync" && value != "always" && options_.values().appendonly != "yes")
+      name = option.name;
     if (name == "appendfsync" && value == "never") value = "no";
     const bool words = option.type == OptionType::kStringList || takes_several_values(name);
     if (!words || value.empty()) {

@@ -124,10 +124,24 @@ TEST_F(RedisStartTest, ThePidFileIsRemovedBeforeTheDirectoryIsUnlocked) {
 }
 
 TEST_F(RedisStartTest, DurabilityAndDirectivesWithoutMeaningAreLoggedAtAnyLevel) {
-  write_conf("appendfsync everysec\nhz 10\n");
+  write_conf("appendonly yes\nappendfsync everysec\nhz 10\n");
   launch({KVORUM_SERVER, conf_, "--loglevel", "warning"});
   EXPECT_TRUE(logs("a power cut may lose the last second")) << read_file(root_.file("err"));
   EXPECT_TRUE(logs("these directives have no effect in kvorum: hz\n"));
+}
+
+TEST_F(RedisStartTest, TheStockLinesSyncEveryWriteUntilConfigSetChoosesOtherwise) {
+  write_conf("appendonly no\nappendfsync everysec\n");
+  launch({KVORUM_SERVER, conf_});
+  ASSERT_TRUE(logs("Ready to accept connections")) << read_file(root_.file("err"));
+  EXPECT_TRUE(logs("replace it by fsync everysec"));
+  EXPECT_THAT(ask({"CONFIG", "GET", "fsync"}), HasSubstr("always"));
+  EXPECT_EQ(ask({"CONFIG", "SET", "appendfsync", "everysec"}), "OK");
+  EXPECT_EQ(ask({"CONFIG", "REWRITE"}), "OK");
+  process_.reset();  // killed
+  launch({KVORUM_SERVER, conf_});
+  ASSERT_TRUE(eventually([&] { return ask({"PING"}) == "PONG"; }));
+  EXPECT_THAT(ask({"CONFIG", "GET", "fsync"}), HasSubstr("everysec"));
 }
 
 TEST_F(RedisStartTest, AnOptionalAddressThatIsMissingIsLogged) {

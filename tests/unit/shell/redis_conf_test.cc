@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/text.h"
@@ -28,7 +29,7 @@ TEST_F(RedisConf, QuotesEscapesUnitsAndAnyLetterCase) {
   ASSERT_EQ(start_with("  # it's a comment\n\n\tPort\t7000  \nMAXMEMORY 2Gb\n"
                        "maxmemory-policy AllKeys-LRU\nrequirepass \"a \\\"b\\\" \\x00\\n#\"\n"
                        "logfile 'it\\'s \\n'\nappendfsync NO\nhash-max-ziplist-entries 7\n"
-                       "unixsocketperm 770\nsegment-size 1mb\n"),
+                       "unixsocketperm 770\nsegment-size 1mb\nappendonly YES\n"),
             "");
   EXPECT_EQ(value("port"), "7000");
   EXPECT_EQ(value("maxmemory"), "2147483648");
@@ -255,6 +256,45 @@ TEST_F(RedisConf, TheLogSaysWhatDurabilityIsInForce) {
   ASSERT_EQ(start_with("appendonly yes\nappendfsync everysec"), "");
   EXPECT_THAT(durability_text(options),
               testing::EndsWith("may lose the last second (fsync everysec, from r.conf:2)"));
+}
+
+TEST_F(RedisConf, AppendfsyncCountsOnlyBesideAppendonlyYes) {
+  put("on.conf", "appendonly yes");
+  const std::pair<std::string_view, std::string_view> cases[] = {
+      {"appendonly no\nappendfsync everysec", "always"},
+      {"appendfsync no\nappendonly no", "always"},
+      {"appendfsync everysec", "always"},
+      {"include on.conf\nappendfsync everysec\nappendonly no", "always"},
+      {"appendfsync everysec\ninclude on.conf", "everysec"},
+      {"fsync never\nappendfsync everysec", "never"},
+      {"fsync never\nappendfsync always", "always"},
+      {"appendonly yes\nfsync never\nappendfsync everysec", "everysec"},
+      {"appendonly yes\nappendfsync everysec\nfsync never", "never"},
+      {"appendonly yes\nappendfsync everysec\nappendfsync always", "always"}};
+  for (const auto& [text, policy] : cases) {
+    EXPECT_EQ(start_with(text), "") << text;
+    EXPECT_EQ(value("fsync"), policy) << text;
+  }
+  EXPECT_THAT(start_with("appendfsync often"), StartsWith("r.conf:1: appendfsync: "));
+}
+
+TEST_F(RedisConf, AppendonlyAndAppendfsyncMayComeFromDifferentPlaces) {
+  ASSERT_EQ(start_with("appendonly no\nappendfsync no"), "");
+  EXPECT_THAT(command_line.notes.warnings,
+              ElementsAre(testing::AllOf(StartsWith("r.conf:2: appendfsync: ignored"),
+                                         testing::EndsWith("replace it by fsync never"))));
+  ASSERT_EQ(start({"r.conf", "--appendonly", "yes"}), "");
+  EXPECT_EQ(value("fsync"), "never");
+  EXPECT_TRUE(command_line.notes.warnings.empty());
+  ASSERT_EQ(start({"--appendfsync", "everysec"}), "");
+  EXPECT_EQ(value("fsync"), "always");
+  put("n.toml", "[import]\nappendonly = \"yes\"\n");
+  ASSERT_EQ(start({"n.toml", "--appendfsync", "everysec"}), "");
+  EXPECT_EQ(value("fsync"), "everysec");
+  std::filesystem::create_directory("options");
+  put("options/fsync", "always");
+  ASSERT_EQ(start({"r.conf", "--appendonly", "yes", "--option-dir", "options"}), "");
+  EXPECT_EQ(value("fsync"), "always");
 }
 
 TEST_F(RedisConf, EveryNameOfConfigGetIsADirective) {
