@@ -65,7 +65,7 @@ bool QueryRequestReader::read_option() {
     const Arguments names = in_.take_list("INFIELDS");
     options_.text_fields = names.empty() ? kAllTextFields : 0;
     for (const std::string_view name : names) {
-      if (const Field* field = definition_.find(name)) options_.text_fields |= field->bit;
+      if (const Field* field = field_of(name, FieldType::kText)) options_.text_fields |= field->bit;
     }
   } else if (in_.accept("LANGUAGE")) {
     result_.language = base::lower(in_.take("LANGUAGE"));
@@ -86,6 +86,16 @@ bool QueryRequestReader::read_option() {
     return in_.accept("WITHCOUNT") || in_.accept("WITHOUTCOUNT");  // the count is always exact
   }
   return true;
+}
+
+const Field* QueryRequestReader::field_of(std::string_view name, FieldType type) {
+  const Field* const field = definition_.find(name);
+  if (field == nullptr) {
+    in_.fail(base::concat("Unknown Field '", excerpt(name), "'"));
+  } else if (field->type != type) {
+    in_.fail(base::concat("Field '", excerpt(name), "' is not a ", name_of(type), " field"));
+  }
+  return field;
 }
 
 void QueryRequestReader::read_dialect() {

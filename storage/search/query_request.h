@@ -52,6 +52,8 @@ class QueryRequestReader {
   // These read what follows the word of an option that each command uses in its own way.
   Limit take_limit(uint64_t most);
   std::vector<NamedField> take_fields(std::string_view option);
+  // The field that an option names; null if there is none. Fails unless it has this type.
+  const Field* field_of(std::string_view name, FieldType type);
   // Fails, with the reason why the next argument is no option.
   void refuse_option();
   // Call it after the last option. A match must also meet the `filters`.

@@ -26,7 +26,6 @@ class RequestParser {
   void read_sort_by();
   void find_what_is_sorted_by();
   void read_return();
-  const Field* take_field(std::string_view option, FieldType type);
   double take_range_end(bool is_low);
 
   const Definition& definition_;
@@ -73,11 +72,12 @@ bool RequestParser::read_option_of_reply() {
 
 bool RequestParser::read_filter() {
   if (in_.accept("FILTER")) {
-    Query range{.kind = Query::Kind::kNumber, .field = take_field("FILTER", FieldType::kNumeric)};
+    Query range{.kind = Query::Kind::kNumber,
+                .field = query_.field_of(in_.take("FILTER"), FieldType::kNumeric)};
     range.interval = {take_range_end(true), take_range_end(false)};
     filters_.push_back(std::move(range));
   } else if (in_.accept("GEOFILTER")) {
-    const Field* const field = take_field("GEOFILTER", FieldType::kGeo);
+    const Field* const field = query_.field_of(in_.take("GEOFILTER"), FieldType::kGeo);
     const storage::GeoPoint center{in_.take_real("<lon>"), in_.take_real("<lat>")};
     const double radius = in_.take_real("<radius>");
     const absl::StatusOr<Query::Circle> circle = make_circle(center, radius, in_.take("<unit>"));
@@ -96,17 +96,6 @@ bool RequestParser::read_filter() {
   }
   if (filters_.size() > kMaxFilters) in_.fail("ERR too many filters");
   return true;
-}
-
-const Field* RequestParser::take_field(std::string_view option, FieldType type) {
-  const std::string_view name = in_.take(option);
-  const Field* const field = definition_.find(name);
-  if (field == nullptr) {
-    in_.fail(base::concat("Unknown Field '", excerpt(name), "'"));
-  } else if (field->type != type) {
-    in_.fail(base::concat("Field '", excerpt(name), "' is not a ", name_of(type), " field"));
-  }
-  return field;
 }
 
 double RequestParser::take_range_end(bool is_low) {

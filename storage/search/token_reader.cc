@@ -56,10 +56,8 @@ double TokenReader::take_number() {
 const Field* TokenReader::field_of(const Token& token, std::optional<FieldType> type) {
   const Field* const field = definition.find(without_escapes(token.contents()));
   if (field != nullptr && type.value_or(field->type) == field->type) return field;
-  if (!is_first_dialect()) {
-    fail_at(token, field == nullptr ? "Unknown field"
-                                    : base::concat("Expected a ", name_of(*type), " field"));
-  }
+  fail_at(token, field == nullptr ? "Unknown field"
+                                  : base::concat("Expected a ", name_of(*type), " field"));
   return nullptr;
 }
 

@@ -47,8 +47,8 @@ class TokenReader {
   std::string_view value_of(const Token& token);
   // Takes a number, or a parameter that has one.
   double take_number();
-  // The field that the token names. Null if the index has no such field of this type, which is an
-  // error from dialect 2 on.
+  // The field that the token names. Null if the index has no such field of this type. That is an
+  // error in every dialect: without the condition, a query would find keys that it excludes.
   const Field* field_of(const Token& token, std::optional<FieldType> type);
 
   void fail(std::string_view error);

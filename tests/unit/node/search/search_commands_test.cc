@@ -227,6 +227,36 @@ TEST_F(SearchCommands, BadQueriesNameTheirPlace) {
   EXPECT_EQ(find("fox", "HIGHLIGHT"), "-ERR HIGHLIGHT is not supported by kvorum's search");
 }
 
+TEST_F(SearchCommands, AConditionOnAnUnknownFieldOrAnotherTypeIsAnErrorInEveryDialect) {
+  add_books();
+  const std::pair<std::string, std::string> cases[] = {
+      {"@tt:{red}", "-Unknown field at offset 4 near tt"},
+      {"@T:{red}", "-Unknown field at offset 4 near T"},
+      {"@m:[1 2]", "-Unknown field at offset 4 near m"},
+      {"@titel:fox", "-Unknown field at offset 4 near titel"},
+      {"@title|bod:fox", "-Unknown field at offset 11 near bod"},
+      {"-@tt:{red}", "-Unknown field at offset 5 near tt"},
+      {"@title:{fox}", "-Expected a TAG field at offset 4 near title"},
+      {"@t:[1 2]", "-Expected a NUMERIC field at offset 4 near t"},
+      {"@n:[1 2 3 km]", "-Expected a GEO field at offset 4 near n"},
+      {"@t:red", "-Expected a TEXT field at offset 4 near t"},
+      {"@n:1", "-Expected a TEXT field at offset 4 near n"}};
+  for (const char* command : {"FT.SEARCH", "FT.AGGREGATE"}) {
+    for (const char* dialect : {"1", "2", "3", "4"}) {
+      for (const auto& [condition, error] : cases) {
+        EXPECT_EQ(run_waiting({command, "i", "fox " + condition, "DIALECT", dialect}),
+                  error + "\r\n")
+            << command << " " << dialect;
+      }
+    }
+    EXPECT_EQ(run_waiting({command, "i", "fox", "INFIELDS", "2", "title", "bod"}),
+              "-Unknown Field 'bod'\r\n");
+  }
+  EXPECT_EQ(find("-fox", "INFIELDS 1 t"), "-Field 't' is not a TEXT field");
+  EXPECT_EQ(find("fox", "FILTER N 1 2"), "-Unknown Field 'N'");
+  EXPECT_EQ(find("fox", "GEOFILTER n 1 2 3 km"), "-Field 'n' is not a GEO field");
+}
+
 TEST_F(SearchCommands, LimitsOfQueries) {
   add_books();
   const auto nested = [](size_t depth) {
