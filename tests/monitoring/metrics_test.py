@@ -1,6 +1,7 @@
 """What /metrics and the status page's figures say about a standalone node."""
 
 import json
+import os
 import unittest
 
 from nodes import ROOT, SECRET, Node, eventually, metric_names
@@ -50,28 +51,33 @@ class Standalone(unittest.TestCase):
         before = slow_commits_after(40, total=40)
         self.assertGreater(slow_commits_after(15, total=55), before)
 
-    def test_names_stay_text_and_distinct_and_bounded(self):
-        node = Node(self, data="<b>\udcff").start().wait_ready()
-        labels = {
-            b'"},x{\\': r'\"},x{\\\\',
-            b"\xff": r"\\xff",
-            b"\\xff": r"\\\\xff",
-            b"\xc0\x80\xed\xa0\x80\xe2\x82": r"\\xc0\\x80\\xed\\xa0\\x80\\xe2\\x82",
-            b"\x1b\xc2\x85": r"\\x1b\\xc2\\x85",
+    def test_names_stay_text_and_distinct(self) -> None:
+        names = {
+            b"<b>\xff": r"<b>\xff",
+            b"\\xff": r"\\xff",
+            b"\xc0\x80\xed\xa0\x80\xe2\x82": r"\xc0\x80\xed\xa0\x80\xe2\x82",
+            b"\x1b\xc2\x85": r"\x1b\xc2\x85",
             "Größe€😀".encode(): "Größe€😀",
         }
-        for code in labels:
-            node.command("EVAL", "return {err = ARGV[1] .. ' text'}", "0", code)
-        metrics = node.wait_metric("kvorum_error_replies_total", len(labels))
-        for label in labels.values():
-            self.assertEqual(metrics[f'kvorum_errors_total{{code="{label}"}}'], 1)
+        node = Node(self, "--cluster-id", '"},x{\\', data=os.fsdecode(b" ".join(names)))
+        node.start().wait_ready()
+        self.assertIn(r'cluster_id="\"},x{\\\\"', node.get("/metrics")[1])
         status = json.loads(node.get("/status.json")[1])
-        self.assertEqual(status["errors"][r"\xff"], 1)
-        self.assertTrue(status["data_dir"].endswith(r"<b>\xff"))
-        for i in range(200):
-            node.command("EVAL", "return {err = ARGV[1] .. ' text'}", "0", f"E{i}")
-        metrics = node.wait_metric("kvorum_error_replies_total", len(labels) + 200)
-        self.assertEqual(sum(s.startswith("kvorum_errors_total") for s in metrics), 128)
+        self.assertEqual(status["data_dir"].rpartition("/")[2], " ".join(names.values()))
+
+    def test_only_the_servers_own_error_codes_become_labels(self) -> None:
+        node = Node(self).start().wait_ready()
+        for word in ["ada@example.com", "ADA", *(f"E{i}" for i in range(200)), "OOM"]:
+            node.command("EVAL", "return {err = ARGV[1] .. ' text'}", "0", word)
+        metrics = node.wait_metric("kvorum_error_replies_total", 203)
+        self.assertEqual(
+            {s: count for s, count in metrics.items() if s.startswith("kvorum_errors_total")},
+            {'kvorum_errors_total{code="OOM"}': 1, 'kvorum_errors_total{code="other"}': 202})
+        status = json.loads(node.get("/status.json")[1])
+        self.assertEqual(status["errors"], {"OOM": 1, "other": 202})
+        listed = node.command("INFO", "errorstats").body
+        self.assertIn(b"errorstat_ada@example.com:count=1", listed)
+        self.assertEqual(listed.count(b"errorstat_"), 128 + 1)
 
     def test_no_keys_values_or_passwords_are_shown(self):
         node = Node(self, "--requirepass", SECRET).start().wait_ready()

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <numeric>
 
+#include "server/engine/stats/error_codes.h"
+
 namespace kvorum::server {
 
 void RateMeter::sample(int64_t now_us, uint64_t total) {
@@ -35,7 +37,8 @@ void Statistics::count_error_code(std::string_view code, uint64_t times) {
   const auto row = errors.find(code);
   if (row != errors.end()) {
     row->second += times;
-  } else if (errors.size() < kMaxErrorCodes && code.size() <= kMaxErrorCodeBytes) {
+  } else if ((errors.size() < kMaxErrorCodes && code.size() <= kMaxErrorCodeBytes) ||
+             is_own_error_code(code)) {
     errors.emplace(std::string(code), times);
   }
 }

@@ -12,6 +12,7 @@
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session_kind.h"
+#include "server/engine/stats/error_codes.h"
 #include "server/shell/http/node_health.h"
 #include "server/shell/http/node_watch.h"
 #include "server/shell/http/sample_region.h"
@@ -129,10 +130,18 @@ void sample_commands(const Statistics& statistics, Sample& out) {
   out.add("kvorum_commands_forwarded_total", statistics.commands_forwarded,
           "Commands of this node's clients that the leader ran.");
   out.add("kvorum_error_replies_total", statistics.error_replies, "Replies that were errors.");
-  for (const auto& [code, count] : statistics.errors) {
-    out.add("kvorum_errors_total", count, "Error replies by their first word; at most 128 words.",
+  const auto add_errors = [&](const std::string& code, uint64_t count) {
+    out.add("kvorum_errors_total", count, "Error replies by the server's own codes, or other.",
             {{"code", code}});
+  };
+  // The metrics need no login, so no label may have a client's text.
+  uint64_t others = statistics.error_replies;
+  for (const auto& [code, count] : statistics.errors) {
+    if (!is_own_error_code(code)) continue;
+    add_errors(code, count);
+    others -= count;
   }
+  if (others != 0) add_errors("other", others);
 }
 
 // One series for each reason, also while it is 0: otherwise rate() would miss the first denial.
