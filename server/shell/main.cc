@@ -28,6 +28,7 @@
 #include "server/shell/process/huge_pages.h"
 #include "server/shell/process/jemalloc.h"
 #include "server/shell/process/service.h"
+#include "server/shell/process_title.h"
 #include "server/shell/start_report.h"
 #include "storage/disk/fail_point.h"
 #include "storage/disk/posix_file_system.h"
@@ -123,10 +124,10 @@ int serve(OptionTable& options, kvorum::storage::FileSystem& files, Server::Sett
 }  // namespace
 
 int main(int count, char** values) {
+  const std::vector<std::string_view> arguments = kvorum::server::hide_arguments(count, values);
   open_standard_files();
   OptionTable options;
   const kvorum::server::SystemConfigFiles config_files;
-  const std::vector<std::string_view> arguments(values + 1, values + count);
   const absl::StatusOr<CommandLine> command_line = kvorum::server::read_command_line(
       arguments, options, config_files, kvorum::server::this_machine());
   if (!command_line.ok()) return fail(view(command_line.status().message()));

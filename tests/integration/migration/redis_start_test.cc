@@ -72,6 +72,21 @@ TEST_F(RedisStartTest, AppendonlyNoForgetsNothingAndARewrittenFileStartsAgain) {
   EXPECT_TRUE(eventually([&] { return ask({"GET", "k"}) == "v"; }));
 }
 
+TEST_F(RedisStartTest, TheProcessListShowsNoSecrets) {
+  write_conf("");
+  launch({KVORUM_SERVER, conf_, "--requirepass", "hidden-1", "--masterauth=hidden-2", "--id=1",
+          "--cluster-secret hidden-3", "--user", "bob", "on", ">hidden-4", "+ping",
+          "--rename-command", "FLUSHALL", "hidden-5"});
+  ASSERT_TRUE(logs("Ready to accept connections")) << read_file(root_.file("err"));
+  const std::string directory = "/proc/" + std::to_string(process_->pid());
+  std::string shown = read_file(directory + "/cmdline");
+  std::erase(shown, '\0');
+  EXPECT_EQ(shown, std::string(KVORUM_SERVER) + " " + conf_ + " --id 1");
+  EXPECT_EQ(read_file(directory + "/comm"), "kvorum-server\n");
+  EXPECT_EQ(ask({"AUTH", "hidden-1"}), "OK");
+  EXPECT_EQ(ask({"AUTH", "bob", "hidden-4"}), "OK");
+}
+
 TEST_F(RedisStartTest, TheConfigurationMayComeOnStandardInput) {
   write_conf("requirepass secret\n");
   launch({"/bin/sh", "-c", R"(exec "$0" - < "$1")", KVORUM_SERVER, conf_});
