@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/long_work.h"
+#include "server/engine/dispatch/oversized_keys.h"
 #include "server/engine/keys/key_access.h"
 #include "server/engine/node.h"
 
@@ -39,6 +40,7 @@ void once_command(CommandContext& context) {
                        wrapped->command, wrapped->arguments, context.reply};
   request.execute([&] {
     inner.command.handler(inner);
+    refuse_oversized_keys(inner);
     // A reply that is not whole must not be stored.
     if (!inner.reply.has_room(0)) context.keys.refuse(kReplyTooLong);
   });

@@ -13,6 +13,7 @@
 #include "server/engine/dispatch/gate_choice.h"
 #include "server/engine/dispatch/growing_reply.h"
 #include "server/engine/dispatch/holds.h"
+#include "server/engine/dispatch/oversized_keys.h"
 #include "server/engine/dispatch/refusals.h"
 #include "server/engine/dispatch/renamed_commands.h"
 #include "server/engine/dispatch/replayed_command.h"
@@ -382,6 +383,7 @@ void Dispatch::call(CommandContext& context) {
     call_with_limited_reply(context);
   }
   context.keys.check_changes();
+  if (node_.options().values().maxmemory != 0) refuse_oversized_keys(context);
   if (context.keys.refused() && !session.inside.any()) take_back(context, reply_begin);
   ReplyBasis& basis = node_.keys().basis();
   if (command.flags & command_flag::kKeyspaceWide) depend_on_all_it_shows(node_, command);

@@ -150,6 +150,13 @@ bool Eviction::out_of_memory() const {
   return used_bytes() > task_.options.maxmemory && !can_evict();
 }
 
+bool Eviction::is_too_large(const Entry& entry) const {
+  // As in Redis, a transaction may set maxmemory to 1 and go on with short writes.
+  constexpr size_t kAlwaysFitsBytes = 1024;
+  const size_t limit = limit_bytes();
+  return entry.memory_bytes() > std::max(limit - limit / kHeadroomPart, kAlwaysFitsBytes);
+}
+
 bool Eviction::make_room() {
   if (fitted_at_ == task_.log.last()) return true;
   evict_slice(ceiling_bytes_);

@@ -57,6 +57,8 @@ class Eviction {
   // key that the policy would evict.
   bool out_of_memory() const;
   bool can_evict() const { return has_candidates() && !has_only_hidden_candidates(); }
+  // True if evicting all other keys would not make room for this one. REQUIRES: limit_bytes() != 0.
+  bool is_too_large(const storage::Entry& entry) const;
   // For how long the limit has been exceeded at this leader; 0: it is not.
   int64_t exceeded_us() const;
 

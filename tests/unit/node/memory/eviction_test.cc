@@ -232,6 +232,40 @@ TEST_F(EvictionTest, WritesWaitUntilALargeValueIsMadeUpFor) {
   EXPECT_EQ(run({"SET", "k", "v"}), kOk);
 }
 
+TEST_F(EvictionTest, AKeyLargerThanTheLimitIsRefusedAndEvictsNothing) {
+  const std::string large(600'000, 'v'), part(300'000, 'v');
+  const std::vector<std::vector<std::string>> writes = {
+      {"SET", "k0", large},
+      {"MSET", "new", "v", "other", large},
+      {"APPEND", "k0", large},
+      {"SETRANGE", "new", "600000", "v"},
+      {"SETBIT", "new", "4800000", "1"},
+      {"HSET", "new", "f", large},
+      {"RPUSH", "list", part},
+      {"SORT", "list", "BY", "nosort", "GET", "#", "GET", "#", "STORE", "new"},
+      {"ONCE", "id", "SET", "new", large},
+      {"EVAL", "redis.call('DEL', 'k1') return redis.call('SET', 'new', ARGV[1])", "0", large}};
+  for (const auto* policy : {"allkeys-lru", "volatile-lru"}) {
+    begin_with(policy);
+    fill("k", 100, 1000);
+    limit_to(500'000);
+    ASSERT_EQ(run({"RPUSH", "list", part}), ":1\r\n");
+    for (const std::vector<std::string>& write : writes) {
+      EXPECT_THAT(run(write), StartsWith("-OOM")) << policy << " " << write[0];
+      tick();
+    }
+    run({"MULTI"});
+    run({"DEL", "k1"});
+    run({"SET", "new", large});
+    EXPECT_THAT(run({"EXEC"}), testing::AllOf(StartsWith("-"), HasSubstr("OOM")));
+    tick();
+    EXPECT_EQ(evicted(), 0u);
+    EXPECT_EQ(node->keyspace().size(0), 101u);
+    EXPECT_EQ(run({"STRLEN", "k0"}), ":200\r\n");
+    EXPECT_EQ(run({"LLEN", "list"}), ":1\r\n");
+  }
+}
+
 TEST_F(EvictionTest, NothingIsEvictedInsideATransaction) {
   use_policy("allkeys-random");
   run({"MULTI"});
