@@ -60,10 +60,6 @@ class FieldExpiryEdit {
     if (deletes_) return edit_.take(name);
     edit_.expire(name, expiry_ms_);
   }
-  // For a command that deletes all these names, whatever is there.
-  void make_deleting(resp::Arguments names) {
-    edit_.make_naming(CollectionEvent::kHashDelete, names);
-  }
   void make() {
     edit_.make(deletes_          ? CollectionEvent::kHashDelete
                : expiry_ms_ == 0 ? CollectionEvent::kHashPersist
@@ -151,7 +147,8 @@ void get_and_expire_fields(CommandContext& context, const Entry* entry,
     context.reply.bulk(field->value);
     if (options.expiry_ms || (options.persist && field->expiry_ms != 0)) edit.change(name);
   }
-  edit.deletes() ? edit.make_deleting(options.fields) : edit.make();
+  // Unlike HDEL, this spares a field that is on its way from another region: nobody has read that.
+  edit.make();
 }
 
 // HSETEX has two events, and a change has room for one: so a second change follows the fields. It

@@ -1,8 +1,5 @@
 // Commands that answer whole strings. GET is a hot path: one lookup, at most one copy.
-#include <optional>
-
 #include "base/flatten.h"
-#include "base/text.h"
 #include "server/commands/long_reply.h"
 #include "server/commands/shared_writes.h"
 #include "server/commands/string/handlers.h"
@@ -52,11 +49,8 @@ KVORUM_FLATTEN void get_command(CommandContext& context) { reply_string(context)
 
 // GETDEL key
 void getdel_command(CommandContext& context) {
-  const std::string_view key = context.arguments[1];
-  if (reply_string(context) != nullptr) return delete_key(context, key);
-  const Entry* other = context.keys.keyspace().find(context.session.database, key);
-  const bool missing = other == nullptr || other->expires_by(context.node.clock().due_ms());
-  if (missing) share_delete_of_missing(context, key);
+  // Unlike DEL, it spares a value that is on its way from another region: nobody has read that.
+  if (reply_string(context) != nullptr) delete_key(context, context.arguments[1]);
 }
 
 // GETEX key [EX seconds | PX milliseconds | EXAT unix-time-seconds |
@@ -65,17 +59,7 @@ void getex_command(CommandContext& context) {
   StringOptions options;
   if (!read_string_options(context, 2, OptionsOf::kGetEx, options)) return;
   const Entry* entry = context.keys.lookup(context.arguments[1], Lookup::kRead);
-  if (entry == nullptr) {
-    context.reply.null();
-    if (options.persist) share_persist_without_expiry(context, context.arguments[1]);
-    if (options.form == ExpiryForm::kNone) return;
-    const std::optional<int64_t> value = base::parse_integer<int64_t>(options.expiry);
-    if (const auto time_ms =
-            expiry_time(value.value_or(0), options.form, context.node.clock().now_ms())) {
-      share_expiry_of_missing(context, context.arguments[1], *time_ms);
-    }
-    return;
-  }
+  if (entry == nullptr) return context.reply.null();
   if (refuse_other_type(context, entry, ValueType::kString)) return;
 
   // An invalid expiry is an error only if the key exists.

@@ -13,7 +13,7 @@ constexpr std::array<std::string_view, 10> kEvictionPolicies = {
     "allkeys-lru",  "allkeys-lfu",  "allkeys-lrm",     "allkeys-random", "volatile-lru",
     "volatile-lfu", "volatile-lrm", "volatile-random", "volatile-ttl",   "noeviction"};
 constexpr std::array<std::string_view, 5> kDeletesOfUnseenKey = {
-    "DEL unseen", "GETDEL unseen", "PEXPIRE unseen -1", "GETEX unseen PXAT 1", "DELEX unseen"};
+    "DEL unseen", "UNLINK unseen", "PEXPIRE unseen -1", "PEXPIREAT unseen 1", "DELEX unseen"};
 constexpr size_t kCachedValueBytes = 600;
 constexpr int kCachedKeys = 160, kHotKeys = 8, kNewKeysPerRound = 10, kCacheRounds = 8;
 

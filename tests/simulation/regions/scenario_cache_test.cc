@@ -208,11 +208,9 @@ TEST(RegionCacheTest, EveryLaterOverwriteOrDeleteActsOnAKeyThatHasNotArrived) {
   std::vector<Case> cases;
   for (const char* later : {"DEL $",
                             "UNLINK $",
-                            "GETDEL $",
                             "DELEX $",
                             "EXPIRE $ -1",
                             "PEXPIREAT $ 1",
-                            "GETEX $ PXAT 1",
                             "BITOP AND $ none",
                             "SINTERSTORE $ none",
                             "SUNIONSTORE $ none",
@@ -228,14 +226,18 @@ TEST(RegionCacheTest, EveryLaterOverwriteOrDeleteActsOnAKeyThatHasNotArrived) {
                             "SET $ v PXAT 1"}) {
     cases.push_back({"SET $ v", later, "EXISTS $", "0"});
   }
-  for (const char* later : {"HDEL $ f", "HGETDEL $ FIELDS 1 f", "HGETEX $ PXAT 1 FIELDS 1 f"}) {
-    cases.push_back({"HSET $ f 1 g 2", later, "HKEYS $", "[g]"});
-  }
-  for (const char* later : {"PERSIST $", "GETEX $ PERSIST", "GETSET $ w"}) {
+  cases.push_back({"HSET $ f 1 g 2", "HDEL $ f", "HKEYS $", "[g]"});
+  for (const char* later : {"PERSIST $", "GETSET $ w"}) {
     cases.push_back({"SET $ v EX 1000", later, "TTL $", "-1"});
   }
-  for (const char* later : {"EXPIREAT $ 9000000000", "GETEX $ EXAT 9000000000"}) {
-    cases.push_back({"SET $ v", later, "EXPIRETIME $", "9000000000"});
+  cases.push_back({"SET $ v", "EXPIREAT $ 9000000000", "EXPIRETIME $", "9000000000"});
+  // A read that answers nil changes nothing.
+  for (const char* later : {"GETDEL $", "GETEX $ PXAT 1", "GETEX $ EXAT 9000000000"}) {
+    cases.push_back({"SET $ v", later, "TTL $", "-1"});
+  }
+  cases.push_back({"SET $ v EXAT 9000000000", "GETEX $ PERSIST", "EXPIRETIME $", "9000000000"});
+  for (const char* later : {"HGETDEL $ FIELDS 1 f", "HGETEX $ PXAT 1 FIELDS 1 f"}) {
+    cases.push_back({"HSET $ f 1", later, "HKEYS $", "[f]"});
   }
   // Conditions are judged where the command runs, and an invalid expiry is none.
   for (const char* later : {"DELEX $ IFEQ v", "DELIFEQ $ v", "EXPIRE $ -1 LT", "GETEX $ EX 0"}) {
@@ -265,7 +267,7 @@ TEST(RegionCacheTest, ADeleteOfAMissingKeyIsNoChangeForWatch) {
   story.form();
   RegionClient client = story.client(kA);
   EXPECT_EQ(client.ask("WATCH key"), "OK");
-  EXPECT_EQ(story.ask(kA, "GETDEL key"), "nil");
+  EXPECT_EQ(story.ask(kA, "DEL key"), "0");
   EXPECT_EQ(story.ask(kA, "EXPIRE key 10"), "0");
   EXPECT_EQ(client.ask("MULTI"), "OK");
   EXPECT_EQ(client.ask("EXEC"), "[]");

@@ -284,6 +284,19 @@ TEST_F(SharedCommands, LogWhatTheyMeanEvenIfNothingChangesHere) {
   for (const auto& [line, kinds] : cases) EXPECT_EQ(kinds_of(line), kinds) << line;
 }
 
+// Another region may have acknowledged a value that has not arrived yet.
+TEST_F(SharedCommands, AReadThatAnswersNilChangesNothing) {
+  say("HSET h present 1 other 2");
+  for (const char* line :
+       {"GETDEL x", "GETEX x PXAT 1", "GETEX x EX 10", "GETEX x PERSIST", "HGETDEL x FIELDS 1 f",
+        "HGETDEL h FIELDS 1 f", "HGETEX h PXAT 1 FIELDS 1 f"}) {
+    EXPECT_THAT(kinds_of(line), testing::IsEmpty()) << line;
+  }
+  ASSERT_EQ(kinds_of("HGETDEL h FIELDS 2 present unseen").size(), 1u);
+  EXPECT_THAT(items()[0], HasSubstr("present"));
+  EXPECT_THAT(items()[0], testing::Not(HasSubstr("unseen")));
+}
+
 TEST_F(SharedCommands, WhatCannotBeMergedIsRefusedAndChangesNothing) {
   for (const char* line : {"SELECT 2", "XADD stream 1-1 f v", "HSETEX fields EX 100 FIELDS 1 f v"})
     say(line);
