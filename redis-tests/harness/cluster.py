@@ -81,6 +81,8 @@ class StartedCluster:
             for word in shlex.split(self._template)
         ]
         words += ["--id", str(node + 1), "--cluster-id", "redis-tests", "--peers", peers]
+        if not {"--cluster-secret", "--config"} & set(words):
+            words += ["--cluster-secret", "of redis-tests"]
         if self._network:
             words += ["--bind-source-addr", source_address(node)]
         with open(self._directory / f"log-{node}", "ab") as log:

@@ -109,12 +109,15 @@ class Node:
 
 
 class Region:
-    def __init__(self, name: str, nodes: List[Node]) -> None:
+    def __init__(self, name: str, nodes: List[Node], secret: str = "of the cluster") -> None:
+        """With an empty `secret`, the nodes get no flag for it."""
         self.name = name
         self.nodes = nodes
         if len(nodes) > 1:
             peers = ",".join(f"{i}=127.0.0.1:{node.port}" for i, node in enumerate(nodes, 1))
             for i, node in enumerate(nodes, 1):
+                if secret and "--cluster-secret" not in node.command:
+                    node.command += ["--cluster-secret", secret]
                 node.command += ["--id", str(i), "--cluster-id", name, "--peers", peers]
 
     def add_flags(self, *flags: str) -> None:

@@ -15,7 +15,9 @@ from manual.pages import DOCS, block_with, program_folder
 
 
 def settings() -> Dict[str, Any]:
-    return tomllib.loads(block_with("operate/installation.md", "toml", "[users]"))
+    """With other passwords and another secret than the placeholders, which the server refuses."""
+    text = block_with("operate/installation.md", "toml", "[users]")
+    return tomllib.loads(text.replace("replace-", "own-"))
 
 
 def rules_of(user: str) -> str:

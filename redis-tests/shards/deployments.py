@@ -122,6 +122,7 @@ class Kvorum(Deployment):
         peers = ",".join(f"{each.number}={each.address}" for each in members)
         node.command += (
             f"--id {node.number} --cluster-id {cluster_name} --peers {peers} "
+            "--cluster-secret of-the-shard "
             f"--shard-secret secret --election-timeout-ms {ELECTION_TIMEOUT_MS}"
         ).split()
 

@@ -34,7 +34,8 @@ class Cluster:
         peers = ",".join(f"{i}=127.0.0.1:{server.port}"
                          for i, server in enumerate(self.servers, 1))
         for i, server in enumerate(self.servers, 1):
-            server.more_flags = ["--id", str(i), "--cluster-id", "bench", "--peers", peers]
+            server.more_flags = ["--id", str(i), "--cluster-id", "bench", "--peers", peers,
+                                 "--cluster-secret", "bench"]
 
     def start(self, durability="always"):
         begin = time.monotonic()

@@ -9,6 +9,8 @@
 #include "server/cluster/members/birth_file.h"
 #include "server/cluster/members/growth.h"
 #include "server/cluster/members/last_copy.h"
+#include "server/engine/access/safe_login.h"
+#include "server/engine/access/users.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/loader.h"
@@ -51,14 +53,20 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
       load_();
       return absl::OkStatus();
     }
-    host_.log(LogLevel::kInfo,
-              "a restored data directory: waiting for all other nodes to start with empty "
-              "directories, to form a new cluster");
   } else if (!lists_others(options_)) {
     return absl::FailedPreconditionError(
         base::concat(directory_->path,
                      ": this directory was made for a cluster that it has not joined yet; list "
                      "the other nodes in peers, or empty it for a standalone node"));
+  }
+  if (const std::string why = why_login_is_unsafe(options_, users_, NodeCount::kSeveral);
+      !why.empty()) {
+    return absl::FailedPreconditionError(why);
+  }
+  if (storage::is_member(directory_->identity)) {
+    host_.log(LogLevel::kInfo,
+              "a restored data directory: waiting for all other nodes to start with empty "
+              "directories, to form a new cluster");
   } else {
     host_.log(LogLevel::kInfo, "not a member of a cluster yet: waiting for its other nodes");
   }
@@ -176,7 +184,17 @@ void Admission::start(LoadedLog result, bool newborn) {
     start.replica.membership = lone_membership(options_, directory_->identity);
   }
   warn_of_standalone_data(start.replica.membership);
+  warn_of_placeholders();
   cluster_.start(std::move(start));
+}
+
+// A node that has data starts all the same: a rolling upgrade must not take a cluster down.
+void Admission::warn_of_placeholders() const {
+  std::string why = why_login_is_unsafe(options_, users_, NodeCount::kOne);
+  for (const auto& [name, rules] : users_.of_files().rules) {
+    if (why.empty()) why = why_new_placeholder(name, "", rules);
+  }
+  if (!why.empty()) host_.log(LogLevel::kWarning, base::concat("the login is unsafe: ", why));
 }
 
 void Admission::warn_of_standalone_data(const replication::Membership& membership) const {

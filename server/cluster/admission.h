@@ -16,10 +16,13 @@
 
 namespace kvorum::server {
 
+class Users;
+
 class Admission final : public ClusterStorage {
  public:
-  Admission(Host& host, const Options& options, RecordLog& log, Cluster& cluster)
-      : host_(host), options_(options), log_(log), cluster_(cluster) {}
+  Admission(Host& host, const Options& options, const Users& users, RecordLog& log,
+            Cluster& cluster)
+      : host_(host), options_(options), users_(users), log_(log), cluster_(cluster) {}
 
   absl::Status admit(storage::DataDirectory& directory, std::function<void()> load) override;
   bool has_peers() const override;
@@ -56,10 +59,12 @@ class Admission final : public ClusterStorage {
   absl::Status check_grown() const;
   absl::Status grown(const peer::Birth& birth);
   void begin_with_founding_record(replication::ReplicaStart& start);
+  void warn_of_placeholders() const;
   void warn_of_standalone_data(const replication::Membership& membership) const;
 
   Host& host_;
   const Options& options_;
+  const Users& users_;
   RecordLog& log_;
   Cluster& cluster_;
   storage::DataDirectory* directory_ = nullptr;

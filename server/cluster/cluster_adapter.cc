@@ -60,7 +60,8 @@ class ClusterAdapter final : public ClusterOwner {
       : ClusterOwner(node),
         node_(node),
         forwarding_(node, cluster_, cluster_.read_index()),
-        admission_(node.host(), node.options().values(), node.log(), cluster_),
+        admission_(node.host(), node.options().values(), node.access().users(), node.log(),
+                   cluster_),
         clean_stop_(cluster_, forwarding_, node.options().values(), node.clock(), node.log(),
                     node.gates()),
         sentinel_watch_(node, cluster_) {

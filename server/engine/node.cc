@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/dispatch/uncommitted_settings.h"
 #include "server/engine/host/random_hex.h"
@@ -35,6 +36,8 @@
 #include "server/engine/shared_options.h"
 #include "server/engine/stats/hot_keys.h"
 #include "server/engine/stats/slow_log.h"
+#include "storage/log/directory_files.h"
+#include "storage/log/segment.h"
 #include "storage/log/wal.h"
 #include "storage/types/document/document_indexes.h"
 
@@ -193,8 +196,16 @@ RecordLog::Events Node::log_events() {
 }
 
 absl::Status Node::start() {
-  const absl::Status status = access_->users().open();
-  return status.ok() ? persistence_->open() : status;
+  if (absl::Status status = access_->users().open(); !status.ok()) return status;
+  // Before the directory is made, or a standalone node would count as an existing one next time.
+  const Options& options = options_.values();
+  const std::string unsafe = why_login_is_unsafe(options, access_->users(), NodeCount::kOne);
+  const std::string identity = storage::join_path(options.data_dir, storage::kIdentityName);
+  if (!unsafe.empty() &&
+      absl::IsNotFound(host_.file_system().open(identity, storage::OpenMode::kRead).status())) {
+    return absl::FailedPreconditionError(unsafe);
+  }
+  return persistence_->open();
 }
 
 // --- Sessions.

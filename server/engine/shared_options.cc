@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/arguments.h"
 #include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
@@ -115,6 +116,33 @@ std::string refusal_of_cluster_options(Node& node, resp::Arguments arguments) {
   return config_set_failure(problem->option, problem->text);
 }
 
+// Refuses a placeholder, and a first password without a secret. A previous secret may be a
+// placeholder: that is how one is replaced without an outage.
+std::string refusal_of_login(Node& node, resp::Arguments arguments) {
+  Options wanted;
+  wanted.cluster_secret = node.options().values().cluster_secret;
+  wanted.cluster_previous_secret = node.options().values().cluster_previous_secret;
+  wanted.requirepass = node.options().values().requirepass;
+  bool sets_password = false;
+  for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
+    const std::string name = base::lower(arguments[i]);
+    const std::string_view value = arguments[i + 1];
+    if (name == "cluster-previous-secret") wanted.cluster_previous_secret = value;
+    if (name == "cluster-secret") wanted.cluster_secret = value;
+    if (name == "requirepass") sets_password = !value.empty();
+    const bool guards = name == "requirepass" || name == "cluster-secret" ||
+                        name == "region-secret" || name == "shard-secret";
+    if (guards && is_placeholder(value) && value != node.options().get(*OptionTable::find(name)))
+      return config_set_failure(name, why_placeholder("the value"));
+  }
+  if (!sets_password) return {};
+  // Before it has started, a node does not know its members.
+  const ClusterStatus& cluster = node.cluster_status();
+  const size_t members = cluster.started ? cluster.members : node.options().values().peers.size();
+  const std::string why = why_no_first_login(wanted, node.access().users(), members);
+  return why.empty() ? why : config_set_failure("requirepass", why);
+}
+
 bool keeps_addresses(const Options& present, const Options& wanted) {
   const auto is_kept = [&](std::string_view address) {
     return std::ranges::any_of(wanted.bind, [&](std::string_view each) {
@@ -220,6 +248,7 @@ OptionChanges SharedOptions::read_changes(const Session& session, resp::Argument
 std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
   if (std::string error = refusal_of_cluster_options(node_, arguments); !error.empty())
     return error;
+  if (std::string error = refusal_of_login(node_, arguments); !error.empty()) return error;
   // It acts at this node, and the other options may go to the leader.
   for (size_t i = 2; arguments.size() > 4 && i < arguments.size(); i += 2) {
     if (is_word(arguments[i], "keep-lsn"))

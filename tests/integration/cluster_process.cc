@@ -14,6 +14,9 @@ ServerProcess::Flags flags_of(int number, const std::string& peers,
                               const ServerProcess::Flags& more) {
   ServerProcess::Flags flags = {"--id", std::to_string(number),   "--cluster-id", "test", "--peers",
                                 peers,  "--enable-debug-command", "yes"};
+  // A test that wants no secret gives an empty one.
+  if (std::ranges::count(more, "--cluster-secret") == 0)
+    flags.insert(flags.end(), {"--cluster-secret", "of the test cluster"});
   flags.insert(flags.end(), more.begin(), more.end());
   return flags;
 }

@@ -55,9 +55,9 @@ def peers(nodes):
 class Image(unittest.TestCase):
     def test_is_healthy_and_has_the_tools(self):
         self.addCleanup(run, "podman", "rm", "--force", "--volumes", "alone")
-        run("podman", "run", "--detach", "--name=alone", "kvorum:local", "--requirepass", "example")
+        run("podman", "run", "--detach", "--name=alone", "kvorum:local", "--requirepass", "secret")
         wait_until("the container is healthy", lambda: is_healthy("alone"))
-        answer = run("podman", "exec", "alone", "redis-cli", "-a", "example", "PING").stdout
+        answer = run("podman", "exec", "alone", "redis-cli", "-a", "secret", "PING").stdout
         self.assertEqual(answer, "PONG\n")
         run("podman", "exec", "alone", "rclone", "version")
 

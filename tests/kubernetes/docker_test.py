@@ -57,7 +57,9 @@ class Docker(unittest.TestCase):
     def test_one_container_and_a_cluster_that_grows_shrinks_and_is_recreated(self):
         self.let_only_this_make_a_package(PLAIN)
         self.shell.type(CONTAINERS["docker build"])
-        wait_until("the container answers", lambda: answers(connect(HOST, password="example")))
+        password = self.shell.type('printf %s "$REDISCLI_AUTH"')
+        wait_until("the container answers", lambda: answers(connect(HOST, password=password)))
+        self.shell.type("unset REDISCLI_AUTH")
 
         self.shell.type(CONTAINERS["mkdir -m 700"])
         self.writers = Writers(HOST, port=7000, password=self.shell.password())

@@ -9,7 +9,7 @@ class Access(ManualTest):
     @of_page("operate/installation.md")
     def test_installation(self, page):
         node = self.production_cluster(page=page)[0]
-        self.assertIn('"shop"', node.run(page["--askpass"], "replace-shop-password\nACL WHOAMI\n"))
+        self.assertIn('"shop"', node.run(page["--askpass"], "own-shop-password\nACL WHOAMI\n"))
         self.assertNotIn("PONG", node.run("redis-cli ping", check=False))
         self.assertRegex(node.run("kvorum-cli backup /proc/x || echo $?", check=False), "\n1\n$")
         self.assertNotIn("trial", node.run("openssl x509 -in tls/node.crt -noout -issuer"))
@@ -30,7 +30,7 @@ class Access(ManualTest):
         trial.write("redis.conf", page["user default off"])
         for number, file in enumerate(("--config node.toml", "redis.conf")):
             server = self.serve(trial, f"kvorum-server {file} --data-dir {number}",
-                                "redis-cli --user admin --pass replace-this-password")
+                                "redis-cli --user admin --pass own-this-password")
             self.assertIn("NOAUTH", trial.run("redis-cli get a", check=False))
             server.stop()
 
@@ -38,10 +38,10 @@ class Access(ManualTest):
         node.send("ACL SETUSER admin off")
         node.edit(page["rescue-access"])
         node.restart()
-        node.run(page["a new password"])
+        node.run(page["admin reset"])
         node.edit("users.rescue-access = false")
         node.restart()
-        self.assertIn('"admin"', other.run("kvorum-cli --pass 'a new password' acl whoami"))
+        self.assertIn('"admin"', other.run("kvorum-cli --pass own-this-password acl whoami"))
 
     @of_page("operate/tls.md")
     def test_tls(self, page):

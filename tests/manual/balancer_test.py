@@ -7,7 +7,7 @@ from pathlib import Path
 from fixture import ManualTest, leader_of, of_page, wait_for, wait_for_output, wait_to_see
 
 CLIENT = ("redis-cli -h 10.0.0.4 --tls --cacert tls/ca.crt --cert tls/client.crt "
-          "--key tls/client.key --user shop --pass replace-shop-password --no-auth-warning")
+          "--key tls/client.key --user shop --pass own-shop-password --no-auth-warning")
 
 
 class Balancer(ManualTest):

@@ -5,7 +5,7 @@ from fixture import (ManualTest, as_operator, leader_of, of_page, wait_for, wait
 
 CLIENT = """import redis
 client = redis.Redis(unix_socket_path="/run/kvorum/kvorum.sock", username="admin",
-                     password="replace-admin-password")
+                     password="own-admin-password")
 """
 
 
@@ -74,7 +74,7 @@ class Develop(ManualTest):
         self.assertIn("user:1", self.node.send(syntax))
         self.assertIn("other", self.node.send(page["GRACE 8"].replace("position", "OLDEST")))
         seen = self.node.send(page["ACL SETUSER"] + "SET product:1 a\n"
-                              "AUTH indexer 'a long password'\nCHANGES OLDEST BLOCK 0")
+                              "AUTH indexer own-this-password\nCHANGES OLDEST BLOCK 0")
         self.assertIn("product:1", seen)
         self.assertNotIn("user:1", seen)
         self.expect_setting(self.node, page["[wal]"], "keep-for", "3600")

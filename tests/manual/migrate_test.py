@@ -46,7 +46,7 @@ class Migrate(ManualTest):
         nodes = self.production_cluster('migration.source-tls = "no"')
         self.hand_certificates(nodes[0], self.old)
         self.start_old(f"{TLS} --tls-replication yes --masteruser admin "
-                       "--masterauth replace-admin-password")
+                       "--masterauth own-admin-password")
         leader = leader_of(nodes)
         leader.run(as_operator(page["# at any node"]))
         steps = as_operator(page["source_switch_obstacle"]).splitlines()
@@ -105,7 +105,7 @@ class Migrate(ManualTest):
         self.new.run("redis-cli -p 7000 config set requirepass secret")
         self.new.write("/run/secrets/kvorum", "secret\n")
         self.assertIn("EQUAL: 1 key",
-                      self.new.run(page["--source-user"].replace("…", "'a long password'")))
+                      self.new.run(page["--source-user"].replace("…", "own-this-password")))
 
     @of_page("migrate/redis-replication.md")
     def test_replication(self, page):

@@ -13,7 +13,7 @@ class Operate(ManualTest):
         for number, machine in enumerate(machines, 1):
             machine.write("node.toml", page["[cluster]"].replace("id = 2", f"id = {number}"))
             machine.start("kvorum-server --config node.toml")
-        first, client = machines[0], "redis-cli -p 7000 -a 'for clients' --no-auth-warning"
+        first, client = machines[0], "redis-cli -p 7000 -a own-client-password --no-auth-warning"
         wait_to_see(first, f"{client} set a 1", "OK")
         self.assertEqual(first.run(client, page["SET peers"] + page["allkeys-lru"]), "OK\nOK\n")
 
@@ -68,4 +68,5 @@ class Operate(ManualTest):
         for target in prometheus["scrape_configs"][0]["static_configs"][0]["targets"]:
             wait_to_see(watcher, f"curl {target}/metrics", "kvorum_ready 1")
         self.assertIn("node_role", node.send(
-            page["ACL SETUSER"] + "AUTH watch password\nINFO quorum\nMEMBER LIST\nLATENCY LATEST"))
+            page["ACL SETUSER"] + "AUTH watch own-this-password\n"
+            "INFO quorum\nMEMBER LIST\nLATENCY LATEST"))

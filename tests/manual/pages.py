@@ -13,12 +13,18 @@ def user_pages():
     return ["../README.md", *(name for name in names if not name.startswith("internals/"))]
 
 
+def with_own_secrets(text):
+    """What a reader does with a placeholder: replace-shop-password becomes own-shop-password."""
+    return re.sub(r"\breplace-(\w+-(?:password|secret))\b", r"own-\1", text)
+
+
 class Page:
     """`untried` has the examples that no test has taken yet, each with its language."""
 
     def __init__(self, name):
         self.name = name
-        blocks = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", (DOCS / name).read_text(), re.M | re.S)
+        source = with_own_secrets((DOCS / name).read_text())
+        blocks = re.findall(r"^ *```(\w*)\n(.*?)^ *```$", source, re.M | re.S)
         self.untried = {textwrap.dedent(text): language for language, text in blocks
                         if language != "mermaid"}
         self._examples = list(self.untried)

@@ -38,7 +38,7 @@ class Reference(ManualTest):
         for_all, own = (line.partition("#")[0] for line in page.lines("maxmemory own"))
         self.node.send(for_all)
         text = self.node.path(CONFIGURATION).read_text()
-        self.node.edit(text.replace("replace-shop-password", "another"))
+        self.node.edit(text.replace("own-shop-password", "another"))
         self.node.restart()
         wait_to_see(self.others[0], *split_transcript(as_operator(page["INFO settings"])))
         self.node.send(f"{own}\n{page['election-timeout-ms']}")

@@ -25,7 +25,7 @@ class Shards(ManualTest):
         d.run(f"{CLIENT} set foo kept")
         a.run(f"{CLIENT} acl setuser app on '>old'")
         a.run(page["shard align"])
-        self.assertEqual(d.run(f"{CLIENT} auth app new"), "OK\n")
+        self.assertEqual(d.run(f"{CLIENT} auth app own-this-password"), "OK\n")
         self.assertIn("can be stopped", a.run(page["kvorum-ctl remove"]))
         self.assertEqual(a.run(f"{CLIENT} get foo"), '"kept"\n')
 

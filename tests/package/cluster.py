@@ -11,11 +11,11 @@ from manual import INSTALLATION
 CONFIGURATION = "/etc/kvorum/kvorum.toml"
 SOCKET = "/run/kvorum/kvorum.sock"
 PORT = 6379
-SECRET = "replace-cluster-secret"
+SECRET = "own-cluster-secret"
 
 
 def password_of(user):
-    return f"replace-{user}-password"
+    return f"own-{user}-password"
 
 
 @functools.cache

@@ -15,7 +15,7 @@ from packages import packages
 from systems import Switch, System
 
 EXAMPLES = SOURCE / "packaging/container"
-PASSWORD = "for clients"
+PASSWORD = "of the clients"
 SECRETS = f'node.requirepass = "{PASSWORD}"\ncluster.secret = "for nodes"\n'
 OPTION_DIR = "/run/kvorum/options"
 

@@ -1,6 +1,7 @@
 """An operator's browser. It runs in a node's network, as if through the manual's SSH tunnel."""
 
 import os
+import re
 import sys
 from pathlib import Path
 
@@ -29,7 +30,7 @@ class StatusPage:
 
     def _picture(self, name):
         text = self._browser.evaluate("document.documentElement.outerHTML")
-        assert "replace-" not in text and "shop:" not in text, text
+        assert not re.search(r"own-\w+-(password|secret)", text) and "shop:" not in text, text
         if folder := os.environ.get("KVORUM_SCREENSHOTS"):
             self._browser.save_picture(Path(folder) / f"package-{name}.png")
 

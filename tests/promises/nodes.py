@@ -123,7 +123,7 @@ class Node:
 def cluster(server: Path, directories: Sequence[Path], ports: Sequence[int],
             flags: Sequence[str] = (), environment: Optional[Environment] = None) -> List[Node]:
     peers = ",".join(f"{member}=127.0.0.1:{port}" for member, port in zip(MEMBERS, ports))
-    common = ["--cluster-id", "promises", "--peers", peers, *flags]
+    common = ["--cluster-id", "promises", "--cluster-secret", "secret", "--peers", peers, *flags]
     return [Node(server, directory, ["--id", str(member), *common], environment, port)
             for member, directory, port in zip(MEMBERS, directories, ports)]
 

@@ -77,7 +77,7 @@ auth:
 
 # ACL rules, one user each. A change restarts the pods in turn. The user `default` cannot be
 # changed, because the chart's hooks log in with it.
-#   - shop on >a-password ~shop:* &* +@all -@dangerous
+#   - shop on >replace-shop-password ~shop:* &* +@all -@dangerous
 users: []
 # Instead of `users`: your own Secret with the key `aclfile`. It must not change `default` either.
 # After you edit it, restart the pods or send ACL LOAD.

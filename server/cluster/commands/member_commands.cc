@@ -12,6 +12,8 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/members/membership_change.h"
+#include "server/engine/access/access.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
@@ -107,6 +109,14 @@ bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, bool& begun) {
   }
   if (!cluster.leads()) {
     reply.error("TRYAGAIN This node is no longer the leader. Ask again.");
+    return true;
+  }
+  const NodeCount nodes =
+      cluster.membership().members.size() > 1 ? NodeCount::kSeveral : NodeCount::kOne;
+  if (const std::string why =
+          why_login_is_unsafe(node.options().values(), node.access().users(), nodes);
+      !why.empty()) {
+    reply.error(base::concat("ERR ", why));
     return true;
   }
   begun = true;

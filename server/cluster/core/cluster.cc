@@ -9,6 +9,7 @@
 #include "server/cluster/members/membership_change.h"
 #include "server/cluster/pubsub/subscriber_reports.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/log/disk_writer.h"
@@ -36,7 +37,9 @@ Cluster::Cluster(Node& node)
            .lost = [this](NodeId peer) { link_lost(peer); },
            .room = [this] { write_path_.advance(); },
            .showed_secret = [this](NodeId peer) { return handshake_.showed_secret(peer); },
-           .secrets = [&node] { return cluster_secrets(node.options().values()); }}),
+           .secrets = [&node] { return cluster_secrets(node.options().values()); },
+           .check =
+               [this](const peer::Hello& theirs) { return handshake_.check_instance(theirs); }}),
       node_(node),
       sessions_(node.host(), node.sessions()),
       versions_(*this, node.host(), clock_, log_, node.persistence(),
@@ -48,7 +51,7 @@ Cluster::Cluster(Node& node)
                     [this](NodeId peer) { return listener_->owes_replies(peer); }),
       own_membership_(*this, member_links_, node.host(), [this] { removed_changed(); }),
       handshake_(*this, links_, sessions_, member_links_, whereabouts_, versions_, node.host(),
-                 node.options().values(), clock_),
+                 node.options().values(), node.access().users(), clock_),
       leader_watch_(*this, sessions_, node.host(), clock_, log_),
       read_index_(
           *this, node.options().values(), clock_, log_, node.gates(), node.waits(), node.tracking(),
@@ -173,9 +176,15 @@ absl::StatusOr<replication::Membership> Cluster::with_member(const PeerAddress& 
   // After a crash the founding record may be there, and the address not in the log yet.
   const bool grows =
       standalone() || (present.members.size() == 1 && present.members.front().address.empty());
-  if (!grows) return add_member(replica(), present, added.id, added.address, stays_learner);
-  const auto first = first_membership(node_.options().values(), present);
+  const Options& options = node_.options().values();
+  const auto first = grows ? first_membership(options, present) : present;
   if (!first.ok()) return first.status();
+  if (const std::string why =
+          why_login_is_unsafe(options, node_.access().users(), NodeCount::kSeveral);
+      !why.empty()) {
+    return absl::FailedPreconditionError(why);
+  }
+  if (!grows) return add_member(replica(), present, added.id, added.address, stays_learner);
   if (node_.shard_status().has_map && first->divergence == replication::Divergence::kMerge)
     return absl::FailedPreconditionError(std::string(kShardCannotMerge));
   auto changed = add_member(replica(), *first, added.id, added.address, stays_learner);

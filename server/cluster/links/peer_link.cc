@@ -203,6 +203,7 @@ absl::Status PeerLink::check(const resp::Reply& reply, peer::Hello& theirs) {
   }
   theirs = std::get<peer::Hello>(*message);
   absl::Status status = peer::check_answer(identity_.hello, theirs, identity_.peer);
+  if (status.ok() && events_.check) status = events_.check(theirs);
   if (status.ok()) status = sightings_.admit(theirs, /*connected=*/false, host_.monotonic_us());
   return status;
 }

@@ -56,6 +56,8 @@ class PeerLink final : public ChannelListener {
     std::function<bool()> showed_secret = nullptr;
     // Asks for the valid ones. Null: only that of the HELLO.
     std::function<Secrets()> secrets = nullptr;
+    // Asks whether the link may come up with this answer to HELLO. Null: it may.
+    std::function<absl::Status(const peer::Hello& theirs)> check = nullptr;
   };
   struct Identity {     // ours, and what we expect
     peer::Hello hello;  // with the secret

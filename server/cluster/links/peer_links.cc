@@ -15,6 +15,7 @@ void PeerLinks::open(NodeId peer, std::vector<std::string> addresses) {
   events.refused = [this, peer](std::string_view error) { events_.refused(peer, error); };
   events.lost = [this, peer] { lost(peer); };
   events.secrets = events_.secrets;
+  events.check = events_.check;
   events.room = events_.room;
   events.showed_secret = [this, peer] { return events_.showed_secret(peer); };
   links_[peer] = std::make_unique<PeerLink>(

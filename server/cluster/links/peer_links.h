@@ -29,6 +29,7 @@ class PeerLinks {
     std::function<void()> room;
     std::function<bool(storage::NodeId peer)> showed_secret;
     std::function<Secrets()> secrets = nullptr;
+    std::function<absl::Status(const peer::Hello& theirs)> check = nullptr;
   };
 
   PeerLinks(Host& host, Events events) : host_(host), events_(std::move(events)) {}

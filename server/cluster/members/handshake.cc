@@ -10,6 +10,7 @@
 #include "server/cluster/links/hello_check.h"
 #include "server/cluster/links/secrets.h"
 #include "server/cluster/members/birth.h"
+#include "server/engine/access/safe_login.h"
 
 namespace kvorum::server {
 
@@ -118,6 +119,7 @@ bool Handshake::accept(Session& session, const peer::Hello& hello,
     status = absl::FailedPreconditionError(base::concat(
         "node id ", proof->dialled().value(), " expected, ", ours.node.value(), " answered"));
   }
+  if (status.ok()) status = check_instance(hello);
   PeerLink* link = links_.find(hello.node);
   if (status.ok() && link != nullptr) status = link->admit(hello);
   if (status.ok()) status = sessions_.replace(session, hello);
@@ -137,6 +139,22 @@ bool Handshake::accept(Session& session, const peer::Hello& hello,
   session.output.buffer().append(proof.has_value() ? proof->answer(ours)
                                                    : peer::encode_hello_answer(ours));
   return true;
+}
+
+absl::Status Handshake::check_instance(const peer::Hello& theirs) const {
+  if (!cluster_.started()) return absl::OkStatus();
+  const replication::Member* member = cluster_.membership().find(theirs.node);
+  if (member == nullptr || member->instance == theirs.instance) return absl::OkStatus();
+  // The others may have admitted it while this node was down, and it may be their leader now.
+  const auto& told = member_links_.newest_members();
+  if (told.has_value() && told->lsn > cluster_.replica().membership_lsn()) {
+    const replication::Member* newer = told->membership.find(theirs.node);
+    if (newer != nullptr && newer->instance == theirs.instance) return absl::OkStatus();
+  }
+  const std::string why = why_secret_is_needed(options_, users_);
+  if (why.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(base::concat(
+      "node ", theirs.node.value(), " has a new data directory, and is not admitted: ", why));
 }
 
 // Of two clusters, the older one dials nodes that do not know the dialler: it has grown beyond what

@@ -23,11 +23,13 @@
 
 namespace kvorum::server {
 
+class Users;
+
 class Handshake {
  public:
   Handshake(const ClusterView& cluster, PeerLinks& links, PeerSessions& sessions,
             const MemberLinks& member_links, Whereabouts& whereabouts, VersionKeeper& versions,
-            Host& host, const Options& options, const TurnClock& clock)
+            Host& host, const Options& options, const Users& users, const TurnClock& clock)
       : cluster_(cluster),
         links_(links),
         sessions_(sessions),
@@ -36,6 +38,7 @@ class Handshake {
         versions_(versions),
         host_(host),
         options_(options),
+        users_(users),
         clock_(clock) {}
 
   peer::Hello our_hello() const;
@@ -45,6 +48,9 @@ class Handshake {
   // Answers a message on a session that is not yet a peer's. Returns the HELLO once the peer is
   // admitted. `founded`: this node has the cluster's first log record, or waits for it.
   std::optional<peer::Hello> receive(Session& session, resp::Arguments arguments, bool founded);
+  // For connections in both directions. With a login but no secret, refuses a data directory that
+  // the membership does not name: any process could have started in a member's place.
+  [[nodiscard]] absl::Status check_instance(const peer::Hello& theirs) const;
   void session_closed(const Session& session);
   // True if the peer, an older build, sent the plain secret on a connection that is still open.
   bool showed_secret(storage::NodeId peer) const { return showing_.contains(peer); }
@@ -77,6 +83,7 @@ class Handshake {
   VersionKeeper& versions_;
   Host& host_;
   const Options& options_;
+  const Users& users_;
   const TurnClock& clock_;
   const uint64_t start_number_ = host_.random() >> 16;
   std::map<uint64_t, std::string> challenges_;   // by session: the nonce that it has to answer

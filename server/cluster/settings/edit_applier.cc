@@ -8,6 +8,7 @@
 #include "server/cluster/members/membership_change.h"
 #include "server/cluster/settings/edit_history.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
@@ -54,7 +55,8 @@ bool change_users(Node& node, Names names, const SettingValues& values) {
     return setting_in(present, name) == setting_in(values, name);
   });
   if (node.cluster_status().version < storage::kUsersVersion ||
-      !node.region_status().writes_users) {
+      !node.region_status().writes_users ||
+      !why_no_first_login(node.options().values(), users, node.cluster_status().members).empty()) {
     return names.empty() && !seeds;
   }
   if (seeds) {

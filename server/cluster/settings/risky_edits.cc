@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "server/cluster/settings/edit_history.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/access/user_comparison.h"
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
@@ -35,6 +36,15 @@ bool has_lost_its_users(Node& node, const FileSettings& users,
   const auto has_line = [](const auto& each) { return !each.second.written.empty(); };
   if (std::ranges::any_of(users, has_line)) return false;
   return node.options().values().aclfile.empty() || std::ranges::count(edited, kDefaultUser) != 0;
+}
+
+bool brings_placeholder(Node& node, const FileSettings& users, const std::string& name) {
+  const auto line = users.find(name);
+  if (line == users.end()) return false;
+  Users& of_cluster = node.access().users();
+  const auto account = of_cluster.in_log() ? of_cluster.find(name) : nullptr;
+  const std::string_view before = account == nullptr ? std::string_view() : account->stored_rules();
+  return !why_new_placeholder(name, before, line->second.value).empty();
 }
 
 Risk risk_of_user(Node& node, const FileSettings& users, const std::string& name, Risk of_file) {
@@ -175,6 +185,11 @@ std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
   Risk of_file = Risk::kNone;
   if (kind == kUserSettings) {
     if (cluster.version() < storage::kUsersVersion) return {};  // they hold only at this node
+    // All of them: `default off` without the user that is meant to replace it locks everybody out.
+    const auto is_public = [&](const auto& name) {
+      return brings_placeholder(node, settings, name);
+    };
+    if (std::ranges::any_of(edited, is_public)) return edited;
     const auto logs_in = [&](const auto& each) {
       return can_log_in(node.options().values(), each.second.value);
     };

@@ -10,6 +10,7 @@
 #include "server/commands/access/user_lines.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/arguments.h"
 #include "server/engine/dispatch/users_to_load.h"
 #include "server/engine/node.h"
@@ -40,6 +41,22 @@ bool users_have_room(Node& node, size_t more_bytes) {
 }
 
 // False if it has replied with an error.
+bool check_first_login(CommandContext& context) {
+  Node& node = context.node;
+  const std::string why = why_no_first_login(node.options().values(), node.access().users(),
+                                             node.cluster_status().members);
+  return why.empty() || fail_with(context, base::concat("ERR ", why));
+}
+
+// False if it has replied with an error.
+bool check_passwords(CommandContext& context, std::string_view name, std::string_view rules) {
+  const std::shared_ptr<Account> account = context.node.access().users().find(name);
+  const std::string_view before = account == nullptr ? std::string_view() : account->stored_rules();
+  const std::string why = why_new_placeholder(name, before, rules);
+  return why.empty() || fail_with(context, base::concat("ERR ", why));
+}
+
+// False if it has replied with an error.
 bool change_user(CommandContext& context, std::string_view name, resp::Arguments rules) {
   Access& access = context.node.access();
   const RuleContext rule_context = access.users().rule_context();
@@ -50,6 +67,7 @@ bool change_user(CommandContext& context, std::string_view name, resp::Arguments
     return fail_with(context, error_of_setuser(*error));
   }
   const std::string stored = user.stored_text();
+  if (!check_first_login(context) || !check_passwords(context, name, stored)) return false;
   const size_t old_bytes = account == nullptr ? 0 : account->stored_rules().size();
   if (stored.size() > old_bytes && !users_have_room(context.node, stored.size() - old_bytes)) {
     return fail_with(context, "OOM all users together may take at most 2 % of memory-limit");
@@ -129,6 +147,12 @@ void acl_deluser_command(CommandContext& context) {
 void acl_load_command(CommandContext& context) {
   const absl::StatusOr<UserRules> users = users_to_load(context.node, context.session);
   if (!users.ok()) return context.reply.error(base::concat("ERR ", users.status().message()));
+  if (!check_first_login(context)) return;
+  base::LongLoop loop;
+  for (const auto& [name, rules] : *users) {
+    if (!check_passwords(context, name, rules)) return;
+    loop.step_over(rules.size());
+  }
   context.node.access().users().replace_all(*users);
   context.node.access().refresh(&context.session);
   context.reply.ok();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/keys/task_context.h"
 #include "storage/disk/cluster_version.h"
 
@@ -61,26 +62,31 @@ void Access::tick(bool may_write) {
   if (task_.clock.monotonic_us() <= logins_.sure_until_us() && users_.forget_mark()) {
     logins_.review(nullptr);
   }
-  if (has_users() && task_.cluster.status.members > 1 && task_.options.cluster_secret.empty() &&
-      !std::exchange(told_no_secret_, true)) {
-    task_.host.log(LogLevel::kWarning,
-                   "there are users and no cluster-secret: any client can pose as a node and "
-                   "bypass the ACL. Set cluster-secret on all nodes");
+  const size_t members = task_.cluster.status.members;
+  if (members > 1 && !told_no_secret_) {
+    const std::string why = why_secret_is_needed(task_.options, users_);
+    told_no_secret_ = !why.empty();
+    if (told_no_secret_)
+      task_.host.log(LogLevel::kWarning, base::concat("the login is unsafe: ", why));
   }
   if (!users_.in_files() || users_.in_log() || !users_.known()) return;
-  if (may_write && task_.cluster.status.version >= storage::kUsersVersion) return seed();
+  std::string obstacle = task_.cluster.status.version < storage::kUsersVersion
+                             ? task_.cluster->how_to_upgrade()
+                             : why_no_first_login(task_.options, users_, members);
+  if (may_write && obstacle.empty()) return seed();
   constexpr int64_t kPatienceUs = 5'000'000;
   if (unseeded_since_us_ == 0) unseeded_since_us_ = task_.clock.monotonic_us();
   if (task_.clock.monotonic_us() - unseeded_since_us_ < kPatienceUs) return;
   if (std::exchange(told_unseeded_, true)) return;
+  if (obstacle.empty()) {
+    obstacle =
+        "configure the same users at the leader, or hand leadership to this node with FAILOVER TO";
+  }
   task_.host.log(
       LogLevel::kWarning,
       base::concat(
           "the users of the configuration are not in the log, and apply only at this node: ",
-          task_.cluster.status.version < storage::kUsersVersion
-              ? task_.cluster->how_to_upgrade()
-              : "configure the same users at the leader, or hand leadership to this node with "
-                "FAILOVER TO"));
+          obstacle));
 }
 
 void Access::seed() {

@@ -9,6 +9,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/settings/edit_applier.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/access/user_comparison.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/node.h"
@@ -192,6 +193,10 @@ absl::Status NodeSettings::take(const ShardSettings& wanted, OldLogins logins) {
 // Other users lack a password only if somebody has said `nopass`. The default user also does where
 // requirepass was forgotten, and that must not open the other shards.
 absl::Status NodeSettings::check_logins(const SettingValues& wanted) const {
+  const std::string why = why_no_first_login(node_.options().values(), node_.access().users(),
+                                             node_.cluster_status().members);
+  if (!why.empty() && wanted != users(password()))
+    return absl::FailedPreconditionError(base::concat("it keeps its users: ", why));
   const auto theirs = wanted.find(kDefaultUser);
   if (theirs == wanted.end() || !lets_more_in(users(password()).at(theirs->first), theirs->second))
     return absl::OkStatus();

@@ -96,7 +96,7 @@ TEST(RunScriptTest, ThreeNodesBecomeFiveAndNothingIsLeftRunning) {
   for (const auto& file : std::filesystem::directory_iterator(directory.file("data"))) {
     files.insert(file.path().filename());
   }
-  std::set<std::string> expected;
+  std::set<std::string> expected = {"secrets"};
   for (int node = 1; node <= kNodes; ++node) {
     expected.insert(base::concat("node-", node));
     expected.insert(base::concat("node-", node, ".log"));

@@ -155,7 +155,7 @@ TEST_F(TlsCluster, RunningClusterMovesToTlsNodeByNode) {
 
 // There is no secret, so only the certificates keep the third node out.
 TEST_F(TlsCluster, NodeWithWrongCertificateGetsNothing) {
-  ASSERT_NO_FATAL_FAILURE(start_with_tls({}));
+  ASSERT_NO_FATAL_FAILURE(start_with_tls({"--cluster-secret", ""}));
   EXPECT_EQ(cluster_->ask(1, {"REPLCONF", "HELLO"}),
             "-ERR this TLS connection was not opened by a node");
   authority_.issue("expired", {.until_s = -60});
@@ -186,7 +186,9 @@ TEST_F(TlsCluster, NodeWithWrongCertificateGetsNothing) {
 
 TEST_F(TlsCluster, SharedCertificateNeedNotNameTheHosts) {
   authority_.issue("shared", {.name = "shared", .alternative_names = ""});
-  ASSERT_NO_FATAL_FAILURE(start_cluster(3, flags_of_node("shared")));
+  ClusterProcess::Flags flags = flags_of_node("shared");
+  flags.insert(flags.end(), {"--cluster-secret", ""});
+  ASSERT_NO_FATAL_FAILURE(start_cluster(3, flags));
   expect_equal_keyspaces();
 }
 

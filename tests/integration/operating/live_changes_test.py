@@ -117,7 +117,7 @@ class SharedCertificate(Servers):
 
     def start(self, *flags):
         self.openssl("ca", "-subj", "/CN=authority")
-        self.cluster = Region("shared", [self.node(name) for name in "abc"])
+        self.cluster = Region("shared", [self.node(name) for name in "abc"], secret="")
         for node in self.cluster.nodes:
             self.issue(node, "store.example localhost")
             node.command += [*flags, "--tls-replication", "yes",
@@ -204,7 +204,7 @@ class ReadOnlyFiles(Servers):
     def setUp(self):
         super().setUp()
         self.cluster = Region("fixed", [Node(SERVER.replace(" --port {port}", ""), self.root / name)
-                                        for name in "abc"])
+                                        for name in "abc"], secret="")
         self.settings = {"port": "{port}", "cluster-secret": "old"}
         for node in self.cluster.nodes:
             self.addCleanup(node.kill)

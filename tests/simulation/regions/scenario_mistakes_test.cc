@@ -48,7 +48,7 @@ TEST(RegionMistakeTest, AJoinerWithAWrongSecretGetsNothingUntilThatIsCorrected) 
   RegionScenario story({1, 1});
   story.form(1);
   EXPECT_EQ(story.ask(kA, "SET key 1"), "OK");
-  story.site(kB).adjust = [](server::Options& options) { options.region_secret = "another one"; };
+  story.site(kB).adjust = [](server::Options& options) { options.region_secret = "different"; };
   story.site(kB).start();
   EXPECT_THAT(await_alarm(story, kB, "no link"), HasSubstr("region-secret"));
   EXPECT_THAT(story.ask(kB, "GET key"), StartsWith("-LOADING"));

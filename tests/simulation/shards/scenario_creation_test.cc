@@ -6,7 +6,7 @@ namespace {
 
 TEST(ShardCreationTest, AMistakeIsNamedAndChangesNothing) {
   ShardScenario story({3, 1, 1});
-  story.set_secret(kC, "another one");
+  story.set_secret(kC, "different");
   for (const auto& [list, error] : std::vector<std::pair<std::string, std::string>>{
            {"node-11:7000 node-31:7000", "different values of shard-secret"},
            {"node-11:7000 node-99:7000", "no link to node-99:7000"},
