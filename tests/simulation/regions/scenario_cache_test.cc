@@ -206,24 +206,13 @@ TEST(RegionCacheTest, EveryLaterOverwriteOrDeleteActsOnAKeyThatHasNotArrived) {
     std::string earlier, later, question, answer;
   };
   std::vector<Case> cases;
-  for (const char* later : {"DEL $",
-                            "UNLINK $",
-                            "DELEX $",
-                            "EXPIRE $ -1",
-                            "PEXPIREAT $ 1",
-                            "BITOP AND $ none",
-                            "SINTERSTORE $ none",
-                            "SUNIONSTORE $ none",
-                            "SDIFFSTORE $ none",
-                            "ZINTERSTORE $ 1 none",
-                            "ZUNIONSTORE $ 1 none",
-                            "ZDIFFSTORE $ 1 none",
-                            "ZRANGESTORE $ none 0 1",
-                            "SORT none STORE $",
-                            "GEORADIUS none 0 0 1 m STORE $",
-                            "GEORADIUSBYMEMBER none m 1 m STORE $",
-                            "GEOSEARCHSTORE $ none FROMLONLAT 0 0 BYRADIUS 1 m",
-                            "SET $ v PXAT 1"}) {
+  for (const char* later :
+       {"DEL $", "UNLINK $", "DELEX $", "EXPIRE $ -1", "PEXPIREAT $ 1", "BITOP AND $ none",
+        "SINTERSTORE $ none", "SUNIONSTORE $ none", "SDIFFSTORE $ none", "ZINTERSTORE $ 1 none",
+        "ZUNIONSTORE $ 1 none", "ZDIFFSTORE $ 1 none", "ZRANGESTORE $ none 0 1",
+        "SORT none STORE $", "GEORADIUS none 0 0 1 m STORE $",
+        "GEORADIUSBYMEMBER none m 1 m STORE $", "GEOSEARCHSTORE $ none FROMLONLAT 0 0 BYRADIUS 1 m",
+        "SET $ v PXAT 1"}) {
     cases.push_back({"SET $ v", later, "EXISTS $", "0"});
   }
   cases.push_back({"HSET $ f 1 g 2", "HDEL $ f", "HKEYS $", "[g]"});

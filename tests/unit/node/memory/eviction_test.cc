@@ -248,8 +248,9 @@ TEST_F(EvictionTest, AKeyLargerThanTheLimitIsRefusedAndEvictsNothing) {
   for (const auto* policy : {"allkeys-lru", "volatile-lru"}) {
     begin_with(policy);
     fill("k", 100, 1000);
-    limit_to(500'000);
+    limit_to(560'000);
     ASSERT_EQ(run({"RPUSH", "list", part}), ":1\r\n");
+    ASSERT_TRUE(fits());
     for (const std::vector<std::string>& write : writes) {
       EXPECT_THAT(run(write), StartsWith("-OOM")) << policy << " " << write[0];
       tick();
