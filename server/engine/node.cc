@@ -244,6 +244,7 @@ void Node::close_dismissed() {
     if (id >= dismissed_before_) break;
     if (!is_client(*session) || session->closing()) continue;
     any = true;
+    if (session->output.overdue_pop_deadline_us()) gates_->close_for_pop(*session);
     if (session->forwarding.commands != 0 || session->output.gated()) continue;
     if (session->state() == SessionState::kBlocked) continue;
     session->close_when_sent();
@@ -309,8 +310,8 @@ void Node::drop_gates_above(Lsn kept, bool for_good) {
   open_gates();
 }
 
-void Node::fail_gates() {
-  gates_->fail_all();
+void Node::fail_gates(bool for_good) {
+  gates_->fail_all(for_good);
   open_gates();
 }
 

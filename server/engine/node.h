@@ -99,6 +99,7 @@ class Node {
   // For a node that was removed or is cut off: closes each client connection that is open now as
   // soon as its commands are answered, so that client libraries connect to another node.
   void dismiss_clients() { dismissed_before_ = next_session_id_; }
+  bool is_dismissed(const Session& session) const { return session.id < dismissed_before_; }
 
   // --- Time.
   // Reads the clocks: once when a batch of input has arrived, before it is executed.
@@ -124,8 +125,8 @@ class Node {
   // that wait for them become errors. Otherwise a later leader may have them and commit them:
   // replies of writes wait until that is known.
   void drop_gates_above(storage::Lsn kept, bool for_good);
-  // This node will not learn what becomes of the records that replies wait for: they become errors.
-  void fail_gates();
+  // The replies that wait for records become errors: see ReplyGates::fail_all.
+  void fail_gates(bool for_good);
   // This node is no longer the leader: reads that wait for its leadership to be confirmed become
   // errors, and all watched keys count as changed.
   void leadership_lost();

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "base/check.h"
+#include "base/long_work.h"
 #include "storage/disk/byte_order.h"
 #include "storage/disk/crc32c.h"
 #include "storage/disk/plausible.h"
@@ -111,7 +112,7 @@ RecordView view_of(std::string_view whole) {
 // Returns `flag`, or 0 if there is nothing to append.
 char append_last_text(char flag, std::string_view text, std::string& record) {
   if (text.empty()) return 0;
-  record += text;
+  base::append_long(record, text);
   append_little_endian(static_cast<uint32_t>(text.size()), record);
   return flag;
 }

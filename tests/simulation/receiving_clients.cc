@@ -39,6 +39,8 @@ void JobWorker::pop() {
 
 void JobWorker::arrived(const resp::Reply& reply) {
   if (reply.type == resp::Reply::Type::kError) {
+    if (reply.text.starts_with("TIMEOUT"))
+      return report("a worker keeps its connection, and may have lost its job");
     judge_error(reply.text);
     // While no job may be lost it stays: its second pop may have taken one.
     if (!deliveries_.calm) reconnect();

@@ -76,9 +76,9 @@ TEST(ScenarioUnansweredTest, ASnapshotMayHideTheRecordOfACommand) {
   story.start(next);
   story.run_ms(500);
   ASSERT_NO_FATAL_FAILURE(story.hand_over(next));
-  EXPECT_THAT(worker.answer(), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(worker.answer(), "closed");
   EXPECT_GT(story.simulation().world().faults.of(Fault::kLogReplaced), 0u);
-  EXPECT_EQ(worker.ask({"LRANGE", "jobs", "0", "-1"}), "[b]");
+  EXPECT_EQ(story.client(asked).ask({"LRANGE", "jobs", "0", "-1"}), "[b]");
   story.expect_recovery();
 }
 

@@ -376,7 +376,7 @@ void Cluster::update_outage() {
   // for it become errors.
   if (outage()) {
     message_sender_.forget_above(log_.commit().lsn);
-    node_.fail_gates();
+    node_.fail_gates(/*for_good=*/false);
   }
   read_index_.wake_all();
   node_.waits().wake_all();
@@ -451,7 +451,7 @@ void Cluster::snapshot_installed(std::unique_ptr<storage::Keyspace> keyspace,
     log_.replace_keyspace(node_.keyspace(), cut, info.hlc);
   } else {
     if (!contains) {
-      node_.fail_gates();
+      node_.fail_gates(/*for_good=*/true);
       message_sender_.forget_above(log_.commit().lsn);
     }
     log_.install(node_.keyspace(), cut, info.hlc, contains);

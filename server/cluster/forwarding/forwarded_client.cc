@@ -69,7 +69,7 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
       cluster_(shared.cluster),
       shared_(shared),
       watches_(node, of, queue, shared.pool),
-      unanswered_(node, shared.cluster, shared.version, queue, trace_),
+      unanswered_(node, shared.cluster, shared.version, queue, trace_, of),
       writer_(node.cluster_status(), node.options().values(), node.monitors(),
               node.access().logins(), shared.links, SentScripts(node.commands(), node.scripts()),
               of, ++shared.newest_id) {}
@@ -116,8 +116,8 @@ void ForwardedClient::end_unblocked() {
 }
 
 ForwardedClient::Next ForwardedClient::pump() {
+  if (session.state() != SessionState::kClosed) take_held_replies();
   if (session.state() == SessionState::kClosed) return Next::kNothing;
-  take_held_replies();
   const bool delivered = deliver();
   end_unblocked();
   const Next next = wind_up() ? Next::kNothing : send_some();
@@ -337,10 +337,12 @@ bool ForwardedClient::may_take(const peer::Replies& replies) const {
 void ForwardedClient::take_held_replies() {
   while (!ahead_.empty()) {
     const bool committed = may_take(ahead_.front().replies);
-    if (!committed && node_.clock().patience_us() < ahead_.front().deadline_us) return;
+    const bool overdue = node_.clock().patience_us() >= ahead_.front().deadline_us;
+    if (!committed && (!overdue || unanswered_.extend_for_pop())) return;
     session.forwarding.held_output_bytes -= ahead_.front().bytes();
     const peer::Replies replies = std::move(ahead_.front().replies);
     ahead_.pop_front();
+    if (committed) unanswered_.end_extension();
     take(replies, /*timed_out=*/!committed);
   }
 }
@@ -403,6 +405,8 @@ void ForwardedClient::take_reply(ForwardedCommand& command, std::string_view rep
     command.take_last_ids(reply.substr(1, reply.find('\r') - 1));
     return send_again(command);
   }
+  if (command.is_blocking_pop() && reply.starts_with("-TIMEOUT"))
+    node_.gates().close_for_pop(session);
   if (command.runs_scripts && reply.starts_with("-NOSCRIPT")) writer_.forget_scripts();
   if (command.watch == Watch::kBegins || command.watch == Watch::kRenews) {
     // A renewal that has to be tried again waits for the next tick.

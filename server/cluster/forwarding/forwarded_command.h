@@ -105,6 +105,7 @@ struct ForwardedCommand {
   bool may_have_published() const { return repeat == Repeat::kByMessageId && losses > 0; }
   bool waits() const { return extras != nullptr && extras->timeout != TimeoutForm::kNone; }
   bool waits_for_key() const { return waits() && extras->timeout != TimeoutForm::kMilliseconds; }
+  bool is_blocking_pop() const { return waits_for_key() && at_most_once(); }
   bool waits_for_copies() const { return waits() && !waits_for_key(); }  // as WAIT does
   // True if delivery needs nothing but appending `answer` to the client's output.
   bool only_answer() const {

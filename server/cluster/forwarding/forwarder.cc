@@ -118,7 +118,8 @@ void Forwarder::receive(NodeId from, peer::Replies replies) {
     node_.host().log(
         LogLevel::kWarning,
         base::concat("client id=", client->session.id, " addr=", client->session.connection.address,
-                     " closed: it has passed a limit of client buffers at node ", from.value()));
+                     " closed: it has passed a limit of client buffers at node ", from.value(),
+                     ", or that node does not know the outcome of its blocking pop"));
   }
   client->receive(std::move(replies));
   schedule(*client);

@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "base/long_work.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "storage/log/record_output.h"
 
@@ -18,7 +19,7 @@ void StreamTrace::command_applied(const storage::RecordView& record, uint64_t se
     if (reply_end(reply->bytes, 0) != reply->bytes.size()) continue;
     answers_.insert_or_assign(
         answers_.end(), sequence,
-        Answer{{record.header.term, record.header.lsn}, std::string(reply->bytes)});
+        Answer{{record.header.term, record.header.lsn}, base::copy_of_long(reply->bytes)});
   }
 }
 

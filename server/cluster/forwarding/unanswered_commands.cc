@@ -1,6 +1,9 @@
 #include "server/cluster/forwarding/unanswered_commands.h"
 
+#include <algorithm>
+
 #include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
@@ -45,7 +48,17 @@ void UnansweredCommands::wait_for_log(int64_t until_us) {
 
 void UnansweredCommands::stream_closed() {
   waits_for_log_ = false;
-  give_up_us_ = ForwardedCommand::kNever;
+  give_up_us_ = pop_deadline_us_ = ForwardedCommand::kNever;
+}
+
+bool UnansweredCommands::extend_for_pop() {
+  const int64_t now_us = node_.clock().patience_us();
+  const auto is_open_pop = [](const ForwardedCommand& command) {
+    return command.state == State::kSent && command.is_blocking_pop();
+  };
+  if (node_.is_dismissed(session_) || !queue_.any_from(0, is_open_pop)) return false;
+  pop_deadline_us_ = std::min(pop_deadline_us_, now_us + kPopPatienceUs);
+  return now_us < pop_deadline_us_;
 }
 
 // A leader that is still there will answer, at the latest when a write's deadline there has passed,
@@ -55,7 +68,8 @@ UnansweredCommands::Step UnansweredCommands::next_step(bool same_leader, bool ca
   const int64_t now_us = node_.clock().patience_us();
   const bool overdue = now_us >= give_up_us_;
   if (waits_for_log_) {
-    if (trace_.complete(node_.log()) || overdue || cluster_.outage()) return Step::kSettle;
+    if (trace_.complete(node_.log())) return Step::kSettle;
+    if ((overdue || cluster_.outage()) && !extend_for_pop()) return Step::kSettle;
     // If only a connection was lost, no new term ends the stream, so the leader has to. It is asked
     // again soon: it cannot answer before its own connection is up, too.
     if (!can_ask_leader || now_us < ask_us_) return Step::kWait;

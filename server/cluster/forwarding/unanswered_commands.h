@@ -22,8 +22,13 @@ class UnansweredCommands {
  public:
   // `version`: the cluster's format version, which decides what log records contain.
   UnansweredCommands(Node& node, const ClusterView& cluster, const uint32_t& version,
-                     CommandQueue& queue, StreamTrace& trace)
-      : node_(node), cluster_(cluster), version_(version), queue_(queue), trace_(trace) {}
+                     CommandQueue& queue, StreamTrace& trace, const Session& session)
+      : node_(node),
+        cluster_(cluster),
+        version_(version),
+        queue_(queue),
+        trace_(trace),
+        session_(session) {}
 
   // True if the command has had no effect unless the log has its record.
   bool shows_in_log(const ForwardedCommand& command) const;
@@ -36,6 +41,10 @@ class UnansweredCommands {
   // While true, the leader's replies are ignored.
   bool waits_for_log() const { return waits_for_log_; }
   void stream_closed();
+  // Call while the unanswered commands are overdue. True: a blocking pop among them keeps them
+  // waiting for their outcome (kPopPatienceUs).
+  bool extend_for_pop();
+  void end_extension() { pop_deadline_us_ = ForwardedCommand::kNever; }
 
   enum class Step : uint8_t { kWait, kStopTakingAnswers, kAskWhereStreamEnded, kSettle };
   // Also sets the time of the step after it. REQUIRES: a command was sent to another node and has
@@ -65,9 +74,11 @@ class UnansweredCommands {
   const uint32_t& version_;
   CommandQueue& queue_;
   StreamTrace& trace_;
+  const Session& session_;
   bool waits_for_log_ = false;
-  int64_t give_up_us_ = ForwardedCommand::kNever;  // patience_us()
-  int64_t ask_us_ = 0;                             // when to ask the leader where the stream ended
+  int64_t give_up_us_ = ForwardedCommand::kNever;       // patience_us()
+  int64_t pop_deadline_us_ = ForwardedCommand::kNever;  // patience_us()
+  int64_t ask_us_ = 0;  // when to ask the leader where the stream ended
 };
 
 }  // namespace kvorum::server

@@ -87,6 +87,11 @@ enum class TimeoutForm : uint8_t {
   kBlockOption,   // milliseconds after BLOCK
 };
 TimeoutForm timeout_form(const Command& command, resp::Arguments arguments);
+// BLPOP, BLMOVE, XREADGROUP with BLOCK and their like.
+inline bool is_blocking_pop(const Command& command, resp::Arguments arguments) {
+  return (command.flags & command_flag::kWrite) &&
+         timeout_form(command, arguments) != TimeoutForm::kNone;
+}
 // Where the arguments of XREAD and XREADGROUP are; 0: nowhere.
 struct StreamArguments {
   size_t timeout = 0;

@@ -70,6 +70,13 @@ bool waits_for_background_work(Node& node, const Session& session, const Invocat
          node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 
+bool pops_and_blocks(Node& node, const Session& session, const Invocation& call) {
+  if (!(call.command.flags & (command_flag::kBlocking | command_flag::kGivesRequestId))) [[likely]]
+    return false;
+  const Invocation inner = without_request_id(node.commands(), session, call);
+  return is_blocking_pop(inner.command, inner.arguments);
+}
+
 // A cheap test that spares most commands the look-ups of uncommitted_settings.h.
 bool may_meet_uncommitted_settings(Node& node, const Session& session, const Command& command) {
   using namespace command_flag;
@@ -312,17 +319,16 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   gates_.reply_begins(session);
   CommandContext context{node_, keys, session, command, arguments, session.writer()};
   call(context);
-  if (writing && session.proxy.client != nullptr) {
+  if (writing && session.proxy.client != nullptr)
     open_record_if_published(log, node_.publications(), keys, session);
-  }
   keys.command_ended();
 
   // The record gets its position and its checksum, and goes to the followers and to the disk at the
   // end of this turn of the loop. A read makes one, too, if it has met an expired key.
   const bool recorded = log.record_open();
-  const Position record = recorded ? seal_command_record(log, node_.publications(),
-                                                         node_.cluster_status(), session, writing)
-                                   : Position();
+  const bool pops = pops_and_blocks(node_, session, {command, arguments});
+  const Position record =
+      recorded ? seal_command_record(node_, session, writing, pops) : Position();
   ReplyBasis& basis = keys.basis();
   if (recorded) basis.dependency = record.lsn;
 
@@ -335,6 +341,7 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
     wait_for_regions(node_, session, writing, written, gate);
   if (basis.expired_unlogged && !recorded) answer_unlogged(session);
   OutputKind kind = written.lsn != Lsn{0} ? OutputKind::kWrite : OutputKind::kRead;
+  if (pops && gate && kind == OutputKind::kWrite) gate->pop = Gate::Pop::kYes;
   if (node_.publications().any()) {
     if (kind == OutputKind::kRead && node_.publications().any_message())
       kind = OutputKind::kPublishingRead;

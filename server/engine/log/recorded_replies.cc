@@ -21,7 +21,7 @@ void ReplyRecorder::keep(std::string_view reply) {
   earlier_bytes_ += earlier_.back().bytes();
 }
 
-std::string ReplyRecorder::take_with(std::string_view reply) {
+std::string ReplyRecorder::take_with(std::string_view reply, size_t longest) {
   std::string replies;
   for (const Earlier& each : earlier_) {
     // It may show a write that was undone because the disk was full.
@@ -30,7 +30,7 @@ std::string ReplyRecorder::take_with(std::string_view reply) {
   }
   earlier_.clear();
   earlier_bytes_ = 0;
-  if (!reply.empty() && std::exchange(wants_reply_, false) && reply.size() <= kMaxOwnBytes) {
+  if (!reply.empty() && std::exchange(wants_reply_, false) && reply.size() <= longest) {
     storage::append_reply({0, reply}, replies);
   }
   return replies;

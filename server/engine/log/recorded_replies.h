@@ -17,8 +17,8 @@ namespace kvorum::server {
 // Collects the replies of one forwarded stream, at the leader.
 class ReplyRecorder {
  public:
-  // Longer replies are left out. The limit for commands without a record is low, as otherwise all
-  // that a pipeline reads would go to the disks.
+  // Longer replies are left out, except a blocking pop's. The limit for commands without a record
+  // is low, as otherwise all that a pipeline reads would go to the disks.
   static constexpr size_t kMaxOwnBytes = size_t{1} << 20;
   static constexpr size_t kMaxEarlierBytes = 256;
   static constexpr size_t kMaxAllEarlierBytes = size_t{2} << 20;  // kept for one record
@@ -28,8 +28,9 @@ class ReplyRecorder {
   // The client's node has the replies before `oldest_unanswered`. 0: this command's reply must not
   // be recorded.
   void command_begins(uint64_t sequence, uint64_t oldest_unanswered);
-  // Returns the replies to store in the current command's record: the kept ones, and `reply`.
-  std::string take_with(std::string_view reply);
+  // Returns the replies to store in the current command's record: the kept ones, and `reply` unless
+  // it has more than `longest` bytes.
+  std::string take_with(std::string_view reply, size_t longest);
   // Keeps the reply for the next record, unless take_with() has seen it.
   void keep(std::string_view reply);
 

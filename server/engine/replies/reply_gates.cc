@@ -26,9 +26,9 @@ constexpr OutputQueue::Errors kReplacedErrors = {
     "-TRYAGAIN The command read a write that was rolled back: the leader changed. Ask again.\r\n"};
 // The same, but the records are offered to that leader, which may merge them.
 constexpr OutputQueue::Errors kOfferedErrors = {
+    kReplacedErrors.write, kReplacedErrors.read,
     "-TIMEOUT The leader changed, and the new leader may still merge the write: outcome "
-    "unknown.\r\n",
-    kReplacedErrors.read, /*write_may_take_effect=*/true};
+    "unknown.\r\n"};
 constexpr OutputQueue::Errors kLeadershipLostErrors = {
     "",
     "-TRYAGAIN This node is no longer the leader and cannot confirm what was read. Ask again.\r\n"};
@@ -129,6 +129,11 @@ void ReplyGates::close_over_limit(Session& session, uint64_t limit) {
 std::vector<Session*> ReplyGates::open(const GateView& view) {
   std::vector<Session*> to_repeat;
   std::erase_if(waiting_, [&](Session* session) {
+    // The record of its pop may be another one by now, so its gate must not open.
+    if (session->state() == SessionState::kClosed && session->output.overdue_pop_deadline_us()) {
+      session->gated_ = false;
+      return true;
+    }
     // A connection that is closing would not wait for another leader's answer.
     if (session->closing()) session->output.forget_commands();
     bool opened = session->output.open(view);
@@ -169,8 +174,20 @@ void ReplyGates::leadership_lost(int64_t reads_until_us) {
   }
 }
 
-void ReplyGates::give_up(Session& session, int64_t patience_us) {
-  if (!session.output.expire(patience_us, kTimeoutErrors) || !session.subscriptions.any()) return;
+void ReplyGates::close_for_pop(Session& session) {
+  if (session.state() == SessionState::kClosed) return;
+  session.close_now();
+  host_.log(LogLevel::kWarning,
+            base::concat("client id=", session.id, " addr=", session.connection.address,
+                         " is disconnected: the outcome of its blocking pop is unknown"));
+}
+
+void ReplyGates::give_up(Session& session, int64_t due_us) {
+  const int64_t now_us = clock_.patience_us();
+  session.output.extend_pops(due_us, now_us + kPopPatienceUs);
+  if (session.output.overdue_pop_deadline_us().value_or(INT64_MAX) <= now_us)
+    close_for_pop(session);
+  if (!session.output.expire(due_us, kTimeoutErrors) || !session.subscriptions.any()) return;
   // The message would not come again if its write is committed after all.
   session.close_now();
   host_.log(LogLevel::kWarning,
@@ -178,8 +195,11 @@ void ReplyGates::give_up(Session& session, int64_t patience_us) {
                          " is disconnected: it misses messages of writes with an unknown outcome"));
 }
 
-void ReplyGates::fail_all() {
-  for (Session* session : waiting_) give_up(*session, INT64_MAX);
+void ReplyGates::fail_all(bool for_good) {
+  for (Session* session : waiting_) {
+    give_up(*session, INT64_MAX);
+    if (for_good && session->output.overdue_pop_deadline_us()) close_for_pop(*session);
+  }
 }
 
 bool ReplyGates::expire() {

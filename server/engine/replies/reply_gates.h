@@ -25,6 +25,9 @@ inline constexpr OutputQueue::Errors kTimeoutErrors = {
     "and may still take effect.\r\n",
     "-TRYAGAIN What was read was not confirmed in time. Ask again.\r\n"};
 
+// How long a blocking pop waits for its outcome after another write would have got -TIMEOUT.
+inline constexpr int64_t kPopPatienceUs = 60'000'000;
+
 class ReplyGates {
  public:
   // Enforces maxmemory-clients, and returns by how much output may grow until the next call.
@@ -84,10 +87,13 @@ class ReplyGates {
   void settle(const OutputQueue::Committed& committed, bool offered);
   // Leadership is lost; it was confirmed up to `reads_until_us`. Reads beyond that fail.
   void leadership_lost(int64_t reads_until_us);
-  // This node will not learn what becomes of the records: all replies that wait become errors.
-  void fail_all();
+  // This node will not learn soon what becomes of the records: all replies that wait become errors.
+  // Blocking pops go on waiting, unless it never will (`for_good`).
+  void fail_all(bool for_good);
   // Replies whose deadline has passed become errors. True: there were some.
   bool expire();
+  // In place of -TIMEOUT for a blocking pop. A worker would take that error for an empty queue.
+  void close_for_pop(Session& session);
 
   // Of this leadership: the newest write whose quorum is below a majority, so that it is answered
   // before it is committed; 0: none.
@@ -99,7 +105,7 @@ class ReplyGates {
  private:
   void list_if_gated(Session& session);
   // Ends the waits whose deadline is this time or earlier.
-  void give_up(Session& session, int64_t patience_us);
+  void give_up(Session& session, int64_t due_us);
   [[gnu::cold]] void close_over_limit(Session& session, uint64_t limit);
 
   Host& host_;

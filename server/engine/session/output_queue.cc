@@ -111,16 +111,22 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
       for (; !shared.empty() && shared.front().at < mark.end; shared.pop_front()) {
         shared_bytes_ -= shared.front().unsent.size();
       }
+      // A pop gets here only if it is undone, and its record is never merged.
+      const bool in_doubt = mark.kind == OutputKind::kWrite && !errors.write_in_doubt.empty() &&
+                            mark.gate->pop == Gate::Pop::kNo;
       if (revokes && mark.revocable) {
         revoked_ = true;
       } else if (mark.kind == OutputKind::kPublishingRead) {
         rebuilt.append(kPublishedError);
       } else if (mark.kind != OutputKind::kPush) {
-        rebuilt.append(mark.kind == OutputKind::kWrite ? errors.write : errors.read);
+        rebuilt.append(mark.kind != OutputKind::kWrite ? errors.read
+                       : in_doubt                      ? errors.write_in_doubt
+                                                       : errors.write);
       }
       watched_replaced_ |= mark.watched;
       if (lost_reply_ != nullptr) *std::exchange(lost_reply_, nullptr) = true;
-      mark.undone = revokes && !(mark.kind == OutputKind::kWrite && errors.write_may_take_effect);
+      mark.undone = revokes && !in_doubt;
+      mark.gate->pop = Gate::Pop::kNo;
       if (!mark.undone) mark.gate.reset();  // else its deadline still holds
     }
     mark.end = rebuilt.size();
@@ -173,16 +179,41 @@ void OutputQueue::drop_reads(int64_t reads_until_us, const Errors& errors) {
 }
 
 bool OutputQueue::expire(int64_t patience_us, const Errors& errors) {
-  forget_commands();  // they may build on what fails now
-  bool drops_push = false;
+  const auto fails = [&](const Gate& gate, OutputKind) {
+    return gate.deadline_us <= patience_us && gate.pop == Gate::Pop::kNo;
+  };
+  bool any_fails = false, drops_push = false;
   for (size_t i = 0, begin = open_; i < marks_.size(); begin = marks_[i++].end) {
     const Mark& mark = marks_[i];
-    drops_push |= mark.kind == OutputKind::kPush && mark.end > begin && mark.gate &&
-                  mark.gate->deadline_us <= patience_us;
+    if (!mark.gate || !fails(*mark.gate, mark.kind)) continue;
+    any_fails = true;
+    drops_push |= mark.kind == OutputKind::kPush && mark.end > begin;
   }
-  replace_if(errors, /*revokes=*/false,
-             [&](const Gate& gate, OutputKind) { return gate.deadline_us <= patience_us; });
+  if (!any_fails) return false;
+  forget_commands();  // they may build on what fails now
+  replace_if(errors, /*revokes=*/false, fails);
   return drops_push;
+}
+
+void OutputQueue::extend_pops(int64_t due_us, int64_t until_us) {
+  for (size_t i = 0; i < marks_.size(); ++i) {
+    std::optional<Gate>& gate = marks_[i].gate;
+    if (!gate || gate->pop != Gate::Pop::kYes || gate->deadline_us > due_us) continue;
+    gate = Gate{.lsn = gate->lsn,
+                .term = gate->term,
+                .cut_off = gate->cut_off,
+                .is_new_record = gate->is_new_record,
+                .pop = Gate::Pop::kOverdue,
+                .deadline_us = until_us};
+  }
+}
+
+std::optional<int64_t> OutputQueue::overdue_pop_deadline_us() const {
+  for (size_t i = 0; i < marks_.size(); ++i) {
+    const std::optional<Gate>& gate = marks_[i].gate;
+    if (gate && gate->pop == Gate::Pop::kOverdue) return gate->deadline_us;
+  }
+  return std::nullopt;
 }
 
 bool OutputQueue::has_revocable() const {

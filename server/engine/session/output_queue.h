@@ -36,6 +36,10 @@ struct Gate {
   bool committed = false;  // `voters` was a majority when the command ran: must be committed, too
   // Other regions that must have committed all that this one had at `lsn`.
   uint8_t regions = 0;
+  // The reply of a blocking pop has the only copy of what was taken, so no error may replace it
+  // while its record can still commit. kOverdue: its first deadline has passed.
+  enum class Pop : uint8_t { kNo, kYes, kOverdue };
+  Pop pop = Pop::kNo;
   // A read: when it was executed (monotonic). Leadership must be confirmed up to that time.
   // INT64_MIN: it need not be.
   int64_t read_us = INT64_MIN;
@@ -95,8 +99,8 @@ class OutputQueue {
   bool open(const GateView& view);
 
   struct Errors {
-    std::string_view write, read;  // whole error lines
-    bool write_may_take_effect = false;
+    std::string_view write, read;          // whole error lines
+    std::string_view write_in_doubt = {};  // if set, in place of `write`: it may still be merged
   };
   // The records above `kept` are gone for good: the replies that wait for them become error lines,
   // their pushes vanish. REQUIRES: nothing unsealed.
@@ -114,6 +118,13 @@ class OutputQueue {
   // Gates whose deadline has passed become errors: the outcome of a write is then unknown. True: a
   // push was dropped, although its record may still be committed.
   bool expire(int64_t patience_us, const Errors& errors);
+
+  // --- Blocking pops (Gate::pop). expire() leaves them alone.
+  // Those whose deadline is `due_us` or earlier become overdue: they wait only for their commit,
+  // until `until_us`.
+  void extend_pops(int64_t due_us, int64_t until_us);
+  // The earliest deadline of an overdue pop.
+  std::optional<int64_t> overdue_pop_deadline_us() const;
 
   // The reply that was sealed last vanishes, instead of becoming an error, if a change of leader
   // undoes it or leaves it unconfirmed: its command can be executed again. For one reply at a time.

@@ -73,7 +73,7 @@ void SourceSession::take_back() {
 void SourceSession::seal() {
   Publications& publications = node_.publications();
   const storage::Position record =
-      seal_command_record(node_.log(), publications, node_.cluster_status(), session_, true);
+      seal_command_record(node_, session_, /*writing=*/true, /*pops=*/false);
   publications.publish(record, &session_);
   node_.monitors().send();
   if (node_.waits().key_waiters().any_filled()) node_.dispatch().blocked().serve();

@@ -20,7 +20,7 @@ namespace {
 struct QueueLedger {
   std::set<std::string> pushed, maybe_pushed;
   std::multiset<std::string> taken;
-  size_t unknown_takes = 0;  // -TIMEOUT, or the connection broke
+  size_t unknown_takes = 0;  // the connection broke
 };
 
 class ClusterQueueTest : public ClusterFixture {
@@ -62,6 +62,7 @@ class ClusterQueueTest : public ClusterFixture {
     const std::optional<Reply> reply = client.command(take);
     const std::lock_guard lock(mutex_);
     if (unknown(reply)) {
+      EXPECT_FALSE(reply.has_value()) << reply->text;
       ++ledger.unknown_takes;
     } else if (!reply->is_error() && !reply->is_nil()) {
       ledger.taken.insert(reply->elements.empty() ? reply->text : reply->elements[1].text);

@@ -173,7 +173,6 @@ TEST(RegionTurnoverTest, ARetryThatChangesNothingWaitsForTheWriteQuorum) {
       {"SETNX n 1"},
       {"LREM list 0 a"},
       {"RENAME key other"},
-      {"BLPOP list 0.01"},
       {"EVAL return(redis.call('setnx','n',1)) 0"}};
   RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
     use_majorities(plan);
@@ -202,6 +201,21 @@ TEST(RegionTurnoverTest, ARetryThatChangesNothingWaitsForTheWriteQuorum) {
     story.run_ms(100);
     EXPECT_THAT(attempt(), testing::Not(StartsWith("-T"))) << writes[database][0];
   }
+}
+
+TEST(RegionTurnoverTest, APopIsAnsweredThoughItsQuorumOfRegionsIsMissing) {
+  RegionScenario story({1, 1, 1}, [](RegionPlan& plan) {
+    use_majorities(plan);
+    plan.read_quorum.word = "1";
+    plan.region_timeout_ms = 60'000;
+    plan.world.write_timeout_ms = 200;
+  });
+  story.form();
+  RegionClient client = story.client(kA, 0);
+  EXPECT_EQ(story.await(kA, "RPUSH list a", "1", 0), "1");
+  story.isolate(kA);
+  EXPECT_EQ(client.ask("BLPOP list 0.01"), "[list a]");
+  story.reconnect();
 }
 
 TEST(RegionTurnoverTest, ARetryIsNotRefusedBecauseAFullDiskUndoesAnotherWrite) {

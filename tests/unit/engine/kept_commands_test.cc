@@ -7,7 +7,7 @@ namespace {
 
 // A read and a write are cut off the log. Another leader then decides about the write.
 OutputQueue read_and_write_after_cut(bool committed, bool offered) {
-  const OutputQueue::Errors errors = {"-write ", "-read ", offered};
+  const OutputQueue::Errors errors = {"-write ", "-read ", offered ? "-in doubt " : ""};
   OutputQueue output;
   for (const OutputKind kind : {OutputKind::kRead, OutputKind::kWrite}) {
     output.buffer() += "reply ";
@@ -35,7 +35,7 @@ TEST(KeptCommands, AreNotRepeatedIfALaterWriteHasTakenEffectOrMay) {
   EXPECT_EQ(read_and_write_after_cut(/*committed=*/true, /*offered=*/false).sendable(),
             "-read reply ");
   EXPECT_EQ(read_and_write_after_cut(/*committed=*/false, /*offered=*/true).sendable(),
-            "-read -write ");
+            "-read -in doubt ");
 }
 
 TEST(KeptCommands, AreNotRepeatedAfterTheirDeadline) {

@@ -127,7 +127,8 @@ TEST_F(ClusterRecordedOutputTest, AReplyFromBeforeAnUndoIsNotRecorded) {
   recorder.command_begins(2, 1);
   recorder.keep("+after\r\n");
   recorder.command_begins(3, 1);
-  EXPECT_THAT(recorder.take_with(":1\r\n"), AllOf(HasSubstr("after"), Not(HasSubstr("before"))));
+  EXPECT_THAT(recorder.take_with(":1\r\n", ReplyRecorder::kMaxOwnBytes),
+              AllOf(HasSubstr("after"), Not(HasSubstr("before"))));
 }
 
 TEST_F(ClusterRecordedOutputTest, TheConfigurationIsNotRecorded) {
@@ -237,7 +238,7 @@ class FiveNodesRecordedOutputTest : public ClusterRecordedOutputTest {
   FiveNodesRecordedOutputTest() { nodes_ = 5; }
 };
 
-TEST_F(FiveNodesRecordedOutputTest, AQuorumMayOutgrowTheMajorityWhileItsCommandWaits) {
+TEST_F(FiveNodesRecordedOutputTest, APopIsAnsweredThoughItsQuorumHasOutgrownTheMajority) {
   ask(*client_, {"CLIENT", "QUORUM", "3"});
   client_->send({"BLPOP", "q", "0"});
   run_ms(20);
@@ -248,7 +249,7 @@ TEST_F(FiveNodesRecordedOutputTest, AQuorumMayOutgrowTheMajorityWhileItsCommandW
     kill(*member);
   }
   connect(*old_).send({"RPUSH", "q", "job"});
-  EXPECT_THAT(replies_after_failover({}), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(replies_after_failover({}), "*2\r\n$1\r\nq\r\n$3\r\njob\r\n");
 }
 
 class ClusterBeforeRecordedOutputTest : public ClusterRecordedOutputTest {

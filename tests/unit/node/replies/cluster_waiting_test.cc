@@ -261,12 +261,14 @@ TEST_F(ClusterWaitingTest, WhereOrphansAreMergedOnlyWaitersAreSentAgain) {
   expect_still_waiting(waiting);
 }
 
-TEST_F(ClusterWaitingTest, InAnOutageTheOutcomeStaysUnknown) {
+TEST_F(ClusterWaitingTest, AWorkerOutlastsAnOutageOfItsNode) {
   start_three();
   TestClient& client = worker(*asked_);
   isolate(*asked_);
+  run_ms(3000);
+  heal();
   run_ms(1000);
-  EXPECT_EQ(client.take(), kUnknown);
+  expect_still_waiting(client);
 }
 
 TEST_F(ClusterWaitingTest, BeforeVersion5TheLogTellsNothing) {
@@ -274,7 +276,8 @@ TEST_F(ClusterWaitingTest, BeforeVersion5TheLogTellsNothing) {
   start_three();
   TestClient& client = worker(*asked_);
   kill_leader();
-  EXPECT_EQ(client.take(), kUnknown);
+  EXPECT_EQ(client.take(), "");
+  EXPECT_TRUE(client.closed());
 }
 
 TEST_F(ClusterWaitingTest, AWorkerFromBeforeTheUpgradeOutlivesTheLeader) {
