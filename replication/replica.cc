@@ -281,7 +281,9 @@ void Replica::become_follower(Term term, NodeId leader) {
   answers_.clear();
   votes_.clear();
   progress_.clear();
-  heartbeat_wanted_ = commit_news_wanted_ = countable_due_ = false;
+  heartbeat_wanted_ = commit_news_wanted_ = countable_due_ = read_round_to_few_ = false;
+  unasked_read_us_ = 0;
+  read_round_us_ = kLongAgo;
   transfer_to_ = kNobody;
 }
 

@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "replication/cannot_elect.h"
 #include "replication/cluster_time.h"
 #include "replication/membership.h"
@@ -67,9 +68,10 @@ struct ReplicaStart {
   // binds the id to this instance ends `learner`, one that binds it to another begins it. Zeros:
   // not known, only `learner` counts.
   storage::InstanceId instance{};
-  // How long a new commit index waits for an append that can carry it.
+  // How long a new commit index waits for an append that can carry it, and a round for reads waits
+  // for the voters that were asked first.
   int64_t commit_news_delay_us = 0;
-  bool lease_based_reads = true;  // see set_lease_based_reads()
+  bool lease_based_reads = false;  // see set_lease_based_reads()
   // The time of day that the log's newest record carries, in Unix µs; 0: none.
   int64_t log_time_us = 0;
 };
@@ -364,6 +366,8 @@ class Replica {
   // time itself (read index, 6.4). A read that was covered once stays covered for the rest of the
   // term. INT64_MIN while not leading or not settled().
   int64_t reads_until_us() const;
+  // The same as if leases were on. It holds only while this node's clock runs.
+  int64_t leads_until_us() const;
   // The lease covers a read at this clock reading: no other node has to be asked.
   bool lease_covers(int64_t read_us) const { return has_lease() && reads_until_us() >= read_us; }
   // A majority has answered within the length of a lease, whether or not reads rely on one.
@@ -392,9 +396,16 @@ class Replica {
   // follower's last ack once more. The lease counts from `now_us`, the clock at sending, as with
   // any heartbeat.
   std::vector<Message> signs_of_life(int64_t now_us, int64_t wall_us) const;
-  // For a read at this clock reading that the lease does not cover: asks for a round of heartbeats
-  // with the next Ready. The read may be answered when reads_until_us() reaches the value returned.
+  // For a read at this clock reading that the lease does not cover. The read may be answered when
+  // reads_until_us() reaches the value returned.
   int64_t confirm_leadership(int64_t read_us);
+  // Call it at the end of each turn: sends one round of heartbeats for all reads that wait.
+  void send_read_round();
+  // That round may have to go to more voters, after commit_news_delay_us_.
+  bool read_round_pending() const { return read_round_to_few_; }
+  // Leader: while both this node and that one were in this term, no later leader can have been
+  // elected.
+  bool is_majority_with(storage::NodeId follower, const storage::InstanceId& instance) const;
 
  private:
   // The membership that was in force from `lsn` on.
@@ -536,6 +547,7 @@ class Replica {
   bool has_lease() const { return lease_based_reads_ && !timeout_now_sent_; }
   int64_t lease_length_us() const { return election_timeout_us() * 8 / 10; }
   int64_t lease_us() const;
+  absl::InlinedVector<storage::NodeId, 8> near_voters() const;
   void note_transfer(storage::NodeId to);
   void continue_transfer();
   void announce_transfer();
@@ -610,6 +622,9 @@ class Replica {
   int64_t heartbeat_sent_us_ = 0;
   int64_t newest_sent_us_ = 0;  // of all appends; those after a read get a larger one
   bool heartbeat_wanted_ = false;
+  int64_t unasked_read_us_ = 0;  // the newest confirm_leadership() that no round covers; 0: none
+  int64_t read_round_us_ = kLongAgo;  // when the newest round for reads was sent
+  bool read_round_to_few_ = false;    // it is unanswered, and has gone only to a bare majority
   bool commit_news_wanted_ = false;
   bool countable_due_ = false;
   int64_t commit_news_since_us_ = 0;

@@ -301,6 +301,7 @@ Message Replica::empty_append(NodeId follower, const Progress& progress, int64_t
 void Replica::send_heartbeats() {
   ask_what_has_arrived();
   heartbeat_wanted_ = false;
+  unasked_read_us_ = 0;
   heartbeat_sent_us_ = newest_sent_us_ = now_us_;
   for (auto& [id, progress] : progress_) send_empty_append(id, progress, now_us_);
 }

@@ -59,6 +59,11 @@ int64_t Replica::reads_until_us() const {
   return std::max(majority_acked_us(), last_lease_us_);
 }
 
+int64_t Replica::leads_until_us() const {
+  const int64_t confirmed_us = reads_until_us();
+  return confirmed_us < kLongAgo || timeout_now_sent_ ? confirmed_us : lease_us();
+}
+
 void Replica::set_lease_based_reads(bool lease_based) {
   if (!lease_based && has_lease()) last_lease_us_ = std::min(reads_until_us(), now_us_);
   lease_based_reads_ = lease_based;
@@ -69,8 +74,53 @@ void Replica::set_lease_based_reads(bool lease_based) {
 // asked after the read.
 int64_t Replica::confirm_leadership(int64_t read_us) {
   now_us_ = std::max({now_us_, read_us, newest_sent_us_ + 1});
-  heartbeat_wanted_ = leading();
+  if (leading()) unasked_read_us_ = now_us_;
   return now_us_;
+}
+
+// Between near nodes, messages cost more than waiting does. So one round is in flight at a time,
+// and it goes only to as many voters as a majority needs. If one of them is late, all are asked. If
+// that round is lost too, the next heartbeat serves the reads.
+void Replica::send_read_round() {
+  if (unasked_read_us_ == 0 && !read_round_to_few_) return;
+  const int64_t acked_us = majority_acked_us();
+  const bool in_flight = acked_us < read_round_us_;
+  read_round_to_few_ &= in_flight;
+  if (acked_us >= unasked_read_us_) unasked_read_us_ = 0;  // by the acks of records
+  const bool late = read_round_to_few_ && now_us_ - read_round_us_ >= commit_news_delay_us_;
+  if (unasked_read_us_ == 0 && !late) return;
+  absl::InlinedVector<NodeId, 8> asked = near_voters();
+  const bool near = asked.size() + 1 >= majority();
+  if (near && in_flight && !late) return;
+  read_round_to_few_ = near && !late && commit_news_delay_us_ != 0;
+  unasked_read_us_ = 0;
+  read_round_us_ = newest_sent_us_ = now_us_;
+  if (read_round_to_few_) asked.resize(majority() - 1, storage::kNobody);
+  for (auto& [id, progress] : progress_) {
+    if (read_round_to_few_ ? std::ranges::count(asked, id) != 0 : progress.counts)
+      send_empty_append(id, progress, now_us_);
+  }
+}
+
+// Those that have answered the newest message come first, and of these the fastest.
+absl::InlinedVector<NodeId, 8> Replica::near_voters() const {
+  absl::InlinedVector<NodeId, 8> near;
+  for (const auto& [id, progress] : progress_) {
+    if (progress.counts && progress.active && progress.shortest_round_us < kFarRoundUs)
+      near.push_back(id);
+  }
+  std::ranges::sort(near, {}, [this](NodeId id) {
+    const Progress& progress = progress_.at(id);
+    return std::tuple(-progress.acked_sent_us, progress.heard_us, id);
+  });
+  return near;
+}
+
+// A later leader has all committed records, so it was elected by these voters or by those of a
+// membership that differs by one. Each of their majorities has one of the two.
+bool Replica::is_majority_with(NodeId follower, const storage::InstanceId& instance) const {
+  if (!settled() || !membership_committed() || !is_voter()) return false;
+  return majority() <= 2 && is_bound(follower, instance);
 }
 
 // --- Leadership transfer: 3.10.
@@ -140,7 +190,7 @@ bool Replica::transfer(NodeId to) {
   transfer_since_us_ = now_us_;
   transfer_until_us_ = now_us_ + election_timeout_us();
   timeout_now_due_ = true;
-  heartbeat_wanted_ |= timeout_now_sent_;
+  heartbeat_wanted_ |= !has_lease();
   continue_transfer();
   return true;
 }
@@ -155,9 +205,9 @@ void Replica::continue_transfer() {
   if (!transferring() || !timeout_now_due_ || transfer_held_) return;
   const Progress* target = progress_of(transfer_to_);
   if (target == nullptr || target->match.lsn != log_.last().lsn) return;
-  // An earlier TimeoutNow in this term has ended the lease, so reads wait until a majority has
-  // answered. They get that answer before leadership is handed over.
-  if (timeout_now_sent_ && majority_acked_us() < transfer_since_us_) return;
+  // Without a lease, reads wait until a majority has answered. They get that answer before
+  // leadership is handed over.
+  if (!has_lease() && majority_acked_us() < transfer_since_us_) return;
   announce_transfer();
 }
 

@@ -82,6 +82,25 @@ def get(bench):
     return rows
 
 
+def leases(bench):
+    """GET in a cluster with default options, beside one whose leader relies on a lease."""
+    default, leasing = own_cluster(bench), own_cluster(bench)
+    for server in leasing.servers:
+        server.more_flags += ["--lease-based-reads", "yes"]
+    rows = []
+    with running([default, leasing]):
+        bench.fill([default.wait_until_complete(), leasing.wait_until_complete()], bench.scale.keys)
+        leaders, followers = zip(a_follower(default), a_follower(leasing))
+        for leader, follower in zip(leaders, followers):
+            wait_until_in_step(follower, offset_of(leader))
+        for place, (ours, theirs), goal in (("leader", leaders, 0.8), ("follower", followers, 1.0)):
+            servers = [ours, theirs.view(name=f"{theirs.name}-leases")]
+            for pipeline in 1, 16:
+                rows.append(compare_get(bench, f"{place} / with leases", servers, pipeline, goal,
+                                        "the second column has lease-based-reads yes"))
+    return rows
+
+
 def reading(server, level):
     """The same server, whose clients read on this level."""
     return server.view(consistency=level, name=f"{server.name}-{level}")

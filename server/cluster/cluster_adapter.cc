@@ -172,7 +172,8 @@ class ClusterAdapter final : public ClusterOwner {
     report_used_keys();
   }
   bool tick_wanted() const override {
-    return (cluster_.started() && cluster_.replica().commit_news_pending()) ||
+    return (cluster_.started() && (cluster_.replica().commit_news_pending() ||
+                                   cluster_.replica().read_round_pending())) ||
            forwarding_.work_waits();
   }
   void end_turn() override {

@@ -9,6 +9,6 @@
 namespace kvorum::storage {
 
 // Alone in this file, so that such a server can link its own definition instead.
-uint32_t newest_version() { return 16 + KVORUM_LATER_VERSIONS; }
+uint32_t newest_version() { return 17 + KVORUM_LATER_VERSIONS; }
 
 }  // namespace kvorum::storage

@@ -42,6 +42,7 @@
 // |    | notify-keyspace-events is an option of the cluster |
 // |    | databases from 16 on |
 // |    | the definitions of search indexes |
+// | 17 | a follower that asks for a read index says that it is not doubtful |
 #pragma once
 
 #include <cstdint>

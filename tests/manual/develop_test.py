@@ -18,7 +18,7 @@ class Develop(ManualTest):
     @of_page("concepts/consistency.md")
     def test_consistency(self, page):
         self.play(self.node, as_operator(page["order:17"]))
-        self.expect_setting(self.node, page["[cluster]"], "lease-based-reads", "no")
+        self.expect_setting(self.node, page["[cluster]"], "lease-based-reads", "yes")
 
     @of_page("develop/applications.md")
     def test_applications(self, page):

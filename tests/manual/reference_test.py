@@ -47,7 +47,7 @@ class Reference(ManualTest):
 
     def try_ways_to_start(self, page):
         machine = self.machine(4)
-        machine.write("node.toml", page["lease-based-reads"])
+        machine.write("node.toml", page['maxmemory = "4gb"'])
         server = self.serve(machine, page["--config node.toml"], "redis-cli -p 7000")
         self.assertIn(str(4 << 30), machine.run("redis-cli -p 7000 config get maxmemory"))
         server.stop()

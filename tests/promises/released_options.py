@@ -55,7 +55,7 @@ SAFE_VALUES = {
 # The default of io-threads follows the cores. The lists are those of a machine with two.
 TWO_CORES = {**os.environ, "KVORUM_IO_THREADS": "1"}
 # Defaults that have changed on purpose since the last release, as docs/changelog.md says.
-NEW_DEFAULTS: Dict[str, str] = {}
+NEW_DEFAULTS = {"default client-scope": "cluster", "default lease-based-reads": "no"}
 # What the table in the manual describes only in words.
 MORE_VALUES = {
     "archive": ["archive"],

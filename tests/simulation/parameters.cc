@@ -27,7 +27,7 @@ void draw_outages(Parameters& p, Random& random) {
   if (random.one_in(4)) p.weight(Fault::kOutage) = static_cast<uint32_t>(random.between(1, 10));
   if (random.one_in(4)) p.weight(Fault::kSuspend) = static_cast<uint32_t>(random.between(1, 20));
   // The lease is not meant for machines that may be suspended (docs/concepts/consistency.md).
-  p.lease_based_reads = p.weight(Fault::kSuspend) == 0 && !random.one_in(4);
+  p.lease_based_reads = p.weight(Fault::kSuspend) == 0 && !random.one_in(4) && p.seed % 2 == 1;
   p.weight(Fault::kClockJump) *= 3;  // costs nobody anything, or should
   if (random.one_in(4)) {
     const int64_t newest = storage::newest_version();

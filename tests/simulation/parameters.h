@@ -37,7 +37,7 @@ struct Parameters {
   std::string divergence = "save";
   int64_t write_timeout_ms = 2000;
   std::string read_consistency = "linearizable";
-  bool lease_based_reads = true;
+  bool lease_based_reads = false;
   int64_t heartbeat_ms = 50;
   int64_t election_timeout_ms = 300;
   uint64_t segment_bytes = 64 << 10;

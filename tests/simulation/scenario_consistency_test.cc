@@ -66,7 +66,7 @@ TEST_F(ScenarioConsistencyTest, ADeposedLeaderAnswersNoReadIndex) {
 
 // SETNX must not be told that a key exists which the next leader has deleted.
 TEST_F(ScenarioConsistencyTest, AWriteThatChangesNothingIsConfirmedOnTheLevelPrefixToo) {
-  Scenario story(3, [](Parameters& parameters) { parameters.lease_based_reads = false; });
+  Scenario story(3);
   ASSERT_NO_FATAL_FAILURE(elect(story));
   ScenarioClient client = story.client(leader_);
   ASSERT_EQ(client.ask({"CLIENT", "CONSISTENCY", "prefix"}), "OK");

@@ -83,8 +83,7 @@ TEST(ScenarioDeliveryTest, AWatchSeesAChangeWhileItsNodeIsCutOff) {
 
 class ScenarioMessagesTest : public testing::Test {
  protected:
-  explicit ScenarioMessagesTest(int nodes = 3)
-      : story_(nodes, [](Parameters& parameters) { parameters.lease_based_reads = false; }) {}
+  explicit ScenarioMessagesTest(int nodes = 3) : story_(nodes) {}
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(story_.elect());
     story_.run_ms(500);  // until all nodes have connected to each other

@@ -13,7 +13,10 @@ class EarlyCampaignStory : public Scenario {
  public:
   // `idle_ms`: after 2000 nothing is written any more, so all logs stay equal.
   EarlyCampaignStory(int nodes, uint64_t seed, int64_t idle_ms)
-      : Scenario(nodes, [seed](Parameters& parameters) { parameters.seed = seed; }) {
+      : Scenario(nodes, [seed](Parameters& parameters) {
+          parameters.seed = seed;
+          with_leases(parameters);
+        }) {
     elect();
     run_ms(idle_ms);
     old = leader();

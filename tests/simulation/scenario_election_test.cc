@@ -96,7 +96,7 @@ TEST(ScenarioElectionTest, AVoteIsNotSentBeforeItIsOnDisk) {
 // leader, asks that follower for its vote.
 TEST(ScenarioElectionTest, ARestartedNodeVotesForNobodyDuringALease) {
   for (int64_t offset_ms = 0; offset_ms < 600; offset_ms += 25) {
-    Scenario story(3);
+    Scenario story(3, with_leases);
     story.elect();
     // Waits until all nodes have the digest record: then nothing is written any more, and the
     // rival's log is as good as any.
@@ -128,6 +128,7 @@ TEST(ScenarioElectionTest, ALeaseBeginsWhenTheHeartbeatIsSent) {
   for (uint64_t seed = 1; seed <= 20; ++seed) {
     Scenario story(3, [seed](Parameters& parameters) {
       rare_elections(parameters);
+      with_leases(parameters);
       parameters.seed = seed;
     });
     story.elect();

@@ -126,7 +126,7 @@ class FailoverStory {
           parameters.jitter_us = random_.between(10, 2 * parameters.latency_us);
           parameters.sync_us = random_.between(50, 1000);
           parameters.soon_us = random_.one_in(2) ? 1000 : 0;
-          parameters.lease_based_reads = !random_.one_in(4);
+          parameters.lease_based_reads = random_.one_in(4);
           parameters.write_timeout_ms = 10'000;  // votes may be split several times
         }) {}
 

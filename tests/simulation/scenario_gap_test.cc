@@ -42,6 +42,10 @@ class ScenarioGapTest : public testing::Test {
   }
   std::string replies_to(const std::string& commands, const std::string& at_follower = "PING") {
     ScenarioClient client = connect();
+    if (watch_first) {
+      send(client, "WATCH n");
+      story.run_ms(10);
+    }
     story.cut_off(old);
     send(client, commands);
     replace_leader();
@@ -51,6 +55,7 @@ class ScenarioGapTest : public testing::Test {
 
   Scenario story{3};
   Endpoint old = 0;
+  bool watch_first = false;  // replies_to() watches `n` before the leader is cut off
   std::string replies;
 };
 
@@ -71,7 +76,12 @@ TEST_F(ScenarioGapTest, ATransactionIsRepeatedIfItsWatchHolds) {
 }
 
 TEST_F(ScenarioGapTest, ATransactionIsRepeatedWithItsWatch) {
-  EXPECT_EQ(replies_to("WATCH n;MULTI;SET n 1;EXEC", "GET n"), "OK;OK;QUEUED;nil;10;");
+  watch_first = true;
+  EXPECT_EQ(replies_to("MULTI;SET n 1;EXEC", "GET n"), "OK;OK;QUEUED;nil;10;");
+}
+
+TEST_F(ScenarioGapTest, AnUnconfirmedWatchIsRepeatedToo) {
+  EXPECT_EQ(replies_to("WATCH n;MULTI;INCR n;EXEC", "GET n"), "OK;OK;QUEUED;[11];11;");
 }
 
 TEST_F(ScenarioGapTest, ACommandIsNotRepeatedInAnotherDatabase) {
@@ -83,17 +93,15 @@ TEST_F(ScenarioGapTest, NoWriteSucceedsBehindALostOneThatHadNoReply) {
 }
 
 TEST_F(ScenarioGapTest, ATransactionWithARequestIdIsNotToldThatItFailed) {
-  EXPECT_EQ(replies_to("WATCH n;MULTI;ONCE id;INCR n;EXEC"), "OK;OK;QUEUED;QUEUED;-TRYAGAIN;PONG;");
+  watch_first = true;
+  EXPECT_EQ(replies_to("MULTI;ONCE id;INCR n;EXEC"), "OK;OK;QUEUED;QUEUED;-TRYAGAIN;PONG;");
 }
 
 TEST_F(ScenarioGapTest, AReadWithoutALeaseIsAnsweredByTheNextLeader) {
-  story.node(old).set_option("lease-based-reads", "no");
-  story.run_ms(50);
   EXPECT_EQ(replies_to("GET n;INCR m;GET n"), "10;1;10;PONG;");
 }
 
 TEST_F(ScenarioGapTest, TheCommitOfALaterWriteConfirmsARead) {
-  story.node(old).set_option("lease-based-reads", "no");
   ScenarioClient client = connect();
   for (int n = 0; n < 2; ++n) network_of(story).block(story.follower(n), old);
   send(client, "GET m;INCR m");

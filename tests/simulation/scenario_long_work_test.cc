@@ -44,7 +44,7 @@ TEST(ScenarioLongWorkTest, ALeaderStaysWhileItsFollowersAreBusy) {
 // The leader is cut off while it works, so its signs of life do not arrive. Another leader is
 // elected, and what the old one reads after its work may be old.
 TEST(ScenarioLongWorkTest, ALongCommandDoesNotExtendTheLease) {
-  Scenario story(3);
+  Scenario story(3, with_leases);
   story.elect();
   const Endpoint old = story.leader();
   ASSERT_EQ(story.client(old).ask({"SET", "key", "old"}), "OK");

@@ -54,7 +54,7 @@ TEST_F(ScenarioMembersTest, ALeaderThatCrashesWhileItRemovesItselfCompletesTheRe
 // The remaining node is the only voter as soon as it gets the record. It still has to wait for the
 // lease of the leader that is being removed.
 TEST_F(ScenarioMembersTest, ALeaderThatRemovesItselfServesNoStaleRead) {
-  Scenario story(3);
+  Scenario story(3, with_leases);
   story.elect();
   const Endpoint third = story.follower();
   ASSERT_EQ(remove(story, story.leader(), third), "OK");

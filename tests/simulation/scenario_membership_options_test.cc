@@ -41,7 +41,7 @@ class ScenarioMembershipOptionsTest : public testing::Test {
         story, [&] { return story.leader() != 0 && story.leader() != leader; }, 10 * kSecondUs));
   }
 
-  Scenario story{3};
+  Scenario story{3, with_leases};
   Endpoint leader = 0, follower = 0, other = 0;
 };
 

@@ -14,6 +14,7 @@ namespace {
 void asynchronous(Parameters& parameters) {
   parameters.write_quorum = "1";
   parameters.divergence = "merge";
+  parameters.lease_based_reads = true;  // a cut-off leader also answers writes that change nothing
 }
 
 class ScenarioMergeTest : public ::testing::Test {

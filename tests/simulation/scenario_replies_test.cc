@@ -79,9 +79,7 @@ TEST_F(ScenarioRepliesTest, LostDeleteCausesNoKeymiss) {
 }
 
 // The others may have elected a leader by now, which may have changed the key.
-// Leases are off: a leader whose lease had ended would not run this EXEC at all.
 TEST_F(ScenarioRepliesTest, WatchedExecNeedsConfirmedLeadership) {
-  commit({"CONFIG", "SET", "lease-based-reads", "no"});
   story.run_ms(200);
   ScenarioClient subscriber = subscriber_at(story, leader, "c"), client = story.client(leader);
   EXPECT_EQ(client.ask({"WATCH", "k"}), "OK");
@@ -95,7 +93,6 @@ TEST_F(ScenarioRepliesTest, WatchedExecNeedsConfirmedLeadership) {
 }
 
 TEST_F(ScenarioRepliesTest, WatchedExecPublishesOnceWithoutLeases) {
-  commit({"CONFIG", "SET", "lease-based-reads", "no"});
   ScenarioClient subscriber = subscriber_at(story, follower, "c");
   story.run_ms(200);
   for (const Endpoint node : {leader, follower}) {

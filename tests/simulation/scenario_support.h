@@ -11,6 +11,8 @@ namespace kvorum::simulation {
 
 inline constexpr int64_t kSecondUs = 1'000'000;
 
+inline void with_leases(Parameters& parameters) { parameters.lease_based_reads = true; }
+
 // Looks at the condition after every event; false: it did not hold within `us`, or a checker has
 // found something.
 inline bool step_until(Scenario& story, const std::function<bool()>& condition, int64_t us) {

@@ -35,14 +35,14 @@ endfunction()
 # history, and cannot show that a format has changed without a new version.
 add_executable(kvorum_server_before $<TARGET_OBJECTS:kvorum-server>
                                     ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
-target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-11)
+target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-12)
 target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
 upgrade_from(stand_in ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_before)
 
 # The same for version 14, the last that gives data the smaller share of memory-limit.
 add_executable(kvorum_server_14 $<TARGET_OBJECTS:kvorum-server>
                                 ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
-target_compile_definitions(kvorum_server_14 PRIVATE KVORUM_LATER_VERSIONS=-2)
+target_compile_definitions(kvorum_server_14 PRIVATE KVORUM_LATER_VERSIONS=-3)
 target_link_libraries(kvorum_server_14 PRIVATE kvorum_shell)
 upgrade_from(stand_in_14 ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_14)
 

@@ -63,6 +63,7 @@ void WritePath::ship() {
   parts_.subscriber_reports.end_turn();  // before records take all room on the links
   if (!parts_.driver.has_begun_leading()) return;
   parts_.driver.ship();
+  parts_.driver.replica().send_read_round();
   // Shipping leaves the status as it is.
   if (cluster_.replica().has_ready()) parts_.driver.do_ready();
 }

@@ -382,6 +382,9 @@ Route route_to_catch_up(Node& node, Session& session) {
   if (index.users_current_us() > node.clock().monotonic_us() - waited_us) return Route::kHere;
   if (!index.started()) return Route::kBehind;
   if (node.log().disk().full() || index.behind() || too_long) return lagging;
+  // Only once: each answer wakes the session, so further rounds would multiply.
+  if (cluster.leads() && waited_us == 0)
+    cluster.driver().confirm_leadership(node.clock().monotonic_us());
   if (indexed || cluster.leads()) return Route::kLater;
   index.ask(session);
   return Route::kIndexed;

@@ -158,7 +158,9 @@ void ReadIndex::send_request(PeerLink& link) {
   probe_due_ = false;
   ++requests_;
   in_flight_.push_back({round_++, sent_us_});
-  const peer::ReadIndex request{asked_term_, first_sequence_ + in_flight_.back().number};
+  const peer::ReadIndex request{
+      asked_term_, first_sequence_ + in_flight_.back().number,
+      !cluster_.replica().doubtful() && link.version() >= peer::ReadIndex::kVouchesSince};
   link.send(request);
   if (cluster_.replica().countable() == Lsn{0}) return;
   for (const NodeId voter : cluster_.membership().voters()) {
@@ -191,7 +193,8 @@ void ReadIndex::leader_changed() {
   in_flight_.clear();
   shortest_round_us_.reset();
   refused_ = false;
-  if (cluster_.leads()) wake_all();
+  if (cluster_.leads()) return wake_all();
+  for (Session* session : asking_) waits_.wake(*session);  // a login does not wait for an election
 }
 
 void ReadIndex::link_lost(NodeId peer) {
@@ -209,7 +212,8 @@ void ReadIndex::update_current() {
     applied_us_ = now_us;
   } else if (cluster_.leads()) {
     const int64_t leads_us = std::min(now_us, cluster_.replica().reads_until_us());
-    users_us_ = std::max(users_us_, leads_us);
+    // Users are trusted by the clock anyway, and reads are confirmed without it.
+    users_us_ = std::max(users_us_, std::min(now_us, cluster_.replica().leads_until_us()));
     // Followers may have answered countable records whose commit this node does not know yet.
     if (!answer_.has_value()) answer_ = Answer{leads_us, cluster_.replica().countable()};
   }
@@ -223,6 +227,7 @@ void ReadIndex::update_current() {
 
 bool ReadIndex::has_writes_until(int64_t time_us) {
   if (cluster_.leads_alone()) return log_.applied() >= log_.last();
+  if (time_us > wanted_us_ && cluster_.leads()) confirm_leadership_(time_us);
   wanted_us_ = std::max(wanted_us_, time_us);
   return applied_us_ >= time_us;
 }
@@ -269,7 +274,10 @@ void ReadIndex::receive(Session& from, const peer::ReadIndex& message) {
   if (cluster_.replica().settled()) request.index = index();
   request.countable = cluster_.replica().countable();
   if (cluster_.replica().time().known()) request.time_us = std::max<int64_t>(clock_.now_us(), 0);
-  if (!cluster_.replica().lease_covers(request.read_us)) {
+  // The asker was in this term after its reads had arrived. That says nothing about other reads.
+  if (message.vouches && cluster_.replica().is_majority_with(from.peer, from.peer_instance)) {
+    request.read_us = INT64_MIN;
+  } else if (!cluster_.replica().lease_covers(request.read_us)) {
     request.read_us = confirm_leadership_(request.read_us);
   }
   open_.push_back(request);

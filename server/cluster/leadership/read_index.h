@@ -115,7 +115,7 @@ class ReadIndex {
     storage::Term term{0};
     uint64_t sequence = 0;
     storage::Lsn index{0};  // what the follower has to apply; 0: not known before we are settled
-    int64_t read_us = 0;    // leadership is to be confirmed for then
+    int64_t read_us = 0;    // leadership is to be confirmed for then; INT64_MIN: already confirmed
     int64_t time_us = 0;    // the time of day when it came; 0: not known
     storage::Lsn countable{0};  // Replica::countable() when it came
   };

@@ -394,7 +394,9 @@ ReadIndex take_request(FieldReader& fields) {
 }
 
 Message decode_read_index(FieldReader& fields, const storage::Incarnation&) {
-  return take_request(fields);
+  ReadIndex request = take_request(fields);
+  if (fields.left() > 0) request.vouches = fields.flag("vouches");
+  return request;
 }
 
 Message decode_count(FieldReader& fields, const storage::Incarnation&) {

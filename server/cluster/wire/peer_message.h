@@ -225,6 +225,9 @@ struct ReadIndex {
   static constexpr uint32_t kOverlapSince = 15;
   storage::Term term{0};  // of the leader it is meant for: another one refuses it
   uint64_t sequence = 0;  // identifies the request, even across restarts of the follower
+  // The sender is not doubtful, so it has never been in a later term. Not sent in COUNT.
+  static constexpr uint32_t kVouchesSince = 17;
+  bool vouches = false;
 };
 
 struct ReadIndexAck {

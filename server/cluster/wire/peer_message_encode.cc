@@ -256,7 +256,8 @@ struct Encode {
     return encode_fields(kRecall, recall.client, recall.sequence);
   }
   std::string operator()(const ReadIndex& request) const {
-    return encode_fields(kReadIndex, request.term, request.sequence);
+    return encode_fields(kReadIndex, request.term, request.sequence,
+                         field_if(request.vouches, request.vouches));
   }
   std::string operator()(const ReadIndexAck& ack) const {
     const bool counts = ack.countable != storage::Lsn{0};

@@ -135,6 +135,7 @@ void exec(CommandContext& context) {
   if (!broken && !session.watches.empty()) depend_on_watches(context);
   const std::vector<QueuedCommand> queued = std::move(session.multi.queued);
   end_turn_to_watch(context.node, session, queued);
+  session.watches.lost_last = touched;
   context.node.transactions().discard(session);
   context.node.cluster_interface().forwarded().unwatch(session);
   if (broken) {

@@ -1,6 +1,7 @@
 #include "server/engine/dispatch/watch_turns.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/long_work.h"
 #include "server/engine/node.h"
@@ -67,7 +68,8 @@ void begin_turn_to_watch(Node& node, Session& session, storage::Lsn change) {
   Watches::Turn& turn = session.watches.turn;
   if (turn.queued_at.has_value() && turn.awaited_until_us == 0)
     return node.transactions().leave_queue(session);
-  if (change > node.log().commit().lsn) {
+  // Clients that fail together come back together, when the winner's change is committed already.
+  if (std::exchange(session.watches.lost_last, false) || change > node.log().commit().lsn) {
     turn.change = change;
     turn.ends_us = node.clock().monotonic_us() + kLongestWatchWaitUs;
   } else if (turn.queued_at.has_value()) {

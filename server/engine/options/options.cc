@@ -256,8 +256,8 @@ std::vector<Row> cluster_rows() {
         "linearizable|session|prefix", "Default read consistency of a new connection."},
        &Options::read_consistency},
       {{"cluster", "lease-based-reads", "", kBoolean, true, false, 0, 1, "",
-        "Let the leader answer reads under its lease, without a heartbeat round. Turn it off on "
-        "machines that may be suspended."},
+        "Let the leader answer reads without asking another node. Only for machines that are "
+        "never suspended."},
        &Options::lease_based_reads},
       {{"cluster", "backlog-size", "repl-backlog-size", kBytes, true, false, kMiB, kNoLimit, "",
         "Recent log kept in memory for followers; older records are read from disk."},

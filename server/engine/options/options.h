@@ -132,7 +132,7 @@ struct Options {
   std::string follower_writes = "forward";        // forward, readonly, redirect
   std::string client_scope = "node";              // node, cluster
   std::string read_consistency = "linearizable";  // see parse_consistency()
-  bool lease_based_reads = true;
+  bool lease_based_reads = false;
   uint64_t backlog_size = 16 << 20;
   bool emulate_redis_cluster = false;
   bool appear_as_master = false;

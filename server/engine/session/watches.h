@@ -35,6 +35,7 @@ class Watches {
     std::optional<Key> queued_at;  // kept by Transactions
   };
   Turn turn;
+  bool lost_last = false;  // the last EXEC found a watched key changed
   // The numbers of the keys that had expired before WATCH, but could not be deleted.
   std::vector<size_t> expired_before;
 

@@ -52,7 +52,7 @@ Parameters draw_parameters(uint64_t seed, const Focus& focus, Random& random) {
   parameters.jitter_us = random.between(10, parameters.latency_us);
   parameters.sync_us = random.one_in(2) ? random.between(1000, 8000) : random.between(50, 1000);
   parameters.soon_us = random.one_in(2) ? 1000 : 0;
-  parameters.lease_based_reads = !random.one_in(4);
+  parameters.lease_based_reads = random.one_in(4);
   return parameters;
 }
 

@@ -75,7 +75,7 @@ TEST_F(CommitNewsTest, AFollowerThatWaitsForACommitIsToldAtOnce) {
 }
 
 TEST_F(CommitNewsTest, AHeartbeatTellsTheCommitToo) {
-  leader_->confirm_leadership(leader_.now_us());
+  leader_.pass(50);
   EXPECT_EQ(news().size(), 2u) << "to each follower";
   EXPECT_FALSE(leader_->commit_news_pending());
 }

@@ -207,6 +207,7 @@ class Story {
   }
   void confirm() {
     replica(1).confirm_leadership(group_->node(id(1)).clock_us);
+    replica(1).send_read_round();
     group_->pump(id(1));
   }
   void reads() {

@@ -29,6 +29,7 @@ inline ReplicaStart start_of(uint16_t voters, const std::vector<uint64_t>& terms
   start.seed = 7;
   start.now_us = 1'000'000;
   start.newborn = true;
+  start.lease_based_reads = true;
   start.instance = instance_of(1);
   for (uint16_t id = 1; id <= voters; ++id) {
     start.membership.members.push_back(
@@ -77,6 +78,7 @@ class LoneReplica {
   // Takes the Ready, and returns all messages that are sent once the disk has finished.
   std::vector<Message> sent() {
     persist();
+    replica_.send_read_round();
     Ready ready = replica_.ready();
     std::vector<Message> all = std::move(ready.send_now);
     for (Message& message : ready.send_after_save) all.push_back(std::move(message));

@@ -121,6 +121,7 @@ void ReplicaGroup::start(Node& node, bool newborn) {
   start.commit = node.commit;
   read_memberships(node.log, membership_, start);
   start.newborn = newborn;
+  start.lease_based_reads = true;
   start.claim = node.claim;
   start.claim_unknown = node.claim_unknown;
   start.learner = node.learner;

@@ -287,6 +287,60 @@ TEST(ReplicaLeaderTest, ConfirmingSendsHeartbeatsAtOnce) {
   EXPECT_EQ(leader.sent(MessageKind::kAppend).size(), 2u);
 }
 
+TEST(ReplicaLeaderTest, ReadsShareTheNextRoundUnlessTheFollowersAreFar) {
+  for (const int64_t round_ms : {0, 1}) {
+    LoneReplica leader = leader_of(3);
+    const int64_t sent_us = leader.now_us();
+    leader.sent();
+    leader.pass(round_ms);
+    leader.step(2, LoneReplica::ack(1, at(1, 1), sent_us));
+    leader.sent();
+    leader->confirm_leadership(leader.now_us());
+    const std::vector<Message> first = leader.sent(MessageKind::kAppend);
+    ASSERT_EQ(first.size(), 2u);
+    const int64_t later_us = leader->confirm_leadership(leader.now_us());
+    EXPECT_GT(later_us, first[0].sent_us);
+    EXPECT_EQ(leader.sent(MessageKind::kAppend).size(), round_ms == 0 ? 0u : 2u);
+    leader.step(2, LoneReplica::ack(1, at(1, 1), first[0].sent_us));
+    EXPECT_EQ(leader.sent(MessageKind::kAppend).size(), round_ms == 0 ? 2u : 0u);
+  }
+}
+
+TEST(ReplicaLeaderTest, ARoundForReadsGoesToOneNearVoterUntilThatIsLate) {
+  ReplicaStart start = start_of(3);
+  start.commit_news_delay_us = 1000;
+  LoneReplica leader(start);
+  leader.win({2});
+  leader.sent();
+  for (const uint16_t id : {2, 3}) leader.step(id, LoneReplica::ack(1, at(1, 1), leader.now_us()));
+  leader.pass(1);
+  leader.sent();
+  const auto round = [&] {
+    std::vector<uint16_t> asked;
+    for (const Message& each : leader.sent(MessageKind::kAppend)) asked.push_back(each.to.value());
+    return asked;
+  };
+  const int64_t read_us = leader->confirm_leadership(leader.now_us());
+  EXPECT_EQ(round(), std::vector<uint16_t>{2});
+  EXPECT_TRUE(leader->read_round_pending());
+  leader.pass(2);
+  EXPECT_EQ(round(), (std::vector<uint16_t>{2, 3}));
+  EXPECT_FALSE(leader->read_round_pending());
+  leader.step(3, LoneReplica::ack(1, at(1, 1), leader.now_us()));
+  EXPECT_GE(leader->reads_until_us(), read_us);
+  leader->confirm_leadership(leader.now_us());
+  EXPECT_EQ(round(), std::vector<uint16_t>{3});
+}
+
+TEST(ReplicaLeaderTest, OnlyABoundVoterOfThreeIsAMajorityWithTheLeader) {
+  LoneReplica leader = leader_of(3);
+  EXPECT_FALSE(leader->is_majority_with(NodeId{2}, instance_of(2))) << "it has committed nothing";
+  leader.step(2, LoneReplica::ack(1, at(1, 1), leader.now_us()));
+  EXPECT_TRUE(leader->is_majority_with(NodeId{2}, instance_of(2)));
+  EXPECT_FALSE(leader->is_majority_with(NodeId{2}, instance_of(9)));
+  EXPECT_FALSE(leader->is_majority_with(NodeId{4}, instance_of(4)));
+}
+
 // --- Handing over: 3.10.
 
 TEST(ReplicaLeaderTest, TimeoutNowWaitsUntilTheTargetHasEverything) {

@@ -123,7 +123,7 @@ TEST_F(QuorumTest, TheAbsenceOfAKeyThatHasMovedWaitsForTheCommit) {
 }
 
 TEST_F(QuorumTest, WritesWaitWhileLeadershipIsHandedOver) {
-  start_three();
+  start_three({{"lease-based-reads", "yes"}});  // or reads would wait too
   Member& slow = follower();
   Member* old = leader();
   TestClient& client = connect(*old);

@@ -47,8 +47,9 @@ TEST_F(ClusterWatchTest, WatchAtTheLeaderWaitsUntilFollowersShowItsKey) {
   stall_followers(true);
   send(*leads, {{"SET", "k", "new"}});
   TestClient& client = send(*leads, {{"WATCH", "k"}});
-  EXPECT_EQ(send(*leads, {{"WATCH", "other"}}).take(), "+OK\r\n");
+  TestClient& unaffected = send(*leads, {{"WATCH", "other"}});
   run_ms(50);
+  EXPECT_EQ(unaffected.take(), "+OK\r\n");
   EXPECT_EQ(client.take(), "");
   stall_followers(false);
   EXPECT_EQ(all_replies(client), "+OK\r\n");

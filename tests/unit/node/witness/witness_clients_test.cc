@@ -1,6 +1,7 @@
 // What clients and operators see of a witness.
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/memory_limit.h"
+#include "server/engine/replies/waiting_sessions.h"
 #include "tests/unit/node/witness_fixture.h"
 
 namespace kvorum::server {
@@ -64,7 +65,7 @@ TEST_F(WitnessClientsTest, ABlockedReaderMissesNoEntryAtAFailover) {
   TestClient& reader = send(*witness, {{"SET", "before", "1"},
                                        {"XREAD", "BLOCK", "0", "STREAMS", "none", "s", "0", "$"},
                                        {"XLEN", "s"}});
-  run_ms(10);
+  ASSERT_TRUE(wait_for([&] { return !leads->node->waits().on_keys().empty(); }));
   held.emplace_back(leads->id, witness->id);
   say(*leads, {"XADD", "s", "2-1", "f", "new"});
   kill(*leads);
