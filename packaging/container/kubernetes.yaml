@@ -121,7 +121,7 @@ spec:
               domain=$POD_NAMESPACE.svc
               exec kvorum-server --config /run/secrets/kvorum/kvorum.toml \
                 --id $((${POD_NAME##*-} + 1)) --bind '*' '-::*' --data-dir /data/data \
-                --cluster-id main --option-dir /run/kvorum/options --client-scope cluster \
+                --cluster-id main --option-dir /run/kvorum/options \
                 --peers "1=kvorum-0.$domain:6379" \
                 --peers "2=kvorum-1.$domain:6379" \
                 --peers "3=kvorum-2.$domain:6379" \

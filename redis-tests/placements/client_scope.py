@@ -1,4 +1,4 @@
-"""With `client-scope cluster`, CLIENT LIST and CLIENT KILL cover the workers at all nodes."""
+"""CLIENT LIST and CLIENT KILL cover the workers at all nodes."""
 
 import re
 from functools import partial
@@ -98,26 +98,26 @@ def lists_own_node(each: Round) -> None:
     expect_listed(each, (), [worker for worker in workers if worker.client.server_address == own])
 
 
-def with_cluster_scope(play, each: Round) -> None:
+def lists_with_node_scope(each: Round) -> None:
     """Only the supervisor's node has the option. One Redis needs none."""
     if len(each.sites) > 1:
         operator = each.connect("supervisor")
-        operator.call("CONFIG", "SET", "client-scope", "cluster")
-        each.callback(operator.call, "CONFIG", "SET", "client-scope", "node")
-    play(each)
+        operator.call("CONFIG", "SET", "client-scope", "node")
+        each.callback(operator.call, "CONFIG", "SET", "client-scope", "cluster")
+    lists_own_node(each)
 
 
 def set_by_flag(server_command: str) -> Optional[str]:
-    with SlowCluster(f"{server_command} --client-scope cluster") as cluster:
-        return play_everywhere(Pattern(lists, "supervisor"), cluster.sites(), rounds=1)
+    with SlowCluster(f"{server_command} --client-scope node") as cluster:
+        return play_everywhere(Pattern(lists_own_node, "supervisor"), cluster.sites(), rounds=1)
 
 
 def pattern_of(play, has_control: bool = True) -> Pattern:
-    return Pattern(partial(with_cluster_scope, play), "supervisor", 1, True, has_control)
+    return Pattern(play, "supervisor", 1, True, has_control)
 
 
 PATTERNS = {
-    "node-by-default": Pattern(lists_own_node, "supervisor", rounds=1),
+    "node": Pattern(lists_with_node_scope, "supervisor", rounds=1),
     "list": pattern_of(lists),
     "kill-addr": pattern_of(partial(kills_by_address, old_form=False)),
     "kill-old-form": pattern_of(partial(kills_by_address, old_form=True)),

@@ -62,7 +62,7 @@ class Balancer(ManualTest):
 
     @of_page("operate/checklist.md")
     def test_checklist(self, page):
-        settings = 'metrics.bind = ["*"]\n' + page["client-scope"]
+        settings = 'metrics.bind = ["*"]\n'
         nodes = self.production_cluster(settings, more_hosts="10.0.0.4", timing="")
         self.assertEqual([nodes[0].option(name) for name in ("fsync", "write-quorum")],
                          ["always", "majority"])

@@ -78,7 +78,8 @@ bool covers_all_nodes(const CommandContext& context) {
 }
 
 bool fits_other_nodes(CommandContext& context) {
-  if (NodeRequests::fits(context.arguments)) return true;
+  if (cluster_of(context.node).links().empty() || NodeRequests::fits(context.arguments))
+    return true;
   context.reply.error("ERR the command is too long to be passed on to the other nodes");
   return false;
 }

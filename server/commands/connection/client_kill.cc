@@ -22,21 +22,26 @@ void kill(CommandContext& context, Session& session) {
   }
 }
 
-// How many were killed.
-int64_t kill_matching(CommandContext& context, const ClientFilter& filter) {
+struct Killed {
+  int64_t connections = 0;
+  bool any_peer = false;
+};
+
+Killed kill_matching(CommandContext& context, const ClientFilter& filter) {
   // Links between nodes are spared unless the filter names an ID, a TYPE or an ADDR. A kill that
   // another node has passed on reaches them only by ID.
   const bool may_mean_peers =
       filter.conditions.contains("type") || filter.conditions.contains("addr");
   const bool spares_peers = !filter.ids && (!may_mean_peers || serves_other_node(context));
-  int64_t killed = 0;
+  Killed killed;
   for (Session* session : filter.matching(context)) {
     // An id may be given twice.
     const bool dead = session == &context.session ? session->closing()
                                                   : session->state() == SessionState::kClosed;
     if (dead || (spares_peers && !is_client(*session))) continue;
     kill(context, *session);
-    ++killed;
+    ++killed.connections;
+    killed.any_peer |= session->peer != storage::NodeId{0};
   }
   return killed;
 }
@@ -79,7 +84,9 @@ void client_kill_command(CommandContext& context) {
   }
   const bool at_all_nodes = covers_all_nodes(context) && !filter.names_own_clients(context);
   if (at_all_nodes && !fits_other_nodes(context)) return;
-  finish_kill(context, kill_matching(context, filter), at_all_nodes);
+  const Killed killed = kill_matching(context, filter);
+  // The answers of other nodes would come on the links that have just been closed.
+  finish_kill(context, killed.connections, at_all_nodes && !killed.any_peer);
 }
 
 }  // namespace kvorum::server

@@ -250,7 +250,7 @@ std::vector<Row> cluster_rows() {
         "clients that support it."},
        &Options::follower_writes},
       {{"cluster", "client-scope", "", kChoice, true, false, 0, 0, "node|cluster",
-        "Whose clients CLIENT LIST and CLIENT KILL cover. Choose cluster behind a load balancer."},
+        "Whose clients CLIENT LIST and CLIENT KILL cover."},
        &Options::client_scope},
       {{"cluster", "read-consistency", "", kChoice, true, false, 0, 0,
         "linearizable|session|prefix", "Default read consistency of a new connection."},

@@ -130,7 +130,7 @@ struct Options {
   int64_t max_clock_drift_ms = 500;
   std::string divergence = "save";                // save, merge
   std::string follower_writes = "forward";        // forward, readonly, redirect
-  std::string client_scope = "node";              // node, cluster
+  std::string client_scope = "cluster";           // node, cluster
   std::string read_consistency = "linearizable";  // see parse_consistency()
   bool lease_based_reads = false;
   uint64_t backlog_size = 16 << 20;

@@ -44,14 +44,14 @@ TEST(CommandLineTest, FlagsWinOverTheFileWhereverTheyStand) {
 
 TEST(CommandLineTest, TheEnvironmentSetsTheClientScopeUnlessAFlagDoes) {
   OptionTable from_variable, from_flag;
-  ::setenv("KVORUM_CLIENT_SCOPE", "cluster", 1);
+  ::setenv("KVORUM_CLIENT_SCOPE", "node", 1);
   EXPECT_TRUE(read({}, from_variable).ok());
-  EXPECT_TRUE(read({"--client-scope", "node"}, from_flag).ok());
+  EXPECT_TRUE(read({"--client-scope", "cluster"}, from_flag).ok());
   ::setenv("KVORUM_CLIENT_SCOPE", "all", 1);
   EXPECT_TRUE(error_of({}).starts_with("KVORUM_CLIENT_SCOPE: "));
   ::unsetenv("KVORUM_CLIENT_SCOPE");
-  EXPECT_EQ(from_variable.values().client_scope, "cluster");
-  EXPECT_EQ(from_flag.values().client_scope, "node");
+  EXPECT_EQ(from_variable.values().client_scope, "node");
+  EXPECT_EQ(from_flag.values().client_scope, "cluster");
 }
 
 TEST(CommandLineTest, NoFileIsLeftOutSilently) {

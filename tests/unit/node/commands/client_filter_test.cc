@@ -97,7 +97,7 @@ TEST_F(ClientFilters, TheLineShowsWatchedKeysAndCapabilities) {
 class ClientFiltersInCluster : public ThreeNodes {};
 
 TEST_F(ClientFiltersInCluster, KillTakesSeveralIdsOfOneNode) {
-  start_three();
+  start_three({{"client-scope", "node"}});
   TestClient& one = connect(*third);
   TestClient& two = connect(*third);
   TestClient& elsewhere = connect(*leads);
