@@ -107,6 +107,10 @@ class ClusterAdapter final : public ClusterOwner {
 
   int64_t users_sure_until_us() override;
   Placement catch_up(Session& session) override;
+  bool can_catch_up() const override {
+    return cluster_.started() && cluster_.ready_link(cluster_.leader()) != nullptr &&
+           !cluster_.removed() && !cluster_.keyspace_check().unreliable();
+  }
 
   bool fan_out(Session& publisher, std::string_view channel, std::string_view message,
                Position record, uint32_t number) override;

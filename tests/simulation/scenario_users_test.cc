@@ -55,6 +55,70 @@ TEST_F(ScenarioUsersTest, LeaderChecksWhatAFollowerHasLetThrough) {
   story.expect_recovery();
 }
 
+// The follower has not got the change yet, and was current less than two heartbeats ago.
+TEST_F(ScenarioUsersTest, WithdrawnPasswordFailsAtOnceAtAFollower) {
+  ScenarioClient by_auth = story.client(follower), by_hello = story.client(follower);
+  network_of(story).block(leader, follower);
+  ScenarioClient admin = story.client(leader);
+  admin.send({"ACL", "SETUSER", "bob", "resetpass", ">new"});
+  story.run_ms(10);
+  ASSERT_EQ(admin.answer(0), "OK");
+  by_auth.send({"AUTH", "bob", "old"});
+  by_hello.send({"HELLO", "2", "AUTH", "bob", "old"});
+  story.run_ms(5);
+  story.reconnect();
+  EXPECT_THAT(by_auth.answer(), StartsWith("-WRONGPASS"));
+  EXPECT_THAT(by_hello.answer(), StartsWith("-WRONGPASS"));
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, NoPasswordTravelsBetweenNodes) {
+  std::string traffic;
+  network_of(story).watch([&](Endpoint from, Endpoint to, std::string_view bytes) {
+    if (from < kFirstClient && to < kFirstClient) traffic += bytes;
+  });
+  ScenarioClient admin = story.client(follower);
+  EXPECT_EQ(admin.ask({"ACL", "SETUSER", "bob", ">first secret", ">second secret"}), "OK");
+  admin.ask({"MULTI"});
+  admin.ask({"ACL", "SETUSER", "bob", "<first secret"});
+  EXPECT_EQ(admin.ask({"EXEC"}), "[OK]");
+  network_of(story).watch(nullptr);
+  EXPECT_NE(traffic.find("SETUSER"), std::string::npos);
+  EXPECT_EQ(traffic.find("secret"), std::string::npos);
+  EXPECT_THAT(admin.ask({"AUTH", "bob", "first secret"}), StartsWith("-WRONGPASS"));
+  EXPECT_EQ(admin.ask({"AUTH", "bob", "second secret"}), "OK");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, ClientsOfANewUserAreKilledThroughAnyNode) {
+  const Endpoint other = other_than(leader, follower);
+  ScenarioClient eve = story.client(other), admin = story.client(follower);
+  network_of(story).block(leader, follower);
+  change({"ACL", "SETUSER", "eve", "on", ">p", "+@all"});
+  ASSERT_EQ(eve.ask({"AUTH", "eve", "p"}), "OK");
+  admin.send({"CLIENT", "KILL", "USER", "eve"});
+  story.run_ms(5);
+  story.reconnect();
+  EXPECT_EQ(admin.answer(), "1");
+  EXPECT_EQ(eve.answer(), "closed");
+  story.expect_recovery();
+}
+
+TEST_F(ScenarioUsersTest, NodeThatLacksTheUserKillsNobody) {
+  ScenarioClient eve = story.client(leader), admin = story.client(leader);
+  network_of(story).block(leader, follower);
+  admin.send({"ACL", "SETUSER", "eve", "on", ">p", "+@all"});
+  story.run_ms(10);
+  ASSERT_EQ(admin.answer(0), "OK");
+  ASSERT_EQ(eve.ask({"AUTH", "eve", "p"}), "OK");
+  ScenarioClient killer = story.client(other_than(leader, follower));
+  killer.send({"CLIENT", "KILL", "USER", "eve"});
+  story.run_ms(20);
+  story.reconnect();
+  EXPECT_EQ(killer.answer(), "1");
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioUsersTest, CutOffNodeDoesNotGoByItsUsers) {
   ScenarioClient bob = bob_at(follower);
   story.cut_off(follower);

@@ -1,11 +1,13 @@
 #include "server/cluster/forwarding/forwarded_command.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/cluster/forwarding/reply_span.h"
+#include "server/engine/access/password.h"
 #include "server/engine/dispatch/request_ids.h"
 #include "server/engine/dispatch/users_to_load.h"
 #include "server/engine/node.h"
@@ -68,6 +70,21 @@ void find_timeout(const Invocation& inner, resp::Arguments arguments, ForwardedC
   forwarded.begin_wait(forwarded.taken_us);
 }
 
+// The passwords of ACL SETUSER travel as hashes, which mean the same to the leader.
+template <class Arguments>
+void append_command(const Command& command, const Arguments& arguments, std::string& words) {
+  if (!(command.flags & kSetsUsers) || command.name != "acl|setuser")
+    return peer::append_words(arguments, words);
+  constexpr size_t kFirstRule = 3;
+  std::vector<std::string> hashed(arguments.begin(), arguments.end());
+  for (std::string& rule : std::span(hashed).subspan(kFirstRule)) {
+    if (!rule.starts_with('>') && !rule.starts_with('<')) continue;
+    const std::string hash = hex_of_password(hash_password(std::string_view(rule).substr(1)));
+    rule = base::concat(rule[0] == '>' ? "#" : "!", hash);
+  }
+  peer::append_words(hashed, words);
+}
+
 void take_transaction(Node& node, Session& session, ForwardedCommand& forwarded) {
   ForwardedCommand::Extras& extras = forwarded.more();
   extras.queued.reserve(session.multi.queued.size());
@@ -77,7 +94,7 @@ void take_transaction(Node& node, Session& session, ForwardedCommand& forwarded)
     if (const auto database =
             database_selected_by(*queued.command, queued.arguments, usable_databases(node.tasks())))
       extras.selects = database;
-    peer::append_words(std::exchange(queued.arguments, {}), forwarded.words);
+    append_command(*queued.command, std::exchange(queued.arguments, {}), forwarded.words);
     loop.step();
   }
   if (std::exchange(session.forwarding.watches, false) || !session.watches.empty()) {
@@ -123,7 +140,7 @@ void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session
     forwarded.extras->exec_word = arguments[0];
     return;
   }
-  peer::append_words(arguments, forwarded.words);
+  append_command(command, arguments, forwarded.words);
   if (inner.command.flags & (kBlocking | kWaitsForFollowers)) {
     find_timeout(inner, arguments, forwarded);
     if (reads_from_end(command, arguments)) {

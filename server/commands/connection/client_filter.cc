@@ -47,7 +47,9 @@ ClientCondition clients_of_type(const FilterWords& words) {
 }
 
 ClientCondition clients_of_user(const FilterWords& words) {
-  if (words.context.node.access().users().find(words.value) == nullptr) {
+  // The asking node has checked the name. If this one lacks the user, it has no client of it.
+  if (words.context.node.access().users().find(words.value) == nullptr &&
+      !serves_other_node(words.context)) {
     return words.refuse(base::concat("ERR No such user '", words.value, "'"));
   }
   return [user = words.value](const Session& each) { return user_name_of(each) == user; };

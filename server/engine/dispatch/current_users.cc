@@ -1,5 +1,8 @@
 #include "server/engine/dispatch/current_users.h"
 
+#include <algorithm>
+
+#include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
 #include "server/engine/dispatch/rights.h"
@@ -7,6 +10,21 @@
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
+
+namespace {
+
+bool trusts_stale_users(Node& node, const Session& session) {
+  return node.options().values().trust_stale_users || session.connection.unix_socket;
+}
+
+bool filters_by_user(const Command& command, resp::Arguments arguments) {
+  if (command.name != "client|kill" && command.name != "client|list") return false;
+  return std::ranges::any_of(arguments, [](std::string_view word) {
+    return base::equal_ignoring_case(word, "user") || base::equal_ignoring_case(word, "not-user");
+  });
+}
+
+}  // namespace
 
 bool needs_newest_users(Node& node, const Session& session, const Command& command,
                         resp::Arguments arguments) {
@@ -16,6 +34,9 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
   if (command.flags & kSetsUsers) return !logins.is_verified(session.login);
   if (command.flags & kShowsUsers) return true;
   const std::optional<GivenPassword> given = password_in(command, arguments);
+  if (!given.has_value() && !filters_by_user(command, arguments)) return false;
+  if (!trusts_stale_users(node, session) && node.cluster_interface().routing().can_catch_up())
+    return true;
   return given.has_value() &&
          !logins.accepts(given->user, {Evidence::kPassword, hash_password(given->password)});
 }
@@ -25,9 +46,8 @@ Placement place_by_newest_users(Node& node, Session& session) {
   const ClusterStatus& cluster = node.cluster_status();
   if (!cluster.started || cluster.version < storage::kUsersVersion) return {Kind::kHere};
   const Users& users = node.access().users();
-  const bool has_to_know = (users.in_log() || users.in_files()) &&
-                           !node.options().values().trust_stale_users &&
-                           !session.connection.unix_socket;
+  const bool has_to_know =
+      (users.in_log() || users.in_files()) && !trusts_stale_users(node, session);
   // A transaction of another node's client is queued in one go.
   const bool may_wait = session.proxy.client == nullptr || !session.multi.open;
   if (node.log().leading() && !(has_to_know && may_wait)) return {Kind::kHere};

@@ -8,11 +8,13 @@
 namespace kvorum::server {
 
 // Without one of these flags, needs_newest_users() need not be asked.
-inline constexpr uint64_t kMayNeedNewestUsers =
-    command_flag::kShowsUsers | command_flag::kSetsUsers | command_flag::kNoAuth;
+inline constexpr uint64_t kMayNeedNewestUsers = command_flag::kShowsUsers |
+                                                command_flag::kSetsUsers | command_flag::kNoAuth |
+                                                command_flag::kAdmin;
 
 // The command shows users, or is a login that the users here would refuse. Or it changes users,
-// and the change might end its own session if that login is not verified.
+// and the change might end its own session if that login is not verified. While there is a leader
+// to ask, also any other login, and a filter of clients by their user.
 bool needs_newest_users(Node& node, const Session& session, const Command& command,
                         resp::Arguments arguments);
 

@@ -88,6 +88,8 @@ class ClusterRouting {
   // kHere: this node has every change of users that was answered before the session's command came.
   // kRefused: it cannot get there in time.
   virtual Placement catch_up(Session& /*session*/) { return {}; }
+  // This node has a link to the leader, and is a member whose keyspace can be relied on.
+  virtual bool can_catch_up() const { return false; }
 };
 
 // The clients of this node that have sent commands to the leader.
