@@ -4,8 +4,10 @@
 #include "server/engine/dispatch/gate_choice.h"
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/dispatch/rule_table.h"
+#include "server/engine/keys/source_option.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -45,6 +47,11 @@ bool paused(const Attempt& a, ClientPause::Mode mode) {
   const uint64_t waiting = node.log().waiting_bytes();
   const uint64_t most = node.options().values().max_uncommitted_bytes;
   return waiting > most / 2 && (waiting > most || session.output.gated());
+}
+
+[[gnu::noinline]] bool awaits_source(Attempt a) {
+  return a.leads() && a.cluster().version >= storage::kMigrationVersion &&
+         pending_source(a.options(), a.node.keyspace()).has_value();
 }
 
 enum class Verdict : uint8_t { kRun, kHold };
@@ -101,6 +108,9 @@ constexpr HoldRule kHoldRules[] = {
      [](const Attempt& a) {
        return a.cluster().transferring || stopping(a) || a.node.migration_status().holds_writes;
      }},
+    // A key that came before the leader's first tick would keep it from following its source.
+    {Verdict::kHold,
+     [](const Attempt& a) { return !a.options().replicaof.empty() && awaits_source(a); }},
     // Neither the old rules nor the new ones are certain to hold for this write.
     {Verdict::kHold, [](const Attempt& a) { return a.cluster().changes_write_rules; }},
     // A new leader learns within an election timeout whether the write's quorum is there.

@@ -16,6 +16,9 @@ namespace kvorum::server {
                                                    const std::string& directory,
                                                    const LoadedLog& loaded);
 
+// With replicaof, a node that cannot follow would take writes beside its source.
+[[nodiscard]] absl::Status check_can_follow_source(const TaskContext& task);
+
 void warn_of_keys_beyond_databases(const TaskContext& task);
 
 }  // namespace kvorum::server

@@ -119,6 +119,7 @@ absl::StatusOr<std::unique_ptr<storage::Wal>> start_wal(const TaskContext& task,
     absl::Status status = check_no_dump_was_added(task, directory.path, result);
     if (!status.ok()) return status;
   }
+  if (absl::Status status = check_can_follow_source(task); !status.ok()) return status;
   if (absl::Status status = prepare_log(task, directory, result); !status.ok()) return status;
   storage::WalOptions settings = wal_options(task.options, task.host, directory, sector_bytes);
   // A member or a region would tell the others that it has synced all of its log.

@@ -8,6 +8,7 @@
 #include "server/cluster/core/cluster.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/dispatch/refusals.h"
+#include "server/engine/keys/source_option.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/replies/waiting_sessions.h"
@@ -171,8 +172,7 @@ void Source::finish_switch() {
 
 // Only once: after the switch a restart must not make the cluster a replica again.
 void Source::start_by_option() {
-  const std::vector<std::string>& words = node_.options().values().replicaof;
-  const auto address = words.empty() ? std::nullopt : join_address(words[0], words[1]);
+  const auto address = pending_source(node_.options().values(), node_.keyspace());
   if (!address.has_value() || !node_.tasks().may_write({.despite_pause = true})) return;
   const std::string why = obstacle(*address);
   if (!why.empty() && !std::exchange(option_refused_, true)) {

@@ -138,20 +138,17 @@ class Following(MigrationTest):
         wait_for(lambda: node.ask("APPEND", "k", "x") == 3, "it takes writes")
         self.assertNotIn("secret", node.log())
 
-    def test_the_option_does_not_wait_until_a_cluster_in_use_is_empty(self):
+    def test_a_node_with_keys_does_not_start_with_the_option(self):
         source, node = self.peer(), self.node()
         node.ask("SET", "job", "v")
         node.stop()
         node.command += ["--replicaof", "127.0.0.1", str(source.port)]
         node.start()
-        node.wait_for_line("ALARM: replicaof is set, but")
-        node.ask("DEL", "job")
-        node.stop()
+        self.assertEqual(node.process.wait(60), 1)
+        self.assertIn("as replicaof says. To keep them, remove that option", node.log())
+        del node.command[-3:]
         node.start()
-        wait_for(lambda: node.ask("SET", "short-lived", "v", "PX", 1), "it takes writes")
-        wait_for(lambda: node.ask("DBSIZE") == 0, "it has done its periodic work")
-        self.assertEqual(node.ask("SET", "job", "v"), b"OK")
-        self.assertEqual(node.wait_for_line("replicaof is set"), 1)
+        wait_for(lambda: node.ask("GET", "job") == b"v", "it has kept its keys")
 
     def test_the_link_uses_tls(self):
         files = self.directory / "tls"
