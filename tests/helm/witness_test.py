@@ -47,6 +47,10 @@ def behind(chart, service):
     return selected(chart, {"matchLabels": service["spec"]["selector"]})
 
 
+def size_of(chart):
+    return witness_of(chart)["volumeClaimTemplates"][0]["spec"]["resources"]["requests"]["storage"]
+
+
 def witness_of(chart):
     return chart.one("StatefulSet", "kvorum-witness")["spec"]
 
@@ -113,6 +117,10 @@ class Objects(unittest.TestCase):
             self.assertEqual(server["resources"], {"limits": {"memory": limit},
                                                    "requests": {"cpu": "100m", "memory": limit}})
 
+    def test_its_volume_is_twice_that_of_a_data_node(self):
+        for size, twice in ("10Gi", "20Gi"), ("1.25Ti", "2.5Ti"), ("10737418240", "21474836480"):
+            self.assertEqual(size_of(Rendered({**ON, "persistence": {"size": size}})), twice)
+
     def test_its_placement_and_volume_default_to_those_of_the_data_nodes(self):
         common = {"nodeSelector": {"size": "large"}, "tolerations": [{"operator": "Exists"}],
                   "persistence": {"size": "50Gi", "storageClass": "fast"}}
@@ -123,7 +131,7 @@ class Objects(unittest.TestCase):
                          ({"site": "c"}, common["tolerations"]))
         claim = witness_of(chart)["volumeClaimTemplates"][0]["spec"]
         self.assertEqual((claim["storageClassName"], claim["resources"]["requests"]["storage"]),
-                         ("far", "50Gi"))
+                         ("far", "100Gi"))
         self.assertEqual(chart.template, Rendered(common).template)
         for job in chart.all("Job"):
             self.assertEqual(job["spec"]["template"]["spec"]["nodeSelector"], {"size": "large"})
@@ -196,7 +204,11 @@ class Upgrades(InstalledTest):
     def test_its_volume_cannot_change(self):
         self.install(ON, ready=1)
         self.assertIn("keep witness.persistence at", self.refusal(
-            {"witness": {"enabled": True, "persistence": {"size": "20Gi"}}}))
+            {"witness": {"enabled": True, "persistence": {"size": "30Gi"}}}))
+
+    def test_an_installed_volume_stays_smaller_than_the_default(self):
+        self.install({"witness": {"enabled": True, "persistence": {"size": "10Gi"}}}, ready=1)
+        self.assertEqual(size_of(Rendered(ON, result=self.render_upgrade(ON))), "10Gi")
 
     def test_it_is_not_added_over_an_older_claim(self):
         self.install({"replicas": 2}, ready=2)

@@ -21,7 +21,7 @@ witness:
   # As `resources` below, but the defaults are 100m of CPU and 256Mi. The memory
   # limit bounds the largest write of the cluster, to 35 MiB at 256Mi.
   resources: {}
-  # Each that is empty is as for the data nodes. A witness needs as much disk as they do.
+  # Each that is empty is as for the data nodes, but the size is twice theirs.
   # topologySpreadConstraints do not apply to it.
   persistence:
     size: ""

@@ -123,7 +123,7 @@ its data. A subchart knows its own StatefulSet from those of other copies by the
 {{- end -}}
 
 {{- define "kvorum.volumeValues" -}}
-{{- pick .Values.persistence "size" "storageClass" | toJson -}}
+{{- set (pick .Values.persistence "storageClass") "size" (include "kvorum.volumeSize" .) | toJson -}}
 {{- end -}}
 
 {{/* Kubernetes refuses this too, but only after the hook has changed the members. */}}

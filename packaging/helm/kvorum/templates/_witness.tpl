@@ -37,9 +37,23 @@ The template sees `.witness`, and the witness's values in place of the data node
       {{- $_ := set $values $name $value -}}
     {{- end -}}
   {{- end -}}
-  {{- $_ := set $values "persistence" (merge (dict) ($own.persistence | default dict) $values.persistence) -}}
+  {{- $_ := set $values "persistence" (merge (dict) ($own.persistence | default dict) (omit $values.persistence "size")) -}}
   {{- $context := set (set (omit $root) "witness" true) "dataValues" $root.Values -}}
   {{- include "kvorum.forEachShard" (list (set $context "Values" $values) (last .)) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* A witness gets twice a data node's disk by default, but an installed volume cannot change. */}}
+{{- define "kvorum.volumeSize" -}}
+{{- if .Values.persistence.size -}}
+  {{- .Values.persistence.size -}}
+{{- else -}}
+  {{- $size := .dataValues.persistence.size -}}
+  {{- $number := regexFind "^[0-9.]+" $size -}}
+  {{- $twice := contains "." $number | ternary (mulf $number 2) (mul $number 2) -}}
+  {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.witnessName" .) -}}
+  {{- $installed := dig "metadata" "annotations" "kvorum/volumes" "{}" $running | fromJson -}}
+  {{- $installed.size | default (print $twice (trimPrefix $number $size)) -}}
 {{- end -}}
 {{- end -}}
 

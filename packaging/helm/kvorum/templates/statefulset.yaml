@@ -46,7 +46,7 @@ spec:
         storageClassName: {{ quote . }}
         {{- end }}
         resources:
-          requests: {storage: {{ quote .Values.persistence.size }}}
+          requests: {storage: {{ include "kvorum.volumeSize" . | quote }}}
 ---
 # Tells the hooks of the next upgrade or rollback whether it restarts the pods, and how.
 apiVersion: v1
