@@ -1,27 +1,22 @@
 # Flags of every target of ours, the tests included.
 add_compile_options(-Wall -Wextra -Wpedantic)
 # Another compiler has other warnings, which should not keep anybody from building a release.
-string(REGEX MATCH "^(GNU-12|Clang-14)\\." tested_compiler
+string(REGEX MATCH "^(GNU-16|Clang-22)\\." tested_compiler
              "${CMAKE_CXX_COMPILER_ID}-${CMAKE_CXX_COMPILER_VERSION}")
 string(COMPARE NOTEQUAL "${tested_compiler}" "" tested_compiler)
-option(KVORUM_WERROR "Warnings are errors (default: with Debian 12's compilers)" ${tested_compiler})
+option(KVORUM_WERROR "Warnings are errors (default: with GCC 16 and clang 22)" ${tested_compiler})
 if(KVORUM_WERROR)
   add_compile_options(-Werror)
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  # GCC 12 sees overlapping copies in std::string concatenation that are not there (GCC bug 105651).
-  add_compile_options(-Wno-restrict)
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
-  # GCC 14 takes the unused half of absl::InlinedVector's union for uninitialised.
+# Debian's Abseil includes <ciso646>, which has a #warning since C++20.
+add_compile_options(-Wno-cpp)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # GCC takes the unused half of absl::InlinedVector's union for uninitialised.
   add_compile_options(-Wno-maybe-uninitialized)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_BUILD_TYPE STREQUAL "Debug")
   # With -Og GCC cannot always inline what xxHash demands, and stops.
   add_compile_definitions(XXH_NO_INLINE_HINTS=1)
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
-  add_compile_options(-fsized-deallocation)  # part of C++14; clang has it on since 19
 endif()
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
   add_compile_definitions(KVORUM_LTO)  # base/flatten.h

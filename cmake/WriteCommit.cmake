@@ -2,7 +2,7 @@
 #
 # Finds the commit of the tree, and writes commit.cc (for base/build.h) and commit.cmake (for the
 # package's version). A file that would stay the same is not touched.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 set(hash_and_time "^([0-9a-f]+) ([0-9]+)")
 

@@ -1,5 +1,15 @@
 # What `cmake --install` installs, and the Debian package of it: docs/operate/installation.md.
-install(TARGETS kvorum-server kvorum-wal kvorum-compare kvorum-ctl RUNTIME DESTINATION bin)
+set(programs kvorum-server kvorum-wal kvorum-compare kvorum-ctl)
+install(TARGETS ${programs} RUNTIME DESTINATION bin)
+# The programs need the C++ library of their compiler. Unless that is Debian's, they bring it along.
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so.6
+                OUTPUT_VARIABLE cxx_library OUTPUT_STRIP_TRAILING_WHITESPACE)
+file(REAL_PATH ${cxx_library} cxx_library)
+if(NOT cxx_library MATCHES "^/usr/lib(64)?/")
+  install(FILES ${cxx_library} DESTINATION lib/kvorum RENAME libstdc++.so.6)
+  set_target_properties(${programs} PROPERTIES BUILD_RPATH $ORIGIN/../lib/kvorum
+                                               INSTALL_RPATH $ORIGIN/../lib/kvorum)
+endif()
 install(FILES kvorum.sysusers DESTINATION lib/sysusers.d RENAME kvorum.conf)
 install(FILES ../README.md DESTINATION share/doc/kvorum)
 install(DIRECTORY ../docs DESTINATION share/doc/kvorum

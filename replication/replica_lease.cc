@@ -97,7 +97,7 @@ void Replica::send_read_round() {
   read_round_us_ = newest_sent_us_ = now_us_;
   if (read_round_to_few_) asked.resize(majority() - 1, storage::kNobody);
   for (auto& [id, progress] : progress_) {
-    if (read_round_to_few_ ? std::ranges::count(asked, id) != 0 : progress.counts)
+    if (read_round_to_few_ ? std::ranges::contains(asked, id) : progress.counts)
       send_empty_append(id, progress, now_us_);
   }
 }

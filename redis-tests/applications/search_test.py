@@ -37,11 +37,6 @@ KILLS_IN_SUITES = {"follower": (), "leader-dies": KILLS}
 SUITES = "langgraph-suites"
 TESTS_IN_SUITES = 718 + 22  # of the saver and the store
 CALLS_BETWEEN_KILLS = 80  # of about 900 searches and writes
-OLDEST_NODE = 20
-
-
-def node_version() -> int:
-    return int(subprocess.check_output(["node", "-p", "parseInt(process.versions.node)"]))
 
 
 def searches_and_writes(cluster: StartedCluster, node: int) -> int:
@@ -122,9 +117,6 @@ def run(report: Report, server_command: str) -> None:
     missing = {} if python else {redis_om.name: REDIS_OM_IS_MISSING}
     if not python_with_redisvl():
         missing |= {each.name: REDISVL_IS_MISSING for each in with_redisvl}
-    if node_version() < OLDEST_NODE:
-        names = [SUITES, LANGCHAIN.name, *(each.name for each in LANGGRAPH)]
-        missing |= dict.fromkeys(names, f"LangGraph and LangChain need Node.js {OLDEST_NODE}")
 
     def can_run(prefix: str, name: str) -> bool:
         if name in missing:

@@ -1,5 +1,6 @@
 #include "storage/rdb/packed_elements.h"
 
+#include <bit>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -59,7 +60,7 @@ bool take_from_ziplist(std::string_view& from, Element& element) {
     case 0x80: {
       uint32_t big_endian = 0;
       return take_little_endian(from, big_endian) &&
-             element.take_text(from, __builtin_bswap32(big_endian));
+             element.take_text(from, std::byteswap(big_endian));
     }
     case 0xc0:
       return element.take_number<int16_t>(from);

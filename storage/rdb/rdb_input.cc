@@ -1,6 +1,7 @@
 #include "storage/rdb/rdb_input.h"
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
 #include <cstring>
 #include <utility>
@@ -132,13 +133,13 @@ bool RdbInput::take_length_after(uint8_t first, uint64_t& length) {
   if (first == kLength32Bits) {
     uint32_t big_endian = 0;
     if (!take_number(big_endian)) return false;
-    length = __builtin_bswap32(big_endian);
+    length = std::byteswap(big_endian);
     return true;
   }
   if (first == kLength64Bits) {
     uint64_t big_endian = 0;
     if (!take_number(big_endian)) return false;
-    length = __builtin_bswap64(big_endian);
+    length = std::byteswap(big_endian);
     return true;
   }
   return refuse("there should be a length");

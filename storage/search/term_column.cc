@@ -1,5 +1,6 @@
 #include "storage/search/term_column.h"
 
+#include <bit>
 #include <cstring>
 #include <string>
 
@@ -23,7 +24,7 @@ class Posting {
   Posting(TermNumber term, DocumentNumber document, std::string_view value = {}) {
     CHECK(1 + kPostingKeyBytes + value.size() <= bytes_.size());
     bytes_[0] = static_cast<char>(kPostingKeyBytes + value.size());
-    storage::store_little_endian(&bytes_[1], __builtin_bswap64(uint64_t{term} << 32 | document));
+    storage::store_little_endian(&bytes_[1], std::byteswap(uint64_t{term} << 32 | document));
     value.copy(&bytes_[1 + kPostingKeyBytes], value.size());
   }
   std::string_view row() const { return {bytes_.data(), 1 + static_cast<size_t>(bytes_[0])}; }
@@ -66,7 +67,7 @@ void Postings::load() {
   name_ = {};
   if (place_.at_end()) return;
   const std::string_view name = place_.row().name;
-  const uint64_t key = __builtin_bswap64(storage::load_little_endian<uint64_t>(name.data()));
+  const uint64_t key = std::byteswap(storage::load_little_endian<uint64_t>(name.data()));
   if (key >> 32 == term_) name_ = name;
   document_ = static_cast<DocumentNumber>(key);
 }

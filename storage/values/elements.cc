@@ -22,7 +22,7 @@ uint64_t ordered_bits(double score) {
 // The first bytes of a name, in the order of names.
 inline uint64_t prefix_bits(std::string_view name) {
   if (name.size() >= sizeof(uint64_t)) {
-    return __builtin_bswap64(load_little_endian<uint64_t>(name.data()));
+    return std::byteswap(load_little_endian<uint64_t>(name.data()));
   }
   uint64_t bits = 0;
   for (size_t i = 0; i < name.size(); ++i) {

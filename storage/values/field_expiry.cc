@@ -1,6 +1,7 @@
 #include "storage/values/field_expiry.h"
 
 #include <algorithm>
+#include <bit>
 #include <tuple>
 
 #include "base/check.h"
@@ -62,7 +63,7 @@ constexpr uint64_t kSignBit = uint64_t{1} << 63;
 // A name in the tree is the expiry, written so that bytes sort as times do, and the field's name.
 std::string timed_name(const Row& field) {
   std::string name;
-  append_little_endian(__builtin_bswap64(static_cast<uint64_t>(field.expiry_ms) ^ kSignBit), name);
+  append_little_endian(std::byteswap(static_cast<uint64_t>(field.expiry_ms) ^ kSignBit), name);
   base::append_long(name, field.name);
   return name;
 }
@@ -94,7 +95,7 @@ void remove(Tree& tree, std::string_view row) {
 Row first_to_expire(const Tree& tree) {
   if (tree.size() == 0) return {};
   const std::string_view name = tree.begin().row().name;
-  const uint64_t time = __builtin_bswap64(load_little_endian<uint64_t>(name.data())) ^ kSignBit;
+  const uint64_t time = std::byteswap(load_little_endian<uint64_t>(name.data())) ^ kSignBit;
   return {.name = name.substr(sizeof(time)), .expiry_ms = static_cast<ExpiryMs>(time)};
 }
 

@@ -23,14 +23,14 @@ struct Locator {
 
 Locator locator_at(const Elements::Place& place) {
   const std::string_view name = place.row().name;
-  return {__builtin_bswap64(load_little_endian<uint64_t>(name.data())),
+  return {std::byteswap(load_little_endian<uint64_t>(name.data())),
           std::bit_cast<double>(load_little_endian<uint64_t>(name.data() + sizeof(uint64_t))),
           name.substr(2 * sizeof(uint64_t))};
 }
 
 Elements::Place first_from(const Elements& locators, uint64_t hash) {
   char name[sizeof(hash)];
-  store_little_endian(name, __builtin_bswap64(hash));
+  store_little_endian(name, std::byteswap(hash));
   return locators.lower_bound({name, sizeof(name)});
 }
 
@@ -51,7 +51,7 @@ Tree make(uint64_t seed) { return {Elements::Order::kName, RowTail::kNothing, se
 
 void add(Tree& locators, const Row& member, const Row* previous) {
   std::string name, row;
-  append_little_endian(__builtin_bswap64(hash_key(member.name, locators.seed())), name);
+  append_little_endian(std::byteswap(hash_key(member.name, locators.seed())), name);
   append_little_endian(std::bit_cast<uint64_t>(member.score), name);
   if (previous != nullptr && previous->score == member.score) {
     const auto differing = std::ranges::mismatch(member.name, previous->name).in1;

@@ -11,10 +11,12 @@ REPOSITORY = "localhost/kvorum"
 # Two names of one image, so that a test can upgrade from the first to the second.
 TAGS = ["first", "second"]
 PROGRAMS = ["kvorum-server", "kvorum-ctl", "kvorum-wal"]
+CXX_LIBRARY = "usr/lib/kvorum/libstdc++.so.6"
 # As in packaging/container/Containerfile.
 CONFIG = {
     "User": "999:999",
-    "Env": ["PATH=/usr/sbin:/usr/bin"],
+    # The programs of earlier releases do not look for CXX_LIBRARY by themselves.
+    "Env": ["PATH=/usr/sbin:/usr/bin", "LD_LIBRARY_PATH=/usr/lib/kvorum"],
     "WorkingDir": "/data",
     "Entrypoint": ["kvorum-server"],
 }
@@ -35,6 +37,9 @@ def write_layer(path, programs):
     with tarfile.open(path, "w", dereference=True) as layer:
         for name in PROGRAMS:
             layer.add(programs / name, f"usr/bin/{name}", filter=executable_by_all)
+        # Debian's own is too old for them.
+        library = subprocess.check_output(["c++", "-print-file-name=libstdc++.so.6"], text=True)
+        layer.add(library.strip(), CXX_LIBRARY, filter=executable_by_all)
         data = tarfile.TarInfo("data")
         data.type, data.mode, data.uid, data.gid = tarfile.DIRTYPE, 0o750, 999, 999
         layer.addfile(data)

@@ -20,7 +20,8 @@ def write_package(path):
     """Only the programs under test. The base image has what apt would have to download."""
     with tempfile.TemporaryDirectory() as name, tarfile.open(ROOT / "image.tar") as archive:
         with tarfile.open(fileobj=archive.extractfile("programs.tar")) as layer:
-            layer.extractall(name, [layer.getmember(f"usr/bin/{each}") for each in image.PROGRAMS])
+            files = [image.CXX_LIBRARY, *(f"usr/bin/{each}" for each in image.PROGRAMS)]
+            layer.extractall(name, [layer.getmember(each) for each in files])
         os.chmod(name, 0o755)
         Path(name, "DEBIAN").mkdir()
         Path(name, "DEBIAN/control").write_text(

@@ -20,7 +20,7 @@ CHAOS = "scripts/chaos"
 ALWAYS = {"scripts/redis-suite": ["checkout"]}
 # Ahead of the real ones in PATH: every package seems installed, and nothing is fetched or built.
 MOCKS = {"dpkg-query": "printf installed", "npm": "exit 0", "apt-get": "exit 1", "sudo": "exit 1",
-         "cmake": "exit 1", "ctest": "exit 1"}
+         "cmake": '[ "$1" = --version ] && echo 4.4', "ctest": "exit 1"}
 
 
 class Scripts:

@@ -9,7 +9,7 @@ BUILD = Path(__file__).resolve().parents[2] / "scripts/run.d/build.sh"
 
 # The glob makes Ninja check its own input before each build, as in the real project.
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(small CXX)
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)

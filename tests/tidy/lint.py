@@ -93,11 +93,13 @@ class ClangTidy(Linter):
     """Most of its time goes into the headers of libraries, so the files of one target are checked
     as one file."""
 
-    command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*"]
+    command = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*"]
     settings = ".clang-tidy"
 
     def __init__(self, files: Files, build: Path) -> None:
         super().__init__(files, build)
+        # By itself, clang would read the C++ library of Debian's GCC.
+        self._gcc_folder = os.path.dirname(run(["g++", "-print-libgcc-file-name"]).stdout)
         self._batches: dict[str, tuple[str, ...]] = {}
         for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
             # Without the checkout's place, which would keep other checkouts from the cache.
@@ -129,7 +131,7 @@ class ClangTidy(Linter):
 
     def check(self, paths: list[str]) -> subprocess.CompletedProcess[str]:
         only = "|".join(re.escape(path) for path in paths)
-        flags = [*self.batch_of(paths[0])[1:], "-fsized-deallocation", "-w"]
+        flags = [*self.batch_of(paths[0])[1:], f"--gcc-install-dir={self._gcc_folder}", "-w"]
         with tempfile.NamedTemporaryFile("w", suffix=".cc") as batch:
             batch.writelines(f'#include "{path}"  // NOLINT\n' for path in paths)
             batch.flush()

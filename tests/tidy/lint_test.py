@@ -32,7 +32,7 @@ class Lint(unittest.TestCase):
         self.root = self.folder / name
         commands = [
             {"file": f"{self.root}/{path}",
-             "command": f"c++ -I{self.root} -std=c++20 -o base.dir/{path}.o -c {self.root}/{path}"}
+             "command": f"c++ -I{self.root} -std=c++23 -o base.dir/{path}.o -c {self.root}/{path}"}
             for path in CLEAN if path.endswith(".cc")
         ]
         self.write({**CLEAN, "build/release/compile_commands.json": json.dumps(commands)})

@@ -20,7 +20,7 @@ uint64_t word_at(std::string_view bytes, uint64_t bit) {
   const uint64_t first = bit / 8;
   if (first >= bytes.size()) return 0;
   std::memcpy(&word, &bytes[first], std::min<size_t>(sizeof(word), bytes.size() - first));
-  if constexpr (std::endian::native == std::endian::little) word = __builtin_bswap64(word);
+  if constexpr (std::endian::native == std::endian::little) word = std::byteswap(word);
   const uint64_t shift = bit % 8;
   if (shift == 0) return word;
   const size_t next = first + sizeof(word);

@@ -62,9 +62,7 @@ std::string why_secret_lacks(const Options& options) {
 
 }  // namespace
 
-bool is_placeholder(std::string_view text) {
-  return std::ranges::find(kPlaceholders, text) != std::end(kPlaceholders);
-}
+bool is_placeholder(std::string_view text) { return std::ranges::contains(kPlaceholders, text); }
 
 std::string why_placeholder(std::string_view what) {
   return base::concat(what,
@@ -76,8 +74,8 @@ std::string why_new_placeholder(std::string_view user, std::string_view before,
                                 std::string_view rules) {
   const User changed = User::from_stored(rules);
   for (const PasswordHash& hash : changed.passwords()) {
-    if (std::ranges::count(placeholder_hashes(), hash) != 0 &&
-        std::ranges::count(User::from_stored(before).passwords(), hash) == 0) {
+    if (std::ranges::contains(placeholder_hashes(), hash) &&
+        !std::ranges::contains(User::from_stored(before).passwords(), hash)) {
       return why_placeholder(base::concat("a password of user ", user));
     }
   }

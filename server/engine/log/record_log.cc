@@ -163,9 +163,7 @@ void RecordLog::close_record(RecordKind kind, storage::RecordSource source,
   count(uncommitted_.back(), builder_.size());
   last_hlc_ = builder_.stamp().hlc;
   if (builder_.size() >= kLongRecordBytes) {
-    std::string record;
-    record.swap(builder_.bytes());  // for std::exchange, GCC 12 wrongly warns of an overflow
-    queue_long(header, std::move(record));
+    queue_long(header, std::exchange(builder_.bytes(), {}));
   } else {
     wal_->append(header, builder_.bytes());
     if (keep_recent_) recent_.append(header, builder_.bytes());

@@ -1,6 +1,7 @@
 // Reads what rdb_stream.h describes. Only what commands cannot bring about is refused: after
 // XSETID, deleted entries, groups and pending entries may have any ID, and any count may be read.
 #include <algorithm>
+#include <bit>
 #include <set>
 #include <vector>
 
@@ -14,8 +15,8 @@ namespace kvorum::storage {
 namespace {
 
 StreamId id_of_bytes(std::string_view bytes) {
-  return {__builtin_bswap64(load_little_endian<uint64_t>(bytes.data())),
-          __builtin_bswap64(load_little_endian<uint64_t>(bytes.data() + sizeof(uint64_t)))};
+  return {std::byteswap(load_little_endian<uint64_t>(bytes.data())),
+          std::byteswap(load_little_endian<uint64_t>(bytes.data() + sizeof(uint64_t)))};
 }
 
 // The entries of one node, one after the other. False: it is damaged.

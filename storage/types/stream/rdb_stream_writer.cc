@@ -1,6 +1,7 @@
 // Writes what rdb_stream.h describes.
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <map>
 #include <utility>
 #include <vector>
@@ -23,8 +24,8 @@ void append_id_as_lengths(StreamId id, std::string& out) {
 }
 
 void append_id_as_bytes(StreamId id, std::string& out) {
-  append_rdb_number(__builtin_bswap64(id.ms), out);
-  append_rdb_number(__builtin_bswap64(id.sequence), out);
+  append_rdb_number(std::byteswap(id.ms), out);
+  append_rdb_number(std::byteswap(id.sequence), out);
 }
 
 // For the short rows: all but entries. The names in `part` are valid until the next read.

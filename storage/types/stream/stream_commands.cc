@@ -71,7 +71,6 @@ void StreamCommands::take_entries(const StreamStep& step, CollectionEvent event)
   } else if (first != last) {
     out_.send();  // only before version 12
   } else if (event == CollectionEvent::kNone) {
-    has_missing_ = true;
     missing_ = first;
   } else {
     out_.send({"XDEL", key_, out_.text(first)});

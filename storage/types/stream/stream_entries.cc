@@ -29,7 +29,7 @@ inline const char* load_sortable(const char* from, uint64_t& number) {
   int further = std::countl_one(first);
   uint64_t result = first & (0x7fu >> further);
   if (further >= 4) {
-    result = result << 32 | __builtin_bswap32(load_little_endian<uint32_t>(from));
+    result = result << 32 | std::byteswap(load_little_endian<uint32_t>(from));
     from += 4;
     further -= 4;
   }

@@ -54,7 +54,7 @@ class StreamCommands {
       return out_.send({"EVAL", kReleaseScript, "1", key_, pending.group, out_.text(pending.id),
                         out_.text(pending.deliveries)});
     }
-    if (has_missing_ && pending.id == missing_) return;  // XCLAIM would drop it
+    if (pending.id == missing_) return;  // XCLAIM would drop it
     out_.send({"XCLAIM", key_, pending.group, pending.consumer, "0", out_.text(pending.id), "TIME",
                out_.text(pending.delivered_ms), "RETRYCOUNT", out_.text(pending.deliveries),
                "FORCE", "JUSTID"});
@@ -116,9 +116,7 @@ class StreamCommands {
   // What the steps of a change have said so far.
   std::optional<StreamHead> head_;
   std::optional<StreamGroup> group_;
-  // See xnack_command(). GCC 12 takes an optional here for uninitialised.
-  bool has_missing_ = false;
-  StreamId missing_;
+  std::optional<StreamId> missing_;  // see xnack_command()
   bool trims_references_ = false;
   std::vector<IdRange> trimmed_;  // behind entries that stay
 };

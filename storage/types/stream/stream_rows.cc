@@ -43,7 +43,7 @@ bool are_varints(std::string_view bytes, Numbers&... numbers) {
 char* store_ordered(char* to, uint64_t number) {
   const int size = (static_cast<int>(std::bit_width(number)) + 7) / 8;
   *to++ = static_cast<char>(size);
-  if (size != 0) store_little_endian(to, __builtin_bswap64(number << (64 - 8 * size)));
+  if (size != 0) store_little_endian(to, std::byteswap(number << (64 - 8 * size)));
   return to + size;
 }
 

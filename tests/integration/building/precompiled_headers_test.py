@@ -9,7 +9,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
 
-PROJECT = f"""cmake_minimum_required(VERSION 3.25)
+PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(sample CXX)
 set(CMAKE_BUILD_TYPE Release)
 include("{ROOT}/cmake/KvorumCcache.cmake")
