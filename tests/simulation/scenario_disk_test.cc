@@ -38,7 +38,8 @@ class ScenarioDiskTest : public ::testing::Test {
 TEST_F(ScenarioDiskTest, ACleanStopTakesOneElectionThoughAFollowersSyncsAreSlow) {
   const Endpoint old = story_.leader();
   const storage::Term before = replica_of(story_, old).term();
-  make_slow(story_.follower(0), 7000);
+  // A new leader waits for up to ten election timeouts, which is 3 s.
+  story_.node(story_.follower(0)).stick_disk(story_.simulation().world().now_us() + 2'500'000);
   ASSERT_EQ(story_.client(old).ask({"SET", "key", "value"}), "OK");
   story_.node(old).kept_down = true;
   story_.node(old).stop_cleanly();
