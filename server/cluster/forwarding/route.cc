@@ -367,6 +367,7 @@ Route route_to_catch_up(Node& node, Session& session) {
   if (cluster.only_voter() && cluster.leads()) return Route::kHere;
   if (cluster.outage() || cluster.removed()) return Route::kLeaderless;
   ReadIndex& index = cluster.read_index();
+  const bool begins_to_wait = !session.reads.wait.has_value();
   const int64_t waited_us = read_waited_us(node, session);
   const bool too_long = waited_us >= int64_t{1000} * node.options().values().write_timeout_ms;
   // With users the node asks at each heartbeat, and may soon hear that it has them all.
@@ -383,7 +384,7 @@ Route route_to_catch_up(Node& node, Session& session) {
   if (!index.started()) return Route::kBehind;
   if (node.log().disk().full() || index.behind() || too_long) return lagging;
   // Only once: each answer wakes the session, so further rounds would multiply.
-  if (cluster.leads() && waited_us == 0)
+  if (cluster.leads() && begins_to_wait)
     cluster.driver().confirm_leadership(node.clock().monotonic_us());
   if (indexed || cluster.leads()) return Route::kLater;
   index.ask(session);
