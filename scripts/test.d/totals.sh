@@ -42,11 +42,12 @@ count() {
       good=${BASH_REMATCH[1]} bad=${BASH_REMATCH[2]} left=${BASH_REMATCH[3]}
     elif [[ $line =~ ^([0-9]+)\ (passed|seeds\ passed|caught),\ ([0-9]+)\ (failed|not)$ ]]; then
       good=${BASH_REMATCH[1]} bad=${BASH_REMATCH[3]} left=0
-    elif [[ $line =~ %\ tests\ passed,\ ([0-9]+)\ tests?\ failed\ out\ of\ ([0-9]+)$ ]]; then
+    elif [[ $line =~ %\ tests\ passed(,\ ([0-9]+)\ tests?\ failed)?\ out\ of\ ([0-9]+)$ ]]; then
       left=$(grep -ac "$skip_line" "$2") # ctest counts them as passed
-      good=$((BASH_REMATCH[2] - BASH_REMATCH[1] - left)) bad=${BASH_REMATCH[1]}
+      bad=${BASH_REMATCH[2]:-0}
+      good=$((BASH_REMATCH[3] - bad - left))
     fi
-  done < <(grep -a 'passed, \|caught, ' "$2")
+  done < <(grep -a 'passed\|caught, ' "$2")
   if [ "$bad" -eq 0 ] && { [ "$status" -ne 0 ] || [ "$good" -eq 0 ]; }; then bad=1; fi
   grep -a "$skip_line" "$2" >>"$logs/skips"
   passed=$((passed + good))
