@@ -150,13 +150,16 @@ TEST_F(RedisStartTest, TheStockLinesSyncEveryWriteUntilConfigSetChoosesOtherwise
   launch({KVORUM_SERVER, conf_});
   ASSERT_TRUE(logs("Ready to accept connections")) << read_file(root_.file("err"));
   EXPECT_TRUE(logs("replace it by fsync everysec"));
-  EXPECT_THAT(ask({"CONFIG", "GET", "fsync"}), HasSubstr("always"));
+  const auto fsync = [&] {
+    return Client::connect(port_)->command({"CONFIG", "GET", "fsync"}).value().elements.at(1).text;
+  };
+  EXPECT_EQ(fsync(), "always");
   EXPECT_EQ(ask({"CONFIG", "SET", "appendfsync", "everysec"}), "OK");
   EXPECT_EQ(ask({"CONFIG", "REWRITE"}), "OK");
   process_.reset();  // killed
   launch({KVORUM_SERVER, conf_});
   ASSERT_TRUE(eventually([&] { return ask({"PING"}) == "PONG"; }));
-  EXPECT_THAT(ask({"CONFIG", "GET", "fsync"}), HasSubstr("everysec"));
+  EXPECT_EQ(fsync(), "everysec");
 }
 
 TEST_F(RedisStartTest, AnOptionalAddressThatIsMissingIsLogged) {
