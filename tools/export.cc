@@ -132,7 +132,7 @@ absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderK
 absl::StatusOr<RestoreReport> export_rdb(storage::FileSystem& files, const RestoreOptions& options,
                                          storage::RdbReaderKind reader, base::Progress& progress,
                                          const KeyFilter& keys) {
-  const absl::Status existing = files.open(options.to, storage::OpenMode::kRead).status();
+  absl::Status existing = files.open(options.to, storage::OpenMode::kRead).status();
   if (existing.ok()) return absl::AlreadyExistsError(base::concat(options.to, ": exists already"));
   if (!absl::IsNotFound(existing)) return existing;
   const std::string unfinished = options.to + ".part";

@@ -39,7 +39,7 @@ absl::StatusOr<storage::ArchiveFolder> ArchiveJobs::read_own_folder(
     const storage::Incarnation& incarnation, const OwnOrigin& origin, ListedHours listed) {
   auto folder = storage::read_archive_folder(access_, incarnation, listed);
   if (!folder.ok() || !origin.has_value()) return folder;
-  const absl::Status status = storage::put_missing_origin(*store_, *folder, *origin);
+  absl::Status status = storage::put_missing_origin(*store_, *folder, *origin);
   if (!status.ok()) return status;
   return folder;
 }
@@ -69,7 +69,7 @@ absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan, 
 }
 
 absl::StatusOr<ArchiveObject> ArchiveJobs::upload_snapshot(const SnapshotUpload& upload) {
-  const absl::Status status = check_room(upload.bytes, upload.room);
+  absl::Status status = check_room(upload.bytes, upload.room);
   if (!status.ok()) return status;
   const auto put = [&](const std::string& path) {
     return storage::put_snapshot(*store_, access_.files, path, upload.writer, upload.chain_end,
@@ -142,7 +142,7 @@ absl::StatusOr<bool> ArchiveJobs::check_and_prune(const storage::Incarnation& in
       }
       if (*removed != 0) continue;
     }
-    const absl::Status status = storage::update_runs(*store_, *folder, tip);
+    absl::Status status = storage::update_runs(*store_, *folder, tip);
     if (!status.ok() && whole) return status;
     return whole;
   }

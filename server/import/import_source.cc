@@ -38,8 +38,8 @@ absl::StatusOr<std::string> find_append_only(storage::FileSystem& files,
                                              const std::string& directory,
                                              const RedisFileNames& names) {
   const std::string inner = storage::join_path(directory, names.aof_directory);
-  const std::string manifest = storage::join_path(inner, base::concat(names.aof, kManifestSuffix));
-  const std::string single = storage::join_path(directory, names.aof);
+  std::string manifest = storage::join_path(inner, base::concat(names.aof, kManifestSuffix));
+  std::string single = storage::join_path(directory, names.aof);
   const bool has_single = file_exists(files, single);
   if (file_exists(files, manifest)) {
     // Redis 7.0 first names the single file in a manifest, and then moves it. It may have stopped

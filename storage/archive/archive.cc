@@ -205,7 +205,7 @@ absl::Status update_runs(ArchiveStore& store, const ArchiveFolder& folder, const
 absl::StatusOr<std::vector<ArchiveObject>> list_run(ArchiveStore& store, const ArchiveObject& run) {
   const std::string hour = hour_folder_name(hour_of(run.to));
   ArchiveFolder folder(run.writer.incarnation);
-  const absl::Status status =
+  absl::Status status =
       store.list(archive_folder_name(folder.incarnation()) + "/" + hour,
                  ArchiveStore::Depth::kFolder, [&](std::string_view name, uint64_t bytes) {
                    folder.add(base::concat(hour, "/", name), bytes);

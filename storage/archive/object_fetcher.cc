@@ -41,7 +41,7 @@ absl::StatusOr<std::string> ObjectFetcher::next() {
   CHECK(!objects_[next_]->is_run());
   if (absl::Status status = access_.store.check_cancelled(); !status.ok()) return status;
   progress_.reach(passed_bytes_);
-  const absl::Status fetched = next_ < batch_end_ ? absl::OkStatus() : fetch_sound_batch();
+  absl::Status fetched = next_ < batch_end_ ? absl::OkStatus() : fetch_sound_batch();
   if (!fetched.ok() && !absl::IsDataLoss(fetched)) return fetched;
   const ArchiveObject& object = *objects_[next_++];
   passed_bytes_ += object.bytes;

@@ -113,7 +113,7 @@ class ChildProgram {
     const int ready = ::poll(pipes_.data(), pipes_.size(), wait_ms);
     if (ready < 0) return errno == EINTR ? absl::StatusOr<bool>(false) : failure("lost ", errno);
     if (ready == 0 && pid_ < 0) return true;
-    const absl::Status status = ready > 0 ? read_pipes() : reap();
+    absl::Status status = ready > 0 ? read_pipes() : reap();
     if (!status.ok()) return status;
     return false;
   }

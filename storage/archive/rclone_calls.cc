@@ -44,7 +44,7 @@ absl::Status RcloneCalls::damaged(std::string_view doubt) const {
 
 absl::StatusOr<bool> RcloneCalls::is_encrypted() {
   bool encrypted = false;
-  const absl::Status status = read_lines(
+  absl::Status status = read_lines(
       {"backend", "features", kRcloneAlias},
       [&](std::string_view line) { encrypted |= line.find("Encrypted drive") != line.npos; });
   if (!status.ok()) return status;
@@ -70,7 +70,7 @@ absl::StatusOr<bool> RcloneCalls::has_only_undecryptable_names() const {
     return is_debug ? ProgramCall::Line::kNoProgress : ProgramCall::Line::kMessage;
   };
   RcloneCalls root(root_of_remote(location_), options_, cancelled_, tell_);
-  const absl::Status status = unless_not_found(root.run({"lsf", kRcloneAlias}, std::move(call)));
+  absl::Status status = unless_not_found(root.run({"lsf", kRcloneAlias}, std::move(call)));
   if (!status.ok()) return status;
   return skipped && !decrypted;
 }

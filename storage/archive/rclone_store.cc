@@ -40,7 +40,7 @@ class RcloneStore final : public ArchiveStore {
 
   absl::StatusOr<std::vector<std::string>> list_folders() override {
     std::set<std::string> names;
-    const absl::Status status = with_retries([&] {
+    absl::Status status = with_retries([&] {
       return calls_.read_lines({"lsf", "--dirs-only", "--dir-slash=false", listed_path("")},
                                [&names](std::string_view line) { names.emplace(line); });
     });
@@ -80,7 +80,7 @@ class RcloneStore final : public ArchiveStore {
                                     const std::string& scratch, Reach reach) override {
     RcloneDownload download(calls_, files_, folder, names, scratch, reach);
     if (absl::Status status = download.prepare(); !status.ok()) return status;
-    const absl::Status status = with_retries([&] {
+    absl::Status status = with_retries([&] {
       const uint64_t before = download.bytes();
       absl::Status outcome = download.attempt();
       kept_bytes_ += download.bytes() - before;

@@ -46,7 +46,7 @@ absl::StatusOr<ArchiveObject> put_snapshot(ArchiveStore& store, FileSystem& file
     if (!more.ok()) return more.status();
     if (!*more) break;
   }
-  const absl::Status status = store.put_file(object.folder(), object.name(), path);
+  absl::Status status = store.put_file(object.folder(), object.name(), path);
   if (!status.ok()) return status;
   return object;
 }

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "storage/disk/file_system.h"
 
-struct z_stream_s;
+struct z_stream_s;  // NOLINT(readability-identifier-naming): zlib's name
 
 namespace kvorum::storage {
 

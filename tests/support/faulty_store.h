@@ -88,7 +88,7 @@ class FaultyBucket {
       for (const std::string& name : names) {
         const auto bytes = read_whole_file(bucket_.disk, "bucket/" + folder + "/" + name);
         if (!bytes.ok()) continue;
-        const absl::Status status = replace_file(files_, scratch + "/" + name, *bytes);
+        absl::Status status = replace_file(files_, scratch + "/" + name, *bytes);
         if (!status.ok()) return status;
       }
       return scratch;

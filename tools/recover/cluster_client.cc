@@ -88,7 +88,7 @@ int64_t ClusterClient::unix_ms() const {
 
 absl::StatusOr<ClusterClient::Node*> ClusterClient::connect(const std::string& address) {
   const auto [place, is_new] = nodes_.try_emplace(address, timeout_);
-  const absl::Status status = is_new ? log_in(place->second, address) : absl::OkStatus();
+  absl::Status status = is_new ? log_in(place->second, address) : absl::OkStatus();
   if (status.ok()) return &place->second;
   nodes_.erase(place);
   return status;

@@ -127,7 +127,7 @@ absl::StatusOr<DeclaredStep> next_declared_step(const Membership& membership, De
   }
   CHECK(leaving != nullptr) << "the members equal the list";
   if (leaving->voter && !leaves_first) {
-    const absl::Status status = check_voter_may_leave(membership, list, facts);
+    absl::Status status = check_voter_may_leave(membership, list, facts);
     if (!status.ok()) return status;
   }
   return DeclaredStep{DeclaredStep::Kind::kRemove, leaving->id};

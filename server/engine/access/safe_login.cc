@@ -40,12 +40,12 @@ constexpr std::string_view kPlaceholders[] = {
 };
 
 const std::vector<PasswordHash>& placeholder_hashes() {
-  static const std::vector<PasswordHash> hashes = [] {
+  static const std::vector<PasswordHash> kHashes = [] {
     std::vector<PasswordHash> all;
     for (const std::string_view each : kPlaceholders) all.push_back(hash_password(each));
     return all;
   }();
-  return hashes;
+  return kHashes;
 }
 
 std::string why_secret_lacks(const Options& options) {

@@ -59,7 +59,7 @@ absl::StatusOr<CertificateWatch::Loaded> CertificateWatch::load(const Options& o
   std::string fingerprint = tls_files_fingerprint(options);
   auto contexts = load_tls_contexts(options, unix_s());
   if (!contexts.ok()) return contexts.status();
-  const absl::Status status = check_replacement(current_.contexts.get(), contexts->get(), unix_s());
+  absl::Status status = check_replacement(current_.contexts.get(), contexts->get(), unix_s());
   if (!status.ok()) return status;
   return Loaded{std::make_shared<Options>(options), std::move(fingerprint), *std::move(contexts)};
 }

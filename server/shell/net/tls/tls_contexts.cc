@@ -272,7 +272,7 @@ absl::StatusOr<std::shared_ptr<const TlsContexts>> load_tls_contexts(const Optio
                                                    "TLS needs ", missing));
   }
   auto contexts = std::make_shared<TlsContexts>();
-  const absl::Status status = fill_tls_contexts(*contexts, options, unix_s);
+  absl::Status status = fill_tls_contexts(*contexts, options, unix_s);
   if (status.ok() && dials_with_tls(options) && lists_others(options)) {
     contexts->distrust = why_untrusted(contexts->accepting);
     if (contexts->distrust.empty()) contexts->distrust = why_untrusted(contexts->dialling);
