@@ -7,7 +7,8 @@ execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so.6
 file(REAL_PATH ${cxx_library} cxx_library)
 if(NOT cxx_library MATCHES "^/usr/lib(64)?/")
   install(FILES ${cxx_library} DESTINATION lib/kvorum RENAME libstdc++.so.6)
-  set_target_properties(${programs} PROPERTIES BUILD_RPATH $ORIGIN/../lib/kvorum
+  # A path of the build's own would end in an empty entry, which means the working directory.
+  set_target_properties(${programs} PROPERTIES BUILD_WITH_INSTALL_RPATH ON
                                                INSTALL_RPATH $ORIGIN/../lib/kvorum)
 endif()
 install(FILES kvorum.sysusers DESTINATION lib/sysusers.d RENAME kvorum.conf)
