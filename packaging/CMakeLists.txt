@@ -2,7 +2,8 @@
 set(programs kvorum-server kvorum-wal kvorum-compare kvorum-ctl)
 install(TARGETS ${programs} RUNTIME DESTINATION bin)
 # The programs need the C++ library of their compiler. Unless that is Debian's, they bring it along.
-execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so.6
+separate_arguments(flags UNIX_COMMAND "${CMAKE_CXX_FLAGS}") # they tell clang which library to take
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} -print-file-name=libstdc++.so.6
                 OUTPUT_VARIABLE cxx_library OUTPUT_STRIP_TRAILING_WHITESPACE)
 file(REAL_PATH ${cxx_library} cxx_library)
 if(NOT cxx_library MATCHES "^/usr/lib(64)?/")
