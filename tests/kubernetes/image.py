@@ -37,7 +37,7 @@ def write_layer(path, programs):
     with tarfile.open(path, "w", dereference=True) as layer:
         for name in PROGRAMS:
             layer.add(programs / name, f"usr/bin/{name}", filter=executable_by_all)
-        # Debian's own is too old for them.
+        # Debian's C++ library is too old for these programs.
         library = subprocess.check_output(["c++", "-print-file-name=libstdc++.so.6"], text=True)
         layer.add(library.strip(), CXX_LIBRARY, filter=executable_by_all)
         data = tarfile.TarInfo("data")

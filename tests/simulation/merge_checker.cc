@@ -127,7 +127,7 @@ std::string MergeChecker::judged(storage::NodeId node, const storage::RecordView
     if (effect.evicted) continue;
     stays |= effect.kind != EffectKind::kSet && effect.kind != EffectKind::kDelete;
     stays |= effect.kind == EffectKind::kSet && effect.database == storage::kSystemDatabase;
-    // The set of a document or filter depends on what was there, unless it is restored.
+    // Writing a JSON document or Bloom filter depends on what was there, except by RESTORE.
     stays |=
         !storage::is_built_in(effect.type) && effect.event != storage::CollectionEvent::kRestore;
     // A whole database is noted as its empty key, which no client of the simulation uses.
