@@ -101,7 +101,8 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
                                                         cluster_handle_, statistics_)),
       access_(std::make_unique<Access>(
           *tasks_,
-          Access::Parts{keys_, sessions_, *pubsub_, *monitors_, *tracking_, parts.find_command})),
+          Access::Parts{keys_, sessions_, *pubsub_, *monitors_, *tracking_, parts.find_command,
+                        [this] { return storage::hex(persistence_->incarnation()); }})),
       eviction_(std::make_unique<Eviction>(*tasks_, keys_, *document_indexes_, *indexes_)),
       persistence_(std::make_unique<Persistence>(
           *tasks_, Persistence::Events{[this] { refresh_clock(); },
@@ -205,7 +206,10 @@ absl::Status Node::start() {
       absl::IsNotFound(host_.file_system().open(identity, storage::OpenMode::kRead).status())) {
     return absl::FailedPreconditionError(unsafe);
   }
-  return persistence_->open();
+  absl::Status status = persistence_->open();
+  if (status.ok() && !cluster_status().started && cluster_interface_->storage().has_peers())
+    access_->await_cluster_login();
+  return status;
 }
 
 // --- Sessions.

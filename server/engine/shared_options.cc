@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/login_change.h"
 #include "server/engine/access/safe_login.h"
 #include "server/engine/arguments.h"
 #include "server/engine/dispatch/refusals.h"
@@ -122,25 +123,29 @@ std::string refusal_of_login(Node& node, resp::Arguments arguments) {
   Options wanted;
   wanted.cluster_secret = node.options().values().cluster_secret;
   wanted.cluster_previous_secret = node.options().values().cluster_previous_secret;
-  wanted.requirepass = node.options().values().requirepass;
-  bool sets_password = false;
   for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
     const std::string name = base::lower(arguments[i]);
     const std::string_view value = arguments[i + 1];
     if (name == "cluster-previous-secret") wanted.cluster_previous_secret = value;
     if (name == "cluster-secret") wanted.cluster_secret = value;
-    if (name == "requirepass") sets_password = !value.empty();
     const bool guards = name == "requirepass" || name == "cluster-secret" ||
                         name == "region-secret" || name == "shard-secret";
     if (guards && is_placeholder(value) && value != node.options().get(*OptionTable::find(name)))
       return config_set_failure(name, why_placeholder("the value"));
   }
-  if (!sets_password) return {};
+  if (!read_login_change(arguments).password.has_value()) return {};
   // Before it has started, a node does not know its members.
   const ClusterStatus& cluster = node.cluster_status();
   const size_t members = cluster.started ? cluster.members : node.options().values().peers.size();
   const std::string why = why_no_first_login(wanted, node.access().users(), members);
   return why.empty() ? why : config_set_failure("requirepass", why);
+}
+
+bool changes_cluster_login(Node& node, resp::Arguments arguments) {
+  const LoginChange change = read_login_change(arguments);
+  Users& users = node.access().users();
+  if (!change.sets_password) return change.overlap_s.has_value() && users.password().in_log();
+  return change.by_hash || users.password().is_shared() || users.default_has_own_password();
 }
 
 bool keeps_addresses(const Options& present, const Options& wanted) {
@@ -272,18 +277,8 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
   return {};
 }
 
-std::optional<std::string_view> SharedOptions::logged_password(resp::Arguments arguments) const {
-  Users& users = node_.access().users();
-  const std::shared_ptr<Account> account = users.in_log() ? users.find(kDefaultUser) : nullptr;
-  if (account == nullptr || account->user().follows_requirepass()) return std::nullopt;
-  for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
-    if (is_word(arguments[i], "requirepass")) return arguments[i + 1];
-  }
-  return std::nullopt;
-}
-
 bool SharedOptions::is_logged(const OptionChanges& changes, resp::Arguments arguments) const {
-  if (changes.error.empty() && logged_password(arguments).has_value()) return true;
+  if (changes.error.empty() && changes_cluster_login(node_, arguments)) return true;
   return std::ranges::any_of(
       changes.shared, [&](const auto& each) { return goes_into_log(each.first, each.second); });
 }

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -33,9 +32,6 @@ class SharedOptions {
   // Such a leader would skip the name, and answer OK. Also if it changes an option that describes
   // the cluster where that is not possible, or to values that do not fit together.
   [[nodiscard]] std::string refusal_of(resp::Arguments arguments) const;
-  // The new requirepass of this CONFIG SET, if the default user has passwords of its own in the
-  // log: as in Redis, it replaces them.
-  [[nodiscard]] std::optional<std::string_view> logged_password(resp::Arguments arguments) const;
   // For the handler of CONFIG SET. REQUIRES: the command runs as a write (see row_for()).
   void change(const OptionValues& changes);
   // Sets options of this node alone. Returns the error of CONFIG SET if a port or a certificate

@@ -43,6 +43,7 @@
 // |    | databases from 16 on |
 // |    | the definitions of search indexes |
 // | 17 | a follower that asks for a read index says that it is not doubtful |
+// |    | the log holds requirepass; nodes tell each other the login of their files |
 #pragma once
 
 #include <cstdint>
@@ -157,6 +158,8 @@ inline constexpr uint32_t kWitnessVersion = 16;
 inline constexpr uint32_t kLastIdsVersion = 16;
 // Since when the log holds the definitions of search indexes.
 inline constexpr uint32_t kSearchVersion = 16;
+// Since when the log holds requirepass, and a login in any member's files reaches it.
+inline constexpr uint32_t kClusterPasswordVersion = 17;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -12,6 +12,9 @@ namespace kvorum::storage {
 // A hash from each user's name to an 8-byte id followed by its ACL rules, with hashed passwords.
 inline constexpr std::string_view kUsersKey = "users";
 
+// The hash of the cluster's requirepass (server/engine/access/cluster_password.h).
+inline constexpr std::string_view kPasswordKey = "password";
+
 // Exists while the default user has a password that was copied from another shard.
 inline constexpr std::string_view kCopiedPasswordKey = "copied-password";
 

@@ -50,7 +50,7 @@ bool selector_allows_call(const Selector& selector, const Command& row, resp::Ar
 
 void check_fuzzed_rules(resp::Arguments rules, std::string_view calls, const RuleContext& context) {
   User user(context);
-  if (user.apply(rules, context, "").has_value()) return;
+  if (user.apply(rules, context, {}).has_value()) return;
   Account account("u", 1, user.stored_text());
   CHECK(account.user().stored_text() == user.stored_text()) << user.stored_text();
 
@@ -61,7 +61,7 @@ void check_fuzzed_rules(resp::Arguments rules, std::string_view calls, const Rul
   };
   if (std::none_of(user.selectors().begin() + 1, user.selectors().end(), ends_early)) {
     User again(context);
-    CHECK(!again.apply(base::split(text, " "), context, "").has_value()) << text;
+    CHECK(!again.apply(base::split(text, " "), context, {}).has_value()) << text;
     CHECK(again.stored_text() == user.stored_text()) << text;
   }
 

@@ -205,7 +205,7 @@ bool shows_change(server::Users& users, const UserHistory::Change& change, Chang
   const auto account = users.find(name_of_user(change.user));
   if (account == nullptr) return change.deletes;
   return account->user().accepts(
-      {server::Evidence::kPassword, server::hash_password(password_of_change(id))}, "");
+      {server::Evidence::kPassword, server::hash_password(password_of_change(id))}, {});
 }
 
 }  // namespace

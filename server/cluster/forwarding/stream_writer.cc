@@ -4,12 +4,27 @@
 #include <utility>
 
 #include "base/freed_pages.h"
+#include "server/engine/access/login_change.h"
 #include "server/engine/access/logins.h"
 #include "server/engine/dispatch/call_replay.h"
 #include "server/engine/interfaces/cluster_interface.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
+
+namespace {
+
+// Only a CONFIG SET that is a write leaves this node's own options to this node.
+void remove_secrets_of_options(const ForwardedCommand& command, uint32_t version,
+                               peer::Words& commands) {
+  constexpr uint64_t kFlags = command_flag::kSetsOptions | command_flag::kWrite;
+  for (size_t i = 0; i < commands.size(); ++i) {
+    if (!command.settings.transaction || (command.extras->queued[i]->flags & kFlags) == kFlags)
+      remove_secrets(commands[i], version >= storage::kClusterPasswordVersion);
+  }
+}
+
+}  // namespace
 
 void StreamWriter::begin_stream(storage::NodeId leader, storage::Term term) {
   leader_ = leader;
@@ -46,9 +61,10 @@ void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t ol
       packed.description = description = peer::pack_description(described_);
     }
   }
-  if (command.runs_scripts && command.settings.transaction) {
+  if (command.sets_options || (command.runs_scripts && command.settings.transaction)) {
     peer::Words commands = peer::unpack_words(command.words);
-    scripts_.add_bodies(commands, /*transaction=*/true);
+    if (command.runs_scripts) scripts_.add_bodies(commands, /*transaction=*/true);
+    if (command.sets_options) remove_secrets_of_options(command, cluster_.version, commands);
     packed.words = words = peer::pack_words(commands);
   } else if (command.runs_scripts) {
     packed.script = scripts_.body_for(command.words);

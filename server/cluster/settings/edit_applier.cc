@@ -1,5 +1,6 @@
 #include "server/cluster/settings/edit_applier.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -73,6 +74,23 @@ bool change_users(Node& node, Names names, const SettingValues& values) {
   return true;
 }
 
+// `values` has the overlap of the node whose files were edited.
+void change_password(Node& node, const Names& names, const SettingValues& values) {
+  Users& users = node.access().users();
+  ClusterPassword& password = users.password();
+  if (!password.is_shared()) return;
+  const Requirepass wanted = password_of_hex(setting_in(values, kPasswordOption).value_or(""));
+  const int64_t overlap_s =
+      base::parse_integer<int64_t>(setting_in(values, kOverlapOption).value_or("")).value_or(0);
+  if (std::ranges::contains(names, kPasswordOption) &&
+      (password.in_log() ? wanted != password.current() : wanted.has_value())) {
+    // Beside a password of its own, the default user has not accepted the old requirepass.
+    password.replace(wanted, users.default_has_own_password() ? 0 : overlap_s);
+  } else if (std::ranges::contains(names, kOverlapOption) && password.in_log()) {
+    password.limit_overlap(overlap_s);
+  }
+}
+
 }  // namespace
 
 absl::Status change_options(Node& node, const ClusterView& cluster,
@@ -105,6 +123,7 @@ absl::Status change_options(Node& node, const ClusterView& cluster,
     }
   }
   if (!shared.empty()) node.shared_options().change(shared);
+  change_password(node, names, values);
   return refusal;
 }
 
@@ -155,6 +174,15 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
   if (!repeated.empty()) outcome += "; applied earlier: " + list_of_names(repeated);
   if (!status.ok()) outcome += base::concat("; refused: ", status.message());
   return peer::Edited{edits.serial, node.log().last(), outcome};
+}
+
+void note_password_of_command(Node& node) {
+  const Requirepass password = node.access().users().password().current();
+  if (!password.has_value()) return;
+  EditHistory history(system_string(node.keyspace(), kEditsKey));
+  history.note_command(kOptionSettings, kPasswordOption,
+                       digest_of_setting(hex_of_password(*password)));
+  store_history(node, history);
 }
 
 bool note_files_in_history(Node& node, const FilesOfNodes& files) {

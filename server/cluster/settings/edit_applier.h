@@ -30,6 +30,10 @@ using ProposeMembership = std::function<void(const replication::Membership&)>;
                                           const std::vector<std::string>& names,
                                           const SettingValues& values);
 
+// For a command that has set the cluster's requirepass. Its operator may put that password into the
+// files too, and a restart must not bring it back after a later command has withdrawn it.
+void note_password_of_command(Node& node);
+
 // See EditHistory::note_files. False: nothing can be written now.
 [[nodiscard]] bool note_files_in_history(Node& node, const FilesOfNodes& files);
 

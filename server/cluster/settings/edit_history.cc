@@ -46,7 +46,11 @@ std::string EditHistory::bytes() const {
 
 std::string_view EditHistory::newest(SettingKind kind, std::string_view name) const {
   const auto row = edits_[kind].find(name);
-  return row == edits_[kind].end() ? std::string_view() : row->second.front().digest;
+  if (row == edits_[kind].end()) return {};
+  for (const Edit& edit : row->second) {
+    if (edit.nodes.size() > edit.nodes.count(storage::kNobody.value())) return edit.digest;
+  }
+  return {};
 }
 
 size_t EditHistory::find_repeated(const std::deque<Edit>& edits, std::string_view digest,

@@ -20,7 +20,7 @@ class EditHistory {
   explicit EditHistory(std::string_view bytes);
   [[nodiscard]] std::string bytes() const;
 
-  // The digest of the newest value. Empty if the setting was never edited.
+  // The digest of the newest value that files have had. Empty if the setting was never edited.
   [[nodiscard]] std::string_view newest(SettingKind kind, std::string_view name) const;
   // False if this value was brought earlier, after the last one that the node's files are known to
   // have had.
@@ -29,6 +29,10 @@ class EditHistory {
   // Notes that `node` has found this value in its files.
   void report(SettingKind kind, std::string_view name, std::string_view digest,
               storage::NodeId node, uint64_t serial);
+  // Notes that a command has set this value, so that files which get it later bring nothing new.
+  void note_command(SettingKind kind, std::string_view name, std::string_view digest) {
+    report(kind, name, digest, storage::kNobody, /*serial=*/0);
+  }
   // Notes which of the newest values the node's files have.
   void note_files(storage::NodeId node, const ByKind<SettingValues>& digests);
   // A command has made the node's file equal to the cluster, so its next edit repeats none.
@@ -38,6 +42,7 @@ class EditHistory {
   struct Edit {
     std::string digest;
     // The nodes whose files have had it, with the serial of their report. 0: it has not reported.
+    // The node 0 stands for a command.
     std::map<uint16_t, uint64_t> nodes;
   };
 

@@ -7,13 +7,16 @@
 
 #include "base/text.h"
 #include "server/cluster/settings/edit_history.h"
+#include "server/cluster/settings/first_login.h"
 #include "server/cluster/settings/risky_edits.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
+#include "server/engine/dispatch/uncommitted_settings.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/shared_options.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
@@ -56,6 +59,7 @@ void FileEdits::start() {
   for (const SettingKind kind : kSettingKinds) {
     read_[kind] = stored ? (*stored)[kind] : SettingsRead{node_.host().random(), settings_[kind]};
   }
+  is_new_directory_ = !stored.has_value();
   on_disk_ = settings_;
   tell_own_files();
   for (const SettingKind kind : kSettingKinds) {
@@ -69,6 +73,8 @@ void FileEdits::start() {
   constexpr int64_t kConfirmationUs = 2'000'000;
   started_us_ = node_.clock().monotonic_us();
   warn_us_ = started_us_ + kConfirmationUs;
+  if (!node_.access().logins().knows_cluster_login() && knows_cluster_login())
+    node_.access().cluster_login_is_known();
   if (due_[kUserSettings].empty()) return;
   users.set_edited(due_[kUserSettings]);
   if (users.known() && !users.in_log()) return;  // the files hold already
@@ -83,6 +89,13 @@ const ByKind<FileSettings>& FileEdits::read_files_again() {
   on_disk_ = settings_;
   if (const std::optional<OptionTable> table = node_.host().read_configuration()) {
     on_disk_[kOptionSettings] = settings_in(*table);
+    // The log has only the hash. Without the text, CONFIG REWRITE would write the old password
+    // back.
+    const std::string& password = table->values().requirepass;
+    if (const ClusterPassword& in_force = node_.access().users().password();
+        in_force.in_log() && in_force.current() == requirepass_of(password)) {
+      node_.shared_options().set_own_value(*OptionTable::find(kPasswordOption), password);
+    }
     RuleContext context = node_.access().users().rule_context();
     context.all_channels = table->values().acl_pubsub_default == "allchannels";
     const auto users = configured_users(node_.host().file_system(), table->values(), context);
@@ -121,6 +134,13 @@ void FileEdits::use_own_value(SettingKind kind, const std::string& name, bool he
   node_.shared_options().set_own_value(option, held || line == settings_[kind].end()
                                                    ? node_.options().own_default(option)
                                                    : line->second.value);
+}
+
+void FileEdits::take_login_edit(const std::string& name) {
+  copy_setting(settings_in(node_.options()), name, settings_[kOptionSettings]);
+  if (!cluster_.started()) return;
+  read_files_again();
+  review(kOptionSettings);
 }
 
 void FileEdits::follow_memory_limits() {
@@ -175,7 +195,8 @@ void FileEdits::tick() {
   }
   const Options& options = node_.options().values();
   if (told_password_ != options.requirepass ||
-      told_no_shard_secret_ != options.shard_secret.empty())
+      told_no_shard_secret_ != options.shard_secret.empty() ||
+      told_users_ != node_.access().users().in_files())
     tell_own_files();
   peer_files_.tell_peers();
   if (peer_files_.take_changed()) {
@@ -200,8 +221,11 @@ void FileEdits::tick() {
     if (reports_[kind].has_value()) advance_report(kind, *reports_[kind]);
   }
   serve_as_leader();
+  bring_first_login(caught_up);
   if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
-  if (unsaved_ && now_us >= retry_save_us_ && !node_.log().disk().full()) save();
+  if (unsaved_ && node_.access().logins().knows_cluster_login() && now_us >= retry_save_us_ &&
+      !node_.log().disk().full())
+    save();
   if (caught_up && warn_us_.has_value()) warn_of_differences();
 }
 
@@ -212,6 +236,9 @@ void FileEdits::begin_report(SettingKind kind, FileSettings settings, bool only_
   SettingValues values = fields_of(settings, &FileSetting::value);
   for (const std::string& name : held_[kind]) values.erase(name);
   if (kind == kUserSettings) values.emplace(kDefaultUser, User::unchanged_default().stored_text());
+  if (kind == kOptionSettings && std::ranges::contains(due_[kind], kPasswordOption))
+    values[std::string(kOverlapOption)] =
+        std::to_string(node_.options().values().requirepass_overlap_s);
   SettingValues before;
   for (const auto& [name, value] : values) before[name] = digest_of_setting(value);
   for (const std::string& name : edited_names(kind, read_[kind].settings, settings)) {
@@ -220,7 +247,8 @@ void FileEdits::begin_report(SettingKind kind, FileSettings settings, bool only_
   }
   reports_[kind] = Report{{kind == kUserSettings, read_[kind].serial, pack_settings(before),
                            pack_settings(values), only_note},
-                          std::move(settings)};
+                          std::move(settings),
+                          has_pending(kind)};
 }
 
 void FileEdits::advance_report(SettingKind kind, Report& report) {
@@ -229,10 +257,12 @@ void FileEdits::advance_report(SettingKind kind, Report& report) {
     if (node_.log().commit() < record || node_.log().applied() < record) return;
     if (cluster_.replica().log().ever_contained(record)) {
       if (!report.edits.only_note) {
-        node_.host().log(
-            LogLevel::kInfo,
-            base::concat("the ", kind == kUserSettings ? "users" : "options",
-                         " in this node's files were edited; ", report.answer->outcome));
+        if (report.has_edits) {
+          node_.host().log(
+              LogLevel::kInfo,
+              base::concat("the ", kind == kUserSettings ? "users" : "options",
+                           " in this node's files were edited; ", report.answer->outcome));
+        }
         note_as_read(kind, std::move(report.settings));
       }
       return reports_[kind].reset();
@@ -274,6 +304,8 @@ void FileEdits::tell_own_files() {
                 usable_memory(node_.options().values()),
                 node_.options().values().shard_secret.empty()};
   told_password_ = node_.options().values().requirepass;
+  own.requirepass = requirepass_of(told_password_);
+  own.has_users = told_users_ = node_.access().users().in_files();
   told_no_shard_secret_ = own.lacks_shard_secret;
   if (!own.lacks_shard_secret) {
     const PasswordHash hash =
@@ -301,6 +333,45 @@ void FileEdits::serve_as_leader() {
   if (cluster_.leads() && history_outdated_ && history_stamp_.has_value()) {
     history_outdated_ = !note_files_in_history(node_, peer_files_.linked());
   }
+}
+
+// --- The cluster's login.
+
+// The files of a new node are no edit, but a cluster without a login takes one from any member.
+void FileEdits::bring_first_login(bool caught_up) {
+  const Users& users = node_.access().users();
+  if (caught_up && cluster_.version() >= storage::kClusterPasswordVersion) {
+    if (cluster_.leads() && users.password().is_shared() && !users.password().in_log() &&
+        (cluster_.only_voter() || knows_other_files())) {
+      write_first_password(node_, cluster_, peer_files_.linked());
+    }
+    // The leader writes the users of its own files by itself.
+    if (!cluster_.leads() && users.in_files() && !users.in_log() && !reports_[kUserSettings] &&
+        node_.region_status().writes_users) {
+      begin_report(kUserSettings, settings_without(kUserSettings, held_[kUserSettings]),
+                   /*only_note=*/false);
+    }
+  }
+  if (!node_.access().logins().knows_cluster_login() && knows_cluster_login())
+    node_.access().cluster_login_is_known();
+}
+
+bool FileEdits::knows_cluster_login() {
+  if (has_uncommitted_users(node_)) return false;
+  const ClusterPassword& password = node_.access().users().password();
+  if (password.in_log() && std::ranges::contains(due_[kOptionSettings], kPasswordOption) &&
+      password.current() != requirepass_of(node_.options().values().requirepass)) {
+    return false;
+  }
+  if (!is_new_directory_) return true;
+  const FilesOfNodes files = peer_files_.linked();
+  if (login_is_on_its_way(node_, files)) return false;
+  if (node_.access().logins().update_sure_until() > 0 && knows_other_files()) return true;
+  // A founder need not hear from a leader: no login can be older than the record that names it.
+  const replication::Member* self = cluster_.membership().find(cluster_.identity().node);
+  return self != nullptr && self->instance == cluster_.identity().instance &&
+         node_.log().applied().lsn >= cluster_.replica().membership_lsn() &&
+         files.size() >= node_.cluster_status().members;
 }
 
 absl::Status FileEdits::change_options(const SettingValues& values) {
@@ -348,6 +419,8 @@ absl::Status FileEdits::rewrite_configuration() {
   // A node that is cut off, or whose flags say something else, has not caught up with all edits.
   const bool linked = cluster_.leads() || cluster_.ready_link(cluster_.leader()) != nullptr;
   const auto is_in_force = [&](const auto& each) {
+    if (each.first == kPasswordOption)
+      return node_.access().users().password().current() == password_of_hex(each.second.value);
     return node_.options().get(*OptionTable::find(each.first)) == each.second.value;
   };
   if (linked && std::ranges::all_of(settings_[kOptionSettings], is_in_force)) {

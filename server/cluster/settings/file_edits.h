@@ -44,6 +44,8 @@ class FileEdits {
   [[nodiscard]] bool has_pending(SettingKind kind) const { return !due_[kind].empty(); }
   // Notes what ACL LOAD has read or ACL SAVE has written, if anything.
   void look_at_user_file();
+  // Call it when option-dir has changed this node's own requirepass or requirepass-overlap.
+  void take_login_edit(const std::string& name);
   // As if the files had brought them; see edit_applier.h.
   [[nodiscard]] absl::Status change_options(const SettingValues& values);
   // CONFIG REWRITE. What it changes in the file is no edit.
@@ -55,6 +57,7 @@ class FileEdits {
   struct Report {
     peer::Edits edits;
     FileSettings settings;      // what to note once it is committed
+    bool has_edits = false;     // not if it only brings the first users
     int64_t ask_us = 0;         // monotonic
     int64_t pause_us = 20'000;  // retry backoff
     std::optional<peer::Edited> answer = {};
@@ -70,6 +73,8 @@ class FileEdits {
   void advance_report(SettingKind kind, Report& report);
   void note_as_read(SettingKind kind, FileSettings settings);
   void tell_own_files();
+  void bring_first_login(bool caught_up);
+  bool knows_cluster_login();
   void serve_as_leader();
   bool knows_other_files() const;
   void warn_of_differences();
@@ -97,7 +102,9 @@ class FileEdits {
 
   std::optional<int64_t> logins_wait_until_us_, warn_us_;
   std::string told_password_;
-  bool told_no_shard_secret_ = true;
+  bool told_no_shard_secret_ = true, told_users_ = false;
+  // Nothing is noted of the files, so this directory may never have known the cluster's login.
+  bool is_new_directory_ = false;
   bool unsaved_ = false;
   int64_t retry_save_us_ = 0;  // 0: no attempt has failed
 };

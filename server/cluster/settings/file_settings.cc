@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/access/cluster_password.h"
 #include "server/engine/option_changes.h"
 #include "server/engine/options/membership_options.h"
 #include "storage/disk/crc32c.h"
@@ -46,12 +47,21 @@ FileSettings settings_in(const UserFile& users) {
 FileSettings settings_in(const OptionTable& options) {
   FileSettings settings;
   for (const Option& option : OptionTable::options()) {
-    if (!is_shared(option) && !is_membership_option(option.name)) continue;
+    if (!is_shared(option) && !is_membership_option(option.name) && !is_login_option(option.name))
+      continue;
     if (!options.has_origin(option) && options.is_default(option)) continue;
-    const std::string value = options.get(option);
+    std::string value = options.get(option);
+    if (option.name == kPasswordOption) {
+      if (value.empty()) continue;
+      value = hex_of_password(hash_password(value));
+    }
     settings[std::string(option.name)] = {value, digest_of_setting(value), {}};
   }
   return settings;
+}
+
+bool is_login_option(std::string_view name) {
+  return name == kPasswordOption || name == kOverlapOption;
 }
 
 SettingValues fields_of(const FileSettings& settings, std::string FileSetting::*field) {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/engine/access/password.h"
 #include "server/engine/access/user_files.h"
 #include "server/engine/options/options.h"
 #include "server/engine/options/settings.h"
@@ -27,7 +28,7 @@ using ByKind = std::array<T, kSettingKinds.size()>;
 inline constexpr std::string_view kNoSetting = "-";
 
 struct FileSetting {
-  std::string value;    // not kept in the data directory
+  std::string value;    // not kept in the data directory; of requirepass, the hash in hex
   std::string digest;   // of the value
   std::string written;  // see UserFile; empty for an option
 };
@@ -42,12 +43,16 @@ struct NodeFiles {
   bool lacks_shard_secret = false;  // false also if its build does not tell
   // With shard-secret: a few bits that differ if requirepass does. 0: not told.
   uint32_t password_mark = 0;
+  // The login that it would run with by itself. Not told before kClusterPasswordVersion.
+  Requirepass requirepass = {};
+  bool has_users = false;
   bool operator==(const NodeFiles&) const = default;
 };
 using FilesOfNodes = std::map<storage::NodeId, const NodeFiles*>;
 
 [[nodiscard]] FileSettings settings_in(const UserFile& users);
 [[nodiscard]] FileSettings settings_in(const OptionTable& options);
+[[nodiscard]] bool is_login_option(std::string_view name);
 [[nodiscard]] SettingValues fields_of(const FileSettings& settings,
                                       std::string FileSetting::*field);
 [[nodiscard]] std::string_view digest_in(const SettingValues& digests, std::string_view name);

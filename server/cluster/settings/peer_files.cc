@@ -20,12 +20,15 @@ void PeerFiles::tell_peers() {
     if (link->full()) return false;
     const NodeFiles& own = files_[cluster_.identity().node];
     const bool knows_usable = cluster_.link_since(peer, storage::kMemoryShareVersion) != nullptr;
+    const bool knows_login = link->version() >= storage::kClusterPasswordVersion;
+    const Requirepass password = knows_login ? own.requirepass : Requirepass();
     link->send_bulk(
         peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
                     pack_settings(own.on_disk[kOptionSettings]), pack_settings(own.own_options),
                     own.has_requirepass, fitting_maxmemory(own.usable_memory, peer::Files::kSince),
                     knows_usable ? own.usable_memory : 0, knows_usable && own.lacks_shard_secret,
-                    knows_usable ? own.password_mark : 0});
+                    knows_usable ? own.password_mark : 0,
+                    password ? hex_of_password(*password) : "", knows_login && own.has_users});
     return true;
   });
 }
@@ -41,7 +44,9 @@ void PeerFiles::receive(storage::NodeId from, const peer::Files& files) {
                       ? files.usable_memory
                       : usable_memory_from_old_default(files.fitting_maxmemory),
                   files.lacks_shard_secret,
-                  files.password_mark};
+                  files.password_mark,
+                  password_of_hex(files.password),
+                  files.has_users};
   if (std::exchange(starts_[from], files.start) != files.start) started_[from] = &files_[from];
   changed_ = true;
 }

@@ -27,7 +27,7 @@ enum class Risk : uint8_t {
 
 bool can_log_in(const Options& options, std::string_view rules) {
   const User user = User::from_stored(rules);
-  return user.enabled() && (!user.needs_password("") || !user.passwords().empty() ||
+  return user.enabled() && (!user.needs_password({}) || !user.passwords().empty() ||
                             options.tls_auth_clients_user != "off");
 }
 
@@ -124,8 +124,25 @@ bool shrinks_data_for_own_limit(Node& node, const FilesOfNodes& files,
          });
 }
 
+// A member may never have had the line, so a majority without it can be one forgotten line.
+Risk risk_of_password(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
+                      const FileSettings& options) {
+  const ClusterPassword& password = node.access().users().password();
+  if (!password.in_log() || !password.current().has_value()) return Risk::kNone;
+  if (const auto line = options.find(kPasswordOption); line != options.end()) {
+    const Requirepass wanted = password_of_hex(line->second.value);
+    return wanted != password.current() && is_placeholder(*wanted) ? Risk::kMustWait : Risk::kNone;
+  }
+  const bool all_lack_it = std::ranges::all_of(cluster.membership().members, [&](const auto& each) {
+    const auto told = files.find(each.id);
+    return told != files.end() && !told->second->on_disk[kOptionSettings].contains(kPasswordOption);
+  });
+  return all_lack_it ? Risk::kNone : Risk::kMustWait;
+}
+
 Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
                     const FileSettings& options, const std::string& name) {
+  if (name == kPasswordOption) return risk_of_password(node, cluster, files, options);
   if (is_membership_option(name)) {
     const bool fixed = node.cluster_interface().storage().has_peers() &&
                        cluster.version() < storage::kMembershipOptionsVersion;

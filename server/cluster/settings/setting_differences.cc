@@ -17,6 +17,7 @@ namespace {
 
 struct FileComparison {
   void compare_options();
+  void compare_password();
   void compare_users();
   // Whether the last edit has brought this value, or some node's files have it.
   bool comes_from_files(SettingKind kind, std::string_view name, std::string_view digest) const {
@@ -63,11 +64,23 @@ void FileComparison::compare_options() {
                                                                  : "command",
         own[kOptionSettings].contains(option.name));
   }
+}
+
+void FileComparison::compare_password() {
   const std::string& password = node.options().values().requirepass;
   const std::shared_ptr<Account> account = node.access().users().find(kDefaultUser);
   if (account == nullptr) return;
   const User& user = account->user();
+  const Requirepass in_force = node.access().users().password().current();
+  const bool password_is_from_files =
+      in_force.has_value() && comes_from_files(kOptionSettings, kPasswordOption,
+                                               digest_of_setting(hex_of_password(*in_force)));
   if (password.empty()) {
+    if (in_force.has_value()) {
+      if (user.enabled() && user.follows_requirepass())
+        add(kOptionSettings, "requirepass", password_is_from_files ? "files" : "command", false);
+      return;
+    }
     const auto has_one = [](const auto& each) { return each.second->has_requirepass; };
     if (user.enabled() && user.follows_requirepass() && files.size() > 1 &&
         std::ranges::any_of(files, has_one)) {
@@ -75,18 +88,22 @@ void FileComparison::compare_options() {
     }
     return;
   }
-  if (user.needs_password(password) &&
-      user.accepts({Evidence::kPassword, hash_password(password)}, password))
+  if (user.needs_password(in_force) &&
+      user.accepts({Evidence::kPassword, hash_password(password)}, in_force))
     return;
-  const std::string digest = digest_of_setting(account->stored_rules());
-  add(kOptionSettings, "requirepass",
-      comes_from_files(kUserSettings, kDefaultUser, digest) ? "files" : "command", true);
+  const bool from_files = user.follows_requirepass()
+                              ? password_is_from_files
+                              : comes_from_files(kUserSettings, kDefaultUser,
+                                                 digest_of_setting(account->stored_rules()));
+  add(kOptionSettings, "requirepass", from_files ? "files" : "command", true);
 }
 
 void FileComparison::compare_users() {
   const Options& options = node.options().values();
   const auto with_password = [&](std::string_view rules) {
-    return User::from_stored(rules).with_own_password(options.requirepass).stored_text();
+    return User::from_stored(rules)
+        .with_own_password(node.access().users().password().current())
+        .stored_text();
   };
   const auto source_of = [&](const std::string& name, std::string_view digest) {
     return comes_from_files(kUserSettings, name, digest) ? "files" : "command";
@@ -129,6 +146,7 @@ std::vector<SettingDifference> find_differences(Node& node, const ClusterView& c
   FileComparison comparison{node, cluster, own, files,
                             EditHistory(system_string(node.keyspace(), kEditsKey))};
   comparison.compare_options();
+  comparison.compare_password();
   comparison.compare_users();
   return std::move(comparison.found);
 }

@@ -158,6 +158,8 @@ Message decode_files(FieldReader& fields, const storage::Incarnation&) {
   if (fields.left() > 0) files.usable_memory = fields.number<uint64_t>("usable memory");
   if (fields.left() > 0) files.lacks_shard_secret = fields.flag("lacks shard secret");
   if (fields.left() > 0) files.password_mark = fields.number<uint32_t>("password mark");
+  if (fields.left() > 0) files.password = fields.bytes("password");
+  if (fields.left() > 0) files.has_users = fields.flag("has users");
   return files;
 }
 

@@ -130,6 +130,8 @@ struct Files {
   uint64_t usable_memory = 0;       // since kMemoryShareVersion; not sent if 0
   bool lacks_shard_secret = false;  // likewise
   uint32_t password_mark = 0;       // likewise
+  std::string password = {};        // in hex; since kClusterPasswordVersion; not sent if empty
+  bool has_users = false;           // likewise
 };
 
 // A node's files have changed since it last read them (file_edits.h).

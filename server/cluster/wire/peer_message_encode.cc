@@ -213,6 +213,10 @@ struct Encode {
       return encode_fields(kFiles, files.start, files.users, files.options, files.own_options,
                            files.has_requirepass, files.fitting_maxmemory, more...);
     };
+    if (!files.password.empty() || files.has_users) {
+      return with(files.usable_memory, files.lacks_shard_secret, files.password_mark,
+                  files.password, files.has_users);
+    }
     if (files.password_mark != 0)
       return with(files.usable_memory, files.lacks_shard_secret, files.password_mark);
     if (files.lacks_shard_secret) return with(files.usable_memory, true);

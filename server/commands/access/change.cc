@@ -6,9 +6,11 @@
 
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
+#include "server/cluster/settings/edit_applier.h"
 #include "server/commands/access/handlers.h"
 #include "server/commands/access/user_lines.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/login_change.h"
 #include "server/engine/access/password.h"
 #include "server/engine/access/safe_login.h"
 #include "server/engine/arguments.h"
@@ -62,7 +64,7 @@ bool change_user(CommandContext& context, std::string_view name, resp::Arguments
   const RuleContext rule_context = access.users().rule_context();
   const std::shared_ptr<Account> account = shown_users(context).find(name);
   User user = account != nullptr ? account->user() : User(rule_context);
-  const std::string& requirepass = context.node.options().values().requirepass;
+  const Requirepass requirepass = access.users().password().current();
   if (const std::optional<RuleError> error = user.apply(rules, rule_context, requirepass)) {
     return fail_with(context, error_of_setuser(*error));
   }
@@ -119,9 +121,22 @@ void acl_setuser_command(CommandContext& context) {
   if (change_user(context, name, context.arguments.subspan(3))) context.reply.ok();
 }
 
-void set_default_password(CommandContext& context, std::string_view password) {
+void set_cluster_login(CommandContext& context) {
+  Access& access = context.node.access();
+  ClusterPassword& password = access.users().password();
+  const LoginChange change = read_login_change(context.arguments);
+  const bool replaces = change.sets_password && (change.by_hash || password.is_shared());
+  if (replaces) {
+    password.replace(change.password, /*overlap_s=*/0);
+  } else if (change.overlap_s.has_value() && password.in_log()) {
+    password.limit_overlap(*change.overlap_s);
+  }
+  access.refresh(&context.session);
+  if (replaces) note_password_of_command(context.node);
+  // As in Redis, requirepass replaces the passwords that ACL rules have given the default user.
+  if (!change.sets_password || !access.users().default_has_own_password()) return;
   const std::string rule =
-      password.empty() ? "nopass" : base::concat("#", hex_of_password(hash_password(password)));
+      change.password ? base::concat("#", hex_of_password(*change.password)) : "nopass";
   std::ignore =
       change_user(context, kDefaultUser, std::array<std::string_view, 2>{"resetpass", rule});
 }

@@ -1,8 +1,6 @@
 // The handlers of ACL; table.cc has their rows.
 #pragma once
 
-#include <string_view>
-
 #include "server/engine/command/command.h"
 
 namespace kvorum::server {
@@ -12,9 +10,8 @@ void acl_deluser_command(CommandContext& context);
 void acl_load_command(CommandContext& context);
 void acl_save_command(CommandContext& context);
 void acl_setuser_command(CommandContext& context);
-// For CONFIG SET requirepass, once the default user has passwords of its own. REQUIRES: the command
-// runs as a write.
-void set_default_password(CommandContext& context, std::string_view password);
+// What a CONFIG SET changes of the cluster's login. REQUIRES: the command runs as a write.
+void set_cluster_login(CommandContext& context);
 
 // show.cc
 void acl_cat_command(CommandContext& context);

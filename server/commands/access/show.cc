@@ -118,7 +118,8 @@ void acl_getuser_command(CommandContext& context) {
   resp::ReplyWriter& reply = context.reply;
   const std::shared_ptr<Account> account = shown_users(context).find(context.arguments[2]);
   if (account == nullptr) return reply.null();
-  const User user = account->user().with_own_password(context.node.options().values().requirepass);
+  const User user =
+      account->user().with_own_password(context.node.access().users().password().current());
   reply.map(6);
   reply.bulk("flags");
   reply.set(user.flags().size());

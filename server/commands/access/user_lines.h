@@ -16,12 +16,13 @@ namespace kvorum::server {
 inline Users& shown_users(CommandContext& context) {
   if (context.node.log().leading()) {
     context.keys.depend_on_system_key(storage::kUsersKey);
+    context.keys.depend_on_system_key(storage::kPasswordKey);
   }
   return context.node.access().users();
 }
 
 inline std::vector<std::string> user_lines(CommandContext& context) {
-  const std::string& requirepass = context.node.options().values().requirepass;
+  const Requirepass requirepass = context.node.access().users().password().current();
   std::vector<std::string> lines;
   base::LongLoop loop;
   for (const auto& [name, rules] : shown_users(context).all()) {

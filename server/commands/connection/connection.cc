@@ -61,7 +61,8 @@ bool authenticate(CommandContext& context, std::string_view user, std::string_vi
   if (!access.users().known()) return fail_with(context, why_users_unknown(context.node));
   const Credential credential{Evidence::kPassword, hash_password(password)};
   if (access.logins().log_in(context.session, user, credential)) return true;
-  if (user != kDefaultUser && may_lack_users(context.node)) {
+  if (!access.logins().knows_cluster_login() ||
+      (user != kDefaultUser && may_lack_users(context.node))) {
     return fail_with(context, why_users_unknown(context.node));
   }
   note_failed_login(context, user);
@@ -71,7 +72,7 @@ bool authenticate(CommandContext& context, std::string_view user, std::string_vi
 bool default_needs_no_password(Node& node) {
   Users& users = node.access().users();
   const std::shared_ptr<Account> account = users.known() ? users.find(kDefaultUser) : nullptr;
-  return account != nullptr && !account->user().needs_password(node.options().values().requirepass);
+  return account != nullptr && !account->user().needs_password(users.password().current());
 }
 
 struct HelloRequest {
@@ -122,7 +123,8 @@ void auth_command(CommandContext& context) {
     return;
   }
   if (context.arguments.size() == 2) {
-    if (default_needs_no_password(context.node)) {
+    if (default_needs_no_password(context.node) &&
+        context.node.access().logins().knows_cluster_login()) {
       context.reply.error(
           "ERR AUTH <password> called without any password configured for the default user. Are "
           "you sure your configuration is correct?");

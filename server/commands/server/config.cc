@@ -7,6 +7,7 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/commands/access/handlers.h"
 #include "server/commands/server/handlers.h"
+#include "server/engine/access/access.h"
 #include "server/engine/host/link_protocol.h"
 #include "server/engine/node.h"
 #include "server/engine/option_changes.h"
@@ -36,6 +37,9 @@ OptionValues all_values(const OptionTable& table) {
 // other clusters, so nobody is shown them.
 bool is_hidden_option(CommandContext& context, const Option& option) {
   if (!option.secret) return false;
+  if (!context.node.access().logins().knows_cluster_login() &&
+      !context.session.connection.unix_socket)
+    return true;
   return context.session.login.restricted || (find_link_protocol(option.section) != nullptr &&
                                               !context.node.options().get(option).empty());
 }
@@ -128,9 +132,8 @@ void config_set_command(CommandContext& context) {
   warn_without_meaning(node.host(), changes);
   if (changes.own.contains("region-join")) note_region_join_set(node);
   if (logged) {
-    node.shared_options().change(changes.shared);
-    const auto password = node.shared_options().logged_password(context.arguments);
-    if (password.has_value()) set_default_password(context, *password);
+    if (!changes.shared.empty()) node.shared_options().change(changes.shared);
+    set_cluster_login(context);
   }
   context.reply.ok();
 }

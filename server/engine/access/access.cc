@@ -13,7 +13,7 @@ namespace kvorum::server {
 Access::Access(const TaskContext& task, const Parts& parts)
     : task_(task),
       monitors_(parts.monitors),
-      users_(task.host, task.options, parts.keys, parts.find_command),
+      users_(task, parts.keys, parts.find_command, parts.incarnation),
       logins_(task.options, task.clock, users_, parts.sessions, parts.pubsub, parts.monitors,
               parts.tracking, task.cluster),
       denials_(task.options) {}
@@ -29,12 +29,26 @@ void Access::refresh(Session* running) {
   trusted_until_us_ = std::min(trusted_until_us_, logins_.sure_until_us());  // until update_trust()
 }
 
+// Without a secret there is nothing to guard, as anybody can pose as a node. And such a node has to
+// take the CONFIG SET that gives it one.
+void Access::await_cluster_login() {
+  if (lacks_secret(task_.options)) return;
+  logins_.await_cluster_login();
+  trusted_until_us_ = INT64_MIN;
+}
+
+void Access::cluster_login_is_known() {
+  logins_.review_by_cluster_login();
+  update_trust();
+}
+
 void Access::update_trust() {
   const int64_t sure_until_us = logins_.update_sure_until();
   const ClusterStatus& status = task_.cluster.status;
   const bool may_be_stale = status.started && !(status.only_voter && task_.log.leading()) &&
                             status.version >= storage::kUsersVersion && has_users();
   trusted_until_us_ = may_be_stale && !task_.options.trust_stale_users ? sure_until_us : INT64_MAX;
+  if (!logins_.knows_cluster_login()) trusted_until_us_ = INT64_MIN;
   monitors_.show_until(trusted_until_us_);
 }
 
@@ -52,7 +66,7 @@ void Access::drop_subscribers() {
 
 bool Access::needs_read_index_each_heartbeat() const {
   return task_.cluster.status.version >= storage::kUsersVersion &&
-         (has_users() || logins_.any_unverified());
+         (has_users() || logins_.any_unverified() || !logins_.knows_cluster_login());
 }
 
 void Access::tick(bool may_write) {

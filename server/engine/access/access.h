@@ -21,6 +21,7 @@ class Access {
     Monitors& monitors;
     const Tracking& tracking;
     CommandLookup::Find find_command;
+    ClusterPassword::ReadIncarnation incarnation;
   };
   Access(const TaskContext& task, const Parts& parts);
 
@@ -34,9 +35,14 @@ class Access {
   // `may_write`: this node is the leader, and may log a record that no client has asked for.
   void tick(bool may_write);
 
+  // A member calls the first before it loads its data, and the second when it knows the cluster's
+  // login. See Logins::knows_cluster_login().
+  void await_cluster_login();
+  void cluster_login_is_known();
+
   // False: a right may have been revoked before this time (monotonic) without this node knowing.
-  // Always true without users, below format version 10, for the only voter once it leads, and with
-  // the option trust-stale-users.
+  // Never true unless Logins::knows_cluster_login(). Otherwise always true without users, below
+  // format version 10, for the only voter once it leads, and with the option trust-stale-users.
   [[nodiscard]] bool trusts_users_at(int64_t time_us) const { return time_us <= trusted_until_us_; }
   // Recomputes the limit of trusts_users_at() from the cluster's state.
   void update_trust();

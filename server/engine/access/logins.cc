@@ -64,10 +64,13 @@ bool Logins::default_is_open() { return accepts(kDefaultUser, {}); }
 
 bool Logins::accepts(std::string_view user, const Credential& credential) {
   if (!users_.known()) return false;
-  const Credential current = with_current_password(user, credential);
-  if (!users_.edit_allows(user, current)) return false;
   const std::shared_ptr<Account> account = users_.find(user);
-  return account != nullptr && account->user().accepts(current, options_.requirepass);
+  return account != nullptr && admits(account->user(), credential) &&
+         users_.edit_allows(user, with_current_password(account->user(), credential));
+}
+
+bool Logins::admits(const User& user, const Credential& credential) {
+  return user.accepts(with_current_password(user, credential), users_.password().current());
 }
 
 void Logins::keep_old_password(std::string_view password) {
@@ -86,16 +89,16 @@ void Logins::forget_expired_password() {
   }
 }
 
-Credential Logins::with_current_password(std::string_view user, const Credential& credential) {
+Credential Logins::with_current_password(const User& user, const Credential& credential) {
   forget_expired_password();
-  if (!old_password_.has_value()) return credential;
-  const std::shared_ptr<Account> account = users_.find(user);
-  Credential current = credential;
-  if (account != nullptr && account->user().follows_requirepass() &&
-      same_password(credential.password, old_password_->hash)) {
-    current.password = hash_password(options_.requirepass);
-  }
-  return current;
+  const ClusterPassword& password = users_.password();
+  Requirepass own;
+  if (!password.in_log() && old_password_.has_value()) own = old_password_->hash;
+  if (password.in_log() && !knows_cluster_login_) own = requirepass_of(options_.requirepass);
+  const bool valid = password.overlaps(credential.password) ||
+                     (own.has_value() && same_password(credential.password, *own));
+  if (!valid || !user.follows_requirepass()) return credential;
+  return {credential.evidence, password.current().value_or(credential.password)};
 }
 
 void Logins::begin(Session& session) {
@@ -107,12 +110,13 @@ void Logins::begin(Session& session) {
     return assign(session, nullptr, {.evidence = Evidence::kRescue});
   }
   if (log_in(session, connection.certificate_user, {.evidence = Evidence::kCertificate})) return;
-  if (!log_in(session, kDefaultUser, {})) session.login.awaits_users = !users_.known();
+  if (!log_in(session, kDefaultUser, {}))
+    session.login.awaits_users = !users_.known() || !knows_cluster_login_;
 }
 
 bool Logins::log_in(Session& session, std::string_view user, const Credential& credential) {
   if (session.login.revoked || !accepts(user, credential)) return false;
-  assign(session, users_.find(user), with_current_password(user, credential));
+  assign(session, users_.find(user), credential);
   return true;
 }
 
@@ -147,14 +151,23 @@ void Logins::log_in_remote(Session& session, const RemoteLogin& login) {
   review_remote(session, login.user, login.user_id);
 }
 
-// Without users in the log, the client's node has checked the commands by its own files.
+// Until the log has the password, it is that of the client's node, which has checked it.
+bool Logins::admits_remote(const Account* account, const Login& login) {
+  if (account == nullptr) return false;
+  if (login.unverified_us == 0) return true;
+  return users_.password().in_log() ? admits(account->user(), login.credential)
+                                    : account->user().accepts(login.credential, {});
+}
+
+// Without a login in the log, the client's node has checked the commands by its own files.
 void Logins::review_remote(Session& session, std::string_view user, uint64_t id) {
   Login& login = session.login;
-  const bool trusted = !users_.in_log() || login.credential.evidence == Evidence::kRescue;
+  const bool by_password =
+      users_.password().in_log() && user == kDefaultUser && login.unverified_us != 0;
+  const bool trusted =
+      (!users_.in_log() && !by_password) || login.credential.evidence == Evidence::kRescue;
   std::shared_ptr<Account> account = trusted ? nullptr : users_.find(user);
-  // The password of requirepass is that of the client's node, which has checked it.
-  const bool accepted = account != nullptr && account->id() == id &&
-                        (is_verified(login) || account->user().accepts(login.credential, ""));
+  const bool accepted = admits_remote(account.get(), login) && account->id() == id;
   session.authenticated = trusted || accepted;
   // A rejected login keeps its name for the next review. It is not authenticated, so it runs
   // nothing.
@@ -181,6 +194,21 @@ void Logins::review(Session* running) {
   });
 }
 
+void Logins::review_by_cluster_login() {
+  knows_cluster_login_ = true;
+  for (const auto& [id, session] : sessions_) {
+    const Login& login = session->login;
+    if (!session->authenticated || session->peer != storage::NodeId{0} ||
+        login.credential.evidence == Evidence::kRescue) {
+      continue;
+    }
+    const std::shared_ptr<Account> account = users_.find(user_name_of(*session));
+    if (account == nullptr || !admits(account->user(), login.credential))
+      revoke(*session, /*is_running=*/false);
+  }
+  review(nullptr);
+}
+
 // Protected mode could not tell yet when it connected.
 void Logins::begin_late(Session& session) {
   if (options_.protected_mode && !session.connection.loopback && default_is_open()) {
@@ -193,11 +221,8 @@ void Logins::begin_late(Session& session) {
 bool Logins::keeps_login(Session& session) {
   std::shared_ptr<Account> account = users_.find(user_name_of(session));
   if (account == nullptr || account->id() != user_id_of(session)) return false;
-  if (!is_verified(session.login) &&
-      !account->user().accepts(with_current_password(account->name(), session.login.credential),
-                               options_.requirepass)) {
+  if (!is_verified(session.login) && !admits(account->user(), session.login.credential))
     return false;
-  }
   set_account(session.login, std::move(account));
   return true;
 }

@@ -38,10 +38,18 @@ class Logins {
   [[nodiscard]] bool accepts(std::string_view user, const Credential& credential);
   // Returns false, and leaves the session unchanged, if the login is rejected.
   [[nodiscard]] bool log_in(Session& session, std::string_view user, const Credential& credential);
-  // Call it when requirepass has just replaced `password`, which then stays valid for
-  // requirepass-overlap, or until requirepass changes again.
+  // Call it when this node's own requirepass has just replaced `password`. Unless the log has the
+  // cluster's, `password` then stays valid for requirepass-overlap, or until the next change.
   void keep_old_password(std::string_view password);
   void forget_expired_password();
+
+  // --- The cluster's login. A member does not know it while it loads, before it first hears of it,
+  // and while the password that it has started with is on its way to the log. Its own requirepass
+  // logs clients in meanwhile, but only for probes (place_by_trusted_users()).
+  [[nodiscard]] bool knows_cluster_login() const { return knows_cluster_login_; }
+  void await_cluster_login() { knows_cluster_login_ = false; }
+  // Ends that state, and the sessions whose login the cluster would not have accepted.
+  void review_by_cluster_login();
 
   // --- Forwarding: a follower describes its client's login, and the leader repeats it.
   [[nodiscard]] RemoteLogin describe(const Session& session) const;
@@ -65,7 +73,8 @@ class Logins {
   [[nodiscard]] int64_t sure_until_us() const { return sure_until_us_; }
   // False if the login was checked against users that may be stale. See Login::unverified_us.
   [[nodiscard]] bool is_verified(const Login& login) const {
-    return login.unverified_us == 0 || login.unverified_us <= sure_until_us_;
+    return knows_cluster_login_ &&
+           (login.unverified_us == 0 || login.unverified_us <= sure_until_us_);
   }
   // Call it when the node has caught up with the leader since the session logged in.
   static void mark_verified(Session& session) { session.login.unverified_us = 0; }
@@ -80,9 +89,10 @@ class Logins {
     int64_t overlap_s;  // the option at that time: raising it later does not extend the overlap
   };
 
-  // Replaces an old password that is still valid by the current one.
-  [[nodiscard]] Credential with_current_password(std::string_view user,
-                                                 const Credential& credential);
+  // Replaces a password that is valid beside the current requirepass by that one.
+  [[nodiscard]] Credential with_current_password(const User& user, const Credential& credential);
+  [[nodiscard]] bool admits(const User& user, const Credential& credential);
+  [[nodiscard]] bool admits_remote(const Account* account, const Login& login);
   void assign(Session& session, std::shared_ptr<Account> account, const Credential& credential);
   void begin_late(Session& session);
   void review_remote(Session& session, std::string_view user, uint64_t id);
@@ -104,6 +114,7 @@ class Logins {
   int64_t sure_until_us_ = INT64_MIN;
   int64_t newest_unverified_us_ = INT64_MIN;
   bool any_revoked_ = false;
+  bool knows_cluster_login_ = true;
 };
 
 }  // namespace kvorum::server

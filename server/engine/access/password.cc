@@ -49,4 +49,12 @@ bool same_password(const PasswordHash& one, const PasswordHash& other) {
   return base::same_secret(base::view(one), base::view(other));
 }
 
+Requirepass requirepass_of(std::string_view option) {
+  return option.empty() ? Requirepass() : hash_password(option);
+}
+
+std::string word_of_requirepass(const Requirepass& password) {
+  return password.has_value() ? hex_of_password(*password) : "none";
+}
+
 }  // namespace kvorum::server

@@ -16,4 +16,10 @@ namespace kvorum::server {
 // Compares in constant time.
 [[nodiscard]] bool same_password(const PasswordHash& one, const PasswordHash& other);
 
+// A value of the option requirepass, by its hash. nullopt: no password.
+using Requirepass = std::optional<PasswordHash>;
+[[nodiscard]] Requirepass requirepass_of(std::string_view option);
+// The hash in hex, or "none". password_of_hex() reads it back.
+[[nodiscard]] std::string word_of_requirepass(const Requirepass& password);
+
 }  // namespace kvorum::server

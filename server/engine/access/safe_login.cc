@@ -64,6 +64,10 @@ std::string why_secret_lacks(const Options& options) {
 
 bool is_placeholder(std::string_view text) { return std::ranges::contains(kPlaceholders, text); }
 
+bool is_placeholder(const PasswordHash& password) {
+  return std::ranges::contains(placeholder_hashes(), password);
+}
+
 std::string why_placeholder(std::string_view what) {
   return base::concat(what,
                       " is a placeholder from the manual, which anybody can read. Replace it with "
@@ -74,7 +78,7 @@ std::string why_new_placeholder(std::string_view user, std::string_view before,
                                 std::string_view rules) {
   const User changed = User::from_stored(rules);
   for (const PasswordHash& hash : changed.passwords()) {
-    if (std::ranges::contains(placeholder_hashes(), hash) &&
+    if (is_placeholder(hash) &&
         !std::ranges::contains(User::from_stored(before).passwords(), hash)) {
       return why_placeholder(base::concat("a password of user ", user));
     }
@@ -88,13 +92,13 @@ bool lacks_secret(const Options& options) {
 }
 
 std::string why_secret_is_needed(const Options& options, const Users& users) {
-  const bool has_login =
-      !options.requirepass.empty() || users.in_log() || users.in_files() || !users.known();
+  const bool has_login = users.password().current().has_value() || users.in_log() ||
+                         users.in_files() || !users.known();
   return has_login ? why_secret_lacks(options) : std::string();
 }
 
 std::string why_no_first_login(const Options& options, const Users& users, size_t members) {
-  const bool is_first = options.requirepass.empty() && !users.in_log();
+  const bool is_first = !users.password().current().has_value() && !users.in_log();
   return is_first && members > 1 ? why_secret_lacks(options) : std::string();
 }
 

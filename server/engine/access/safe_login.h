@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "server/engine/options/options.h"
+#include "server/engine/session/login.h"
 
 namespace kvorum::server {
 
@@ -18,6 +19,7 @@ enum class NodeCount : bool { kOne, kSeveral };
 
 // True if the manual or a file of the package shows this text in place of a password or secret.
 [[nodiscard]] bool is_placeholder(std::string_view text);
+[[nodiscard]] bool is_placeholder(const PasswordHash& password);
 [[nodiscard]] std::string why_placeholder(std::string_view what);
 // Whether the user's `rules` have such a password that `before` lacks. Both: User::stored_text().
 [[nodiscard]] std::string why_new_placeholder(std::string_view user, std::string_view before,

@@ -39,7 +39,7 @@ User User::unchanged_default() {
 // --- Rules.
 
 std::optional<RuleError> User::apply(std::span<const std::string_view> words,
-                                     const RuleContext& context, std::string_view requirepass) {
+                                     const RuleContext& context, const Requirepass& requirepass) {
   size_t bytes = 0;
   for (const std::string_view word : words) bytes += word.size() + 1;
   if (words.size() > 2 * kMaxRules || bytes > kMaxBytes) return user_too_large();
@@ -128,10 +128,8 @@ size_t User::rule_count() const {
 
 // --- Passwords.
 
-void User::follow_if_same(std::string_view requirepass) {
-  const bool same = requirepass.empty()
-                        ? no_password_
-                        : passwords_ == std::vector<PasswordHash>{hash_password(requirepass)};
+void User::follow_if_same(const Requirepass& requirepass) {
+  const bool same = requirepass ? passwords_ == std::vector{*requirepass} : no_password_;
   if (same) follow_requirepass();
 }
 
@@ -141,22 +139,22 @@ void User::follow_requirepass() {
   passwords_.clear();
 }
 
-User User::with_own_password(std::string_view requirepass) const {
+User User::with_own_password(const Requirepass& requirepass) const {
   User user = *this;
   if (!follows_requirepass_) return user;
   user.follows_requirepass_ = false;
-  user.no_password_ = requirepass.empty();
-  if (!requirepass.empty()) user.passwords_ = {hash_password(requirepass)};
+  user.no_password_ = !requirepass.has_value();
+  if (requirepass.has_value()) user.passwords_ = {*requirepass};
   return user;
 }
 
-bool User::needs_password(std::string_view requirepass) const {
-  return follows_requirepass_ ? !requirepass.empty() : !no_password_;
+bool User::needs_password(const Requirepass& requirepass) const {
+  return follows_requirepass_ ? requirepass.has_value() : !no_password_;
 }
 
-bool User::accepts(const Credential& credential, std::string_view requirepass) const {
+bool User::accepts(const Credential& credential, const Requirepass& requirepass) const {
   bool right =
-      follows_requirepass_ && same_password(credential.password, hash_password(requirepass));
+      follows_requirepass_ && requirepass && same_password(credential.password, *requirepass);
   for (const PasswordHash& each : passwords_) right |= same_password(credential.password, each);
   return enabled_ &&
          (!needs_password(requirepass) || credential.evidence == Evidence::kCertificate ||

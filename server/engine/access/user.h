@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/engine/access/password.h"
 #include "server/engine/access/selector.h"
 #include "server/engine/session/login.h"
 
@@ -39,22 +40,22 @@ class User {
   [[nodiscard]] static User unchanged_default();
 
   // Applies rules. A selector may be one word, or several from "(" to ")". An error leaves the user
-  // partly changed. REQUIRES: `requirepass` is the option's value.
+  // partly changed.
   [[nodiscard]] std::optional<RuleError> apply(std::span<const std::string_view> words,
                                                const RuleContext& context,
-                                               std::string_view requirepass);
+                                               const Requirepass& requirepass);
 
-  // True if the password is each node's own option requirepass. A password rule ends that.
+  // True if the password is the value of requirepass. A password rule ends that.
   [[nodiscard]] bool follows_requirepass() const { return follows_requirepass_; }
   void follow_requirepass();  // in place of its passwords
   // Makes the user follow requirepass if its password already equals the option's value.
-  void follow_if_same(std::string_view requirepass);
+  void follow_if_same(const Requirepass& requirepass);
   // Returns a copy. If the user follows requirepass, the copy has that value as a fixed password.
-  [[nodiscard]] User with_own_password(std::string_view requirepass) const;
+  [[nodiscard]] User with_own_password(const Requirepass& requirepass) const;
 
   [[nodiscard]] bool enabled() const { return enabled_; }
-  [[nodiscard]] bool needs_password(std::string_view requirepass) const;
-  [[nodiscard]] bool accepts(const Credential& credential, std::string_view requirepass) const;
+  [[nodiscard]] bool needs_password(const Requirepass& requirepass) const;
+  [[nodiscard]] bool accepts(const Credential& credential, const Requirepass& requirepass) const;
   // The first selector holds the rules outside parentheses.
   [[nodiscard]] const std::vector<Selector>& selectors() const { return selectors_; }
   [[nodiscard]] const std::vector<PasswordHash>& passwords() const { return passwords_; }

@@ -28,8 +28,8 @@ bool covers_command(const Selector& wide, const Selector& narrow, const Command&
 bool covers_user(const User& wide, const User& narrow, std::span<const Command* const> commands) {
   if (!narrow.enabled()) return true;
   if (!wide.enabled()) return false;
-  if (wide.needs_password("") &&
-      (!narrow.needs_password("") || !are_all_in(narrow.passwords(), wide.passwords())))
+  if (wide.needs_password({}) &&
+      (!narrow.needs_password({}) || !are_all_in(narrow.passwords(), wide.passwords())))
     return false;
   return std::ranges::all_of(narrow.selectors(), [&](const Selector& wanted) {
     return std::ranges::any_of(wide.selectors(), [&](const Selector& given) {
@@ -44,7 +44,7 @@ bool covers_user(const User& wide, const User& narrow, std::span<const Command* 
 
 // 1: anybody can log in at the nodes that have no requirepass. 2: at all nodes.
 int openness(const User& user) {
-  if (!user.accepts({Evidence::kPassword, hash_password("")}, "")) return 0;
+  if (!user.accepts({Evidence::kPassword, hash_password("")}, {})) return 0;
   return user.follows_requirepass() ? 1 : 2;
 }
 

@@ -21,9 +21,9 @@ class UserLines {
  public:
   // `beside_requirepass`: the lines are in the same file as that option.
   UserLines(const Options& options, const RuleContext& context, bool beside_requirepass)
-      : requirepass_(options.requirepass),
+      : requirepass_(requirepass_of(options.requirepass)),
         context_(context),
-        may_follow_(beside_requirepass || requirepass_.empty()) {}
+        may_follow_(beside_requirepass || !requirepass_.has_value()) {}
 
   // `words`: the name, then rules.
   void add(std::span<const std::string_view> words, std::string_view origin) {
@@ -78,7 +78,7 @@ class UserLines {
         error.reason == kRuleSyntaxError ? " (a password begins with >, and has no blank)" : "");
   }
 
-  const std::string_view requirepass_;
+  const Requirepass requirepass_;
   const RuleContext context_;
   const bool may_follow_;
   UserRules users_;

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/engine/keys/task_context.h"
 #include "storage/disk/byte_order.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/log/users_mark.h"
@@ -20,11 +21,13 @@ UserRules initial_users() {
 
 }  // namespace
 
-Users::Users(Host& host, const Options& options, KeyAccess& keys, CommandLookup::Find find_command)
-    : host_(host),
-      options_(options),
+Users::Users(const TaskContext& task, KeyAccess& keys, CommandLookup::Find find_command,
+             ClusterPassword::ReadIncarnation incarnation)
+    : host_(task.host),
+      options_(task.options),
       keys_(keys),
       find_command_(find_command),
+      password_(task, keys, std::move(incarnation)),
       of_files_{initial_users()} {}
 
 absl::Status Users::open() {
@@ -81,6 +84,11 @@ std::shared_ptr<Account> Users::find(std::string_view name) {
                   : std::make_shared<Account>(std::string(name), row->id, std::string(row->rules));
 }
 
+bool Users::default_has_own_password() {
+  const std::shared_ptr<Account> account = in_log() ? find(kDefaultUser) : nullptr;
+  return account != nullptr && !account->user().follows_requirepass();
+}
+
 UserRules Users::all() const {
   const storage::Entry* users = entry();
   if (users == nullptr) return of_files_.rules;
@@ -95,9 +103,10 @@ UserRules Users::all() const {
 }
 
 bool Users::refresh() {
+  const bool new_password = password_.refresh();
   const storage::Entry* users = entry();
   const auto stamp = users == nullptr ? std::nullopt : std::optional(users->stamp());
-  if (!std::exchange(changed_, false) && stamp == stamp_) return false;
+  if (!std::exchange(changed_, false) && stamp == stamp_) return new_password;
   stamp_ = stamp;
   earlier_ = std::exchange(accounts_, {});
   if (in_log() && !marked_) set_mark(true);
@@ -140,7 +149,7 @@ bool Users::edit_allows(std::string_view name, const Credential& credential) con
   const auto edited = edited_.find(name);
   if (edited == edited_.end()) return true;
   return edited->second != nullptr &&
-         edited->second->user().accepts(credential, options_.requirepass);
+         edited->second->user().accepts(credential, password_.current());
 }
 
 // --- The mark.

@@ -3,6 +3,7 @@
 // the node's aclfile or configuration (the *files*) apply. Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -15,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "server/engine/access/account.h"
+#include "server/engine/access/cluster_password.h"
 #include "server/engine/access/user_files.h"
 #include "server/engine/host/host.h"
 #include "server/engine/keys/key_access.h"
@@ -25,16 +27,21 @@ namespace kvorum::server {
 
 class Users {
  public:
-  Users(Host& host, const Options& options, KeyAccess& keys, CommandLookup::Find find_command);
+  Users(const TaskContext& task, KeyAccess& keys, CommandLookup::Find find_command,
+        ClusterPassword::ReadIncarnation incarnation);
 
   // Reads the files that the options name. Call it before the data is loaded.
   [[nodiscard]] absl::Status open();
   [[nodiscard]] RuleContext rule_context() const;
 
   [[nodiscard]] bool in_log() const { return stamp_.has_value(); }
-  // Equal at two nodes only if they have the same users in their keyspaces. Never 0.
+  // That of the users that follow requirepass.
+  [[nodiscard]] ClusterPassword& password() { return password_; }
+  [[nodiscard]] const ClusterPassword& password() const { return password_; }
+  // Equal at two nodes only if their keyspaces have the same users and password. Never 0.
   [[nodiscard]] uint64_t revision() const {
-    return stamp_.has_value() ? stamp_->hlc.value() + 2 : 1;
+    if (!in_log() && !password_.in_log()) return 1;
+    return std::max(stamp_.value_or(storage::Stamp()).hlc, password_.changed_hlc()).value() + 2;
   }
   // True if the files defined more than the unchanged default user at startup.
   [[nodiscard]] bool in_files() const { return in_files_; }
@@ -62,8 +69,10 @@ class Users {
   // Null if there is no such user.
   [[nodiscard]] std::shared_ptr<Account> find(std::string_view name);
   [[nodiscard]] UserRules all() const;
+  // True if a rule in the log has given the default user a password in place of requirepass.
+  [[nodiscard]] bool default_has_own_password();
 
-  // Call it whenever the keyspace may have changed. Returns true if the users have changed.
+  // Call it whenever the keyspace may have changed. True if the users or password() have changed.
   [[nodiscard]] bool refresh();
   // Removes the data directory's "log has users" marker if the log has none, as after a rollback.
   // True if removed: known() holds again. REQUIRES: the node has all committed records.
@@ -98,6 +107,7 @@ class Users {
   const Options& options_;
   KeyAccess& keys_;
   const CommandLookup::Find find_command_;
+  ClusterPassword password_;
   UserFile of_files_;
   bool in_files_ = false;
   uint64_t file_updates_ = 0;

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
+#include "server/engine/command/command_traits.h"
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
 #include "storage/disk/cluster_version.h"
@@ -24,6 +25,34 @@ bool filters_by_user(const Command& command, resp::Arguments arguments) {
   });
 }
 
+bool sets_password(const Command& command, resp::Arguments arguments) {
+  return (command.flags & command_flag::kSetsOptions) && (command.flags & command_flag::kWrite) &&
+         std::ranges::any_of(arguments, [](std::string_view word) {
+           return base::equal_ignoring_case(word, kPasswordOption);
+         });
+}
+
+// The session may be a stranger's, or have a password that the cluster has withdrawn.
+Placement place_without_cluster_login(Node& node, Session& session, const Command& command) {
+  using Kind = Placement::Kind;
+  // CONFIG GET hides the secrets meanwhile.
+  if (runs_with_stale_users(session, command) || command.name == "config|get") return {};
+  if (!node.cluster_status().started) {
+    // No data and no message can be reached yet, and libraries do not repeat a refused SUBSCRIBE.
+    if (!has_flag(session, command, command_flag::kAdmin)) return {};
+    return {Kind::kRefused, other_refusal(why_users_unknown(node))};
+  }
+  if (session.forwarding.commands != 0) return {Kind::kRetryLater};
+  const Placement placement = node.cluster_interface().routing().catch_up(session);
+  if (placement.kind != Kind::kHere) return placement;
+  const int64_t now_us = node.clock().patience_us();
+  if (!session.reads.wait.has_value()) session.reads.wait = ReadWait{.since_us = now_us};
+  if (now_us - session.reads.wait->since_us < 1000 * node.options().values().write_timeout_ms)
+    return {Kind::kRetryLater};
+  return {Kind::kRefused,
+          {RefusalKind::kTryAgain, "This node does not know the cluster's login yet. Ask again."}};
+}
+
 }  // namespace
 
 bool needs_newest_users(Node& node, const Session& session, const Command& command,
@@ -31,7 +60,8 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
   using namespace command_flag;
   Logins& logins = node.access().logins();
   if (session.proxy.client != nullptr) return false;  // its own node has seen to that
-  if (command.flags & kSetsUsers) return !logins.is_verified(session.login);
+  if ((command.flags & kSetsUsers) || sets_password(command, arguments))
+    return !logins.is_verified(session.login);
   if (command.flags & kShowsUsers) return true;
   const std::optional<GivenPassword> given = password_in(command, arguments);
   if (!given.has_value() && !filters_by_user(command, arguments)) return false;
@@ -57,6 +87,8 @@ Placement place_by_newest_users(Node& node, Session& session) {
 }
 
 Placement place_by_trusted_users(Node& node, Session& session, const Command& command) {
+  if (!node.access().logins().knows_cluster_login())
+    return place_without_cluster_login(node, session, command);
   // The only voter leads a moment after its start, and has all its users then: that is waited for.
   const bool may_run = runs_with_stale_users(session, command);
   if (may_run && (!node.cluster_status().only_voter || (command.flags & command_flag::kFromPeers)))

@@ -10,11 +10,11 @@ namespace kvorum::server {
 // Without one of these flags, needs_newest_users() need not be asked.
 inline constexpr uint64_t kMayNeedNewestUsers = command_flag::kShowsUsers |
                                                 command_flag::kSetsUsers | command_flag::kNoAuth |
-                                                command_flag::kAdmin;
+                                                command_flag::kAdmin | command_flag::kSetsOptions;
 
-// The command shows users, or is a login that the users here would refuse. Or it changes users,
-// and the change might end its own session if that login is not verified. While there is a leader
-// to ask, also any other login, and a filter of clients by their user.
+// The command shows users, or is a login that the users here would refuse. Or it changes users or
+// the password, and the change might end its own session if that login is not verified. While there
+// is a leader to ask, also any other login, and a filter of clients by their user.
 bool needs_newest_users(Node& node, const Session& session, const Command& command,
                         resp::Arguments arguments);
 
@@ -22,7 +22,8 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
 // wrong or a right missing: clients give up on that, and it may have been granted elsewhere.
 Placement place_by_newest_users(Node& node, Session& session);
 
-// For a node that may have missed the withdrawal of a right (Access::trusts_users_at).
+// For a node that may have missed the withdrawal of a right (Access::trusts_users_at), or does not
+// know the cluster's login at all.
 Placement place_by_trusted_users(Node& node, Session& session, const Command& command);
 
 }  // namespace kvorum::server

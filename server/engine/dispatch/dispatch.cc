@@ -468,7 +468,8 @@ Dispatch::Verdict Dispatch::send_elsewhere(Session& session, const Command& comm
                                            resp::Arguments arguments) {
   if (!node_.cluster_status().started) return std::nullopt;
   // The leader does not see the commands of a transaction that stay at this node.
-  if ((command.flags & command_flag::kExec) && any_queued_has(session, command_flag::kAdmin)) {
+  if (!node_.access().logins().knows_cluster_login() ||
+      ((command.flags & command_flag::kExec) && any_queued_has(session, command_flag::kAdmin))) {
     if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;
   }
   return follow(node_.cluster_interface().routing().place(session, command, arguments), session,

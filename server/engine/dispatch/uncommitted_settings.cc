@@ -81,7 +81,9 @@ Placement wait_for_settings(Node& node, Session& session) {
 
 }  // namespace
 
-bool has_uncommitted_users(Node& node) { return is_uncommitted(node, storage::kUsersKey); }
+bool has_uncommitted_users(Node& node) {
+  return is_uncommitted(node, storage::kUsersKey) || is_uncommitted(node, storage::kPasswordKey);
+}
 
 bool has_uncommitted_options(Node& node) { return is_uncommitted(node, kOptionsKey); }
 

@@ -60,7 +60,8 @@ void RecordApplier::apply(const storage::RecordView& record, storage::Lsn commit
     if (keyspace.apply(effect, header.stamp, inverse) && tells) events_.emptied(effect, gate);
     if (committed) keyspace.commit_if_large(inverse);
     if (effect.database != storage::kSystemDatabase) continue;
-    changes_visibility |= effect.key == storage::kUsersKey || effect.key == storage::kShardMapKey;
+    changes_visibility |= effect.key == storage::kUsersKey || effect.key == storage::kPasswordKey ||
+                          effect.key == storage::kShardMapKey;
     if (!may_set_options || effect.key != kOptionsKey) continue;
     events_.options_changed();
     // They may have turned keyspace events on or off for the rest of this record.

@@ -53,10 +53,11 @@ std::vector<Row> node_rows() {
         "Accept only loopback clients while no password is set."},
        &Options::protected_mode},
       {{"node", "requirepass", "", kString, true, true, 0, 0, "",
-        "Password of the default user; empty: none."},
+        "Password of the default user, at all members; empty: none."},
        &Options::requirepass},
       {{"node", "requirepass-overlap", "", kInteger, true, false, 0, 86'400, "",
-        "Seconds for which the old password stays valid after requirepass changes in option-dir."},
+        "Seconds for which the old password stays valid after requirepass changes in option-dir or "
+        "a member's file."},
        &Options::requirepass_overlap_s},
       {{"node", "maxclients", "", kInteger, true, false, 1, 1'000'000, "",
         "Maximum number of client connections."},

@@ -197,6 +197,7 @@ class Persistence {
   PersistenceFigures figures() const;
   // 40 hex digits that name the data; empty until loading begins.
   const std::string& replication_id() const { return replication_id_; }
+  const storage::Incarnation& incarnation() const { return directory_.identity.incarnation; }
 
  private:
   SnapshotTaker& busy_taker() { return backup_.writing() ? backup_.taker() : taker_; }

@@ -55,16 +55,22 @@ class NodeSettings final : public OwnSettings {
   }
   std::optional<std::string> find_weaker_user(const SettingValues& model) override;
   std::string missing_secret_error() override;
-  bool members_agree() override { return members_share_password() || users("") == users("any"); }
+  bool members_agree() override {
+    return has_one_password() || users({}) == users(requirepass_of("any"));
+  }
 
  private:
-  const std::string& password() const { return node_.options().values().requirepass; }
+  Requirepass password() const { return node_.access().users().password().current(); }
+  bool has_one_password() const {
+    return node_.access().users().password().in_log() || members_share_password();
+  }
+  Requirepass weakest_password() const { return has_one_password() ? password() : Requirepass(); }
   FilesOfNodes members() const;
   const storage::Entry* libraries() const {
     return node_.keyspace().find(storage::kSystemDatabase, storage::kFunctionsKey);
   }
   bool members_share_password() const;
-  SettingValues users(std::string_view requirepass) const;
+  SettingValues users(const Requirepass& requirepass) const;
   SettingValues functions() const;
   SettingValues options() const;
   SettingValues replication() const;
@@ -78,7 +84,7 @@ class NodeSettings final : public OwnSettings {
   Node& node_;
   CopiedPassword copied_password_{node_};
   // Users and libraries may be long, so they are hashed only when they have changed.
-  std::tuple<uint64_t, std::string, storage::Stamp> hashed_;
+  std::tuple<uint64_t, Requirepass, storage::Stamp> hashed_;
   std::string users_digest_, functions_digest_;
 };
 
@@ -95,7 +101,7 @@ FilesOfNodes NodeSettings::members() const {
   return all;
 }
 
-SettingValues NodeSettings::users(std::string_view requirepass) const {
+SettingValues NodeSettings::users(const Requirepass& requirepass) const {
   UserRules all = node_.access().users().all();
   std::string& rules = all[std::string(kDefaultUser)];
   rules = User::from_stored(rules).with_own_password(requirepass).stored_text();
@@ -136,7 +142,7 @@ SettingValues NodeSettings::replication() const {
 }
 
 SettingDigests NodeSettings::digests() {
-  const std::string weakest = members_share_password() ? password() : "";
+  const Requirepass weakest = weakest_password();
   const std::tuple now(node_.access().users().revision(), weakest,
                        libraries() == nullptr ? storage::Stamp() : libraries()->stamp());
   if (std::exchange(hashed_, now) != now) {
@@ -149,11 +155,10 @@ SettingDigests NodeSettings::digests() {
 }
 
 std::optional<std::string> NodeSettings::find_weaker_user(const SettingValues& model) {
-  return server::find_weaker_user(users(members_share_password() ? password() : ""), model,
-                                  all_commands());
+  return server::find_weaker_user(users(weakest_password()), model, all_commands());
 }
 
-// Each node has its own requirepass.
+// Whether the members' own options agree.
 bool NodeSettings::members_share_password() const {
   const FilesOfNodes all = members();
   const NodeFiles& own = *all.at(cluster_of(node_).identity().node);
@@ -206,8 +211,8 @@ absl::Status NodeSettings::check_logins(const SettingValues& wanted) const {
 }
 
 void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
-  const bool shared = members_share_password();
-  const SettingValues before = users(shared ? password() : ""), given = wanted;
+  const bool shared = has_one_password();
+  const SettingValues before = users(weakest_password()), given = wanted;
   if (shared && wanted == before) return;
   // So that a later change of requirepass still has its effect.
   std::string& rules = wanted[std::string(kDefaultUser)];

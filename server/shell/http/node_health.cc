@@ -99,6 +99,7 @@ std::string_view why_state_is_not_ready(Node& node) {
   if (node.log().disk().full()) return cluster.leads_alone() ? "" : "the disk is full";
   if (!cluster.leads() && cluster.ready_link(cluster.leader()) == nullptr) return "no leader";
   if (cluster.snapshots().receiving()) return "receiving a snapshot";
+  if (!node.access().logins().knows_cluster_login()) return "catching up with the leader";
   if (cluster.keyspace_differs()) return "its keyspace differs from the majority's";
   if (cluster_of(node).file_edits().memory().too_small() && !cluster.leads_alone()) {
     return "its memory-limit is too small for the data";

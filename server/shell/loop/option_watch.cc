@@ -94,6 +94,7 @@ std::string OptionWatch::apply(const Option& option, const OptionValues& files) 
     overlaps_[previous] = {before, node_.host().monotonic_us() + kSecretOverlapUs};
   }
   applied_[name] = files.at(name);
+  if (is_login_option(name)) cluster_of(node_).file_edits().take_login_edit(name);
   node_.host().log(LogLevel::kInfo, base::concat(name, " has changed in option-dir"));
   return {};
 }
@@ -102,7 +103,8 @@ std::string OptionWatch::set(const OptionValues& values) {
   std::vector<std::string_view> command = {"config", "set"};
   for (const auto& [name, value] : values) command.insert(command.end(), {name, value});
   if (std::string error = node_.shared_options().refusal_of(command); !error.empty()) return error;
-  if (!has_copied_password(node_) && node_.shared_options().logged_password(command).has_value()) {
+  if (!has_copied_password(node_) && values.contains(kPasswordOption) &&
+      node_.access().users().default_has_own_password()) {
     return "an ACL rule has given the user default other passwords";
   }
   const OptionChanges changes = read_option_changes(node_.options(), command, OptionScope::kNode);

@@ -55,11 +55,24 @@ class Secrets(ContainerTest):
                 self.assertEqual(node.ask_all(("AUTH", "first"), ("SET", "k", 1)), [b"OK"] * 2)
                 self.assertFalse(takes_login(node, "shop", "first"))
                 self.assertFalse(takes_login(node, "wrong"))
-        self.nodes[0].ask("CONFIG", "SET", "requirepass-overlap", 0)
         self.change_password(self.nodes[1], "third")
-        self.assertEqual([takes_login(node, "first") for node in self.nodes], [False, False, True])
-        self.nodes[2].ask("ACL", "SETUSER", "default", "resetpass", ">second")
-        self.assertFalse(takes_login(self.nodes[2], "first"))
+        for node in self.nodes:
+            self.assertEqual([takes_login(node, "first"), takes_login(node, "second")],
+                             [False, True])
+        self.nodes[2].ask("ACL", "SETUSER", "default", "resetpass", ">third")
+        self.assertFalse(takes_login(self.nodes[2], "second"))
+
+    def test_lowering_the_overlap_in_one_directory_ends_it_at_all_nodes(self):
+        self.make_nodes(3)
+        self.put(self.nodes, "requirepass-overlap", "600")
+        self.run_first(3)
+        self.change_password(self.nodes[0], "second")
+        self.assertTrue(takes_login(self.nodes[1], "first"))
+        self.put(self.nodes[:1], "requirepass-overlap", "0")
+        for node in self.nodes:
+            node.endpoint = dataclasses.replace(node.endpoint, password="second")
+        wait_for(lambda: not takes_login(self.nodes[0], "first"), "the overlap has ended")
+        self.assertEqual([takes_login(node, "first") for node in self.nodes], [False] * 3)
 
     def test_a_password_from_config_set_ends_the_overlap(self):
         self.make_nodes(1, "--requirepass-overlap", "600")

@@ -1,6 +1,7 @@
 """With a password or users, several nodes need a secret, and the manual's placeholders are refused.
 KVORUM_SERVER names the program."""
 
+import contextlib
 import dataclasses
 import re
 import shutil
@@ -20,6 +21,11 @@ PLACEHOLDER = "is a placeholder from the manual"
 
 def log_in(node, password):
     node.endpoint = dataclasses.replace(node.endpoint, password=password)
+
+
+def needs_login(node):
+    with contextlib.closing(node.endpoint.connect()) as connection:
+        return "NOAUTH" in connection.command("PING").show()
 
 
 class Logins(Servers):
@@ -92,7 +98,8 @@ class MissingSecret(Logins):
             for command in ("CONFIG SET requirepass pw", "ACL SETUSER app on >pw", "ACL LOAD"):
                 self.expect_refusal(node, NEEDS_SECRET, *command.split())
             self.assertEqual(node.ask("ACL", "USERS"), [b"default"])
-        self.set_everywhere("cluster-secret", "secret", "requirepass", "pw")
+        self.set_everywhere("cluster-secret", "secret")
+        nodes[0].ask("CONFIG", "SET", "requirepass", "pw")
         log_in(nodes[0], "pw")
         nodes[0].ask("ACL", "LOAD")
         self.expect_refusal(nodes[0], "cannot remove it", "CONFIG", "SET", "cluster-secret", "")
@@ -109,7 +116,7 @@ class MissingSecret(Logins):
     def test_members_start_and_change_their_password_but_do_not_grow(self):
         nodes = self.without_secret()
         self.restart_in_turn("--requirepass", "pw", password="pw")
-        self.set_everywhere("requirepass", "changed")
+        nodes[0].ask("CONFIG", "SET", "requirepass", "changed")
         for node in nodes:
             log_in(node, "changed")
             node.wait_for_line("the login is unsafe: with a password or users")
@@ -135,6 +142,8 @@ class MissingSecret(Logins):
         self.assertEqual(list((self.root / stranger.name).glob("s*")), [])
 
         self.set_everywhere("cluster-secret", "secret")
+        wait_for(lambda: needs_login(stranger), "it has the cluster's password")
+        log_in(stranger, "pw")
         self.assertEqual(self.keys(stranger), 100)
 
     def test_the_format_version_is_not_raised(self):

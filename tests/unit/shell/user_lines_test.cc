@@ -20,7 +20,9 @@ class ConfiguredUsers : public ConfigDirectory {
     TestHost host;
     const auto users = configured_users(host.disk, options.values(), {find_command});
     if (!users.ok()) return std::string(users.status().message());
-    return User::from_stored(users->rules.at(name)).with_own_password(value("requirepass")).text();
+    return User::from_stored(users->rules.at(name))
+        .with_own_password(requirepass_of(value("requirepass")))
+        .text();
   }
 };
 

@@ -259,13 +259,13 @@ TEST_F(ClusterUsersTest, OlderClusterKeepsUsersOutOfItsLog) {
   EXPECT_FALSE(asked->node->access().users().in_log());
 }
 
-TEST_F(ClusterUsersTest, RequirepassIsOfOneNodeUntilTheDefaultUserHasPasswords) {
+TEST_F(ClusterUsersTest, RequirepassHoldsAtAllNodesAndReplacesTheDefaultUsersPasswords) {
   start_with_bob();
   TestClient& admin = bob_at(*asked);
   EXPECT_EQ(ask(admin, {"CONFIG", "SET", "requirepass", "local"}), kDone);
-  EXPECT_THAT(say(*asked, {"GET", "k"}), StartsWith("-NOAUTH"));
-  EXPECT_EQ(say(*third, {"GET", "k"}), kNothing);
-  EXPECT_EQ(pipeline(connect(*asked), {{"AUTH", "local"}, {"SET", "a", "1"}}), "+OK\r\n+OK\r\n");
+  run_ms(10);
+  for (Member* member : everyone()) EXPECT_THAT(say(*member, {"GET", "k"}), StartsWith("-NOAUTH"));
+  EXPECT_EQ(pipeline(connect(*third), {{"AUTH", "local"}, {"SET", "a", "1"}}), "+OK\r\n+OK\r\n");
 
   EXPECT_EQ(ask(admin, {"ACL", "SETUSER", "default", "resetpass", ">own"}), kDone);
   EXPECT_EQ(ask(admin, {"CONFIG", "SET", "requirepass", "shared"}), kDone);

@@ -177,6 +177,8 @@ std::vector<Golden> other_messages() {
        "REPLCONF LEADERLESS ab000000000000000000000000000000 1 7 41 7 43 0 1"},
       {Files{5, "users", "options", "own", true, 64}, "REPLCONF FILES 5 users options own 1 64"},
       {Files{5, "u", "o", "own", true, 64, 160}, "REPLCONF FILES 5 u o own 1 64 160"},
+      {Files{5, "u", "o", "own", true, 64, 0, false, 0, "hash", true},
+       "REPLCONF FILES 5 u o own 1 64 0 0 0 hash 1"},
       {Edits{true, 9, "old", "new"}, "REPLCONF EDITS 1 9 old new 0"},
       {Edited{9, {Term{7}, Lsn{43}}, "done"}, "REPLCONF EDITED 9 7 43 done"},
       {SnapshotWanted{Lsn{41}}, "REPLCONF SNAPSHOT-WANTED 41"},

@@ -126,11 +126,11 @@ TEST_F(SharedOptionsTest, OptionsOfTheNodeInTheSameCommandStayAtTheAskedNodeAndO
   Member& asked = follower();
   const std::string own_id = std::to_string(asked.id.value());
   EXPECT_EQ(say(asked,
-                {"CONFIG", "SET", "requirepass", "sesame", "maxmemory-samples", "9", "id", own_id}),
+                {"CONFIG", "SET", "masterauth", "sesame", "maxmemory-samples", "9", "id", own_id}),
             kOk);
   EXPECT_THAT(values("maxmemory-samples"), Each("9"));
   for (Member* member : alive()) {
-    EXPECT_EQ(value_at(*member, "requirepass"), member == &asked ? "sesame" : "");
+    EXPECT_EQ(value_at(*member, "masterauth"), member == &asked ? "sesame" : "");
     const std::string& directory = member->options.values().data_dir;
     std::string files;
     const auto names = member->host.disk.list(directory);
