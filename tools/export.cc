@@ -8,6 +8,7 @@
 #include "absl/functional/function_ref.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/import/stored_script_numbers.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/source_key.h"
 
@@ -85,9 +86,9 @@ void keep_only(const KeyFilter& keys, storage::Keyspace& keyspace) {
   }
 }
 
-absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderKind reader,
-                          storage::File& file, storage::File& scratch, RestoreReport& report,
-                          base::Progress& progress) {
+absl::Status write_export(const storage::Keyspace& keyspace, uint32_t version,
+                          storage::RdbReaderKind reader, storage::File& file,
+                          storage::File& scratch, RestoreReport& report, base::Progress& progress) {
   if (storage::loads_source(keyspace)) {
     return absl::FailedPreconditionError(
         "at that point the copy from the migration's source was not complete: choose another "
@@ -112,7 +113,7 @@ absl::Status write_export(const storage::Keyspace& keyspace, storage::RdbReaderK
   report.keys += keyspace.keys_of_clients();
   progress.begin("export: writing", report.keys);
   uint64_t keys = 0;
-  writer.begin(writer.version(), report.unix_ms);
+  writer.begin(writer.version(), report.unix_ms, server::stored_script_numbers(keyspace, version));
   status = entries.for_each([](const storage::Entry& /*entry*/) { return true; },
                             [&](int database, const storage::EntryRanges& entry) {
                               absl::Status written;
@@ -145,7 +146,8 @@ absl::StatusOr<RestoreReport> export_rdb(storage::FileSystem& files, const Resto
   absl::Status status = data.status();
   if (status.ok()) {
     if (!keys.is_everything()) keep_only(keys, *data->keyspace);
-    status = write_export(*data->keyspace, reader, **file, **scratch, data->report, progress);
+    status = write_export(*data->keyspace, data->version, reader, **file, **scratch, data->report,
+                          progress);
   }
   files.remove(scratch_path).IgnoreError();
   progress.clear();

@@ -121,7 +121,9 @@ absl::StatusOr<RestoredData> Restore::take_data() {
     return absl::DataLossError(base::concat(report_.lost_end, "; for what is left, give --until ",
                                             report_.position.lsn.value()));
   }
-  return replay_.take_data();
+  RestoredData data = replay_.take_data();
+  data.version = identity_.version;
+  return data;
 }
 
 absl::Status Restore::load() {

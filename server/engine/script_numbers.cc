@@ -5,16 +5,9 @@
 #include "server/engine/node.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
+#include "storage/rdb/rdb_reader.h"
 
 namespace kvorum::server {
-
-std::string_view script_numbers(const TaskContext& task) {
-  if (task.options.script_numbers != "auto") return task.options.script_numbers;
-  const std::string_view stored = storage::system_string(task.keyspace(), kScriptNumbers);
-  if (!stored.empty()) return stored;
-  return task.cluster.status.version < storage::kShortestNumbersVersion ? kSeventeenDigits
-                                                                        : kShortestNumbers;
-}
 
 bool may_adopt_script_numbers(const TaskContext& task) {
   return task.keyspace().keys_of_clients() == 0 &&
@@ -36,8 +29,10 @@ bool keep_script_numbers(Node& node, uint32_t wanted_version) {
   return true;
 }
 
-std::string_view script_numbers_of(std::string_view server) {
-  return is_server_before(server, 70'200) ? kSeventeenDigits : kShortestNumbers;
+std::string_view script_numbers_of(const storage::RdbFacts& dump) {
+  if (dump.script_numbers == kSeventeenDigits) return kSeventeenDigits;
+  if (dump.script_numbers == kShortestNumbers) return kShortestNumbers;
+  return is_server_before(dump.server, 70'200) ? kSeventeenDigits : kShortestNumbers;
 }
 
 }  // namespace kvorum::server

@@ -56,12 +56,12 @@ std::string key_place(const storage::RdbKey& key) {
 }
 
 // Keeps what depends on the server that wrote the data, where it is not the default.
-void note_server(std::string_view server, ReplayNode& node) {
+void note_server(const storage::RdbFacts& dump, ReplayNode& node) {
   const auto set = [&node](std::string_view key, std::string_view value) {
     node.apply({.database = storage::kSystemDatabase, .key = key, .value = value});
   };
-  if (script_numbers_of(server) == kSeventeenDigits) set(kScriptNumbers, kSeventeenDigits);
-  if (server.starts_with("Valkey")) set(storage::kSourceServerKey, server);
+  if (script_numbers_of(dump) == kSeventeenDigits) set(kScriptNumbers, kSeventeenDigits);
+  if (dump.server.starts_with("Valkey")) set(storage::kSourceServerKey, dump.server);
 }
 
 }  // namespace
@@ -127,7 +127,7 @@ absl::Status SourceReader::read_dump(const Part& part) {
     }
     show_progress(part);
   }
-  note_server(report_.facts.server, node_);
+  note_server(report_.facts, node_);
   for (const std::string& code : (*reader)->libraries()) add_library(code);
   absl::Status status = check_all_supported(part);
   // The report then says what --skip-unsupported would import.

@@ -48,12 +48,15 @@ void RdbWriter::note_version(int database, const EntryRanges& entry) {
   version_ = std::max<uint32_t>(version_, oldest_version_with(type));
 }
 
-void RdbWriter::begin(uint32_t version, uint64_t unix_ms) {
+void RdbWriter::begin(uint32_t version, uint64_t unix_ms, std::string_view script_numbers) {
   const std::string digits = std::to_string(10'000 + version).substr(1);
   out_ += version >= kFirstValkeyVersion ? "VALKEY" + digits.substr(1) : "REDIS" + digits;
   out_ += static_cast<char>(RdbMark::kFact);
   append_rdb_string("ctime", out_);
   append_rdb_string(std::to_string(unix_ms / 1000), out_);
+  out_ += static_cast<char>(RdbMark::kFact);
+  append_rdb_string("script-numbers", out_);
+  append_rdb_string(script_numbers, out_);
 }
 
 base::Steps RdbWriter::add(int database, uint64_t keys, EntryRanges entry) {

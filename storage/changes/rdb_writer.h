@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "base/steps.h"
 #include "storage/keyspace/effect.h"
@@ -31,7 +32,8 @@ class RdbWriter {
   // The oldest RDB version that can represent all entries noted so far.
   [[nodiscard]] uint32_t version() const { return version_; }
 
-  void begin(uint32_t version, uint64_t unix_ms);
+  // `script_numbers`: the spelling that the data was written with. Redis and Valkey skip the field.
+  void begin(uint32_t version, uint64_t unix_ms, std::string_view script_numbers);
   // Skips entries of internal databases, except the functions. `keys`: the size of `database`. Call
   // take() at each pause. If the entry's source fails, the output is of no use.
   base::Steps add(int database, uint64_t keys, EntryRanges entry);

@@ -165,6 +165,8 @@ bool RdbReader::take_fact() {
     facts_.server = base::concat("Valkey ", text);
   } else if (name == "redis-ver" && !facts_.server.starts_with("Valkey")) {
     facts_.server = base::concat("Redis ", text);
+  } else if (name == "script-numbers") {
+    facts_.script_numbers = text;
   } else if (name == "ctime") {
     facts_.saved_s = base::parse_integer<uint64_t>(text).value_or(0);
   } else if (name == "repl-stream-db") {

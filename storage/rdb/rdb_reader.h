@@ -22,13 +22,14 @@ namespace kvorum::storage {
 // What the file says about itself, as far as it has been read.
 struct RdbFacts {
   RdbVersion version;
-  std::string server;            // "Redis 7.0.15"
-  uint64_t saved_s = 0;          // Unix time when it was begun; 0: it does not say
-  bool aof_base = false;         // what was written later is in append-only files beside it
-  uint64_t old_functions = 0;    // skipped libraries of release candidates of Redis 7.0
-  uint64_t module_parts = 0;     // data of modules, not of keys, that were skipped
-  uint64_t stream_database = 0;  // the one that is selected when a replica's commands begin
-  bool unchecked = false;        // it has no checksum; known at the end
+  std::string server;               // "Redis 7.0.15"
+  uint64_t saved_s = 0;             // Unix time when it was begun; 0: it does not say
+  bool aof_base = false;            // what was written later is in append-only files beside it
+  uint64_t old_functions = 0;       // skipped libraries of release candidates of Redis 7.0
+  uint64_t module_parts = 0;        // data of modules, not of keys, that were skipped
+  uint64_t stream_database = 0;     // the one that is selected when a replica's commands begin
+  bool unchecked = false;           // it has no checksum; known at the end
+  std::string script_numbers = {};  // only kvorum's own dumps say it
 };
 
 struct RdbKey {

@@ -21,7 +21,11 @@ class ArchiveRestore {
   // REQUIRES for both: load() was OK.
   absl::StatusOr<RestoredFiles> write_files(const std::string& to, const Incarnation& incarnation,
                                             uint64_t now_ms);
-  RestoredData take_data() { return replay_.take_data(); }
+  RestoredData take_data() {
+    RestoredData data = replay_.take_data();
+    data.version = identity_.version;
+    return data;
+  }
 
  private:
   absl::Status begin_with_snapshot(const ArchivePoint& point);

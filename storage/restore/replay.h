@@ -41,6 +41,7 @@ struct RestoreReport {
 struct RestoredData {
   std::unique_ptr<Keyspace> keyspace;
   RestoreReport report;  // without keys and bytes
+  uint32_t version = 0;  // the format version of the input
 };
 
 class Replay {

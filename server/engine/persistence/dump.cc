@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/keys/number_spelling.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/save_rules.h"
 #include "storage/keyspace/indexes_key.h"
@@ -62,7 +63,8 @@ void Dump::write_file() {
   pace_ = std::make_shared<std::atomic<uint64_t>>(task_.log.disk().next_background_piece_bytes());
   writer_.emplace(task_.host,
                   [place = place(), path = snapshot_->path, room = persistence_.room_for_others(),
-                   pace = pace_] { return open_dump_writer(place, path, room, pace); });
+                   numbers = std::string(script_numbers(task_)),
+                   pace = pace_] { return open_dump_writer(place, path, numbers, room, pace); });
 }
 
 bool Dump::cancel() {

@@ -146,12 +146,14 @@ bool was_dump_added_since(const DumpPlace& place, uint64_t unix_ms) {
 
 absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(const DumpPlace& place,
                                                             const std::string& snapshot,
+                                                            const std::string& script_numbers,
                                                             uint64_t max_bytes, DumpPace pace) {
   if (!storage::is_free_name(place.name)) {
     return absl::InvalidArgumentError(
         "dbfilename must be a plain file name, and not that of one of kvorum's other files");
   }
-  auto copy = open_rdb_copy(place.files, snapshot, {.end_mark = {}, .has_head = false});
+  auto copy = open_rdb_copy(place.files, snapshot,
+                            {.end_mark = {}, .has_head = false, .script_numbers = script_numbers});
   if (!copy.ok()) return copy.status();
   auto file =
       storage::create_anew(place.files, path_beside_dump(place, storage::kUnfinishedDumpName));

@@ -31,7 +31,8 @@ using DumpPace = std::shared_ptr<std::atomic<uint64_t>>;
 // Returns a PartMaker whose steps write the dump; the last step renames the file into place. It
 // produces no parts, and fails rather than write more than `max_bytes`.
 [[nodiscard]] absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(
-    const DumpPlace& place, const std::string& snapshot, uint64_t max_bytes, DumpPace pace);
+    const DumpPlace& place, const std::string& snapshot, const std::string& script_numbers,
+    uint64_t max_bytes, DumpPace pace);
 void remove_unfinished_dump(const DumpPlace& place);
 
 }  // namespace kvorum::server

@@ -47,7 +47,7 @@ class RdbCopy final : public PartMaker {
  private:
   void begin_pass(std::unique_ptr<SnapshotReader> reader, uint32_t version) {
     entries_.emplace(std::move(reader));
-    writer_.emplace(form_.reader).begin(version, entries_->info().wall_ms);
+    writer_.emplace(form_.reader).begin(version, entries_->info().wall_ms, form_.script_numbers);
   }
 
   absl::StatusOr<bool> write_some() {

@@ -18,7 +18,8 @@ struct CopyForm {
   storage::RdbReaderKind reader = storage::RdbReaderKind::kRedis;
   std::string end_mark;  // empty: the head has the length instead
   CopyContents contents = CopyContents::kAll;
-  bool has_head = true;  // the line that a replica expects before the file
+  bool has_head = true;             // the line that a replica expects before the file
+  std::string script_numbers = {};  // see RdbWriter::begin()
 };
 
 [[nodiscard]] absl::StatusOr<std::unique_ptr<PartMaker>> open_rdb_copy(storage::FileSystem& files,

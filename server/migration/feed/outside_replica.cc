@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "server/engine/host/random_hex.h"
+#include "server/engine/keys/number_spelling.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/shown_text.h"
 #include "server/migration/feed/feed_id.h"
@@ -34,6 +35,7 @@ void OutsideReplica::begin_with_copy(bool uses_psync) {
   id_ = new_feed_id(node_);
   if (uses_psync) first_line_ = base::concat("+FULLRESYNC ", id_, " 0\r\n");
   CopyForm form{.reader = options_.reader, .end_mark = {}, .contents = options_.contents};
+  form.script_numbers = script_numbers(node_.tasks());
   if (options_.takes_end_mark) form.end_mark = random_hex(node_.host(), kEndMarkDigits);
   copy_.emplace(node_.host(), node_.log(), node_.persistence(),
                 newest_settled(node_.log()).position.lsn,

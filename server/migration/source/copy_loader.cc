@@ -20,6 +20,7 @@ struct CopyLoader::Rest {
   int database = 0;
   bool module_data = false;
   std::string server;
+  std::string_view script_numbers;  // a constant
 };
 
 namespace {
@@ -109,8 +110,8 @@ class CopyEffects final : public PartMaker {
       return absl::FailedPreconditionError(
           base::concat("it writes database ", facts.stream_database, ", and ", limit_text_));
     }
-    *rest_ = {reader_->libraries(), reader_->scripts(), static_cast<int>(facts.stream_database),
-              facts.module_parts > 0, facts.server};
+    *rest_ = {reader_->libraries(),   reader_->scripts(), static_cast<int>(facts.stream_database),
+              facts.module_parts > 0, facts.server,       script_numbers_of(facts)};
     return false;
   }
 
@@ -182,7 +183,7 @@ std::string CopyLoader::finish(SourceSession& session) {
                               .value = rest_->server});
   }
   if (task_.cluster.status.version >= storage::kShortestNumbersVersion)
-    task_.changes.set_system_key(kScriptNumbers, script_numbers_of(rest_->server));
+    task_.changes.set_system_key(kScriptNumbers, rest_->script_numbers);
   for (const std::string& code : rest_->libraries) {
     const std::array<std::string_view, 4> load = {"FUNCTION", "LOAD", "REPLACE", code};
     const std::string error = session.run(load);

@@ -345,6 +345,21 @@ class ScriptNumbers(ModuleTypesTest):
             self.restart(node)
             self.assertEqual(self.spelling(node), self.spelling(peer))
 
+    def test_own_dumps_and_copies_keep_the_spelling(self):
+        for version, option, expected in ((b"7.0.15", "auto", self.SEVENTEEN_DIGITS),
+                                          (b"7.0.15", "shortest", self.SHORTEST),
+                                          (b"8.8.0", "17-digits", self.SEVENTEEN_DIGITS)):
+            source, copy = self.imported(self.dump_of(version)), self.node()
+            source.ask_all(["CONFIG", "SET", "script-numbers", option], ["SET", "k", "v"])
+            self.follow(copy, source)
+            copy.ask("REPLICAOF", "NO", "ONE")
+            source.ask("SAVE")
+            source.stop()
+            data, exported = self.directory / source.name, self.directory / f"{option}.rdb"
+            self.run_wal("export", data, exported)
+            for node in (copy, self.imported(data / "dump.rdb"), self.imported(exported)):
+                self.assertEqual(self.spelling(node), expected, (option, node.name))
+
     def check_joining_region(self, version, expected):
         primary, other = self.world.add("eu"), self.world.add("us")
         self.run_wal("import", self.dump_of(version), self.directory / primary.nodes[0].name)
