@@ -44,6 +44,7 @@
 // |    | the definitions of search indexes |
 // | 17 | a follower that asks for a read index says that it is not doubtful |
 // |    | the log holds requirepass; nodes tell each other the login of their files |
+// |    | nodes tell each other which commands they have renamed or disabled |
 #pragma once
 
 #include <cstdint>

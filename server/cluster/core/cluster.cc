@@ -89,6 +89,7 @@ Cluster::Cluster(Node& node)
           {driver_, snapshots_, read_index_, orphan_merge_, orphan_offer_, *subscriber_reports_,
            message_sender_, message_receiver_, [this] { region_changed(); }}),
       standings_(*this, driver_, node.options().values(), clock_),
+      renames_(node, *this, standings_),
       snapshot_turns_(*this, standings_, clock_),
       succession_(*this, driver_, standings_, snapshots_, node.host(), clock_, log_),
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),
@@ -110,7 +111,7 @@ Cluster::Cluster(Node& node)
                                 message_sender_, message_receiver_, busy_nodes_,
                                 requests_,       silence_watch_,    pause_,
                                 driver_,         standings_,        witnesses_,
-                                keyspace_check_, file_edits_}) {}
+                                keyspace_check_, file_edits_,       renames_}) {}
 
 Cluster::~Cluster() = default;
 
@@ -253,6 +254,7 @@ void Cluster::tick() {
   links_.tick(clock_.monotonic_us());
   if (birth_ != nullptr) birth_->tick();
   if (!started()) return;
+  renames_.update();
   if (handshake_.hears_other_cluster() && replica().leading()) driver_.step_down();
   witnesses_.tick();
   stuck_snapshot_watch_.tick();

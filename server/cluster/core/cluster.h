@@ -15,6 +15,7 @@
 #include "server/cluster/core/keyspace_check.h"
 #include "server/cluster/core/member_watch.h"
 #include "server/cluster/core/peer_dispatcher.h"
+#include "server/cluster/core/peer_renames.h"
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/snapshot_turns.h"
 #include "server/cluster/core/stuck_snapshot_watch.h"
@@ -189,6 +190,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   ReplicaDriver driver_;
   WritePath write_path_;
   Standings standings_;
+  PeerRenames renames_;
   SnapshotTurns snapshot_turns_;
   Succession succession_;
   MemberWatch member_watch_;

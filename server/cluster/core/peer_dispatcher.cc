@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_listener.h"
 #include "server/cluster/core/keyspace_check.h"
+#include "server/cluster/core/peer_renames.h"
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/standings.h"
 #include "server/cluster/core/witnesses.h"
@@ -158,6 +159,7 @@ void PeerDispatcher::receive_standing(const Session& session, const peer::Standi
   parts_.standings.receive(session.peer, standing);
   // At once, as the next message may be from that node as a caretaker.
   parts_.witnesses.update();
+  parts_.renames.update();  // before that node can be known as the leader, and be sent commands
   parts_.driver.update_status();
 }
 

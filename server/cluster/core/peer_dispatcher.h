@@ -26,6 +26,7 @@ class NodeRequests;
 class OrphanMerge;
 class OrphanOffer;
 class OwnMembership;
+class PeerRenames;
 class PeerSessions;
 class ReadIndex;
 class ReplicaDriver;
@@ -63,6 +64,7 @@ class PeerDispatcher {
     Witnesses& witnesses;
     KeyspaceCheck& keyspace_check;
     FileEdits& file_edits;
+    PeerRenames& renames;
   };
 
   PeerDispatcher(Node& node, const ClusterView& cluster, const Parts& parts)

@@ -32,6 +32,7 @@ void Standings::link_ready(NodeId peer) const {
     told.witness = false;
     told.data_bytes = 0;
   }
+  if (cluster_.link_since(peer, peer::Standing::kRenamedSince) == nullptr) told.renamed.clear();
   cluster_.send_to(peer, told, peer::Standing::kSince);
 }
 
@@ -65,6 +66,12 @@ void Standings::announce_chosen_term(storage::Term term) {
 
 void Standings::set_declared(uint64_t digest) {
   if (std::exchange(own_.declared, digest) != digest) announce();
+}
+
+void Standings::set_renamed(std::vector<std::string> commands) {
+  if (own_.renamed == commands) return;
+  own_.renamed = std::move(commands);
+  announce();
 }
 
 void Standings::set_snapshot(peer::Standing::Snapshot state) {

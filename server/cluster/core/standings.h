@@ -1,10 +1,13 @@
 // Exchanges hints between members: their priorities for leadership, which members are silent,
-// who is a witness, who writes a snapshot, where the archive ends, and which members they declare.
-// No vote or commit depends on these hints. Belongs to the loop.
+// who is a witness, who writes a snapshot, where the archive ends, which members they declare,
+// and which commands they have renamed. No vote or commit depends on these hints. Belongs to the
+// loop.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/view/cluster_view.h"
@@ -40,7 +43,8 @@ class Standings {
   bool is_silent(storage::NodeId member) const;
   // The last known value of the member's option replica-announced.
   bool is_announced(storage::NodeId member) const;
-  void set_declared(uint64_t digest);  // see declared_members.h
+  void set_declared(uint64_t digest);                   // see declared_members.h
+  void set_renamed(std::vector<std::string> commands);  // see PeerRenames
   void set_snapshot(peer::Standing::Snapshot state);
   void set_data_bytes(uint64_t bytes);  // see Witnesses
   uint64_t data_bytes() const { return own_.data_bytes; }

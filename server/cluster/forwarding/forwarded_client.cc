@@ -9,8 +9,11 @@
 #include "server/cluster/forwarding/last_write.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/access/access.h"
+#include "server/engine/arguments.h"
+#include "server/engine/command/command_lookup.h"
 #include "server/engine/dispatch/call_replay.h"
 #include "server/engine/dispatch/refusals.h"
+#include "server/engine/dispatch/request_ids.h"
 #include "server/engine/node.h"
 #include "server/engine/options/write_timeout.h"
 #include "server/engine/persistence/shut_down.h"
@@ -77,6 +80,7 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
 // --- The client.
 
 void ForwardedClient::take(std::unique_ptr<ForwardedCommand> command) {
+  if (queue.empty()) checked_names_ = node_.options().values().command_names.size();
   command->deadline_us = deadline_us();
   if (command->repeat == ForwardedCommand::Repeat::kByMessageId) {
     command->message_id = {writer_.publisher(), ++newest_serial_, 0};
@@ -217,7 +221,7 @@ ForwardedClient::Next ForwardedClient::send_some() {
     if (!may_send(i, version)) break;
     if (bytes == 0) writer_.expect(std::min(queue.waiting() * command.words.size(), kBatchBytes));
     bytes += 1 + command.words.size();
-    if (!answer_unsent(i, version)) send(i);
+    if (!refuse_if_disabled(queue[i]) && !answer_unsent(i, version)) send(i);
   }
   writer_.flush();
   return bytes > 0 && queue.waiting() > 0 ? Next::kMore : Next::kNothing;
@@ -237,6 +241,28 @@ bool ForwardedClient::may_send(size_t index, uint32_t version) {
   // The leader knows the database if it has the command before this one.
   return queue.sent() < peer::Commands::kMaxUnderWay &&
          (!queue[index].inherits_database || queue[index - 1].state == State::kSent);
+}
+
+// A node that has just started takes commands before it has heard which ones the other members
+// have disabled (peer_renames.h). True if the command is one of these, and has got its error.
+bool ForwardedClient::refuse_if_disabled(ForwardedCommand& command) {
+  const CommandNames& names = node_.options().values().command_names;
+  // After a lost attempt, the error could be untrue.
+  if (names.size() <= checked_names_ || command.losses > 0) return false;
+  std::string_view words = command.words;
+  std::vector<std::string_view> arguments;
+  while (peer::take_words(words, arguments)) {
+    resp::Arguments called = arguments;
+    if (called.size() > kOnceWords && is_word(called[0], "once") && has_a_name(names, "once"))
+      called = called.subspan(kOnceWords);
+    if (has_a_name(names, base::lower(called[0]))) continue;
+    answer_error(command, base::concat(command.settings.transaction
+                                           ? "EXECABORT Transaction discarded because of: "
+                                           : "",
+                                       unknown_command(called)));
+    return true;
+  }
+  return false;
 }
 
 // True for a transaction that this leader must not execute.

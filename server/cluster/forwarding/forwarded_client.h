@@ -104,6 +104,7 @@ class ForwardedClient {
   bool begin_stream();
   Next send_some();
   bool may_send(size_t index, uint32_t version);
+  bool refuse_if_disabled(ForwardedCommand& command);
   bool answer_unsent(size_t index, uint32_t version);
   bool put_renewals_first();
   void send(size_t index);
@@ -136,6 +137,7 @@ class ForwardedClient {
   const ClusterView& cluster_;
   Shared& shared_;
   uint64_t newest_serial_ = 0;
+  size_t checked_names_ = 0;  // the size of Options::command_names when the queue was last empty
   LeaderWatches watches_;
   bool input_ended_ = false;
   int64_t held_since_us_ = 0;  // since when the oldest reply awaits its record; 0: it does not

@@ -96,7 +96,9 @@ bool StreamWriter::update_description() {
   if (version_ < storage::kFullCallReportVersion) wanted.request_bytes = wanted.reply_bytes = -1;
   RemoteLogin login =
       version_ >= storage::kUsersVersion ? logins_.describe(session_) : RemoteLogin();
-  if (described_.wanted == wanted && described_.login == login &&
+  const bool same_names = version_ < storage::kCommandNamesVersion ||
+                          described_.command_names == options_.command_names;
+  if (same_names && described_.wanted == wanted && described_.login == login &&
       described_.name == session_.name && described_.address == session_.connection.address &&
       described_.no_touch == session_.settings.no_touch &&
       described_.no_evict == session_.settings.no_evict) {

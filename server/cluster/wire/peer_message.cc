@@ -133,6 +133,8 @@ Message decode_standing(FieldReader& fields, const storage::Incarnation&) {
   if (fields.left() > 0) standing.archives_from = fields.named<Lsn>("archives from");
   if (fields.left() > 0) standing.witness = fields.flag("witness");
   if (fields.left() > 0) standing.data_bytes = fields.number<uint64_t>("data bytes");
+  if (fields.left() > 0) standing.renamed.resize(fields.number<uint16_t>("renamed commands"));
+  for (std::string& name : standing.renamed) name = fields.bytes("command");
   return standing;
 }
 

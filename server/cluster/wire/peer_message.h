@@ -111,6 +111,8 @@ struct Standing {
   static constexpr uint32_t kWitnessSince = storage::kWitnessVersion;
   bool witness = false;     // not sent if false, unless data_bytes is
   uint64_t data_bytes = 0;  // upper bound on the sender's snapshot size; not sent if 0
+  static constexpr uint32_t kRenamedSince = 17;
+  std::vector<std::string> renamed = {};  // see peer_renames.h; not sent if empty
   bool operator==(const Standing&) const = default;
 };
 

@@ -179,14 +179,16 @@ struct Encode {
   }
   std::string operator()(const Sync& sync) const { return encode_fields(kSync, sync.through); }
   std::string operator()(const Standing& standing) const {
-    const bool has_size = standing.data_bytes != 0;
+    const bool renames = !standing.renamed.empty();
+    const bool has_size = renames || standing.data_bytes != 0;
     const bool has_role = has_size || standing.witness;
     const bool archives = has_role || standing.archives_from != storage::Lsn{0};
     const bool declares = archives || standing.declared != 0;
     const bool has_more = declares || standing.snapshot != Standing::Snapshot::kNone ||
                           standing.archive_hold != storage::Lsn{0};
-    FieldWriter out(kStanding, (has_more ? 7 + declares + archives + has_role + has_size : 4) +
-                                   standing.silent.size());
+    FieldWriter out(kStanding,
+                    (has_more ? 7 + declares + archives + has_role + has_size + renames : 4) +
+                        standing.silent.size() + standing.renamed.size());
     out.number(standing.priority)
         .number(standing.chosen_term.value())
         .number(standing.silent.size());
@@ -201,6 +203,8 @@ struct Encode {
     if (archives) out.number(standing.archives_from.value());
     if (has_role) out.flag(standing.witness);
     if (has_size) out.number(standing.data_bytes);
+    if (renames) out.number(standing.renamed.size());
+    for (const std::string& name : standing.renamed) out.bytes(name);
     return out.take();
   }
   std::string operator()(const Leaderless& report) const {

@@ -210,8 +210,8 @@ TEST_F(RenamedInClusterTest, TheNamesOfTheClientsNodeCountWhoeverLeads) {
       3, steady_and({"--rename-command", "REPLCONF", "", "--databases", "2"}));
   ASSERT_TRUE(cluster_->start()) << cluster_->logs();
   cluster_->kill(1);
-  ASSERT_TRUE(
-      cluster_->start(1, {"--rename-command", "MSET", "put", "--rename-command", "FLUSHALL", ""}));
+  ASSERT_TRUE(cluster_->start(1, {"--rename-command", "MSET", "put", "--rename-command", "FLUSHALL",
+                                  "", "--rename-command", "EXEC", "go"}));
   cluster_->kill(2);
   ASSERT_TRUE(cluster_->start(2, {"--rename-command", "MSET", "", "--rename-command", "DEL", "put",
                                   "--rename-command", "EXEC", "run"}));
@@ -228,9 +228,12 @@ TEST_F(RenamedInClusterTest, TheNamesOfTheClientsNodeCountWhoeverLeads) {
     client->ask({"MULTI"});
     client->ask({"SELECT", "2"});  // fails
     client->ask({"PUT", "d", value});
-    client->ask({"EXEC"});
+    client->ask({"GO"});
     for (const char* key : {"a", "b", "c", "d"}) EXPECT_EQ(client->ask({"GET", key}), value) << key;
-    EXPECT_EQ(cluster_->ask(3, {"EVAL", "return redis.call('mset', 'e', 1)", "0"}), "OK");
+    // Node 3 has none of these lines.
+    EXPECT_THAT(cluster_->ask(3, {"EVAL", "return redis.call('mset', 'e', 1)", "0"}),
+                HasSubstr("Unknown"));
+    EXPECT_THAT(cluster_->ask(3, {"FLUSHALL"}), StartsWith("-ERR unknown command"));
   }
   expect_equal_keyspaces();
 }

@@ -220,6 +220,8 @@ std::vector<Golden> standings() {
       {Standing{.priority = 10, .archives_from = Lsn{5}}, "REPLCONF STANDING 10 0 0 1 0 0 0 0 5"},
       {Standing{.priority = 10, .witness = true}, "REPLCONF STANDING 10 0 0 1 0 0 0 0 0 1"},
       {Standing{.priority = 10, .data_bytes = 900}, "REPLCONF STANDING 10 0 0 1 0 0 0 0 0 0 900"},
+      {Standing{.priority = 10, .renamed = {"flushall", "keys"}},
+       "REPLCONF STANDING 10 0 0 1 0 0 0 0 0 0 0 2 flushall keys"},
   };
 }
 
@@ -492,6 +494,8 @@ bool may_lack(const Message& message, size_t fields) {
   if (const auto* files = std::get_if<Files>(&message))
     return files->usable_memory != 0 && fields == 1;
   if (const auto* standing = std::get_if<Standing>(&message)) {
+    if (const size_t names = standing->renamed.size(); names != 0)
+      return (fields > names && fields <= names + 5) || fields == names + 8;
     // Each of the last four fields may be the end. The three before them come together.
     const size_t single = standing->data_bytes != 0           ? 4
                           : standing->witness                 ? 3
