@@ -14,12 +14,20 @@ ArchiveHold::ArchiveHold(TaskContext& task) : task_(task) {
 }
 
 void ArchiveHold::tick(storage::Lsn archived) {
-  // For a leader of an older build, or one without an archive.
+  // For a leader of an older build.
   constexpr int64_t kFallbackHoldUs = 600'000'000;
+  const bool uploads = !task_.options.archive.empty();
+  if (!uploads && !task_.cluster->storage().any_member_has_archive()) {
+    task_.cluster->storage().announce_archive_hold(storage::Lsn{0}, storage::Lsn{0});
+    pin_.reset();
+    untold_since_.reset();
+    return;
+  }
+  if (pin_ == nullptr) pin_ = task_.log.pins().add(storage::Lsn{0});
   const Sample now{task_.clock.monotonic_us(), task_.log.commit().lsn};
   if (archived != storage::Lsn{0}) first_ = archived;
   task_.cluster->storage().announce_archive_hold(
-      first_, std::max(task_.log.wal().oldest_lsn(), lacked_.next()));
+      first_, uploads ? std::max(task_.log.wal().oldest_lsn(), lacked_.next()) : storage::Lsn{0});
   const std::optional<storage::Lsn> told = task_.cluster->storage().leaders_archive_hold();
   if (told != storage::Lsn{0}) {
     first_ = told.value_or(first_);

@@ -1,6 +1,7 @@
 // Keeps the part of the log that the archive lacks, however long it is: only a shortage of disk
 // overrides a pin (Retention). A follower may be the next leader, so it keeps what its leader
-// keeps. Belongs to the loop.
+// keeps. So does a node without the option while another member has it, as that member may need the
+// log from this node. Belongs to the loop.
 #pragma once
 
 #include <algorithm>

@@ -51,10 +51,14 @@ Archiver::Archiver(TaskContext& task, Persistence& persistence, const ShutDown& 
 
 bool Archiver::tick() {
   constexpr int64_t kTickUs = 50'000;
-  if (!is_active()) return false;
-  note_upload_files();
+  if (!task_.cluster.status.started) return false;
+  if (uploader_.has_value()) note_upload_files();
   if (now_us() < tick_us_) return false;
   tick_us_ = now_us() + kTickUs;
+  if (!uploader_.has_value()) {
+    hold_.tick(Lsn{0});
+    return false;
+  }
   if (!stopping()) stopping_since_us_.reset();     // a stop can be aborted
   if (!std::exchange(removed_downloads_, true)) {  // which a crash has left
     const auto all = [](std::string_view) { return true; };

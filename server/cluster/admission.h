@@ -44,6 +44,9 @@ class Admission final : public ClusterStorage {
   bool hand_over_for_archive(storage::Lsn record) override {
     return cluster_.succession().hand_over_for_archive(record);
   }
+  bool any_member_has_archive() const override {
+    return cluster_.standings().any_member_has_archive();
+  }
   std::optional<storage::Lsn> leaders_archive_hold() const override {
     return cluster_.standings().leaders_archive_hold();
   }

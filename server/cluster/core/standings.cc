@@ -89,6 +89,18 @@ void Standings::announce_archive_hold(storage::Lsn first, storage::Lsn archives_
   if (changed) announce();
 }
 
+bool Standings::has_archive(NodeId member) const {
+  if (member == cluster_.identity().node) return !options_.archive.empty();
+  const auto other = others_.find(member);
+  return other != others_.end() && other->second.archives_from != storage::Lsn{0};
+}
+
+bool Standings::any_member_has_archive() const {
+  return std::ranges::any_of(
+      cluster_.membership().members,
+      [this](const replication::Member& each) { return has_archive(each.id); });
+}
+
 bool Standings::can_archive(NodeId member, storage::Lsn record) const {
   const auto other = others_.find(member);
   return other != others_.end() && !other->second.witness &&

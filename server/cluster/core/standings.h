@@ -51,6 +51,9 @@ class Standings {
   // See ClusterStorage for these two.
   void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from);
   std::optional<storage::Lsn> leaders_archive_hold() const;
+  // Whether the member has the option archive, as last heard. It may be this node, or a witness.
+  bool has_archive(storage::NodeId member) const;
+  bool any_member_has_archive() const;
   // Whether another member has said that it could upload the log from this record on.
   bool can_archive(storage::NodeId member, storage::Lsn record) const;
   // As last heard, also from nodes that are gone.

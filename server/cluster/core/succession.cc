@@ -33,8 +33,8 @@ Lsn durable_elsewhere(const Replica& replica, size_t majority) {
 bool Succession::transfer(NodeId to) {
   driver_.propose_sealed();  // the next leader needs all records
   Replica& replica = driver_.replica();
-  const bool begun =
-      replica.transfer(to == NodeId{0} ? replica.successor(snapshots_.receivers()) : to);
+  const bool begun = replica.transfer(
+      to == NodeId{0} ? replica.successor(prefer_archiving(snapshots_.receivers())) : to);
   driver_.do_ready();
   driver_.update_status();
   return begun;
@@ -46,8 +46,10 @@ absl::Status Succession::hand_over(HandOver::Request request) {
     return absl::UnavailableError("FAILOVER is not valid when server is a replica.");
   driver_.propose_sealed();  // also learns whether a MIGRATE has to end first
   request.needs_priority = true;
+  const HandOver::Excluded excluded =
+      request.to == NodeId{0} ? prefer_archiving(snapshots_.receivers()) : snapshots_.receivers();
   absl::Status begun =
-      hand_over_.begin(driver_.replica(), request, snapshots_.receivers(), clock_.monotonic_us());
+      hand_over_.begin(driver_.replica(), request, excluded, clock_.monotonic_us());
   if (begun.ok()) {
     standings_.choose_next_leader();
     host_.log(LogLevel::kInfo, "FAILOVER: handing leadership over");
@@ -85,6 +87,20 @@ HandOver::Excluded Succession::excluded_targets() const {
   return voters;
 }
 
+bool Succession::would_archive(NodeId voter) const {
+  return standings_.has_archive(voter) && cluster_.replica().priority(voter) != 0;
+}
+
+HandOver::Excluded Succession::prefer_archiving(HandOver::Excluded excluded) const {
+  const Replica& replica = cluster_.replica();
+  HandOver::Excluded wider = excluded;
+  for (const auto& [id, progress] : replica.progress()) {
+    if (!would_archive(id) || replica.transfer_failed_lately(id)) wider.insert(id);
+  }
+  if (replica.successor(wider) == NodeId{0}) return excluded;
+  return wider;
+}
+
 void Succession::hand_over_if_disk_is_bad() {
   const int64_t now_us = clock_.monotonic_us();
   if (cluster_.voters() < 2 || handing_over() || cluster_.replica().transferring()) return;
@@ -99,7 +115,7 @@ void Succession::hand_over_if_disk_is_bad() {
   if (!slow && !log_.disk().full()) return;
   // With a full disk no write succeeds until some voter has taken over.
   const HandOver::Excluded excluded =
-      log_.disk().full() ? snapshots_.receivers() : excluded_targets();
+      prefer_archiving(log_.disk().full() ? snapshots_.receivers() : excluded_targets());
   if (!hand_over_.begin(driver_.replica(), {}, excluded, now_us).ok()) return;
   standings_.choose_next_leader();
   if (slow) disk_watch_.handed_over(now_us);
@@ -169,25 +185,50 @@ void Succession::hand_over_if_another_is_preferred() {
   Replica& replica = driver_.replica();
   const int64_t now_us = clock_.monotonic_us();
   if (preferred_.term != replica.term()) preferred_ = {.term = replica.term()};
-  if (now_us < preferred_.next_look_us || !replica.settled() || standings_.leader_was_chosen() ||
-      handing_over() || replica.transferring() || hand_over_.pausing(now_us)) {
+  if (now_us < preferred_.next_look_us || !replica.settled() || handing_over() ||
+      replica.transferring() || hand_over_.pausing(now_us)) {
     return;
   }
+  const bool archives = standings_.has_archive(replica.id());
+  if (standings_.leader_was_chosen() && (archives || !standings_.any_member_has_archive())) return;
   preferred_.next_look_us = now_us + 2 * cluster_.election_timeout_us();
   const Lsn needed = std::exchange(preferred_.commit, log_.commit().lsn);
   const HandOver::Excluded excluded = excluded_targets();
+  const auto rank = [&](NodeId node) {
+    return std::pair(node == replica.id() ? archives : would_archive(node),
+                     replica.preference(node));
+  };
   NodeId best = replica.id();
   for (const auto& [id, progress] : replica.progress()) {
     const bool keeps_up = !excluded.contains(id) &&
                           replica.readiness(id) == replication::Readiness::kReady &&
                           progress.match.lsn >= needed;
-    if (keeps_up && replica.preference(id) > replica.preference(best)) best = id;
+    if (keeps_up && rank(id) > rank(best)) best = id;
   }
   if (std::exchange(preferred_.node, best) != best || best == replica.id()) return;
+  if (!archives && would_archive(best)) return hand_over_to_archiving(best);
+  if (standings_.leader_was_chosen()) return;
   driver_.propose_sealed();
   if (!hand_over_.begin(replica, {.to = best}, excluded, now_us).ok()) return;
   host_.log(LogLevel::kInfo, base::concat("handing leadership over to node ", best.value(),
                                           " for its replica-priority"));
+}
+
+// That voter may give leadership back, as for a slow disk. Each round holds up writes, so the
+// intervals grow until there has been none for a while.
+void Succession::hand_over_to_archiving(NodeId voter) {
+  constexpr int64_t kFirstIntervalUs = 2'000'000, kCalmUs = 60'000'000;
+  constexpr size_t kMaxDoublings = 7;
+  const int64_t now_us = clock_.monotonic_us();
+  if (now_us < next_try_for_archive_us_) return;
+  if (now_us - next_try_for_archive_us_ >= kCalmUs) tries_for_archive_ = 0;
+  driver_.propose_sealed();
+  if (!hand_over_to_one_of({voter}).has_value()) return;
+  host_.log(LogLevel::kWarning,
+            base::concat("this node lacks the option archive: handing leadership over to node ",
+                         voter.value(), ", which has it"));
+  next_try_for_archive_us_ =
+      now_us + (kFirstIntervalUs << std::min(tries_for_archive_++, kMaxDoublings));
 }
 
 }  // namespace kvorum::server

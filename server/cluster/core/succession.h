@@ -1,6 +1,6 @@
 // When and to whom a leader hands its leadership over: for FAILOVER, before a stop, because its
-// disk is full or slow, because it lacks log for a region or the archive, or for replica-priority.
-// Belongs to the loop.
+// disk is full or slow, because it lacks log for a region or the archive, because it lacks the
+// option archive, or for replica-priority. Belongs to the loop.
 #pragma once
 
 #include <string_view>
@@ -53,7 +53,8 @@ class Succession {
   void hand_over_if_log_lacks(storage::Lsn backlog_from);
   // See ClusterStorage.
   bool hand_over_for_archive(storage::Lsn record);
-  // Hands leadership to a voter with a better replica-priority that has kept up for a while.
+  // Hands leadership to a voter that has kept up for a while, if that one has the option archive
+  // and this node has not, or else for a better replica-priority. No priority ends the archive.
   // REQUIRES: this node leads.
   void hand_over_if_another_is_preferred();
 
@@ -62,6 +63,11 @@ class Succession {
   std::optional<storage::NodeId> hand_over_to_one_of(const std::vector<storage::NodeId>& voters);
   // For a hand-over that can wait: snapshot receivers, and targets of recently failed transfers.
   HandOver::Excluded excluded_targets() const;
+  // Whether another voter has the option archive, and may be chosen to lead.
+  bool would_archive(storage::NodeId voter) const;
+  // Adds the voters that would end the archive, unless no other one can take over.
+  HandOver::Excluded prefer_archiving(HandOver::Excluded excluded) const;
+  void hand_over_to_archiving(storage::NodeId voter);
 
   const ClusterView& cluster_;
   ReplicaDriver& driver_;
@@ -74,6 +80,8 @@ class Succession {
   DiskWatch disk_watch_;
   size_t tries_for_backlog_ = 0;
   int64_t next_try_for_backlog_us_ = 0;  // monotonic
+  size_t tries_for_archive_ = 0;
+  int64_t next_try_for_archive_us_ = 0;  // monotonic
   struct Preferred {
     storage::Term term{0};
     storage::NodeId node{0};  // the preferred voter at the last check

@@ -65,8 +65,10 @@ class ClusterStorage {
   // For a leader that lacks a record which the archive needs. True if another voter has it: then
   // that one is asked to lead, if it can now.
   virtual bool hand_over_for_archive(storage::Lsn record) = 0;
-  // What the leader has announced; 0: it has no archive, or its build does not tell. nullopt: there
-  // is no leader.
+  // Whether any member, as last heard, has the option archive.
+  virtual bool any_member_has_archive() const { return false; }
+  // What the leader has announced; 0: it keeps no log for an archive, or its build does not tell.
+  // nullopt: there is no leader.
   virtual std::optional<storage::Lsn> leaders_archive_hold() const = 0;
   // For a witness: the leader's upper bound on a snapshot's size; nullopt: none is known.
   virtual std::optional<uint64_t> announced_data_bytes() const { return std::nullopt; }

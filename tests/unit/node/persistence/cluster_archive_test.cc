@@ -107,6 +107,66 @@ TEST_F(ClusterArchive, ALongOutageWithARestartAndAFailoverLeavesNoGap) {
     EXPECT_GT(member->node->log().wal().oldest_lsn().value(), archived);
 }
 
+class ClusterArchiveWithForgottenOption : public ClusterArchive {
+ protected:
+  void restart_without_archive(Member& member) {
+    kill(member);
+    set(member, "archive", "");
+    open(member);
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    run_ms(200);
+  }
+  bool comes_to_lead(const Member* member) {
+    return wait_for([&] { return leader() == member; }, 20'000);
+  }
+};
+
+TEST_F(ClusterArchiveWithForgottenOption, TheOthersKeepTheLogAndHandLeadershipBack) {
+  begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
+  write();
+  wait_until_current();
+  const uint64_t archived = figures().lsn;
+  for (Member* member : {asked, third}) restart_without_archive(*member);
+  kill(*leads);
+  trim_logs();
+  idle_seconds(1300);
+  trim_logs();
+  open(*leads);
+  ASSERT_TRUE(comes_to_lead(leads));
+  wait_until_current();
+  expect_whole();
+
+  // The last node drops the option, which turns the archive off.
+  restart_without_archive(*leads);
+  const uint64_t last = leader()->node->log().last().lsn.value();
+  ASSERT_GT(last, archived);
+  trim_logs();
+  trim_logs();
+  for (Member* member : alive()) EXPECT_GT(member->node->log().wal().oldest_lsn().value(), last);
+}
+
+TEST_F(ClusterArchiveWithForgottenOption, NeitherAPriorityNorFailoverEndsTheArchive) {
+  begin();
+  write();
+  wait_until_current();
+  restart_without_archive(*asked);
+  set(*asked, "replica-priority", "1");
+  idle_seconds(10);
+  ASSERT_EQ(leader(), leads);
+  ASSERT_EQ(say(*leads, {"FAILOVER"}), "+OK\r\n");
+  ASSERT_TRUE(comes_to_lead(third));
+  EXPECT_FALSE(has_logged(*asked, "lacks the option archive"));
+
+  run_ms(200);
+  const std::string port = std::to_string(7000 + asked->id.value());
+  ASSERT_EQ(say(*third, {"FAILOVER", "TO", "127.0.0.1", port}), "+OK\r\n");
+  ASSERT_TRUE(wait_for([&] { return has_logged(*asked, "lacks the option archive"); }, 20'000));
+  ASSERT_TRUE(wait_for([&] { return leader() == leads || leader() == third; }));
+  write();
+  wait_until_current();
+  expect_whole();
+}
+
 TEST_F(ClusterArchive, AnEmptyClusterDoesNotAnnounceEachCommit) {
   begin();
   run_ms(1000);
