@@ -390,6 +390,7 @@ bool Node::tick() {
   refresh_clock();
   const int64_t now_us = clock_.monotonic_us();
   if (now_us - last_sample_us_ >= kSampleIntervalUs) sample_rates();
+  shared_options_->clear_expired_secrets();
   cluster_interface_->tick();
   access_->tick(may_write({}) && region_status().writes_users);
   bool more = use_spare_time();

@@ -301,8 +301,8 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
   if (new_secret != changes.own.end() && new_secret->second != secret &&
       lists_others(options.values())) {
     const std::string& previous = options.values().cluster_previous_secret;
-    if (changes.own.emplace("cluster-previous-secret", secret).second && !previous.empty() &&
-        previous != new_secret->second) {
+    changes.keeps_old_secret = changes.own.emplace("cluster-previous-secret", secret).second;
+    if (changes.keeps_old_secret && !previous.empty() && previous != new_secret->second) {
       return {
           .error = config_set_failure(
               "cluster-secret",

@@ -57,6 +57,8 @@ struct OptionChanges {
   OptionValues shared = {};                            // a value may be kOwnValue
   std::vector<std::string_view> without_meaning = {};  // accepted and ignored, as in a redis.conf
   std::string error = {};                              // the reply; then there are no changes
+  // `own` has a cluster-previous-secret that the command does not name: see limit_old_secret().
+  bool keeps_old_secret = false;
 };
 
 // `arguments`: the whole command. `version`: see config_set_reaches_all_nodes(); with 0 only

@@ -321,8 +321,32 @@ std::string SharedOptions::set_own(const OptionValues& changes) {
       return base::concat("NOLSN This node does not have the data of lsn ", lsn.value());
   }
   if (std::string error = apply_to_host(node_, lasting); !error.empty()) return error;
-  put_in_force(node_, lasting);
+  put_own_in_force(lasting);
   return {};
+}
+
+void SharedOptions::put_own_in_force(const OptionValues& values) {
+  for (const auto& each : values) old_secrets_until_us_.erase(each.first);
+  put_in_force(node_, values);
+}
+
+void SharedOptions::limit_old_secret(std::string_view name) {
+  // The other nodes get a new secret at other times, so the old one stays valid for so long.
+  constexpr int64_t kSecretOverlapUs = 600'000'000;
+  const Option& option = *OptionTable::find(name);
+  if (node_.options().get(option).empty()) return;
+  old_secrets_until_us_[std::string(name)] = node_.clock().monotonic_us() + kSecretOverlapUs;
+  // After CONFIG REWRITE and a restart, the secret would count as named by the user.
+  node_.options().mark_from_directory(option);
+}
+
+void SharedOptions::clear_expired_secrets() {
+  if (old_secrets_until_us_.empty()) return;
+  OptionValues cleared;
+  for (const auto& [name, until_us] : old_secrets_until_us_) {
+    if (node_.clock().monotonic_us() >= until_us) cleared.emplace(name, "");
+  }
+  if (!cleared.empty()) put_own_in_force(cleared);
 }
 
 void SharedOptions::set_own_value(const Option& option, const std::string& value) {
@@ -352,7 +376,8 @@ void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> comm
     const OptionChanges changes = read_option_changes(node_.options(), words, OptionScope::kBoth,
                                                       node_.cluster_status().version);
     if (!is_logged(changes, words) || !refusal_of(words).empty()) continue;
-    put_in_force(node_, changes.own);
+    put_own_in_force(changes.own);
+    if (changes.keeps_old_secret) limit_old_secret("cluster-previous-secret");
     warn_without_meaning(node_.host(), changes);
   }
   awaited_ = std::max(awaited_, record.lsn);

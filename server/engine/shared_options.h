@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -37,6 +38,10 @@ class SharedOptions {
   // Sets options of this node alone. Returns the error of CONFIG SET if a port or a certificate
   // cannot be used; then nothing has changed.
   [[nodiscard]] std::string set_own(const OptionValues& changes);
+  // Clears this option after ten minutes, unless it is set again, and keeps it out of the files.
+  // For a previous secret that the user has not named: it may have been replaced because it leaked.
+  void limit_old_secret(std::string_view name);
+  void clear_expired_secrets();
   // The node's own value of a shared option, which is in force unless the log has one.
   void set_own_value(const Option& option, const std::string& value);
   // Whether a change of this shared option is written to the log, and so holds for all nodes.
@@ -58,6 +63,7 @@ class SharedOptions {
 
  private:
   bool is_logged(const OptionChanges& changes, resp::Arguments arguments) const;
+  void put_own_in_force(const OptionValues& values);
   void log_override(const Option& option, std::string_view value) const;
 
   Node& node_;
@@ -65,7 +71,8 @@ class SharedOptions {
   std::string stored_;       // the value of kOptionsKey that is in force
   OptionValues overridden_;  // this node's own values, where the cluster's are in force
   storage::Lsn awaited_{0};
-  int64_t awaited_until_us_ = 0;  // monotonic
+  int64_t awaited_until_us_ = 0;                         // monotonic
+  std::map<std::string, int64_t> old_secrets_until_us_;  // by option; monotonic
 };
 
 }  // namespace kvorum::server

@@ -129,6 +129,7 @@ void config_set_command(CommandContext& context) {
     return context.reply.error(config_set_failure("divergence", kShardCannotMerge));
   const std::string error = node.shared_options().set_own(changes.own);
   if (!error.empty()) return context.reply.error(error);
+  if (changes.keeps_old_secret) node.shared_options().limit_old_secret("cluster-previous-secret");
   warn_without_meaning(node.host(), changes);
   if (changes.own.contains("region-join")) note_region_join_set(node);
   if (logged) {

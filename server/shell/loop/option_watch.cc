@@ -19,8 +19,6 @@ namespace {
 constexpr int64_t kOptionReadIntervalUs = 1'000'000;
 // A file that is being written may look whole. So a change counts once it has lasted this long.
 constexpr int64_t kOptionSettleUs = 250'000;
-// The other nodes get a new secret at other times, so the old one stays valid for so long.
-constexpr int64_t kSecretOverlapUs = 600'000'000;
 
 // The option that holds the old value of a secret; empty if there is none.
 std::string previous_secret_of(const Option& option) {
@@ -46,7 +44,6 @@ void OptionWatch::tick() {
   if (reading_) return;
   const int64_t now_us = node_.host().monotonic_us();
   if (now_us < read_at_us_) return;
-  end_overlaps(now_us);
   reading_ = true;
   const auto files = std::make_shared<absl::StatusOr<OptionValues>>();
   node_.host().run(
@@ -90,9 +87,8 @@ std::string OptionWatch::apply(const Option& option, const OptionValues& files) 
   const bool replaces_secret = !previous.empty() && before != files.at(name);
   if (replaces_secret) values[previous] = files.contains(previous) ? files.at(previous) : before;
   if (std::string error = set(values); !error.empty()) return error;
-  if (replaces_secret && !files.contains(previous)) {
-    overlaps_[previous] = {before, node_.host().monotonic_us() + kSecretOverlapUs};
-  }
+  if (replaces_secret && !files.contains(previous))
+    node_.shared_options().limit_old_secret(previous);
   applied_[name] = files.at(name);
   if (is_login_option(name)) cluster_of(node_).file_edits().take_login_edit(name);
   node_.host().log(LogLevel::kInfo, base::concat(name, " has changed in option-dir"));
@@ -113,14 +109,6 @@ std::string OptionWatch::set(const OptionValues& values) {
   for (const auto& [name, value] : values)
     node_.options().mark_from_directory(*OptionTable::find(name));
   return {};
-}
-
-void OptionWatch::end_overlaps(int64_t now_us) {
-  std::erase_if(overlaps_, [&](const auto& each) {
-    const auto& [name, overlap] = each;
-    if (node_.options().get(*OptionTable::find(name)) != overlap.secret) return true;  // replaced
-    return now_us >= overlap.until_us && set({{name, ""}}).empty();
-  });
 }
 
 }  // namespace kvorum::server

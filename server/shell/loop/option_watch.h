@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <set>
 #include <string>
 
@@ -25,26 +24,18 @@ class OptionWatch {
   void tick();
 
  private:
-  // An old secret that this class has put into an option.
-  struct Overlap {
-    std::string secret;
-    int64_t until_us = 0;
-  };
-
   void apply_changed_files(const absl::StatusOr<OptionValues>& files);
   // These return the error, or an empty string.
   std::string apply(const Option& option, const OptionValues& files);
   std::string set(const OptionValues& values);
-  void end_overlaps(int64_t now_us);
 
   Node& node_;
   const ReadFiles read_;
   bool reading_ = false;  // a job is on the background thread
   int64_t read_at_us_ = 0;
-  OptionValues seen_;     // at the last reading
-  OptionValues applied_;  // of all options: only a changed file undoes a CONFIG SET
-  std::map<std::string, Overlap> overlaps_;  // by the option that holds it
-  std::set<std::string> errors_;             // at the last reading; each is logged once
+  OptionValues seen_;             // at the last reading
+  OptionValues applied_;          // of all options: only a changed file undoes a CONFIG SET
+  std::set<std::string> errors_;  // at the last reading; each is logged once
 };
 
 }  // namespace kvorum::server

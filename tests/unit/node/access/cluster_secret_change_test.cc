@@ -55,6 +55,23 @@ TEST_F(SecretChangeTest, APeerWithOnlyTheWithdrawnSecretIsShutOut) {
   EXPECT_TRUE(wait_for([&] { return settled(); }));
 }
 
+TEST_F(SecretChangeTest, AnOldSecretEndsAfterTenMinutesUnlessTheUserNamesIt) {
+  const Option& previous = *OptionTable::find("cluster-previous-secret");
+  ASSERT_EQ(say(*leads, {"CONFIG", "SET", "cluster-secret", "new"}), "+OK\r\n");
+  // The option of the whole cluster sends this command through the leader.
+  ASSERT_EQ(say(*asked, {"CONFIG", "SET", "cluster-secret", "new", "maxmemory", "1gb"}), "+OK\r\n");
+  ASSERT_EQ(say(*third, {"CONFIG", "SET", "cluster-secret", "new"}), "+OK\r\n");
+  ASSERT_EQ(say(*third, {"CONFIG", "SET", "cluster-previous-secret", "secret"}), "+OK\r\n");
+  EXPECT_FALSE(leads->options.belongs_in_file(previous));
+  run_ms(590'000, 50);
+  for (Member* member : everyone()) EXPECT_EQ(member->options.get(previous), "secret");
+  run_ms(11'000, 50);
+  EXPECT_EQ(leads->options.get(previous), "");
+  EXPECT_EQ(asked->options.get(previous), "");
+  EXPECT_EQ(third->options.get(previous), "secret");
+  EXPECT_EQ(say(*asked, {"SET", "k", "v"}), "+OK\r\n");
+}
+
 TEST_F(SecretChangeTest, APeerThatDoesNotAnswerIsShutOut) {
   for (Member* member : {leads, asked}) add_new_secret(*member);
   held = {{third->id, asked->id}};
