@@ -138,6 +138,21 @@ absl::Status check_may_stop_following(const Options& options, NodeClient& node) 
   return absl::OkStatus();
 }
 
+// A follower refuses the command, so a change of leader needs another attempt.
+absl::Status stop_following_at_leader(Procedure& run, NodeClient& node) {
+  const Command stop = {"REPLICAOF", "NO", "ONE"};
+  return keep_trying(kShortTimeout, [&]() -> absl::Status {
+    const absl::StatusOr<ClusterState> cluster = node.read_cluster();
+    if (!cluster.ok()) return cluster.status();
+    if (cluster->members.size() == 1) return run.send(node, stop);
+    // read_cluster() fails unless there is a leader.
+    const auto member = std::ranges::find(cluster->members, "leader", &ClusterState::Member::role);
+    absl::StatusOr<NodeClient> leader = NodeClient::open(run.options().login, member->address);
+    if (!leader.ok()) return leader.status();
+    return run.send(*leader, stop);
+  });
+}
+
 // Once a cluster is a shard, clients may write to it. The source must not take writes as well.
 // `create_unanswered`: a SHARD CREATE may still be running.
 std::string end_pause(const Options& options, const std::vector<std::string>& nodes,
@@ -309,9 +324,7 @@ class MoveIn {
       return "A cluster that has stopped following must be replaced by an empty one if its master "
              "takes another write";
     });
-    status = for_each([&](size_t i) {
-      return run_.send(shards_[i].node, {"REPLICAOF", "NO", "ONE"});
-    });
+    status = for_each([&](size_t i) { return stop_following_at_leader(run_, shards_[i].node); });
     if (!status.ok()) return as_final(status);
     const bool was_unanswered = std::exchange(create_unanswered, true);
     status = run_.send_and_say(shards_.front().node, create_command());

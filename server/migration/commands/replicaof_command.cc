@@ -91,6 +91,13 @@ void stop_following(CommandContext& context) {
     if (const std::string why = source.obstacle_to_ending(); !why.empty()) {
       return context.reply.error(base::concat("ERR ", why));
     }
+    // At a follower the command otherwise moves leadership. Whoever means that would get a second
+    // master beside the source.
+    if (context.session.proxy.client != nullptr) {
+      return context.reply.error(base::concat(
+          "ERR this cluster follows a source, and only its leader ends that: send the command to ",
+          cluster_of(context.node).leader_address(), ". To move leadership, send it FAILOVER"));
+    }
     source.end();
   } else if (context.session.proxy.client == nullptr || context.session.inside.any()) {
     return become_leader(context);

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kIsOurReplica =
     "it is a replica of this cluster. Correct the address or, if a switch was interrupted, send "
-    "REPLICAOF NO ONE to this cluster";
+    "REPLICAOF NO ONE to this cluster's leader";
 constexpr std::string_view kHowToStartOver =
     ". The data here is kept. To replace it with a new copy: REPLICAOF START OVER";
 

@@ -13,6 +13,19 @@ from integration.migration_fixture import (LIBRARY, ROOT, MigrationTest, Refused
 
 
 class Following(MigrationTest):
+    def test_only_the_leader_stops_following(self):
+        source, cluster = self.peer(), self.cluster(3)
+        leader = cluster.leader()
+        follower = next(node for node in cluster.nodes if node is not leader)
+        self.follow(leader, source)
+        self.check_follows(follower, source)
+        with self.assertRaisesRegex(Refused, f"send the command to .*:{leader.port}.*FAILOVER"):
+            follower.ask("REPLICAOF", "NO", "ONE")
+        source.ask("SET", "k", "v")
+        self.check_follows(follower, source)
+        leader.ask("REPLICAOF", "NO", "ONE")
+        self.assertEqual(follower.ask("APPEND", "k", "w"), 2)
+
     def test_the_copy_and_the_commands_give_the_same_data_at_every_node(self):
         source, cluster = self.peer(), self.cluster(3)
         source.ask("FUNCTION", "LOAD", LIBRARY)
@@ -281,7 +294,7 @@ class Switch(MigrationTest):
         self.wait_for_trouble(cluster.leader(), "send REPLICAOF NO ONE to this cluster")
         with self.assertRaisesRegex(Refused, "^READONLY"):
             follower.ask("APPEND", "k", "w")
-        follower.ask("REPLICAOF", "NO", "ONE")
+        cluster.leader().ask("REPLICAOF", "NO", "ONE")
         self.assertEqual(follower.ask("APPEND", "k", "w"), 2)
         self.check_follows(source, follower)
 
