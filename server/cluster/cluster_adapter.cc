@@ -27,6 +27,7 @@
 #include "server/engine/keys/eviction.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/awaited_token.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
@@ -317,6 +318,8 @@ void ClusterAdapter::order_subscriptions(Session& session) {
 Placement ClusterAdapter::place(Session& session, const Command& command,
                                 resp::Arguments arguments) {
   using Kind = Placement::Kind;
+  if (Refusal why = refusal_of_awaited_token(session, command))
+    return {Kind::kRefused, std::move(why)};
   Forwarder& forwarder = forwarding_.forwarder();
   if (cluster_.busy_nodes().leader_is_busy()) {
     const peer::Busy script = *cluster_.busy_nodes().leaders_script();

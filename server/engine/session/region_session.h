@@ -2,9 +2,16 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <string>
 
 namespace kvorum::server {
+
+class Session;
+
+// Whether the writes of a token have arrived. nullopt: not yet; empty: they have; else an error.
+using TokenCheck = std::function<std::optional<std::string>(Session&)>;
 
 struct RegionSession {
   // CLIENT REGIONS, encoded as replication::WriteQuorum::setting(); nullopt: the option holds.
@@ -15,6 +22,8 @@ struct RegionSession {
   // ConnectionFacts::inputs at the request for the round that the session waits for, and for its
   // last completed one. A round serves all commands that arrived before it began.
   uint64_t asked_inputs = 0, answered_inputs = 0;
+  // Set while the writes of another region's token are missing (awaited_token.h).
+  TokenCheck awaited_token = nullptr;
 };
 
 }  // namespace kvorum::server

@@ -1,7 +1,9 @@
 // CLIENT TOKEN. A region's token is the cluster's own, and a vector by which other regions can go.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/escaping.h"
@@ -9,6 +11,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/replies/awaited_token.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/session_token.h"
 #include "server/regions/commands/handlers.h"
@@ -59,17 +62,29 @@ std::optional<RegionToken> decode_region_token(std::string_view text) {
   return fields.ok() && encode_region_token(token) == text ? std::optional(token) : std::nullopt;
 }
 
-// Answers at once if `finish` does, or else as soon as it does.
-void await_token(CommandContext& context, std::function<bool(Session&)> finish) {
+// False: there is no answer yet.
+bool answer_awaited_token(Session& session) {
+  const std::optional<std::string> outcome = check_awaited_token(session);
+  if (!outcome.has_value()) return false;
+  if (outcome->empty()) {
+    session.writer().ok();
+  } else {
+    session.writer().error(*outcome);
+  }
+  return true;
+}
+
+// Answers as soon as `check` has an outcome.
+void await_token(CommandContext& context, TokenCheck check) {
   Node& node = context.node;
-  if (finish(context.session)) return;
+  context.session.regions.awaited_token = std::move(check);
+  if (answer_awaited_token(context.session)) return;
   auto blocked = std::make_unique<Blocked>();
   blocked->deadline_us =
       node.clock().monotonic_us() + 1000 * node.options().values().write_timeout_ms;
-  blocked->try_finish = std::move(finish);
+  blocked->try_finish = answer_awaited_token;
   blocked->on_timeout = [](Session& session) {
-    session.writer().error(
-        "TRYAGAIN The token's writes have not reached this region in time. Ask again.");
+    session.writer().error(base::concat("TRYAGAIN ", kTokenIsLate));
   };
   node.waits().block(context.session, std::move(blocked));
 }
@@ -79,15 +94,12 @@ bool may_learn_of_regions(Node& node) {
   return regions_of(node).table() == nullptr && node.follows();
 }
 
-// Null, after answering why, if this node's region does not serve.
-const storage::RegionTable* serving_table(Node& node, Session& session) {
+// The error if this node's region does not serve. Empty: it does, and so has a table.
+std::string why_region_does_not_serve(Node& node) {
   const Regions& regions = regions_of(node);
-  if (regions.table() != nullptr && regions.refusals().of_all_keys().empty())
-    return regions.table();
-  session.writer().error(regions.table() == nullptr
-                             ? "ERR the token is from a region, and this cluster is not a region"
-                             : regions.refusals().of_all_keys());
-  return nullptr;
+  if (regions.table() == nullptr)
+    return "ERR the token is from a region, and this cluster is not a region";
+  return std::string(regions.refusals().of_all_keys());
 }
 
 // The keyspace tells whether this is a region, and its vector. So what the session has seen has to
@@ -98,8 +110,11 @@ bool reply_any_token(Node& node, Session& session) {
   const Position shown = std::min(log.commit(), log.applied());
   if (session.reads.seen > shown) return false;
   if (!node.region_status().active) return reply_cluster_token(node, session);
-  const storage::RegionTable* const table = serving_table(node, session);
-  if (table == nullptr) return true;
+  if (const std::string why = why_region_does_not_serve(node); !why.empty()) {
+    session.writer().error(why);
+    return true;
+  }
+  const storage::RegionTable* const table = regions_of(node).table();
   const std::string local = encode_token(log.disk().identity().incarnation, shown);
   RegionToken token{local, federation_number(*table), stored_progress(node.keyspace()).logged};
   const Hlc own = node.keyspace().newest_own_note();
@@ -114,34 +129,30 @@ class TokenWait {
   TokenWait(Node& node, const RegionToken& token)
       : node_(node), federation_(token.federation), wanted_(token.vector) {}
 
-  bool operator()(Session& session) {
-    if (may_learn_of_regions(node_)) return false;
-    const storage::RegionTable* const table = serving_table(node_, session);
-    if (table == nullptr) return true;
-    if (federation_ != federation_number(*table)) {
-      session.writer().error("ERR the token is from an unrelated region");
-      return true;
-    }
+  std::optional<std::string> operator()(Session& session) {
+    if (may_learn_of_regions(node_)) return std::nullopt;
+    if (std::string why = why_region_does_not_serve(node_); !why.empty()) return why;
+    const storage::RegionTable* const table = regions_of(node_).table();
+    if (federation_ != federation_number(*table))
+      return "ERR the token is from an unrelated region";
     const RecordLog& log = node_.log();
     storage::RegionProgress progress = stored_progress(node_.keyspace());
     progress.shown.raise(table->self, log.applied_hlc());
     for (const auto& [id, stamp] : wanted_) {
       const storage::Region* const region = table->find(id);
       if (region == nullptr || !region->gone || progress.logged[id] >= stamp) continue;
-      session.writer().error(base::concat("ERR the token needs writes that were lost when region '",
-                                          region->name, "' was removed"));
-      return true;
+      return base::concat("ERR the token needs writes that were lost when region '", region->name,
+                          "' was removed");
     }
     // A leader shows records before they are committed, and may lose them.
     if (!progress.shown.covers(wanted_) || (shown_at_ && shown_at_->term != log.applied().term)) {
       shown_at_.reset();
     }
-    if (!progress.shown.covers(wanted_)) return false;
+    if (!progress.shown.covers(wanted_)) return std::nullopt;
     if (!shown_at_.has_value()) shown_at_ = log.applied();
-    if (log.commit() < *shown_at_) return false;
+    if (log.commit() < *shown_at_) return std::nullopt;
     session.reads.see(*shown_at_);
-    session.writer().ok();
-    return true;
+    return std::string();
   }
 
  private:
@@ -163,18 +174,15 @@ void take_region_token(CommandContext& context) {
 
 // Another region's node gives a cluster's token as long as it does not know of the regions. That
 // names only what was written before them, which every region has got with its copy.
-bool take_early_token(Node& node, Session& session, std::string_view token) {
-  if (may_learn_of_regions(node)) return false;
+std::optional<std::string> check_early_token(Node& node, std::string_view token) {
+  if (may_learn_of_regions(node)) return std::nullopt;
   const Regions& regions = regions_of(node);
   const std::vector<storage::Region> none;
   for (const storage::Region& region : regions.table() ? regions.table()->regions : none) {
     const bool given = !region.removed && decode_token(region.incarnation, token).ok();
-    if (!given) continue;
-    if (serving_table(node, session) != nullptr) session.writer().ok();
-    return true;
+    if (given) return why_region_does_not_serve(node);
   }
-  session.writer().error("ERR the token is of another cluster");
-  return true;
+  return "ERR the token is of another cluster";
 }
 
 bool may_be_early_token(Node& node, std::string_view token) {
@@ -190,11 +198,12 @@ void client_token_command(CommandContext& context) {
   Node& node = context.node;
   if (context.arguments.size() > 3) return reply_subcommand_syntax(context);
   if (context.arguments.size() == 2) return give_token(context, reply_any_token);
+  context.session.regions.awaited_token = nullptr;
   const std::string_view token = context.arguments[2];
   if (token.starts_with(kRegionTokenPrefix)) return take_region_token(context);
   if (!may_be_early_token(node, token)) return take_cluster_token(context, token);
-  await_token(context, [&node, token = std::string(token)](Session& session) {
-    return take_early_token(node, session, token);
+  await_token(context, [&node, token = std::string(token)](Session& /*session*/) {
+    return check_early_token(node, token);
   });
 }
 

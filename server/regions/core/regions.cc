@@ -13,6 +13,7 @@
 #include "server/engine/host/random_hex.h"
 #include "server/engine/interfaces/script_interface.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/replies/awaited_token.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/links/link_setting.h"
@@ -406,6 +407,8 @@ Refusal Regions::refusal_of_operator(const Session& session, const Command& comm
 
 Placement Regions::place(Session& session, const Command& command, resp::Arguments arguments) {
   using Kind = Placement::Kind;
+  if (Refusal why = refusal_of_awaited_token(session, command))
+    return {Kind::kRefused, std::move(why)};
   if (!is_about_data(session, command)) return here_unless(refusal_of_operator(session, command));
   if (!table_.has_value()) return place_without_table(session, command);
   if (time_.is_range() && leader() != nullptr && leader_->awaits_first_links()) {

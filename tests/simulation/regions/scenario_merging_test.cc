@@ -418,6 +418,33 @@ TEST(RegionQuorumTest, ATokenWaitsInAnotherRegionAndWaitCountsWhoHasTheWrite) {
   EXPECT_EQ(read_with_token(), "new");
 }
 
+TEST(RegionQuorumTest, ATokenThatHasTimedOutStillGuardsItsConnection) {
+  RegionScenario story({1, 1, 3});
+  story.form();
+  story.isolate(kC);
+  RegionClient writer = story.client(kA);
+  EXPECT_EQ(writer.ask("SET key new"), "OK");
+  const Words take_token = {"CLIENT", "TOKEN", writer.ask("CLIENT TOKEN")};
+  std::vector<RegionClient> readers = {
+      story.client(kC), RegionClient(story.federation(), story.site(kC).leader()->id())};
+  for (RegionClient& reader : readers) {
+    EXPECT_THAT(reader.ask(take_token), StartsWith("-TRYAGAIN The token's writes"));
+    EXPECT_THAT(reader.ask("GET key"), StartsWith("-TRYAGAIN The token's writes"));
+    EXPECT_THAT(reader.ask("APPEND key more"), StartsWith("-TRYAGAIN The token's writes"));
+    EXPECT_EQ(reader.ask("PING"), "PONG");
+  }
+  RegionClient reused = story.client(kC);
+  EXPECT_THAT(reused.ask(take_token), StartsWith("-TRYAGAIN"));
+  EXPECT_EQ(reused.ask("RESET"), "RESET");
+  EXPECT_EQ(reused.ask("GET key"), "nil");
+  story.reconnect();
+  EXPECT_EQ(writer.ask("REGION WAIT 2 30000", 31'000), "2");
+  // Only to wait until both nodes show the write.
+  EXPECT_EQ(reused.ask(take_token), "OK");
+  EXPECT_EQ(RegionClient(story.federation(), story.site(kC).leader()->id()).ask(take_token), "OK");
+  for (RegionClient& reader : readers) EXPECT_EQ(reader.ask("GET key"), "new");
+}
+
 TEST(RegionQuorumTest, ADigestAtAFollowerHasWhatTheLeaderHasAcknowledged) {
   RegionScenario story({3, 1});
   story.form();
