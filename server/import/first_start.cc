@@ -106,6 +106,12 @@ absl::Status FirstStart::run(base::Progress& progress) {
                   "a node with peers imports nothing: run kvorum-wal import for one node, and keep "
                   "Redis's files away from the others");
   }
+  // Redis may have been given appendonly by CONFIG SET, so either kind may be the outdated one.
+  if (options_.appendonly.empty() && !other.empty()) {
+    return absl::FailedPreconditionError(
+        base::concat("there are two sources of data, ", found_.dump, " and ", found_.append_only,
+                     ": set appendonly to no for the first, or to yes for the second"));
+  }
   const std::string_view why = &path == &found_.dump
                                    ? "it is imported only with appendonly yes"
                                    : "with appendonly yes only append-only files are imported";
@@ -160,7 +166,7 @@ absl::Status FirstStart::look_in(const std::string& directory) {
   return found.status();
 }
 
-// Redis's rule. Where appendonly is not said, append-only files count if there is nothing else.
+// Redis's rule. Where appendonly is not said, whichever kind is there counts.
 const std::string& FirstStart::file_that_counts() const {
   const bool append_only =
       options_.appendonly.empty() ? found_.dump.empty() : options_.appendonly == "yes";

@@ -64,9 +64,12 @@ class FirstStartTest : public testing::Test {
   absl::Status may_begin_;
 };
 
-TEST_F(FirstStartTest, TheDumpCountsUnlessAppendonlyIsYes) {
+TEST_F(FirstStartTest, BothKindsOfFilesNeedTheOptionAppendonly) {
   write_dump();
   write_manifest();
+  EXPECT_THAT(imported(), HasSubstr("two sources of data, d/dump.rdb and d/appendonlydir/"));
+  EXPECT_FALSE(disk().exists("d/identity"));
+  set("appendonly", "no");
   EXPECT_EQ(imported(), "rdb");
   EXPECT_THAT(host_->log_lines,
               Contains(HasSubstr("not read: d/appendonlydir/appendonly.aof.manifest")));
