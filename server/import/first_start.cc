@@ -37,6 +37,7 @@ class FirstStart {
     return !found_.dump.empty() || !found_.append_only.empty();
   }
   [[nodiscard]] const std::string& file_that_counts() const;
+  [[nodiscard]] absl::Status ask_which_kind() const;
   absl::Status refuse(const std::string& path, std::string_view why);
   absl::Status import(const std::string& path, base::Progress& progress);
   void warn_unread(const std::string& path, std::string_view why);
@@ -80,8 +81,7 @@ absl::Status FirstStart::run(base::Progress& progress) {
     return absl::OkStatus();
   }
   if (!looked.ok()) return looked;
-  // With no `dir` and no files of Redis, the command line may be one for a release, which starts.
-  if (!other_data.empty() && (!guessed_ || found_any())) {
+  if (!other_data.empty()) {
     return absl::FailedPreconditionError(
         base::concat("not starting anew in ", data_dir_, ": kvorum's data is in ", other_data,
                      "; go on with --data-dir ", other_data, ", or move that data away"));
@@ -106,12 +106,7 @@ absl::Status FirstStart::run(base::Progress& progress) {
                   "a node with peers imports nothing: run kvorum-wal import for one node, and keep "
                   "Redis's files away from the others");
   }
-  // Redis may have been given appendonly by CONFIG SET, so either kind may be the outdated one.
-  if (options_.appendonly.empty() && !other.empty()) {
-    return absl::FailedPreconditionError(
-        base::concat("there are two sources of data, ", found_.dump, " and ", found_.append_only,
-                     ": set appendonly to no for the first, or to yes for the second"));
-  }
+  if (options_.appendonly.empty() && !other.empty()) return ask_which_kind();
   const std::string_view why = &path == &found_.dump
                                    ? "it is imported only with appendonly yes"
                                    : "with appendonly yes only append-only files are imported";
@@ -171,6 +166,13 @@ const std::string& FirstStart::file_that_counts() const {
   const bool append_only =
       options_.appendonly.empty() ? found_.dump.empty() : options_.appendonly == "yes";
   return append_only ? found_.append_only : found_.dump;
+}
+
+// Redis may have been given appendonly by CONFIG SET, so either kind may be the outdated one.
+absl::Status FirstStart::ask_which_kind() const {
+  return absl::FailedPreconditionError(
+      base::concat("there are two sources of data, ", found_.dump, " and ", found_.append_only,
+                   ": set appendonly to no for the first, or to yes for the second"));
 }
 
 // Only a first start imports, so starting empty could not be made good by a restart. But a file

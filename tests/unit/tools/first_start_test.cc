@@ -125,6 +125,18 @@ TEST_F(FirstStartTest, AddingOrDroppingDirDoesNotBringBackRedissOldData) {
   EXPECT_THAT(imported("./data"), HasSubstr("anew in ./data: kvorum's data is in .;"));
 }
 
+TEST_F(FirstStartTest, DroppingDirDoesNotStartEmptyBelowTheData) {
+  write_dump("./dump.rdb");
+  set("data-dir", ".");
+  options_.set_data_dir_shared(true);
+  ASSERT_EQ(imported("."), "rdb");
+  ASSERT_TRUE(disk().remove("./dump.rdb").ok());
+  options_ = {};
+  EXPECT_THAT(start().ToString(), HasSubstr("anew in ./data: kvorum's data is in .;"));
+  options_.set_origin(*server::OptionTable::find("data-dir"), {"--data-dir"});
+  EXPECT_TRUE(start().ok());
+}
+
 TEST_F(FirstStartTest, AServerWithAnotherDbfilenameDoesNotTakeOverTheDirectory) {
   const auto claim = [&] { return server::claim_directory(disk(), options_.values()).ToString(); };
   write_dump();
