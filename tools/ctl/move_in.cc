@@ -300,6 +300,18 @@ class MoveIn {
     return status.ok() ? catch_up_all() : as_final(status);
   }
 
+  // Keys that were moved to another master during the copy are gone from the old one's follower.
+  absl::Status check_masters_unchanged() const {
+    const absl::StatusOr<Masters> now = read_masters(options_);
+    if (!now.ok()) return now.status();
+    const auto same = [](const Master& one, const Master& other) {
+      return one.server.address == other.server.address && one.slots == other.slots;
+    };
+    if (std::ranges::equal(*now, masters_, same)) return absl::OkStatus();
+    return absl::AbortedError(
+        "the source's masters or their slots have changed: repeat the command");
+  }
+
   absl::Status switch_over(bool& create_unanswered) {
     // The first pause ends by itself soon, in case this process is killed.
     constexpr std::chrono::minutes kFirstPause{1};
@@ -318,6 +330,7 @@ class MoveIn {
     if (status.ok()) status = catch_up_all();
     if (status.ok()) status = pause_writers(run_, masters_, nodes_to_pause_, kLastPause);
     if (status.ok()) status = catch_up_all();  // the first pause may have ended meanwhile
+    if (status.ok()) status = check_masters_unchanged();
     if (!status.ok()) return as_final(status);
     run_.forget("follow");
     run_.on_failure("stop following", [] {

@@ -11,7 +11,7 @@ namespace kvorum::ctl {
 namespace {
 
 // The columns of CLUSTER NODES.
-constexpr size_t kId = 0, kAddress = 1, kMasterId = 3, kFirstRange = 8;
+constexpr size_t kId = 0, kAddress = 1, kNodeFlags = 2, kMasterId = 3, kFirstRange = 8;
 
 // Empty for a node that has met no other, or whose address is lost.
 std::string address_in(const std::vector<std::string_view>& words) {
@@ -30,6 +30,16 @@ std::vector<std::string> find_replicas(const resp::Reply& nodes, std::string_vie
   return addresses;
 }
 
+// By the line of the node that has answered.
+storage::SlotSet find_own_slots(const resp::Reply& nodes) {
+  for (const std::string_view line : base::split(nodes.text, "\r\n")) {
+    const std::vector<std::string_view> words = base::split(line, " ");
+    if (words.size() > kFirstRange && words[kNodeFlags].starts_with("myself"))
+      return parse_slots({words[kFirstRange].begin(), line.end()});
+  }
+  return {};
+}
+
 }  // namespace
 
 absl::StatusOr<Masters> read_masters(const Options& options) {
@@ -43,10 +53,10 @@ absl::StatusOr<Masters> read_masters(const Options& options) {
     Master master{options.source, parse_slots({words[kFirstRange].begin(), line.end()})};
     if (!address_in(words).empty()) master.server.address = address_in(words);
     if (absl::Status status = client::split_address(master.server); !status.ok()) return status;
-    // Only a master's own line shows the slots that it sends.
+    // Only a master's own line shows the slots that it sends. The others hear of a move later.
     const absl::StatusOr<resp::Reply> own = master.ask({"CLUSTER", "NODES"});
     if (!own.ok()) return own.status();
-    if (absl::StrContains(own->text, " ["))
+    if (absl::StrContains(own->text, " [") || find_own_slots(*own) != master.slots)
       return absl::UnavailableError(master.server.address + " is moving slots");
     master.replicas = find_replicas(*own, words[kId]);
     all |= master.slots;

@@ -265,6 +265,33 @@ class Switching(MoveInTest):
         self.assertRegex(tool.communicate()[0], "interrupted.*The source takes writes again")
         self.check_source_serves()
 
+    def check_resharding_stops_the_switch(self, receiver, reason):
+        def reshard_at_copy(request):
+            if b"REPLICAOF" in request:
+                owner = receiver.ask("CLUSTER", "MYID")
+                for node in (receiver, *self.masters):
+                    node.ask("CLUSTER", "SETSLOT", 10000, "NODE", owner)
+            return request
+
+        proxied = self.behind_proxy(self.shards[0], alter_request=reshard_at_copy)
+        output = self.ctl("move-in", [proxied, *self.shards[1:]],
+                          "--source", address(self.masters[0]), "--switch", code=1)
+        self.assertRegex(output, f"{reason}.*The source takes writes again")
+        self.check_source_serves()
+
+    def test_a_slot_that_moves_to_a_new_master_during_the_copy_stops_the_switch(self):
+        bus = free_port()
+        added = self.peer("--cluster-enabled", "yes", "--cluster-port", str(bus))
+        self.masters[0].ask("CLUSTER", "MEET", "127.0.0.1", added.port, bus)
+        its_id = added.ask("CLUSTER", "MYID")
+        wait_for(lambda: all(its_id in each.ask("CLUSTER", "NODES") for each in self.masters)
+                 and b"state:ok" in added.ask("CLUSTER", "INFO"), "all masters know each other")
+        self.check_resharding_stops_the_switch(added, "has 4 masters")
+
+    def test_a_slot_that_moves_among_the_masters_during_the_copy_needs_another_run(self):
+        self.check_resharding_stops_the_switch(self.masters[1], "repeat the command")
+        self.assertIn("6000 10000", self.move_in("--switch"))
+
     def test_the_replicas_are_paused_too(self):
         master, bus = self.masters[0], free_port()
         replica = self.peer("--cluster-enabled", "yes", "--cluster-port", str(bus))
