@@ -1,17 +1,78 @@
 #include "tools/archive_input.h"
 
+#include <dirent.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <cerrno>
+#include <csignal>
+#include <cstddef>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <system_error>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "storage/archive/archive.h"
 #include "storage/log/directory_files.h"
 
 namespace kvorum::tools {
+namespace {
+
+// The directories for downloads, or null. A command has at most two inputs.
+std::array<std::atomic<const char*>, 2> download_directories;
+
+// Runs in a signal handler, so it must not allocate. Downloads have no folders.
+void remove_download_directory(const char* path) {
+  const int directory = ::open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (directory < 0) return;
+  std::array<char, 4096> entries{};
+  for (ssize_t size = 0; (size = ::getdents64(directory, entries.data(), entries.size())) > 0;) {
+    for (const char* entry = entries.data(); entry < entries.data() + size;) {
+      ::unlinkat(directory, entry + offsetof(dirent64, d_name), 0);
+      decltype(dirent64::d_reclen) length = 0;
+      std::memcpy(&length, entry + offsetof(dirent64, d_reclen), sizeof length);
+      entry += length;
+    }
+  }
+  ::close(directory);
+  ::rmdir(path);
+}
+
+void remove_downloads_and_end(int number) {
+  // A running rclone would create the directory again. If the signal has not reached it, it ends
+  // when it writes its next line of progress to the closed pipe, within a second.
+  ::closefrom(STDERR_FILENO + 1);
+  constexpr int kLongestWaitMs = 5000, kLookAgainMs = 10;
+  for (int ms = 0; ms < kLongestWaitMs && ::waitpid(-1, nullptr, WNOHANG) >= 0; ms += kLookAgainMs)
+    ::poll(nullptr, 0, kLookAgainMs);
+  for (const std::atomic<const char*>& each : download_directories) {
+    if (const char* path = each.load(); path != nullptr) remove_download_directory(path);
+  }
+  std::signal(number, SIG_DFL);
+  std::raise(number);
+}
+
+// Downloads are not encrypted, and a signal runs no destructor. SIGPIPE ends `dump ... | head`.
+void remove_downloads_at_signals(const char* path) {
+  const auto unused = std::ranges::find_if(download_directories,
+                                           [](const auto& each) { return each.load() == nullptr; });
+  CHECK(unused != download_directories.end());
+  unused->store(path);
+  for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGPIPE}) {
+    if (std::signal(number, remove_downloads_and_end) == SIG_IGN)
+      std::signal(number, SIG_IGN);  // nohup
+  }
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::open(storage::FileSystem& files,
                                                                  const std::string& path) {
@@ -41,6 +102,9 @@ absl::StatusOr<std::unique_ptr<ArchiveInput>> ArchiveInput::open(storage::FileSy
 ArchiveInput::~ArchiveInput() {
   std::error_code ignored;
   if (!scratch_.empty()) std::filesystem::remove_all(scratch_, ignored);
+  for (std::atomic<const char*>& each : download_directories) {
+    if (each.load() == scratch_.c_str()) each.store(nullptr);
+  }
 }
 
 absl::StatusOr<storage::ArchiveAccess> ArchiveInput::access() {
@@ -54,6 +118,7 @@ absl::StatusOr<storage::ArchiveAccess> ArchiveInput::access() {
                                                         parent, ": ", reason, "; set TMPDIR"));
     }
     scratch_ = path;
+    remove_downloads_at_signals(scratch_.c_str());
   }
   return storage::ArchiveAccess{*store_, files_, scratch_};
 }

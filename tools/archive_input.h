@@ -22,7 +22,8 @@ class ArchiveInput {
   ArchiveInput& operator=(const ArchiveInput&) = delete;
 
   [[nodiscard]] storage::ArchiveStore& store() { return *store_; }
-  // For a remote it makes a directory for downloads in TMPDIR, which lasts as long as this.
+  // For a remote it makes a directory for downloads in TMPDIR, which lasts as long as this. A
+  // signal that ends the process removes it too.
   [[nodiscard]] absl::StatusOr<storage::ArchiveAccess> access();
 
  private:

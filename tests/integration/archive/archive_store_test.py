@@ -4,6 +4,7 @@ import contextlib
 import os
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import threading
@@ -158,6 +159,38 @@ class Outages(AtStore):
         self.write_all_the_time(self.cluster)
         seen = set()
         wait_for(lambda: seen.update(snapshots()) or len(seen) >= 4, "snapshots go on", 120)
+
+
+class Interruptions(AtStore):
+    def test_a_signal_leaves_no_downloads_behind(self):
+        self.archive("a")
+        moment = self.server.info("quorum")["last_lsn"]
+        self.archive("b")
+        asked, released = threading.Event(), threading.Event()
+        self.addCleanup(released.set)
+
+        def hold_the_log(method, key):
+            if method == "GET" and key.endswith(".kva"):
+                asked.set()
+                released.wait()
+
+        self.store.fault = hold_the_log
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            with self.subTest(number.name):
+                asked.clear()
+                temporary = self.root / number.name
+                temporary.mkdir()
+                # The test itself may have been started with these signals ignored.
+                tool = subprocess.Popen(
+                    ["env", "--default-signal", f"TMPDIR={temporary}", os.environ["KVORUM_WAL"],
+                     "recover", LOCATION, f"127.0.0.1:{self.server.port}", "--match", "*",
+                     "--until", moment])
+                self.addCleanup(tool.kill)
+                self.assertTrue(asked.wait(60))
+                self.assertTrue(list(temporary.glob("kvorum-wal-*")))
+                tool.send_signal(number)
+                self.assertEqual(tool.wait(30), -number)
+                self.assertEqual(list(temporary.iterdir()), [])
 
 
 class Uploads(AtStore):
