@@ -12,6 +12,7 @@
 #include "server/import/directory_claim.h"
 #include "server/import/first_start.h"
 #include "server/import/import.h"
+#include "server/import/repeated_restore.h"
 #include "storage/archive/archive.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/import_directory.h"
@@ -34,10 +35,20 @@ absl::Status discard_interrupted_restore(storage::FileSystem& files, const Optio
 absl::StatusOr<storage::ArchiveRestoreOptions> what_to_restore(Host& host, const Options& options) {
   storage::ArchiveRestoreOptions what;
   what.now_ms = static_cast<uint64_t>(host.wall_us() / 1000);
-  what.history = options.restore_history;
+  what.history = history_to_restore(options);
+  what.check_point = [&host, &options](const storage::ArchiveCatalog& catalog,
+                                       const storage::ArchivePoint& point) {
+    return check_not_repeated(host.file_system(), options, catalog, point);
+  };
   if (options.restore_until.empty()) return what;
   const absl::StatusOr<storage::Point> until = storage::parse_point(options.restore_until);
   if (!until.ok()) return until.status();
+  // Left set, it would later cut off the restored cluster's own history at that time.
+  if (until->unix_ms.value_or(0) > what.now_ms) {
+    return absl::InvalidArgumentError(
+        base::concat("restore-until is in the future, as it is ", storage::time_text(what.now_ms),
+                     " now: to restore all that is archived, remove the option"));
+  }
   what.until = *until;
   return what;
 }

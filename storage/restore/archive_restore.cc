@@ -47,6 +47,9 @@ absl::Status ArchiveRestore::load(const ArchiveRestoreOptions& options) {
   const auto point =
       find_archive_point(access_, *catalog, options.history, options.until, progress_);
   if (!point.ok()) return point.status();
+  if (options.check_point != nullptr) {
+    if (absl::Status status = options.check_point(*catalog, *point); !status.ok()) return status;
+  }
   if (absl::Status status = begin_with_snapshot(*point); !status.ok()) return status;
   if (absl::Status status = apply_log(*point); !status.ok()) return status;
   report_.history = point->history->id;

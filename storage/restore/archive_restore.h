@@ -2,12 +2,14 @@
 // keyspace in memory; one thread. ArchiveStore::cancel() ends it at the next object.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "base/progress.h"
 #include "storage/archive/object_fetcher.h"
 #include "storage/log/identity.h"
+#include "storage/restore/archive_point.h"
 #include "storage/restore/point.h"
 #include "storage/restore/replay.h"
 
@@ -17,6 +19,8 @@ struct ArchiveRestoreOptions {
   std::string history;  // an id or its beginning; empty: the one in use
   Point until;
   uint64_t now_ms = 0;  // Unix time, for the origin of the new cluster
+  // May refuse the point, before any data is loaded.
+  std::function<absl::Status(const ArchiveCatalog&, const ArchivePoint&)> check_point = nullptr;
 };
 
 // `incarnation`: of the new cluster; random. Downloads pass through `to`, which is empty after an

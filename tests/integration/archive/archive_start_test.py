@@ -3,6 +3,7 @@ program."""
 
 import shutil
 import signal
+import time
 import unittest
 
 from integration.persistence.lost_records_test import Region, Servers, wait_for, wal_tool
@@ -329,6 +330,69 @@ class Members(Archives):
         founder.command = usual
         founder.start()
         self.expect_keys(50)
+
+
+class LeftSet(Archives):
+    """The options of a restore are still set when the restored cluster loses its disk."""
+
+    def restore_write_and_lose(self, node, prefix="new"):
+        """Returns the id of the restored cluster's history."""
+        before = set(self.root.glob("*/history-*"))
+        node.start()
+        self.expect_keys(50)
+        self.write(node, prefix)
+        self.wait_until_archived()
+        self.destroy()
+        new, = set(self.root.glob("*/history-*")) - before
+        return new.name.removeprefix("history-")
+
+    def begin_and_lose(self):
+        node, = self.begin(1)
+        self.destroy()
+        first, = self.archive.iterdir()
+        return node, first.name.removeprefix("history-")
+
+    def check_acts_once(self, node, *flags):
+        usual = node.command
+        node.command = usual + list(flags)
+        second = self.restore_write_and_lose(node)
+        self.expect_refusal(node, f"this restore was done before, and history {second} goes on")
+        node.command = usual
+        node.start()
+        self.expect_keys(100)
+
+    def test_an_lsn(self):
+        node, _ = self.begin_and_lose()
+        self.check_acts_once(node, "--restore-until", str(self.archived_lsn))
+
+    def test_a_time(self):
+        node, _ = self.begin_and_lose()
+        now_ms = time.time_ns() // 1000000
+        self.expect_refusal(node, "is in the future", "--restore-until", str(now_ms + 3600000))
+        self.check_acts_once(node, "--restore-until", str(now_ms))
+
+    def test_a_history(self):
+        node, first = self.begin_and_lose()
+        self.check_acts_once(node, "--restore-history", first)
+
+    def test_going_back_on_purpose_acts_once_too(self):
+        node, first = self.begin_and_lose()
+        second = self.restore_write_and_lose(node)
+        self.expect_refusal(node, f"set restore-history to {first}:{second}",
+                            "--restore-history", first)
+        node.command += ["--restore-history", f"{first}:{second}"]
+        third = self.restore_write_and_lose(node, "newer")
+        self.expect_refusal(node, f"this restore was done before, and history {third} goes on")
+
+    def test_the_restored_cluster_has_another_archive(self):
+        node, _ = self.begin_and_lose()
+        other = str(self.root / "other")
+        node.command[node.command.index("--archive") + 1] = other
+        self.restore_write_and_lose(node)
+        self.expect_refusal(node, "set restore-from to the value of archive")
+        node.command[node.command.index("--restore-from") + 1] = other
+        node.start()
+        self.expect_keys(100)
 
 
 class Histories(Archives):
