@@ -64,6 +64,15 @@ class Node:
         self.process: Optional[subprocess.Popen] = None  # None: it was stopped or killed
         self._log = directory.with_suffix(".log")
 
+    def add_config_file(self) -> None:
+        """An empty one, for CONFIG REWRITE. It outlasts the data directory."""
+        path = self._log.with_suffix(".toml")
+        path.touch()
+        self.command += ["--config", str(path)]
+
+    def save_options(self, *names_and_values: Any) -> None:
+        self.ask_all(("CONFIG", "SET", *names_and_values), ("CONFIG", "REWRITE"))
+
     def start(self) -> None:
         with open(self._log, "ab") as log:
             self.process = spawn(self.command, stdin=subprocess.DEVNULL, stdout=log,

@@ -119,12 +119,10 @@ TEST(ScenarioDeclaredTest, TwoStaleListsAreNoMajorityOfFiveEvenAmongTheConnected
 TEST(ScenarioDeclaredTest, AGrowthWhoseNodesNeverStartIsUndone) {
   DeclaredStory story(1);
   EXPECT_EQ(story.client(1).ask({"SET", "k", "v"}), "OK");
-  EXPECT_EQ(
-      story.client(1).ask({"CONFIG", "SET", "peers", "1=node-1:7000,2=node-2:7000,3=node-3:7000"}),
-      "OK");
+  story.declare({1, 2, 3}, {1});
   story.run_ms(1000);
   EXPECT_EQ(cluster_of(*story.node(1).node()).membership().members.size(), 3U);
-  EXPECT_EQ(story.client(1).ask({"CONFIG", "SET", "peers", "1=node-1:7000"}), "OK");
+  story.declare({1}, {1});
   story.run_ms(12'000);
   story.crash(1);
   story.start(1);

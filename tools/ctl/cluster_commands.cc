@@ -191,9 +191,22 @@ absl::Status change_members(const Options& options) {
     // First, so that a refusal leaves the members as they are.
     status = wait_for_safe_restarts(run, addresses);
   }
-  if (status.ok())
-    status = run.keep_trying([&] { return make_member_steps(run, options.nodes, addresses); });
+  // A single node grows only when its files have the list, and the chart changes them only after
+  // this tool has ended. No node leaves, so there is nothing to wait for.
+  const bool grows_from_one =
+      present->size() == 1 && options.nodes.contains(present->begin()->first);
+  bool awaits_files = false;
   if (status.ok()) {
+    status = run.keep_trying([&] {
+      const absl::Status step = make_member_steps(run, options.nodes, addresses);
+      awaits_files = grows_from_one && absl::IsUnavailable(step) &&
+                     base::view(step.message()).contains("files and flags lack");
+      return awaits_files ? absl::OkStatus() : step;
+    });
+  }
+  if (awaits_files) {
+    say("the node adds the others as soon as its file peers has this list");
+  } else if (status.ok()) {
     say(base::concat("the members ", options.dry_run ? "would be " : "are ",
                      peer_list_text(options.nodes)));
   }

@@ -185,12 +185,13 @@ absl::StatusOr<replication::Membership> Cluster::with_member(const PeerAddress& 
       !why.empty()) {
     return absl::FailedPreconditionError(why);
   }
-  if (!grows) return add_member(replica(), present, added.id, added.address, stays_learner);
-  if (node_.shard_status().has_map && first->divergence == replication::Divergence::kMerge)
+  if (grows && node_.shard_status().has_map && first->divergence == replication::Divergence::kMerge)
     return absl::FailedPreconditionError(std::string(kShardCannotMerge));
   auto changed = add_member(replica(), *first, added.id, added.address, stays_learner);
-  if (!changed.ok()) return changed;
-  if (absl::Status status = found_alone(*first); !status.ok()) return status;
+  if (!changed.ok() || present.members.size() > 1) return changed;
+  absl::Status status = check_next_start(node_.host(), grows);
+  if (status.ok() && grows) status = found_alone(*first);
+  if (!status.ok()) return status;
   return changed;
 }
 

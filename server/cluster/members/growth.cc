@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/host/next_start.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 
@@ -40,6 +41,14 @@ absl::StatusOr<replication::Membership> first_membership(const Options& options,
   copy_to_membership(options, standalone);
   standalone.members.front().address = configured.find(standalone.members.front().id)->address;
   return standalone;
+}
+
+absl::Status check_next_start(Host& host, bool standalone) {
+  const std::string why = why_next_start_forgets(host, [standalone](const Options& saved) {
+    const std::string missing = standalone ? missing_for_growth(saved) : "";
+    return missing.empty() && !lists_others(saved) ? "the other nodes in peers" : missing;
+  });
+  return why.empty() ? absl::OkStatus() : absl::FailedPreconditionError(why);
 }
 
 }  // namespace kvorum::server

@@ -76,6 +76,8 @@ TEST(ClusterGrowthTest, AStandaloneNodeGrowsWithoutAStopAndStaysAMember) {
 class GrowthWithABackupTest : public ::testing::Test {
  protected:
   void SetUp() override {
+    for (const char* name : {"first.toml", "second.toml"})
+      std::ofstream(directory_.file(name)) << "";
     ASSERT_TRUE(first_.start());
     ASSERT_EQ(first_.ask({"SET", "k", "old"}), "OK");
     ASSERT_EQ(first_.ask({"BACKUP", directory_.file("backup")}), "OK");
@@ -87,13 +89,16 @@ class GrowthWithABackupTest : public ::testing::Test {
     ASSERT_EQ(
         node.ask({"CONFIG", "SET", "cluster-id", "c", "cluster-secret", "s", "peers", peers()}),
         "OK");
+    ASSERT_EQ(node.ask({"CONFIG", "REWRITE"}), "OK");
     ASSERT_EQ(node.ask({"MEMBER", "ADD", std::to_string(other), address(other)}), "OK");
   }
 
   const std::vector<int> ports_ = lasting_ports(2);
   const TemporaryDirectory directory_;
-  ServerProcess first_{{}, ports_[0]};
-  ServerProcess second_{{"--id", "2", "--data-dir", directory_.file("backup")}, ports_[1]};
+  ServerProcess first_{{"--config", directory_.file("first.toml")}, ports_[0]};
+  ServerProcess second_{{"--config", directory_.file("second.toml"), "--id", "2", "--data-dir",
+                         directory_.file("backup")},
+                        ports_[1]};
 };
 
 TEST_F(GrowthWithABackupTest, TheBackupIsToBeEmptiedAndNotTheFirstNode) {

@@ -92,8 +92,10 @@ class Tool(DeclaredTest):
         self.make_nodes(3, *FOLLOW)
         self.run_first(1)
         self.start_writer()
-        self.ctl("members", self.peer_list(3))
-        self.put(self.nodes[1:], "peers", self.peer_list(3))
+        # As the chart does it: the files follow when the tool has ended.
+        self.assertIn("as soon as its file peers", self.ctl("members", self.peer_list(3)))
+        self.assertEqual(len(self.nodes[0].ask("MEMBER", "LIST")), 1)
+        self.put(self.nodes, "peers", self.peer_list(3))
         self.nodes[1].start()
         wait_for(lambda: self.nodes[0].info("quorum")["voters"] == "2", "the second votes")
 

@@ -18,6 +18,9 @@ class Members(ContainerTest):
         self.make_nodes(5)
         self.run_first(1)
         self.start_writer()
+        self.assertIn("files and flags lack peers",
+                      self.ctl("members", "--timeout", "0", self.peer_list(3), code=1))
+        self.put(self.nodes, "peers", self.peer_list(3))
         self.resize(3)
         self.resize(5)
         wait_for(lambda: self.nodes[4].ask("REPLICAOF", "NO", "ONE"), "the last node leads")

@@ -588,9 +588,12 @@ class Operating(ShardsTest):
         new.command += ["--id", "2", "--cluster-id", second.name, "--shard-secret", "secret"]
         peers = f"1={address(old)},2={address(new)}"
         new.command += ["--peers", peers, "--cluster-secret", "another"]
-        old.ask("CONFIG", "SET", "peers", peers, "cluster-secret", "another")
+        old.stop()
+        old.command[old.command.index("--peers") + 1] = peers
+        old.command += ["--cluster-secret", "another"]
+        old.start()
         new.start()
-        old.ask("MEMBER", "ADD", 2, address(new))
+        wait_for(lambda: old.ask("MEMBER", "ADD", 2, address(new)), "the second node is added")
         wait_for(lambda: as_map(first.ask("SHARD", "LIST")[1])["voters"] == 2, "it votes")
         wait_for(lambda: old.ask("MEMBER", "REMOVE", 1), "the first node is removed")
         wait_for(
