@@ -180,6 +180,14 @@ class MigrationTest(unittest.TestCase):
     def node(self, *flags):
         return self.cluster(1, *flags).nodes[0]
 
+    def node_with_config_file(self, *flags):
+        (node,) = self.world.add_cluster(f"cluster{len(self.world.all)}").nodes
+        node.command += flags
+        node.add_config_file()
+        node.start()
+        wait_for(lambda: node.ask("DBSIZE") == 0, "it serves")
+        return node
+
     def node_with_quota(self):
         """Returns also a path: while that file exists, the node's disk is full."""
         (node,) = self.world.add_cluster("quota").nodes

@@ -9,13 +9,18 @@ class Shards(ManualTest):
         """A machine with a cluster of one node."""
         machine = self.machine(HOSTS[host])
         machine.write("/etc/hosts", "".join(f"10.0.0.{n} {name}\n" for name, n in HOSTS.items()))
-        self.serve(machine, "kvorum-server --port 7000 --bind 0.0.0.0 --protected-mode no "
-                   f"--id 1 --cluster-id {host} --peers 1={host}:7000", CLIENT)
+        machine.write("node.toml", "")
+        self.serve(machine, "kvorum-server node.toml --port 7000 --bind 0.0.0.0 "
+                   f"--protected-mode no --id 1 --cluster-id {host} --peers 1={host}:7000", CLIENT)
         return machine
+
+    def save_secret(self, machine):
+        machine.run(f"{CLIENT} config set shard-secret secret")
+        machine.run(f"{CLIENT} config rewrite")
 
     def join(self, *machines):
         for machine in machines:
-            machine.run(f"{CLIENT} config set shard-secret secret")
+            self.save_secret(machine)
         machines[0].run(f"{CLIENT} shard create a:7000 d:7000")
 
     @of_page("operate/shards.md")
@@ -35,7 +40,7 @@ class Shards(ManualTest):
         self.join(a, d)
         d.run(f"{CLIENT} shutdown")
         new.run(f"{CLIENT} mset foo its-slot bar another-slot")
-        new.run(f"{CLIENT} config set shard-secret secret")
+        self.save_secret(new)
         a.run(f"{CLIENT} shard detach")
         a.run(f"{CLIENT} {page['DROPKEYS']}")
         self.assertIn('"its-slot"', a.run(f"{CLIENT} -c get foo"))

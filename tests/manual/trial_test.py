@@ -52,7 +52,8 @@ class Trial(ManualTest):
         trial.programs[0].stop()
 
         machine = self.machine(1)
-        self.serve(machine, "kvorum-server --port 7000", "redis-cli -p 7000")
+        machine.write("eu.toml", "")
+        self.serve(machine, "kvorum-server eu.toml --port 7000", "redis-cli -p 7000")
         machine.run(page["openssl rand"] + page["region create"])
         start_us, start_ap = page.lines("--region-join")
         self.serve(machine, start_us, "redis-cli -p 7100")

@@ -155,7 +155,8 @@ def two_regions(test: unittest.TestCase, *flags: str) -> tuple[Node, Node]:
     eu, us = (Node(test, "--region-name", name, "--region-secret", SECRET, *flags)
               for name in ("eu", "us"))
     us.flags += ["--region-join", f"127.0.0.1:{eu.port}"]
-    return eu.start().wait_ready(), us
+    eu.start().wait_not_ready("it is not a region yet")
+    return eu, us
 
 
 def create_and_share(first: Node) -> None:

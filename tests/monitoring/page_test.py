@@ -133,7 +133,7 @@ class RegionsPage(InBrowser):
     def test_the_section_appears_in_a_region_and_shows_an_absence(self):
         eu, us = self.nodes = two_regions(self, "--region-timeout-ms", "1000")
         self.browser.call("Page.navigate", url=f"http://127.0.0.1:{eu.http_port}/")
-        self.wait_for("#state", "ready")
+        self.wait_for("#state", "not ready: it is not a region yet")
         self.assertEqual(self.browser.texts("#regions"), [])
         create_and_share(eu)
         us.start().wait_ready()

@@ -30,6 +30,7 @@ APART = ["INCRBY counter 7", "APPEND text -{name}", "RPUSH list {name}", "HSET h
 MERGED = {"GET counter": "128", "GET text": "start-us-us-eu-eu", "LINDEX created 0": "us"}
 # From version 13 on, the earlier of two expiries holds for a new counter.
 WINDOW = ["INCR window", "EXPIREAT window 325036800{reverse}"]
+SECRET = "the secret of the promises"
 
 
 def kinds(version: int) -> List[str]:
@@ -40,7 +41,7 @@ def kinds(version: int) -> List[str]:
 
 def regions_on(server: Path, version: int, work: Path, clock: Environment) -> List[Node]:
     first, second = samples.ports(version)[:2]
-    flags = ["--segment-size", "64kb", "--region-secret", "the secret of the promises"]
+    flags = ["--segment-size", "64kb", "--region-secret", SECRET]
     return [Node(server, work / "eu", [*flags, "--region-name", "eu"], clock, first),
             Node(server, work / "us",
                  [*flags, "--region-name", "us", "--region-join", f"127.0.0.1:{first}"], clock,
@@ -87,7 +88,11 @@ def write(server: Path, version: int, work: Path, clock: Environment) -> None:
     eu, us = nodes = regions_on(server, version, work, clock)
     with killed_afterwards(nodes):
         start(eu)
-        run(eu, 0, ["SET at-home eu", "REGION CREATE", f"REGION SHARE {SHARED}"])
+        # With its secret, a new cluster takes no key before it is a region.
+        eu.do("CONFIG", "SET", "region-secret", "")
+        run(eu, 0, ["SET at-home eu"])
+        eu.do("CONFIG", "SET", "region-secret", SECRET)
+        run(eu, 0, ["REGION CREATE", f"REGION SHARE {SHARED}"])
         run(eu, SHARED, BEFORE)
         start(us)
         meet(nodes)

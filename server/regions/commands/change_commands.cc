@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "server/engine/arguments.h"
+#include "server/engine/host/next_start.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"
 #include "storage/keyspace/indexes_key.h"
@@ -103,6 +104,13 @@ void region_create_command(CommandContext& context) {
     return context.reply.error(base::concat(
         "ERR database ", database, " has keys, and regions have only the databases 0 to 15"));
   }
+  const std::string unsaved =
+      why_next_start_forgets(context.node.host(), [](const Options& saved) -> std::string {
+        if (saved.region_secret.empty())
+          return saved.region_name.empty() ? "region-name, region-secret" : "region-secret";
+        return saved.region_name.empty() ? "region-name" : "";
+      });
+  if (!unsaved.empty()) return context.reply.error("ERR " + unsaved);
   regions.create();
   context.node.host().log(
       LogLevel::kInfo, base::concat("this cluster is now the region '", options.region_name, "'"));

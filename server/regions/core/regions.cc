@@ -34,6 +34,11 @@ using storage::RegionStage;
 
 namespace {
 
+// Exists if a cluster with a region's name and secret has been in use without being a region.
+constexpr std::string_view kInUseKey = "regions-in-use";
+// Since when a new cluster with these options waits for REGION CREATE, and so needs that key.
+constexpr uint32_t kInUseVersion = 17;
+
 // Its effect does not depend on what its keys hold, or on whether they have expired.
 bool overwrites_blindly(const Command& command, resp::Arguments arguments) {
   if (command.name == "set") {
@@ -89,8 +94,36 @@ LeaderConnections::Events Regions::connection_events() {
       .takes_part = [this] { return node_.region_status().backlog_from != storage::Lsn::max(); }};
 }
 
-// --- A region that has lost its disk. Without region-join or quorums, only the others know that it
-// is one.
+// --- A region that has lost its disks. Without region-join it looks like a first region before
+// REGION CREATE, so both serve no keys. If it has keys of an early backup, only the others know.
+
+bool Regions::expects_creation() const {
+  const Options& options = node_.options().values();
+  return !options.region_name.empty() && !options.region_secret.empty() &&
+         options.region_join.empty() && !table_.has_value() && !log_says_left();
+}
+
+// A cluster of an older format may have had keys without noting that. A witness never has any.
+bool Regions::has_been_in_use() const {
+  if (!node_.loaded() || !node_.cluster_status().started) return false;
+  const storage::Keyspace& keyspace = node_.keyspace();
+  return seen_in_use_ || was_region_ || keyspace.keys_of_clients() > 0 ||
+         keyspace.has_functions() || storage::find_index_definitions(keyspace) != nullptr ||
+         node_.cluster_status().version < kInUseVersion || node_.cluster_status().has_witness ||
+         node_.shard_status().has_map || node_.migration_status().follows_source() ||
+         !system_string(keyspace, kInUseKey).empty();
+}
+
+// So that it goes on serving when its last key is deleted, also after a restart.
+void Regions::note_use() {
+  seen_in_use_ = has_been_in_use();
+  if (!seen_in_use_ || !expects_creation() || node_.cluster_status().version < kInUseVersion ||
+      !node_.tasks().may_write({}) || !system_string(node_.keyspace(), kInUseKey).empty()) {
+    return;
+  }
+  node_.keys().changes().set_system_key(kInUseKey, "1");
+  node_.keys().changes().seal();
+}
 
 std::string Regions::other_members() const {
   std::string names;
@@ -307,7 +340,10 @@ std::string Regions::refusal_without_table(const RegionSession& session) const {
       return "LOADING This cluster has region quorums, and is not a region yet: set region-join to "
              "the primary, or run REGION CREATE if there is no other region";
     }
-    return has_lost_its_region() ? "LOADING This cluster " + loss_in_words() : "";
+    if (has_lost_its_region()) return "LOADING This cluster " + loss_in_words();
+    if (!node_.loaded() || !expects_creation() || has_been_in_use()) return {};
+    return "LOADING This cluster has region-name, and is not a region yet: run REGION CREATE if "
+           "there is no other region, or else set region-join to the primary";
   }
   const bool is_in_use = node_.keyspace().keys_of_clients() > 0 || node_.shard_status().has_map;
   if (!has_quorum && !has_lost_its_region() && is_in_use) return {};
@@ -410,7 +446,10 @@ Placement Regions::place(Session& session, const Command& command, resp::Argumen
   if (Refusal why = refusal_of_awaited_token(session, command))
     return {Kind::kRefused, std::move(why)};
   if (!is_about_data(session, command)) return here_unless(refusal_of_operator(session, command));
-  if (!table_.has_value()) return place_without_table(session, command);
+  if (!table_.has_value()) {
+    seen_in_use_ = has_been_in_use();  // the command may delete the last key
+    return place_without_table(session, command);
+  }
   if (time_.is_range() && leader() != nullptr && leader_->awaits_first_links()) {
     return {Kind::kRetryLater};
   }
@@ -511,6 +550,7 @@ bool Regions::tick() {
     allow_joining();
     node_.keys().changes().seal();
   }
+  note_use();
   // The options may have changed, or the log may have turned out to be too short.
   if (node_.loaded() && (table_.has_value() || !options.region_join.empty())) refresh();
   if (!table_.has_value() && wants_to_join() && node_.log().leading()) {

@@ -78,6 +78,9 @@ class Regions final : public RegionInterface {
   [[nodiscard]] bool wants_to_join() const;
   [[nodiscard]] bool has_lost_its_region() const;
   [[nodiscard]] std::string loss_in_words() const;
+  [[nodiscard]] bool expects_creation() const;
+  [[nodiscard]] bool has_been_in_use() const;
+  void note_use();
   void refresh();
   [[nodiscard]] bool speaks_for_region() const;
   [[nodiscard]] Refusal refusal_of_operator(const Session& session, const Command& command);
@@ -105,6 +108,7 @@ class Regions final : public RegionInterface {
   // Set if region lost_name_told_by_ lists this cluster's region-name, though it is not a region.
   std::string lost_name_, lost_name_told_by_;
   bool was_region_ = false;     // since this process started
+  bool seen_in_use_ = false;    // has_been_in_use() was true in this process
   bool asked_to_join_ = false;  // by CONFIG SET, since the table of regions last changed
   std::unique_ptr<RegionLeader> leader_;
 };

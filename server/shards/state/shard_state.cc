@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/host/next_start.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
@@ -148,7 +149,9 @@ std::string ShardState::obstacle(bool of_several) const {
     if (database != 0 && task.keyspace().size(database) > 0)
       return base::concat("its database ", database, " has keys, and shards have only database 0");
   }
-  return {};
+  return why_next_start_forgets(task.host, [](const Options& saved) -> std::string {
+    return saved.shard_secret.empty() ? "shard-secret" : "";
+  });
 }
 
 storage::SlotSet ShardState::occupied_slots() const {

@@ -219,8 +219,9 @@ class Obstacles(MigrationTest):
                 cluster.leader().ask_all(["SET", "k", "v"], ["DEL", "k"])
 
     def test_a_cluster_is_no_region_and_a_replica_at_once(self):
-        source, node = self.peer(), self.node("--region-name", "eu", "--region-secret", "s" * 32)
+        source, node = self.peer(), self.node_with_config_file()
         self.follow(node, source)
+        node.save_options("region-name", "eu", "region-secret", "s" * 32)
         with self.assertRaisesRegex(Refused, "source"):
             node.ask("REGION", "CREATE")
         node.ask_all(["REPLICAOF", "NO", "ONE"], ["REGION", "CREATE"])

@@ -167,12 +167,12 @@ class Replicas(MigrationTest):
         self.assertEqual(self.psync(node, first_id, offset)[0][0], b"+FULLRESYNC")
 
     def test_a_replica_resumes_at_the_right_byte_after_its_database_became_shared(self):
-        node = self.node()
+        node = self.node_with_config_file()
         node.ask("RPUSH", "list", *"abc")
         (_, first_id, _), stream = self.psync(node)
         node.ask_all(*[["RPUSH", "list", "x"], ["RPOP", "list"]] * 3)
         offset = len(self.read_to_end(node, stream))
-        node.ask("CONFIG", "SET", "region-name", "eu", "region-secret", "ab" * 32)
+        node.save_options("region-name", "eu", "region-secret", "ab" * 32)
         node.ask("REGION", "CREATE")
         node.ask("REGION", "SHARE", 0)
         answer, stream = self.psync(node, first_id, offset)
@@ -371,8 +371,8 @@ class Migrate(MigrationTest):
 
     def test_its_reply_waits_for_the_write_quorum_of_regions(self):
         secret = "ab" * 32
-        node = self.node("--write-timeout-ms", "2000")
-        node.ask("CONFIG", "SET", "region-name", "eu", "region-secret", secret)
+        node = self.node_with_config_file("--write-timeout-ms", "2000")
+        node.save_options("region-name", "eu", "region-secret", secret)
         node.ask("REGION", "CREATE")
         node.ask("REGION", "SHARE", 0)
         other = self.node("--region-name", "us", "--region-secret", secret,

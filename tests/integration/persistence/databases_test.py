@@ -150,10 +150,11 @@ class Many(ToolTest):
         wait_for(lambda: all_of(replica) == all_of(node), "the replica has the changes")
 
     def test_a_region_has_16_and_says_so(self):
-        node = self.node(*MANY, "--region-name", "eu", "--region-secret", "a secret of some length")
+        node = self.node_with_config_file(*MANY)
         client = self.enterContext(contextlib.closing(node.endpoint.connect()))
         client.command("SELECT", 20)
         client.command("SET", "k", "v")
+        node.save_options("region-name", "eu", "region-secret", "a secret of some length")
         with self.assertRaisesRegex(Refused, "database 20 has keys"):
             node.ask("REGION", "CREATE")
         client.command("DEL", "k")

@@ -99,6 +99,8 @@ class ClusterInUse(RegionsTest):
         with new_regions() as regions, ThreadPoolExecutor() as pool:
             eu = regions.add_cluster("eu", 3)
             eu.add_flags(*STEADY)
+            for node in eu.nodes:
+                node.add_config_file()
             eu.start()
             for node in eu.nodes:
                 wait_for(lambda: node.ask("SET", "old", "data"), f"{node.name} serves")
@@ -107,7 +109,7 @@ class ClusterInUse(RegionsTest):
             writers = [pool.submit(count, node) for node in eu.nodes]
             try:
                 for node in eu.nodes:
-                    node.ask("CONFIG", "SET", "region-name", "eu", "region-secret", SECRET)
+                    node.save_options("region-name", "eu", "region-secret", SECRET)
                 after_more_writes("REGION", "CREATE")
                 us = regions.add("us", delay_ms=10)
                 us.start()

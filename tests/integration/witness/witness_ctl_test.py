@@ -90,7 +90,10 @@ class Shards(WitnessTest):
         cluster = self.with_witness(witness_id=1)
         cluster.leader().ask_all(("CLIENT", "QUORUM", "all"), *(("SET", key, key) for key in keys))
         for node in cluster.nodes:
-            node.ask("CONFIG", "SET", "shard-secret", "secret")
+            node.stop()
+        cluster.add_flags("--shard-secret", "secret")
+        cluster.start()
+        self.wait_until_complete(cluster, witness_id=1)
         return cluster
 
     def test_a_cluster_with_keys_serves_at_its_witness_before_it_is_a_shard(self):

@@ -86,6 +86,18 @@ class RegionScenario {
     for (size_t i = 1; i < std::min(regions, federation_.sites().size()); ++i) operator_.join({i});
     run_ms(500);
   }
+  // Call it before the site starts. Without the secret, a new cluster serves as an ordinary one.
+  void withhold_region_secret(size_t index) {
+    site(index).adjust = [this](server::Options& options) {
+      withheld_secret_ = std::exchange(options.region_secret, "");
+    };
+  }
+  void give_region_secret(size_t index) {
+    site(index).adjust = nullptr;
+    for (const auto& each : site(index).nodes())
+      each->set_option("region-secret", withheld_secret_);
+    run_ms(100);
+  }
   // It is no part of the federation, or stops being one, and the checkers leave it alone.
   Site& outsider(size_t index) {
     site(index).leaves = true;
@@ -179,6 +191,7 @@ class RegionScenario {
 
   Federation federation_;
   RegionOperator operator_{federation_};
+  std::string withheld_secret_;
 };
 
 // -3 if the reply is no number.

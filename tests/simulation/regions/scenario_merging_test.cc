@@ -459,15 +459,20 @@ TEST(RegionQuorumTest, ADigestAtAFollowerHasWhatTheLeaderHasAcknowledged) {
 
 TEST(RegionQuorumTest, ATokenOfANodeThatKnowsNoRegionsYetHoldsInAllOfThem) {
   RegionScenario story({3, 3, 1});
+  story.withhold_region_secret(kA);
   story.site(kA).start();
   RegionClient writer = story.client(kA);
   EXPECT_EQ(writer.ask("SET key old"), "OK");
   const std::string token = writer.ask("CLIENT TOKEN");
+  story.give_region_secret(kA);
   story.form(2);
   RegionClient reader = story.client(kB);
   EXPECT_EQ(reader.ask({"CLIENT", "TOKEN", token}), "OK");
   EXPECT_EQ(reader.ask("GET key"), "old");
-  story.outsider(kC).adjust = [](server::Options& options) { options.region_join.clear(); };
+  story.outsider(kC).adjust = [](server::Options& options) {
+    options.region_join.clear();
+    options.region_secret.clear();
+  };
   story.site(kC).start();
   EXPECT_EQ(reader.ask({"CLIENT", "TOKEN", story.ask(kC, "CLIENT TOKEN")}),
             "-ERR the token is of another cluster");

@@ -77,8 +77,10 @@ TEST(RegionTurnoverTest, AWipedFirstRegionWithoutQuorumsLearnsFromTheOthersThatI
     story.isolate(kA);
     for (const auto& node : story.site(kA).nodes()) node->crash();
     for (const auto& node : story.site(kA).nodes()) node->wipe();
+    story.withhold_region_secret(kA);
     for (const auto& node : story.site(kA).nodes()) node->start();
     EXPECT_EQ(story.await(kA, "SET stray 1", "OK"), "OK");
+    story.give_region_secret(kA);
     story.reconnect();
     EXPECT_THAT(story.await(kA, "GET key", "-LOADING"), HasSubstr("lost the data of region 'a'"));
     // Region b dials the nodes in turn, and writes stop once it has told the leader.

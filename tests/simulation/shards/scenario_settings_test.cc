@@ -281,8 +281,12 @@ TEST(ShardSettingsTest, AMemberThatIsDownWithoutThePasswordGetsItFromTheLog) {
 }
 
 TEST(ShardSettingsTest, EveryMemberNeedsTheSecret) {
-  ShardScenario story({3, 3}, without_secret);
+  bool in_files = false;
+  ShardScenario story({3, 3}, [&](size_t, server::Options& options) {
+    options.shard_secret = in_files ? "secret" : "";
+  });
   EXPECT_EQ(story.ask(kA, "SHARD CREATE"), "OK");
+  in_files = true;
   for (const size_t site : {kA, kB})
     story.site(site).leader()->set_option("shard-secret", "secret");
   const std::string add = "SHARD ADD " + address_of(story.site(kB).leader()->id());

@@ -4,6 +4,9 @@
 
 #include <gmock/gmock.h>
 
+#include <map>
+#include <memory>
+
 #include "tests/simulation/regions/region_scenario.h"
 #include "tests/simulation/shards/shard_sites.h"
 
@@ -21,9 +24,11 @@ class ShardScenario : public RegionScenario {
       : RegionScenario(nodes) {
     for (Site& each : federation().sites()) {
       configure_as_shard(each);
-      each.adjust = [usual = each.adjust, adjust, index = each.index()](server::Options& options) {
+      each.adjust = [usual = each.adjust, adjust, index = each.index(),
+                     secrets = secrets_](server::Options& options) {
         usual(options);
         if (adjust) adjust(index, options);
+        if (secrets->contains(index)) options.shard_secret = secrets->at(index);
       };
       each.start();
     }
@@ -38,11 +43,17 @@ class ShardScenario : public RegionScenario {
   RegionClient at_leader(size_t index) { return {federation(), site(index).leader()->id()}; }
   // The reply for the key foo.
   std::string moved_to_b() { return "-MOVED 12182 " + address_of(site(kB).leader()->id()); }
+  // In the running nodes and in their files.
   void set_secret(size_t index, std::string_view secret) {
+    (*secrets_)[index] = secret;
     for (const auto& each : site(index).nodes()) each->set_option("shard-secret", secret);
   }
 
   static constexpr std::string_view kCreate = "SHARD CREATE node-11:7000 node-21:7000";
+
+ private:
+  using Secrets = std::map<size_t, std::string>;  // by site
+  std::shared_ptr<Secrets> secrets_ = std::make_shared<Secrets>();
 };
 
 inline void without_secret(size_t, server::Options& options) { options.shard_secret.clear(); }

@@ -138,10 +138,10 @@ TEST_F(SearchInCluster, AUsersRightsHoldAtEveryNode) {
 class SearchElsewhere : public ScriptedFixture {};
 
 TEST_F(SearchElsewhere, IndexesAndRegionsExcludeEachOther) {
+  check("FT.CREATE i SCHEMA t TAG -> +OK");
   set_option("region-name", "east");
   set_option("region-secret", "a secret of both regions");
   check(R"(
-    FT.CREATE i SCHEMA t TAG -> +OK
     REGION CREATE -> -ERR a cluster with search indexes cannot be a region
     FT.DROPINDEX i -> +OK
     REGION CREATE -> +OK)");
