@@ -47,7 +47,8 @@ std::string place(int database, std::string_view key) {
 // A weak password can be found from its hash, and dumps are passed around.
 std::string_view shown_change(const Effect& effect) {
   const bool of_users = effect.database == storage::kSystemDatabase &&
-                        (effect.key == storage::kUsersKey || effect.key == storage::kPasswordKey);
+                        (effect.key == storage::kUsersKey || effect.key == storage::kPasswordKey ||
+                         effect.key == storage::kEditsKey);
   return of_users ? "(redacted)" : effect.value;
 }
 

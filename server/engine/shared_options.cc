@@ -262,7 +262,8 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
   const ClusterStatus& cluster = node_.cluster_status();
   // Only this node's value would change, and the log may be about to replace that.
   if (!cluster.started && node_.cluster_interface().storage().has_peers() &&
-      !read_option_changes(node_.options(), arguments, OptionScope::kBoth).shared.empty()) {
+      (read_login_change(arguments).sets_password ||
+       !read_option_changes(node_.options(), arguments, OptionScope::kBoth).shared.empty())) {
     return node_.cluster_interface().why_not_started();
   }
   const bool goes_to_leader =
@@ -326,7 +327,10 @@ std::string SharedOptions::set_own(const OptionValues& changes) {
 }
 
 void SharedOptions::put_own_in_force(const OptionValues& values) {
-  for (const auto& each : values) old_secrets_until_us_.erase(each.first);
+  for (const auto& [name, value] : values) {
+    if (old_secrets_until_us_.erase(name) != 0)
+      node_.options().unmark_from_directory(*OptionTable::find(name));
+  }
   put_in_force(node_, values);
 }
 

@@ -15,6 +15,9 @@ inline constexpr std::string_view kUsersKey = "users";
 // The hash of the cluster's requirepass (server/engine/access/cluster_password.h).
 inline constexpr std::string_view kPasswordKey = "password";
 
+// What edits of files have brought, as digests (server/cluster/settings/edit_history.h).
+inline constexpr std::string_view kEditsKey = "edits";
+
 // Exists while the default user has a password that was copied from another shard.
 inline constexpr std::string_view kCopiedPasswordKey = "copied-password";
 

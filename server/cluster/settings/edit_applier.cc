@@ -78,15 +78,14 @@ bool change_users(Node& node, Names names, const SettingValues& values) {
 void change_password(Node& node, const Names& names, const SettingValues& values) {
   Users& users = node.access().users();
   ClusterPassword& password = users.password();
-  if (!password.is_shared()) return;
+  if (!password.in_log()) return;  // see first_login.h
   const Requirepass wanted = password_of_hex(setting_in(values, kPasswordOption).value_or(""));
   const int64_t overlap_s =
       base::parse_integer<int64_t>(setting_in(values, kOverlapOption).value_or("")).value_or(0);
-  if (std::ranges::contains(names, kPasswordOption) &&
-      (password.in_log() ? wanted != password.current() : wanted.has_value())) {
+  if (std::ranges::contains(names, kPasswordOption) && wanted != password.current()) {
     // Beside a password of its own, the default user has not accepted the old requirepass.
     password.replace(wanted, users.default_has_own_password() ? 0 : overlap_s);
-  } else if (std::ranges::contains(names, kOverlapOption) && password.in_log()) {
+  } else if (std::ranges::contains(names, kOverlapOption)) {
     password.limit_overlap(overlap_s);
   }
 }
@@ -176,12 +175,16 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
   return peer::Edited{edits.serial, node.log().last(), outcome};
 }
 
-void note_password_of_command(Node& node) {
-  const Requirepass password = node.access().users().password().current();
-  if (!password.has_value()) return;
+void set_cluster_password(Node& node, const Requirepass& password) {
+  ClusterPassword& in_force = node.access().users().password();
   EditHistory history(system_string(node.keyspace(), kEditsKey));
-  history.note_command(kOptionSettings, kPasswordOption,
-                       digest_of_setting(hex_of_password(*password)));
+  // Edits from before the first password, or from before a restore, were never in force here.
+  if (!in_force.in_log()) history.forget(kOptionSettings, kPasswordOption);
+  if (password.has_value()) {
+    history.note_command(kOptionSettings, kPasswordOption,
+                         digest_of_setting(hex_of_password(*password)));
+  }
+  in_force.replace(password, /*overlap_s=*/0);
   store_history(node, history);
 }
 

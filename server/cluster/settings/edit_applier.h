@@ -30,9 +30,10 @@ using ProposeMembership = std::function<void(const replication::Membership&)>;
                                           const std::vector<std::string>& names,
                                           const SettingValues& values);
 
-// For a command that has set the cluster's requirepass. Its operator may put that password into the
-// files too, and a restart must not bring it back after a later command has withdrawn it.
-void note_password_of_command(Node& node);
+// Gives the cluster a requirepass that no edit has brought, without an overlap, in the open record.
+// It is noted in the history of edits, so that a file which gets it later does not bring it back
+// after it was withdrawn. REQUIRES: this node leads.
+void set_cluster_password(Node& node, const Requirepass& password);
 
 // See EditHistory::note_files. False: nothing can be written now.
 [[nodiscard]] bool note_files_in_history(Node& node, const FilesOfNodes& files);

@@ -1,5 +1,6 @@
 #include "server/cluster/settings/edit_history.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "base/text.h"
@@ -48,9 +49,17 @@ std::string_view EditHistory::newest(SettingKind kind, std::string_view name) co
   const auto row = edits_[kind].find(name);
   if (row == edits_[kind].end()) return {};
   for (const Edit& edit : row->second) {
-    if (edit.nodes.size() > edit.nodes.count(storage::kNobody.value())) return edit.digest;
+    if (edit.real_nodes() > 0) return edit.digest;
   }
   return {};
+}
+
+size_t EditHistory::nodes_that_had(SettingKind kind, std::string_view name,
+                                   std::string_view digest) const {
+  const auto row = edits_[kind].find(name);
+  if (row == edits_[kind].end()) return 0;
+  const auto edit = std::ranges::find(row->second, digest, &Edit::digest);
+  return edit == row->second.end() ? 0 : edit->real_nodes();
 }
 
 size_t EditHistory::find_repeated(const std::deque<Edit>& edits, std::string_view digest,

@@ -9,11 +9,11 @@
 #include <string_view>
 
 #include "server/cluster/settings/file_settings.h"
+#include "storage/keyspace/users_key.h"
 
 namespace kvorum::server {
 
-// A string in the system database: docs/internals/wal-format.md.
-inline constexpr std::string_view kEditsKey = "edits";
+using storage::kEditsKey;
 
 class EditHistory {
  public:
@@ -22,6 +22,9 @@ class EditHistory {
 
   // The digest of the newest value that files have had. Empty if the setting was never edited.
   [[nodiscard]] std::string_view newest(SettingKind kind, std::string_view name) const;
+  // How many nodes are known to have had this value in their files, at its last edit.
+  [[nodiscard]] size_t nodes_that_had(SettingKind kind, std::string_view name,
+                                      std::string_view digest) const;
   // False if this value was brought earlier, after the last one that the node's files are known to
   // have had.
   [[nodiscard]] bool is_new(SettingKind kind, std::string_view name, std::string_view digest,
@@ -33,6 +36,7 @@ class EditHistory {
   void note_command(SettingKind kind, std::string_view name, std::string_view digest) {
     report(kind, name, digest, storage::kNobody, /*serial=*/0);
   }
+  void forget(SettingKind kind, std::string_view name) { edits_[kind].erase(std::string(name)); }
   // Notes which of the newest values the node's files have.
   void note_files(storage::NodeId node, const ByKind<SettingValues>& digests);
   // A command has made the node's file equal to the cluster, so its next edit repeats none.
@@ -44,6 +48,10 @@ class EditHistory {
     // The nodes whose files have had it, with the serial of their report. 0: it has not reported.
     // The node 0 stands for a command.
     std::map<uint16_t, uint64_t> nodes;
+
+    [[nodiscard]] size_t real_nodes() const {
+      return nodes.size() - nodes.count(storage::kNobody.value());
+    }
   };
 
   // The index of the edit that this report repeats, or edits.size().

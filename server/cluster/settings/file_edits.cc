@@ -11,6 +11,7 @@
 #include "server/cluster/settings/risky_edits.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
+#include "server/engine/access/safe_login.h"
 #include "server/engine/dispatch/uncommitted_settings.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
@@ -73,8 +74,7 @@ void FileEdits::start() {
   constexpr int64_t kConfirmationUs = 2'000'000;
   started_us_ = node_.clock().monotonic_us();
   warn_us_ = started_us_ + kConfirmationUs;
-  if (!node_.access().logins().knows_cluster_login() && knows_cluster_login())
-    node_.access().cluster_login_is_known();
+  notice_cluster_login();
   if (due_[kUserSettings].empty()) return;
   users.set_edited(due_[kUserSettings]);
   if (users.known() && !users.in_log()) return;  // the files hold already
@@ -196,7 +196,7 @@ void FileEdits::tick() {
   const Options& options = node_.options().values();
   if (told_password_ != options.requirepass ||
       told_no_shard_secret_ != options.shard_secret.empty() ||
-      told_users_ != node_.access().users().in_files())
+      told_users_ != node_.access().users().in_files() || told_no_secret_ != lacks_secret(options))
     tell_own_files();
   peer_files_.tell_peers();
   if (peer_files_.take_changed()) {
@@ -222,6 +222,7 @@ void FileEdits::tick() {
   }
   serve_as_leader();
   bring_first_login(caught_up);
+  notice_cluster_login();
   if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
   if (unsaved_ && node_.access().logins().knows_cluster_login() && now_us >= retry_save_us_ &&
       !node_.log().disk().full())
@@ -304,7 +305,9 @@ void FileEdits::tell_own_files() {
                 usable_memory(node_.options().values()),
                 node_.options().values().shard_secret.empty()};
   told_password_ = node_.options().values().requirepass;
-  own.requirepass = requirepass_of(told_password_);
+  told_no_secret_ = lacks_secret(node_.options().values());
+  if (!told_no_secret_ && !is_placeholder(told_password_))
+    own.requirepass = requirepass_of(told_password_);
   own.has_users = told_users_ = node_.access().users().in_files();
   told_no_shard_secret_ = own.lacks_shard_secret;
   if (!own.lacks_shard_secret) {
@@ -352,6 +355,9 @@ void FileEdits::bring_first_login(bool caught_up) {
                    /*only_note=*/false);
     }
   }
+}
+
+void FileEdits::notice_cluster_login() {
   if (!node_.access().logins().knows_cluster_login() && knows_cluster_login())
     node_.access().cluster_login_is_known();
 }
@@ -363,11 +369,17 @@ bool FileEdits::knows_cluster_login() {
       password.current() != requirepass_of(node_.options().values().requirepass)) {
     return false;
   }
-  if (!is_new_directory_) return true;
+  const bool has_heard_leader = node_.access().logins().update_sure_until() > 0;
+  if (!is_new_directory_) {
+    // The password may have been withdrawn while this node was down.
+    return !password.in_log() || has_heard_leader || cluster_.outage() || cluster_.removed() ||
+           cluster_.only_voter();
+  }
   const FilesOfNodes files = peer_files_.linked();
-  if (login_is_on_its_way(node_, files)) return false;
-  if (node_.access().logins().update_sure_until() > 0 && knows_other_files()) return true;
-  // A founder need not hear from a leader: no login can be older than the record that names it.
+  if (login_is_on_its_way(node_, cluster_, files)) return false;
+  if (has_heard_leader && knows_other_files()) return true;
+  // Without a leader: this node has applied the record that made it a member, and has heard of all
+  // members' files.
   const replication::Member* self = cluster_.membership().find(cluster_.identity().node);
   return self != nullptr && self->instance == cluster_.identity().instance &&
          node_.log().applied().lsn >= cluster_.replica().membership_lsn() &&

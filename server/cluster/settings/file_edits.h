@@ -74,6 +74,7 @@ class FileEdits {
   void note_as_read(SettingKind kind, FileSettings settings);
   void tell_own_files();
   void bring_first_login(bool caught_up);
+  void notice_cluster_login();
   bool knows_cluster_login();
   void serve_as_leader();
   bool knows_other_files() const;
@@ -102,7 +103,7 @@ class FileEdits {
 
   std::optional<int64_t> logins_wait_until_us_, warn_us_;
   std::string told_password_;
-  bool told_no_shard_secret_ = true, told_users_ = false;
+  bool told_no_shard_secret_ = true, told_users_ = false, told_no_secret_ = false;
   // Nothing is noted of the files, so this directory may never have known the cluster's login.
   bool is_new_directory_ = false;
   bool unsaved_ = false;

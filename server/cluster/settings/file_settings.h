@@ -43,7 +43,7 @@ struct NodeFiles {
   bool lacks_shard_secret = false;  // false also if its build does not tell
   // With shard-secret: a few bits that differ if requirepass does. 0: not told.
   uint32_t password_mark = 0;
-  // The login that it would run with by itself. Not told before kClusterPasswordVersion.
+  // The login that it offers to a cluster without one. Not told before kClusterPasswordVersion.
   Requirepass requirepass = {};
   bool has_users = false;
   bool operator==(const NodeFiles&) const = default;

@@ -11,12 +11,13 @@
 
 namespace kvorum::server {
 
-bool login_is_on_its_way(Node& node, const FilesOfNodes& files) {
+bool login_is_on_its_way(Node& node, const ClusterView& cluster, const FilesOfNodes& files) {
   const Users& users = node.access().users();
   const bool takes_password = users.password().is_shared() && !users.password().in_log();
   const bool takes_users = !users.in_log() && node.region_status().writes_users &&
                            node.cluster_status().version >= storage::kClusterPasswordVersion;
   return std::ranges::any_of(files, [&](const auto& each) {
+    if (cluster.membership().find(each.first) == nullptr) return false;
     return (takes_password && each.second->requirepass.has_value()) ||
            (takes_users && each.second->has_users);
   });
@@ -35,7 +36,7 @@ void write_first_password(Node& node, const ClusterView& cluster, const FilesOfN
   if (support.empty() || !may_write_settings(node)) return;
   const auto chosen =
       std::ranges::max_element(support, {}, [](const auto& each) { return each.second; });
-  node.access().users().password().replace(chosen->first, /*overlap_s=*/0);
+  set_cluster_password(node, chosen->first);
   node.access().refresh();
   node.keys().changes().seal();
   node.host().log(LogLevel::kInfo, "requirepass is written to the log, and holds for all members");

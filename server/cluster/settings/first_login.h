@@ -9,8 +9,9 @@ namespace kvorum::server {
 
 class Node;
 
-// True if one of `files` has a password or users, which the log lacks and is going to get.
-[[nodiscard]] bool login_is_on_its_way(Node& node, const FilesOfNodes& files);
+// True if a member in `files` has a password or users, which the log lacks and is going to get.
+[[nodiscard]] bool login_is_on_its_way(Node& node, const ClusterView& cluster,
+                                       const FilesOfNodes& files);
 
 // At the leader, if the log has no password yet: writes the one that most voters have.
 void write_first_password(Node& node, const ClusterView& cluster, const FilesOfNodes& files);

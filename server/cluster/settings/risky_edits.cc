@@ -124,25 +124,38 @@ bool shrinks_data_for_own_limit(Node& node, const FilesOfNodes& files,
          });
 }
 
-// A member may never have had the line, so a majority without it can be one forgotten line.
-Risk risk_of_password(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
-                      const FileSettings& options) {
-  const ClusterPassword& password = node.access().users().password();
-  if (!password.in_log() || !password.current().has_value()) return Risk::kNone;
-  if (const auto line = options.find(kPasswordOption); line != options.end()) {
-    const Requirepass wanted = password_of_hex(line->second.value);
-    return wanted != password.current() && is_placeholder(*wanted) ? Risk::kMustWait : Risk::kNone;
-  }
-  const bool all_lack_it = std::ranges::all_of(cluster.membership().members, [&](const auto& each) {
-    const auto told = files.find(each.id);
-    return told != files.end() && !told->second->on_disk[kOptionSettings].contains(kPasswordOption);
-  });
-  return all_lack_it ? Risk::kNone : Risk::kMustWait;
+// Removing requirepass opens the cluster. That is meant only if the files of most voters have had
+// the password in force, and none has one now. Anything less can be one forgotten or outdated line.
+bool is_removed_on_purpose(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
+                           const PasswordHash& in_force) {
+  const EditHistory history(system_string(node.keyspace(), kEditsKey));
+  const size_t had_it = history.nodes_that_had(kOptionSettings, kPasswordOption,
+                                               digest_of_setting(hex_of_password(in_force)));
+  return had_it >= std::max<size_t>(cluster.voters() / 2 + 1, 2) &&
+         std::ranges::all_of(cluster.membership().members, [&](const auto& each) {
+           const auto told = files.find(each.id);
+           return told != files.end() &&
+                  !told->second->on_disk[kOptionSettings].contains(kPasswordOption);
+         });
+}
+
+bool password_edit_waits(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
+                         const FileSettings& options) {
+  const Users& users = node.access().users();
+  const Requirepass in_force = users.password().current();
+  const auto line = options.find(kPasswordOption);
+  const Requirepass wanted =
+      line == options.end() ? Requirepass() : password_of_hex(line->second.value);
+  if (!users.password().in_log() || wanted == in_force) return false;
+  if (!wanted.has_value()) return !is_removed_on_purpose(node, cluster, files, *in_force);
+  return is_placeholder(*wanted) ||
+         !why_no_first_login(node.options().values(), users, node.cluster_status().members).empty();
 }
 
 Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& files,
                     const FileSettings& options, const std::string& name) {
-  if (name == kPasswordOption) return risk_of_password(node, cluster, files, options);
+  if (name == kPasswordOption)
+    return password_edit_waits(node, cluster, files, options) ? Risk::kMustWait : Risk::kNone;
   if (is_membership_option(name)) {
     const bool fixed = node.cluster_interface().storage().has_peers() &&
                        cluster.version() < storage::kMembershipOptionsVersion;

@@ -125,14 +125,12 @@ void set_cluster_login(CommandContext& context) {
   Access& access = context.node.access();
   ClusterPassword& password = access.users().password();
   const LoginChange change = read_login_change(context.arguments);
-  const bool replaces = change.sets_password && (change.by_hash || password.is_shared());
-  if (replaces) {
-    password.replace(change.password, /*overlap_s=*/0);
+  if (change.sets_password && (change.by_hash || password.is_shared())) {
+    set_cluster_password(context.node, change.password);
   } else if (change.overlap_s.has_value() && password.in_log()) {
     password.limit_overlap(*change.overlap_s);
   }
   access.refresh(&context.session);
-  if (replaces) note_password_of_command(context.node);
   // As in Redis, requirepass replaces the passwords that ACL rules have given the default user.
   if (!change.sets_password || !access.users().default_has_own_password()) return;
   const std::string rule =

@@ -66,7 +66,8 @@ void Access::drop_subscribers() {
 
 bool Access::needs_read_index_each_heartbeat() const {
   return task_.cluster.status.version >= storage::kUsersVersion &&
-         (has_users() || logins_.any_unverified() || !logins_.knows_cluster_login());
+         (has_users() || users_.password().in_log() || logins_.any_unverified() ||
+          !logins_.knows_cluster_login());
 }
 
 void Access::tick(bool may_write) {

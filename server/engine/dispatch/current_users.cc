@@ -38,8 +38,9 @@ Placement place_without_cluster_login(Node& node, Session& session, const Comman
   // CONFIG GET hides the secrets meanwhile.
   if (runs_with_stale_users(session, command) || command.name == "config|get") return {};
   if (!node.cluster_status().started) {
-    // No data and no message can be reached yet, and libraries do not repeat a refused SUBSCRIBE.
-    if (!has_flag(session, command, command_flag::kAdmin)) return {};
+    // Libraries do not repeat a refused SUBSCRIBE.
+    if (has_flag(session, command, command_flag::kPubSub)) return {Kind::kRetryLater};
+    if (!has_flag(session, command, command_flag::kAdmin)) return {};  // no data can be reached yet
     return {Kind::kRefused, other_refusal(why_users_unknown(node))};
   }
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
@@ -83,7 +84,11 @@ Placement place_by_newest_users(Node& node, Session& session) {
   if (node.log().leading() && !(has_to_know && may_wait)) return {Kind::kHere};
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
   const Placement placement = node.cluster_interface().routing().catch_up(session);
-  return placement.kind == Kind::kRefused && !has_to_know ? Placement{Kind::kHere} : placement;
+  if (placement.kind != Kind::kRefused || has_to_know) return placement;
+  // The last known requirepass holds without a leader, but not at a node that is merely behind.
+  const bool may_be_withdrawn = users.password().in_log() && !trusts_stale_users(node, session) &&
+                                placement.refusal.kind != RefusalKind::kNoLeader;
+  return may_be_withdrawn ? placement : Placement{Kind::kHere};
 }
 
 Placement place_by_trusted_users(Node& node, Session& session, const Command& command) {

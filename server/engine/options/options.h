@@ -309,6 +309,7 @@ class OptionTable {
 
   // Notes that the present value comes from option-dir.
   void mark_from_directory(const Option& option) { from_directory_[option.name] = get(option); }
+  void unmark_from_directory(const Option& option) { from_directory_.erase(option.name); }
   // False if CONFIG REWRITE leaves the option out, as its value must go on following its source.
   [[nodiscard]] bool belongs_in_file(const Option& option) const;
 

@@ -69,8 +69,7 @@ void CopiedPassword::follow_new_requirepass(absl::FunctionRef<bool()> members_sh
     if (!members_share_it()) return;
     user.follow_requirepass();
     users.put(kDefaultUser, user.stored_text());
-    if (users.password().is_shared())
-      users.password().replace(requirepass_of(requirepass), /*overlap_s=*/0);
+    if (users.password().is_shared()) set_cluster_password(node_, requirepass_of(requirepass));
     node_.host().log(LogLevel::kInfo,
                      "the new requirepass of all members replaces the password that was copied "
                      "from another shard");

@@ -15,7 +15,7 @@ def reply(node, *words, login=()):
         return node.ask_all(*[("AUTH", *login)] * bool(login), words)[-1]
     except Refused as error:
         return str(error).split()[0]
-    except ConnectionError:
+    except OSError:
         return "closed"
 
 
@@ -93,6 +93,20 @@ class Forgotten(Logins):
         self.restart(second, "")
         self.wait_for_login()
 
+    def test_the_only_file_with_the_password_cannot_remove_it(self):
+        first, *_ = self.form("requirepass pw", "", "", login=["pw"])
+        self.restart(first, "")
+        first.wait_for_line("are not in force: requirepass")
+        self.wait_for_login("pw")
+        self.expect_only("pw")
+
+    def test_a_placeholder_in_one_file_is_not_everybodys_password(self):
+        _, second, _ = self.form("requirepass pw", "", "", login=["pw"])
+        self.restart(second, "requirepass replace-client-password")
+        second.wait_for_line("are not in force: requirepass")
+        self.wait_for_login("pw")
+        self.expect_only("pw", "replace-client-password")
+
     def test_a_wiped_node_tells_no_secret_and_takes_no_order(self):
         nodes = self.form("", "", "")
         nodes[0].ask_all(("ACL", "SETUSER", "app", "on", ">pw", "~*", "+@all"),
@@ -144,9 +158,27 @@ class Changed(Logins):
         wiped = self.nodes[0]
         self.wipe(wiped)
         wiped.start()
+        self.expect_no_secret(wiped, "p0")
 
+    def test_deleting_outdated_lines_does_not_remove_the_password_of_a_command(self):
+        self.set_password(self.nodes[0], "p0", "p1")
+        for node in self.nodes:
+            self.restart(node, "")
+            node.wait_for_line("are not in force: requirepass")
+            self.wait_for_login("p1")
+        self.expect_only("p1", "p0")
+
+    def test_a_node_that_was_down_tells_a_withdrawn_password_no_secret(self):
+        absent = self.nodes[2]
+        absent.stop()
+        wait_for(lambda: reply(self.nodes[0], "SET", "k", "v", login=["p0"]) == b"OK", "a leader")
+        self.set_password(self.nodes[0], "p0", "p1")
+        absent.start()
+        self.expect_no_secret(absent, "p0")
+
+    def expect_no_secret(self, node, password):
         def is_refused():
-            found = reply(wiped, "CONFIG", "GET", "cluster-secret", login=["p0"])
+            found = reply(node, "CONFIG", "GET", "cluster-secret", login=[password])
             self.assertIn(found, ([], "WRONGPASS", "LOADING", "CLUSTERDOWN", "closed"))
             return found == "WRONGPASS"
         wait_for(is_refused, "it has the password")
@@ -204,6 +236,9 @@ class Changed(Logins):
         self.cluster.start()
         self.wait_for_login("p0")
         self.expect_only("p0", "forgotten")
+        self.restart(self.nodes[1], "requirepass forgotten")
+        self.wait_for_login("forgotten")
+        self.expect_only("forgotten", "p0")
 
 
 if __name__ == "__main__":
