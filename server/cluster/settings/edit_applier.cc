@@ -176,15 +176,18 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
 }
 
 void set_cluster_password(Node& node, const Requirepass& password) {
-  ClusterPassword& in_force = node.access().users().password();
   EditHistory history(system_string(node.keyspace(), kEditsKey));
-  // Edits from before the first password, or from before a restore, were never in force here.
-  if (!in_force.in_log()) history.forget(kOptionSettings, kPasswordOption);
   if (password.has_value()) {
     history.note_command(kOptionSettings, kPasswordOption,
                          digest_of_setting(hex_of_password(*password)));
   }
-  in_force.replace(password, /*overlap_s=*/0);
+  node.access().users().password().replace(password, /*overlap_s=*/0);
+  store_history(node, history);
+}
+
+void forget_password_edits(Node& node) {
+  EditHistory history(system_string(node.keyspace(), kEditsKey));
+  history.forget(kOptionSettings, kPasswordOption);
   store_history(node, history);
 }
 

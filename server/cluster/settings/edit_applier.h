@@ -34,6 +34,8 @@ using ProposeMembership = std::function<void(const replication::Membership&)>;
 // It is noted in the history of edits, so that a file which gets it later does not bring it back
 // after it was withdrawn. REQUIRES: this node leads.
 void set_cluster_password(Node& node, const Requirepass& password);
+// Makes each value of requirepass a new edit again, in the open record.
+void forget_password_edits(Node& node);
 
 // See EditHistory::note_files. False: nothing can be written now.
 [[nodiscard]] bool note_files_in_history(Node& node, const FilesOfNodes& files);

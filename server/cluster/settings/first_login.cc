@@ -36,6 +36,8 @@ void write_first_password(Node& node, const ClusterView& cluster, const FilesOfN
   if (support.empty() || !may_write_settings(node)) return;
   const auto chosen =
       std::ranges::max_element(support, {}, [](const auto& each) { return each.second; });
+  // Edits from before this format version, or from before a restore, were never in force here.
+  forget_password_edits(node);
   set_cluster_password(node, chosen->first);
   node.access().refresh();
   node.keys().changes().seal();

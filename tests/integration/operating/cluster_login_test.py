@@ -123,7 +123,7 @@ class Forgotten(Logins):
                       ("AUTH", "app", "pw"), ("SHUTDOWN",)):
             self.assertEqual(reply(wiped, *words), "CLUSTERDOWN", words)
         with contextlib.closing(wiped.endpoint.connect()) as early:
-            self.assertFalse(early.command("PING").is_error)
+            self.assertFalse(early.command("INFO").is_error)
             self.cluster.start()
 
             def is_closed():

@@ -162,7 +162,7 @@ class BadCertificate(Servers):
         for folder in (own, other):
             subprocess.run([CERTIFICATES, "--dir", folder], check=True, capture_output=True)
         node = self.node("a")
-        Region("pair", [node, self.node("b")])
+        Region("pair", [node, self.node("b")], secret="")
         node.command += (f"--tls-cert-file {own}/node.crt --tls-key-file {own}/node.key"
                          f" --tls-ca-cert-file {own}/ca.crt --tls-replication yes"
                          f" --metrics-port {port}").split()

@@ -60,7 +60,7 @@ class Secrets(ContainerTest):
             self.assertEqual([takes_login(node, "first"), takes_login(node, "second")],
                              [False, True])
         self.nodes[2].ask("ACL", "SETUSER", "default", "resetpass", ">third")
-        self.assertFalse(takes_login(self.nodes[2], "second"))
+        self.assertFalse(takes_login(self.nodes[1], "second"))
 
     def test_lowering_the_overlap_in_one_directory_ends_it_at_all_nodes(self):
         self.make_nodes(3)
