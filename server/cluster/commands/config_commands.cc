@@ -6,6 +6,7 @@
 #include "server/cluster/commands/handlers.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/members/membership_change.h"
+#include "server/cluster/settings/edit_applier.h"
 #include "server/engine/access/access.h"
 #include "server/engine/option_changes.h"
 #include "server/engine/stats/info_lines.h"
@@ -55,6 +56,10 @@ void write_settings_section(Node& node, InfoLines& lines) {
                      ",source=", all[i].source, ",alarm=", all[i].alarm ? 1 : 0);
     lines.add(base::concat("setting", i), std::string_view(fields));
   }
+}
+
+void set_password_by_command(Node& node, const Requirepass& password) {
+  set_cluster_password(node, password);
 }
 
 void note_saved_users(Node& node, std::string_view text) {

@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
-#include "server/cluster/settings/edit_applier.h"
 #include "server/commands/access/handlers.h"
 #include "server/commands/access/user_lines.h"
 #include "server/engine/access/access.h"
@@ -126,7 +125,7 @@ void set_cluster_login(CommandContext& context) {
   ClusterPassword& password = access.users().password();
   const LoginChange change = read_login_change(context.arguments);
   if (change.sets_password && (change.by_hash || password.is_shared())) {
-    set_cluster_password(context.node, change.password);
+    set_password_by_command(context.node, change.password);
   } else if (change.overlap_s.has_value() && password.in_log()) {
     password.limit_overlap(*change.overlap_s);
   }

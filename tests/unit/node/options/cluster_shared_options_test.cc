@@ -125,9 +125,9 @@ TEST_F(SharedOptionsTest, OptionsOfTheNodeInTheSameCommandStayAtTheAskedNodeAndO
   begin();
   Member& asked = follower();
   const std::string own_id = std::to_string(asked.id.value());
-  EXPECT_EQ(say(asked,
-                {"CONFIG", "SET", "masterauth", "sesame", "maxmemory-samples", "9", "id", own_id}),
-            kOk);
+  EXPECT_EQ(
+      say(asked, {"CONFIG", "SET", "masterauth", "sesame", "maxmemory-samples", "9", "id", own_id}),
+      kOk);
   EXPECT_THAT(values("maxmemory-samples"), Each("9"));
   for (Member* member : alive()) {
     EXPECT_EQ(value_at(*member, "masterauth"), member == &asked ? "sesame" : "");
