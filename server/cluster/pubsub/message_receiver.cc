@@ -91,9 +91,10 @@ bool MessageReceiver::has_delivered(storage::NodeId sender, uint64_t number) {
   return delivered;
 }
 
-// A record that is not applied yet may have withdrawn a subscriber's right long ago.
+// A record that is not applied yet may have withdrawn a subscriber's right long ago. A node that
+// does not know the cluster's login has let nobody subscribe whose right could be in doubt.
 bool MessageReceiver::doubts_users(int64_t came_us) const {
-  return !access_.trusts_users_at(came_us);
+  return access_.logins().knows_cluster_login() && !access_.trusts_users_at(came_us);
 }
 
 bool MessageReceiver::may_wait() const {

@@ -377,13 +377,13 @@ bool FileEdits::knows_cluster_login() {
   }
   const FilesOfNodes files = peer_files_.linked();
   if (login_is_on_its_way(node_, cluster_, files)) return false;
-  if (has_heard_leader && knows_other_files()) return true;
-  // Without a leader: this node has applied the record that made it a member, and has heard of all
-  // members' files.
+  const bool files_count = cluster_.version() >= storage::kClusterPasswordVersion;
+  if (has_heard_leader && (!files_count || knows_other_files())) return true;
+  // Without a leader, it is enough to have applied the record that made this node a member.
   const replication::Member* self = cluster_.membership().find(cluster_.identity().node);
   return self != nullptr && self->instance == cluster_.identity().instance &&
          node_.log().applied().lsn >= cluster_.replica().membership_lsn() &&
-         files.size() >= node_.cluster_status().members;
+         (!files_count || files.size() >= node_.cluster_status().members);
 }
 
 absl::Status FileEdits::change_options(const SettingValues& values) {

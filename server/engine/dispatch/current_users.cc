@@ -45,6 +45,10 @@ Placement place_without_cluster_login(Node& node, Session& session, const Comman
   }
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
   const Placement placement = node.cluster_interface().routing().catch_up(session);
+  if (placement.refusal.kind == RefusalKind::kNoLeader) {
+    const std::string never = node.cluster_interface().why_cannot_elect();
+    if (!never.empty()) return {Kind::kRefused, other_refusal(never)};
+  }
   if (placement.kind != Kind::kHere) return placement;
   const int64_t now_us = node.clock().patience_us();
   if (!session.reads.wait.has_value()) session.reads.wait = ReadWait{.since_us = now_us};

@@ -163,9 +163,9 @@ class Outages(AtStore):
 
 class Interruptions(AtStore):
     def test_a_signal_leaves_no_downloads_behind(self):
-        self.archive("a")
+        self.archive("a", "b")  # the first snapshot may have all of "a"
         moment = self.server.info("quorum")["last_lsn"]
-        self.archive("b")
+        self.archive("c")
         asked, released = threading.Event(), threading.Event()
         self.addCleanup(released.set)
 

@@ -357,8 +357,11 @@ class ScriptNumbers(ModuleTypesTest):
             source.stop()
             data, exported = self.directory / source.name, self.directory / f"{option}.rdb"
             self.run_wal("export", data, exported)
-            for node in (copy, self.imported(data / "dump.rdb"), self.imported(exported)):
+            for node in (copy, self.imported(data / "dump.rdb")):
                 self.assertEqual(self.spelling(node), expected, (option, node.name))
+            # A standalone node's option is not in its data.
+            of_data = self.SHORTEST if version == b"8.8.0" else self.SEVENTEEN_DIGITS
+            self.assertEqual(self.spelling(self.imported(exported)), of_data, option)
 
     def check_joining_region(self, version, expected):
         primary, other = self.world.add("eu"), self.world.add("us")

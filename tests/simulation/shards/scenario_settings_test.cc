@@ -148,8 +148,26 @@ TEST(ShardSettingsTest, AFollowerWithAnotherPasswordStopsAMoveUntilItIsAligned) 
   EXPECT_THAT(a.ask("GET bar"), StartsWith("-MOVED"));
 }
 
-TEST(ShardSettingsTest, ALeaderWhoseFollowersHaveAPasswordDoesNotSpreadItsLackOfOne) {
+// Without a secret the log takes no password from the files, so each node has its own.
+void without_cluster_secret(size_t /*site*/, server::Options& options) {
+  options.cluster_secret.clear();
+}
+
+TEST(ShardSettingsTest, ALeaderWithoutRequirepassSpreadsThePasswordOfItsCluster) {
   MoveScenario story({3, 1});
+  for (const auto& node : story.site(kA).nodes()) {
+    if (!node->leads()) node->set_option("requirepass", "word");
+  }
+  story.run_ms(200);
+  RegionClient a = story.client(kA);
+  EXPECT_EQ(a.ask("AUTH word"), "OK");
+  EXPECT_EQ(a.ask("SHARD ALIGN"), "OK");
+  EXPECT_THAT(story.ask(kB, "DBSIZE"), StartsWith("-NOAUTH"));
+  EXPECT_EQ(story.ask(kB, "AUTH word"), "OK");
+}
+
+TEST(ShardSettingsTest, ALeaderWhoseFollowersHaveAPasswordDoesNotSpreadItsLackOfOne) {
+  MoveScenario story({3, 1}, without_cluster_secret);
   RegionClient a = story.client(kA);
   for (const auto& node : story.site(kA).nodes()) node->set_option("requirepass", "word");
   EXPECT_EQ(a.ask("AUTH word"), "OK");
@@ -170,7 +188,7 @@ TEST(ShardSettingsTest, AnOpenShardTakesNoPasswordFromTheOthers) {
 }
 
 TEST(ShardSettingsTest, NoShardIsAddedWhileTheAskedNodesDifferInPassword) {
-  ShardScenario story({3, 1});
+  ShardScenario story({3, 1}, without_cluster_secret);
   RegionClient a = story.client(kA);
   EXPECT_EQ(a.ask("SHARD CREATE"), "OK");
   for (const auto& node : story.site(kA).nodes()) node->set_option("requirepass", "word");

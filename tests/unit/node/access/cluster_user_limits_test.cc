@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "server/engine/access/access.h"
 #include "server/engine/command/command_categories.h"
 #include "tests/unit/node/three_nodes.h"
 
@@ -171,6 +172,7 @@ TEST_F(UserLimits, ANodeWithoutTheLogCallsNoUsersPasswordWrong) {
   EXPECT_THAT(send(member, {{"AUTH", "app", "pw"}}).take(), testing::StartsWith("-CLUSTERDOWN"));
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   for (Member* each : alive()) {
+    ASSERT_TRUE(wait_for([&] { return each->node->access().logins().knows_cluster_login(); }));
     EXPECT_THAT(say(*each, {"AUTH", "app", "pw"}), testing::StartsWith("-WRONGPASS"));
   }
 }

@@ -219,7 +219,8 @@ TEST_F(ClusterUsersTest, WipedNodeGetsTheUsersAndEndsSessionsThatCameTooEarly) {
   EXPECT_EQ(ask(bob_at(*asked), {"SET", "k", "v"}), kDone);
 }
 
-TEST_F(ClusterUsersTest, FileOfALeaderSeedsTheLog) {
+TEST_F(ClusterUsersTest, BeforeVersion17OnlyTheFileOfALeaderSeedsTheLog) {
+  builds = {{1, 16}, {2, 16}, {3, 16}};
   start_three();
   restart_with_file(*asked, "user bob on >pw ~k* +@all\n");
   EXPECT_THAT(say(*third, {"AUTH", "bob", "pw"}), StartsWith("-WRONGPASS"));
@@ -230,6 +231,7 @@ TEST_F(ClusterUsersTest, FileOfALeaderSeedsTheLog) {
 }
 
 TEST_F(ClusterUsersTest, UserWhomTheLeaderDoesNotKnowReachesNoIndex) {
+  builds = {{1, 16}, {2, 16}, {3, 16}};
   start_three();
   ASSERT_EQ(say(*leads, {"FT.CREATE", "all", "SCHEMA", "t", "TAG"}), kDone);
   restart_with_file(*asked, "user bob on >pw ~k* +@all\n");
@@ -240,6 +242,40 @@ TEST_F(ClusterUsersTest, UserWhomTheLeaderDoesNotKnowReachesNoIndex) {
   EXPECT_THAT(ask(bob, {"FT.CURSOR", "READ", "all", "1"}), refused);
   EXPECT_THAT(ask(bob, {"FT.DROPINDEX", "all", "DD"}), refused);
   EXPECT_EQ(ask(bob, {"FT._LIST"}), "*1\r\n+all\r\n");
+}
+
+TEST_F(ClusterUsersTest, AForwardedConfigSetCarriesNoPasswordAndNoSecret) {
+  start_three();
+  TestClient& client = connect(*asked);
+  ASSERT_EQ(ask(client, {"ACL", "WHOAMI"}), "$7\r\ndefault\r\n");
+  ASSERT_TRUE(
+      wait_for([&] { return asked->node->access().logins().is_verified(client.session().login); }));
+  held.push_back({asked->id, leads->id});
+  client.send({"CONFIG", "SET", "requirepass", "hush-1", "masterauth", "hush-2"});
+  run_ms(10);
+  EXPECT_THAT(asked->host.unsent[leads->id], HasSubstr("requirepass-hash"));
+  EXPECT_THAT(asked->host.unsent[leads->id], testing::Not(HasSubstr("hush")));
+  held.clear();
+  ASSERT_TRUE(wait_for([&] { return !client.output().empty(); }));
+  EXPECT_EQ(client.take(), kDone);
+  EXPECT_THAT(ask(client, {"CONFIG", "GET", "masterauth"}), HasSubstr("hush-2"));
+  EXPECT_EQ(say(*third, {"AUTH", "hush-1"}), kDone);
+}
+
+TEST_F(ClusterUsersTest, AFollowerThatIsBehindDoesNotAcceptAWithdrawnRequirepass) {
+  start_three();
+  TestClient& admin = connect(*leads);
+  ASSERT_EQ(ask(admin, {"CONFIG", "SET", "requirepass", "old"}), kDone);
+  ASSERT_EQ(say(*asked, {"AUTH", "old"}), kDone);
+  held.push_back({leads->id, asked->id});
+  ASSERT_EQ(ask(admin, {"CONFIG", "SET", "requirepass", "new"}), kDone);
+  TestClient& late = connect(*asked);
+  late.send({"AUTH", "old"});
+  run_ms(50);
+  EXPECT_EQ(late.output(), "");
+  held.clear();
+  ASSERT_TRUE(wait_for([&] { return !late.output().empty(); }));
+  EXPECT_THAT(late.take(), StartsWith("-WRONGPASS"));
 }
 
 TEST_F(ClusterUsersTest, OlderClusterKeepsUsersOutOfItsLog) {

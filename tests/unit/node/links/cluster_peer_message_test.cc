@@ -492,7 +492,7 @@ bool may_lack(const Message& message, size_t fields) {
   if (const auto* replies = std::get_if<Replies>(&message))
     return replies->after.lsn != Lsn{0} && fields == 2;
   if (const auto* files = std::get_if<Files>(&message))
-    return files->usable_memory != 0 && fields == 1;
+    return files->has_users ? fields <= 5 : files->usable_memory != 0 && fields == 1;
   if (const auto* standing = std::get_if<Standing>(&message)) {
     if (const size_t names = standing->renamed.size(); names != 0)
       return (fields > names && fields <= names + 5) || fields == names + 8;
