@@ -12,6 +12,8 @@ from integration.persistence.lost_records_test import wal_tool
 from integration.migration_fixture import ROOT, Refused, as_map, contents, encode_command, wait_for
 from integration.shards.shards_test import ShardsTest, address, keys_at
 
+from harness.regions import SECRET  # isort: skip
+
 # One fits in its entry. The last is longer than the pieces in which other values are copied.
 PADDINGS = {"{b}short": 0, "{b}long": 20_000, "{b}huge": 1_500_000}
 # The first grows by layers, and the second is copied in pieces.
@@ -199,9 +201,17 @@ class Survival(ModuleTypesTest):
         wait_for(lambda: receiver.ask("EXISTS", "{b}short"), "it serves the slot")
         self.check(receiver)
 
+    def start_in_use(self, cluster):
+        """As a cluster that has had keys before it got a region's options."""
+        cluster.start()
+        leader = cluster.leader()
+        leader.ask("CONFIG", "SET", "region-secret", "")
+        self.wait_until_serving(leader)
+        leader.ask_all(["SET", "k", "v"], ["CONFIG", "SET", "region-secret", SECRET], ["DEL", "k"])
+
     def test_a_joining_region(self):
         home, other = self.world.add("eu", 3), self.world.add("us")
-        home.start()
+        self.start_in_use(home)
         self.fill(self.follower(home))
         self.world.form(shared=None)
         self.check(*other.nodes)
@@ -212,7 +222,7 @@ class Survival(ModuleTypesTest):
 
     def test_documents_are_created_while_a_region_joins(self):
         home, other = self.world.add("eu"), self.world.add("us")
-        home.start()
+        self.start_in_use(home)
         node, count = home.leader(), 0
         self.wait_until_serving(node)
         pool = self.enterContext(ThreadPoolExecutor())  # a node ends with the thread that starts it
