@@ -44,7 +44,7 @@ Placement place_without_cluster_login(Node& node, Session& session, const Comman
     return {Kind::kRefused, other_refusal(why_users_unknown(node))};
   }
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
-  const Placement placement = node.cluster_interface().routing().catch_up(session);
+  Placement placement = node.cluster_interface().routing().catch_up(session);
   if (placement.refusal.kind == RefusalKind::kNoLeader) {
     const std::string never = node.cluster_interface().why_cannot_elect();
     if (!never.empty()) return {Kind::kRefused, other_refusal(never)};
@@ -87,7 +87,7 @@ Placement place_by_newest_users(Node& node, Session& session) {
   const bool may_wait = session.proxy.client == nullptr || !session.multi.open;
   if (node.log().leading() && !(has_to_know && may_wait)) return {Kind::kHere};
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
-  const Placement placement = node.cluster_interface().routing().catch_up(session);
+  Placement placement = node.cluster_interface().routing().catch_up(session);
   if (placement.kind != Kind::kRefused || has_to_know) return placement;
   // The last known requirepass holds without a leader, but not at a node that is merely behind.
   const bool may_be_withdrawn = users.password().in_log() && !trusts_stale_users(node, session) &&
