@@ -46,6 +46,17 @@ std::string redirection_of_unsent(Node& node, const Session& session,
   return error.empty() ? node.cluster_interface().send_away(session, *command, arguments) : "";
 }
 
+// The refusal of a second attempt says nothing of the first, whose messages may have been sent.
+bool refuses_only_the_repeat(const ForwardedCommand& command, std::string_view reply) {
+  if (!command.may_have_published() || !reply.starts_with('-')) return false;
+  return command.is_publish() || reply.starts_with("-EXECABORT");
+}
+
+std::string_view lost_leader_reply() {
+  static const std::string kReply = base::concat("-", kLeaderLost, "\r\n");
+  return kReply;
+}
+
 }  // namespace
 
 std::string why_not_sent(const ClusterView& cluster) {
@@ -414,7 +425,8 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
     if (end == std::string_view::npos) return settle_unanswered();
     const bool reads = command.repeat == ForwardedCommand::Repeat::kHarmless;
     const std::string_view error = reads ? kTimeoutErrors.read : kTimeoutErrors.write;
-    take_reply(command, timed_out ? error : bytes.substr(begin, end - begin));
+    const std::string_view reply = timed_out ? error : bytes.substr(begin, end - begin);
+    take_reply(command, refuses_only_the_repeat(command, reply) ? lost_leader_reply() : reply);
     if (!counted) queue.count(command);
     command.reflects = reflects;
     if (command.at_most_once() && !stays_lost) session.write_elsewhere = reflects;
