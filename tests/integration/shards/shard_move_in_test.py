@@ -142,9 +142,8 @@ class MovingIn(MoveInTest):
         leader = shards[0].leader()
         absent = next(node for node in shards[0].nodes if node is not leader)
         absent.kill()
-        for node in masters + [node for shard in shards for node in shard.nodes]:
-            if node is not absent:
-                node.ask("CONFIG", "SET", "requirepass", "word")
+        for node in masters + [shard.leader() for shard in shards]:
+            node.ask("CONFIG", "SET", "requirepass", "word")
         password = self.directory / "password"
         password.write_text("word")
         flags = ("--source", address(masters[0]), "--source-password-file", password,
