@@ -86,7 +86,7 @@ absl::Status check_protection(const Options& options, NodeClient& node, const Ma
   if (node.read_option("shard-allow-differences").value_or("") == "yes") return absl::OkStatus();
   const auto addresses = read_member_addresses(node);
   if (!addresses.ok()) return addresses.status();
-  for (const std::string& address : *addresses) {  // each has its own requirepass
+  for (const std::string& address : *addresses) {  // their logins may differ
     const absl::StatusOr<bool> own = NodeClient::needs_login(options.login, address);
     if (!own.ok()) return own.status();
     if (*own) continue;

@@ -1,6 +1,5 @@
 #include "server/cluster/core/peer_renames.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -59,10 +58,8 @@ void PeerRenames::announce_own() {
 
 // A member that is down still counts. A node that is catching up may not know all members yet.
 bool PeerRenames::is_in_cluster(storage::NodeId id) const {
-  if (!cluster_.started() || id == cluster_.elected() || cluster_.ready_link(id) != nullptr)
-    return true;
-  return std::ranges::any_of(cluster_.membership().members,
-                             [id](const replication::Member& each) { return each.id == id; });
+  return !cluster_.started() || id == cluster_.elected() || cluster_.ready_link(id) != nullptr ||
+         cluster_.membership().find(id) != nullptr;
 }
 
 CommandNames PeerRenames::own_names() const {

@@ -27,8 +27,8 @@ void SecretCheck::review_secrets() {
   const Secrets before = std::exchange(secrets_, cluster_secrets(options_));
   if (secrets_ != before && secrets_.size() > 1) {
     host_.log(LogLevel::kWarning,
-              "the previous cluster secret is still valid: clear cluster-previous-secret "
-              "when all nodes have the new one");
+              "the previous cluster secret is still valid, for ten minutes. If you have set "
+              "cluster-previous-secret yourself, clear it when all nodes have the new secret");
   }
   if (!any_withdrawn(before, secrets_)) return;
   sessions_.close_where([this](NodeId node) { return !cluster_.links().contains(node); });

@@ -343,17 +343,16 @@ void FileEdits::serve_as_leader() {
 // The files of a new node are no edit, but a cluster without a login takes one from any member.
 void FileEdits::bring_first_login(bool caught_up) {
   const Users& users = node_.access().users();
-  if (caught_up && cluster_.version() >= storage::kClusterPasswordVersion) {
-    if (cluster_.leads() && users.password().is_shared() && !users.password().in_log() &&
-        (cluster_.only_voter() || knows_other_files())) {
-      write_first_password(node_, cluster_, peer_files_.linked());
-    }
-    // The leader writes the users of its own files by itself.
-    if (!cluster_.leads() && users.in_files() && !users.in_log() && !reports_[kUserSettings] &&
-        node_.region_status().writes_users) {
-      begin_report(kUserSettings, settings_without(kUserSettings, held_[kUserSettings]),
-                   /*only_note=*/false);
-    }
+  if (!caught_up || cluster_.version() < storage::kClusterPasswordVersion) return;
+  if (cluster_.leads() && users.password().is_shared() && !users.password().in_log() &&
+      (cluster_.only_voter() || knows_other_files())) {
+    write_first_password(node_, cluster_, peer_files_.linked());
+  }
+  // The leader writes the users of its own files by itself.
+  if (!cluster_.leads() && users.in_files() && !users.in_log() && !reports_[kUserSettings] &&
+      node_.region_status().writes_users) {
+    begin_report(kUserSettings, settings_without(kUserSettings, held_[kUserSettings]),
+                 /*only_note=*/false);
   }
 }
 
@@ -377,13 +376,13 @@ bool FileEdits::knows_cluster_login() {
   }
   const FilesOfNodes files = peer_files_.linked();
   if (login_is_on_its_way(node_, cluster_, files)) return false;
-  const bool files_count = cluster_.version() >= storage::kClusterPasswordVersion;
-  if (has_heard_leader && (!files_count || knows_other_files())) return true;
+  const bool takes_login_from_files = cluster_.version() >= storage::kClusterPasswordVersion;
+  if (has_heard_leader && (!takes_login_from_files || knows_other_files())) return true;
   // Without a leader, it is enough to have applied the record that made this node a member.
   const replication::Member* self = cluster_.membership().find(cluster_.identity().node);
   return self != nullptr && self->instance == cluster_.identity().instance &&
          node_.log().applied().lsn >= cluster_.replica().membership_lsn() &&
-         (!files_count || files.size() >= node_.cluster_status().members);
+         (!takes_login_from_files || files.size() >= node_.cluster_status().members);
 }
 
 absl::Status FileEdits::change_options(const SettingValues& values) {

@@ -44,8 +44,7 @@ bool ClusterPassword::refresh() {
 }
 
 void ClusterPassword::replace(const Requirepass& password, int64_t overlap_s) {
-  const bool keeps_previous = overlap_s > 0 && in_log();
-  store({password, keeps_previous ? current() : Requirepass(), task_.clock.now_ms(), overlap_s});
+  store({password, overlap_s > 0 ? current() : Requirepass(), task_.clock.now_ms(), overlap_s});
 }
 
 void ClusterPassword::limit_overlap(int64_t overlap_s) {

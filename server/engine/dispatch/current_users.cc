@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "server/engine/access/access.h"
+#include "server/engine/access/login_change.h"
 #include "server/engine/access/password.h"
 #include "server/engine/command/command_traits.h"
 #include "server/engine/dispatch/rights.h"
@@ -27,9 +28,7 @@ bool filters_by_user(const Command& command, resp::Arguments arguments) {
 
 bool sets_password(const Command& command, resp::Arguments arguments) {
   return (command.flags & command_flag::kSetsOptions) && (command.flags & command_flag::kWrite) &&
-         std::ranges::any_of(arguments, [](std::string_view word) {
-           return base::equal_ignoring_case(word, kPasswordOption);
-         });
+         read_login_change(arguments).sets_password;
 }
 
 // The session may be a stranger's, or have a password that the cluster has withdrawn.

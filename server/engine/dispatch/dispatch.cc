@@ -467,7 +467,8 @@ Execution Dispatch::come_again(Session& session) {
 Dispatch::Verdict Dispatch::send_elsewhere(Session& session, const Command& command,
                                            resp::Arguments arguments) {
   if (!node_.cluster_status().started) return std::nullopt;
-  // The leader does not see the commands of a transaction that stay at this node.
+  // The leader may not have the password that let this client in. And it does not see the commands
+  // of a transaction that stay at this node.
   if (!node_.access().logins().knows_cluster_login() ||
       ((command.flags & command_flag::kExec) && any_queued_has(session, command_flag::kAdmin))) {
     if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;

@@ -343,6 +343,19 @@ TEST_F(ClusterUsersTest, ChangeWaitsForAMajorityThoughWritesDoNot) {
   EXPECT_THAT(all_replies(queued), HasSubstr("*2"));
 }
 
+TEST_F(ClusterUsersTest, RequirepassWaitsForAMajorityThoughWritesDoNot) {
+  start_three({{"write-quorum", "1"}});
+  TestClient& writer = connect(*leads);
+  TestClient& admin = connect(*leads);
+  asked->disk_stuck = third->disk_stuck = true;
+  ASSERT_EQ(ask(writer, {"SET", "a", "1"}), kDone);
+  admin.send({"CONFIG", "SET", "requirepass", "new"});
+  run_ms(20);
+  EXPECT_EQ(admin.output(), "");
+  asked->disk_stuck = false;
+  EXPECT_EQ(all_replies(admin), kDone);
+}
+
 TEST_F(ClusterUsersTest, RightIsWithdrawnWhileAWriteQuorumOfAllIsMissing) {
   start_with_bob({{"write-quorum", "all"}});
   kill(*third);
