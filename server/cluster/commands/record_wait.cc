@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "server/cluster/core/cluster_of.h"
-#include "server/cluster/forwarding/forwarded_client.h"
 #include "server/cluster/forwarding/last_write.h"
+#include "server/cluster/forwarding/unsent_commands.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
 

@@ -12,7 +12,7 @@
 #include "server/cluster/commands/sentinel_handlers.h"
 #include "server/cluster/commands/shown_members.h"
 #include "server/cluster/core/cluster_of.h"
-#include "server/cluster/forwarding/forwarded_client.h"
+#include "server/cluster/forwarding/unsent_commands.h"
 #include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"

@@ -89,7 +89,7 @@ Cluster::Cluster(Node& node)
           {driver_, snapshots_, read_index_, orphan_merge_, orphan_offer_, *subscriber_reports_,
            message_sender_, message_receiver_, [this] { region_changed(); }}),
       standings_(*this, driver_, node.options().values(), clock_),
-      renames_(node, *this, standings_),
+      renames_(node, *this, standings_, [this] { listener_->commands_disabled(); }),
       snapshot_turns_(*this, standings_, clock_),
       succession_(*this, driver_, standings_, snapshots_, node.host(), clock_, log_),
       member_watch_(*this, driver_, links_, sessions_, member_links_, versions_, node.host(),

@@ -23,6 +23,8 @@ class ClusterListener {
   virtual void leader_changed() = 0;
   // A snapshot takes the place of records that this node has not seen.
   virtual void records_skipped() = 0;
+  // Other members have disabled commands that this node has taken so far.
+  virtual void commands_disabled() = 0;
 
   // Replies for clients of the peer have not left yet, so its link is still needed.
   virtual bool owes_replies(storage::NodeId peer) const = 0;

@@ -9,8 +9,13 @@
 
 namespace kvorum::server {
 
-PeerRenames::PeerRenames(Node& node, const ClusterView& cluster, Standings& standings)
-    : node_(node), options_(node.options()), cluster_(cluster), standings_(standings) {}
+PeerRenames::PeerRenames(Node& node, const ClusterView& cluster, Standings& standings,
+                         std::function<void()> commands_disabled)
+    : node_(node),
+      options_(node.options()),
+      cluster_(cluster),
+      standings_(standings),
+      commands_disabled_(std::move(commands_disabled)) {}
 
 PeerRenames::~PeerRenames() {
   if (!adopted_.empty()) options_.set_command_names(own_names());
@@ -35,6 +40,7 @@ void PeerRenames::update() {
     node_.host().log(LogLevel::kInfo, "no command is disabled because of other members any more");
     return;
   }
+  commands_disabled_();
   const std::vector<std::string> listed(adopted_.begin(), adopted_.end());
   node_.host().log(LogLevel::kWarning,
                    base::concat("other members have rename-command lines that this node lacks, so "

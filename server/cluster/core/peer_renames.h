@@ -4,6 +4,7 @@
 // names may be secrets, and are not announced. Belongs to the loop.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 
@@ -18,7 +19,8 @@ class Node;
 
 class PeerRenames {
  public:
-  PeerRenames(Node& node, const ClusterView& cluster, Standings& standings);
+  PeerRenames(Node& node, const ClusterView& cluster, Standings& standings,
+              std::function<void()> commands_disabled);
   // Leaves only the own lines in the options, as another node may be started with them.
   ~PeerRenames();
   PeerRenames(const PeerRenames&) = delete;
@@ -36,6 +38,7 @@ class PeerRenames {
   OptionTable& options_;
   const ClusterView& cluster_;
   Standings& standings_;
+  const std::function<void()> commands_disabled_;
   std::set<std::string> adopted_;  // disabled in the options only because of other members
   bool announced_ = false;
 };

@@ -5,17 +5,11 @@
 
 #include "base/buffers.h"
 #include "base/long_work.h"
-#include "base/text.h"
 #include "server/cluster/forwarding/last_write.h"
 #include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/access/access.h"
-#include "server/engine/arguments.h"
-#include "server/engine/command/command_lookup.h"
 #include "server/engine/dispatch/call_replay.h"
-#include "server/engine/dispatch/refusals.h"
-#include "server/engine/dispatch/request_ids.h"
 #include "server/engine/node.h"
-#include "server/engine/options/write_timeout.h"
 #include "server/engine/persistence/shut_down.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
@@ -29,22 +23,8 @@ namespace {
 
 using Watch = ForwardedCommand::Watch;
 
-constexpr int64_t kNeverUs = ForwardedCommand::kNever;
-
 constexpr std::string_view kLeaderCannotRollBack =
     "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
-
-// See ClusterInterface::send_away. A transaction goes by its first command.
-std::string redirection_of_unsent(Node& node, const Session& session,
-                                  const ForwardedCommand& unsent) {
-  std::string_view words = unsent.words;
-  std::vector<std::string_view> arguments;
-  if (!node.appears_as_redis_cluster() || !peer::take_words(words, arguments) || arguments.empty())
-    return {};
-  std::string error;
-  const Command* const command = node.commands().resolve(session, arguments, error);
-  return error.empty() ? node.cluster_interface().send_away(session, *command, arguments) : "";
-}
 
 // The refusal of a second attempt says nothing of the first, whose messages may have been sent.
 bool refuses_only_the_repeat(const ForwardedCommand& command, std::string_view reply) {
@@ -52,29 +32,7 @@ bool refuses_only_the_repeat(const ForwardedCommand& command, std::string_view r
   return command.is_publish() || reply.starts_with("-EXECABORT");
 }
 
-std::string_view lost_leader_reply() {
-  static const std::string kReply = base::concat("-", kLeaderLost, "\r\n");
-  return kReply;
-}
-
 }  // namespace
-
-std::string why_not_sent(const ClusterView& cluster) {
-  if (cluster.removed()) return kNoMember.text();
-  const NodeId leader = cluster.leader();
-  if (leader != cluster.elected()) {
-    return base::concat("CLUSTERDOWN The cluster has no leader until its witness, node ",
-                        cluster.elected().value(), ", has brought a data node up to date");
-  }
-  if (leader == NodeId{0}) {
-    return base::concat("CLUSTERDOWN The cluster has no leader",
-                        cluster.why_cannot_elect().empty() ? "" : ", and can never elect one: ",
-                        cluster.why_cannot_elect());
-  }
-  return cluster.ready_link(leader) == nullptr
-             ? "CLUSTERDOWN The leader cannot be reached from this node"
-             : "CLUSTERDOWN The leader takes no more commands from this node";
-}
 
 ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
     : session(of),
@@ -83,6 +41,8 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
       cluster_(shared.cluster),
       shared_(shared),
       watches_(node, of, queue, shared.pool),
+      unsent_(node, shared.cluster, queue, of),
+      delivery_(node, shared.cluster, shared.read_index, queue, watches_, of),
       unanswered_(node, shared.cluster, shared.version, queue, trace_, of),
       writer_(node.cluster_status(), node.options().values(), node.monitors(),
               node.access().logins(), shared.links, SentScripts(node.commands(), node.scripts()),
@@ -91,8 +51,7 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
 // --- The client.
 
 void ForwardedClient::take(std::unique_ptr<ForwardedCommand> command) {
-  if (queue.empty()) checked_names_ = node_.options().values().command_names.size();
-  command->deadline_us = deadline_us();
+  command->deadline_us = unsent_.deadline_us();
   if (command->repeat == ForwardedCommand::Repeat::kByMessageId) {
     command->message_id = {writer_.publisher(), ++newest_serial_, 0};
   }
@@ -133,10 +92,11 @@ void ForwardedClient::end_unblocked() {
 ForwardedClient::Next ForwardedClient::pump() {
   if (session.state() != SessionState::kClosed) take_held_replies();
   if (session.state() == SessionState::kClosed) return Next::kNothing;
-  const bool delivered = deliver();
+  const bool delivered = delivery_.deliver(/*from_leader=*/same_leader());
+  if (queue.sent() > 0 && std::exchange(queue.front().to_recall, false)) recall();
   end_unblocked();
   const Next next = wind_up() ? Next::kNothing : send_some();
-  if (cluster_.outage()) refuse_waiting();
+  if (cluster_.outage()) refuse_overdue();
   if (delivered && !queue.empty() && queue.front().state == State::kAnswered) return Next::kMore;
   // Close a finished stream at once: a former leader that is stopping waits for that. An idle
   // stream to this node itself is closed, too.
@@ -232,7 +192,7 @@ ForwardedClient::Next ForwardedClient::send_some() {
     if (!may_send(i, version)) break;
     if (bytes == 0) writer_.expect(std::min(queue.waiting() * command.words.size(), kBatchBytes));
     bytes += 1 + command.words.size();
-    if (!refuse_if_disabled(queue[i]) && !answer_unsent(i, version)) send(i);
+    if (!answer_unsent(i, version)) send(i);
   }
   writer_.flush();
   return bytes > 0 && queue.waiting() > 0 ? Next::kMore : Next::kNothing;
@@ -254,28 +214,6 @@ bool ForwardedClient::may_send(size_t index, uint32_t version) {
          (!queue[index].inherits_database || queue[index - 1].state == State::kSent);
 }
 
-// A node that has just started takes commands before it has heard which ones the other members
-// have disabled (peer_renames.h). True if the command is one of these, and has got its error.
-bool ForwardedClient::refuse_if_disabled(ForwardedCommand& command) {
-  const CommandNames& names = node_.options().values().command_names;
-  // After a lost attempt, the error could be untrue.
-  if (names.size() <= checked_names_ || command.losses > 0) return false;
-  std::string_view words = command.words;
-  std::vector<std::string_view> arguments;
-  while (peer::take_words(words, arguments)) {
-    resp::Arguments called = arguments;
-    if (called.size() > kOnceWords && is_word(called[0], "once") && has_a_name(names, "once"))
-      called = called.subspan(kOnceWords);
-    if (has_a_name(names, base::lower(called[0]))) continue;
-    answer_error(command, base::concat(command.settings.transaction
-                                           ? "EXECABORT Transaction discarded because of: "
-                                           : "",
-                                       unknown_command(called)));
-    return true;
-  }
-  return false;
-}
-
 // True for a transaction that this leader must not execute.
 bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
   ForwardedCommand& command = queue[index];
@@ -295,7 +233,8 @@ bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
 // False if the leader already watches all keys of the EXEC at the front of the queue.
 bool ForwardedClient::put_renewals_first() {
   if (!watches_.renew()) return false;
-  for (size_t i = 0; queue[i].watch == Watch::kRenews; ++i) queue[i].deadline_us = deadline_us();
+  for (size_t i = 0; queue[i].watch == Watch::kRenews; ++i)
+    queue[i].deadline_us = unsent_.deadline_us();
   return true;
 }
 
@@ -309,7 +248,7 @@ void ForwardedClient::send(size_t index) {
   if (command.at_most_once() && !unanswered_.shows_in_log(command)) trace_.doubt_through(sequence_);
   if (command.watch != Watch::kNone) watches_.sending(command);
   queue.set_state(command, State::kSent);
-  move_deadline(command);
+  unsent_.move_deadline(command);
   writer_.add(command, /*oldest=*/index == 0, trace_.oldest_unanswered());
 }
 
@@ -323,7 +262,7 @@ void ForwardedClient::send_again(ForwardedCommand& command) {
   if (ForwardedRead* read = command.tracked()) read->keys_of_scripts.reset();
   command.to_recall = command.recalled_for_good = false;
   command.keeps_its_place = true;
-  move_deadline(command);
+  unsent_.move_deadline(command);
 }
 
 // Asks the leader for the oldest command. False: its build cannot give it back.
@@ -426,7 +365,11 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
     const bool reads = command.repeat == ForwardedCommand::Repeat::kHarmless;
     const std::string_view error = reads ? kTimeoutErrors.read : kTimeoutErrors.write;
     const std::string_view reply = timed_out ? error : bytes.substr(begin, end - begin);
-    take_reply(command, refuses_only_the_repeat(command, reply) ? lost_leader_reply() : reply);
+    if (refuses_only_the_repeat(command, reply)) {
+      take_error(command, kLeaderLost);
+    } else {
+      take_reply(command, reply);
+    }
     if (!counted) queue.count(command);
     command.reflects = reflects;
     if (command.at_most_once() && !stays_lost) session.write_elsewhere = reflects;
@@ -454,11 +397,15 @@ void ForwardedClient::take_reply(ForwardedCommand& command, std::string_view rep
   queue.answer(command, reply);
 }
 
-void ForwardedClient::answer_error(ForwardedCommand& command, std::string_view error) {
+void ForwardedClient::take_error(ForwardedCommand& command, std::string_view error) {
   std::string reply;
   resp::ReplyWriter(reply, command.settings.protocol).error(error);
-  closed_ |= command.watch == Watch::kEnds;  // so that the leader forgets the WATCH
   take_reply(command, reply);
+}
+
+void ForwardedClient::answer_error(ForwardedCommand& command, std::string_view error) {
+  closed_ |= command.watch == Watch::kEnds;  // so that the leader forgets the WATCH
+  take_error(command, error);
   queue.count(command);
 }
 
@@ -466,50 +413,6 @@ void ForwardedClient::answer_nil(ForwardedCommand& command) {
   closed_ |= command.watch == Watch::kEnds;
   take_reply(command, command.settings.protocol == resp::Protocol::kResp3 ? "_\r\n" : "*-1\r\n");
   queue.count(command);
-}
-
-// False: the oldest reply waits until this node has applied its record.
-bool ForwardedClient::deliver() {
-  const size_t before = queue.size();
-  size_t plain = 0;  // so many of the oldest are delivered together
-  while (plain < queue.size() && queue[plain].state == State::kAnswered) {
-    const ForwardedCommand& next = queue[plain];
-    if (waits_for_apply(next)) break;
-    if (next.only_answer()) {
-      ++plain;
-      continue;
-    }
-    queue.deliver_answers(std::exchange(plain, 0));
-    if (next.watch == Watch::kBegins) watches_.delivering(next);
-    queue.deliver_front();
-  }
-  queue.deliver_answers(plain);
-  if (queue.size() < before && queue.has_room()) node_.waits().wake(session);
-  if (queue.sent() > 0 && std::exchange(queue.front().to_recall, false)) recall();
-  return held_since_us_ == 0;
-}
-
-// As in Redis, invalidations and keyspace events are on their way when the write that has caused
-// them is answered. This node makes them, and takes new options and users, when it applies the
-// record.
-bool ForwardedClient::waits_for_apply(const ForwardedCommand& command) {
-  const int64_t since_us = std::exchange(held_since_us_, 0);
-  const bool observed = command.sets_options || command.sets_users || node_.tracking().anyone() ||
-                        node_.publications().wants_events();
-  if (!observed || command.reflects <= node_.log().applied()) return false;
-  const bool waits_for_commit =
-      command.sets_users ||
-      replication::WriteQuorum(command.settings.write_quorum).needed(cluster_.voters()) >
-          cluster_.voters() / 2;
-  if (!waits_for_commit || !same_leader() || cluster_.leads() || shared_.read_index.behind())
-    return false;
-  const int64_t now_us = node_.clock().patience_us();
-  if (since_us != 0 && now_us - since_us >= 2 * cluster_.heartbeat_us()) {
-    shared_.read_index.fell_behind(command.reflects.lsn);
-    return false;
-  }
-  held_since_us_ = since_us != 0 ? since_us : std::max<int64_t>(now_us, 1);
-  return true;
 }
 
 // Of this stream; null if it has left the queue, or waits to be sent again.
@@ -534,64 +437,28 @@ bool ForwardedClient::hold_push(std::string_view bytes) {
 
 void ForwardedClient::leader_changed() {
   refused_ = false;
-  for (ForwardedCommand& command : queue) move_deadline(command);
+  for (ForwardedCommand& command : queue) unsent_.move_deadline(command);
 }
 
 bool ForwardedClient::tick() {
   if (queue.empty()) return false;
   refused_ = false;
   if (queue.sent() > 0) look_at_unanswered();
-  refuse_waiting();
+  refuse_overdue();
   return queue.sent() < queue.size() || node_.shut_down().in_progress();
 }
 
-// Until when a command that begins to wait now has to be sent. Long commands of other clients may
-// be ahead of it on the link.
-int64_t ForwardedClient::deadline_us() const {
-  const PeerLink* link = cluster_.ready_link(cluster_.leader());
-  const size_t before = link == nullptr ? 0 : link->queued_bytes();
-  return node_.clock().patience_us() + write_timeout_us(node_.options().values(), before);
-}
-
-// Pauses the command's timeout while it is at a leader, and resumes it afterwards.
-void ForwardedClient::move_deadline(ForwardedCommand& command) const {
-  const bool at_leader = command.state == State::kSent || cluster_.leads();
-  if (at_leader == (command.deadline_us == kNeverUs)) return;
-  if (at_leader) {
-    command.left_us = command.deadline_us - node_.clock().patience_us();
-    command.deadline_us = kNeverUs;
-  } else {
-    // A client in BLPOP may wait through many failovers, so each one gives it a new timeout.
-    command.deadline_us =
-        command.waits_for_key() ? deadline_us() : node_.clock().patience_us() + command.left_us;
-  }
-}
-
-// Refuses commands that have waited too long to be sent. During an outage it refuses all that wait.
-void ForwardedClient::refuse_waiting() {
+void ForwardedClient::refuse_overdue() {
   if (queue.waiting() == 0 || cluster_.leads()) return;
-  const bool outage = cluster_.outage() || cluster_.removed();
-  // True if the commands wait for earlier ones of their own client, not for a leader.
-  const bool behind_own =
-      queue.sent() > 0 && same_leader() && !unanswered_.waits_for_log() && !outage;
-  const int64_t now_us = node_.clock().patience_us(), renewed_us = deadline_us();
-  for (size_t i = queue.first_waiting(); i < queue.size(); ++i) {
-    ForwardedCommand& command = queue[i];
-    if (command.state != State::kWaiting) continue;
-    if (behind_own) command.deadline_us = renewed_us;
-    if (!outage && now_us < command.deadline_us) continue;
-    // The messages of a removed node reach nobody. And only a leader can tell whether the user may
-    // still publish.
-    if (command.is_publish() && !cluster_.removed() &&
-        node_.access().trusts_users_at(node_.clock().monotonic_us())) {
-      queue.answer(command, {});  // this node sends the message itself
-    } else if (command.may_have_published()) {
-      answer_error(command, kLeaderLost);
-    } else {
-      const std::string moved = redirection_of_unsent(node_, session, command);
-      answer_error(command, moved.empty() ? why_not_sent(cluster_) : moved);
-    }
-  }
+  const bool behind_own = queue.sent() > 0 && same_leader() && !unanswered_.waits_for_log();
+  unsent_.give_up_overdue(behind_own, [&](ForwardedCommand& command, std::string_view error) {
+    error.empty() ? queue.answer(command, {}) : answer_error(command, error);
+  });
+}
+
+void ForwardedClient::refuse_disabled() {
+  unsent_.give_up_disabled(
+      [&](ForwardedCommand& command, std::string_view error) { answer_error(command, error); });
 }
 
 // --- Commands without an answer.
@@ -604,7 +471,7 @@ void ForwardedClient::connection_lost(NodeId peer) {
 void ForwardedClient::stop_taking_answers() {
   if (!unanswered_.log_will_tell()) return settle_unanswered();
   closed_ = true;
-  unanswered_.wait_for_log(deadline_us());
+  unanswered_.wait_for_log(unsent_.deadline_us());
 }
 
 void ForwardedClient::look_at_unanswered() {

@@ -2,11 +2,7 @@
 // leader form a numbered sequence, a "stream" (unrelated to XADD). A command is resent only if it
 // cannot take effect twice (ForwardedCommand::Repeat). A reply lost in a failover is recovered from
 // the committed log record. If neither works, the client is told that the outcome is unknown.
-//
-// A command is refused after waiting for a leader for write-timeout-ms in total, across all leader
-// changes. Time spent at a leader (which may be this node) does not count: there a command may be
-// postponed (CLIENT PAUSE, backpressure) as long as those of the leader's own clients. Belongs to
-// the loop.
+// Belongs to the loop.
 #pragma once
 
 #include <algorithm>
@@ -21,16 +17,15 @@
 #include "server/cluster/forwarding/command_queue.h"
 #include "server/cluster/forwarding/forwarding_links.h"
 #include "server/cluster/forwarding/leader_watches.h"
+#include "server/cluster/forwarding/reply_delivery.h"
 #include "server/cluster/forwarding/stream_trace.h"
 #include "server/cluster/forwarding/stream_writer.h"
 #include "server/cluster/forwarding/unanswered_commands.h"
+#include "server/cluster/forwarding/unsent_commands.h"
 #include "server/cluster/leadership/read_index.h"
 #include "server/cluster/view/cluster_view.h"
 
 namespace kvorum::server {
-
-// The error for a command that was not sent to any leader: it was certainly not executed.
-std::string why_not_sent(const ClusterView& cluster);
 
 class ForwardedClient {
  public:
@@ -84,6 +79,8 @@ class ForwardedClient {
   // Takes commands blocked on a key back from the leader and resends them. Otherwise, after an
   // upgrade or a snapshot, the log could not show at the next failover whether they were executed.
   void recall_waiters();
+  // Call when more commands are disabled: those that wait to be sent may be among them.
+  void refuse_disabled();
 
   // --- Time.
   enum class Next : uint8_t {
@@ -104,7 +101,6 @@ class ForwardedClient {
   bool begin_stream();
   Next send_some();
   bool may_send(size_t index, uint32_t version);
-  bool refuse_if_disabled(ForwardedCommand& command);
   bool answer_unsent(size_t index, uint32_t version);
   bool put_renewals_first();
   void send(size_t index);
@@ -117,17 +113,14 @@ class ForwardedClient {
   void take_replies(std::string_view bytes, uint64_t through, storage::Position reflects,
                     bool counted, bool timed_out = false);
   void take_reply(ForwardedCommand& command, std::string_view reply);
+  void take_error(ForwardedCommand& command, std::string_view error);
   void answer_error(ForwardedCommand& command, std::string_view error);
   void answer_nil(ForwardedCommand& command);
-  bool deliver();
   ForwardedCommand* find_sent(uint64_t sequence);
-  bool waits_for_apply(const ForwardedCommand& command);
   void end_unblocked();
   bool wind_up();
 
-  int64_t deadline_us() const;
-  void move_deadline(ForwardedCommand& command) const;
-  void refuse_waiting();
+  void refuse_overdue();
   void stop_taking_answers();
   void look_at_unanswered();
   void settle_unanswered();
@@ -137,10 +130,10 @@ class ForwardedClient {
   const ClusterView& cluster_;
   Shared& shared_;
   uint64_t newest_serial_ = 0;
-  size_t checked_names_ = 0;  // the size of Options::command_names when the queue was last empty
   LeaderWatches watches_;
+  UnsentCommands unsent_;
+  ReplyDelivery delivery_;
   bool input_ended_ = false;
-  int64_t held_since_us_ = 0;  // since when the oldest reply awaits its record; 0: it does not
 
   // The current stream, with its leader and term. A change of either, or a lost connection, starts
   // a new stream.

@@ -165,6 +165,14 @@ void Forwarder::records_skipped() {
   recall_waiters();
 }
 
+void Forwarder::commands_disabled() {
+  for (const auto& [id, client] : clients_) {
+    if (client->queue.waiting() == 0) continue;
+    client->refuse_disabled();
+    schedule(*client);
+  }
+}
+
 void Forwarder::recall_waiters() {
   for (const auto& [id, client] : clients_) {
     if (client->queue.empty()) continue;

@@ -67,6 +67,7 @@ class Forwarder final : public ForwardedClients {
   void command_applied(const storage::RecordView& record);
   // Call when a snapshot replaces log records that this node has not seen.
   void records_skipped();
+  void commands_disabled();
 
   // --- Shutdown. Commands blocked on a key are always taken back from the leader.
   // From now on, takes back every command that has not been executed.

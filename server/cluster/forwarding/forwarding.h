@@ -47,6 +47,7 @@ class Forwarding final : public ClusterListener {
     remote_sessions_.leader_changed();
   }
   void records_skipped() override { forwarder_.records_skipped(); }
+  void commands_disabled() override { forwarder_.commands_disabled(); }
   bool owes_replies(storage::NodeId peer) const override {
     return remote_sessions_.owes_replies(peer);
   }

@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
-#include "server/cluster/forwarding/forwarded_client.h"
+#include "server/cluster/forwarding/unsent_commands.h"
 #include "server/engine/arguments.h"
 #include "server/engine/dispatch/refusals.h"
 #include "server/engine/dispatch/rights.h"

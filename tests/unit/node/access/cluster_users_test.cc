@@ -293,6 +293,23 @@ TEST_F(ClusterUsersTest, ARepeatedPublishThatIsRefusedHasAnUnknownOutcome) {
   EXPECT_THAT(publisher.take(), StartsWith("-TIMEOUT"));
 }
 
+TEST_F(ClusterUsersTest, ARepeatedTransactionThatPublishesAndIsRefusedHasAnUnknownOutcome) {
+  start_with_bob();
+  TestClient& listener = connect(*leads);
+  ask(listener, {"SUBSCRIBE", "news"});
+  TestClient& publisher = connect(*asked);
+  ask(publisher, {"MULTI"});
+  ask(publisher, {"PUBLISH", "news", "once"});
+  held.push_back({leads->id, asked->id});
+  publisher.send({"EXEC"});
+  ASSERT_TRUE(wait_for([&] { return listener.output().contains("once"); }));
+  ASSERT_EQ(say(*leads, {"ACL", "SETUSER", "default", "-publish"}), kDone);
+  cut(leads->id, asked->id);
+  held.clear();
+  ASSERT_TRUE(wait_for([&] { return !publisher.output().empty(); }));
+  EXPECT_THAT(publisher.take(), StartsWith("-TIMEOUT"));
+}
+
 TEST_F(ClusterUsersTest, OlderClusterKeepsUsersOutOfItsLog) {
   builds = {{1, 9}, {2, 9}, {3, 9}};
   start_three();
