@@ -5,7 +5,9 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "server/cluster/wire/peer_words.h"
 #include "server/engine/log/disk_writer.h"
 #include "tests/simulation/scenario_damage.h"
 #include "tests/simulation/scenario_support.h"
@@ -159,6 +161,35 @@ TEST_F(ScenarioReadRoundsTest, AVotersRequestConfirmsNoOtherRead) {
   story_->reconnect();
   EXPECT_EQ(at_leader.answer(), "the-value");
   EXPECT_EQ(at_learner.answer(), "the-value");
+}
+
+TEST_F(ScenarioReadRoundsTest, ARequestOfAnotherTermIsRefused) {
+  ASSERT_NO_FATAL_FAILURE(begin(3));
+  const std::string old_term = std::to_string(replica_of(*story_, leader_).term().value());
+  network_of(*story_).block(follower_, leader_);
+  story_->client(follower_).send({"GET", "k"});
+  story_->run_ms(100);
+  story_->hand_over(other_than(leader_, follower_));
+  story_->run_ms(200);
+  story_->hand_over(leader_);
+  story_->run_ms(200);
+  std::vector<std::string> refusals;  // that field of each answer for the old term
+  network_of(*story_).watch([&](Endpoint from, Endpoint to, std::string_view bytes) {
+    if (from != leader_ || to != follower_) return;
+    resp::ReplyReader reader;
+    reader.feed(bytes);
+    for (resp::Reply sent; reader.next(sent) == resp::ReplyReader::Result::kReply;) {
+      const std::vector<resp::Reply>& words = sent.elements;
+      if (words.size() > 5 && words[1].text == server::peer::kReadIndexAck &&
+          words[2].text == old_term) {
+        refusals.push_back(words[5].text);
+      }
+    }
+  });
+  story_->reconnect();
+  story_->run_ms(100);
+  network_of(*story_).watch(nullptr);
+  EXPECT_THAT(refusals, testing::ElementsAre("1"));
 }
 
 TEST_F(ScenarioReadRoundsTest, ANewLeaderGivesNoIndexBeforeItsFirstCommit) {
