@@ -119,6 +119,23 @@ TEST_F(ScenarioUsersTest, NodeThatLacksTheUserKillsNobody) {
   story.expect_recovery();
 }
 
+TEST_F(ScenarioUsersTest, AKillReachesANodeThatWasCutOff) {
+  ScenarioClient near = bob_at(leader), far = bob_at(follower), other = story.client(follower);
+  story.cut_off(follower);
+  network_of(story).break_between(leader, follower);
+  story.run_ms(100);
+  ASSERT_EQ(story.client(leader).ask({"CLIENT", "KILL", "USER", "bob"}), "1");
+  EXPECT_EQ(near.answer(), "closed");
+  story.run_ms(3000);
+  ScenarioClient later = bob_at(follower);
+  story.reconnect();
+  EXPECT_EQ(far.answer(), "closed");
+  story.run_ms(5000);
+  EXPECT_EQ(later.ask({"PING"}), "PONG");
+  EXPECT_EQ(other.ask({"PING"}), "PONG");
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioUsersTest, CutOffNodeDoesNotGoByItsUsers) {
   ScenarioClient bob = bob_at(follower);
   story.cut_off(follower);

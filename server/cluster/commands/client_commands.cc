@@ -84,28 +84,36 @@ bool fits_other_nodes(CommandContext& context) {
   return false;
 }
 
-void finish_kill(CommandContext& context, int64_t killed_here, bool at_all_nodes) {
+void finish_kill(CommandContext& context, int64_t killed_here, KillReach reach) {
+  Cluster& cluster = cluster_of(context.node);
   // The old form names an address, and answers OK or an error instead of a number.
   const bool old_form = context.arguments.size() == 3;
   // That error says that nobody was killed, so it needs no fence.
   LateReply late{.fenced = killed_here > 0 || !old_form, .write_reply = {}};
-  NodeId unreached = storage::kNobody;
-  if (at_all_nodes) {
-    for (const auto& [peer, link] : cluster_of(context.node).links()) {
-      if (!link->ready()) unreached = peer;
+  std::vector<NodeId> unreached;
+  if (reach != KillReach::kThisNode) {
+    for (const auto& [peer, link] : cluster.links()) {
+      if (!link->ready()) unreached.push_back(peer);
     }
     const std::string_view by_address[] = {"client", "kill", "addr", context.arguments[2]};
-    late.calls =
-        cluster_of(context.node).requests().ask_all(old_form ? by_address : context.arguments);
+    late.calls = cluster.requests().ask_all(old_form ? by_address : context.arguments);
     late.answer_timeout_ms = context.node.options().values().write_timeout_ms;
   }
-  late.write_reply = [killed_here, old_form, unreached](const Calls& calls, Session& session) {
+  MissedKills::Words for_later;
+  if (reach == KillReach::kAlsoNodesThatReturn)
+    for_later.assign(context.arguments.begin(), context.arguments.end());
+  late.write_reply = [&missed = cluster.missed_kills(), killed_here, old_form, unreached,
+                      for_later](const Calls& calls, Session& session) {
     int64_t killed = killed_here;
     if (!count_killed(calls, session, killed)) return;
-    if (killed == 0 && unreached != storage::kNobody) {
-      return session.writer().error(
-          base::concat("TRYAGAIN No client matches at the nodes that answer, but node ",
-                       unreached.value(), " cannot be reached"));
+    for (const NodeId peer : unreached) {
+      if (killed == 0) {
+        return session.writer().error(
+            base::concat("TRYAGAIN No client matches at the nodes that answer, but node ",
+                         peer.value(), " cannot be reached"));
+      }
+      if (!for_later.empty() && !missed.keep(peer, for_later))
+        return NodeRequests::reply_timeout(session, peer);
     }
     if (!old_form) return session.writer().integer(killed);
     if (killed == 0) return session.writer().error("ERR No such client");

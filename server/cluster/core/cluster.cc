@@ -83,6 +83,7 @@ Cluster::Cluster(Node& node)
       secret_check_(*this, sessions_, requests_, node.host(), node.options().values(), clock_),
       silence_watch_(*this, requests_, clock_),
       pause_(*this, requests_, clock_, node.client_pause()),
+      missed_kills_(*this, requests_, clock_),
       driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, *this),
       write_path_(
           node, *this,
@@ -252,6 +253,7 @@ int64_t Cluster::read_clocks(int64_t monotonic_us, int64_t wall_us) {
 void Cluster::tick() {
   secret_check_.tick();
   silence_watch_.tick();
+  missed_kills_.tick();
   links_.tick(clock_.monotonic_us());
   if (birth_ != nullptr) birth_->tick();
   if (!started()) return;

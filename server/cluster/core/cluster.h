@@ -36,6 +36,7 @@
 #include "server/cluster/pubsub/message_sender.h"
 #include "server/cluster/requests/busy_nodes.h"
 #include "server/cluster/requests/cluster_pause.h"
+#include "server/cluster/requests/missed_kills.h"
 #include "server/cluster/requests/node_requests.h"
 #include "server/cluster/requests/secret_check.h"
 #include "server/cluster/requests/silence_watch.h"
@@ -128,6 +129,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   BusyNodes& busy_nodes() { return busy_nodes_; }
   NodeRequests& requests() { return requests_; }
   ClusterPause& pause() { return pause_; }
+  MissedKills& missed_kills() { return missed_kills_; }
   ReplicaDriver& driver() { return driver_; }
   const ReplicaDriver& driver() const { return driver_; }
   WritePath& write_path() { return write_path_; }
@@ -187,6 +189,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   SecretCheck secret_check_;
   SilenceWatch silence_watch_;
   ClusterPause pause_;
+  MissedKills missed_kills_;
   ReplicaDriver driver_;
   WritePath write_path_;
   Standings standings_;

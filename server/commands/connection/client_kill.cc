@@ -46,6 +46,14 @@ Killed kill_matching(CommandContext& context, const ClientFilter& filter) {
   return killed;
 }
 
+// An address names one client, and ages and idle times would name other clients later.
+KillReach reach_of(const ClientFilter& filter) {
+  for (const char* name : {"addr", "maxage", "idle"}) {
+    if (filter.conditions.contains(name)) return KillReach::kConnectedNodes;
+  }
+  return KillReach::kAlsoNodesThatReturn;
+}
+
 // False if this node has to answer.
 bool pass_kill_on(CommandContext& context, const std::vector<uint64_t>& ids) {
   if (serves_other_node(context)) return false;
@@ -86,7 +94,8 @@ void client_kill_command(CommandContext& context) {
   if (at_all_nodes && !fits_other_nodes(context)) return;
   const Killed killed = kill_matching(context, filter);
   // The answers of other nodes would come on the links that have just been closed.
-  finish_kill(context, killed.connections, at_all_nodes && !killed.any_peer);
+  finish_kill(context, killed.connections,
+              at_all_nodes && !killed.any_peer ? reach_of(filter) : KillReach::kThisNode);
 }
 
 }  // namespace kvorum::server
