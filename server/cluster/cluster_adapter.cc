@@ -107,6 +107,7 @@ class ClusterAdapter final : public ClusterOwner {
   }
 
   int64_t users_sure_until_us() override;
+  int64_t confirm_users(int64_t now_us) override;
   Placement catch_up(Session& session) override;
   bool can_catch_up() const override {
     return cluster_.started() && cluster_.ready_link(cluster_.leader()) != nullptr &&
@@ -236,6 +237,12 @@ int64_t ClusterAdapter::users_sure_until_us() {
     users_heartbeat_seen_us_ = node_.clock().monotonic_us();
   }
   return current_us + 2 * users_heartbeat_us_;
+}
+
+int64_t ClusterAdapter::confirm_users(int64_t now_us) {
+  if (!cluster_.started() || cluster_.leads() || cluster_.only_voter()) return now_us;
+  cluster_.read_index().ask_for_commit();
+  return now_us + 2 * cluster_.heartbeat_us();
 }
 
 Placement ClusterAdapter::catch_up(Session& session) {

@@ -30,6 +30,7 @@
 #include "server/cluster/settings/file_edits.h"
 #include "server/cluster/shipping/snapshot_transfer.h"
 #include "server/cluster/view/cluster_view.h"
+#include "server/engine/access/access.h"
 #include "server/engine/keys/eviction.h"
 #include "server/engine/keys/key_usage.h"
 #include "server/engine/node.h"
@@ -212,6 +213,9 @@ void PeerDispatcher::receive_read_index(Session& session, const peer::ReadIndexA
   if (!ack.refused) parts_.driver.replica().learn_commit(ack.term, ack.index);
   if (ack.time_us != 0) parts_.driver.replica().learn_time(ack.term, ack.time_us);
   parts_.read_index.receive(session.peer, ack);
+  // At once, as the next message may change the users, and new logins would count as stale.
+  Logins& logins = node_.access().logins();
+  if (logins.any_unverified()) logins.update_sure_until();
 }
 
 void PeerDispatcher::receive_orphans(Session& session, const peer::Orphans& orphans) {

@@ -207,7 +207,7 @@ void ReadIndex::update_current() {
   // /ready depends on it, too.
   const bool wanted = tracking_.anyone() || keeps_current_ || options_.metrics_port != 0 ||
                       applied_us_ < wanted_us_;
-  probe_due_ = wanted && now_us - sent_us_ >= cluster_.heartbeat_us();
+  probe_due_ |= wanted && now_us - sent_us_ >= cluster_.heartbeat_us();
   if (cluster_.leads_alone()) {
     applied_us_ = now_us;
   } else if (cluster_.leads()) {
@@ -315,7 +315,7 @@ void ReadIndex::answer(const Request& request, bool refused) {
   // Without a link the follower asks again.
   if (PeerLink* link = cluster_.ready_link(request.follower)) {
     peer::ReadIndexAck ack{request.term, request.sequence, request.index, refused};
-    if (!refused && keeps_current_ && link->version() >= peer::ReadIndexAck::kUsersSince) {
+    if (!refused && link->version() >= peer::ReadIndexAck::kUsersSince) {
       ack.users = users_.revision();
     }
     if (!refused && link->version() >= peer::ReadIndexAck::kTimeSince) {

@@ -32,6 +32,11 @@ std::shared_ptr<Account> placeholder_account(std::string_view user, uint64_t id)
   return std::make_shared<Account>(std::string(user), id, User::unchanged_default().stored_text());
 }
 
+bool has_not_used_login(const Session& session) {
+  return session.login.credential.evidence == Evidence::kNothing &&
+         session.activity.last_command == nullptr && session.forwarding.commands == 0;
+}
+
 bool may_keep_feed(Account& account, const Session& session) {
   if (session.feed_command == nullptr) return true;
   if (!session.is_replica && session.waits_for == nullptr) return true;  // it was refused
@@ -126,8 +131,12 @@ void Logins::assign(Session& session, std::shared_ptr<Account> account,
   set_account(session.login, std::move(account));
   session.login.credential = credential;
   const int64_t now_us = clock_.monotonic_us();
-  const bool sure = now_us <= sure_until_us_ || now_us <= update_sure_until();
-  session.login.unverified_us = sure ? 0 : std::max<int64_t>(now_us, 1);
+  // A follower catches up before it accepts a password. Other logins come with the connection.
+  const int64_t needed_us = credential.evidence == Evidence::kPassword
+                                ? now_us
+                                : cluster_->routing().confirm_users(now_us);
+  const bool sure = needed_us <= sure_until_us_ || needed_us <= update_sure_until();
+  session.login.unverified_us = sure ? 0 : std::max<int64_t>(needed_us, 1);
   if (!sure) newest_unverified_us_ = session.login.unverified_us;
 }
 
@@ -185,7 +194,11 @@ void Logins::review(Session* running) {
       if (session->login.awaits_users) begin_late(*session);
       if (session->is_replica) revoke(*session, /*is_running=*/false);  // it has sent RESET
     } else if (!keeps_login(*session) || !may_go_on_listening(*session)) {
-      revoke(*session, session.get() == running);
+      if (has_not_used_login(*session)) {
+        begin(*session);  // its first command may be AUTH
+      } else {
+        revoke(*session, session.get() == running);
+      }
     }
   }
   cluster_->routing().for_each_remote_session([this](Session& session) {

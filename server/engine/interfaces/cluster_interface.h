@@ -85,6 +85,9 @@ class ClusterRouting {
   // Until when (monotonic) this node may go by its users: two heartbeats after it last had every
   // committed change of them.
   virtual int64_t users_sure_until_us() { return INT64_MAX; }
+  // Begins to find out whether this node has every change of users that was answered before
+  // `now_us`. It has once users_sure_until_us() reaches the result.
+  virtual int64_t confirm_users(int64_t now_us) { return now_us; }
   // kHere: this node has every change of users that was answered before the session's command came.
   // kRefused: it cannot get there in time.
   virtual Placement catch_up(Session& /*session*/) { return {}; }

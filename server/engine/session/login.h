@@ -33,9 +33,8 @@ struct Login {
   bool revoked = false;              // the session ends when its commands are answered
   bool awaits_users = false;         // connected before the users were loaded or committed
   Credential credential;
-  // The time of the login (monotonic), if this node's users may have been stale then. The
-  // credential is checked again at each change of users, until they are known to be current as of
-  // that time. 0: the login is verified.
+  // Not 0 if this node's users may have been stale at the login. The credential is checked again at
+  // each change of users, until Logins::sure_until_us() has reached this time.
   int64_t unverified_us = 0;
 };
 

@@ -278,6 +278,25 @@ TEST_F(ClusterUsersTest, AFollowerThatIsBehindDoesNotAcceptAWithdrawnRequirepass
   EXPECT_THAT(late.take(), StartsWith("-WRONGPASS"));
 }
 
+TEST_F(ClusterUsersTest, AFollowerThatIsBehindAdmitsNoNewConnectionAfterTheFirstPassword) {
+  start_three();
+  TestClient& earlier = connect(*asked);
+  ASSERT_EQ(ask(earlier, {"GET", "k"}), "$-1\r\n");
+  held.push_back({leads->id, asked->id});
+  ASSERT_EQ(say(*leads, {"CONFIG", "SET", "requirepass", "first"}), kDone);
+  TestClient &reader = connect(*asked), &writer = connect(*asked), &owner = connect(*asked);
+  reader.send({"GET", "k"});
+  writer.send({"SET", "k", "a stranger's"});
+  owner.send({"AUTH", "first"});
+  run_ms(10);
+  held.clear();
+  run_ms(100);
+  EXPECT_THAT(reader.take(), StartsWith("-NOAUTH"));
+  EXPECT_THAT(writer.take(), StartsWith("-NOAUTH"));
+  EXPECT_EQ(owner.take(), kDone);
+  EXPECT_EQ(ask(earlier, {"GET", "k"}), "$-1\r\n");
+}
+
 TEST_F(ClusterUsersTest, ARepeatedPublishThatIsRefusedHasAnUnknownOutcome) {
   start_with_bob();
   TestClient& listener = connect(*leads);
