@@ -310,6 +310,21 @@ void SharedOptions::change(const OptionValues& changes) {
   refresh();
 }
 
+void SharedOptions::share_own_values() {
+  const uint32_t version = node_.cluster_status().version;
+  OptionValues values;
+  for (const auto& [name, value] : own_values()) {
+    const Option& option = *OptionTable::find(name);
+    if (config_set_reaches_all_nodes(option, version) && !node_.options().is_default(option) &&
+        version >= version_with_option(name, value)) {
+      values.emplace(name, value);
+    }
+  }
+  if (values.empty()) return;
+  change(values);
+  node_.keys().changes().seal();
+}
+
 std::string SharedOptions::set_own(const OptionValues& changes) {
   // keep-lsn acts once and keeps no value, or CONFIG REWRITE would make each start repeat it.
   OptionValues lasting = changes;

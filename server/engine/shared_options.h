@@ -35,6 +35,9 @@ class SharedOptions {
   [[nodiscard]] std::string refusal_of(resp::Arguments arguments) const;
   // For the handler of CONFIG SET. REQUIRES: the command runs as a write (see row_for()).
   void change(const OptionValues& changes);
+  // Logs this node's own values that are not defaults, so that they hold when another node leads.
+  // REQUIRES: leading, and no record is open.
+  void share_own_values();
   // Sets options of this node alone. Returns the error of CONFIG SET if a port or a certificate
   // cannot be used; then nothing has changed.
   [[nodiscard]] std::string set_own(const OptionValues& changes);

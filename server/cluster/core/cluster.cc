@@ -19,6 +19,7 @@
 #include "server/engine/persistence/shut_down.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/script_numbers.h"
+#include "server/engine/shared_options.h"
 #include "storage/log/wal.h"
 #include "storage/snapshot/snapshot_format.h"
 
@@ -193,6 +194,7 @@ absl::StatusOr<replication::Membership> Cluster::with_member(const PeerAddress& 
   absl::Status status = check_next_start(node_.host(), grows);
   if (status.ok() && grows) status = found_alone(*first);
   if (!status.ok()) return status;
+  node_.shared_options().share_own_values();
   return changed;
 }
 

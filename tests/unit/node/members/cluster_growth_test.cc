@@ -83,6 +83,23 @@ TEST_F(GrowthTest, TheOptionsHaveToFitAndCannotBeRemovedOnceItHasGrown) {
   EXPECT_EQ(first.options.values().maxmemory, 0u);
 }
 
+TEST_F(GrowthTest, NewMembersTakeItsClusterOptions) {
+  EXPECT_EQ(say(first, {"CONFIG", "SET", "maxmemory", "1gb", "notify-keyspace-events", "Ex",
+                        "slowlog-max-len", "7"}),
+            kOk);
+  EXPECT_EQ(configure(), kOk);
+  EXPECT_EQ(add(), kOk);
+  Member& second = *members.emplace_back(std::make_unique<Member>(2));
+  set(second, "id", "2");
+  set(second, "cluster-id", "test");
+  set(second, "cluster-secret", "secret");
+  set(second, "peers", kPeers);
+  open(second);
+  ASSERT_TRUE(wait_for([&] { return second.options.values().maxmemory == 1u << 30; }));
+  EXPECT_THAT(say(second, {"CONFIG", "GET", "notify-keyspace-events"}), HasSubstr("xE"));
+  EXPECT_THAT(say(second, {"CONFIG", "GET", "slowlog-max-len"}), HasSubstr("128"));
+}
+
 TEST_F(GrowthTest, NewClientsGetIdsThatNameTheNode) {
   EXPECT_EQ(configure(), kOk);
   const uint64_t before = connect(first).session().id;
