@@ -161,6 +161,8 @@ inline constexpr uint32_t kLastIdsVersion = 16;
 inline constexpr uint32_t kSearchVersion = 16;
 // Since when the log holds requirepass, and a login in any member's files reaches it.
 inline constexpr uint32_t kClusterPasswordVersion = 17;
+// Since when a shard's map names its earlier deployments, and changes of users spread among shards.
+inline constexpr uint32_t kShardHistoryVersion = 17;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -63,6 +63,11 @@ void read_moves(FieldReader& fields, ShardMap& map) {
     map.arrival = Arrival{fields.number<uint16_t>(), fields.number(), read_slots(fields)};
 }
 
+bool share_an_address(const Shard& one, const Shard& other) {
+  return std::ranges::any_of(
+      one.members, [&](const ShardMember& member) { return other.has_member_at(member.address); });
+}
+
 bool moves_are_sound(const ShardMap& map) {
   const auto is_other_shard = [&](uint16_t index) {
     return index < map.shards.size() && index != map.self;
@@ -162,6 +167,19 @@ void merge_shard_map(const ShardMap& theirs, ShardMap& map) {
   map.set_owners(owners);
 }
 
+bool is_replaced(const ShardMap& own, const ShardMap& theirs) {
+  if (!std::ranges::contains(theirs.predecessors, own.deployment) || own.slots_of(own.self).none())
+    return false;
+  // Copies of shards have the ids of their originals, and must not stop those.
+  const Shard &self = own.shards[own.self], &sender = theirs.shards[theirs.self];
+  const std::optional<uint16_t> known = own.index_of(sender.id);
+  if (!known.has_value() || !share_an_address(own.shards[*known], sender)) return false;
+  // An unfinished SHARD CREATE may list this shard. A standalone node's backup has its id too.
+  const std::optional<uint16_t> listed = theirs.index_of(self.id);
+  return !listed.has_value() || theirs.shards[*listed].joined ||
+         !share_an_address(theirs.shards[*listed], self);
+}
+
 SlotSet moved_since(const ShardMap& older, const ShardMap& newer) {
   SlotSet moved;
   if (older.ranges == newer.ranges) return moved;
@@ -231,7 +249,10 @@ std::string encode(const ShardMap& map) {
     append_varint(owner.epoch, out);
   }
   append_moves(map, out);
-  if (map.drained) append_varint(1, out);
+  if (map.drained || !map.predecessors.empty()) append_varint(map.drained ? 1 : 0, out);
+  if (map.predecessors.empty()) return out;
+  append_varint(map.predecessors.size(), out);
+  for (const RandomId& id : map.predecessors) append_id(id, out);
   return out;
 }
 
@@ -255,6 +276,8 @@ std::optional<ShardMap> decode_shard_map(std::string_view bytes) {
   }
   read_moves(fields, map);
   map.drained = !fields.rest().empty() && fields.number() != 0;
+  for (size_t left = fields.rest().empty() ? 0 : fields.number(kMaxPredecessors); left > 0; --left)
+    map.predecessors.push_back(fields.id());
   // A later version may append fields.
   return fields.ok() && moves_are_sound(map) ? std::optional(std::move(map)) : std::nullopt;
 }

@@ -19,6 +19,7 @@ namespace kvorum::storage {
 // In the system database.
 inline constexpr std::string_view kShardMapKey = "shards";
 inline constexpr size_t kMaxShards = 128;
+inline constexpr size_t kMaxPredecessors = 32;
 
 using ShardId = RandomId;  // the incarnation of its cluster
 
@@ -65,7 +66,7 @@ enum class ShardStage : uint8_t {
   kDetached = 1,  // serves its slots, but dials no shard and merges no status
   // Stopped: it serves no keys.
   kRestored = 2,    // from a backup; never stored, but concluded from the cluster's identity
-  kSuperseded = 3,  // another shard has one of its slots with a higher epoch
+  kSuperseded = 3,  // another shard has one of its slots: by a higher epoch, or as a replacement
   kLost = 4,        // it has a shard's address, but not its data
 };
 
@@ -134,6 +135,8 @@ struct ShardMap {
   std::optional<Arrival> arrival = {};  // has no slot of this shard
   bool hides_keys = false;              // it may have keys outside its slots
   bool drained = false;                 // plans give it no slots
+  // The deployments in which this shard had slots before SHARD DETACH and CREATE; the oldest first.
+  std::vector<RandomId> predecessors = {};
 };
 
 // Zeros without a map.
@@ -145,6 +148,10 @@ struct ShardMap {
 // does not depend on the order of such calls, or on repetitions. It never changes which slots `map`
 // owns itself. REQUIRES: both are of one deployment, and of different shards.
 void merge_shard_map(const ShardMap& theirs, ShardMap& map);
+
+// True if a shard of `own`'s deployment has gone on to a later one, in which other nodes have the
+// slots of `own`. Both maps must describe their own shard's current members.
+[[nodiscard]] bool is_replaced(const ShardMap& own, const ShardMap& theirs);
 
 // The slots for which `newer` has a higher epoch.
 [[nodiscard]] SlotSet moved_since(const ShardMap& older, const ShardMap& newer);

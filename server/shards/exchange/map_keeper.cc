@@ -40,6 +40,16 @@ bool has_news(const std::optional<ShardMap>& before, const std::optional<ShardMa
          before->drained != now->drained || own_ranges(*before) != own_ranges(*now);
 }
 
+// A restored shard inherits none: a trial restore must not stop the deployment of its backup.
+std::vector<storage::RandomId> predecessors_after(const ShardMap* own) {
+  if (own == nullptr || own->stage != ShardStage::kDetached || own->slots_of(own->self).none())
+    return {};
+  std::vector<storage::RandomId> all = own->predecessors;
+  if (all.size() == storage::kMaxPredecessors) all.erase(all.begin());
+  all.push_back(own->deployment);
+  return all;
+}
+
 // A shard's own slots change only by the two steps of a move, and no epoch ever falls.
 void check_changed_slots(const ShardMap& before, const ShardMap& now) {
   CHECK(moved_since(now, before).none());
@@ -138,7 +148,14 @@ void MapKeeper::merge_status(const shard_link::Status& theirs, bool may_finish_m
     }
     return;
   }
-  if (own->stage != ShardStage::kServing || own->deployment != theirs.map->deployment) return;
+  if (own->stage != ShardStage::kServing) return;
+  if (own->deployment != heard.deployment) {
+    ShardMap current = *own;
+    describe_self(describe_cluster(), current);
+    if (is_replaced(current, heard))
+      change([](ShardMap& map) { map.stage = ShardStage::kSuperseded; });
+    return;
+  }
   // A detached shard counts too: a ready receiver has to learn how its move has ended.
   change([&](ShardMap& map) {
     merge_shard_map(heard, map);
@@ -189,6 +206,8 @@ std::optional<shard_link::Answer> MapKeeper::answer_offer(const shard_link::Offe
   // Replacing another shard does not take a drain back.
   map.drained = own != nullptr && own->drained && own->stage == ShardStage::kDetached &&
                 map.slots_of(map.self).none();
+  if (context_.cluster.version() >= storage::kShardHistoryVersion)
+    map.predecessors = predecessors_after(own);
   map.shards[map.self].joined = true;
   context_.task.host.log(LogLevel::kInfo, base::concat("this cluster is now a shard of deployment ",
                                                        storage::hex(map.deployment), ", with ",

@@ -47,6 +47,24 @@ TEST(ShardLossTest, ARestoredShardIsStoppedAndKeepsItsSlotsInANewDeployment) {
   EXPECT_EQ(story.ask(kB, "GET foo"), "old");
 }
 
+TEST(ShardLossTest, TheOldNodesOfAReplacedShardStop) {
+  for (const bool from_backup : {false, true}) {
+    ShardScenario story({1, 1, 1});
+    story.create();
+    // A standalone node's backup has the id of the shard that it replaces.
+    if (from_backup) story.restart_with(kC, back_up(story, kB));
+    story.isolate(kB);
+    story.run_ms(15'000);  // until its links have timed out
+    EXPECT_EQ(story.ask(kA, "SHARD DETACH"), "OK");
+    EXPECT_EQ(story.ask(kA, "SHARD CREATE node-11:7000 node-31:7000 SLOTS 8192 16383"), "OK");
+    story.reconnect();
+    EXPECT_THAT(story.await(kB, "SET foo lost", "-CLUSTERDOWN"), HasSubstr("another one owns"));
+    story.run_ms(2000);
+    EXPECT_EQ(story.ask(kA, "SET bar 1"), "OK");
+    EXPECT_EQ(story.ask(kC, "SET foo 1"), "OK");
+  }
+}
+
 TEST(ShardLossTest, ABackupFromBeforeTheCreationDoesNotPassForTheShard) {
   bool has_secret = false;
   ShardScenario story({1, 1}, [&](size_t, server::Options& options) {

@@ -45,7 +45,7 @@ TEST(ShardMapTest, DamagedBytesAreRefusedOrKeepTheInvariants) {
   map.arrival = {0, 4, SlotSet().set(1).set(3)};
   map.hides_keys = true;
   const std::string bytes = encode(map);
-  EXPECT_EQ(decode_shard_map(bytes + '\0' + "later fields"), map);
+  EXPECT_EQ(decode_shard_map(bytes + '\0' + '\0' + "later fields"), map);
   for (size_t at = 0; at < bytes.size(); ++at) {
     EXPECT_EQ(decode_shard_map(bytes.substr(0, at)), std::nullopt);
     for (int bit = 0; bit < 8; ++bit) {
