@@ -18,6 +18,8 @@ namespace kvorum::storage {
 
 // In the system database.
 inline constexpr std::string_view kShardMapKey = "shards";
+// Exists from the restore of a backup without a map, with shard-secret, until there is a map.
+inline constexpr std::string_view kEarlyBackupKey = "shards-early-backup";
 inline constexpr size_t kMaxShards = 128;
 inline constexpr size_t kMaxPredecessors = 32;
 

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "tools/client/replies.h"
 #include "tools/ctl/attempts.h"
+#include "tools/ctl/failures.h"
 #include "tools/ctl/shard_commands.h"
 #include "tools/ctl/wanted_shards.h"
 
@@ -91,6 +92,8 @@ absl::StatusOr<int64_t> count_keys(WantedShard& shard, const SlotSet& slots) {
   std::string cursor = "0";
   do {
     const absl::StatusOr<resp::Reply> page = node.ask({"SCAN", cursor, "COUNT", "10000"});
+    // A backup from before the shards serves no keys, but counts them.
+    if (!page.ok() && error_word(page.status()) == "CLUSTERDOWN") return node.count_keys(slots);
     if (!page.ok()) return page.status();
     if (page->elements.size() != 2)
       return absl::AbortedError(node.address() + ": its reply to SCAN has an unknown form");

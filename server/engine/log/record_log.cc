@@ -64,6 +64,7 @@ void RecordLog::start(storage::Keyspace& keyspace, LogStart start) {
   applied_ = commit_ = start.applied;
   applied_hlc_ = commit_hlc_ = start.applied_hlc;
   time_ms_ = start.time_ms;
+  from_backup_ = start.from_backup;
   recent_ = std::move(start.recent);
   builder_.observe(start.last_hlc);
   events_.keyspace_changed();

@@ -41,8 +41,9 @@ struct LogStart {
   storage::Hlc last_hlc{0};
   storage::Position applied;  // and committed
   storage::Hlc applied_hlc{0};
-  uint64_t time_ms = 0;  // time of day of the newest record
-  RecentRecords recent;  // the records after `applied`
+  uint64_t time_ms = 0;      // time of day of the newest record
+  RecentRecords recent;      // the records after `applied`
+  bool from_backup = false;  // the first start of a restored data directory
 };
 
 class RecordLog {
@@ -69,6 +70,7 @@ class RecordLog {
   // REQUIRES: the DiskWriter has started.
   void start(storage::Keyspace& keyspace, LogStart start);
   bool started() const { return wal_ != nullptr; }
+  bool started_from_backup() const { return from_backup_; }
   // Whether to keep the newest records in memory, to send them to other members.
   void set_keep_recent(bool keep) { keep_recent_ = keep; }
   void tell_record_ends(bool tell) { tell_record_ends_ = tell; }
@@ -226,6 +228,7 @@ class RecordLog {
   RecordApplier& applier_;
   const Events events_;
   storage::Wal* wal_ = nullptr;  // the DiskWriter's
+  bool from_backup_ = false;
   storage::NodeId node_{0};
   storage::Term term_{0};  // of the records made here
   storage::Position last_, commit_, applied_;

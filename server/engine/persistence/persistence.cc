@@ -142,6 +142,7 @@ absl::Status Persistence::start_log(LoadedLog result) {
   start.applied = result.applied;
   start.applied_hlc = result.applied_hlc;
   start.time_ms = result.time_ms;
+  start.from_backup = found.restored;
   start.recent = std::move(result.recent);
   events_.refresh_clock();
   task_.log.disk().start(*std::move(wal), directory_.path, std::move(identity),

@@ -114,7 +114,10 @@ bool Shards::is_misplaced(const Session& session, const Command& command, resp::
 
 Refusal Shards::guard(const Session& session, const Command& command, resp::Arguments arguments) {
   // Also at a stopped shard: an operator has to know how many keys SHARD CREATE would delete.
-  if (state_.map() != nullptr && command.name == "cluster|countkeysinslot") return {};
+  if (command.name == "cluster|countkeysinslot" &&
+      (state_.map() != nullptr || state_.is_early_backup())) {
+    return {};
+  }
   if (const std::string_view error = state_.key_refusal(); !error.empty())
     return other_refusal(is_about_data(session, command) ? error : "");
   if (state_.map() != nullptr && !has_one_plain_key(session, command) &&
@@ -151,6 +154,7 @@ bool Shards::tick() {
   }
   if (name_.empty()) name_ = storage::hex(context_.cluster.identity().incarnation);
   state_.refresh();
+  state_.note_early_backup();
   report_alarms();
   const bool sent_away = std::exchange(sends_away_, context_.sends_clients_away());
   if (sends_away_ && !sent_away) context_.end_subscriptions(~storage::SlotSet());

@@ -9,7 +9,9 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
+#include "storage/keyspace/system_string.h"
 #include "storage/keyspace/table.h"
 #include "storage/shards/slot_moves.h"
 
@@ -17,6 +19,14 @@ namespace kvorum::server {
 
 using storage::ShardMap;
 using storage::ShardStage;
+
+namespace {
+
+bool has_early_backup_note(const TaskContext& task) {
+  return !storage::system_string(task.keyspace(), storage::kEarlyBackupKey).empty();
+}
+
+}  // namespace
 
 void ShardState::refresh() {
   const TaskContext& task = context_.task;
@@ -29,6 +39,7 @@ void ShardState::refresh() {
     replace_map(entry == nullptr ? std::nullopt : storage::decode_shard_map(entry->string()));
     CHECK(map_.has_value() == (entry != nullptr)) << "the stored map of shards breaks an invariant";
   }
+  has_served_ |= task.log.started() && (map_.has_value() || task.options.shard_secret.empty());
   ShardStatus& status = context_.status;
   status.has_map = map_.has_value();
   status.visible = map_.has_value() && map_->hides_keys ? &own_slots_ : nullptr;
@@ -76,7 +87,27 @@ bool ShardState::is_restored(const ShardMap& map) const {
 void ShardState::store(const std::optional<ShardMap>& map) {
   CHECK(!map.has_value() || map->stage != ShardStage::kRestored);
   context_.task.changes.set_system_key(storage::kShardMapKey, map.has_value() ? encode(*map) : "");
+  if (has_early_backup_note(context_.task))
+    context_.task.changes.set_system_key(storage::kEarlyBackupKey, {});
   refresh();
+}
+
+bool ShardState::is_early_backup() const {
+  const TaskContext& task = context_.task;
+  if (map_.has_value() || task.options.shard_secret.empty() || !task.log.started()) return false;
+  return (task.log.started_from_backup() && !has_served_) || has_early_backup_note(task);
+}
+
+// Older builds keep the key as any other string, so it does not wait for a new format version.
+void ShardState::note_early_backup() {
+  TaskContext& task = context_.task;
+  if (!is_early_backup() || has_early_backup_note(task) ||
+      task.cluster.status.version < storage::kSystemDatabaseVersion || task.log.record_open() ||
+      !task.may_write({})) {
+    return;
+  }
+  task.changes.set_system_key(storage::kEarlyBackupKey, "1");
+  task.changes.seal();
 }
 
 std::string_view ShardState::key_refusal() const {
@@ -84,6 +115,11 @@ std::string_view ShardState::key_refusal() const {
     const TaskContext& task = context_.task;
     const bool has_secret = !task.options.shard_secret.empty();
     if (has_secret && !task.log.started()) return "LOADING This node does not know its slots yet";
+    if (is_early_backup() && !task.features.migration.follows_source()) {
+      return "CLUSTERDOWN This cluster has shard-secret, and was restored from a backup in which "
+             "it "
+             "is not a shard yet: send SHARD CREATE, or remove shard-secret if it has no shards";
+    }
     // It may be a wiped shard, and would take writes for every slot.
     // A witness cannot tell, and leaves that to the leader.
     const bool waits =

@@ -28,6 +28,11 @@ class ShardState {
   // The slots that have left this shard since the last call, even if they have come back.
   [[nodiscard]] storage::SlotSet take_departed() { return std::exchange(departed_, {}); }
   [[nodiscard]] bool owns(size_t slot) const { return own_slots_[slot]; }
+  // True if it was restored with shard-secret, from a backup that has no map. Other shards may own
+  // most slots by now.
+  [[nodiscard]] bool is_early_backup() const;
+  // Logs that, for the other members and the next start. Call it at each tick.
+  void note_early_backup();
   // The error for all commands on keys; empty: keys are served.
   [[nodiscard]] std::string_view key_refusal() const;
 
@@ -49,6 +54,7 @@ class ShardState {
   std::optional<storage::ShardMap> map_;
   storage::Stamp stamp_;  // of the entry that map_ was decoded from; a record stores at most one
   storage::ShardStage stored_stage_ = storage::ShardStage::kServing;
+  bool has_served_ = false;  // since the start, it has had a map or lacked shard-secret
   storage::SlotSet own_slots_;
   storage::SlotSet departed_;
   int64_t ready_since_us_ = 0;     // when this node applied ShardMap::arrival

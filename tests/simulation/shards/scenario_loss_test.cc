@@ -75,9 +75,32 @@ TEST(ShardLossTest, ABackupFromBeforeTheCreationDoesNotPassForTheShard) {
   has_secret = true;
   for (const size_t site : {kA, kB}) story.set_secret(site, "secret");
   story.create();
+  story.isolate(kB);
   story.restart_with(kB, early);
-  EXPECT_THAT(story.await(kB, "GET foo", "-CLUSTERDOWN"), HasSubstr("not its data"));
+  for (int start = 0; start < 2; ++start) {
+    EXPECT_THAT(story.ask(kB, "SET bar lost"), HasSubstr("was restored from a backup"));
+    EXPECT_EQ(story.ask(kB, "CLUSTER COUNTKEYSINSLOT 12182"), "1");
+    story.run_ms(2000);
+    story.fail_over(kB);
+  }
+  story.reconnect();
+  EXPECT_THAT(story.await(kB, "GET foo", "-CLUSTERDOWN This cluster has the address"),
+              HasSubstr("not its data"));
   EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("or was restored"));
+}
+
+TEST(ShardLossTest, ABackupFromBeforeTheCreationServesAgainAsTheOnlyShard) {
+  ShardScenario story({1}, without_secret);
+  EXPECT_EQ(story.ask(kA, "SET foo old"), "OK");
+  const ShardScenario::Files early = back_up(story, kA);
+  story.set_secret(kA, "secret");
+  EXPECT_EQ(story.ask(kA, "GET foo"), "old") << "it was not restored";
+  story.restart_with(kA, early);
+  EXPECT_THAT(story.ask(kA, "GET foo"), StartsWith("-CLUSTERDOWN"));
+  for (const char* command : {"SHARD CREATE", "SHARD DETACH"}) {
+    EXPECT_EQ(story.ask(kA, command), "OK");
+    EXPECT_EQ(story.ask(kA, "GET foo"), "old");
+  }
 }
 
 TEST(ShardLossTest, AWipedShardIsStoppedEvenIfItFollowsItsOldSource) {
