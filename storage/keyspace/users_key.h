@@ -21,6 +21,9 @@ inline constexpr std::string_view kEditsKey = "edits";
 // Exists while the default user has a password that was copied from another shard.
 inline constexpr std::string_view kCopiedPasswordKey = "copied-password";
 
+// Which rules the users of a shard have had (server/shards/exchange/user_history.h).
+inline constexpr std::string_view kUserHistoriesKey = "shards-users";
+
 // Null if there are none.
 [[nodiscard]] inline const Entry* find_users(const Keyspace& keyspace) {
   const Entry* entry = keyspace.find(kSystemDatabase, kUsersKey);

@@ -36,6 +36,9 @@ class ClusterPassword {
   [[nodiscard]] Requirepass current() const;
   // True for the password before current(), until its overlap ends.
   [[nodiscard]] bool overlaps(const PasswordHash& password) const;
+  [[nodiscard]] bool has_overlap() const {
+    return in_log() && stored_->previous.has_value() && overlaps(*stored_->previous);
+  }
   // Of the last change; 0 unless in_log().
   [[nodiscard]] storage::Hlc changed_hlc() const { return changed_hlc_; }
 

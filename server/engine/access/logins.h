@@ -42,6 +42,10 @@ class Logins {
   // cluster's, `password` then stays valid for requirepass-overlap, or until the next change.
   void keep_old_password(std::string_view password);
   void forget_expired_password();
+  // True while a replaced requirepass is still valid.
+  [[nodiscard]] bool has_old_password() const {
+    return users_.password().in_log() ? users_.password().has_overlap() : old_password_.has_value();
+  }
 
   // --- The cluster's login. A member does not know it while it loads, before it first hears of it,
   // and while the password that it has started with is on its way to the log. Its own requirepass

@@ -26,7 +26,8 @@ size_t request_id_bytes(const storage::Keyspace& keyspace) {
         storage::kRegionProgressKey, storage::kRegionMarkKey, storage::kRegionTimeKey,
         storage::kRegionVersionKey, storage::kRegionLeftKey, storage::kConflictsKey,
         storage::kConflictCountKey, storage::kShardMapKey, storage::kCopiedPasswordKey,
-        storage::kIndexesKey, storage::kPasswordKey, storage::kEarlyBackupKey}) {
+        storage::kIndexesKey, storage::kPasswordKey, storage::kEarlyBackupKey,
+        storage::kUserHistoriesKey}) {
     if (const auto* entry = keyspace.find(kSystemDatabase, other)) bytes -= entry->memory_bytes();
   }
   return bytes;

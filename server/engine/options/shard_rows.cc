@@ -24,8 +24,9 @@ std::vector<OptionRow> shard_rows() {
       {link_option("shard-pause-ms", kInteger,
                    "Longest time for which a shard holds commands to hand slots over.", 10, 60'000),
        &Options::shard_pause_ms},
-      {link_option("shard-allow-differences", kBoolean,
-                   "Move slots even to a shard with weaker users or other functions."),
+      {link_option(
+           "shard-allow-differences", kBoolean,
+           "Keep own users, and move slots even to a shard with weaker users or other functions."),
        &Options::shard_allow_differences},
   };
 }

@@ -50,6 +50,12 @@ class NodeSettings final : public OwnSettings {
   }
   SettingDigests digests() override;
   absl::Status take(const ShardSettings& wanted, OldLogins logins) override;
+  std::optional<SettingValues> read_users() override;
+  bool put_users(const SettingValues& wanted) override;
+  bool old_password_overlaps() override {
+    return node_.access().logins().has_old_password() &&
+           !node_.access().users().default_has_own_password();
+  }
   void follow_new_password() override {
     copied_password_.follow_new_requirepass([this] { return members_share_password(); });
   }
@@ -106,6 +112,12 @@ SettingValues NodeSettings::users(const Requirepass& requirepass) const {
   std::string& rules = all[std::string(kDefaultUser)];
   rules = User::from_stored(rules).with_own_password(requirepass).stored_text();
   return all;
+}
+
+std::optional<SettingValues> NodeSettings::read_users() {
+  if (!may_write_settings(node_) || !node_.access().users().known() || !members_agree())
+    return std::nullopt;
+  return users(password());
 }
 
 SettingValues NodeSettings::functions() const {
@@ -193,6 +205,13 @@ absl::Status NodeSettings::take(const ShardSettings& wanted, OldLogins logins) {
   node_.access().refresh();
   node_.keys().changes().seal();
   return status.ok() ? status : absl::OutOfRangeError(status.message());
+}
+
+bool NodeSettings::put_users(const SettingValues& wanted) {
+  if (!check_logins(wanted).ok()) return false;
+  take_users(wanted, OldLogins::kStay);
+  node_.access().refresh();
+  return true;
 }
 
 // Other users lack a password only if somebody has said `nopass`. The default user also does where

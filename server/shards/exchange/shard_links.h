@@ -23,6 +23,8 @@ struct ShardLink {
   std::optional<shard_link::Offer> offer = {};        // not answered yet
   std::optional<shard_link::Question> question = {};  // not answered yet
   std::optional<uint64_t> asked_attempt = {};         // of a MoveBegin that is not answered yet
+  shard_link::ChangedUsers users = {};
+  uint64_t told_users = 0;         // the revision of this shard's ChangedUsers that it was sent
   uint64_t confirmed_attempt = 0;  // it was told that this shard knows of that release
   bool told = false;               // it was sent this shard's newest status
   bool merged = false;             // `status` is in this shard's map

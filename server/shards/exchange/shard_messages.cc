@@ -176,6 +176,11 @@ Order read_order(FieldReader& fields) {
   return order;
 }
 
+void append(const ChangedUsers& changed, std::string& out) {
+  append_user_histories(changed.histories, out);
+  append_sized(pack_settings(changed.rules), out);
+}
+
 Message read_message(FieldReader& fields) {
   switch (fields.number()) {
     case 1:
@@ -206,6 +211,8 @@ Message read_message(FieldReader& fields) {
                          {std::string(fields.text()), fields.flag(), read_later_flag(fields)}};
     case 12:
       return read_order(fields);
+    case 13:
+      return ChangedUsers{read_user_histories(fields), read_later_settings(fields)};
     default:
       return Unknown();
   }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "server/engine/session/message_id.h"
+#include "server/shards/exchange/user_history.h"
 #include "server/shards/state/shard_settings.h"
 #include "storage/shards/eviction_scope.h"
 #include "storage/shards/slot_moves.h"
@@ -137,9 +138,17 @@ struct Order {
 };
 inline constexpr char kUnknownOrder[] = "its build does not know the command";
 
+// The users that have changed in this deployment. It replaces the link's earlier one.
+struct ChangedUsers {
+  UserHistories histories = {};
+  SettingValues rules = {};  // of those that exist
+  bool operator==(const ChangedUsers&) const = default;
+};
+
 // The index is the first byte of the encoding.
-using Message = std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question,
-                             MoveBegin, MovePart, MoveEnd, MoveProgress, MoveRefusal, Order>;
+using Message =
+    std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question, MoveBegin, MovePart,
+                 MoveEnd, MoveProgress, MoveRefusal, Order, ChangedUsers>;
 
 [[nodiscard]] std::string encode(const Message& message);
 // nullopt: malformed. Bytes after the known fields are ignored.

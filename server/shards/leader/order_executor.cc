@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "server/engine/session/session_token.h"
+#include "server/shards/leader/user_exchange.h"
 
 namespace kvorum::server {
 
@@ -77,6 +78,9 @@ void OrderExecutor::align(Pending& pending) const {
                  ? absl::FailedPreconditionError("the asked shard was removed")
                  : parts_.context.settings->take(settings,
                                                  welcomes ? OldLogins::kEnd : OldLogins::kStay);
+    // What a new shard had before it was added is no state of the deployment's users.
+    if (welcomes && !keeps_own && !absl::IsUnavailable(status))
+      forget_user_histories(parts_.context.task);
   }
   if (!absl::IsUnavailable(status)) {
     // A smaller cluster can still be added. The alarm tells of the options that it lacks.

@@ -152,6 +152,7 @@ bool ShardLeader::tick() {
   advance();
   if (keeper_.may_change()) context_.settings->follow_new_password();
   orders_.tick();
+  user_exchange_.tick();
   relay_.tick();
   deployment_commands_.remove_if([](DeploymentCommand& each) { return !each.tick(); });
   const bool enrolled = enrols();
@@ -230,6 +231,8 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
       to->send(encode(figures));
       to->send(encode(result));
     });
+  } else if (auto* const changed = std::get_if<shard_link::ChangedUsers>(&*message)) {
+    user_exchange_.receive(*from, std::move(*changed));
   } else if (auto* const published = std::get_if<shard_link::Published>(&*message)) {
     relay_.receive(*from, std::move(*published));
   } else if (const auto* const begin = std::get_if<shard_link::MoveBegin>(&*message)) {

@@ -13,6 +13,7 @@
 #include "server/shards/leader/deployment_command.h"
 #include "server/shards/leader/enrolment.h"
 #include "server/shards/leader/message_relay.h"
+#include "server/shards/leader/user_exchange.h"
 #include "server/shards/moves/key_sweeper.h"
 #include "server/shards/moves/move_receiver.h"
 #include "server/shards/moves/move_sender.h"
@@ -88,6 +89,7 @@ class ShardLeader {
   MoveReceiver receiver_{parts_};
   KeySweeper sweeper_{parts_};
   OrderExecutor orders_{parts_};
+  UserExchange user_exchange_{parts_};
   std::list<DeploymentCommand> deployment_commands_;
   bool move_has_spread_ = false;
   bool has_heard_ = false;  // a status or a request, since the last advance()

@@ -39,6 +39,13 @@ class OwnSettings {
   // Replaces this shard's settings through its log. kUnavailable: call it again. kOutOfRange: it
   // has taken all but the options that do not fit its members.
   [[nodiscard]] virtual absl::Status take(const ShardSettings& wanted, OldLogins logins) = 0;
+  // nullopt: they cannot be changed now, or the members differ in requirepass.
+  [[nodiscard]] virtual std::optional<SettingValues> read_users() = 0;
+  // Replaces the users, in the open record. False: it keeps its own. REQUIRES: read_users() has
+  // just returned them.
+  [[nodiscard]] virtual bool put_users(const SettingValues& wanted) = 0;
+  // True while requirepass-overlap keeps the default user's previous password valid.
+  [[nodiscard]] virtual bool old_password_overlaps() = 0;
   // A password that take() has copied holds only until all members have a new requirepass.
   virtual void follow_new_password() = 0;
   // A user whom some member would allow more than these users do.

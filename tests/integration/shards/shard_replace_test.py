@@ -164,6 +164,7 @@ class Replacing(ShardsTest):
 
     def test_no_users_are_copied_if_the_survivors_differ(self):
         _, first, second = listed = self.lose_after_password_change(3)
+        second.ask("CONFIG", "SET", "shard-allow-differences", "yes")
         second.ask("ACL", "SETUSER", "app", "resetpass", ">own")
         wait_for(lambda: b"users" in [as_map(row)["differs"] for row in first.ask("SHARD", "LIST")],
                  "the first knows")

@@ -134,6 +134,7 @@ TEST(ShardMoveFaultTest, AnEmptyBloomFilterNeedsTheRoomOfItsBitmap) {
 TEST(ShardMoveFaultTest, AReceiverThatDoesNotFitSaysWhy) {
   MoveScenario story({1, 1});
   story.repeat(1000, "'SET', '{bar}' .. i, string.rep('x', 1000)");
+  story.allow_differences(kB);
   for (const Words& words :
        {words_of("ACL SETUSER app"),
         Words{"FUNCTION", "LOAD",

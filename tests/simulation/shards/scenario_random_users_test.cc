@@ -18,6 +18,7 @@ class RandomUsersStory {
   };
 
   RandomUsersStory(uint64_t seed, Counts& counts) : random_(seed), counts_(counts) {
+    story_.allow_differences(kB);
     EXPECT_EQ(story_.ask(kA, "SET bar 1"), "OK");
     EXPECT_EQ(story_.ask(kA, "ACL SETUSER app on >one ~b* +get"), "OK");
     align(kA);
@@ -45,6 +46,9 @@ class RandomUsersStory {
     }
     EXPECT_TRUE(was_safe || is_as_strict(receiver, owner_)) << "a key moved to weaker protection";
     if (!is_as_strict(owner_, receiver)) ++counts_.moved_to_stricter;
+    // Only the sender's option skips the check of a move. Either one's keeps the users apart.
+    story_.allow_differences(owner_);
+    story_.allow_differences(receiver, false);
     owner_ = receiver;
   }
 

@@ -91,6 +91,7 @@ TEST(ShardSettingsTest, ACopiedPasswordOutlastsARestartWithTheOldFiles) {
 
 TEST(ShardSettingsTest, AligningAnOpenShardEndsItsConnections) {
   MoveScenario story({1, 1});
+  story.allow_differences(kB);
   RegionClient a = story.client(kA), early = story.client(kB);
   EXPECT_EQ(early.ask("PING"), "PONG");
   for (const char* command : {"ACL SETUSER default >new", "SHARD ALIGN"})
@@ -111,6 +112,7 @@ TEST(ShardSettingsTest, KeysThatAreNeverEvictedDoNotMoveIntoACache) {
 
 TEST(ShardSettingsTest, NoKeyMovesToWeakerProtection) {
   MoveScenario story({1, 3});
+  story.allow_differences(kB);
   const std::string user = "ACL SETUSER app reset on >one >two ~app:* %R~log &news:* +@read +set ";
   EXPECT_EQ(story.ask(kA, user), "OK");
   for (const char* weaker : {">three", "nopass", "~other", "~log", "~*", "&*", "&new*", "+del",
@@ -132,6 +134,7 @@ TEST(ShardSettingsTest, NoKeyMovesToWeakerProtection) {
 
 TEST(ShardSettingsTest, AFollowerWithAnotherPasswordStopsAMoveUntilItIsAligned) {
   MoveScenario story({1, 3});
+  story.allow_differences(kB);
   RegionClient a = story.client(kA);
   const std::string move = story.command();
   for (const auto& node : story.site(kB).nodes()) node->set_option("requirepass", "old");
@@ -178,6 +181,7 @@ TEST(ShardSettingsTest, ALeaderWhoseFollowersHaveAPasswordDoesNotSpreadItsLackOf
 
 TEST(ShardSettingsTest, AnOpenShardTakesNoPasswordFromTheOthers) {
   MoveScenario story({1, 3});
+  story.allow_differences(kB);
   EXPECT_EQ(story.ask(kB, "ACL SETUSER default >word"), "OK");
   EXPECT_THAT(story.ask(kA, "SHARD ALIGN"), HasSubstr("'default' would need no password"));
   EXPECT_THAT(story.ask(kB, "DBSIZE"), StartsWith("-NOAUTH"));
@@ -223,7 +227,10 @@ TEST(ShardSettingsTest, ARemovedShardThatStillRunsLosesAWithdrawnUser) {
                               "SHARD REMOVE node-31:7000", "ACL SETUSER app off"})
     EXPECT_EQ(story.ask(kA, command), "OK");
   story.run_ms(3000);
-  EXPECT_EQ(story.ask(kC, "AUTH app old"), "OK");
+  EXPECT_THAT(story.ask(kC, "AUTH app old"), StartsWith("-WRONGPASS"));
+  EXPECT_EQ(story.ask(kC, "ACL SETUSER app on"), "OK");
+  story.run_ms(1000);
+  EXPECT_THAT(story.ask(kA, "AUTH app old"), StartsWith("-WRONGPASS"));
   EXPECT_EQ(story.ask(kA, "SHARD ALIGN"), "OK");
   EXPECT_THAT(story.ask(kC, "AUTH app old"), StartsWith("-WRONGPASS"));
 }
@@ -260,6 +267,7 @@ TEST(ShardSettingsTest, OnlyAShardWithoutKeysTakesAnotherSpellingOfNumbers) {
 
 TEST(ShardSettingsTest, DifferencesAreShownUntilOneCommandEndsThem) {
   MoveScenario story({3, 3});
+  story.allow_differences(kB);
   story.client(kA).ask(load_library(1));
   story.client(kB).ask(load_library(2));
   EXPECT_THAT(story.move(), HasSubstr("other code in the function library 'app'"));

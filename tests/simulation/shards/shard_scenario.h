@@ -43,6 +43,13 @@ class ShardScenario : public RegionScenario {
   RegionClient at_leader(size_t index) { return {federation(), site(index).leader()->id()}; }
   // The reply for the key foo.
   std::string moved_to_b() { return "-MOVED 12182 " + address_of(site(kB).leader()->id()); }
+  // While it is on, the shard takes no changes of users from the others, and gives them none.
+  void allow_differences(size_t index, bool allows = true) {
+    EXPECT_EQ(
+        ask(index, base::concat("CONFIG SET shard-allow-differences ", allows ? "yes" : "no")),
+        "OK");
+    run_ms(200);
+  }
   // In the running nodes and in their files.
   void set_secret(size_t index, std::string_view secret) {
     (*secrets_)[index] = secret;

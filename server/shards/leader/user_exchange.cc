@@ -1,0 +1,151 @@
+#include "server/shards/leader/user_exchange.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "server/engine/access/user_comparison.h"
+#include "server/engine/access/users.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/keyspace/system_string.h"
+#include "storage/keyspace/users_key.h"
+
+namespace kvorum::server {
+
+namespace {
+
+std::string_view stored_user_histories(const TaskContext& task) {
+  return storage::system_string(task.keyspace(), storage::kUserHistoriesKey);
+}
+
+// A restored shard serves again only in a new deployment. Its history begins anew there, so neither
+// the users of its backup nor the password of its files count as a change.
+UserHistories load_user_histories(const TaskContext& task, const storage::RandomId& deployment,
+                                  const SettingValues& rules) {
+  storage::FieldReader fields(stored_user_histories(task));
+  UserHistories stored = read_user_histories(fields);
+  if (fields.ok() && stored.deployment == deployment) return stored;
+  return UserHistories::begin_with(deployment, rules);
+}
+
+void take_newer_users(const shard_link::ChangedUsers& theirs, UserHistories& histories,
+                      SettingValues& rules) {
+  if (theirs.histories.deployment != histories.deployment) return;
+  for (const auto& [name, history] : theirs.histories.users) {
+    const auto known = histories.users.find(name);
+    if (!history.continues(known != histories.users.end() ? known->second : UserHistory()))
+      continue;
+    const auto given = theirs.rules.find(name);
+    const bool deleted = given == theirs.rules.end();
+    // As for SHARD ALIGN: a requirepass that is forgotten at one shard must not open the others.
+    if (name == kDefaultUser && (deleted || lets_more_in(rules[name], given->second))) continue;
+    histories.users[name] = history;
+    if (deleted) {
+      rules.erase(name);
+    } else {
+      rules[name] = given->second;
+    }
+  }
+}
+
+// A new requirepass waits until the old one ends: the other shards would take it without overlap.
+shard_link::ChangedUsers changed_users_of(const UserHistories& histories,
+                                          const SettingValues& rules, bool password_overlaps) {
+  shard_link::ChangedUsers changed;
+  for (const auto& [name, history] : histories.users) {
+    if (history.changed_ms == 0 || (password_overlaps && name == kDefaultUser)) continue;
+    changed.histories.deployment = histories.deployment;
+    changed.histories.users.emplace(name, history);
+    if (const auto found = rules.find(name); found != rules.end()) changed.rules.insert(*found);
+  }
+  return changed;
+}
+
+}  // namespace
+
+void forget_user_histories(TaskContext& task) {
+  if (stored_user_histories(task).empty()) return;
+  task.changes.set_system_key(storage::kUserHistoriesKey, {});
+  task.changes.seal();
+}
+
+void UserExchange::receive(ShardLink& from, shard_link::ChangedUsers changed) {
+  from.users = std::move(changed);
+  updated_for_.reset();
+}
+
+void UserExchange::tick() {
+  const ShardContext& context = parts_.context;
+  const storage::ShardMap* const map = parts_.serving_map();
+  if (map == nullptr || context.cluster.version() < storage::kShardHistoryVersion) return;
+  if (parts_.keeper.may_change() && !context.task.log.record_open()) {
+    if (context.task.options.shard_allow_differences) {
+      forget_user_histories(context.task);
+      tell_when_durable({});
+      updated_for_.reset();
+    } else if (updated_for_ != inputs()) {
+      update(*map);
+    }
+  }
+  tell();
+}
+
+UserExchange::Inputs UserExchange::inputs() const {
+  const ShardContext& context = parts_.context;
+  return {context.users.revision(), context.users.password().current(),
+          context.settings->old_password_overlaps(), parts_.state.changes(),
+          !stored_user_histories(context.task).empty()};
+}
+
+void UserExchange::update(const storage::ShardMap& map) {
+  TaskContext& task = parts_.context.task;
+  OwnSettings& settings = *parts_.context.settings;
+  const std::optional<SettingValues> own = settings.read_users();
+  if (!own.has_value()) return;
+  UserHistories histories = load_user_histories(task, map.deployment, *own);
+  histories.note_changes(*own, static_cast<uint64_t>(task.clock.now_ms()));
+
+  UserHistories merged = histories;
+  SettingValues rules = *own;
+  for (const ShardLink& each : parts_.links.all()) {
+    // A removed shard may have other administrators by now.
+    const std::optional<uint16_t> sender = map.index_of(each.status.sender.id);
+    if (sender.has_value() && !map.shards[*sender].removed())
+      take_newer_users(each.users, merged, rules);
+  }
+  // In one record with the history, or the next leader would take them for a change of its own.
+  if (rules == *own || settings.put_users(rules)) {
+    histories = std::move(merged);
+  } else {
+    rules = *own;
+  }
+  std::string bytes;
+  append_user_histories(histories, bytes);
+  if (bytes != stored_user_histories(task))
+    task.changes.set_system_key(storage::kUserHistoriesKey, bytes);
+  if (task.log.record_open()) task.changes.seal();
+  tell_when_durable(changed_users_of(histories, rules, settings.old_password_overlaps()));
+  updated_for_ = inputs();
+}
+
+// No other shard may get a right that is then undone here.
+void UserExchange::tell_when_durable(shard_link::ChangedUsers changed) {
+  if (changed == changed_) return;
+  changed_ = std::move(changed);
+  ++revision_;
+  awaited_ = parts_.context.task.log.last().lsn;
+}
+
+void UserExchange::tell() {
+  if (awaited_.has_value() && !parts_.context.make_durable(*awaited_)) return;
+  awaited_.reset();
+  for (ShardLink& each : parts_.links.all()) {
+    // Other clusters with the secret get no hashes of passwords.
+    if (each.told_users == revision_ || !each.status.serves_in(parts_.state.map()->deployment))
+      continue;
+    each.told_users = revision_;
+    each.channel->send(shard_link::encode(changed_));
+  }
+}
+
+}  // namespace kvorum::server

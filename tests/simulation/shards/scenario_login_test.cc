@@ -1,0 +1,91 @@
+// Changes of users spread among shards without SHARD ALIGN.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/simulation/shards/move_scenario.h"
+
+namespace kvorum::simulation {
+namespace {
+
+void change_login(ShardScenario& story, size_t site, std::string_view command) {
+  EXPECT_THAT(story.ask(site, command), testing::AnyOf("OK", "1")) << command;
+  story.run_ms(1000);
+}
+
+bool admits_login(ShardScenario& story, size_t site, std::string_view login) {
+  return story.ask(site, base::concat("AUTH ", login)) == "OK";
+}
+
+TEST(ShardLoginTest, AWithdrawnLoginWorksAtNoShard) {
+  MoveScenario story({3, 3});
+  change_login(story, kA, "ACL SETUSER app on >old");
+  EXPECT_TRUE(admits_login(story, kB, "app old"));
+  change_login(story, kB, "ACL SETUSER app resetpass >new");
+  EXPECT_FALSE(admits_login(story, kA, "app old"));
+  EXPECT_TRUE(admits_login(story, kA, "app new"));
+  change_login(story, kA, "ACL DELUSER app");
+  EXPECT_FALSE(admits_login(story, kB, "app new"));
+
+  RegionClient a = story.client(kA);
+  for (const char* command : {"CONFIG SET requirepass one", "CONFIG SET requirepass two"}) {
+    EXPECT_EQ(a.ask(command), "OK");
+    story.run_ms(1000);
+  }
+  EXPECT_FALSE(admits_login(story, kB, "one"));
+  EXPECT_TRUE(admits_login(story, kB, "two"));
+  EXPECT_EQ(a.ask("ACL SETUSER default nopass"), "OK");
+  story.run_ms(1000);
+  EXPECT_THAT(story.ask(kB, "DBSIZE"), StartsWith("-NOAUTH"));
+}
+
+TEST(ShardLoginTest, ShardsThatWereCutOffTakeEachOthersChanges) {
+  MoveScenario story({3, 1});
+  change_login(story, kA, "ACL SETUSER app on >old");
+  change_login(story, kA, "ACL SETUSER guest on >word");
+  story.isolate(kB);
+  change_login(story, kA, "ACL SETUSER app resetpass >between");
+  change_login(story, kA, "ACL SETUSER app resetpass >new");
+  change_login(story, kB, "ACL DELUSER guest");
+  story.fail_over(kA);
+  story.reconnect();
+  story.run_ms(15'000);
+  for (const size_t site : {kA, kB}) {
+    EXPECT_TRUE(admits_login(story, site, "app new"));
+    EXPECT_FALSE(admits_login(story, site, "app old"));
+    EXPECT_FALSE(admits_login(story, site, "guest word"));
+  }
+}
+
+TEST(ShardLoginTest, AUserThatWasMadeDifferentStaysSo) {
+  MoveScenario story({1, 1});
+  story.allow_differences(kB);
+  change_login(story, kB, "ACL SETUSER app on >own");
+  change_login(story, kA, "ACL SETUSER app on >one");
+  story.allow_differences(kB, false);
+  change_login(story, kA, "ACL SETUSER app >two");
+  change_login(story, kA, "ACL SETUSER guest on >word");
+  EXPECT_FALSE(admits_login(story, kA, "app own"));
+  EXPECT_FALSE(admits_login(story, kB, "app two"));
+  EXPECT_TRUE(admits_login(story, kB, "guest word"));
+}
+
+TEST(ShardLoginTest, ARestoredShardBringsNoWithdrawnLoginBack) {
+  MoveScenario story({1, 1});
+  change_login(story, kB, "ACL SETUSER app on >old");
+  change_login(story, kB, "ACL SETUSER guest on >word");
+  EXPECT_EQ(story.ask(kB, "BACKUP /backup"), "OK");
+  change_login(story, kA, "ACL SETUSER app resetpass >new");
+  change_login(story, kA, "ACL DELUSER guest");
+  story.restart_with(kB, story.copy_files(kB, "/backup"));
+  EXPECT_EQ(story.ask(kA, "SHARD DETACH"), "OK");
+  story.run_ms(2000);
+  story.create();
+  change_login(story, kB, "ACL SETUSER app +get");
+  change_login(story, kB, "ACL SETUSER guest +get");
+  EXPECT_TRUE(admits_login(story, kA, "app new"));
+  EXPECT_FALSE(admits_login(story, kA, "app old"));
+  EXPECT_FALSE(admits_login(story, kA, "guest word"));
+}
+
+}  // namespace
+}  // namespace kvorum::simulation
