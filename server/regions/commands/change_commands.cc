@@ -5,6 +5,7 @@
 
 #include "server/engine/arguments.h"
 #include "server/engine/host/next_start.h"
+#include "server/links/plain_links.h"
 #include "server/regions/commands/handlers.h"
 #include "server/regions/commands/no_region.h"
 #include "storage/keyspace/indexes_key.h"
@@ -104,6 +105,8 @@ void region_create_command(CommandContext& context) {
     return context.reply.error(base::concat(
         "ERR database ", database, " has keys, and regions have only the databases 0 to 15"));
   }
+  if (const auto why = why_links_need_tls(kRegionLinks, context.node.options()); !why.empty())
+    return context.reply.error("ERR this cluster cannot be a region: " + why);
   const std::string unsaved =
       why_next_start_forgets(context.node.host(), [](const Options& saved) -> std::string {
         if (saved.region_secret.empty())

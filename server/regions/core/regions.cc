@@ -17,6 +17,7 @@
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/links/link_setting.h"
+#include "server/links/plain_links.h"
 #include "server/regions/core/shared_prefetch.h"
 #include "server/regions/state/stored_state.h"
 #include "server/regions/writes/shared_effects.h"
@@ -306,6 +307,7 @@ std::string Regions::obstacle_to_joining() const {
   if (node_.cluster_status().has_witness) return "a cluster with a witness cannot be a region";
   if (!storage::is_region_name(options.region_name)) return "region-name is not set";
   if (options.region_secret.empty()) return "region-secret is not set";
+  if (std::string why = why_links_need_tls(kRegionLinks, node_.options()); !why.empty()) return why;
   // The log starts before the cluster, which has no version and no members until then.
   if (node_.cluster_status().started && node_.cluster_status().version < storage::kRegionsVersion) {
     return base::concat("regions need version ", storage::kRegionsVersion,

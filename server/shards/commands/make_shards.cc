@@ -72,6 +72,7 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
       .task = node.tasks(),
       .cluster = cluster,
       .commands = node.commands(),
+      .option_table = node.options(),
       .status = node.shard_status(),
       .users = node.access().users(),
       .eviction = node.eviction(),

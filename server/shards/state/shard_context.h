@@ -24,6 +24,7 @@ struct ShardContext {
   TaskContext& task;
   const ClusterView& cluster;
   const CommandLookup& commands;
+  const OptionTable& option_table;
   ShardStatus& status;
   Users& users;
   Eviction& eviction;

@@ -9,6 +9,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
+#include "server/links/plain_links.h"
 #include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/system_string.h"
@@ -179,6 +180,10 @@ std::string ShardState::obstacle(bool of_several) const {
   if (storage::find_index_definitions(task.keyspace()) != nullptr)
     return "it has search indexes, and shards have none: FT.DROPINDEX";
   if (task.options.shard_secret.empty()) return "it has no shard-secret";
+  if (!map_.has_value() || map_->shards.size() == 1) {
+    if (std::string why = why_links_need_tls(kShardLinks, context_.option_table); !why.empty())
+      return why;
+  }
   if (address_of(membership.members.front()).empty())
     return "it needs its own address in the option peers";
   for (const int database : task.keyspace().databases()) {

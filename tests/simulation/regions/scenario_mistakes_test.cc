@@ -59,6 +59,20 @@ TEST(RegionMistakeTest, AJoinerWithAWrongSecretGetsNothingUntilThatIsCorrected) 
   EXPECT_EQ(story.ask(kB, "GET key"), "1");
 }
 
+TEST(RegionMistakeTest, AClusterWithTlsGetsNoPlainLinksByOversight) {
+  RegionScenario story({1, 1, 1});
+  story.form(1);
+  story.outsider(kB).adjust = [](server::Options& options) { options.tls_replication = true; };
+  story.outsider(kC).adjust = [](server::Options& options) {
+    options.tls_replication = true;
+    options.region_join.clear();
+  };
+  for (const size_t site : {kB, kC}) story.site(site).start();
+  story.run_ms(3000);
+  EXPECT_THAT(story.ask(kB, "GET key"), HasSubstr("set region-tls to yes"));
+  EXPECT_THAT(story.ask(kC, "REGION CREATE"), HasSubstr("set region-tls to yes"));
+}
+
 TEST(RegionMistakeTest, ARegionOfAnotherFederationGetsNoLink) {
   RegionScenario story({1, 1, 1});
   story.form(2);

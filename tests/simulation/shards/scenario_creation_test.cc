@@ -4,6 +4,18 @@
 namespace kvorum::simulation {
 namespace {
 
+TEST(ShardCreationTest, AClusterWithTlsGetsNoPlainLinksByOversight) {
+  ShardScenario story(
+      {1, 1}, [](size_t site, server::Options& options) { options.tls_replication = site == kB; });
+  EXPECT_THAT(story.ask(kA, story.kCreate), HasSubstr("set shard-tls to yes"));
+  story.node(kB).set_option("tls-replication", "no");
+  story.run_ms(100);
+  story.create();
+  story.fail_over(kB);
+  story.run_ms(3000);
+  EXPECT_EQ(story.ask(kA, "SHARD ALIGN"), "OK") << "the links of a running deployment stay";
+}
+
 TEST(ShardCreationTest, AMistakeIsNamedAndChangesNothing) {
   ShardScenario story({3, 1, 1});
   story.set_secret(kC, "different");
