@@ -107,7 +107,8 @@ ARROWS = {
     **rooms("server/shards/", "state exchange moves leader core commands", LINKS),
     **rooms("server/migration/", MIGRATION_ROOMS, BELOW_MIGRATION),
     "server/archive/": ENGINE + ["server/archive/"],
-    # Of the cluster only its own commands, for their rows, and what puts a whole node together.
+    # Of the cluster only its own commands, for their rows, the history of edits, and what puts a
+    # whole node together.
     "server/commands/": ENGINE
     + [
         "lua/",
@@ -117,6 +118,8 @@ ARROWS = {
         "server/cluster/commands/handlers.h",
         "server/cluster/commands/info_replication.h",
         "server/cluster/commands/sentinel_handlers.h",
+        "server/cluster/settings/edit_applier.h",
+        "server/cluster/settings/withdrawn_logins.h",
         "server/migration/commands/handlers.h",
         "server/regions/commands/handlers.h",
         "server/shards/commands/handlers.h",

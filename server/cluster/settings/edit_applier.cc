@@ -1,6 +1,7 @@
 #include "server/cluster/settings/edit_applier.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "base/text.h"
 #include "server/cluster/members/membership_change.h"
 #include "server/cluster/settings/edit_history.h"
+#include "server/cluster/settings/withdrawn_logins.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/safe_login.h"
 #include "server/engine/keys/task_context.h"
@@ -30,24 +32,21 @@ std::optional<std::string_view> setting_in(const SettingValues& settings, std::s
 
 bool is_member(Node& node) { return node.cluster_interface().storage().has_peers(); }
 
-// Older builds keep this key like any other, so it can be written from kSharedOptionsVersion on.
-void store_history(Node& node, const EditHistory& history) {
-  const std::string bytes = history.bytes();
-  const std::string_view stored = system_string(node.keyspace(), kEditsKey);
-  // The options of a standalone node are not in its log, and need no history.
-  const bool needed = is_member(node) || !stored.empty() || node.log().record_open();
-  if (!needed || bytes == stored ||
-      node.cluster_status().version < storage::kSharedOptionsVersion) {
-    return;
-  }
-  node.keys().change({.kind = storage::EffectKind::kSet,
-                      .database = storage::kSystemDatabase,
-                      .key = kEditsKey,
-                      .value = bytes});
+// A line with a withdrawn login changes only the user's rights, and brings no deleted user back.
+void put_edited_user(Users& users, const WithdrawnLogins& withdrawn, std::string_view name,
+                     std::string_view rules) {
+  if (!withdrawn.would_return(name, rules)) return users.put(name, rules);
+  const std::shared_ptr<Account> account = users.find(name);
+  // The line's rights may be meant only for clients with a password.
+  if (account == nullptr || !account->user().needs_password(users.password().current())) return;
+  User user = account->user();
+  user.set_selectors(User::from_stored(rules).selectors());
+  users.put(name, user.stored_text());
 }
 
 // False: not now.
-bool change_users(Node& node, Names names, const SettingValues& values) {
+bool change_users(Node& node, const WithdrawnLogins& withdrawn, Names names,
+                  const SettingValues& values) {
   Users& users = node.access().users();
   const UserRules present = users.all();
   // The node's other users have held only there, and would be lost when the log gets its first.
@@ -66,7 +65,7 @@ bool change_users(Node& node, Names names, const SettingValues& values) {
   }
   for (const std::string& name : names) {
     if (const auto rules = setting_in(values, name)) {
-      users.put(name, *rules);
+      put_edited_user(users, withdrawn, name, *rules);
     } else {
       users.remove(name);
     }
@@ -91,6 +90,22 @@ void change_password(Node& node, const Names& names, const SettingValues& values
 }
 
 }  // namespace
+
+// Older builds keep this key like any other, so it can be written from kSharedOptionsVersion on.
+void store_history(Node& node, const EditHistory& history) {
+  const std::string bytes = history.bytes();
+  const std::string_view stored = system_string(node.keyspace(), kEditsKey);
+  // The options of a standalone node are not in its log, and need no history.
+  const bool needed = is_member(node) || !stored.empty() || node.log().record_open();
+  if (!needed || bytes == stored ||
+      node.cluster_status().version < storage::kSharedOptionsVersion) {
+    return;
+  }
+  node.keys().change({.kind = storage::EffectKind::kSet,
+                      .database = storage::kSystemDatabase,
+                      .key = kEditsKey,
+                      .value = bytes});
+}
 
 absl::Status change_options(Node& node, const ClusterView& cluster,
                             const ProposeMembership& propose, const Names& names,
@@ -150,11 +165,12 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
   for (const auto& [name, digest] : digests) {
     (history.is_new(kind, name, digest, from, edits.serial) ? fresh : repeated).push_back(name);
   }
+  const WithdrawnLogins withdrawn{node, history, from, edits.serial};
   absl::Status status;
   if (!edits.only_note) {
     if (!edits.of_users) {
       status = change_options(node, cluster, propose, fresh, *values);
-    } else if (!change_users(node, fresh, *values)) {
+    } else if (!change_users(node, withdrawn, fresh, *values)) {
       return std::nullopt;
     }
   }

@@ -12,6 +12,7 @@
 
 namespace kvorum::server {
 
+class EditHistory;
 class Node;
 
 // Appends the membership to the log.
@@ -37,6 +38,8 @@ void set_cluster_password(Node& node, const Requirepass& password);
 // Makes each value of requirepass a new edit again, in the open record.
 void forget_password_edits(Node& node);
 
+// Adds it to the open record, if it has changed. REQUIRES: this node leads.
+void store_history(Node& node, const EditHistory& history);
 // See EditHistory::note_files. False: nothing can be written now.
 [[nodiscard]] bool note_files_in_history(Node& node, const FilesOfNodes& files);
 

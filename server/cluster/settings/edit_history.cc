@@ -10,6 +10,7 @@ namespace {
 
 constexpr ByKind<std::string_view> kRowPrefixes = {"user ", "option "};
 constexpr size_t kKeptEdits = 8;
+constexpr size_t kKeptWithdrawnLogins = 256;
 
 }  // namespace
 
@@ -90,7 +91,8 @@ void EditHistory::report(SettingKind kind, std::string_view name, std::string_vi
     return;
   }
   edits.push_front({std::string(digest), {{node.value(), serial}}});
-  if (edits.size() > kKeptEdits) edits.pop_back();
+  if (edits.size() > (name == kWithdrawnLogins ? kKeptWithdrawnLogins : kKeptEdits))
+    edits.pop_back();
 }
 
 void EditHistory::note_files(storage::NodeId node, const ByKind<SettingValues>& digests) {

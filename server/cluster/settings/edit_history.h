@@ -15,6 +15,10 @@ namespace kvorum::server {
 
 using storage::kEditsKey;
 
+// In place of a user's name, which has no blank: see withdrawn_logins.h. All users share this row,
+// so the history does not grow with the users that commands add and delete.
+inline constexpr std::string_view kWithdrawnLogins = "withdrawn logins";
+
 class EditHistory {
  public:
   explicit EditHistory(std::string_view bytes);

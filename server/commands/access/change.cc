@@ -6,6 +6,8 @@
 
 #include "base/text.h"
 #include "server/cluster/commands/handlers.h"
+#include "server/cluster/settings/edit_applier.h"
+#include "server/cluster/settings/withdrawn_logins.h"
 #include "server/commands/access/handlers.h"
 #include "server/commands/access/user_lines.h"
 #include "server/engine/access/access.h"
@@ -57,6 +59,11 @@ bool check_passwords(CommandContext& context, std::string_view name, std::string
   return why.empty() || fail_with(context, base::concat("ERR ", why));
 }
 
+void finish_login_change(CommandContext& context, const LoginsOfUsers& before) {
+  context.node.access().refresh(&context.session);
+  note_withdrawn_logins(context.node, before);
+}
+
 // False if it has replied with an error.
 bool change_user(CommandContext& context, std::string_view name, resp::Arguments rules) {
   Access& access = context.node.access();
@@ -73,8 +80,9 @@ bool change_user(CommandContext& context, std::string_view name, resp::Arguments
   if (stored.size() > old_bytes && !users_have_room(context.node, stored.size() - old_bytes)) {
     return fail_with(context, "OOM all users together may take at most 2 % of memory-limit");
   }
+  const LoginsOfUsers before = logins_of_users(context.node, {std::string(name)});
   access.users().put(name, stored);
-  access.refresh(&context.session);
+  finish_login_change(context, before);
   return true;
 }
 
@@ -124,12 +132,13 @@ void set_cluster_login(CommandContext& context) {
   Access& access = context.node.access();
   ClusterPassword& password = access.users().password();
   const LoginChange change = read_login_change(context.arguments);
+  const LoginsOfUsers before = logins_of_users(context.node, {std::string(kDefaultUser)});
   if (change.sets_password && (change.by_hash || password.is_shared())) {
-    set_password_by_command(context.node, change.password);
+    set_cluster_password(context.node, change.password);
   } else if (change.overlap_s.has_value() && password.in_log()) {
     password.limit_overlap(*change.overlap_s);
   }
-  access.refresh(&context.session);
+  finish_login_change(context, before);
   // As in Redis, requirepass replaces the passwords that ACL rules have given the default user.
   if (!change.sets_password || !access.users().default_has_own_password()) return;
   const std::string rule =
@@ -145,13 +154,15 @@ void acl_deluser_command(CommandContext& context) {
     return context.reply.error("ERR The 'default' user cannot be removed");
   }
   Users& users = shown_users(context);
+  const LoginsOfUsers before =
+      logins_of_users(context.node, std::vector<std::string>(names.begin(), names.end()));
   int64_t removed = 0;
   base::LongLoop loop;
   for (const std::string_view name : names) {
     removed += users.remove(name) ? 1 : 0;
     loop.step();
   }
-  context.node.access().refresh(&context.session);
+  finish_login_change(context, before);
   context.reply.integer(removed);
 }
 
@@ -165,8 +176,11 @@ void acl_load_command(CommandContext& context) {
     if (!check_passwords(context, name, rules)) return;
     loop.step_over(rules.size());
   }
+  std::vector<std::string> names;
+  for (const auto& [name, rules] : context.node.access().users().all()) names.push_back(name);
+  const LoginsOfUsers before = logins_of_users(context.node, names);
   context.node.access().users().replace_all(*users);
-  context.node.access().refresh(&context.session);
+  finish_login_change(context, before);
   context.reply.ok();
 }
 

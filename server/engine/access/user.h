@@ -58,6 +58,7 @@ class User {
   [[nodiscard]] bool accepts(const Credential& credential, const Requirepass& requirepass) const;
   // The first selector holds the rules outside parentheses.
   [[nodiscard]] const std::vector<Selector>& selectors() const { return selectors_; }
+  void set_selectors(const std::vector<Selector>& selectors) { selectors_ = selectors; }
   [[nodiscard]] const std::vector<PasswordHash>& passwords() const { return passwords_; }
   [[nodiscard]] std::vector<std::string_view> flags() const;
 

@@ -125,6 +125,29 @@ class Users(Files):
         self.restart(first, acl=EDITED)
         self.assertTrue(accepts(second, "app", "new"))
 
+    def test_a_file_that_follows_a_command_does_not_undo_the_next_one(self):
+        first, second, _ = self.begin(3)
+        for name in ("left", "leaked"):
+            admin(first, "ACL", "SETUSER", name, "on", ">one", "+ping")
+        admin(first, "ACL", "DELUSER", "left")
+        admin(first, "ACL", "SETUSER", "leaked", "resetpass", ">two")
+        self.restart(second, acl=USERS + "user left on >one +ping\nuser leaked on >one +ping\n")
+        logins = [("left", "one"), ("leaked", "one"), ("leaked", "two")]
+        for node in self.nodes:
+            self.assertEqual([accepts(node, *each) for each in logins], [False, False, True])
+
+    def test_an_edit_of_a_stale_line_changes_the_rights_and_revives_no_login(self):
+        node, = self.begin(1)
+        admin(node, "ACL", "SETUSER", "app", "resetpass", ">new")
+        admin(node, "ACL", "SETUSER", "gone", "off")
+        stale = USERS.replace(">old ~*", ">old ~app:*").replace("+ping", "+ping +echo")
+        self.restart(node, acl=stale)
+        logins = [("app", "old"), ("gone", "pw"), ("app", "new")]
+        self.assertEqual([accepts(node, *each) for each in logins], [False, False, True])
+        self.assertIn(b"~app:*", admin(node, "ACL", "GETUSER", "app"))
+        self.restart(node, acl=stale.replace(">pw", ">fresh"))
+        self.assertTrue(accepts(node, "gone", "fresh"))
+
     def test_users_that_nobody_has_rewritten_stay(self):
         node, = self.begin(1)
         admin(node, "ACL", "SETUSER", "app", "resetpass", ">newer")
@@ -155,7 +178,7 @@ class Users(Files):
         first, second, third = self.begin(3)
         self.edit(first, acl=EDITED)
         admin(first, "ACL", "LOAD")
-        self.wait_for_notes(first, 1)
+        self.wait_for_notes(first, 2)
         admin(second, "ACL", "SAVE")
         admin(first, "ACL", "SETUSER", "app", "resetpass", ">newer")
         for node in (first, second):
@@ -278,7 +301,7 @@ class Users(Files):
         first, second, _ = self.begin(3)
         self.restart(first, acl=EDITED)
         admin(second, "ACL", "LOAD")
-        self.wait_for_notes(second, 2)
+        self.wait_for_notes(second, 3)
         self.restart(second, acl=EDITED)
         self.expect_edited(first)
 

@@ -120,8 +120,7 @@ class EditedFiles : public ThreeNodes {
                             ? Words{"ACL", "DELUSER", name}
                             : Words{"ACL", "SETUSER", name, "reset", "resetchannels", "on", value};
     ASSERT_THAT(say(*members[i], words), testing::Not(testing::StartsWith("-"))) << story;
-    model.in_force[name] = value;
-    model.settle();
+    model.command(name, value);
     compare();
   }
   void rewrite(size_t i) {

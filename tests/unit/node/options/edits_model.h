@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,12 +61,25 @@ struct EditsModel {
       return !now.empty() && now != newest[name] && std::ranges::any_of(nodes, has_older);
     return is_risky(value) && !is_risky(now) && std::ranges::count_if(nodes, agrees) < 2;
   }
+  static std::string login_in(const std::string& user) { return user.substr(0, user.find(' ')); }
+  void command(const std::string& name, const std::string& value) {
+    const std::string before = login_in(in_force[name]);
+    if (name == "app" && !before.empty() && before != value) withdrawn.insert(before);
+    in_force[name] = value;
+    settle();
+  }
+  std::string without_withdrawn_login(const std::string& user) {
+    const std::string now = in_force["app"], login = login_in(user);
+    if (login == login_in(now) || !withdrawn.contains(login)) return user;
+    return now.starts_with('>') ? login_in(now) + user.substr(login.size()) : now;
+  }
   void apply(Machine& node, const std::string& name) {
     const std::string value = node.meaning[name];
     std::vector<std::string>& missed = node.missed[name];
     const auto earlier = std::find(missed.rbegin(), missed.rend(), value);
     if (earlier == missed.rend()) {
-      in_force[name] = newest[name] = value;
+      in_force[name] = name == "app" ? without_withdrawn_login(value) : value;
+      newest[name] = value;
       for (Machine& each : nodes) each.missed[name].push_back(value);
       missed.clear();
     } else {
@@ -92,6 +106,8 @@ struct EditsModel {
   std::array<Machine, 3> nodes;
   Files in_force;  // for an option, "" means each node's own value
   Files newest;    // that an edit has brought
+  // The logins that commands have taken from the user.
+  std::set<std::string> withdrawn;
 };
 
 }  // namespace kvorum::server

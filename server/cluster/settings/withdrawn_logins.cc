@@ -1,0 +1,74 @@
+#include "server/cluster/settings/withdrawn_logins.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "base/long_work.h"
+#include "base/text.h"
+#include "server/cluster/settings/edit_applier.h"
+#include "server/engine/access/access.h"
+#include "server/engine/access/password.h"
+#include "server/engine/node.h"
+#include "storage/keyspace/system_string.h"
+
+namespace kvorum::server {
+namespace {
+
+// Each password is a login of its own, so that a line with other rights is recognised too.
+std::set<std::string> login_digests(Node& node, std::string_view name, const User& rules) {
+  std::set<std::string> digests;
+  if (!rules.enabled()) return digests;
+  const auto add = [&](std::string_view login) {
+    digests.insert(digest_of_setting(base::concat(name, " ", login)));
+  };
+  const User user = rules.with_own_password(node.access().users().password().current());
+  for (const PasswordHash& each : user.passwords()) add(hex_of_password(each));
+  if (user.passwords().empty()) add(user.needs_password({}) ? "certificate" : "nopass");
+  return digests;
+}
+
+std::set<std::string> present_login_digests(Node& node, std::string_view name) {
+  const std::shared_ptr<Account> account = node.access().users().find(name);
+  if (account == nullptr) return {};
+  return login_digests(node, name, account->user());
+}
+
+}  // namespace
+
+LoginsOfUsers logins_of_users(Node& node, const std::vector<std::string>& names) {
+  LoginsOfUsers logins;
+  base::LongLoop loop;
+  for (const std::string& name : names) {
+    logins[name] = present_login_digests(node, name);
+    loop.step();
+  }
+  return logins;
+}
+
+void note_withdrawn_logins(Node& node, const LoginsOfUsers& before) {
+  std::vector<std::string> withdrawn;
+  base::LongLoop loop;
+  for (const auto& [name, digests] : before) {
+    const std::set<std::string> present = present_login_digests(node, name);
+    for (const std::string& digest : digests) {
+      if (!present.contains(digest)) withdrawn.push_back(digest);
+    }
+    loop.step();
+  }
+  if (withdrawn.empty()) return;
+  EditHistory history(storage::system_string(node.keyspace(), kEditsKey));
+  for (const std::string& digest : withdrawn)
+    history.note_command(kUserSettings, kWithdrawnLogins, digest);
+  store_history(node, history);
+}
+
+bool WithdrawnLogins::would_return(std::string_view name, std::string_view rules) const {
+  const std::set<std::string> present = present_login_digests(node, name);
+  const std::set<std::string> wanted = login_digests(node, name, User::from_stored(rules));
+  return std::ranges::any_of(wanted, [&](const std::string& digest) {
+    return !present.contains(digest) &&
+           !history.is_new(kUserSettings, kWithdrawnLogins, digest, from, serial);
+  });
+}
+
+}  // namespace kvorum::server
