@@ -89,6 +89,41 @@ void change_password(Node& node, const Names& names, const SettingValues& values
   }
 }
 
+// Passwords that ACL rules have given the default user give way to an edited requirepass, as they
+// do to CONFIG SET. A removed line opens nothing.
+void replace_default_passwords(Node& node, const WithdrawnLogins& withdrawn,
+                               const PasswordHash& wanted) {
+  Users& users = node.access().users();
+  if (!users.default_has_own_password() || !node.region_status().writes_users ||
+      is_placeholder(wanted)) {
+    return;
+  }
+  User user = users.find(kDefaultUser)->user();
+  if (!user.enabled() && user.passwords().empty()) return;  // `default off` has none to replace
+  user.follow_requirepass();
+  const std::string fixed = user.with_own_password(wanted).stored_text();
+  if (withdrawn.would_return(kDefaultUser, fixed)) return;
+  // Other regions, and members without a password in the log, have a requirepass of their own.
+  const bool holds_everywhere =
+      !node.region_status().active && (users.password().in_log() || !is_member(node));
+  users.put(kDefaultUser, holds_everywhere ? user.stored_text() : fixed);
+  // The user has not accepted the old requirepass, so that gets no overlap.
+  if (users.password().in_log()) users.password().replace(wanted, /*overlap_s=*/0);
+}
+
+// The new password, if an edit of requirepass reaches the leader for the first time.
+Requirepass edited_password(Node& node, const EditHistory& history, const Names& fresh,
+                            const SettingValues& digests, const SettingValues& values) {
+  if (!digests.contains(kPasswordOption)) return std::nullopt;
+  const Requirepass wanted = password_of_hex(setting_in(values, kPasswordOption).value_or(""));
+  // The leader may have taken a first password from the same file, before the edit was reported.
+  const bool taken_early =
+      wanted == node.access().users().password().current() &&
+      !history.was_reported(kOptionSettings, kPasswordOption, digest_in(digests, kPasswordOption));
+  if (!taken_early && !std::ranges::contains(fresh, kPasswordOption)) return std::nullopt;
+  return wanted;
+}
+
 }  // namespace
 
 // Older builds keep this key like any other, so it can be written from kSharedOptionsVersion on.
@@ -170,6 +205,9 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
   if (!edits.only_note) {
     if (!edits.of_users) {
       status = change_options(node, cluster, propose, fresh, *values);
+      const Requirepass password = edited_password(node, history, fresh, digests, *values);
+      if (password.has_value() && !absl::IsUnavailable(status))
+        replace_default_passwords(node, withdrawn, *password);
     } else if (!change_users(node, withdrawn, fresh, *values)) {
       return std::nullopt;
     }

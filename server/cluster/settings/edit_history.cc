@@ -63,6 +63,16 @@ size_t EditHistory::nodes_that_had(SettingKind kind, std::string_view name,
   return edit == row->second.end() ? 0 : edit->real_nodes();
 }
 
+bool EditHistory::was_reported(SettingKind kind, std::string_view name,
+                               std::string_view digest) const {
+  const auto row = edits_[kind].find(name);
+  if (row == edits_[kind].end()) return false;
+  const auto has_serial = [](const auto& node) { return node.second != 0; };
+  return std::ranges::any_of(row->second, [&](const Edit& edit) {
+    return edit.digest == digest && std::ranges::any_of(edit.nodes, has_serial);
+  });
+}
+
 size_t EditHistory::find_repeated(const std::deque<Edit>& edits, std::string_view digest,
                                   storage::NodeId node, uint64_t serial) {
   for (size_t i = 0; i < edits.size(); ++i) {

@@ -29,6 +29,9 @@ class EditHistory {
   // How many nodes are known to have had this value in their files, at its last edit.
   [[nodiscard]] size_t nodes_that_had(SettingKind kind, std::string_view name,
                                       std::string_view digest) const;
+  // True if a node has reported this value as an edit.
+  [[nodiscard]] bool was_reported(SettingKind kind, std::string_view name,
+                                  std::string_view digest) const;
   // False if this value was brought earlier, after the last one that the node's files are known to
   // have had.
   [[nodiscard]] bool is_new(SettingKind kind, std::string_view name, std::string_view digest,

@@ -60,6 +60,11 @@ void FileEdits::start() {
   for (const SettingKind kind : kSettingKinds) {
     read_[kind] = stored ? (*stored)[kind] : SettingsRead{node_.host().random(), settings_[kind]};
   }
+  // Otherwise the first start after an upgrade would take an unchanged requirepass for an edit.
+  if (!read_[kOptionSettings].notes_login_options) {
+    for (const std::string_view name : {kPasswordOption, kOverlapOption})
+      copy_setting(settings_[kOptionSettings], std::string(name), read_[kOptionSettings].settings);
+  }
   is_new_directory_ = !stored.has_value();
   on_disk_ = settings_;
   tell_own_files();
@@ -75,7 +80,7 @@ void FileEdits::start() {
   started_us_ = node_.clock().monotonic_us();
   warn_us_ = started_us_ + kConfirmationUs;
   notice_cluster_login();
-  if (due_[kUserSettings].empty()) return;
+  if (!changes_users()) return;
   users.set_edited(due_[kUserSettings]);
   if (users.known() && !users.in_log()) return;  // the files hold already
   // For a while clients get -LOADING. They would give up if their new password were called wrong.
@@ -170,10 +175,25 @@ void FileEdits::review(SettingKind kind) {
       tell_own_files();
     }
   }
-  if (kind == kUserSettings && due_[kind].empty()) {
-    node_.access().users().set_edited({});
-    if (logins_wait_until_us_.has_value()) admit_logins();
-  }
+  if (kind == kUserSettings && due_[kind].empty()) node_.access().users().set_edited({});
+  if (logins_wait_until_us_.has_value() && !changes_users()) admit_logins();
+}
+
+bool FileEdits::replaces_default_passwords() const {
+  return std::ranges::contains(due_[kOptionSettings], kPasswordOption) &&
+         settings_[kOptionSettings].contains(kPasswordOption) &&
+         node_.access().users().default_has_own_password();
+}
+
+bool FileEdits::changes_users() const {
+  return has_pending(kUserSettings) || replaces_default_passwords();
+}
+
+bool FileEdits::may_report(SettingKind kind) const {
+  if (kind == kOptionSettings) return knows_other_files();
+  // If both were edited, the default user's line wins over requirepass, as in Redis. So it is last.
+  return !std::ranges::contains(due_[kUserSettings], kDefaultUser) ||
+         !std::ranges::contains(due_[kOptionSettings], kPasswordOption);
 }
 
 // The node's settings as if these edits had not been made.
@@ -212,8 +232,7 @@ void FileEdits::tick() {
   if (reviews) review_us_ = now_us + 500'000;  // a command or a link may have changed what is held
   for (const SettingKind kind : kSettingKinds) {
     const bool ready = caught_up && !reports_[kind];
-    const bool begins =
-        ready && has_pending(kind) && (kind == kUserSettings || knows_other_files());
+    const bool begins = ready && has_pending(kind) && may_report(kind);
     if (begins || (ready && reviews && (kind == kOptionSettings || !held_[kind].empty())))
       review(kind);
     if (begins && has_pending(kind))

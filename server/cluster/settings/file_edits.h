@@ -68,6 +68,10 @@ class FileEdits {
   void use_own_value(SettingKind kind, const std::string& name, bool held);
   void follow_memory_limits();
   void review(SettingKind kind);
+  // Of the edits that are due.
+  bool replaces_default_passwords() const;
+  bool changes_users() const;
+  bool may_report(SettingKind kind) const;
   FileSettings settings_without(SettingKind kind, const Names& edits) const;
   void begin_report(SettingKind kind, FileSettings settings, bool only_note);
   void advance_report(SettingKind kind, Report& report);

@@ -108,6 +108,7 @@ std::string encode_settings_read(const ByKind<SettingsRead>& read,
   }
   storage::append_sized(
       pack_settings(fields_of(read[kUserSettings].settings, &FileSetting::written)), body);
+  storage::append_varint(1, body);  // see notes_login_options
   storage::append_varint(checksum_of_settings(body, instance), checksum);
   return checksum + body;
 }
@@ -128,6 +129,7 @@ std::optional<ByKind<SettingsRead>> decode_settings_read(std::string_view bytes,
   for (const auto& [name, written] : take_packed_settings(bytes).value_or(SettingValues())) {
     read[kUserSettings].settings[name].written = written;
   }
+  read[kOptionSettings].notes_login_options = !bytes.empty();
   return read;
 }
 

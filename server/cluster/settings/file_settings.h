@@ -68,6 +68,7 @@ void copy_setting(const FileSettings& from, const std::string& name, FileSetting
 struct SettingsRead {
   uint64_t serial = 0;  // random: tells a repeated report of an edit from a new edit
   FileSettings settings;
+  bool notes_login_options = true;  // release 0.7.0 and older ones left them out
 };
 [[nodiscard]] std::string encode_settings_read(const ByKind<SettingsRead>& read,
                                                const storage::InstanceId& instance);

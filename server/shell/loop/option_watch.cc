@@ -11,7 +11,6 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/shared_options.h"
-#include "server/shards/commands/copied_password.h"
 
 namespace kvorum::server {
 namespace {
@@ -65,8 +64,9 @@ void OptionWatch::apply_changed_files(const absl::StatusOr<OptionValues>& files)
     if (!error.empty()) errors.insert(base::concat(name, ": ", error));
   }
   // After all files, because requirepass-overlap may have changed with it.
-  // While a copied password is in force, the old requirepass was not valid, so it gets no overlap.
-  if (old_password != node_.options().values().requirepass && !has_copied_password(node_))
+  // Beside a password of its own, the default user has not accepted the old requirepass.
+  if (old_password != node_.options().values().requirepass &&
+      !node_.access().users().default_has_own_password())
     node_.access().logins().keep_old_password(old_password);
   for (const std::string& error : errors) {
     if (errors_.contains(error)) continue;
@@ -99,10 +99,6 @@ std::string OptionWatch::set(const OptionValues& values) {
   std::vector<std::string_view> command = {"config", "set"};
   for (const auto& [name, value] : values) command.insert(command.end(), {name, value});
   if (std::string error = node_.shared_options().refusal_of(command); !error.empty()) return error;
-  if (!has_copied_password(node_) && values.contains(kPasswordOption) &&
-      node_.access().users().default_has_own_password()) {
-    return "an ACL rule has given the user default other passwords";
-  }
   const OptionChanges changes = read_option_changes(node_.options(), command, OptionScope::kNode);
   if (!changes.error.empty()) return changes.error;
   if (std::string error = node_.shared_options().set_own(changes.own); !error.empty()) return error;

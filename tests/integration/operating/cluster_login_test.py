@@ -203,6 +203,21 @@ class Changed(Logins):
         self.wait_for_login("p2")
         self.expect_only("p2", "leaked")
 
+    def test_an_edit_replaces_the_passwords_of_acl_rules_once_and_a_restart_does_not(self):
+        first, second, _ = self.nodes
+        reply(first, "ACL", "SETUSER", "default", "resetpass", ">leaked", login=["p0"])
+        self.restart(first)
+        self.wait_for_login("leaked")
+        self.expect_only("leaked", "p0")
+        self.restart(first, "requirepass p1\nrequirepass-overlap 600")
+        self.wait_for_login("p1")
+        self.expect_only("p1", "p0", "leaked")
+        reply(first, "ACL", "SETUSER", "default", "resetpass", ">p2", login=["p1"])
+        self.restart(second, "requirepass p1")
+        second.wait_for_line("applied earlier: requirepass")
+        self.wait_for_login("p2")
+        self.expect_only("p2", "p1")
+
     def test_the_overlap_of_an_edit_holds_at_all_nodes_until_it_is_lowered(self):
         first, second, _ = self.nodes
         self.restart(first, "requirepass p1\nrequirepass-overlap 600")

@@ -275,6 +275,18 @@ class Users(Files):
             wait_for(lambda commands=commands: node.ask_all(*commands), password)
             node.stop()
 
+    def test_a_first_requirepass_replaces_the_password_of_an_acl_rule(self):
+        first, _, _ = self.begin(3)
+        admin(first, "ACL", "SETUSER", "default", ">leaked")
+        self.restart(first, conf="requirepass new\n")
+        for node in self.nodes:
+            self.assertEqual([accepts(node, "new"), accepts(node, "leaked")], [True, False])
+
+    def test_an_edited_default_line_wins_over_an_edited_requirepass(self):
+        first, second, _ = self.begin(3, "requirepass old\n")
+        self.restart(first, acl=USERS + "user default on >line +@all\n", conf="requirepass new\n")
+        self.assertEqual([accepts(second, "line"), accepts(second, "new")], [True, False])
+
     def test_a_user_goes_with_the_last_file_that_has_it(self):
         first, second, _ = self.begin(3)
         for node in self.nodes:

@@ -126,9 +126,14 @@ class Secrets(ContainerTest):
         self.wait_for_option(node, "maxclients", "50")
         self.assertEqual(node.ask("CONFIG", "GET", "timeout")[1], b"200")
         self.assertEqual(node.wait_for_line("this option needs a restart"), 1)
-        node.ask("ACL", "SETUSER", "default", ">another")
-        self.put([node], "requirepass", "second")
-        node.wait_for_line("requirepass: an ACL rule has given the user default")
+
+    def test_a_new_password_replaces_those_of_acl_rules_without_an_overlap(self):
+        self.make_nodes(1, "--requirepass-overlap", "600")
+        self.run_first(1)
+        node, = self.nodes
+        node.ask("ACL", "SETUSER", "default", "resetpass", ">leaked")
+        self.change_password(node, "second")
+        self.assertEqual([takes_login(node, "first"), takes_login(node, "leaked")], [False] * 2)
 
 
 if __name__ == "__main__":
