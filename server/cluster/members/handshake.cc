@@ -121,6 +121,7 @@ bool Handshake::accept(Session& session, const peer::Hello& hello,
   }
   if (status.ok()) status = check_instance(hello);
   PeerLink* link = links_.find(hello.node);
+  if (status.ok()) status = check_protected_mode(session, hello, link);
   if (status.ok() && link != nullptr) status = link->admit(hello);
   if (status.ok()) status = sessions_.replace(session, hello);
   if (absl::IsAborted(status)) sessions_.close_of(hello.node, clock_.monotonic_us());
@@ -141,16 +142,37 @@ bool Handshake::accept(Session& session, const peer::Hello& hello,
   return true;
 }
 
-absl::Status Handshake::check_instance(const peer::Hello& theirs) const {
-  if (!cluster_.started()) return absl::OkStatus();
+bool Handshake::replaces_member(const peer::Hello& theirs) const {
+  if (!cluster_.started()) return false;
   const replication::Member* member = cluster_.membership().find(theirs.node);
-  if (member == nullptr || member->instance == theirs.instance) return absl::OkStatus();
+  if (member == nullptr || member->instance == theirs.instance) return false;
   // The others may have admitted it while this node was down, and it may be their leader now.
   const auto& told = member_links_.newest_members();
   if (told.has_value() && told->lsn > cluster_.replica().membership_lsn()) {
     const replication::Member* newer = told->membership.find(theirs.node);
-    if (newer != nullptr && newer->instance == theirs.instance) return absl::OkStatus();
+    if (newer != nullptr && newer->instance == theirs.instance) return false;
   }
+  return true;
+}
+
+// Without a secret, only its address tells a wiped member from a stranger. PeerLink::admit() then
+// checks that the process at that address is the dialler.
+absl::Status Handshake::check_protected_mode(const Session& session, const peer::Hello& theirs,
+                                             const PeerLink* link) const {
+  const bool guarded =
+      options_.protected_mode && !session.connection.loopback && lacks_secret(options_);
+  if (!guarded || !replaces_member(theirs) || (link != nullptr && link->ready()))
+    return absl::OkStatus();
+  // It may be the leader, and wait in the same way for this node to answer.
+  if (cluster_.leader() == kNobody && theirs.incarnation != kNoIncarnation) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      base::concat("node ", theirs.node.value(),
+                   " has a new data directory: in protected mode and without a cluster-secret, it "
+                   "is admitted once it answers at that member's address"));
+}
+
+absl::Status Handshake::check_instance(const peer::Hello& theirs) const {
+  if (!replaces_member(theirs)) return absl::OkStatus();
   const std::string why = why_secret_is_needed(options_, users_);
   if (why.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(base::concat(

@@ -68,6 +68,10 @@ class Handshake {
   bool authenticate(Session& session, resp::Arguments arguments, std::optional<peer::Proof>& proof);
   bool accept(Session& session, const peer::Hello& hello, const std::optional<peer::Proof>& proof);
   absl::Status check_dialler(const peer::Hello& ours, const peer::Hello& theirs) const;
+  // True if it has a member's id, and a data directory that the membership does not name.
+  bool replaces_member(const peer::Hello& theirs) const;
+  absl::Status check_protected_mode(const Session& session, const peer::Hello& theirs,
+                                    const PeerLink* link) const;
   absl::Status check_unknown_node(const peer::Hello& theirs) const;
   void refuse(Session& session, const peer::Hello& theirs, const absl::Status& status,
               const std::optional<peer::Proof>& proof = std::nullopt);
