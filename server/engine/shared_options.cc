@@ -352,9 +352,13 @@ void SharedOptions::put_own_in_force(const OptionValues& values) {
 void SharedOptions::limit_old_secret(std::string_view name) {
   // The other nodes get a new secret at other times, so the old one stays valid for so long.
   constexpr int64_t kSecretOverlapUs = 600'000'000;
+  set_secret_limit(std::string(name), node_.clock().monotonic_us() + kSecretOverlapUs);
+}
+
+void SharedOptions::set_secret_limit(const std::string& name, int64_t until_us) {
   const Option& option = *OptionTable::find(name);
   if (node_.options().get(option).empty()) return;
-  old_secrets_until_us_[std::string(name)] = node_.clock().monotonic_us() + kSecretOverlapUs;
+  old_secrets_until_us_[name] = until_us;
   // After CONFIG REWRITE and a restart, the secret would count as named by the user.
   node_.options().mark_from_directory(option);
 }

@@ -45,6 +45,10 @@ class SharedOptions {
   // For a previous secret that the user has not named: it may have been replaced because it leaked.
   void limit_old_secret(std::string_view name);
   void clear_expired_secrets();
+  // When the limited secrets end, by option; monotonic.
+  using SecretLimits = std::map<std::string, int64_t>;
+  [[nodiscard]] const SecretLimits& secret_limits() const { return old_secrets_until_us_; }
+  void set_secret_limit(const std::string& name, int64_t until_us);
   // The node's own value of a shared option, which is in force unless the log has one.
   void set_own_value(const Option& option, const std::string& value);
   // Whether a change of this shared option is written to the log, and so holds for all nodes.
@@ -74,8 +78,8 @@ class SharedOptions {
   std::string stored_;       // the value of kOptionsKey that is in force
   OptionValues overridden_;  // this node's own values, where the cluster's are in force
   storage::Lsn awaited_{0};
-  int64_t awaited_until_us_ = 0;                         // monotonic
-  std::map<std::string, int64_t> old_secrets_until_us_;  // by option; monotonic
+  int64_t awaited_until_us_ = 0;  // monotonic
+  SecretLimits old_secrets_until_us_;
 };
 
 }  // namespace kvorum::server

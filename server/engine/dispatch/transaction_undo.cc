@@ -9,7 +9,6 @@
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "server/engine/shared_options.h"
 
 namespace kvorum::server {
 
@@ -24,8 +23,11 @@ bool cannot_be_undone(const QueuedCommand& queued) {
 
 std::unique_ptr<TransactionUndo> TransactionUndo::prepare(Node& node, const Session& session,
                                                           const Command& command) {
-  if (has_flag(session, command, command_flag::kSetsOptions))
-    return std::make_unique<TransactionUndo>(session, node.shared_options().own_values());
+  if (has_flag(session, command, command_flag::kSetsOptions)) {
+    auto undo = std::make_unique<TransactionUndo>(session, node.shared_options().own_values());
+    undo->secret_limits_ = node.shared_options().secret_limits();
+    return undo;
+  }
   const bool needed = std::ranges::any_of(session.multi.queued, [](const QueuedCommand& each) {
     return each.command->group == "connection" || changes_subscriptions(*each.command);
   });
@@ -49,7 +51,7 @@ TransactionUndo::TransactionUndo(const Session& session, OptionValues options)
 
 bool TransactionUndo::has_changed(const Session& session) const {
   return irreversible_ || changes_client_ || session.database != database_ ||
-         !options_after_.empty();
+         !options_after_.empty() || !secret_limits_.empty();
 }
 
 // A value that another client has set since then stays.
@@ -68,8 +70,17 @@ void TransactionUndo::undo_options(Node& node) const {
   }
 }
 
+// Setting a previous secret, even to the same value or by undo_options(), makes it permanent.
+void TransactionUndo::undo_secret_limits(Node& node) const {
+  for (const auto& [name, until_us] : secret_limits_) {
+    if (node.options().get(*OptionTable::find(name)) == options_before_.at(name))
+      node.shared_options().set_secret_limit(name, until_us);
+  }
+}
+
 void TransactionUndo::undo(Node& node, Session& session) const {
   if (!options_after_.empty()) undo_options(node);
+  undo_secret_limits(node);
   session.database = database_;
   session.protocol = protocol_;
   session.name = name_;
@@ -85,6 +96,11 @@ void TransactionUndo::follow_reply(Node& node, Session& session, bool failed) {
   std::erase_if(options_after_, [&](const auto& option) {
     const auto before = options_before_.find(option.first);
     return before == options_before_.end() || before->second == option.second;
+  });
+  std::erase_if(secret_limits_, [&](const auto& before) {
+    const SharedOptions::SecretLimits& limits = node.shared_options().secret_limits();
+    const auto after = limits.find(before.first);
+    return after != limits.end() && after->second == before.second;
   });
   if (failed) return undo(node, session);
   if (!session.open() || !session.output.gated() || !has_changed(session)) return;

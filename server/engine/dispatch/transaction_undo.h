@@ -9,6 +9,7 @@
 #include "server/engine/command/command.h"
 #include "server/engine/option_changes.h"
 #include "server/engine/session/session.h"
+#include "server/engine/shared_options.h"
 
 namespace kvorum::server {
 
@@ -30,16 +31,18 @@ class TransactionUndo {
   [[nodiscard]] bool has_changed(const Session& session) const;
   void undo(Node& node, Session& session) const;
   void undo_options(Node& node) const;
+  void undo_secret_limits(Node& node) const;
 
   int database_;
   resp::Protocol protocol_;
   std::string name_, library_name_, library_version_;
   ClientSettings settings_;
   RegionSession regions_;
-  OptionValues options_before_;  // the node's own; empty without CONFIG SET
-  OptionValues options_after_;   // those that have changed
-  bool changes_client_ = false;  // with CLIENT or HELLO
-  bool irreversible_ = false;    // see cannot_be_undone()
+  OptionValues options_before_;                // the node's own; empty without CONFIG SET
+  OptionValues options_after_;                 // those that have changed
+  SharedOptions::SecretLimits secret_limits_;  // before the command; then those that it changed
+  bool changes_client_ = false;                // with CLIENT or HELLO
+  bool irreversible_ = false;                  // see cannot_be_undone()
 };
 
 }  // namespace kvorum::server

@@ -72,6 +72,25 @@ TEST_F(SecretChangeTest, AnOldSecretEndsAfterTenMinutesUnlessTheUserNamesIt) {
   EXPECT_EQ(say(*asked, {"SET", "k", "v"}), "+OK\r\n");
 }
 
+TEST_F(SecretChangeTest, AFailedTransactionKeepsTheEndOfAnOldSecret) {
+  const Option& previous = *OptionTable::find("cluster-previous-secret");
+  for (Member* member : everyone())
+    ASSERT_EQ(say(*member, {"CONFIG", "SET", "cluster-secret", "new"}), "+OK\r\n");
+  run_ms(300'000, 50);
+  for (const char* value : {"another", "secret"}) {
+    TestClient& client = send(*leads, {{"MULTI"},
+                                       {"CONFIG", "SET", "cluster-previous-secret", value},
+                                       {"CONFIG", "SET", "max-record-bytes", "1mb"},
+                                       {"SET", "k", std::string(2 << 20, 'v')},
+                                       {"EXEC"}});
+    ASSERT_THAT(all_replies(client), testing::HasSubstr("-EXECABORT "));
+    EXPECT_EQ(leads->options.get(previous), "secret");
+    EXPECT_FALSE(leads->options.belongs_in_file(previous));
+  }
+  run_ms(301'000, 50);
+  EXPECT_EQ(leads->options.get(previous), "");
+}
+
 TEST_F(SecretChangeTest, APeerThatDoesNotAnswerIsShutOut) {
   for (Member* member : {leads, asked}) add_new_secret(*member);
   held = {{third->id, asked->id}};
