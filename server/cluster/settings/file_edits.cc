@@ -7,12 +7,10 @@
 
 #include "base/text.h"
 #include "server/cluster/settings/edit_history.h"
-#include "server/cluster/settings/first_login.h"
 #include "server/cluster/settings/risky_edits.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
 #include "server/engine/access/safe_login.h"
-#include "server/engine/dispatch/uncommitted_settings.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/options/memory_limit.h"
@@ -79,7 +77,7 @@ void FileEdits::start() {
   constexpr int64_t kConfirmationUs = 2'000'000;
   started_us_ = node_.clock().monotonic_us();
   warn_us_ = started_us_ + kConfirmationUs;
-  notice_cluster_login();
+  notice_cluster_login(node_, cluster_, peer_files_, reading());
   if (!changes_users()) return;
   users.set_edited(due_[kUserSettings]);
   if (users.known() && !users.in_log()) return;  // the files hold already
@@ -213,11 +211,7 @@ void FileEdits::tick() {
     history_outdated_ = true;
     read_files_again();
   }
-  const Options& options = node_.options().values();
-  if (told_password_ != options.requirepass ||
-      told_no_shard_secret_ != options.shard_secret.empty() ||
-      told_users_ != node_.access().users().in_files() || told_no_secret_ != lacks_secret(options))
-    tell_own_files();
+  if (told_ != own_login()) tell_own_files();
   peer_files_.tell_peers();
   if (peer_files_.take_changed()) {
     history_outdated_ = true;
@@ -240,8 +234,12 @@ void FileEdits::tick() {
     if (reports_[kind].has_value()) advance_report(kind, *reports_[kind]);
   }
   serve_as_leader();
-  bring_first_login(caught_up);
-  notice_cluster_login();
+  if (caught_up) bring_first_password(node_, cluster_, peer_files_, reading());
+  if (caught_up && !reports_[kUserSettings] && has_first_users(node_, cluster_)) {
+    begin_report(kUserSettings, settings_without(kUserSettings, held_[kUserSettings]),
+                 /*only_note=*/false);
+  }
+  notice_cluster_login(node_, cluster_, peer_files_, reading());
   if (now_us >= logins_wait_until_us_.value_or(INT64_MAX)) admit_logins();
   if (unsaved_ && node_.access().logins().knows_cluster_login() && now_us >= retry_save_us_ &&
       !node_.log().disk().full())
@@ -316,22 +314,28 @@ void FileEdits::note_as_read(SettingKind kind, FileSettings settings) {
 
 // --- The files of other nodes.
 
+FileEdits::OwnLogin FileEdits::own_login() const {
+  const Options& options = node_.options().values();
+  return {.requirepass = options.requirepass,
+          .has_users = node_.access().users().in_files(),
+          .lacks_cluster_secret = lacks_secret(options),
+          .lacks_shard_secret = options.shard_secret.empty()};
+}
+
 void FileEdits::tell_own_files() {
+  told_ = own_login();
   NodeFiles own{{fields_of(on_disk_[kUserSettings], &FileSetting::digest),
                  fields_of(on_disk_[kOptionSettings], &FileSetting::digest)},
                 digests_without(settings_[kOptionSettings], held_[kOptionSettings]),
-                !node_.options().values().requirepass.empty(),
+                !told_.requirepass.empty(),
                 usable_memory(node_.options().values()),
-                node_.options().values().shard_secret.empty()};
-  told_password_ = node_.options().values().requirepass;
-  told_no_secret_ = lacks_secret(node_.options().values());
-  if (!told_no_secret_ && !is_placeholder(told_password_))
-    own.requirepass = requirepass_of(told_password_);
-  own.has_users = told_users_ = node_.access().users().in_files();
-  told_no_shard_secret_ = own.lacks_shard_secret;
+                told_.lacks_shard_secret};
+  if (!told_.lacks_cluster_secret && !is_placeholder(told_.requirepass))
+    own.requirepass = requirepass_of(told_.requirepass);
+  own.has_users = told_.has_users;
   if (!own.lacks_shard_secret) {
     const PasswordHash hash =
-        hash_password(storage::hex(cluster_.identity().incarnation) + told_password_);
+        hash_password(storage::hex(cluster_.identity().incarnation) + told_.requirepass);
     for (size_t i = 0; i < 3; ++i)
       own.password_mark = own.password_mark << 8 | static_cast<uint8_t>(hash[i]);
     ++own.password_mark;
@@ -357,51 +361,10 @@ void FileEdits::serve_as_leader() {
   }
 }
 
-// --- The cluster's login.
-
-// The files of a new node are no edit, but a cluster without a login takes one from any member.
-void FileEdits::bring_first_login(bool caught_up) {
-  const Users& users = node_.access().users();
-  if (!caught_up || cluster_.version() < storage::kClusterPasswordVersion) return;
-  if (cluster_.leads() && users.password().is_shared() && !users.password().in_log() &&
-      (cluster_.only_voter() || knows_other_files())) {
-    write_first_password(node_, cluster_, peer_files_.linked());
-  }
-  // The leader writes the users of its own files by itself.
-  if (!cluster_.leads() && users.in_files() && !users.in_log() && !reports_[kUserSettings] &&
-      node_.region_status().writes_users) {
-    begin_report(kUserSettings, settings_without(kUserSettings, held_[kUserSettings]),
-                 /*only_note=*/false);
-  }
-}
-
-void FileEdits::notice_cluster_login() {
-  if (!node_.access().logins().knows_cluster_login() && knows_cluster_login())
-    node_.access().cluster_login_is_known();
-}
-
-bool FileEdits::knows_cluster_login() {
-  if (has_uncommitted_users(node_)) return false;
-  const ClusterPassword& password = node_.access().users().password();
-  if (password.in_log() && std::ranges::contains(due_[kOptionSettings], kPasswordOption) &&
-      password.current() != requirepass_of(node_.options().values().requirepass)) {
-    return false;
-  }
-  const bool has_heard_leader = node_.access().logins().update_sure_until() > 0;
-  if (!is_new_directory_) {
-    // The password may have been withdrawn while this node was down.
-    return !password.in_log() || has_heard_leader || cluster_.outage() || cluster_.removed() ||
-           cluster_.only_voter();
-  }
-  const FilesOfNodes files = peer_files_.linked();
-  if (login_is_on_its_way(node_, cluster_, files)) return false;
-  const bool takes_login_from_files = cluster_.version() >= storage::kClusterPasswordVersion;
-  if (has_heard_leader && (!takes_login_from_files || knows_other_files())) return true;
-  // Without a leader, it is enough to have applied the record that made this node a member.
-  const replication::Member* self = cluster_.membership().find(cluster_.identity().node);
-  return self != nullptr && self->instance == cluster_.identity().instance &&
-         node_.log().applied().lsn >= cluster_.replica().membership_lsn() &&
-         (!takes_login_from_files || files.size() >= node_.cluster_status().members);
+FileReading FileEdits::reading() const {
+  return {.is_new_directory = is_new_directory_,
+          .password_is_edited = std::ranges::contains(due_[kOptionSettings], kPasswordOption),
+          .knows_other_files = [this] { return knows_other_files(); }};
 }
 
 absl::Status FileEdits::change_options(const SettingValues& values) {

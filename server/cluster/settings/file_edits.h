@@ -14,6 +14,7 @@
 #include "server/cluster/settings/cluster_memory.h"
 #include "server/cluster/settings/edit_applier.h"
 #include "server/cluster/settings/file_settings.h"
+#include "server/cluster/settings/first_login.h"
 #include "server/cluster/settings/peer_files.h"
 #include "server/cluster/settings/setting_differences.h"
 #include "server/cluster/view/cluster_view.h"
@@ -62,6 +63,12 @@ class FileEdits {
     int64_t pause_us = 20'000;  // retry backoff
     std::optional<peer::Edited> answer = {};
   };
+  // What the peers are told of this node's login. Commands can change it without an edit.
+  struct OwnLogin {
+    std::string requirepass;
+    bool has_users = false, lacks_cluster_secret = false, lacks_shard_secret = true;
+    bool operator==(const OwnLogin&) const = default;
+  };
 
   const ByKind<FileSettings>& read_files_again();
   void take_edits_of(const FilesOfNodes& started);
@@ -76,10 +83,9 @@ class FileEdits {
   void begin_report(SettingKind kind, FileSettings settings, bool only_note);
   void advance_report(SettingKind kind, Report& report);
   void note_as_read(SettingKind kind, FileSettings settings);
+  OwnLogin own_login() const;
   void tell_own_files();
-  void bring_first_login(bool caught_up);
-  void notice_cluster_login();
-  bool knows_cluster_login();
+  FileReading reading() const;
   void serve_as_leader();
   bool knows_other_files() const;
   void warn_of_differences();
@@ -106,10 +112,8 @@ class FileEdits {
   bool history_outdated_ = true;  // it may lack what peer_files_ says
 
   std::optional<int64_t> logins_wait_until_us_, warn_us_;
-  std::string told_password_;
-  bool told_no_shard_secret_ = true, told_users_ = false, told_no_secret_ = false;
-  // Nothing is noted of the files, so this directory may never have known the cluster's login.
-  bool is_new_directory_ = false;
+  OwnLogin told_;
+  bool is_new_directory_ = false;  // see FileReading
   bool unsaved_ = false;
   int64_t retry_save_us_ = 0;  // 0: no attempt has failed
 };

@@ -2,18 +2,33 @@
 // whose files lack it must not serve clients meanwhile. Belongs to the loop.
 #pragma once
 
-#include "server/cluster/settings/file_settings.h"
+#include <functional>
+
+#include "server/cluster/settings/peer_files.h"
 #include "server/cluster/view/cluster_view.h"
 
 namespace kvorum::server {
 
 class Node;
 
-// True if a member in `files` has a password or users, which the log lacks and is going to get.
-[[nodiscard]] bool login_is_on_its_way(Node& node, const ClusterView& cluster,
-                                       const FilesOfNodes& files);
+// What FileEdits has found out so far.
+struct FileReading {
+  // Nothing is noted of the files, so this directory may never have known the cluster's login.
+  bool is_new_directory = false;
+  bool password_is_edited = false;  // and the cluster has not applied that yet
+  std::function<bool()> knows_other_files;
+};
 
+// The files of a new node are no edit, but a cluster without a login takes one from any member.
+// REQUIRES of both: this node has caught up with the leader.
 // At the leader, if the log has no password yet: writes the one that most voters have.
-void write_first_password(Node& node, const ClusterView& cluster, const FilesOfNodes& files);
+void bring_first_password(Node& node, const ClusterView& cluster, const PeerFiles& peers,
+                          const FileReading& reading);
+// True if this follower has to report its users. The leader writes its own by itself.
+[[nodiscard]] bool has_first_users(Node& node, const ClusterView& cluster);
+
+// Tells the node's access control once the node knows the cluster's login.
+void notice_cluster_login(Node& node, const ClusterView& cluster, const PeerFiles& peers,
+                          const FileReading& reading);
 
 }  // namespace kvorum::server

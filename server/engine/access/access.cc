@@ -71,7 +71,7 @@ bool Access::needs_read_index_each_heartbeat() const {
 }
 
 void Access::tick(bool may_write) {
-  logins_.forget_expired_password();
+  users_.password().tick();
   update_trust();
   if (!task_.cluster.status.started) return;
   if (task_.clock.monotonic_us() <= logins_.sure_until_us() && users_.forget_mark()) {

@@ -23,9 +23,28 @@ Requirepass ClusterPassword::current() const {
 }
 
 bool ClusterPassword::overlaps(const PasswordHash& password) const {
-  return in_log() && stored_->previous.has_value() && same_password(password, *stored_->previous) &&
-         stored_->overlap_s > 0 &&
-         task_.clock.now_ms() < stored_->since_ms + 1000 * stored_->overlap_s;
+  const std::optional<Stored> last = in_log() ? stored_ : own_change();
+  return last.has_value() && last->previous.has_value() &&
+         same_password(password, *last->previous) && is_overlapping(*last);
+}
+
+bool ClusterPassword::is_overlapping(const Stored& stored) const {
+  return stored.overlap_s > 0 && task_.clock.now_ms() < stored.since_ms + 1000 * stored.overlap_s;
+}
+
+void ClusterPassword::note_own_change(std::string_view previous) {
+  own_ = Stored{requirepass_of(task_.options.requirepass), requirepass_of(previous),
+                task_.clock.now_ms(), task_.options.requirepass_overlap_s};
+}
+
+// Another password ends the overlap. The option can shorten it, but not extend it.
+std::optional<ClusterPassword::Stored> ClusterPassword::own_change() const {
+  if (!own_.has_value() || own_->current != requirepass_of(task_.options.requirepass))
+    return std::nullopt;
+  Stored limited = *own_;
+  limited.overlap_s = std::min(limited.overlap_s, task_.options.requirepass_overlap_s);
+  if (!is_overlapping(limited)) return std::nullopt;
+  return limited;
 }
 
 bool ClusterPassword::refresh() {

@@ -37,13 +37,20 @@ class ClusterPassword {
   // True for the password before current(), until its overlap ends.
   [[nodiscard]] bool overlaps(const PasswordHash& password) const;
   [[nodiscard]] bool has_overlap() const {
-    return in_log() && stored_->previous.has_value() && overlaps(*stored_->previous);
+    const std::optional<Stored> last = in_log() ? stored_ : own_change();
+    return last.has_value() && last->previous.has_value() && is_overlapping(*last);
   }
   // Of the last change; 0 unless in_log().
   [[nodiscard]] storage::Hlc changed_hlc() const { return changed_hlc_; }
 
   // Call it whenever the keyspace may have changed. Returns true if the stored value has changed.
   [[nodiscard]] bool refresh();
+
+  // Call it when option-dir has just replaced this node's own requirepass. Unless in_log(),
+  // `previous` then stays valid for requirepass-overlap, or until the next change.
+  void note_own_change(std::string_view previous);
+  // Call it regularly, so that an overlap which the options have ended cannot begin again.
+  void tick() { own_ = own_change(); }
 
   // --- Changes, added to the open record. REQUIRES: this node leads.
   // The replaced password stays valid for `overlap_s`. An earlier overlap ends.
@@ -58,6 +65,8 @@ class ClusterPassword {
   };
 
   [[nodiscard]] std::optional<Stored> decode(std::string_view text) const;
+  [[nodiscard]] bool is_overlapping(const Stored& stored) const;
+  [[nodiscard]] std::optional<Stored> own_change() const;
   void store(const Stored& stored);
 
   const TaskContext& task_;
@@ -65,6 +74,7 @@ class ClusterPassword {
   const ReadIncarnation incarnation_;
   std::string text_;  // of the key, as last read
   std::optional<Stored> stored_;
+  std::optional<Stored> own_;  // see note_own_change()
   storage::Hlc changed_hlc_{0};
 };
 

@@ -78,27 +78,9 @@ bool Logins::admits(const User& user, const Credential& credential) {
   return user.accepts(with_current_password(user, credential), users_.password().current());
 }
 
-void Logins::keep_old_password(std::string_view password) {
-  old_password_.reset();
-  if (password.empty()) return;
-  old_password_ = {hash_password(password), options_.requirepass, clock_.monotonic_us(),
-                   options_.requirepass_overlap_s};
-}
-
-void Logins::forget_expired_password() {
-  if (!old_password_.has_value()) return;
-  const int64_t overlap_s = std::min(old_password_->overlap_s, options_.requirepass_overlap_s);
-  if (old_password_->successor != options_.requirepass ||
-      clock_.monotonic_us() >= old_password_->since_us + overlap_s * 1'000'000) {
-    old_password_.reset();
-  }
-}
-
 Credential Logins::with_current_password(const User& user, const Credential& credential) {
-  forget_expired_password();
   const ClusterPassword& password = users_.password();
   Requirepass own;
-  if (!password.in_log() && old_password_.has_value()) own = old_password_->hash;
   if (password.in_log() && !knows_cluster_login_) own = requirepass_of(options_.requirepass);
   const bool valid = password.overlaps(credential.password) ||
                      (own.has_value() && same_password(credential.password, *own));

@@ -38,14 +38,6 @@ class Logins {
   [[nodiscard]] bool accepts(std::string_view user, const Credential& credential);
   // Returns false, and leaves the session unchanged, if the login is rejected.
   [[nodiscard]] bool log_in(Session& session, std::string_view user, const Credential& credential);
-  // Call it when this node's own requirepass has just replaced `password`. Unless the log has the
-  // cluster's, `password` then stays valid for requirepass-overlap, or until the next change.
-  void keep_old_password(std::string_view password);
-  void forget_expired_password();
-  // True while a replaced requirepass is still valid.
-  [[nodiscard]] bool has_old_password() const {
-    return users_.password().in_log() ? users_.password().has_overlap() : old_password_.has_value();
-  }
 
   // --- The cluster's login. A member does not know it while it loads, before it first hears of it,
   // and while the password that it has started with is on its way to the log. Its own requirepass
@@ -86,13 +78,6 @@ class Logins {
   [[nodiscard]] bool any_unverified() const { return newest_unverified_us_ > sure_until_us_; }
 
  private:
-  struct OldPassword {
-    PasswordHash hash;
-    std::string successor;
-    int64_t since_us;
-    int64_t overlap_s;  // the option at that time: raising it later does not extend the overlap
-  };
-
   // Replaces a password that is valid beside the current requirepass by that one.
   [[nodiscard]] Credential with_current_password(const User& user, const Credential& credential);
   [[nodiscard]] bool admits(const User& user, const Credential& credential);
@@ -114,7 +99,6 @@ class Logins {
   Monitors& monitors_;
   const Tracking& tracking_;
   const ClusterHandle& cluster_;
-  std::optional<OldPassword> old_password_;
   int64_t sure_until_us_ = INT64_MIN;
   int64_t newest_unverified_us_ = INT64_MIN;
   bool any_revoked_ = false;

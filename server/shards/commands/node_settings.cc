@@ -53,7 +53,7 @@ class NodeSettings final : public OwnSettings {
   std::optional<SettingValues> read_users() override;
   bool put_users(const SettingValues& wanted) override;
   bool old_password_overlaps() override {
-    return node_.access().logins().has_old_password() &&
+    return node_.access().users().password().has_overlap() &&
            !node_.access().users().default_has_own_password();
   }
   void follow_new_password() override {

@@ -67,7 +67,7 @@ void OptionWatch::apply_changed_files(const absl::StatusOr<OptionValues>& files)
   // Beside a password of its own, the default user has not accepted the old requirepass.
   if (old_password != node_.options().values().requirepass &&
       !node_.access().users().default_has_own_password())
-    node_.access().logins().keep_old_password(old_password);
+    node_.access().users().password().note_own_change(old_password);
   for (const std::string& error : errors) {
     if (errors_.contains(error)) continue;
     node_.host().log(LogLevel::kWarning,
