@@ -58,10 +58,6 @@ void write_settings_section(Node& node, InfoLines& lines) {
   }
 }
 
-void set_password_by_command(Node& node, const Requirepass& password) {
-  set_cluster_password(node, password);
-}
-
 void note_saved_users(Node& node, std::string_view text) {
   Users& users = node.access().users();
   const auto as_read = parse_user_file(text, node.options().values(), users.rule_context());

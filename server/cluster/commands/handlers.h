@@ -8,7 +8,6 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "server/engine/access/password.h"
 #include "server/engine/command/command.h"
 #include "server/engine/session/client_pause.h"
 #include "storage/disk/types.h"
@@ -41,8 +40,6 @@ void depend_on_membership_options(CommandContext& context);
 absl::Status rewrite_configuration(Node& node);
 // Call after ACL SAVE, for the same reason. `text`: the saved file.
 void note_saved_users(Node& node, std::string_view text);
-// For CONFIG SET requirepass; see set_cluster_password().
-void set_password_by_command(Node& node, const Requirepass& password);
 // Replies with an error and returns false if the file has an edit that is not applied yet.
 bool may_overwrite_file(CommandContext& context, bool of_users);
 // Where this node's files differ from the settings in force.

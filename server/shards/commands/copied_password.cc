@@ -30,8 +30,6 @@ std::string_view copied_password_note(Node& node) {
 
 }  // namespace
 
-bool has_copied_password(Node& node) { return !copied_password_note(node).empty(); }
-
 CopiedPassword::CopiedPassword(Node& node)
     : node_(node), requirepass_at_start_(node.options().values().requirepass) {}
 

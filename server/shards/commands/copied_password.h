@@ -13,8 +13,6 @@ namespace kvorum::server {
 
 class Node;
 
-[[nodiscard]] bool has_copied_password(Node& node);
-
 // REQUIRES of both: this node leads.
 class CopiedPassword {
  public:

@@ -118,8 +118,7 @@ std::string_view ShardState::key_refusal() const {
     if (has_secret && !task.log.started()) return "LOADING This node does not know its slots yet";
     if (is_early_backup() && !task.features.migration.follows_source()) {
       return "CLUSTERDOWN This cluster has shard-secret, and was restored from a backup in which "
-             "it "
-             "is not a shard yet: send SHARD CREATE, or remove shard-secret if it has no shards";
+             "it is not a shard yet: send SHARD CREATE, or remove shard-secret if it has no shards";
     }
     // It may be a wiped shard, and would take writes for every slot.
     // A witness cannot tell, and leaves that to the leader.
