@@ -32,10 +32,12 @@ std::optional<std::string_view> setting_in(const SettingValues& settings, std::s
 
 bool is_member(Node& node) { return node.cluster_interface().storage().has_peers(); }
 
-// A line with a withdrawn login changes only the user's rights, and brings no deleted user back.
+// A line that has only withdrawn logins changes only the user's rights, and brings no deleted user
+// back.
 void put_edited_user(Users& users, const WithdrawnLogins& withdrawn, std::string_view name,
                      std::string_view rules) {
-  if (!withdrawn.would_return(name, rules)) return users.put(name, rules);
+  const std::string rest = withdrawn.without_passwords(name, rules);
+  if (!withdrawn.would_return(name, rest)) return users.put(name, rest);
   const std::shared_ptr<Account> account = users.find(name);
   // The line's rights may be meant only for clients with a password.
   if (account == nullptr || !account->user().needs_password(users.password().current())) return;

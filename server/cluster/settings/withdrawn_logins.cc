@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/cluster/settings/edit_applier.h"
@@ -14,13 +15,15 @@
 namespace kvorum::server {
 namespace {
 
+std::string digest_of_login(std::string_view name, std::string_view login) {
+  return digest_of_setting(base::concat(name, " ", login));
+}
+
 // Each password is a login of its own, so that a line with other rights is recognised too.
 std::set<std::string> login_digests(Node& node, std::string_view name, const User& rules) {
   std::set<std::string> digests;
   if (!rules.enabled()) return digests;
-  const auto add = [&](std::string_view login) {
-    digests.insert(digest_of_setting(base::concat(name, " ", login)));
-  };
+  const auto add = [&](std::string_view login) { digests.insert(digest_of_login(name, login)); };
   const User user = rules.with_own_password(node.access().users().password().current());
   for (const PasswordHash& each : user.passwords()) add(hex_of_password(each));
   if (user.passwords().empty()) add(user.needs_password({}) ? "certificate" : "nopass");
@@ -31,6 +34,12 @@ std::set<std::string> present_login_digests(Node& node, std::string_view name) {
   const std::shared_ptr<Account> account = node.access().users().find(name);
   if (account == nullptr) return {};
   return login_digests(node, name, account->user());
+}
+
+bool is_withdrawn(const WithdrawnLogins& logins, const std::set<std::string>& present,
+                  const std::string& digest) {
+  return !present.contains(digest) && !logins.history.is_new(kUserSettings, kWithdrawnLogins,
+                                                             digest, logins.from, logins.serial);
 }
 
 }  // namespace
@@ -65,10 +74,22 @@ void note_withdrawn_logins(Node& node, const LoginsOfUsers& before) {
 bool WithdrawnLogins::would_return(std::string_view name, std::string_view rules) const {
   const std::set<std::string> present = present_login_digests(node, name);
   const std::set<std::string> wanted = login_digests(node, name, User::from_stored(rules));
-  return std::ranges::any_of(wanted, [&](const std::string& digest) {
-    return !present.contains(digest) &&
-           !history.is_new(kUserSettings, kWithdrawnLogins, digest, from, serial);
-  });
+  return std::ranges::any_of(
+      wanted, [&](const std::string& digest) { return is_withdrawn(*this, present, digest); });
+}
+
+std::string WithdrawnLogins::without_passwords(std::string_view name,
+                                               std::string_view rules) const {
+  const std::set<std::string> present = present_login_digests(node, name);
+  User user = User::from_stored(rules);
+  for (const PasswordHash& each : std::vector(user.passwords())) {
+    const std::string hex = hex_of_password(each), rule = "!" + hex;
+    if (user.passwords().size() == 1 || !is_withdrawn(*this, present, digest_of_login(name, hex)))
+      continue;
+    const std::string_view words[] = {rule};
+    CHECK(!user.apply(words, node.access().users().rule_context(), {}).has_value());
+  }
+  return user.stored_text();
 }
 
 }  // namespace kvorum::server

@@ -28,6 +28,8 @@ struct WithdrawnLogins {
   // True if `rules` give the user a login that it lacks because a command has withdrawn it.
   // `rules`: User::stored_text().
   [[nodiscard]] bool would_return(std::string_view name, std::string_view rules) const;
+  // `rules` without such passwords. The last password stays, even if it is one of them.
+  [[nodiscard]] std::string without_passwords(std::string_view name, std::string_view rules) const;
 
   Node& node;
   const EditHistory& history;

@@ -148,6 +148,13 @@ class Users(Files):
         self.restart(node, acl=stale.replace(">pw", ">fresh"))
         self.assertTrue(accepts(node, "gone", "fresh"))
 
+    def test_a_withdrawn_password_in_a_line_does_not_keep_its_other_passwords_out(self):
+        node, = self.begin(1)
+        admin(node, "ACL", "SETUSER", "app", "resetpass", ">leaked")
+        self.restart(node, acl=USERS.replace(">old", ">old >fresh"))
+        self.assertEqual([accepts(node, "app", each) for each in ("old", "leaked", "fresh")],
+                         [False, False, True])
+
     def test_users_that_nobody_has_rewritten_stay(self):
         node, = self.begin(1)
         admin(node, "ACL", "SETUSER", "app", "resetpass", ">newer")
