@@ -103,6 +103,9 @@ void UserExchange::update(const storage::ShardMap& map) {
   const std::optional<SettingValues> own = settings.read_users();
   if (!own.has_value()) return;
   UserHistories histories = load_user_histories(task, map.deployment, *own);
+  // A single node forgets a CONFIG SET requirepass at a restart, and has its file's password again.
+  if (!std::exchange(has_updated_, true) && !parts_.context.users.password().in_log())
+    histories.rewind(kDefaultUser, own->at(std::string(kDefaultUser)));
   histories.note_changes(*own, static_cast<uint64_t>(task.clock.now_ms()));
 
   UserHistories merged = histories;

@@ -34,6 +34,7 @@ class UserExchange {
 
   const LeaderParts parts_;
   std::optional<Inputs> updated_for_;  // nullopt: update() is due
+  bool has_updated_ = false;
   shard_link::ChangedUsers changed_;
   uint64_t revision_ = 0;                // rises with each change of changed_
   std::optional<storage::Lsn> awaited_;  // changed_ may be sent once the log is durable up to there

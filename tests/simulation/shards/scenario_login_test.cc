@@ -56,6 +56,23 @@ TEST(ShardLoginTest, ShardsThatWereCutOffTakeEachOthersChanges) {
   }
 }
 
+TEST(ShardLoginTest, ARestartOfASingleNodeBringsNoOldPasswordBack) {
+  MoveScenario story({1, 1});
+  RegionClient a = story.client(kA);
+  for (const char* command : {"CONFIG SET requirepass old", "CONFIG SET requirepass new"}) {
+    EXPECT_EQ(a.ask(command), "OK");
+    story.run_ms(1000);
+  }
+  story.node(kA).crash();
+  story.node(kA).start();
+  story.run_ms(15'000);
+  for (const size_t site : {kA, kB}) {
+    EXPECT_THAT(story.ask(site, "DBSIZE"), StartsWith("-NOAUTH"));
+    EXPECT_FALSE(admits_login(story, site, "old"));
+    EXPECT_TRUE(admits_login(story, site, "new"));
+  }
+}
+
 TEST(ShardLoginTest, AUserThatWasMadeDifferentStaysSo) {
   MoveScenario story({1, 1});
   story.allow_differences(kB);
