@@ -78,8 +78,8 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
       .eviction = node.eviction(),
       .settings = settings_of_node(node),
       .make_durable = [&](storage::Lsn lsn) { return sync_on_majority(cluster, node.log(), lsn); },
-      .ask_start = [&](const std::string& address) { return cluster.start_probe().ask(address); },
-      .is_own_process = [&](uint64_t start) { return cluster.whereabouts().knows_process(start); },
+      .make_original_search =
+          [&] { return OriginalSearch(cluster.start_probe(), cluster.whereabouts()); },
       .on_slots_lost = [&] { tell_clients_of_loss(node); },
       .end_subscriptions =
           [&](const storage::SlotSet& slots) {

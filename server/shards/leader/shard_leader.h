@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "server/engine/log/log_fence.h"
-#include "server/shards/leader/copy_check.h"
 #include "server/shards/leader/deployment_command.h"
 #include "server/shards/leader/enrolment.h"
 #include "server/shards/leader/message_relay.h"
+#include "server/shards/leader/shard_copy_check.h"
 #include "server/shards/leader/user_exchange.h"
 #include "server/shards/moves/key_sweeper.h"
 #include "server/shards/moves/move_receiver.h"
@@ -84,7 +84,7 @@ class ShardLeader {
   ShardLinks links_;
   MessageRelay relay_;
   const LeaderParts parts_{context_, state_, keeper_, links_};
-  CopyCheck copy_check_{parts_};
+  ShardCopyCheck copy_check_{parts_};
   MoveSender sender_{parts_};
   MoveReceiver receiver_{parts_};
   KeySweeper sweeper_{parts_};

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string_view>
 
-#include "server/cluster/links/start_probe.h"
+#include "server/cluster/members/original_search.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/command/command_lookup.h"
 #include "server/engine/interfaces/shard_interface.h"
@@ -32,9 +32,7 @@ struct ShardContext {
   // True if the log up to there is committed, and synced by a majority. If not, asks for the syncs.
   // REQUIRES: this node leads.
   std::function<bool(storage::Lsn)> make_durable;
-  std::function<StartProbe::Answer(const std::string& address)> ask_start;
-  // True for the start of this node, and of the members that have connected to it.
-  std::function<bool(uint64_t start)> is_own_process;
+  std::function<OriginalSearch()> make_original_search;
   // These two end what this node's clients have open in slots that have left the shard.
   std::function<void()> on_slots_lost;
   std::function<void(const storage::SlotSet&)> end_subscriptions;

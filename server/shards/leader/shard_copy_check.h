@@ -3,32 +3,29 @@
 // stops if a node with a leader still answers at an old address. Belongs to the loop.
 #pragma once
 
-#include <cstdint>
-#include <map>
+#include <optional>
 #include <string>
 
-#include "server/cluster/links/start_probe.h"
+#include "server/cluster/members/original_search.h"
 #include "server/shards/moves/leader_parts.h"
 
 namespace kvorum::server {
 
-class CopyCheck {
+class ShardCopyCheck {
  public:
-  explicit CopyCheck(const LeaderParts& parts) : parts_(parts) {}
+  explicit ShardCopyCheck(const LeaderParts& parts)
+      : parts_(parts), search_(parts.context.make_original_search()) {}
 
   // False: no other shard may be dialled yet.
   bool tick();
 
  private:
   [[nodiscard]] bool has_new_addresses(const storage::Shard& stored) const;
-  // REQUIRES: all have answered.
-  void judge();
+  void stop_shard();
 
   const LeaderParts& parts_;
-  std::map<std::string, StartProbe::Answer> answers_;  // by old address
-  int rounds_ = 0;
-  int64_t next_round_us_ = 0;
-  bool passed_ = false;
+  OriginalSearch search_;
+  std::optional<std::string> original_;  // the result of the search
 };
 
 }  // namespace kvorum::server
