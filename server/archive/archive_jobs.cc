@@ -49,7 +49,8 @@ absl::StatusOr<ArchiveSurvey> ArchiveJobs::survey(const storage::LogPlan& plan, 
   const auto folder = read_own_folder(plan.incarnation, origin, ListedHours::kFewest);
   if (!folder.ok()) return folder.status();
   ArchiveSurvey found;
-  found.has_history = !folder->objects().empty() || origin.has_value();
+  found.has_objects = !folder->objects().empty();
+  found.has_history = found.has_objects || origin.has_value();
   for (const storage::Continuation& each : storage::find_continuations(*folder)) {
     if (each.tip.lsn < oldest) {
       found.earlier.push_back(each);

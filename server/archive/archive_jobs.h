@@ -24,6 +24,7 @@ struct ArchiveSurvey {
   std::optional<storage::Continuation> own;    // its tip is a record in this node's log
   std::vector<storage::Continuation> earlier;  // their tips are older than that log
   std::vector<storage::Continuation> later;    // their tips are beyond the part that was searched
+  bool has_objects = false;
   bool has_history = false;  // the folder has objects, or the cluster was restored
 };
 

@@ -270,16 +270,27 @@ void Archiver::survey() {
   // Only with a record of its own term has this node all archived records of earlier terms.
   const storage::Position last = uploadable();
   if (last.term != lead_->term) return;
+  const OutsideUse use = task_.cluster->storage().use_of_archive();
+  if (use == OutsideUse::kNotYet) return;
   const Lsn oldest = task_.log.wal().oldest_lsn();
   storage::LogPlan plan = task_.log.wal().plan(oldest);
   plan.last = last;
   run(
       log_,
-      [plan, oldest, origin = own_origin()](ArchiveJobs& jobs) {
-        return jobs.survey(plan, oldest, origin);
+      [plan, oldest, use, origin = own_origin()](ArchiveJobs& jobs) {
+        absl::StatusOr<ArchiveSurvey> found = jobs.survey(plan, oldest, origin);
+        // The contents tell, as the original may reach the same place by another name.
+        if (use == OutsideUse::kOfOriginal && found.ok() && found->has_objects) {
+          found = absl::FailedPreconditionError(
+              "this cluster is a copy, and the archive is its original's. Set archive to another "
+              "place");
+        }
+        return found;
       },
       [this, oldest](const absl::StatusOr<ArchiveSurvey>& found) {
-        if (found.ok()) take_survey(*found, oldest);
+        if (!found.ok()) return;
+        if (!found->has_objects) task_.cluster->storage().adopt_archive();
+        take_survey(*found, oldest);
       });
 }
 

@@ -44,6 +44,8 @@ class Admission final : public ClusterStorage {
   bool hand_over_for_archive(storage::Lsn record) override {
     return cluster_.succession().hand_over_for_archive(record);
   }
+  OutsideUse use_of_archive() const override { return cluster_.copy_check().use_of_archive(); }
+  void adopt_archive() override { cluster_.copy_check().adopt_archive(); }
   bool any_member_has_archive() const override {
     return cluster_.standings().any_member_has_archive();
   }

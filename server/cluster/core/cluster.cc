@@ -50,6 +50,7 @@ Cluster::Cluster(Node& node)
       member_links_(*this, links_, sessions_, versions_, whereabouts_, node.host(),
                     node.options().values(), clock_, log_,
                     [this](NodeId peer) { return listener_->owes_replies(peer); }),
+      copy_check_(node, *this, member_links_, start_probe_, whereabouts_),
       own_membership_(*this, member_links_, node.host(), [this] { removed_changed(); }),
       handshake_(*this, links_, sessions_, member_links_, whereabouts_, versions_, node.host(),
                  node.options().values(), node.access().users(), clock_),
@@ -282,6 +283,7 @@ void Cluster::tick() {
   succession_.tick();
   own_membership_.update();
   member_links_.tick();
+  copy_check_.tick();
   start_probe_.tick();
   versions_.tick();
   leader_watch_.log_missing_leader();
@@ -289,7 +291,7 @@ void Cluster::tick() {
   leader_watch_.update_cannot_elect();
   if (leads()) tick_as_leader();
   if (is_caretaker()) snapshots_.serve();
-  declared_members_.tick();
+  if (!copy_check_.must_save()) declared_members_.tick();
   snapshots_.tick();
   read_index_.tick();
   subscriber_reports_->tick();

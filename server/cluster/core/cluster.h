@@ -26,6 +26,7 @@
 #include "server/cluster/leadership/read_index.h"
 #include "server/cluster/links/peer_sessions.h"
 #include "server/cluster/members/birth.h"
+#include "server/cluster/members/copy_check.h"
 #include "server/cluster/members/handshake.h"
 #include "server/cluster/members/member_links.h"
 #include "server/cluster/members/own_membership.h"
@@ -117,6 +118,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   VersionKeeper& versions() { return versions_; }
   StartProbe& start_probe() { return start_probe_; }
   const Whereabouts& whereabouts() const { return whereabouts_; }
+  CopyCheck& copy_check() { return copy_check_; }
   const LeaderWatch& leader_watch() const { return leader_watch_; }
   ReadIndex& read_index() { return read_index_; }
   const SnapshotTransfer& snapshots() const { return snapshots_; }
@@ -173,6 +175,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   StartProbe start_probe_;
   Whereabouts whereabouts_;
   MemberLinks member_links_;
+  CopyCheck copy_check_;
   OwnMembership own_membership_;
   Handshake handshake_;
   LeaderWatch leader_watch_;

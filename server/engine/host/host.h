@@ -95,6 +95,8 @@ class Host : public SessionOwner {
   virtual uint64_t random() = 0;
   // Identifies the kernel's boot: after a power cut it is another one. Zeros: not known.
   virtual std::array<uint8_t, 16> kernel_boot() = 0;
+  // The host name. Empty: not known.
+  virtual std::string machine_name() { return {}; }
   // The newest version that this build knows. Tests also run nodes that pass for older builds.
   virtual uint32_t newest_version() const { return storage::newest_version(); }
   // A clock for background threads, to time their work; null: there is none.

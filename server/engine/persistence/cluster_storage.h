@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "server/engine/persistence/outside_use.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
 #include "storage/log/identity.h"
@@ -65,6 +66,9 @@ class ClusterStorage {
   // For a leader that lacks a record which the archive needs. True if another voter has it: then
   // that one is asked to lead, if it can now.
   virtual bool hand_over_for_archive(storage::Lsn record) = 0;
+  // See CopyCheck.
+  virtual OutsideUse use_of_archive() const { return OutsideUse::kAllowed; }
+  virtual void adopt_archive() {}
   // Whether any member, as last heard, has the option archive.
   virtual bool any_member_has_archive() const { return false; }
   // What the leader has announced; 0: it keeps no log for an archive, or its build does not tell.

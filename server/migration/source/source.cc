@@ -263,15 +263,23 @@ void Source::tick() {
         },
         [] {});
   }
-  const bool names_source =
-      node_.migration_status().follows_source() && !node_.options().values().sentinel_name.empty();
+  const OutsideUse use = cluster_of(node_).copy_check().use_of_source();
+  const bool names_source = use == OutsideUse::kAllowed &&
+                            node_.migration_status().follows_source() &&
+                            !node_.options().values().sentinel_name.empty();
   role_.tick(names_source ? std::string_view(state_->address) : std::string_view());
   way_back_.tick();
   if (!state_.has_value()) return start_by_option();
-  obey_sentinels();
+  if (use == OutsideUse::kAllowed) obey_sentinels();
   if (!node_.log().leading()) trouble_.clear();
   if (!node_.log().leading() || state_->phase == SourcePhase::kNone) return check_.forget();
-  if (link() == nullptr) return dial();
+  if (use == OutsideUse::kOfOriginal) {
+    return note_trouble(
+        "this cluster is a copy, and does not follow its original's source: REPLICAOF NO ONE makes "
+        "it take writes",
+        /*alarm=*/true);
+  }
+  if (link() == nullptr) return use == OutsideUse::kAllowed ? dial() : void();
   link_->tick();
   const SourceLink::Figures figures = link_->figures();
   if (figures.follows) followed_us_ = node_.clock().monotonic_us();

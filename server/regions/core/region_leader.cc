@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/regions/state/stored_state.h"
@@ -38,6 +39,11 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
 
 bool RegionLeader::is_current() const {
   return fence_.holds() && began_copying_ == (ledger_.table().stage == RegionStage::kCopying);
+}
+
+bool RegionLeader::links_wanted() const {
+  return ledger_.committed() != nullptr && !links_.verdict().has_value() &&
+         cluster_of(node_).copy_check().use_of_regions() == OutsideUse::kAllowed;
 }
 
 bool RegionLeader::awaits_first_links() const {
@@ -203,6 +209,11 @@ void RegionLeader::tick() {
   if (node_.clock().monotonic_us() - clocks_asked_us_ >= kClockIntervalUs) {
     clocks_asked_us_ = node_.clock().monotonic_us();
     quorums_.want_round();
+  }
+  if (cluster_of(node_).copy_check().use_of_regions() == OutsideUse::kOfOriginal) {
+    alarms_.raise("copied cluster",
+                  "this cluster is a copy of a region, and links with no other: REGION LEAVE makes "
+                  "it an ordinary cluster");
   }
   if (!ledger_.is_member()) return;
   if (writes && !links_.directory_unverified()) raise_common_version();

@@ -29,9 +29,7 @@ class RegionLeader {
   [[nodiscard]] bool is_current() const;
   // True if links to other regions should be open. A region that must stop (Links::verdict()) sends
   // nothing, and on a full disk cannot log that it has stopped: others would wait on its links.
-  [[nodiscard]] bool links_wanted() const {
-    return ledger_.committed() != nullptr && !links_.verdict().has_value();
-  }
+  [[nodiscard]] bool links_wanted() const;
 
   // True early in the leadership, when links may soon report the other regions' clocks.
   [[nodiscard]] bool awaits_first_links() const;

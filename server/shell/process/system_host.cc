@@ -38,6 +38,14 @@ int64_t SystemHost::rough_monotonic_us() {
 
 int64_t SystemHost::stopwatch_us() { return read_clock_us(CLOCK_MONOTONIC); }
 
+std::string SystemHost::machine_name() {
+  static const std::string name = [] {
+    std::array<char, 256> text{};
+    return gethostname(text.data(), text.size() - 1) == 0 ? std::string(text.data()) : "";
+  }();
+  return name;
+}
+
 uint64_t SystemHost::random() {
   uint64_t value = 0;
   CHECK_EQ(getrandom(&value, sizeof(value), 0), static_cast<ssize_t>(sizeof(value)));

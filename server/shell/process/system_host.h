@@ -19,6 +19,7 @@ class SystemHost : public Host {
   int64_t stopwatch_us() final;
   uint64_t random() final;
   std::array<uint8_t, 16> kernel_boot() final;
+  std::string machine_name() final;
   uint64_t (*lane_clock_us())() final;
   void log(LogLevel level, std::string_view message) final;
   Allocator* allocator() final;

@@ -1,0 +1,211 @@
+#include "server/cluster/members/copy_check.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "server/engine/keys/task_context.h"
+#include "server/engine/log/disk_writer.h"
+#include "server/engine/node.h"
+#include "server/engine/options/cluster_options.h"
+#include "server/engine/options/tls_options.h"
+#include "storage/disk/crc32c.h"
+#include "storage/keyspace/system_string.h"
+
+namespace kvorum::server {
+
+namespace {
+
+constexpr std::string_view kAddressesKey = "addresses";
+constexpr uint32_t kAddressesVersion = 17;
+// The addresses are the old ones, and the search has no result yet.
+constexpr char kSearchingMark[] = "searching";
+// What a copy has taken over from its original.
+constexpr char kRegionsMark[] = "regions", kSourceMark[] = "source", kArchiveMark[] = "archive";
+
+// For a node without peers. Every machine has the loopback address, so that is the last choice.
+std::vector<std::string> listening_addresses(Host& host, const Options& options) {
+  const std::string machine = host.machine_name();
+  if (machine.empty()) return {};
+  const std::string port =
+      std::to_string(dials_with_tls(options) ? options.tls_port : main_port(options));
+  std::vector<std::string> reachable, loopback;
+  for (std::string_view name : options.bind) {
+    if (name.starts_with('-')) name.remove_prefix(1);
+    const bool is_any = name == "*" || name == "0.0.0.0" || name == "::*" || name == "::";
+    const bool is_loopback = name.starts_with("127.") || name == "::1" || name == "localhost";
+    const auto address = join_address(is_any ? std::string_view(machine) : name, port);
+    auto& list = is_loopback ? loopback : reachable;
+    if (address.has_value() && std::ranges::count(list, *address) == 0) list.push_back(*address);
+  }
+  if (loopback.size() > 1) loopback.resize(1);
+  return reachable.empty() ? loopback : reachable;
+}
+
+}  // namespace
+
+// --- The log.
+
+std::string_view CopyCheck::logged_text() const {
+  return storage::system_string(node_.keyspace(), kAddressesKey);
+}
+
+void CopyCheck::read() {
+  if (logged_text() == read_text_) return;
+  read_text_ = logged_text();
+  stored_.reset();
+  search_.reset();
+  const std::vector<std::string_view> words = base::split(read_text_, " ");
+  // A restore makes a new cluster, which has no original.
+  if (words.empty() || words[0] != storage::hex(cluster_.identity().incarnation)) return;
+  Stored stored;
+  for (size_t i = 1; i < words.size(); ++i) {
+    if (words[i].contains(':')) {
+      stored.addresses.emplace_back(words[i]);
+    } else {
+      stored.marks.emplace(words[i]);
+    }
+  }
+  stored_ = std::move(stored);
+}
+
+std::string CopyCheck::to_text(const Stored& stored) const {
+  std::string text = storage::hex(cluster_.identity().incarnation);
+  for (const std::string& address : stored.addresses) text += " " + address;
+  for (const std::string& mark : stored.marks) text += " " + mark;
+  return text;
+}
+
+bool CopyCheck::must_save() const {
+  return stored_.has_value() && cluster_.leads() && cluster_.version() >= kAddressesVersion &&
+         to_text(*stored_) != read_text_;
+}
+
+void CopyCheck::save() {
+  if (!must_save() || node_.log().record_open() ||
+      !node_.tasks().may_write({.despite_pause = true})) {
+    return;
+  }
+  read_text_ = to_text(*stored_);
+  node_.tasks().changes.set_system_key(kAddressesKey, read_text_);
+  node_.tasks().changes.seal();
+}
+
+// --- Addresses.
+
+std::vector<std::string> CopyCheck::addresses_of_members() const {
+  std::vector<std::string> addresses;
+  for (const replication::Member& member : cluster_.membership().members) {
+    if (!member.address.empty()) addresses.push_back(member.address);
+  }
+  return addresses;
+}
+
+std::vector<std::string> CopyCheck::own_addresses() const {
+  std::vector<std::string> addresses;
+  if (!member_links_.may_be_copy()) addresses = addresses_of_members();
+  if (!addresses.empty()) return addresses;
+  for (const PeerAddress& peer : member_links_.configured()) {
+    if (cluster_.membership().find(peer.id) != nullptr) addresses.push_back(peer.address);
+  }
+  if (!addresses.empty()) return addresses;
+  return listening_addresses(node_.host(), node_.options().values());
+}
+
+// --- The check.
+
+// Followers wait for the leader's record, unless there can be none.
+bool CopyCheck::decides() const {
+  if (cluster_.leads()) return true;
+  if (cluster_.leads_alone()) return node_.log().disk().full();
+  return cluster_.version() < kAddressesVersion && cluster_.leader() != storage::kNobody;
+}
+
+void CopyCheck::tick() {
+  if (!node_.loaded() || cluster_.is_witness()) return;
+  read();
+  std::vector<std::string> own = own_addresses();
+  Stored known = stored_.has_value() ? *stored_ : Stored{addresses_of_members()};
+  const bool has_moved = !is_at_home_ && !known.addresses.empty() &&
+                         std::ranges::find_first_of(own, known.addresses) == own.end();
+  is_unsure_ = has_moved || known.marks.contains(kSearchingMark);
+  if (!decides()) return search_.reset();
+  if (is_unsure_) {
+    stored_ = std::move(known);
+    search();
+  }
+  if (!is_unsure_) follow_changes(std::move(own));
+  save();
+}
+
+void CopyCheck::search() {
+  has_searched_ = true;
+  stored_->marks.insert(kSearchingMark);
+  if (!search_.has_value()) search_.emplace(probe_, whereabouts_);
+  const std::optional<std::string> original =
+      search_->tick(stored_->addresses, node_.clock().monotonic_us());
+  if (!original.has_value()) return;
+  search_.reset();
+  is_unsure_ = false;
+  if (original->empty()) {
+    stored_->marks.erase(kSearchingMark);
+    node_.host().log(LogLevel::kInfo, "this cluster has new addresses, and is no copy");
+    return;
+  }
+  // For good: the copy must not take over when the original is down for a while.
+  stored_->marks = {kRegionsMark, kSourceMark, kArchiveMark};
+  node_.host().log(LogLevel::kWarning,
+                   base::concat("this cluster is a copy: its original runs at ", *original,
+                                ". It will not use the original's regions, source or archive"));
+}
+
+void CopyCheck::follow_changes(std::vector<std::string> own) {
+  const bool is_region = node_.region_status().active;
+  const bool has_source = node_.migration_status().follows_source();
+  const bool has_archive = !node_.options().values().archive.empty();
+  // The members' addresses need no second record, and most standalone nodes need none at all.
+  if (!stored_.has_value() && (is_region || has_source || has_archive) && !own.empty() &&
+      addresses_of_members().empty()) {
+    stored_ = Stored();
+  }
+  if (stored_.has_value()) stored_->addresses = std::move(own);
+  if (!cluster_.leads()) return;  // its keyspace may be behind
+  is_at_home_ = !has_searched_;
+  if (!stored_.has_value()) return;
+  // The regions or source that a copy gets later are its own.
+  if (!is_region) stored_->marks.erase(kRegionsMark);
+  if (!has_source) stored_->marks.erase(kSourceMark);
+}
+
+// --- The result.
+
+OutsideUse CopyCheck::use_of(std::string_view mark) const {
+  // A new leader may have applied records since the last tick.
+  if (is_unsure_ || logged_text() != read_text_) return OutsideUse::kNotYet;
+  return stored_.has_value() && stored_->marks.contains(mark) ? OutsideUse::kOfOriginal
+                                                              : OutsideUse::kAllowed;
+}
+
+OutsideUse CopyCheck::use_of_regions() const { return use_of(kRegionsMark); }
+
+OutsideUse CopyCheck::use_of_source() const { return use_of(kSourceMark); }
+
+// A location may contain credentials, which do not belong in the log.
+std::string CopyCheck::mark_of_own_archive() const {
+  return base::concat("own-archive-", storage::crc32c(node_.options().values().archive));
+}
+
+OutsideUse CopyCheck::use_of_archive() const {
+  const OutsideUse use = use_of(kArchiveMark);
+  return use == OutsideUse::kOfOriginal && stored_->marks.contains(mark_of_own_archive())
+             ? OutsideUse::kAllowed
+             : use;
+}
+
+void CopyCheck::adopt_archive() {
+  if (use_of_archive() != OutsideUse::kOfOriginal) return;
+  stored_->marks.insert(mark_of_own_archive());
+  save();
+}
+
+}  // namespace kvorum::server

@@ -1,0 +1,76 @@
+// Keeps a copy of a cluster away from its original's regions, source and archive. The log has the
+// addresses at which the data last ran. If all have changed, the leader looks for the original
+// there, and logs the result. docs/internals/replication.md, Copies. Belongs to the loop.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/cluster/members/member_links.h"
+#include "server/cluster/members/original_search.h"
+#include "server/cluster/view/cluster_view.h"
+#include "server/engine/persistence/outside_use.h"
+
+namespace kvorum::server {
+
+class Node;
+
+class CopyCheck {
+ public:
+  CopyCheck(Node& node, const ClusterView& cluster, const MemberLinks& member_links,
+            StartProbe& probe, const Whereabouts& whereabouts)
+      : node_(node),
+        cluster_(cluster),
+        member_links_(member_links),
+        probe_(probe),
+        whereabouts_(whereabouts) {}
+
+  // REQUIRES: the cluster has started.
+  void tick();
+  // True while the leader has yet to log what it knows. The members' addresses must stay until
+  // then, as they may be all that says where the original runs.
+  [[nodiscard]] bool must_save() const;
+
+  [[nodiscard]] OutsideUse use_of_regions() const;
+  [[nodiscard]] OutsideUse use_of_source() const;
+  [[nodiscard]] OutsideUse use_of_archive() const;
+  // The place that the option archive names has nothing of the original, so a copy may use it.
+  void adopt_archive();
+
+ private:
+  struct Stored {
+    std::vector<std::string> addresses;
+    std::set<std::string, std::less<>> marks = {};
+  };
+
+  [[nodiscard]] std::string_view logged_text() const;
+  void read();
+  [[nodiscard]] std::string to_text(const Stored& stored) const;
+  void save();
+  [[nodiscard]] std::vector<std::string> addresses_of_members() const;
+  [[nodiscard]] std::vector<std::string> own_addresses() const;
+  [[nodiscard]] bool decides() const;
+  void search();
+  void follow_changes(std::vector<std::string> own);
+  [[nodiscard]] OutsideUse use_of(std::string_view mark) const;
+  [[nodiscard]] std::string mark_of_own_archive() const;
+
+  Node& node_;
+  const ClusterView& cluster_;
+  const MemberLinks& member_links_;
+  StartProbe& probe_;
+  const Whereabouts& whereabouts_;
+  std::string read_text_;         // logged_text() when it was last read or written
+  std::optional<Stored> stored_;  // may be ahead of the log; nullopt: go by the members
+  std::optional<OriginalSearch> search_;
+  bool is_unsure_ = true;
+  bool has_searched_ = false;
+  // This process has led at the stored addresses, so later ones (CONFIG SET port) are no copy's.
+  bool is_at_home_ = false;
+};
+
+}  // namespace kvorum::server
