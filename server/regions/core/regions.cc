@@ -35,11 +35,6 @@ using storage::RegionStage;
 
 namespace {
 
-// Exists if a cluster with a region's name and secret has been in use without being a region.
-constexpr std::string_view kInUseKey = "regions-in-use";
-// Since when a new cluster with these options waits for REGION CREATE, and so needs that key.
-constexpr uint32_t kInUseVersion = 17;
-
 // Its effect does not depend on what its keys hold, or on whether they have expired.
 bool overwrites_blindly(const Command& command, resp::Arguments arguments) {
   if (command.name == "set") {
@@ -91,39 +86,8 @@ LeaderConnections::Events Regions::connection_events() {
           },
       .members = [this] { return other_members(); },
       .configured_name = [this] { return node_.options().values().region_name; },
-      .counted_as_member = [this](std::string_view by) { note_counted_as_member(by); },
+      .counted_as_member = [this](std::string_view by) { loss_.note_counted_as_member(by); },
       .takes_part = [this] { return node_.region_status().backlog_from != storage::Lsn::max(); }};
-}
-
-// --- A region that has lost its disks. Without region-join it looks like a first region before
-// REGION CREATE, so both serve no keys. If it has keys of an early backup, only the others know.
-
-bool Regions::expects_creation() const {
-  const Options& options = node_.options().values();
-  return !options.region_name.empty() && !options.region_secret.empty() &&
-         options.region_join.empty() && !table_.has_value() && !log_says_left();
-}
-
-// A cluster of an older format may have had keys without noting that. A witness never has any.
-bool Regions::has_been_in_use() const {
-  if (!node_.loaded() || !node_.cluster_status().started) return false;
-  const storage::Keyspace& keyspace = node_.keyspace();
-  return seen_in_use_ || was_region_ || keyspace.keys_of_clients() > 0 ||
-         keyspace.has_functions() || storage::find_index_definitions(keyspace) != nullptr ||
-         node_.cluster_status().version < kInUseVersion || node_.cluster_status().has_witness ||
-         node_.shard_status().has_map || node_.migration_status().follows_source() ||
-         !system_string(keyspace, kInUseKey).empty();
-}
-
-// So that it goes on serving when its last key is deleted, also after a restart.
-void Regions::note_use() {
-  seen_in_use_ = has_been_in_use();
-  if (!seen_in_use_ || !expects_creation() || node_.cluster_status().version < kInUseVersion ||
-      !node_.tasks().may_write({}) || !system_string(node_.keyspace(), kInUseKey).empty()) {
-    return;
-  }
-  node_.keys().changes().set_system_key(kInUseKey, "1");
-  node_.keys().changes().seal();
 }
 
 std::string Regions::other_members() const {
@@ -135,28 +99,6 @@ std::string Regions::other_members() const {
     names += base::concat(names.empty() ? "" : ",", region.name);
   }
   return names;
-}
-
-// After REGION LEAVE the other region may just not have heard of the removal. And a follower that
-// is catching up may yet find the table in its log.
-void Regions::note_counted_as_member(std::string_view by) {
-  if (was_region_ || has_left() || !node_.cluster_status().started) return;
-  const RecordLog& log = node_.log();
-  if (cluster_of(node_).replica().doubtful() || log.commit().lsn == storage::Lsn{0} ||
-      log.applied().lsn < log.commit().lsn) {
-    return;
-  }
-  lost_name_ = node_.options().values().region_name;
-  lost_name_told_by_ = by;
-}
-
-bool Regions::has_lost_its_region() const {
-  return !lost_name_.empty() && lost_name_ == node_.options().values().region_name && !has_left();
-}
-
-std::string Regions::loss_in_words() const {
-  return base::concat("has lost the data of region '", lost_name_, "', which '", lost_name_told_by_,
-                      "' still lists: REGION REMOVE it there, and set region-join here");
 }
 
 // --- What the log says.
@@ -189,8 +131,7 @@ void Regions::refresh() {
   if (table_changed) {
     table_bytes_ = table_bytes;
     table_ = storage::decode_region_table(table_bytes_);
-    was_region_ = true;
-    lost_name_.clear();
+    loss_.note_table_change();
     if (table_.has_value() && table_->stage >= RegionStage::kMember) asked_to_join_ = false;
   }
   const storage::Region* const self = table_ ? table_->find(table_->self) : nullptr;
@@ -342,13 +283,13 @@ std::string Regions::refusal_without_table(const RegionSession& session) const {
       return "LOADING This cluster has region quorums, and is not a region yet: set region-join to "
              "the primary, or run REGION CREATE if there is no other region";
     }
-    if (has_lost_its_region()) return "LOADING This cluster " + loss_in_words();
-    if (!node_.loaded() || !expects_creation() || has_been_in_use()) return {};
+    if (loss_.has_lost_its_region()) return "LOADING This cluster " + loss_.loss_in_words();
+    if (!loss_.awaits_creation()) return {};
     return "LOADING This cluster has region-name, and is not a region yet: run REGION CREATE if "
            "there is no other region, or else set region-join to the primary";
   }
   const bool is_in_use = node_.keyspace().keys_of_clients() > 0 || node_.shard_status().has_map;
-  if (!has_quorum && !has_lost_its_region() && is_in_use) return {};
+  if (!has_quorum && !loss_.has_lost_its_region() && is_in_use) return {};
   const std::string obstacle = obstacle_to_joining();
   if (obstacle.empty()) return "LOADING This region is joining, and is getting the data";
   return base::concat("LOADING This cluster has region-join, and cannot join: ", obstacle);
@@ -435,7 +376,8 @@ Refusal Regions::refusal_of_operator(const Session& session, const Command& comm
   const bool sets_users = command.flags & kSetsUsers;
   if (!sets_users && !(command.flags & kCopiesAllData)) return {};
   if (!table_.has_value()) {
-    const bool has_own_data = node_.keyspace().keys_of_clients() > 0 && !has_lost_its_region();
+    const bool has_own_data =
+        node_.keyspace().keys_of_clients() > 0 && !loss_.has_lost_its_region();
     return other_refusal(has_own_data && !sets_users ? "" : refusal_without_table(session.regions));
   }
   if (table_->stage < RegionStage::kMember) return other_refusal(refusals_.of_all_keys());
@@ -449,7 +391,7 @@ Placement Regions::place(Session& session, const Command& command, resp::Argumen
     return {Kind::kRefused, std::move(why)};
   if (!is_about_data(session, command)) return here_unless(refusal_of_operator(session, command));
   if (!table_.has_value()) {
-    seen_in_use_ = has_been_in_use();  // the command may delete the last key
+    loss_.note_use();
     return place_without_table(session, command);
   }
   if (time_.is_range() && leader() != nullptr && leader_->awaits_first_links()) {
@@ -552,14 +494,14 @@ bool Regions::tick() {
     allow_joining();
     node_.keys().changes().seal();
   }
-  note_use();
+  loss_.tick();
   // The options may have changed, or the log may have turned out to be too short.
   if (node_.loaded() && (table_.has_value() || !options.region_join.empty())) refresh();
   if (!table_.has_value() && wants_to_join() && node_.log().leading()) {
     alarms_.raise("join", base::concat("this cluster does not join, though region-join is set: ",
                                        obstacle_to_joining()));
-  } else if (options.region_join.empty() && has_lost_its_region()) {
-    alarms_.raise("join", "this cluster " + loss_in_words());
+  } else if (options.region_join.empty() && loss_.has_lost_its_region()) {
+    alarms_.raise("join", "this cluster " + loss_.loss_in_words());
   } else if (table_.has_value() || has_left()) {
     alarms_.end("join");
   }

@@ -10,6 +10,7 @@
 
 #include "server/engine/node.h"
 #include "server/links/leader_connections.h"
+#include "server/regions/core/loss_check.h"
 #include "server/regions/core/region_leader.h"
 #include "server/regions/core/region_refusals.h"
 
@@ -72,15 +73,9 @@ class Regions final : public RegionInterface {
  private:
   [[nodiscard]] LeaderConnections::Events connection_events();
   [[nodiscard]] std::string other_members() const;
-  void note_counted_as_member(std::string_view by);
   [[nodiscard]] bool log_says_left() const;
   [[nodiscard]] bool leaves_for_good() const;
   [[nodiscard]] bool wants_to_join() const;
-  [[nodiscard]] bool has_lost_its_region() const;
-  [[nodiscard]] std::string loss_in_words() const;
-  [[nodiscard]] bool expects_creation() const;
-  [[nodiscard]] bool has_been_in_use() const;
-  void note_use();
   void refresh();
   [[nodiscard]] bool speaks_for_region() const;
   [[nodiscard]] Refusal refusal_of_operator(const Session& session, const Command& command);
@@ -105,10 +100,7 @@ class Regions final : public RegionInterface {
   bool homes_moved_ = false;  // the table has changed since blocked commands were last checked
   bool directory_checked_ = false;
   uint64_t round_ = 0;
-  // Set if region lost_name_told_by_ lists this cluster's region-name, though it is not a region.
-  std::string lost_name_, lost_name_told_by_;
-  bool was_region_ = false;     // since this process started
-  bool seen_in_use_ = false;    // has_been_in_use() was true in this process
+  LossCheck loss_{node_, [this] { return has_left(); }};
   bool asked_to_join_ = false;  // by CONFIG SET, since the table of regions last changed
   std::unique_ptr<RegionLeader> leader_;
 };
