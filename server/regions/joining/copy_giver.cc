@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/engine/script_numbers.h"
+#include "server/regions/joining/copied_quorums.h"
 #include "server/regions/state/quorum_members.h"
 #include "server/regions/state/stored_state.h"
 #include "storage/keyspace/table.h"
@@ -133,6 +134,7 @@ std::optional<link::Refusal> CopyGiver::step(bool may_write) {
                               .key = kScriptNumbers,
                               .value = script_numbers(task_)},
                              part);
+      encode_quorums(task_, joiner_.version, part);
       sent_bytes_ += part.size();
       channel_.send(link::encode(link::CopyPart{part}));
     }

@@ -5,7 +5,9 @@
 #include "base/text.h"
 #include "server/engine/access/access.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/node.h"
 #include "server/engine/script_numbers.h"
+#include "server/regions/joining/copied_quorums.h"
 #include "server/regions/writes/travelling_keys.h"
 
 namespace kvorum::server {
@@ -27,9 +29,12 @@ bool belongs_in_copy(const Effect& effect) {
 
 }  // namespace
 
-CopyTaker::CopyTaker(TaskContext& task, Access& access, Ledger& ledger, LinkChannel& channel,
-                     std::string name)
-    : task_(task), access_(access), ledger_(ledger), channel_(channel), name_(std::move(name)) {}
+CopyTaker::CopyTaker(Node& node, Ledger& ledger, LinkChannel& channel, std::string name)
+    : node_(node),
+      task_(node.tasks()),
+      ledger_(ledger),
+      channel_(channel),
+      name_(std::move(name)) {}
 
 bool CopyTaker::add(const link::CopyPart& part) {
   if (waiting_bytes_ > link::kWindowBytes) return false;
@@ -56,7 +61,9 @@ void CopyTaker::clear_data() {
 bool CopyTaker::apply(std::string_view effects) {
   Effect effect;
   for (base::LongLoop loop; !effects.empty(); loop.step()) {
-    if (!storage::decode_effect(effects, effect) || !belongs_in_copy(effect)) return false;
+    if (!storage::decode_effect(effects, effect)) return false;
+    if (take_quorum(node_, effect)) continue;
+    if (!belongs_in_copy(effect)) return false;
     task_.changes.apply_here(effect);
   }
   return true;
@@ -75,7 +82,7 @@ std::optional<link::Refusal> CopyTaker::step() {
     parts_.pop_front();
     channel_.send(link::encode(link::Status{.taken_bytes = taken_bytes_}));
   }
-  access_.refresh();
+  node_.access().refresh();
   task_.changes.seal();
   if (valid) return std::nullopt;
   return link::Refusal{.text = base::concat("the copy for '", name_, "' is malformed")};

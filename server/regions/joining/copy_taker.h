@@ -13,13 +13,12 @@
 
 namespace kvorum::server {
 
-class Access;
+class Node;
 
 class CopyTaker {
  public:
   // `name`: the name under which this region has asked to join.
-  CopyTaker(TaskContext& task, Access& access, Ledger& ledger, LinkChannel& channel,
-            std::string name);
+  CopyTaker(Node& node, Ledger& ledger, LinkChannel& channel, std::string name);
 
   // False: the sender has exceeded the flow-control window.
   [[nodiscard]] bool add(const link::CopyPart& part);
@@ -34,8 +33,8 @@ class CopyTaker {
   [[nodiscard]] bool apply(std::string_view effects);
   [[nodiscard]] bool finish(link::CopyEnd end);
 
+  Node& node_;
   TaskContext& task_;
-  Access& access_;
   Ledger& ledger_;
   LinkChannel& channel_;
   const std::string name_;

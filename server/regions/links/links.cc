@@ -100,7 +100,7 @@ void Links::opened(std::shared_ptr<LinkChannel> channel) {
                    .incarnation = task.log.disk().identity().incarnation,
                    .term = task.log.term(),
                    .lot = task.host.random(),
-                   .has_users = parts_.access.users().in_files() ||
+                   .has_users = parts_.node.access().users().in_files() ||
                                 storage::find_users(task.keyspace()) != nullptr};
   channel->send(link::encode(ours));
   contacts_.push_back(std::make_unique<Contact>(Contact{std::move(channel), std::move(ours)}));
@@ -135,8 +135,8 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
         std::make_unique<CopyGiver>(parts_.task, parts_.persistence, ledger, parts_.note,
                                     parts_.alarms, *contact.channel, hello);
   } else if (joins) {
-    contact.taker = std::make_unique<CopyTaker>(parts_.task, parts_.access, ledger,
-                                                *contact.channel, contact.ours.name);
+    contact.taker =
+        std::make_unique<CopyTaker>(parts_.node, ledger, *contact.channel, contact.ours.name);
   } else {
     contact.link =
         std::make_unique<Link>(parts_.task, ledger, parts_.merger, *contact.channel, hello.id);

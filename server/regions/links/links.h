@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "server/engine/node.h"
 #include "server/regions/joining/copy_giver.h"
 #include "server/regions/joining/copy_taker.h"
 #include "server/regions/links/directory_check.h"
@@ -25,7 +26,7 @@ class Links {
  public:
   struct Parts {
     TaskContext& task;
-    Access& access;
+    Node& node;
     Eviction& eviction;
     Persistence& persistence;
     Ledger& ledger;

@@ -185,6 +185,31 @@ class Garbage(RegionsTest):
             self.assertEqual(us.ask("GET", "visits"), b"200")
 
 
+class JoinerQuorums(RegionsTest):
+    def test_a_joiner_takes_the_quorums_that_its_own_options_do_not_name(self):
+        def quorums(region):
+            return [region.ask("CONFIG", "GET", f"region-{kind}-quorum")[1]
+                    for kind in ("read", "write")]
+
+        with new_regions() as regions:
+            eu = regions.add("eu")
+            regions.form()
+            eu.ask("CONFIG", "SET", "region-read-quorum", "majority", "region-write-quorum", "all")
+            us, asia = regions.add("us"), regions.add("asia")
+            asia.add_flags("--region-read-quorum", "1")
+            for region in (us, asia):
+                region.start()
+                region.wait_until_member()
+            self.assertEqual(quorums(asia), [b"1", b"all"])
+            eu.nodes[0].stop()
+            us.nodes[0].stop()
+            us.start()
+            us.wait_until_member()
+            self.assertEqual(quorums(us), [b"majority", b"all"])
+            with self.assertRaisesRegex(Refused, "^(NOREPLICAS|TRYAGAIN|LOADING)"):
+                us.ask("SET", "k", "only here")
+
+
 class Misconfiguration(RegionsTest):
     def test_a_wrong_secret_and_a_taken_name_get_a_line_and_no_data(self):
         with new_regions() as regions:
