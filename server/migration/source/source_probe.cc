@@ -1,21 +1,38 @@
 #include "server/migration/source/source_probe.h"
 
+#include <array>
 #include <initializer_list>
 #include <utility>
 
 #include "base/text.h"
 #include "resp/request.h"
 #include "server/engine/dispatch/sentinel_hello.h"
+#include "server/engine/usable_databases.h"
 #include "server/migration/source/source_wire.h"
 
 namespace kvorum::server {
 
-SourceProbe::SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address)
+namespace {
+
+// What a replica gets for the core types, also inside EVAL. Redis 7.0 has them all.
+constexpr auto kCommandsForReplica = std::to_array<std::string_view>(
+    {"COPY",   "DEL",     "EVAL",           "EXEC",     "FLUSHALL", "FLUSHDB", "FUNCTION", "HDEL",
+     "HSET",   "LINSERT", "LPOP",           "LPUSH",    "LREM",     "LSET",    "LTRIM",    "MOVE",
+     "MULTI",  "PERSIST", "PEXPIREAT",      "RENAME",   "RESTORE",  "RPOP",    "RPUSH",    "SADD",
+     "SELECT", "SET",     "SETBIT",         "SETRANGE", "SREM",     "SWAPDB",  "UNLINK",   "XACK",
+     "XADD",   "XCLAIM",  "XDEL",           "XGROUP",   "XPENDING", "XRANGE",  "XSETID",   "XTRIM",
+     "ZADD",   "ZREM",    "ZREMRANGEBYRANK"});
+
+}  // namespace
+
+SourceProbe::SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address,
+                         bool asks_of_way_back)
     : task_(task),
       slot_(slot),
+      asks_of_way_back_(asks_of_way_back),
       began_us_(task.clock.patience_us()),
       channel_(task.host, LinkKind::kMigration, slot, *this) {
-  channel_.dial(address, {.max_depth = 2, .max_elements = 16, .max_bulk_bytes = 1 << 20});
+  channel_.dial(address, {.max_depth = 16, .max_elements = 1 << 16, .max_bulk_bytes = 1 << 20});
 }
 
 void SourceProbe::connected() {
@@ -26,6 +43,14 @@ void SourceProbe::connected() {
     resp::append_request(commands, words);
     ++replies_due_;
   };
+  if (asks_of_way_back_) {
+    // CONFIG GET would tell the number, but CONFIG is often renamed or forbidden.
+    ask({"SELECT", std::to_string(usable_databases(task_) - 1)});
+    std::vector<std::string_view> words = {"COMMAND", "INFO"};
+    words.insert(words.end(), kCommandsForReplica.begin(), kCommandsForReplica.end());
+    resp::append_request(commands, words);
+    ++replies_due_;
+  }
   if (slot_ != kSwitchProbeSlot) {
     ask({"INFO", "replication"});
   } else {
@@ -45,6 +70,14 @@ void SourceProbe::take(const resp::Reply& reply) {
   if (--replies_due_ == 0) channel_.hang_up();
   answers_.denied |= reply.type == resp::Reply::Type::kError && reply.text.starts_with("NOPERM");
   if (slot_ != kSwitchProbeSlot) answers_.replication_info = reply.text;
+  answers_.lacks_databases |=
+      reply.type == resp::Reply::Type::kError && reply.text.contains("DB index is out of range");
+  if (reply.elements.size() == kCommandsForReplica.size()) {
+    for (size_t i = 0; i < kCommandsForReplica.size(); ++i) {
+      if (reply.elements[i].type == resp::Reply::Type::kNull)
+        answers_.missing_commands.push_back(kCommandsForReplica[i]);
+    }
+  }
   if (reply.elements.size() != 2) return;
   if (replies_due_ == 0) {
     const int64_t count = reply.elements[1].integer;

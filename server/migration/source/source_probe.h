@@ -1,5 +1,6 @@
-// A short-lived extra connection. It asks the source for its time and its number of Sentinels, or
-// asks a server for its role and replication history. Belongs to the loop.
+// A short-lived extra connection. It asks the source for its time, its number of Sentinels
+// and whether it could follow this cluster, or asks a server for its role and replication history.
+// Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "server/engine/host/channel.h"
 #include "server/engine/keys/task_context.h"
@@ -24,11 +26,15 @@ class SourceProbe final : public ChannelListener {
     int64_t time_read_us = 0;               // monotonic: when time_of_day_us arrived
     std::optional<uint64_t> sentinels;
     std::string replication_info;  // all slots but kSwitchProbeSlot ask only for this
-    bool denied = false;           // masteruser lacks a right
+    // Of those that a replica of this cluster gets. A replica skips what it does not know.
+    std::vector<std::string_view> missing_commands;
+    bool lacks_databases = false;
+    bool denied = false;  // masteruser lacks a right
   };
 
-  // Dials.
-  SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address);
+  // Dials. `asks_of_way_back`: also for the commands and databases, with kSwitchProbeSlot.
+  SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address,
+              bool asks_of_way_back = false);
 
   void connected() override;
   void received(std::string_view bytes) override;
@@ -43,6 +49,7 @@ class SourceProbe final : public ChannelListener {
 
   TaskContext& task_;
   const Dialler::Slot slot_;
+  const bool asks_of_way_back_;
   const int64_t began_us_;  // TurnClock::patience_us()
   Channel channel_;
   size_t replies_due_ = SIZE_MAX;

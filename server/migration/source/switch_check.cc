@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "server/engine/shown_text.h"
+#include "server/engine/usable_databases.h"
 
 namespace kvorum::server {
 
@@ -52,6 +53,7 @@ void SwitchCheck::tick(const std::string& address, bool listens) {
 void SwitchCheck::forget() {
   probe_.reset();
   answers_ = {};
+  was_denied_ = false;
   asked_us_ = listened_us_ = 0;
   heard_us_.clear();
   noted_us_.reset();
@@ -59,12 +61,13 @@ void SwitchCheck::forget() {
 
 void SwitchCheck::ask(const std::string& address) {
   asked_us_ = task_.clock.monotonic_us();
-  probe_.emplace(task_, kSwitchProbeSlot, address);
+  probe_.emplace(task_, kSwitchProbeSlot, address, /*asks_of_way_back=*/!was_denied_);
 }
 
 bool SwitchCheck::finish_probe() {
   if (!probe_.has_value() || !probe_->over()) return false;
   answers_ = probe_->answers();
+  was_denied_ |= answers_.denied;
   if (answers_.sentinels.value_or(0) > 0) note_sentinel();
   probe_.reset();
   return true;
@@ -102,6 +105,22 @@ std::string SwitchCheck::sentinel_obstacle() const {
       addresses.empty() ? "" : ")", ", and wait for source_sentinels:0 in INFO replication");
 }
 
+std::string SwitchCheck::way_back_obstacle() const {
+  constexpr std::string_view kByHand =
+      ", or switch by hand, without a way back (docs/migrate/migrating.md)";
+  if (!answers_.missing_commands.empty()) {
+    std::string names;
+    for (const std::string_view name : answers_.missing_commands) names += base::concat(" ", name);
+    return base::concat("the source lacks or has renamed", names,
+                        ", and would drop writes as a replica: give it these commands", kByHand);
+  }
+  if (!answers_.lacks_databases) return {};
+  return base::concat("the source has fewer than this cluster's ", usable_databases(task_),
+                      " databases, and would put writes into the wrong one as a replica: give both "
+                      "the same databases",
+                      kByHand);
+}
+
 std::string SwitchCheck::obstacle() const {
   if (sentinels() > 0) return sentinel_obstacle();
   // Around a failover, Sentinels reconnect, and for a moment the new master counts none.
@@ -112,7 +131,8 @@ std::string SwitchCheck::obstacle() const {
   if (!answers_.sentinels.has_value() && listened_us_ < kOneHelloUs) {
     return "it is not known yet whether Sentinels watch the source: wait 3 s";
   }
-  return clock_obstacle();
+  const std::string clock = clock_obstacle();
+  return clock.empty() ? way_back_obstacle() : clock;
 }
 
 }  // namespace kvorum::server

@@ -1,6 +1,7 @@
 // Checks that the switch, in which this cluster takes over from its source, loses no data. The
 // source's Sentinels would promote a second master, and a clock that is ahead of the source's would
-// expire keys early. Only the leader checks. Belongs to the loop.
+// expire keys early. The source then becomes a replica, and must be able to run what it gets. Only
+// the leader checks. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -43,6 +44,8 @@ class SwitchCheck {
   [[nodiscard]] std::string clock_obstacle() const;
 
  private:
+  [[nodiscard]] std::string way_back_obstacle() const;
+
   TaskContext& task_;
   std::optional<SourceProbe> probe_;
   SourceProbe::Answers answers_;
@@ -52,6 +55,7 @@ class SwitchCheck {
   std::map<std::string, int64_t> heard_us_;  // by that clock, for each Sentinel's address
   std::optional<int64_t> noted_us_;          // by that clock: the last note_sentinel()
   std::string master_name_;
+  bool was_denied_ = false;    // masteruser lacks a right for a question of the probe
   bool ever_watched_ = false;  // by Sentinels, also an earlier source; forget() keeps it
 };
 

@@ -71,6 +71,22 @@ class SourceTest(MigrationTest):
         wait_for(lambda: server.log().count(text) >= 2, f"it is told {text}")
 
 
+class UnfitForWayBack(SourceTest):
+    def check_is_refused(self, flags, text):
+        source, node = self.peer(*flags), self.node()
+        self.follow(node, source)
+        wait_for(lambda: text in replication(node).get("source_switch_obstacle", ""), text)
+        self.check_switch_is_refused(source, node, text)
+        self.assertEqual(node.ask("REPLICAOF", "NO", "ONE"), b"OK")
+
+    def test_a_source_with_a_renamed_command_cannot_switch(self):
+        self.check_is_refused(("--rename-command", "EVAL", "hidden"),
+                              "the source lacks or has renamed EVAL,")
+
+    def test_a_source_with_too_few_databases_cannot_switch(self):
+        self.check_is_refused(("--databases", "4"), "the source has fewer than this cluster's 16")
+
+
 class Sentinels(SourceTest):
     def sentinel(self, source, replicas, *lines):
         """Waits until it has read INFO of so many replicas."""
