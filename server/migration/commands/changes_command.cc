@@ -29,6 +29,7 @@ bool read_changes_options(CommandContext& context, ChangesArguments& given) {
   given.request.command = &context.command;
   given.request.max_bytes = context.node.options().values().max_reply_bytes;
   if (arguments.size() % 2 != 0) return fail_with(context, kSyntaxError);
+  std::optional<int64_t> grace_ms;
   for (size_t i = 2; i < arguments.size(); i += 2) {
     const std::string_view value = arguments[i + 1];
     int64_t count = 0;
@@ -36,8 +37,7 @@ bool read_changes_options(CommandContext& context, ChangesArguments& given) {
       if (!read_integer_between(context, value, 1, INT64_MAX, count)) return false;
       given.request.count = static_cast<uint64_t>(count);
     } else if (is_word(arguments[i], "GRACE")) {
-      if (!read_integer_between(context, value, 1, INT64_MAX, count)) return false;
-      given.request.grace_ms = static_cast<uint64_t>(count);
+      if (!read_integer_between(context, value, 0, INT64_MAX, grace_ms.emplace())) return false;
     } else if (is_word(arguments[i], "BLOCK")) {
       if (!read_timeout_ms(context, value, given.block_ms.emplace())) return false;
     } else if (is_word(arguments[i], "MATCH")) {
@@ -50,6 +50,10 @@ bool read_changes_options(CommandContext& context, ChangesArguments& given) {
       return fail_with(context, kSyntaxError);
     }
   }
+  // A server expires keys by its own clock, and would drop one whose renewal is still on its way.
+  constexpr int64_t kGraceForServerMs = 86'400'000;
+  given.request.grace_ms =
+      static_cast<uint64_t>(grace_ms.value_or(given.request.for_server ? kGraceForServerMs : 0));
   return true;
 }
 

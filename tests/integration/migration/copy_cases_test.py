@@ -9,7 +9,7 @@ from integration.migration.equal_copy_test import NOT_IN_COMMANDS
 from integration.migration.generated_commands import FUTURE_MS
 from integration.migration_fixture import LIBRARY, MigrationTest, Refused, wait_for
 
-FOR_SERVER = ("FOR", "SERVER")
+FOR_SERVER = ("GRACE", 0, "FOR", "SERVER")  # the exact expiries
 
 
 def stream_with_pending_entries(key, group="g"):
@@ -170,6 +170,14 @@ class ForServer(CaseTest):
         self.apply(changes, copy)
         self.check_equal(copy, node)
 
+    def test_a_server_that_gets_a_renewal_late_keeps_the_key(self):
+        node, copy = self.node(), self.peer()
+        self.run_all(node, ["SET", "session", "v", "PX", 2000], ["PERSIST", "session"],
+                     ["SET", "timer", "v", "PX", 2000])
+        wait_for(lambda: node.ask("GET", "timer") is None, "the first expiry has passed")
+        self.apply(read_on(node, "OLDEST", "FOR", "SERVER")[0], copy)
+        self.assertEqual(copy.ask("GET", "session"), b"v")
+
     def test_grace_moves_the_expiries_of_fields_and_no_other_word_of_a_script(self):
         node, copy = self.node(), self.node()
         self.run_all(node, ["HSETEX", "h", "PXAT", FUTURE_MS, "FIELDS", 1, "f", "v"],
@@ -177,7 +185,7 @@ class ForServer(CaseTest):
                      ["XNACK", "s", "HPEXPIREAT", "FAIL", "IDS", 1, "2-0"])
         for start in ("OLDEST", "SNAPSHOT"):
             copy.ask("FLUSHALL")
-            self.apply(read_on(node, start, "GRACE", 1_000_000, *FOR_SERVER)[0], copy)
+            self.apply(read_on(node, start, "GRACE", 1_000_000, "FOR", "SERVER")[0], copy)
             self.assertEqual(copy.ask("HPEXPIRETIME", "h", "FIELDS", 1, "f"),
                              [FUTURE_MS + 1_000_000])
             self.assertEqual(*(each.ask("XPENDING", "s", "HPEXPIREAT") for each in (copy, node)))

@@ -168,7 +168,7 @@ class OutTest(CopyTest):
                                                                        [b"HPERSIST"])]
         replay(changes, copy.node)
         self.compare_copy(way, original, copy, NOT_IN_COMMANDS + ("code",), plain=True)
-        changes, _ = read_on(self.origin.node, position, "FOR", "SERVER")
+        changes, _ = read_on(self.origin.node, position, "GRACE", 0, "FOR", "SERVER")
         copy.ask("FLUSHALL")
         commands = [each for change in changes for each in (["SELECT", change[2] or 0], change[5])]
         replies = copy.run([["FUNCTION", "FLUSH"], *commands])
