@@ -45,6 +45,9 @@
 // | 17 | a follower that asks for a read index says that it is not doubtful |
 // |    | the log holds requirepass; nodes tell each other the login of their files |
 // |    | nodes tell each other which commands they have renamed or disabled |
+// |    | the log says where a cluster last ran, and that a future region has been in use |
+// |    | a shard's map names its earlier deployments; shards tell each other of changed users |
+// |    | the copy for a joining region has the primary's quorums |
 #pragma once
 
 #include <cstdint>
@@ -163,6 +166,12 @@ inline constexpr uint32_t kSearchVersion = 16;
 inline constexpr uint32_t kClusterPasswordVersion = 17;
 // Since when a shard's map names its earlier deployments, and changes of users spread among shards.
 inline constexpr uint32_t kShardHistoryVersion = 17;
+// Since when the log says where a cluster last ran, and whether it is a copy.
+inline constexpr uint32_t kAddressesVersion = 17;
+// Since when a joining region takes the primary's quorums.
+inline constexpr uint32_t kCopiedQuorumsVersion = 17;
+// Since when a new cluster with a region's name and secret waits for REGION CREATE.
+inline constexpr uint32_t kRegionInUseVersion = 17;
 // The oldest version that this build can read, write and speak.
 inline constexpr uint32_t kOldestVersion = 1;
 // The newest one.

@@ -9,6 +9,7 @@
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/tls_options.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/disk/crc32c.h"
 #include "storage/keyspace/system_string.h"
 
@@ -17,7 +18,6 @@ namespace kvorum::server {
 namespace {
 
 constexpr std::string_view kAddressesKey = "addresses";
-constexpr uint32_t kAddressesVersion = 17;
 // The addresses are the old ones, and the search has no result yet.
 constexpr char kSearchingMark[] = "searching";
 // What a copy has taken over from its original.
@@ -77,8 +77,8 @@ std::string CopyCheck::to_text(const Stored& stored) const {
 }
 
 bool CopyCheck::must_save() const {
-  return stored_.has_value() && cluster_.leads() && cluster_.version() >= kAddressesVersion &&
-         to_text(*stored_) != read_text_;
+  return stored_.has_value() && cluster_.leads() &&
+         cluster_.version() >= storage::kAddressesVersion && to_text(*stored_) != read_text_;
 }
 
 void CopyCheck::save() {
@@ -118,7 +118,7 @@ std::vector<std::string> CopyCheck::own_addresses() const {
 bool CopyCheck::decides() const {
   if (cluster_.leads()) return true;
   if (cluster_.leads_alone()) return node_.log().disk().full();
-  return cluster_.version() < kAddressesVersion && cluster_.leader() != storage::kNobody;
+  return cluster_.version() < storage::kAddressesVersion && cluster_.leader() != storage::kNobody;
 }
 
 void CopyCheck::tick() {

@@ -23,6 +23,12 @@ constexpr auto kCommandsForReplica = std::to_array<std::string_view>(
      "XADD",   "XCLAIM",  "XDEL",           "XGROUP",   "XPENDING", "XRANGE",  "XSETID",   "XTRIM",
      "ZADD",   "ZREM",    "ZREMRANGEBYRANK"});
 
+// The other commands also stand for writes that clients make by different names.
+bool may_be_sent(const Options& options, std::string_view command) {
+  const bool only_by_name = command.starts_with("FLUSH") || command == "SWAPDB";
+  return !only_by_name || has_a_name(options.command_names, base::lower(command));
+}
+
 }  // namespace
 
 SourceProbe::SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address,
@@ -74,8 +80,9 @@ void SourceProbe::take(const resp::Reply& reply) {
       reply.type == resp::Reply::Type::kError && reply.text.contains("DB index is out of range");
   if (reply.elements.size() == kCommandsForReplica.size()) {
     for (size_t i = 0; i < kCommandsForReplica.size(); ++i) {
-      if (reply.elements[i].type == resp::Reply::Type::kNull)
-        answers_.missing_commands.push_back(kCommandsForReplica[i]);
+      const std::string_view name = kCommandsForReplica[i];
+      if (reply.elements[i].type == resp::Reply::Type::kNull && may_be_sent(task_.options, name))
+        answers_.missing_commands.push_back(name);
     }
   }
   if (reply.elements.size() != 2) return;

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/keys/task_context.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/system_string.h"
 #include "storage/regions/region_state.h"
@@ -13,8 +14,6 @@ namespace {
 
 // Exists if a cluster with a region's name and secret has been in use without being a region.
 constexpr std::string_view kInUseKey = "regions-in-use";
-// Since when a new cluster with these options waits for REGION CREATE, and so needs that key.
-constexpr uint32_t kInUseVersion = 17;
 
 }  // namespace
 
@@ -31,9 +30,9 @@ bool LossCheck::has_been_in_use() const {
   const storage::Keyspace& keyspace = node_.keyspace();
   return seen_in_use_ || was_region_ || keyspace.keys_of_clients() > 0 ||
          keyspace.has_functions() || storage::find_index_definitions(keyspace) != nullptr ||
-         node_.cluster_status().version < kInUseVersion || node_.cluster_status().has_witness ||
-         node_.shard_status().has_map || node_.migration_status().follows_source() ||
-         !system_string(keyspace, kInUseKey).empty();
+         node_.cluster_status().version < storage::kRegionInUseVersion ||
+         node_.cluster_status().has_witness || node_.shard_status().has_map ||
+         node_.migration_status().follows_source() || !system_string(keyspace, kInUseKey).empty();
 }
 
 bool LossCheck::awaits_creation() const {
@@ -48,7 +47,8 @@ void LossCheck::note_table_change() {
 // So that it goes on serving when its last key is deleted, also after a restart.
 void LossCheck::tick() {
   note_use();
-  if (!seen_in_use_ || !expects_creation() || node_.cluster_status().version < kInUseVersion ||
+  if (!seen_in_use_ || !expects_creation() ||
+      node_.cluster_status().version < storage::kRegionInUseVersion ||
       !node_.tasks().may_write({}) || !system_string(node_.keyspace(), kInUseKey).empty()) {
     return;
   }

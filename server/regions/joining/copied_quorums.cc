@@ -5,12 +5,12 @@
 #include "base/text.h"
 #include "server/engine/node.h"
 #include "server/engine/shared_options.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
 namespace {
 
-constexpr uint32_t kCopiedQuorumsVersion = 17;
 constexpr std::string_view kReadQuorumOption = "region-read-quorum",
                            kWriteQuorumOption = "region-write-quorum";
 
@@ -18,7 +18,7 @@ constexpr std::string_view kReadQuorumOption = "region-read-quorum",
 
 void encode_quorums(const TaskContext& task, uint32_t joiner_version, std::string& part) {
   // Only a region of one node can have quorums in force.
-  if (joiner_version < kCopiedQuorumsVersion || task.cluster.status.members > 1) return;
+  if (joiner_version < storage::kCopiedQuorumsVersion || task.cluster.status.members > 1) return;
   const auto add = [&part](std::string_view name, std::string_view value) {
     if (value == "1") return;
     storage::encode_effect({.database = storage::kSystemDatabase, .key = name, .value = value},

@@ -83,6 +83,14 @@ class UnfitForWayBack(SourceTest):
         self.check_is_refused(("--rename-command", "EVAL", "hidden"),
                               "the source lacks or has renamed EVAL,")
 
+    def test_flushall_may_be_disabled_at_both(self):
+        disabled = ("--rename-command", "FLUSHALL", "")
+        source = self.peer(*disabled, "--rename-command", "LSET", "")
+        node = self.node(*disabled)
+        self.follow(node, source)
+        text = "the source lacks or has renamed LSET,"
+        wait_for(lambda: text in replication(node).get("source_switch_obstacle", ""), text)
+
     def test_a_source_with_too_few_databases_cannot_switch(self):
         self.check_is_refused(("--databases", "4"), "the source has fewer than this cluster's 16")
 
