@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/access/users.h"
 #include "server/engine/script_numbers.h"
 #include "server/regions/joining/copied_quorums.h"
 #include "server/regions/state/quorum_members.h"
@@ -17,13 +18,26 @@ namespace kvorum::server {
 
 using storage::Region;
 
+namespace {
+
+// The copy has the users, but not requirepass: each region has its own.
+bool default_user_relies_on_requirepass(Users& users) {
+  const std::shared_ptr<Account> account = users.find(kDefaultUser);
+  return account != nullptr && account->user().enabled() && account->user().follows_requirepass() &&
+         users.password().current().has_value();
+}
+
+}  // namespace
+
 CopyGiver::CopyGiver(TaskContext& task, Persistence& persistence, const Ledger& ledger,
-                     OwnNote& note, RegionAlarms& alarms, LinkChannel& channel, link::Hello joiner)
+                     OwnNote& note, RegionAlarms& alarms, Users& users, LinkChannel& channel,
+                     link::Hello joiner)
     : task_(task),
       persistence_(persistence),
       ledger_(ledger),
       note_(note),
       alarms_(alarms),
+      users_(users),
       channel_(channel),
       joiner_(std::move(joiner)) {}
 
@@ -60,6 +74,11 @@ std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
   }
   if (joiner_.has_users && storage::find_users(task_.keyspace()) == nullptr) {
     return refuse("it has users and the primary has none, so joining would remove them");
+  }
+  if (joiner_.lacks_requirepass && default_user_relies_on_requirepass(users_)) {
+    return refuse(
+        "it has no requirepass and the primary has one, so it would serve the data without a "
+        "login: restart its nodes with requirepass");
   }
   if (const Region* const known = table.find(joiner_.name)) {
     if (known->incarnation != joiner_.incarnation || ledger_.progress().has_joined(known->id) ||

@@ -15,10 +15,12 @@
 
 namespace kvorum::server {
 
+class Users;
+
 class CopyGiver {
  public:
   CopyGiver(TaskContext& task, Persistence& persistence, const Ledger& ledger, OwnNote& note,
-            RegionAlarms& alarms, LinkChannel& channel, link::Hello joiner);
+            RegionAlarms& alarms, Users& users, LinkChannel& channel, link::Hello joiner);
 
   void acknowledged(uint64_t taken_bytes) { taken_bytes_ = taken_bytes; }
   // Returns a refusal if the connection must be closed. `may_write`: a record may be logged.
@@ -35,6 +37,7 @@ class CopyGiver {
   const Ledger& ledger_;
   OwnNote& note_;
   RegionAlarms& alarms_;
+  Users& users_;
   LinkChannel& channel_;
   const link::Hello joiner_;
   storage::RegionId id_{0};

@@ -102,6 +102,9 @@ void Links::opened(std::shared_ptr<LinkChannel> channel) {
                    .lot = task.host.random(),
                    .has_users = parts_.node.access().users().in_files() ||
                                 storage::find_users(task.keyspace()) != nullptr};
+  ours.lacks_requirepass = ours.id == storage::kNoRegion &&
+                           ours.version >= storage::kClusterPasswordVersion &&
+                           !parts_.node.access().users().password().current().has_value();
   channel->send(link::encode(ours));
   contacts_.push_back(std::make_unique<Contact>(Contact{std::move(channel), std::move(ours)}));
 }
@@ -131,9 +134,9 @@ void Links::greeted(Contact& contact, link::Hello theirs) {
     if (!replaces) return;
   }
   if (hello.id == storage::kNoRegion) {
-    contact.giver =
-        std::make_unique<CopyGiver>(parts_.task, parts_.persistence, ledger, parts_.note,
-                                    parts_.alarms, *contact.channel, hello);
+    contact.giver = std::make_unique<CopyGiver>(
+        parts_.task, parts_.persistence, ledger, parts_.note, parts_.alarms,
+        parts_.node.access().users(), *contact.channel, hello);
   } else if (joins) {
     contact.taker =
         std::make_unique<CopyTaker>(parts_.node, ledger, *contact.channel, contact.ours.name);

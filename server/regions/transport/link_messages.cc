@@ -25,6 +25,7 @@ void append_fields(const Hello& hello, std::string& out) {
   append_varint(hello.term.value(), out);
   append_varint(hello.lot, out);
   append_flag(hello.has_users, out);
+  if (hello.lacks_requirepass) append_flag(true, out);
 }
 
 Hello take_hello(FieldReader& fields) {
@@ -36,6 +37,7 @@ Hello take_hello(FieldReader& fields) {
               .term = storage::Term{fields.number()},
               .lot = fields.number(),
               .has_users = fields.flag()};
+  if (fields.ok() && !fields.done()) hello.lacks_requirepass = fields.flag();
   fields.require(storage::is_region_name(hello.name));
   return hello;
 }

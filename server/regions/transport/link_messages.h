@@ -26,6 +26,8 @@ struct Hello {
   storage::Term term{0};  // of the sender's leadership
   uint64_t lot = 0;       // random; decides which of two links stays
   bool has_users = false;
+  // Only a joiner says so, since version 17. So false does not prove that it has one.
+  bool lacks_requirepass = false;
 };
 
 // The last message before the sender closes the link.

@@ -36,8 +36,12 @@ TEST_F(RegionSocketsTest, NoLimitOfClientsConcernsALink) {
   start_primary({"--maxclients", "1", "--max-output-bytes", "100kb", "--maxmemory-clients", "1",
                  "--io-threads", "2", "--rename-command", "replconf", "", "--busy-reply-threshold",
                  "1", "--script-time-limit-ms", "100"});
-  ASSERT_EQ(admin_->ask({"CONFIG", "SET", "requirepass", "password"}), "OK");
   ASSERT_EQ(admin_->ask({"SETRANGE", "long", "2999999", "x"}), "3000000");
+  start_joiner();
+  ASSERT_TRUE(carries("before the password"));
+  // A region without requirepass could not join now, but a member still gets a new link.
+  ASSERT_EQ(admin_->ask({"CONFIG", "SET", "requirepass", "password"}), "OK");
+  ASSERT_EQ(us_.stop(SIGTERM).code, 0);
   start_joiner({"--region-timeout-ms", "60000"});
   ASSERT_TRUE(carries("before the script"));
   EXPECT_EQ(us_.ask({"STRLEN", "long"}), "3000000");

@@ -131,6 +131,41 @@ class ClusterInUse(RegionsTest):
                                  [b"%d" % number for number in range(done)])
 
 
+class JoinerPassword(RegionsTest):
+    def wait_for_key(self, region, password):
+        wait_for(lambda: region.nodes[0].ask_all(["AUTH", password], ["GET", "key"])[1] == b"value",
+                 f"{region.name} has the data")
+        with self.assertRaisesRegex(Refused, "^NOAUTH"):
+            region.ask("GET", "key")
+
+    def test_a_joiner_needs_a_requirepass_if_the_primary_relies_on_one(self):
+        with new_regions() as regions:
+            eu = regions.add("eu")
+            regions.form()
+            eu.ask("SET", "key", "value")
+            eu.ask("CONFIG", "SET", "requirepass", "known-in-eu")
+            us = regions.add("us")
+            us.start()
+            us.nodes[0].wait_for_line("restart its nodes with requirepass")
+            with self.assertRaisesRegex(Refused, "^LOADING"):
+                us.ask("GET", "key")
+            us.nodes[0].stop()
+            us.add_flags("--requirepass", "known-in-us")
+            us.start()
+            self.wait_for_key(us, "known-in-us")
+
+    def test_a_joiner_needs_none_if_the_default_user_has_its_own_password(self):
+        with new_regions() as regions:
+            eu = regions.add("eu")
+            regions.form()
+            eu.nodes[0].ask_all(["SET", "key", "value"],
+                                ["CONFIG", "SET", "requirepass", "known-in-eu"],
+                                ["ACL", "SETUSER", "default", "resetpass", ">known-to-all"])
+            us = regions.add("us")
+            us.start()
+            self.wait_for_key(us, "known-to-all")
+
+
 class Join(RegionsTest):
     def test_large_values_streams_users_and_functions_arrive_and_outlast_a_restart(self):
         long_value = random.Random(1).randbytes(20 << 20)
