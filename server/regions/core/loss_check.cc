@@ -14,13 +14,23 @@ namespace {
 
 // Exists if a cluster with a region's name and secret has been in use without being a region.
 constexpr std::string_view kInUseKey = "regions-in-use";
+// Exists from the restore of an early backup until the cluster is a region.
+constexpr std::string_view kRegionEarlyBackupKey = "regions-early-backup";
 
 }  // namespace
 
-bool LossCheck::expects_creation() const {
+bool LossCheck::has_name_and_secret() const {
   const Options& options = node_.options().values();
-  return !options.region_name.empty() && !options.region_secret.empty() &&
-         options.region_join.empty() && !node_.region_status().active &&
+  return !options.region_name.empty() && !options.region_secret.empty();
+}
+
+bool LossCheck::has_early_backup_note() const {
+  return !system_string(node_.keyspace(), kRegionEarlyBackupKey).empty();
+}
+
+bool LossCheck::expects_creation() const {
+  return has_name_and_secret() && node_.options().values().region_join.empty() &&
+         !node_.region_status().active &&
          system_string(node_.keyspace(), storage::kRegionLeftKey).empty();
 }
 
@@ -39,6 +49,44 @@ bool LossCheck::awaits_creation() const {
   return node_.loaded() && expects_creation() && !has_been_in_use();
 }
 
+bool LossCheck::is_early_backup() const {
+  if (!node_.loaded() || !has_name_and_secret() || node_.region_status().active ||
+      !system_string(node_.keyspace(), storage::kRegionLeftKey).empty()) {
+    return false;
+  }
+  // Such a cluster cannot get REGION CREATE.
+  if (node_.cluster_status().has_witness || node_.shard_status().has_map ||
+      node_.migration_status().follows_source()) {
+    return false;
+  }
+  return (node_.log().started_from_backup() && !was_region_ && !ran_without_name_or_secret_) ||
+         has_early_backup_note();
+}
+
+void LossCheck::note_use() {
+  seen_in_use_ = has_been_in_use();
+  ran_without_name_or_secret_ |= node_.loaded() && !has_name_and_secret();
+}
+
+void LossCheck::forget_early_backup() {
+  if (has_early_backup_note()) node_.keys().changes().set_system_key(kRegionEarlyBackupKey, {});
+}
+
+// Only the first start of the restored node knows of the restore; other members and later starts
+// need the key. Older builds keep it as any other string, so it does not wait for a format version.
+void LossCheck::log_early_backup() {
+  if (!node_.loaded()) return;
+  const bool is_noted = has_early_backup_note();
+  // Without the options it is an ordinary cluster, which must keep serving if it gets them later.
+  const bool must_change = is_noted ? !has_name_and_secret() : is_early_backup();
+  if (!must_change || node_.cluster_status().version < storage::kSystemDatabaseVersion ||
+      !node_.tasks().may_write({})) {
+    return;
+  }
+  node_.keys().changes().set_system_key(kRegionEarlyBackupKey, is_noted ? "" : "1");
+  node_.keys().changes().seal();
+}
+
 void LossCheck::note_table_change() {
   was_region_ = true;
   lost_name_.clear();
@@ -47,6 +95,7 @@ void LossCheck::note_table_change() {
 // So that it goes on serving when its last key is deleted, also after a restart.
 void LossCheck::tick() {
   note_use();
+  log_early_backup();
   if (!seen_in_use_ || !expects_creation() ||
       node_.cluster_status().version < storage::kRegionInUseVersion ||
       !node_.tasks().may_write({}) || !system_string(node_.keyspace(), kInUseKey).empty()) {

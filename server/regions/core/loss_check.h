@@ -1,6 +1,6 @@
 // Whether a cluster without a table of regions may serve, or may be a region that has lost its
 // disks. Without region-join that looks like a first region before REGION CREATE, so both serve no
-// keys. If it has keys of an early backup, only the other regions know. Belongs to the loop.
+// keys. The same goes for a backup that may be older than REGION CREATE. Belongs to the loop.
 #pragma once
 
 #include <functional>
@@ -20,6 +20,9 @@ class LossCheck {
 
   // True if it has a region's name and secret, and has never been in use.
   [[nodiscard]] bool awaits_creation() const;
+  // True if it was restored with a region's name and secret, from a backup in which it is no
+  // region.
+  [[nodiscard]] bool is_early_backup() const;
   // True if another region lists this cluster's region-name.
   [[nodiscard]] bool has_lost_its_region() const;
   // Goes on after "this cluster ". REQUIRES: has_lost_its_region().
@@ -28,20 +31,26 @@ class LossCheck {
   void note_table_change();
   void note_counted_as_member(std::string_view by);
   // Call it before a command that may delete the last key.
-  void note_use() { seen_in_use_ = has_been_in_use(); }
+  void note_use();
+  // Call it when the cluster becomes a region, or stops being one. Adds to the open record.
+  void forget_early_backup();
   // REQUIRES: no record is open.
   void tick();
 
  private:
+  [[nodiscard]] bool has_name_and_secret() const;
+  [[nodiscard]] bool has_early_backup_note() const;
   [[nodiscard]] bool expects_creation() const;
   [[nodiscard]] bool has_been_in_use() const;
+  void log_early_backup();
 
   Node& node_;
   const std::function<bool()> has_left_;
   // Set if region lost_name_told_by_ lists this cluster's region-name, though it is not a region.
   std::string lost_name_, lost_name_told_by_;
-  bool was_region_ = false;   // since this process started
-  bool seen_in_use_ = false;  // has_been_in_use() was true in this process
+  bool was_region_ = false;                  // since this process started
+  bool seen_in_use_ = false;                 // has_been_in_use() was true in this process
+  bool ran_without_name_or_secret_ = false;  // since this process loaded its data
 };
 
 }  // namespace kvorum::server

@@ -200,6 +200,7 @@ void Regions::create() {
           .settled = now, .floor = {node_.log().next().lsn, now, {}}, .resume = {}}));
   changes.set_system_key(storage::kRegionProgressKey, encode(storage::RegionProgress()));
   changes.set_system_key(storage::kRegionTableKey, encode(table));
+  loss_.forget_early_backup();
   allow_joining();
 }
 
@@ -232,6 +233,7 @@ void Regions::leave() {
   for (int table = storage::kFirstBaseTable; table < storage::kEndOfTables; ++table) {
     changes.apply_here({.kind = EffectKind::kFlush, .database = table});
   }
+  loss_.forget_early_backup();
   if (marks || log_says_left()) changes.set_system_key(storage::kRegionLeftKey, marks ? "1" : "");
   refresh();
 }
@@ -284,12 +286,18 @@ std::string Regions::refusal_without_table(const RegionSession& session) const {
              "the primary, or run REGION CREATE if there is no other region";
     }
     if (loss_.has_lost_its_region()) return "LOADING This cluster " + loss_.loss_in_words();
+    if (loss_.is_early_backup()) {
+      return "LOADING This cluster has region-name, and was restored from a backup in which it is "
+             "not a region yet: run REGION CREATE if there is no other region, or else set "
+             "region-join to the primary and send FLUSHALL";
+    }
     if (!loss_.awaits_creation()) return {};
     return "LOADING This cluster has region-name, and is not a region yet: run REGION CREATE if "
            "there is no other region, or else set region-join to the primary";
   }
   const bool is_in_use = node_.keyspace().keys_of_clients() > 0 || node_.shard_status().has_map;
-  if (!has_quorum && !loss_.has_lost_its_region() && is_in_use) return {};
+  if (!has_quorum && !loss_.has_lost_its_region() && !loss_.is_early_backup() && is_in_use)
+    return {};
   const std::string obstacle = obstacle_to_joining();
   if (obstacle.empty()) return "LOADING This region is joining, and is getting the data";
   return base::concat("LOADING This cluster has region-join, and cannot join: ", obstacle);

@@ -131,5 +131,58 @@ class FirstRegion(LostDisks):
         self.assertEqual(self.keys(node), 0)
 
 
+class EarlyBackupOfRegion(LostDisks):
+    RESTORED = "restored from a backup in which it is not a region yet"
+
+    def restore(self, node):
+        """Gives `node` a backup of a cluster that has keys and is no region."""
+        original = self.start_in_use("original")
+        original.ask("BACKUP", str(self.root / "backup"))
+        original.stop()
+        result = wal_tool("restore", "--from", self.root / "backup", "--to", self.root / node.name)
+        self.assertEqual(result.returncode, 0, result.stdout)
+
+    def changes_of_note(self, node):
+        return wal_tool("dump", self.root / node.name).stdout.count("regions-early-backup")
+
+    def start_restored(self, *flags):
+        node = self.node("eu")
+        self.restore(node)
+        node.command += [*as_flags(REGION), *flags]
+        node.start()
+        return node
+
+    def test_all_members_wait_for_region_create_also_after_a_restart(self):
+        region = Region("eu", [self.node(name) for name in "abc"])
+        region.add_flags(*as_flags(REGION))
+        self.restore(region.nodes[0])
+        region.start()
+        wait_for(lambda: region.leader().info("quorum")["voters"] == "3", "all vote")
+        for _ in range(2):
+            for node in region.nodes:
+                self.expect_no_keys_served(node, self.RESTORED)
+            for node in region.nodes:
+                node.stop()
+            region.start()
+        wait_for(lambda: region.ask("REGION", "CREATE"), "it is a region")
+        for node in region.nodes:
+            self.assertEqual(self.keys(node), 50)
+
+    def test_it_serves_no_keys_with_region_join(self):
+        node = self.start_restored("--region-join", address(self.node("us")))
+        self.expect_no_keys_served(node, "only an empty cluster can join")
+
+    def test_it_is_an_ordinary_cluster_once_it_has_run_without_the_secret(self):
+        node = self.start_restored()
+        self.expect_no_keys_served(node, self.RESTORED)
+        wait_for(lambda: self.changes_of_note(node) > 0, "the log tells of the restore")
+        node.ask("CONFIG", "SET", "region-secret", "")
+        self.assertEqual(self.keys(node), 50)
+        wait_for(lambda: self.changes_of_note(node) > 1, "the key is deleted")
+        node.stop()
+        node.start()
+        self.assertEqual(self.keys(node), 50)
+
+
 if __name__ == "__main__":
     unittest.main()
