@@ -106,12 +106,12 @@ void finish_kill(CommandContext& context, int64_t killed_here, KillReach reach) 
                       for_later](const Calls& calls, Session& session) {
     int64_t killed = killed_here;
     if (!count_killed(calls, session, killed)) return;
+    if (killed == 0 && !unreached.empty()) {
+      return session.writer().error(
+          base::concat("TRYAGAIN No client matches at the nodes that answer, but node ",
+                       unreached.front().value(), " cannot be reached"));
+    }
     for (const NodeId peer : unreached) {
-      if (killed == 0) {
-        return session.writer().error(
-            base::concat("TRYAGAIN No client matches at the nodes that answer, but node ",
-                         peer.value(), " cannot be reached"));
-      }
       if (!for_later.empty() && !missed.keep(peer, for_later))
         return NodeRequests::reply_timeout(session, peer);
     }

@@ -50,7 +50,7 @@ std::string_view CopyCheck::logged_text() const {
   return storage::system_string(node_.keyspace(), kAddressesKey);
 }
 
-void CopyCheck::read() {
+void CopyCheck::reload_from_log() {
   if (logged_text() == read_text_) return;
   read_text_ = logged_text();
   stored_.reset();
@@ -115,7 +115,7 @@ std::vector<std::string> CopyCheck::own_addresses() const {
 // --- The check.
 
 // Followers wait for the leader's record, unless there can be none.
-bool CopyCheck::decides() const {
+bool CopyCheck::runs_the_search() const {
   if (cluster_.leads()) return true;
   if (cluster_.leads_alone()) return node_.log().disk().full();
   return cluster_.version() < storage::kAddressesVersion && cluster_.leader() != storage::kNobody;
@@ -123,18 +123,18 @@ bool CopyCheck::decides() const {
 
 void CopyCheck::tick() {
   if (!node_.loaded() || cluster_.is_witness()) return;
-  read();
+  reload_from_log();
   std::vector<std::string> own = own_addresses();
   Stored known = stored_.has_value() ? *stored_ : Stored{addresses_of_members()};
-  const bool has_moved = !is_at_home_ && !known.addresses.empty() &&
+  const bool has_moved = !has_led_at_stored_addresses_ && !known.addresses.empty() &&
                          std::ranges::find_first_of(own, known.addresses) == own.end();
-  is_unsure_ = has_moved || known.marks.contains(kSearchingMark);
-  if (!decides()) return search_.reset();
-  if (is_unsure_) {
+  may_be_copy_ = has_moved || known.marks.contains(kSearchingMark);
+  if (!runs_the_search()) return search_.reset();
+  if (may_be_copy_) {
     stored_ = std::move(known);
     search();
   }
-  if (!is_unsure_) follow_changes(std::move(own));
+  if (!may_be_copy_) update_addresses_and_marks(std::move(own));
   save();
 }
 
@@ -142,12 +142,12 @@ void CopyCheck::search() {
   has_searched_ = true;
   stored_->marks.insert(kSearchingMark);
   if (!search_.has_value()) search_.emplace(probe_, whereabouts_);
-  const std::optional<std::string> original =
+  const OriginalSearch::Result result =
       search_->tick(stored_->addresses, node_.clock().monotonic_us());
-  if (!original.has_value()) return;
+  if (result.outcome == OriginalSearch::Outcome::kSearching) return;
   search_.reset();
-  is_unsure_ = false;
-  if (original->empty()) {
+  may_be_copy_ = false;
+  if (result.outcome == OriginalSearch::Outcome::kMoved) {
     stored_->marks.erase(kSearchingMark);
     node_.host().log(LogLevel::kInfo, "this cluster has new addresses, and is no copy");
     return;
@@ -155,11 +155,11 @@ void CopyCheck::search() {
   // For good: the copy must not take over when the original is down for a while.
   stored_->marks = {kRegionsMark, kSourceMark, kArchiveMark};
   node_.host().log(LogLevel::kWarning,
-                   base::concat("this cluster is a copy: its original runs at ", *original,
+                   base::concat("this cluster is a copy: its original runs at ", result.address,
                                 ". It will not use the original's regions, source or archive"));
 }
 
-void CopyCheck::follow_changes(std::vector<std::string> own) {
+void CopyCheck::update_addresses_and_marks(std::vector<std::string> own) {
   const bool is_region = node_.region_status().active;
   const bool has_source = node_.migration_status().follows_source();
   const bool has_archive = !node_.options().values().archive.empty();
@@ -170,7 +170,9 @@ void CopyCheck::follow_changes(std::vector<std::string> own) {
   }
   if (stored_.has_value()) stored_->addresses = std::move(own);
   if (!cluster_.leads()) return;  // its keyspace may be behind
-  is_at_home_ = !has_searched_;
+  // After a search, the stored addresses are this process's own result. If that record is rolled
+  // back, the old addresses return, and tick() must notice the move again.
+  has_led_at_stored_addresses_ = !has_searched_;
   if (!stored_.has_value()) return;
   // The regions or source that a copy gets later are its own.
   if (!is_region) stored_->marks.erase(kRegionsMark);
@@ -181,7 +183,7 @@ void CopyCheck::follow_changes(std::vector<std::string> own) {
 
 OutsideUse CopyCheck::use_of(std::string_view mark) const {
   // A new leader may have applied records since the last tick.
-  if (is_unsure_ || logged_text() != read_text_) return OutsideUse::kNotYet;
+  if (may_be_copy_ || logged_text() != read_text_) return OutsideUse::kNotYet;
   return stored_.has_value() && stored_->marks.contains(mark) ? OutsideUse::kOfOriginal
                                                               : OutsideUse::kAllowed;
 }

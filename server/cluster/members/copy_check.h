@@ -48,14 +48,14 @@ class CopyCheck {
   };
 
   [[nodiscard]] std::string_view logged_text() const;
-  void read();
+  void reload_from_log();
   [[nodiscard]] std::string to_text(const Stored& stored) const;
   void save();
   [[nodiscard]] std::vector<std::string> addresses_of_members() const;
   [[nodiscard]] std::vector<std::string> own_addresses() const;
-  [[nodiscard]] bool decides() const;
+  [[nodiscard]] bool runs_the_search() const;
   void search();
-  void follow_changes(std::vector<std::string> own);
+  void update_addresses_and_marks(std::vector<std::string> own);
   [[nodiscard]] OutsideUse use_of(std::string_view mark) const;
   [[nodiscard]] std::string mark_of_own_archive() const;
 
@@ -67,10 +67,10 @@ class CopyCheck {
   std::string read_text_;         // logged_text() when it was last read or written
   std::optional<Stored> stored_;  // may be ahead of the log; nullopt: go by the members
   std::optional<OriginalSearch> search_;
-  bool is_unsure_ = true;
+  bool may_be_copy_ = true;
   bool has_searched_ = false;
   // This process has led at the stored addresses, so later ones (CONFIG SET port) are no copy's.
-  bool is_at_home_ = false;
+  bool has_led_at_stored_addresses_ = false;
 };
 
 }  // namespace kvorum::server

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,12 +14,20 @@ namespace kvorum::server {
 
 class OriginalSearch {
  public:
+  enum class Outcome : uint8_t {
+    kSearching,  // call tick() again
+    kMoved,      // no original runs at the old addresses
+    kCopy,
+  };
+  struct Result {
+    Outcome outcome = Outcome::kSearching;
+    std::string address = {};  // with kCopy: where the original runs
+  };
+
   OriginalSearch(StartProbe& probe, const Whereabouts& whereabouts)
       : probe_(probe), whereabouts_(whereabouts) {}
 
-  // Returns the address at which the original runs; empty: there is none. nullopt: call it again.
-  [[nodiscard]] std::optional<std::string> tick(const std::vector<std::string>& old_addresses,
-                                                int64_t now_us);
+  [[nodiscard]] Result tick(const std::vector<std::string>& old_addresses, int64_t now_us);
 
  private:
   StartProbe& probe_;

@@ -235,7 +235,7 @@ void FileEdits::tick() {
   }
   serve_as_leader();
   if (caught_up) bring_first_password(node_, cluster_, peer_files_, reading());
-  if (caught_up && !reports_[kUserSettings] && has_first_users(node_, cluster_)) {
+  if (caught_up && !reports_[kUserSettings] && must_report_first_users(node_, cluster_)) {
     begin_report(kUserSettings, settings_without(kUserSettings, held_[kUserSettings]),
                  /*only_note=*/false);
   }

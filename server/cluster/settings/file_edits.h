@@ -75,7 +75,7 @@ class FileEdits {
   void use_own_value(SettingKind kind, const std::string& name, bool held);
   void follow_memory_limits();
   void review(SettingKind kind);
-  // Of the edits that are due.
+  // These three look only at the edits that are due.
   bool replaces_default_passwords() const;
   bool changes_users() const;
   bool may_report(SettingKind kind) const;

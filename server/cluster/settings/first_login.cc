@@ -84,7 +84,7 @@ void bring_first_password(Node& node, const ClusterView& cluster, const PeerFile
   }
 }
 
-bool has_first_users(Node& node, const ClusterView& cluster) {
+bool must_report_first_users(Node& node, const ClusterView& cluster) {
   const Users& users = node.access().users();
   return cluster.version() >= storage::kClusterPasswordVersion && !cluster.leads() &&
          users.in_files() && !users.in_log() && node.region_status().writes_users;

@@ -20,12 +20,14 @@ struct FileReading {
 };
 
 // The files of a new node are no edit, but a cluster without a login takes one from any member.
-// REQUIRES of both: this node has caught up with the leader.
 // At the leader, if the log has no password yet: writes the one that most voters have.
+// REQUIRES: this node has caught up with the leader.
 void bring_first_password(Node& node, const ClusterView& cluster, const PeerFiles& peers,
                           const FileReading& reading);
+
 // True if this follower has to report its users. The leader writes its own by itself.
-[[nodiscard]] bool has_first_users(Node& node, const ClusterView& cluster);
+// REQUIRES: this node has caught up with the leader.
+[[nodiscard]] bool must_report_first_users(Node& node, const ClusterView& cluster);
 
 // Tells the node's access control once the node knows the cluster's login.
 void notice_cluster_login(Node& node, const ClusterView& cluster, const PeerFiles& peers,

@@ -279,7 +279,10 @@ void Source::tick() {
         "it take writes",
         /*alarm=*/true);
   }
-  if (link() == nullptr) return use == OutsideUse::kAllowed ? dial() : void();
+  if (link() == nullptr) {
+    if (use == OutsideUse::kAllowed) dial();
+    return;
+  }
   link_->tick();
   const SourceLink::Figures figures = link_->figures();
   if (figures.follows) followed_us_ = node_.clock().monotonic_us();

@@ -23,7 +23,8 @@ constexpr auto kCommandsForReplica = std::to_array<std::string_view>(
      "XADD",   "XCLAIM",  "XDEL",           "XGROUP",   "XPENDING", "XRANGE",  "XSETID",   "XTRIM",
      "ZADD",   "ZREM",    "ZREMRANGEBYRANK"});
 
-// The other commands also stand for writes that clients make by different names.
+// FLUSHALL, FLUSHDB and SWAPDB reach a replica only if a client can run them here. Any other
+// command may be sent for a different write.
 bool may_be_sent(const Options& options, std::string_view command) {
   const bool only_by_name = command.starts_with("FLUSH") || command == "SWAPDB";
   return !only_by_name || has_a_name(options.command_names, base::lower(command));
@@ -32,10 +33,10 @@ bool may_be_sent(const Options& options, std::string_view command) {
 }  // namespace
 
 SourceProbe::SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address,
-                         bool asks_of_way_back)
+                         bool checks_way_back)
     : task_(task),
       slot_(slot),
-      asks_of_way_back_(asks_of_way_back),
+      checks_way_back_(checks_way_back),
       began_us_(task.clock.patience_us()),
       channel_(task.host, LinkKind::kMigration, slot, *this) {
   channel_.dial(address, {.max_depth = 16, .max_elements = 1 << 16, .max_bulk_bytes = 1 << 20});
@@ -44,25 +45,26 @@ SourceProbe::SourceProbe(TaskContext& task, Dialler::Slot slot, const std::strin
 void SourceProbe::connected() {
   const Options& options = task_.options;
   std::string commands;
-  replies_due_ = write_login(options.master_user, options.master_auth, commands) ? 1 : 0;
-  const auto ask = [&](std::initializer_list<std::string_view> words) {
+  if (write_login(options.master_user, options.master_auth, commands))
+    unanswered_.push_back(Question::kLogin);
+  const auto ask = [&](Question question, std::initializer_list<std::string_view> words) {
     resp::append_request(commands, words);
-    ++replies_due_;
+    unanswered_.push_back(question);
   };
-  if (asks_of_way_back_) {
+  if (checks_way_back_) {
     // CONFIG GET would tell the number, but CONFIG is often renamed or forbidden.
-    ask({"SELECT", std::to_string(usable_databases(task_) - 1)});
+    ask(Question::kSelect, {"SELECT", std::to_string(usable_databases(task_) - 1)});
     std::vector<std::string_view> words = {"COMMAND", "INFO"};
     words.insert(words.end(), kCommandsForReplica.begin(), kCommandsForReplica.end());
     resp::append_request(commands, words);
-    ++replies_due_;
+    unanswered_.push_back(Question::kCommands);
   }
   if (slot_ != kSwitchProbeSlot) {
-    ask({"INFO", "replication"});
+    ask(Question::kReplicationInfo, {"INFO", "replication"});
   } else {
-    ask({"TIME"});
+    ask(Question::kTime, {"TIME"});
     // Each Sentinel stays subscribed to this channel, also while the source's writers are paused.
-    ask({"PUBSUB", "NUMSUB", kSentinelHelloChannel});
+    ask(Question::kSentinels, {"PUBSUB", "NUMSUB", kSentinelHelloChannel});
   }
   channel_.send(std::move(commands));
 }
@@ -73,27 +75,53 @@ void SourceProbe::received(std::string_view bytes) {
 }
 
 void SourceProbe::take(const resp::Reply& reply) {
-  if (--replies_due_ == 0) channel_.hang_up();
-  answers_.denied |= reply.type == resp::Reply::Type::kError && reply.text.starts_with("NOPERM");
-  if (slot_ != kSwitchProbeSlot) answers_.replication_info = reply.text;
-  answers_.lacks_databases |=
-      reply.type == resp::Reply::Type::kError && reply.text.contains("DB index is out of range");
-  if (reply.elements.size() == kCommandsForReplica.size()) {
-    for (size_t i = 0; i < kCommandsForReplica.size(); ++i) {
-      const std::string_view name = kCommandsForReplica[i];
-      if (reply.elements[i].type == resp::Reply::Type::kNull && may_be_sent(task_.options, name))
-        answers_.missing_commands.push_back(name);
-    }
+  if (unanswered_.empty()) return;
+  const Question question = unanswered_.front();
+  unanswered_.pop_front();
+  if (unanswered_.empty()) channel_.hang_up();
+  const bool is_error = reply.type == resp::Reply::Type::kError;
+  const bool denied = is_error && reply.text.starts_with("NOPERM");
+  answers_.denied |= denied;
+  switch (question) {
+    case Question::kLogin:
+      break;
+    case Question::kSelect:
+      answers_.way_back_denied |= denied;
+      answers_.lacks_databases = is_error && reply.text.contains("DB index is out of range");
+      break;
+    case Question::kCommands:
+      answers_.way_back_denied |= denied;
+      take_commands(reply);
+      break;
+    case Question::kReplicationInfo:
+      answers_.replication_info = reply.text;
+      break;
+    case Question::kTime:
+      take_time(reply);
+      break;
+    case Question::kSentinels:
+      if (reply.elements.size() == 2 && reply.elements[1].integer >= 0)
+        answers_.sentinels = static_cast<uint64_t>(reply.elements[1].integer);
+      break;
   }
+}
+
+void SourceProbe::take_commands(const resp::Reply& reply) {
+  if (reply.elements.size() != kCommandsForReplica.size()) return;
+  for (size_t i = 0; i < kCommandsForReplica.size(); ++i) {
+    const std::string_view name = kCommandsForReplica[i];
+    if (reply.elements[i].type == resp::Reply::Type::kNull && may_be_sent(task_.options, name))
+      answers_.missing_commands.push_back(name);
+  }
+}
+
+void SourceProbe::take_time(const resp::Reply& reply) {
   if (reply.elements.size() != 2) return;
-  if (replies_due_ == 0) {
-    const int64_t count = reply.elements[1].integer;
-    if (count >= 0) answers_.sentinels = static_cast<uint64_t>(count);
-  } else if (const auto seconds = base::parse_integer<uint32_t>(reply.elements[0].text)) {
-    answers_.time_of_day_us = int64_t{1'000'000} * *seconds +
-                              base::parse_integer<uint32_t>(reply.elements[1].text).value_or(0);
-    answers_.time_read_us = task_.clock.monotonic_us();
-  }
+  const auto seconds = base::parse_integer<uint32_t>(reply.elements[0].text);
+  if (!seconds.has_value()) return;
+  answers_.time_of_day_us = int64_t{1'000'000} * *seconds +
+                            base::parse_integer<uint32_t>(reply.elements[1].text).value_or(0);
+  answers_.time_read_us = task_.clock.monotonic_us();
 }
 
 bool SourceProbe::over() const {

@@ -3,8 +3,8 @@
 // Belongs to the loop.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,12 +29,13 @@ class SourceProbe final : public ChannelListener {
     // Of those that a replica of this cluster gets. A replica skips what it does not know.
     std::vector<std::string_view> missing_commands;
     bool lacks_databases = false;
-    bool denied = false;  // masteruser lacks a right
+    bool denied = false;           // masteruser lacks a right
+    bool way_back_denied = false;  // the right for SELECT or COMMAND INFO
   };
 
-  // Dials. `asks_of_way_back`: also for the commands and databases, with kSwitchProbeSlot.
+  // Dials. `checks_way_back`: also asks for the commands and databases, with kSwitchProbeSlot.
   SourceProbe(TaskContext& task, Dialler::Slot slot, const std::string& address,
-              bool asks_of_way_back = false);
+              bool checks_way_back = false);
 
   void connected() override;
   void received(std::string_view bytes) override;
@@ -45,14 +46,18 @@ class SourceProbe final : public ChannelListener {
   [[nodiscard]] const Answers& answers() const { return answers_; }
 
  private:
+  enum class Question : uint8_t { kLogin, kSelect, kCommands, kReplicationInfo, kTime, kSentinels };
+
   void take(const resp::Reply& reply);
+  void take_commands(const resp::Reply& reply);
+  void take_time(const resp::Reply& reply);
 
   TaskContext& task_;
   const Dialler::Slot slot_;
-  const bool asks_of_way_back_;
+  const bool checks_way_back_;
   const int64_t began_us_;  // TurnClock::patience_us()
   Channel channel_;
-  size_t replies_due_ = SIZE_MAX;
+  std::deque<Question> unanswered_;  // in the order of asking
   Answers answers_;
 };
 

@@ -53,7 +53,7 @@ void SwitchCheck::tick(const std::string& address, bool listens) {
 void SwitchCheck::forget() {
   probe_.reset();
   answers_ = {};
-  was_denied_ = false;
+  way_back_denied_ = false;
   asked_us_ = listened_us_ = 0;
   heard_us_.clear();
   noted_us_.reset();
@@ -61,13 +61,13 @@ void SwitchCheck::forget() {
 
 void SwitchCheck::ask(const std::string& address) {
   asked_us_ = task_.clock.monotonic_us();
-  probe_.emplace(task_, kSwitchProbeSlot, address, /*asks_of_way_back=*/!was_denied_);
+  probe_.emplace(task_, kSwitchProbeSlot, address, /*checks_way_back=*/!way_back_denied_);
 }
 
 bool SwitchCheck::finish_probe() {
   if (!probe_.has_value() || !probe_->over()) return false;
   answers_ = probe_->answers();
-  was_denied_ |= answers_.denied;
+  way_back_denied_ |= answers_.way_back_denied;
   if (answers_.sentinels.value_or(0) > 0) note_sentinel();
   probe_.reset();
   return true;

@@ -55,8 +55,8 @@ class SwitchCheck {
   std::map<std::string, int64_t> heard_us_;  // by that clock, for each Sentinel's address
   std::optional<int64_t> noted_us_;          // by that clock: the last note_sentinel()
   std::string master_name_;
-  bool was_denied_ = false;    // masteruser lacks a right for a question of the probe
-  bool ever_watched_ = false;  // by Sentinels, also an earlier source; forget() keeps it
+  bool way_back_denied_ = false;  // masteruser may not run SELECT or COMMAND INFO
+  bool ever_watched_ = false;     // by Sentinels, also an earlier source; forget() keeps it
 };
 
 }  // namespace kvorum::server

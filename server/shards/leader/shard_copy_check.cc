@@ -20,14 +20,15 @@ bool ShardCopyCheck::tick() {
   const storage::ShardMap* const map = parts_.serving_map();
   if (map == nullptr) return true;
   const storage::Shard& stored = map->shards[map->self];
-  if (!has_new_addresses(stored)) original_.emplace();
-  if (!original_.has_value()) {
+  using Outcome = OriginalSearch::Outcome;
+  if (!has_new_addresses(stored)) result_ = {Outcome::kMoved};
+  if (result_.outcome == Outcome::kSearching) {
     std::vector<std::string> addresses;
     for (const storage::ShardMember& member : stored.members) addresses.push_back(member.address);
-    original_ = search_.tick(addresses, parts_.context.task.clock.monotonic_us());
+    result_ = search_.tick(addresses, parts_.context.task.clock.monotonic_us());
   }
-  if (!original_.has_value()) return false;
-  if (original_->empty()) {
+  if (result_.outcome == Outcome::kSearching) return false;
+  if (result_.outcome == Outcome::kMoved) {
     // Otherwise nodes that are later started at the old addresses would pass for the original.
     parts_.keeper.store_own_addresses();
     return true;
@@ -39,7 +40,8 @@ bool ShardCopyCheck::tick() {
 void ShardCopyCheck::stop_shard() {
   parts_.context.task.host.log(
       LogLevel::kError,
-      base::concat("this shard is a copy, and serves no keys: its original runs at ", *original_,
+      base::concat("this shard is a copy, and serves no keys: its original runs at ",
+                   result_.address,
                    ". To use the copies as a separate deployment, send them SHARD CREATE with "
                    "their own addresses"));
   parts_.keeper.change(

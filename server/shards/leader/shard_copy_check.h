@@ -3,9 +3,6 @@
 // stops if a node with a leader still answers at an old address. Belongs to the loop.
 #pragma once
 
-#include <optional>
-#include <string>
-
 #include "server/cluster/members/original_search.h"
 #include "server/shards/moves/leader_parts.h"
 
@@ -25,7 +22,7 @@ class ShardCopyCheck {
 
   const LeaderParts& parts_;
   OriginalSearch search_;
-  std::optional<std::string> original_;  // the result of the search
+  OriginalSearch::Result result_;
 };
 
 }  // namespace kvorum::server

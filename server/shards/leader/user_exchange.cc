@@ -92,9 +92,11 @@ void UserExchange::tick() {
 
 UserExchange::Inputs UserExchange::inputs() const {
   const ShardContext& context = parts_.context;
-  return {context.users.revision(), context.users.password().current(),
-          context.settings->old_password_overlaps(), parts_.state.changes(),
-          !stored_user_histories(context.task).empty()};
+  return {.users_revision = context.users.revision(),
+          .requirepass = context.users.password().current(),
+          .old_password_overlaps = context.settings->old_password_overlaps(),
+          .map_changes = parts_.state.changes(),
+          .has_stored_history = !stored_user_histories(context.task).empty()};
 }
 
 void UserExchange::update(const storage::ShardMap& map) {
@@ -133,21 +135,21 @@ void UserExchange::update(const storage::ShardMap& map) {
 
 // No other shard may get a right that is then undone here.
 void UserExchange::tell_when_durable(shard_link::ChangedUsers changed) {
-  if (changed == changed_) return;
-  changed_ = std::move(changed);
+  if (changed == users_to_tell_) return;
+  users_to_tell_ = std::move(changed);
   ++revision_;
-  awaited_ = parts_.context.task.log.last().lsn;
+  lsn_before_telling_ = parts_.context.task.log.last().lsn;
 }
 
 void UserExchange::tell() {
-  if (awaited_.has_value() && !parts_.context.make_durable(*awaited_)) return;
-  awaited_.reset();
+  if (lsn_before_telling_.has_value() && !parts_.context.make_durable(*lsn_before_telling_)) return;
+  lsn_before_telling_.reset();
   for (ShardLink& each : parts_.links.all()) {
     // Other clusters with the secret get no hashes of passwords.
     if (each.told_users == revision_ || !each.status.serves_in(parts_.state.map()->deployment))
       continue;
     each.told_users = revision_;
-    each.channel->send(shard_link::encode(changed_));
+    each.channel->send(shard_link::encode(users_to_tell_));
   }
 }
 

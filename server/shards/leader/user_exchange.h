@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <tuple>
 
 #include "server/engine/access/password.h"
 #include "server/shards/moves/leader_parts.h"
@@ -23,9 +22,15 @@ class UserExchange {
   void tick();
 
  private:
-  // What update() depends on at this shard: the users' revision, requirepass, whether an old
-  // password overlaps, the map's changes, and whether there is a stored history.
-  using Inputs = std::tuple<uint64_t, Requirepass, bool, uint64_t, bool>;
+  // What update() depends on at this shard.
+  struct Inputs {
+    uint64_t users_revision = 0;
+    Requirepass requirepass = {};
+    bool old_password_overlaps = false;
+    uint64_t map_changes = 0;
+    bool has_stored_history = false;
+    bool operator==(const Inputs&) const = default;
+  };
 
   [[nodiscard]] Inputs inputs() const;
   void update(const storage::ShardMap& map);
@@ -35,9 +40,10 @@ class UserExchange {
   const LeaderParts parts_;
   std::optional<Inputs> updated_for_;  // nullopt: update() is due
   bool has_updated_ = false;
-  shard_link::ChangedUsers changed_;
-  uint64_t revision_ = 0;                // rises with each change of changed_
-  std::optional<storage::Lsn> awaited_;  // changed_ may be sent once the log is durable up to there
+  shard_link::ChangedUsers users_to_tell_;
+  uint64_t revision_ = 0;  // rises with each change of users_to_tell_
+  // users_to_tell_ may be sent once the log is durable up to there.
+  std::optional<storage::Lsn> lsn_before_telling_;
 };
 
 }  // namespace kvorum::server

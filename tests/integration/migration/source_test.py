@@ -91,6 +91,15 @@ class UnfitForWayBack(SourceTest):
         text = "the source lacks or has renamed LSET,"
         wait_for(lambda: text in replication(node).get("source_switch_obstacle", ""), text)
 
+    def test_a_denial_of_another_question_does_not_end_the_check(self):
+        source = self.peer("--rename-command", "LSET", "")
+        source.ask("ACL", "SETUSER", "mover", "on", ">secret", "~*", "&*", "+@all", "-time")
+        node = self.node("--masteruser", "mover", "--masterauth", "secret")
+        self.follow(node, source)
+        text = "the source lacks or has renamed LSET,"
+        wait_for(lambda: text in replication(node).get("source_switch_obstacle", ""), text)
+        self.check_switch_is_refused(source, node, text)  # the switch begins with a new probe
+
     def test_a_source_with_too_few_databases_cannot_switch(self):
         self.check_is_refused(("--databases", "4"), "the source has fewer than this cluster's 16")
 
