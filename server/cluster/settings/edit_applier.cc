@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/members/membership_change.h"
 #include "server/cluster/settings/edit_history.h"
@@ -32,18 +33,21 @@ std::optional<std::string_view> setting_in(const SettingValues& settings, std::s
 
 bool is_member(Node& node) { return node.cluster_interface().storage().has_peers(); }
 
-// A line that has only withdrawn logins changes only the user's rights, and brings no deleted user
-// back.
-void put_edited_user(Users& users, const WithdrawnLogins& withdrawn, std::string_view name,
-                     std::string_view rules) {
-  const std::string rest = withdrawn.without_passwords(name, rules);
-  if (!withdrawn.would_return(name, rest)) return users.put(name, rest);
+// A line that has only withdrawn logins changes the user's rights, and can switch it off. It brings
+// no deleted user back. nullopt: there is no such user.
+std::optional<std::string> rules_after_edit(Users& users, const WithdrawnLogins& withdrawn,
+                                            std::string_view name, std::string_view line) {
+  std::string rest = withdrawn.without_passwords(name, line);
+  if (!withdrawn.would_return(name, rest)) return rest;
   const std::shared_ptr<Account> account = users.find(name);
-  // The line's rights may be meant only for clients with a password.
-  if (account == nullptr || !account->user().needs_password(users.password().current())) return;
+  if (account == nullptr) return std::nullopt;
+  const User edited = User::from_stored(line);
   User user = account->user();
-  user.set_selectors(User::from_stored(rules).selectors());
-  users.put(name, user.stored_text());
+  // The line's rights may be meant only for clients with a password.
+  if (user.needs_password(users.password().current())) user.set_selectors(edited.selectors());
+  constexpr std::string_view kOff[] = {"off"};
+  if (!edited.enabled()) CHECK(!user.apply(kOff, users.rule_context(), {}).has_value());
+  return user.stored_text();
 }
 
 // False: not now.
@@ -66,8 +70,12 @@ bool change_users(Node& node, const WithdrawnLogins& withdrawn, Names names,
     return true;
   }
   for (const std::string& name : names) {
-    if (const auto rules = setting_in(values, name)) {
-      put_edited_user(users, withdrawn, name, *rules);
+    const std::optional<std::string_view> line = setting_in(values, name);
+    const std::optional<std::string> rules =
+        line.has_value() ? rules_after_edit(users, withdrawn, name, *line) : std::nullopt;
+    withdrawn.note_edit(name, line, rules);
+    if (rules.has_value()) {
+      users.put(name, *rules);
     } else {
       users.remove(name);
     }
@@ -202,7 +210,7 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
   for (const auto& [name, digest] : digests) {
     (history.is_new(kind, name, digest, from, edits.serial) ? fresh : repeated).push_back(name);
   }
-  const WithdrawnLogins withdrawn{node, history, from, edits.serial};
+  const WithdrawnLogins withdrawn{node, history, from, edits.serial, *before};
   absl::Status status;
   if (!edits.only_note) {
     if (!edits.of_users) {

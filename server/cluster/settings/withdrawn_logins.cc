@@ -22,24 +22,41 @@ std::string digest_of_login(std::string_view name, std::string_view login) {
 // Each password is a login of its own, so that a line with other rights is recognised too.
 std::set<std::string> login_digests(Node& node, std::string_view name, const User& rules) {
   std::set<std::string> digests;
-  if (!rules.enabled()) return digests;
   const auto add = [&](std::string_view login) { digests.insert(digest_of_login(name, login)); };
   const User user = rules.with_own_password(node.access().users().password().current());
   for (const PasswordHash& each : user.passwords()) add(hex_of_password(each));
-  if (user.passwords().empty()) add(user.needs_password({}) ? "certificate" : "nopass");
+  if (user.passwords().empty() && user.enabled())
+    add(user.needs_password({}) ? "certificate" : "nopass");
   return digests;
+}
+
+std::set<std::string> usable_login_digests(Node& node, std::string_view name,
+                                           std::optional<std::string_view> rules) {
+  if (!rules.has_value()) return {};
+  const User user = User::from_stored(*rules);
+  return user.enabled() ? login_digests(node, name, user) : std::set<std::string>();
 }
 
 std::set<std::string> present_login_digests(Node& node, std::string_view name) {
   const std::shared_ptr<Account> account = node.access().users().find(name);
-  if (account == nullptr) return {};
+  if (account == nullptr || !account->user().enabled()) return {};
   return login_digests(node, name, account->user());
 }
 
-bool is_withdrawn(const WithdrawnLogins& logins, const std::set<std::string>& present,
-                  const std::string& digest) {
-  return !present.contains(digest) && !logins.history.is_new(kUserSettings, kWithdrawnLogins,
-                                                             digest, logins.from, logins.serial);
+// Stands for a line that still has a login which an edit has withdrawn.
+std::string digest_of_stale_line(std::string_view login_digest, std::string_view line_digest) {
+  return digest_of_setting(base::concat(login_digest, " ", line_digest));
+}
+
+bool is_withdrawn(const WithdrawnLogins& logins, std::string_view name,
+                  const std::set<std::string>& present, const std::string& digest) {
+  const auto is_noted = [&](std::string_view entry) {
+    return !logins.history.is_new(kUserSettings, kWithdrawnLogins, entry, logins.from,
+                                  logins.serial);
+  };
+  return !present.contains(digest) &&
+         (is_noted(digest) ||
+          is_noted(digest_of_stale_line(digest, digest_in(logins.digests_before, name))));
 }
 
 }  // namespace
@@ -74,8 +91,9 @@ void note_withdrawn_logins(Node& node, const LoginsOfUsers& before) {
 bool WithdrawnLogins::would_return(std::string_view name, std::string_view rules) const {
   const std::set<std::string> present = present_login_digests(node, name);
   const std::set<std::string> wanted = login_digests(node, name, User::from_stored(rules));
-  return std::ranges::any_of(
-      wanted, [&](const std::string& digest) { return is_withdrawn(*this, present, digest); });
+  return std::ranges::any_of(wanted, [&](const std::string& digest) {
+    return is_withdrawn(*this, name, present, digest);
+  });
 }
 
 std::string WithdrawnLogins::without_passwords(std::string_view name,
@@ -84,12 +102,28 @@ std::string WithdrawnLogins::without_passwords(std::string_view name,
   User user = User::from_stored(rules);
   for (const PasswordHash& each : std::vector(user.passwords())) {
     const std::string hex = hex_of_password(each), rule = "!" + hex;
-    if (user.passwords().size() == 1 || !is_withdrawn(*this, present, digest_of_login(name, hex)))
+    if (user.passwords().size() == 1 ||
+        !is_withdrawn(*this, name, present, digest_of_login(name, hex)))
       continue;
     const std::string_view words[] = {rule};
     CHECK(!user.apply(words, node.access().users().rule_context(), {}).has_value());
   }
   return user.stored_text();
+}
+
+void WithdrawnLogins::note_edit(std::string_view name, std::optional<std::string_view> line,
+                                std::optional<std::string_view> applied) const {
+  const std::set<std::string> kept = usable_login_digests(node, name, applied);
+  const auto note = [&](const std::set<std::string>& logins, std::string_view line_digest) {
+    for (const std::string& digest : logins) {
+      if (kept.contains(digest) || line_digest == kNoSetting) continue;
+      history.note_command(kUserSettings, kWithdrawnLogins,
+                           digest_of_stale_line(digest, line_digest));
+    }
+  };
+  note(present_login_digests(node, name), digest_in(digests_before, name));
+  // The edited line stays stale if it keeps a login that the user does not get.
+  note(usable_login_digests(node, name, line), digest_of_setting(line.value_or("")));
 }
 
 }  // namespace kvorum::server

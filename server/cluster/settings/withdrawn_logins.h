@@ -1,8 +1,11 @@
-// The logins that commands have taken from users. They are noted in the history of edits, so that a
-// file which is edited later, or read later, does not bring them back. Belongs to the loop.
+// The logins that users have lost. They are noted in the history of edits, so that a stale line
+// which is edited later, or read later, does not bring them back. No line restores what a command
+// has withdrawn. What an edit has withdrawn, a line restores only if it lacked it before its own
+// edit. Belongs to the loop.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -23,18 +26,21 @@ using LoginsOfUsers = std::map<std::string, std::set<std::string>>;
 // Notes in the open record which of these logins have ended. Call it after Access::refresh().
 void note_withdrawn_logins(Node& node, const LoginsOfUsers& before);
 
-// Judges the users that one report of edits brings.
+// Judges the users that one report of edits brings. Rules are given as User::stored_text().
 struct WithdrawnLogins {
-  // True if `rules` give the user a login that it lacks because a command has withdrawn it.
-  // `rules`: User::stored_text().
+  // True if `rules` give the user a withdrawn login, at once or when it is switched on.
   [[nodiscard]] bool would_return(std::string_view name, std::string_view rules) const;
   // `rules` without such passwords. The last password stays, even if it is one of them.
   [[nodiscard]] std::string without_passwords(std::string_view name, std::string_view rules) const;
+  // Call it before the user changes. `line`: what the file says now; `applied`: what the user gets.
+  void note_edit(std::string_view name, std::optional<std::string_view> line,
+                 std::optional<std::string_view> applied) const;
 
   Node& node;
-  const EditHistory& history;
+  EditHistory& history;
   storage::NodeId from;
   uint64_t serial = 0;
+  const SettingValues& digests_before;  // of that node's lines
 };
 
 }  // namespace kvorum::server

@@ -155,6 +155,25 @@ class Users(Files):
         self.assertEqual([accepts(node, "app", each) for each in ("old", "leaked", "fresh")],
                          [False, False, True])
 
+    def test_an_old_line_at_another_node_does_not_undo_an_edited_password(self):
+        first, second, _ = self.begin(3)
+        self.restart(first, acl=USERS.replace(">old", ">new"))
+        for keys in ("~app:*", "~shop:*"):
+            self.restart(second, acl=USERS.replace(">old ~*", ">old " + keys))
+            self.assertEqual([accepts(second, "app", each) for each in ("old", "new")],
+                             [False, True])
+            self.assertIn(keys.encode(), admin(second, "ACL", "GETUSER", "app"))
+        self.restart(first, acl=USERS)
+        self.assertTrue(accepts(first, "app", "old"))
+
+    def test_a_stale_line_that_is_switched_off_keeps_the_present_password(self):
+        node, = self.begin(1)
+        admin(node, "ACL", "SETUSER", "app", "resetpass", ">new")
+        self.restart(node, acl=USERS.replace("app on", "app off"))
+        self.assertFalse(accepts(node, "app", "new"))
+        admin(node, "ACL", "SETUSER", "app", "on")
+        self.assertEqual([accepts(node, "app", each) for each in ("old", "new")], [False, True])
+
     def test_users_that_nobody_has_rewritten_stay(self):
         node, = self.begin(1)
         admin(node, "ACL", "SETUSER", "app", "resetpass", ">newer")

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace kvorum::server {
@@ -16,8 +17,9 @@ struct EditsModel {
   struct Machine {
     bool up = true;
     Files disk, running, noted;
-    Files seen;     // on the disk, when a node last started
-    Files meaning;  // of the running lines, when they were read
+    Files seen;              // on the disk, when a node last started
+    Files meaning;           // of the running lines, when they were read
+    std::string noted_user;  // the meaning of its line before an edit
     // The values that other nodes have brought since its files last had the newest, oldest first.
     std::map<std::string, std::vector<std::string>> missed;
   };
@@ -68,9 +70,14 @@ struct EditsModel {
     in_force[name] = value;
     settle();
   }
-  std::string without_withdrawn_login(const std::string& user) {
+  std::string without_withdrawn_login(const std::string& before, const std::string& user) {
     const std::string now = in_force["app"], login = login_in(user);
-    if (login == login_in(now) || !withdrawn.contains(login)) return user;
+    if (login == login_in(now)) return user;
+    if (!withdrawn.contains(login) && !stale_lines.contains({login, before})) {
+      if (!now.empty() && !before.empty()) stale_lines.emplace(login_in(now), before);
+      return user;
+    }
+    stale_lines.emplace(login, user);
     return now.starts_with('>') ? login_in(now) + user.substr(login.size()) : now;
   }
   void apply(Machine& node, const std::string& name) {
@@ -78,7 +85,7 @@ struct EditsModel {
     std::vector<std::string>& missed = node.missed[name];
     const auto earlier = std::find(missed.rbegin(), missed.rend(), value);
     if (earlier == missed.rend()) {
-      in_force[name] = name == "app" ? without_withdrawn_login(value) : value;
+      in_force[name] = name == "app" ? without_withdrawn_login(node.noted_user, value) : value;
       newest[name] = value;
       for (Machine& each : nodes) each.missed[name].push_back(value);
       missed.clear();
@@ -86,8 +93,12 @@ struct EditsModel {
       missed.erase(missed.begin(), earlier.base());
     }
     node.noted[name] = node.running[name];
+    if (name == "app") node.noted_user = value;
   }
   void settle() {
+    for (Machine& node : nodes) {
+      if (node.running["app"] == node.noted["app"]) node.noted_user = node.meaning["app"];
+    }
     for (const std::string& name : names) {
       for (Machine& node : nodes) {
         if (node.up && node.running[name] != node.noted[name] && !is_held(node, name))
@@ -108,6 +119,8 @@ struct EditsModel {
   Files newest;    // that an edit has brought
   // The logins that commands have taken from the user.
   std::set<std::string> withdrawn;
+  // Each login that an edit has taken, with a line whose edit does not bring it back.
+  std::set<std::pair<std::string, std::string>> stale_lines;
 };
 
 }  // namespace kvorum::server
