@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "server/cluster/core/cluster_of.h"
 #include "server/engine/arguments.h"
 #include "server/engine/host/next_start.h"
 #include "server/links/plain_links.h"
@@ -181,7 +182,9 @@ void region_leave_command(CommandContext& context) {
   const bool others =
       std::any_of(table.regions.begin(), table.regions.end(),
                   [&](const Region& each) { return !each.gone && each.id != table.self; });
-  if (serves && others) {
+  const bool is_copy =
+      cluster_of(context.node).copy_check().use_of_regions() == OutsideUse::kOfOriginal;
+  if (serves && others && !is_copy) {
     return context.reply.error(
         "ERR other regions depend on this one: run REGION REMOVE for it in another region, or "
         "remove the others here");

@@ -103,6 +103,8 @@ class Regions(CopiedClusterTest):
         wait_for(lambda: eu.ask("GET", "k") == b"original", "the original is linked")
         self.assertNotEqual(copy.links()["eu"], "up")
         self.assertIsNone(copy.ask("GET", "k"))
+        self.assertEqual(copy.ask("REGION", "LEAVE"), b"OK")
+        self.assertEqual(eu.links()["us"], "up")
 
 
 if __name__ == "__main__":
