@@ -39,7 +39,9 @@ class DialledSockets final : private Dialler::Events, public PeerConnections {
     switch (kind_) {
       case LinkKind::kPeer:
         accept_nested_names(!options_.cluster_secret.empty());
-        return choose(dials_with_tls(options_), "tls-replication has changed");
+        // A standalone node with only a TLS port dials that port, to look for its original.
+        return choose(dials_with_tls(options_) || (options_.port == 0 && options_.tls_port != 0),
+                      "tls-replication has changed");
       case LinkKind::kRegion:
         return choose(options_.region_tls, "region-tls has changed");
       case LinkKind::kShard:

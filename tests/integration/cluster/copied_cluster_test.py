@@ -1,9 +1,10 @@
 """Clusters that start on copied directories at new addresses: as a copy, or after a move."""
 
 import shutil
+import subprocess
 import unittest
 
-from integration.migration_fixture import MigrationTest, replication, wait_for
+from integration.migration_fixture import ROOT, MigrationTest, replication, wait_for
 
 
 class CopiedClusterTest(MigrationTest):
@@ -68,6 +69,21 @@ class Archive(CopiedClusterTest):
 
     def test_a_copy_of_a_cluster_uses_only_its_own_archive(self):
         self.check_copy(3, "--members-follow-peers", "yes")
+
+    def test_a_copy_finds_an_original_that_has_only_a_tls_port(self):
+        files = self.directory / "tls"
+        subprocess.run([ROOT / "scripts/certificates", "--dir", files], check=True,
+                       stdout=subprocess.DEVNULL)
+        original, copy = self.original_and_copy(
+            1, "--tls-cert-file", f"{files}/node.crt", "--tls-key-file", f"{files}/node.key",
+            "--tls-ca-cert-file", f"{files}/ca.crt")
+        for node in original.nodes + copy.nodes:
+            node.command[node.command.index("--port")] = "--tls-port"
+            node.command += ["--port", "0"]
+        original.start()
+        wait_for(lambda: original.nodes[0].log().count("leading") >= 2, "the original runs")
+        copy.start()
+        copy.nodes[0].wait_for_line("this cluster is a copy: its original runs at")
 
     def test_a_cluster_that_has_moved_goes_on_by_itself(self):
         _, moved = self.original_and_copy(3)
