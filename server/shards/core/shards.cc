@@ -148,6 +148,7 @@ bool Shards::tick() {
   const bool in_use = context_.status.has_map || context_.status.alone_or_stopped ||
                       (leader_ != nullptr && leader_->enrols());
   if (!in_use || !context_.cluster.started()) {
+    if (context_.cluster.started()) state_.note_early_backup();
     leader_ = nullptr;
     connections_->tick({}, /*leads=*/false, {});
     return false;

@@ -102,12 +102,15 @@ bool ShardState::is_early_backup() const {
 // Older builds keep the key as any other string, so it does not wait for a new format version.
 void ShardState::note_early_backup() {
   TaskContext& task = context_.task;
-  if (!is_early_backup() || has_early_backup_note(task) ||
-      task.cluster.status.version < storage::kSystemDatabaseVersion || task.log.record_open() ||
-      !task.may_write({})) {
+  if (!task.log.started()) return;
+  const bool is_noted = has_early_backup_note(task);
+  // Without the secret it is an ordinary cluster, which must keep serving if it gets one later.
+  const bool must_change = is_noted ? task.options.shard_secret.empty() : is_early_backup();
+  if (!must_change || task.cluster.status.version < storage::kSystemDatabaseVersion ||
+      task.log.record_open() || !task.may_write({})) {
     return;
   }
-  task.changes.set_system_key(storage::kEarlyBackupKey, "1");
+  task.changes.set_system_key(storage::kEarlyBackupKey, is_noted ? "" : "1");
   task.changes.seal();
 }
 

@@ -31,7 +31,8 @@ class ShardState {
   // True if it was restored with shard-secret, from a backup that has no map. Other shards may own
   // most slots by now.
   [[nodiscard]] bool is_early_backup() const;
-  // Logs that, for the other members and the next start. Call it at each tick.
+  // Logs that, for the other members and the next start. Deletes the note if the leader has no
+  // shard-secret. Call it at each tick.
   void note_early_backup();
   // The error for all commands on keys; empty: keys are served.
   [[nodiscard]] std::string_view key_refusal() const;

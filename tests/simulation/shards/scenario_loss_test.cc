@@ -103,6 +103,21 @@ TEST(ShardLossTest, ABackupFromBeforeTheCreationServesAgainAsTheOnlyShard) {
   }
 }
 
+TEST(ShardLossTest, AnEarlyBackupThatRanWithoutTheSecretKeepsServingWhenItGetsOne) {
+  ShardScenario story({1}, without_secret);
+  EXPECT_EQ(story.ask(kA, "SET foo old"), "OK");
+  const auto early = back_up(story, kA);
+  story.set_secret(kA, "secret");
+  story.restart_with(kA, early);
+  story.run_ms(2000);
+  EXPECT_THAT(story.ask(kA, "GET foo"), StartsWith("-CLUSTERDOWN"));
+  for (const char* secret : {"", "secret"}) {
+    story.set_secret(kA, secret);
+    story.run_ms(2000);
+    EXPECT_EQ(story.ask(kA, "GET foo"), "old");
+  }
+}
+
 TEST(ShardLossTest, AWipedShardIsStoppedEvenIfItFollowsItsOldSource) {
   ShardScenario story({1, 1});
   story.create();
