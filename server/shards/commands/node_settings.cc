@@ -244,7 +244,11 @@ void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
   for (const auto& [name, old_rules] : before) {
     const auto now = given.find(name);
     if (now == given.end() || now->second == old_rules) continue;
-    if (logins == OldLogins::kEnd || lets_more_in(now->second, old_rules)) own.end_logins(name);
+    // The CLIENT KILL that follows `off` reaches only the shard that it is sent to.
+    const bool turned_off =
+        User::from_stored(old_rules).enabled() && !User::from_stored(now->second).enabled();
+    if (logins == OldLogins::kEnd || turned_off || lets_more_in(now->second, old_rules))
+      own.end_logins(name);
   }
   copied_password_.note(before.at(std::string(kDefaultUser)), rules);
 }

@@ -73,6 +73,17 @@ TEST(ShardLoginTest, ARestartOfASingleNodeBringsNoOldPasswordBack) {
   }
 }
 
+TEST(ShardLoginTest, TurningAUserOffEndsItsConnectionsAtOtherShards) {
+  MoveScenario story({1, 3});
+  change_login(story, kA, "ACL SETUSER app on >word +@all");
+  RegionClient app = story.client(kB);
+  EXPECT_EQ(app.ask("AUTH app word"), "OK");
+  change_login(story, kA, "ACL SETUSER app resetpass >new");
+  EXPECT_EQ(app.ask("ACL WHOAMI"), "app");
+  change_login(story, kA, "ACL SETUSER app off");
+  EXPECT_NE(app.ask("ACL WHOAMI"), "app");
+}
+
 TEST(ShardLoginTest, AUserThatWasMadeDifferentStaysSo) {
   MoveScenario story({1, 1});
   story.allow_differences(kB);
