@@ -1,7 +1,13 @@
 #include "server/shards/commands/copied_password.h"
 
+#include <algorithm>
+
 #include "base/text.h"
+#include "server/cluster/core/cluster.h"
+#include "server/cluster/core/cluster_of.h"
 #include "server/cluster/settings/edit_applier.h"
+#include "server/cluster/settings/edit_history.h"
+#include "server/cluster/settings/withdrawn_logins.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
 #include "server/engine/node.h"
@@ -28,7 +34,32 @@ std::string_view copied_password_note(Node& node) {
   return storage::system_string(node.keyspace(), storage::kCopiedPasswordKey);
 }
 
+bool is_withdrawn_requirepass(Node& node, User user, std::string_view requirepass) {
+  user.follow_requirepass();
+  const EditHistory history(storage::system_string(node.keyspace(), kEditsKey));
+  const WithdrawnLogins withdrawn{node, history, cluster_of(node).identity().node};
+  return withdrawn.would_return(kDefaultUser,
+                                user.with_own_password(requirepass_of(requirepass)).stored_text());
+}
+
 }  // namespace
+
+User default_user_of(Node& node) {
+  Users& users = node.access().users();
+  return users.find(kDefaultUser)->user().with_own_password(users.password().current());
+}
+
+void note_withdrawn_requirepass(Node& node, const User& before) {
+  const User now = default_user_of(node);
+  if (before.passwords() == now.passwords()) return;
+  EditHistory history(storage::system_string(node.keyspace(), kEditsKey));
+  for (const PasswordHash& each : before.passwords()) {
+    if (std::ranges::contains(now.passwords(), each)) continue;
+    history.note_command(kOptionSettings, kPasswordOption,
+                         digest_of_setting(hex_of_password(each)));
+  }
+  store_history(node, history);
+}
 
 CopiedPassword::CopiedPassword(Node& node)
     : node_(node), requirepass_at_start_(node.options().values().requirepass) {}
@@ -60,14 +91,20 @@ void CopiedPassword::follow_new_requirepass(absl::FunctionRef<bool()> members_sh
   // A password that an ACL rule has given since then stays.
   if (stored.starts_with(copied)) {
     if (requirepass.empty() ||
-        stored.find(mark_of_requirepass(copied, requirepass)) != std::string_view::npos) {
+        stored.find(mark_of_requirepass(copied, requirepass)) != std::string_view::npos ||
+        is_withdrawn_requirepass(node_, user, requirepass)) {
       unchanged_ = {users.revision(), requirepass};
       return;
     }
     if (!members_share_it()) return;
+    const LoginsOfUsers old_logins = logins_of_users(node_, {std::string(kDefaultUser)});
+    const User old_default = user;
     user.follow_requirepass();
     users.put(kDefaultUser, user.stored_text());
     if (users.password().is_shared()) set_cluster_password(node_, requirepass_of(requirepass));
+    node_.access().refresh();
+    note_withdrawn_logins(node_, old_logins);
+    note_withdrawn_requirepass(node_, old_default);
     node_.host().log(LogLevel::kInfo,
                      "the new requirepass of all members replaces the password that was copied "
                      "from another shard");

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "base/text.h"
 #include "server/cluster/core/cluster.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/settings/edit_applier.h"
+#include "server/cluster/settings/withdrawn_logins.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/safe_login.h"
 #include "server/engine/access/user_comparison.h"
@@ -210,7 +212,6 @@ absl::Status NodeSettings::take(const ShardSettings& wanted, OldLogins logins) {
 bool NodeSettings::put_users(const SettingValues& wanted) {
   if (!check_logins(wanted).ok()) return false;
   take_users(wanted, OldLogins::kStay);
-  node_.access().refresh();
   return true;
 }
 
@@ -239,6 +240,10 @@ void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
   if (shared) following.follow_if_same(password());
   if (following.with_own_password(password()).stored_text() == rules)
     rules = following.stored_text();
+  std::vector<std::string> names;
+  for (const auto& [name, old_rules] : before) names.push_back(name);
+  const LoginsOfUsers old_logins = logins_of_users(node_, names);
+  const User old_default = default_user_of(node_);
   Users& own = node_.access().users();
   own.replace_all(wanted);
   for (const auto& [name, old_rules] : before) {
@@ -251,6 +256,10 @@ void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
       own.end_logins(name);
   }
   copied_password_.note(before.at(std::string(kDefaultUser)), rules);
+  node_.access().refresh();
+  // Or a file of this shard that is edited later would bring them back, at all shards.
+  note_withdrawn_logins(node_, old_logins);
+  note_withdrawn_requirepass(node_, old_default);
 }
 
 void NodeSettings::take_functions(const SettingValues& wanted) {

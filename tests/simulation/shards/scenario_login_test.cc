@@ -56,6 +56,26 @@ TEST(ShardLoginTest, ShardsThatWereCutOffTakeEachOthersChanges) {
   }
 }
 
+TEST(ShardLoginTest, AnEditedUserLineBringsNoWithdrawnLoginBack) {
+  std::string right_at_b = "+get";
+  MoveScenario story({1, 1}, [&](size_t site, server::Options& options) {
+    const std::string right = site == kB ? right_at_b : std::string("+get");
+    for (const char* name : {"app", "guest"})
+      options.user_lines.push_back({{name, "on", ">old", right}, "simulation"});
+  });
+  change_login(story, kA, "ACL SETUSER app resetpass >new");
+  change_login(story, kA, "ACL DELUSER guest");
+  right_at_b = "+set";
+  story.node(kB).crash();
+  story.node(kB).start();
+  story.run_ms(15'000);
+  for (const size_t site : {kA, kB}) {
+    EXPECT_TRUE(admits_login(story, site, "app new"));
+    EXPECT_FALSE(admits_login(story, site, "app old"));
+    EXPECT_FALSE(admits_login(story, site, "guest old"));
+  }
+}
+
 TEST(ShardLoginTest, ARestartOfASingleNodeBringsNoOldPasswordBack) {
   MoveScenario story({1, 1});
   RegionClient a = story.client(kA);
@@ -82,6 +102,30 @@ TEST(ShardLoginTest, TurningAUserOffEndsItsConnectionsAtOtherShards) {
   EXPECT_EQ(app.ask("ACL WHOAMI"), "app");
   change_login(story, kA, "ACL SETUSER app off");
   EXPECT_NE(app.ask("ACL WHOAMI"), "app");
+}
+
+TEST(ShardLoginTest, AnEditedRequirepassBringsNoWithdrawnPasswordBack) {
+  for (const int size : {1, 3}) {
+    std::string in_files_of_b;
+    MoveScenario story({3, size}, [&](size_t site, server::Options& options) {
+      if (site == kB) options.requirepass = in_files_of_b;
+    });
+    RegionClient a = story.client(kA);
+    for (const char* command : {"CONFIG SET requirepass new", "CONFIG SET requirepass third"}) {
+      EXPECT_EQ(a.ask(command), "OK");
+      story.run_ms(1000);
+    }
+    in_files_of_b = "new";
+    for (const auto& node : story.site(kB).nodes()) {
+      node->crash();
+      node->start();
+      story.run_ms(15'000);
+      for (const size_t site : {kA, kB}) {
+        EXPECT_FALSE(admits_login(story, site, "new")) << size;
+        EXPECT_TRUE(admits_login(story, site, "third")) << size;
+      }
+    }
+  }
 }
 
 TEST(ShardLoginTest, AUserThatWasMadeDifferentStaysSo) {
