@@ -1,6 +1,7 @@
 #include "server/shards/commands/copied_password.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "base/text.h"
 #include "server/cluster/core/cluster.h"
@@ -62,7 +63,9 @@ void note_withdrawn_requirepass(Node& node, const User& before) {
 }
 
 CopiedPassword::CopiedPassword(Node& node)
-    : node_(node), requirepass_at_start_(node.options().values().requirepass) {}
+    : node_(node),
+      requirepass_at_start_(node.options().values().requirepass),
+      saved_requirepass_(requirepass_at_start_) {}
 
 void CopiedPassword::note(std::string_view before, std::string_view after) {
   const std::string copied = hash_of_passwords(User::from_stored(after));
@@ -75,6 +78,27 @@ void CopiedPassword::note(std::string_view before, std::string_view after) {
       storage::kCopiedPasswordKey,
       copied + mark_of_requirepass(copied, node_.options().values().requirepass) +
           mark_of_requirepass(copied, requirepass_at_start_));
+}
+
+void CopiedPassword::log_unsaved_requirepass() {
+  const std::string& requirepass = node_.options().values().requirepass;
+  Users& users = node_.access().users();
+  if (requirepass.empty() || requirepass == saved_requirepass_ || users.password().is_shared() ||
+      users.password().has_overlap()) {
+    return;
+  }
+  const User following = users.find(kDefaultUser)->user();
+  if (!following.follows_requirepass()) return;
+  // A password from an edited file stays out of the log, so that its next edit can have an overlap.
+  const std::optional<OptionTable> saved = node_.host().read_configuration();
+  if (saved.has_value() && saved->values().requirepass == requirepass) {
+    saved_requirepass_ = requirepass;
+    return;
+  }
+  const std::string fixed = default_user_of(node_).stored_text();
+  users.put(kDefaultUser, fixed);
+  note(following.stored_text(), fixed);
+  node_.access().refresh();
 }
 
 void CopiedPassword::follow_new_requirepass(absl::FunctionRef<bool()> members_share_it) {

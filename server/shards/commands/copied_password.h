@@ -20,18 +20,22 @@ class Node;
 // edit of requirepass to one of them counts as already applied. Call it after Access::refresh().
 void note_withdrawn_requirepass(Node& node, const User& before);
 
-// REQUIRES of both: this node leads.
+// REQUIRES of all: this node leads.
 class CopiedPassword {
  public:
   explicit CopiedPassword(Node& node);
 
   // Call it with the default user's stored rules before and after a copy.
   void note(std::string_view before, std::string_view after);
+  // A single node forgets a CONFIG SET requirepass at a restart. This writes such a password to the
+  // open record, as a copied one.
+  void log_unsaved_requirepass();
   void follow_new_requirepass(absl::FunctionRef<bool()> members_share_it);
 
  private:
   Node& node_;
-  const std::string requirepass_at_start_;      // a restart may bring it back, so it is not new
+  const std::string requirepass_at_start_;  // a restart may bring it back, so it is not new
+  std::string saved_requirepass_;           // the last value that was found in the files and flags
   std::pair<uint64_t, std::string> unchanged_;  // the users' revision and requirepass, when judged
 };
 

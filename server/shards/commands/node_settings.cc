@@ -58,6 +58,7 @@ class NodeSettings final : public OwnSettings {
     return node_.access().users().password().has_overlap() &&
            !node_.access().users().default_has_own_password();
   }
+  void log_unsaved_password() override { copied_password_.log_unsaved_requirepass(); }
   void follow_new_password() override {
     copied_password_.follow_new_requirepass([this] { return members_share_password(); });
   }

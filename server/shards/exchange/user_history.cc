@@ -47,16 +47,6 @@ void UserHistories::note_changes(const SettingValues& rules, uint64_t now_ms) {
   }
 }
 
-void UserHistories::rewind(std::string_view name, std::string_view rules) {
-  const auto row = users.find(name);
-  if (row == users.end()) return;
-  std::vector<std::string>& digests = row->second.digests;
-  const auto earlier = std::ranges::find(digests, digest_of_user_rules(rules));
-  if (digests.end() - earlier < 2) return;
-  digests.erase(earlier + 1, digests.end());
-  row->second.changed_ms = 0;
-}
-
 void append_user_histories(const UserHistories& histories, std::string& out) {
   storage::append_id(histories.deployment, out);
   storage::append_varint(histories.users.size(), out);

@@ -30,9 +30,6 @@ struct UserHistories {
                                                 const SettingValues& rules);
   // Adds a change for each user whose `rules` are not the current ones.
   void note_changes(const SettingValues& rules, uint64_t now_ms);
-  // If the user has had these rules before, forgets the changes since. Other shards then have a
-  // later state of it.
-  void rewind(std::string_view name, std::string_view rules);
   bool operator==(const UserHistories&) const = default;
 
   storage::RandomId deployment{};

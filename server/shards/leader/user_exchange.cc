@@ -105,9 +105,6 @@ void UserExchange::update(const storage::ShardMap& map) {
   const std::optional<SettingValues> own = settings.read_users();
   if (!own.has_value()) return;
   UserHistories histories = load_user_histories(task, map.deployment, *own);
-  // A single node forgets a CONFIG SET requirepass at a restart, and has its file's password again.
-  if (!std::exchange(has_updated_, true) && !parts_.context.users.password().in_log())
-    histories.rewind(kDefaultUser, own->at(std::string(kDefaultUser)));
   histories.note_changes(*own, static_cast<uint64_t>(task.clock.now_ms()));
 
   UserHistories merged = histories;
@@ -124,6 +121,8 @@ void UserExchange::update(const storage::ShardMap& map) {
   } else {
     rules = *own;
   }
+  // Also in that record, or after a restart the file's password would count as a change.
+  if (map.shards.size() > 1) settings.log_unsaved_password();
   std::string bytes;
   append_user_histories(histories, bytes);
   if (bytes != stored_user_histories(task))

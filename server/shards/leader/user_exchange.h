@@ -39,7 +39,6 @@ class UserExchange {
 
   const LeaderParts parts_;
   std::optional<Inputs> updated_for_;  // nullopt: update() is due
-  bool has_updated_ = false;
   shard_link::ChangedUsers users_to_tell_;
   uint64_t revision_ = 0;  // rises with each change of users_to_tell_
   // users_to_tell_ may be sent once the log is durable up to there.

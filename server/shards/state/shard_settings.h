@@ -46,6 +46,8 @@ class OwnSettings {
   [[nodiscard]] virtual bool put_users(const SettingValues& wanted) = 0;
   // True while requirepass-overlap keeps the default user's previous password valid.
   [[nodiscard]] virtual bool old_password_overlaps() = 0;
+  // Writes a requirepass that a restart would forget to the open record. REQUIRES: as put_users().
+  virtual void log_unsaved_password() = 0;
   // A password that take() has copied holds only until all members have a new requirepass.
   virtual void follow_new_password() = 0;
   // A user whom some member would allow more than these users do.

@@ -128,6 +128,27 @@ TEST(ShardLoginTest, AnEditedRequirepassBringsNoWithdrawnPasswordBack) {
   }
 }
 
+TEST(ShardLoginTest, ASingleNodeKeepsItsFirstPasswordUntilItsFileHasANewOne) {
+  std::string in_file_of_a;
+  MoveScenario story({1, 1}, [&](size_t site, server::Options& options) {
+    if (site == kA) options.requirepass = in_file_of_a;
+  });
+  change_login(story, kA, "CONFIG SET requirepass first");
+  story.isolate(kB);
+  const auto restart_a = [&] {
+    story.node(kA).crash();
+    story.node(kA).start();
+    story.run_ms(5000);
+  };
+  restart_a();
+  EXPECT_THAT(story.ask(kA, "DBSIZE"), StartsWith("-NOAUTH"));
+  EXPECT_TRUE(admits_login(story, kA, "first"));
+  in_file_of_a = "edited";
+  restart_a();
+  EXPECT_FALSE(admits_login(story, kA, "first"));
+  EXPECT_TRUE(admits_login(story, kA, "edited"));
+}
+
 TEST(ShardLoginTest, AUserThatWasMadeDifferentStaysSo) {
   MoveScenario story({1, 1});
   story.allow_differences(kB);
