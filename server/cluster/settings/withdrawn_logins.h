@@ -40,7 +40,7 @@ struct WithdrawnLogins {
   EditHistory& history;
   storage::NodeId from;
   uint64_t serial = 0;
-  const SettingValues& digests_before;  // of that node's lines
+  SettingValues digests_before = {};  // of that node's lines
 };
 
 }  // namespace kvorum::server

@@ -1,9 +1,11 @@
 #include "server/shards/exchange/user_history.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string_view>
 #include <utility>
 
+#include "base/text.h"
 #include "server/engine/access/user.h"
 #include "server/engine/access/user_files.h"
 
@@ -11,39 +13,96 @@ namespace kvorum::server {
 
 namespace {
 
-// A shard that misses this many changes of one user needs SHARD ALIGN.
-constexpr size_t kMostDigestsOfUser = 32;
+// Of past states, and of current ones. A shard whose state the others have dropped needs SHARD
+// ALIGN.
+constexpr size_t kMostStatesOfUser = 64;
 
-std::string digest_of_user_rules(std::string_view rules) {
+std::string short_user_digest(std::string_view text) {
   constexpr size_t kDigits = 16;
-  return digest_of_setting(rules).substr(0, kDigits);
+  return digest_of_setting(text).substr(0, kDigits);
+}
+
+std::string_view rules_digest_of(std::string_view state) {
+  return state.substr(0, state.find(':'));
+}
+
+std::string_view current_rules_digest(const UserHistory& history) {
+  return rules_digest_of(*history.current.begin());
+}
+
+bool has_left_state_of(const UserHistory& history, const UserHistory& other) {
+  return std::ranges::any_of(history.past, [&](const std::string& state) {
+    // A history that has just begun, as at a new shard, does not know how its rules came about.
+    return other.has_changed() ? other.current.contains(state)
+                               : rules_digest_of(state) == current_rules_digest(other);
+  });
+}
+
+template <class States>
+void add_past_states(const States& states, std::vector<std::string>& past) {
+  for (const std::string& state : states) {
+    std::erase(past, state);
+    if (past.size() == kMostStatesOfUser) past.erase(past.begin());
+    past.push_back(state);
+  }
+}
+
+template <class States>
+void append_user_states(const States& states, std::string& out) {
+  storage::append_varint(states.size(), out);
+  for (const std::string& state : states) storage::append_sized(state, out);
+}
+
+std::vector<std::string> read_user_states(storage::FieldReader& fields) {
+  std::vector<std::string> states(fields.number(kMostStatesOfUser));
+  for (std::string& state : states) state = fields.text();
+  return states;
 }
 
 }  // namespace
 
 bool UserHistory::continues(const UserHistory& earlier) const {
-  return changed_ms > earlier.changed_ms && std::ranges::contains(digests, earlier.digests.back());
+  return has_left_state_of(*this, earlier) && !has_left_state_of(earlier, *this);
+}
+
+bool UserHistory::merge(const UserHistory& theirs) {
+  if (theirs.continues(*this)) {
+    add_past_states(current, past);
+    add_past_states(theirs.past, past);
+    current = theirs.current;
+    return true;
+  }
+  if (current_rules_digest(*this) != current_rules_digest(theirs) ||
+      has_left_state_of(*this, theirs)) {
+    return false;
+  }
+  // Both have the same rules, as after SHARD ALIGN, so the next change of either one continues
+  // both.
+  std::set<std::string> both = current;
+  both.insert(theirs.current.begin(), theirs.current.end());
+  if (both.size() > kMostStatesOfUser || (both == current && has_changed())) return false;
+  current = std::move(both);
+  add_past_states(theirs.past, past);
+  return false;
 }
 
 UserHistories UserHistories::begin_with(const storage::RandomId& deployment,
                                         const SettingValues& rules) {
   UserHistories histories{deployment};
   for (const auto& [name, text] : rules)
-    histories.users[name].digests.back() = digest_of_user_rules(text);
+    histories.users[name].current = {base::concat(short_user_digest(text), ":")};
   return histories;
 }
 
-void UserHistories::note_changes(const SettingValues& rules, uint64_t now_ms) {
+void UserHistories::note_changes(const SettingValues& rules) {
   for (const auto& [name, text] : rules) users.try_emplace(name);
   for (auto& [name, history] : users) {
     const auto found = rules.find(name);
-    std::string digest = found == rules.end() ? std::string() : digest_of_user_rules(found->second);
-    if (digest == history.digests.back()) continue;
-    std::erase(history.digests, digest);
-    if (history.digests.size() == kMostDigestsOfUser)
-      history.digests.erase(history.digests.begin());
-    history.digests.push_back(std::move(digest));
-    history.changed_ms = std::max(now_ms, history.changed_ms + 1);
+    const std::string digest =
+        found == rules.end() ? std::string() : short_user_digest(found->second);
+    if (digest == current_rules_digest(history)) continue;
+    add_past_states(history.current, history.past);
+    history.current = {base::concat(digest, ":", short_user_digest(history.past.back()))};
   }
 }
 
@@ -52,9 +111,8 @@ void append_user_histories(const UserHistories& histories, std::string& out) {
   storage::append_varint(histories.users.size(), out);
   for (const auto& [name, history] : histories.users) {
     storage::append_sized(name, out);
-    storage::append_varint(history.changed_ms, out);
-    storage::append_varint(history.digests.size(), out);
-    for (const std::string& digest : history.digests) storage::append_sized(digest, out);
+    append_user_states(history.current, out);
+    append_user_states(history.past, out);
   }
 }
 
@@ -63,10 +121,10 @@ UserHistories read_user_histories(storage::FieldReader& fields) {
   for (uint64_t left = fields.number(); left > 0 && fields.ok(); --left) {
     const std::string name(fields.text());
     UserHistory& history = histories.users[name];
-    history.changed_ms = fields.number<uint64_t>(INT64_MAX);
-    history.digests.resize(fields.number(kMostDigestsOfUser));
-    for (std::string& digest : history.digests) digest = fields.text();
-    fields.require(!history.digests.empty() && check_user_name(name).empty());
+    const std::vector<std::string> current = read_user_states(fields);
+    history.current = std::set<std::string>(current.begin(), current.end());
+    history.past = read_user_states(fields);
+    fields.require(!current.empty() && check_user_name(name).empty());
   }
   return histories;
 }

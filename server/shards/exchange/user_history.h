@@ -2,11 +2,10 @@
 // different one. docs/internals/shard-protocol.md has the rules and the bytes. Pure, any thread.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "server/engine/options/settings.h"
@@ -14,14 +13,20 @@
 
 namespace kvorum::server {
 
+// A state is the digest of a user's rules, a colon, and a hash of the state before it. So a change
+// back to earlier rules gives a new state.
 struct UserHistory {
-  // True if this is a later state of the same user, and not a different one.
+  [[nodiscard]] bool has_changed() const { return !past.empty(); }
+  // True if this descends from `earlier`, and `earlier` does not descend from this.
   [[nodiscard]] bool continues(const UserHistory& earlier) const;
+  // Learns from another shard's history. True: the user must get that shard's rules.
+  bool merge(const UserHistory& theirs);
   bool operator==(const UserHistory&) const = default;
 
-  uint64_t changed_ms = 0;  // Unix time, and rises with each change; 0: there was none
-  // Of its last rules, the current ones last. An empty one: the user did not exist.
-  std::vector<std::string> digests = {std::string()};
+  // Never empty. Several if shards have reached the same rules in different ways. A state without
+  // a digest: the user does not exist.
+  std::set<std::string> current = {std::string(":")};
+  std::vector<std::string> past = {};  // the oldest first
 };
 
 struct UserHistories {
@@ -29,7 +34,7 @@ struct UserHistories {
   [[nodiscard]] static UserHistories begin_with(const storage::RandomId& deployment,
                                                 const SettingValues& rules);
   // Adds a change for each user whose `rules` are not the current ones.
-  void note_changes(const SettingValues& rules, uint64_t now_ms);
+  void note_changes(const SettingValues& rules);
   bool operator==(const UserHistories&) const = default;
 
   storage::RandomId deployment{};

@@ -32,14 +32,11 @@ void take_newer_users(const shard_link::ChangedUsers& theirs, UserHistories& his
                       SettingValues& rules) {
   if (theirs.histories.deployment != histories.deployment) return;
   for (const auto& [name, history] : theirs.histories.users) {
-    const auto known = histories.users.find(name);
-    if (!history.continues(known != histories.users.end() ? known->second : UserHistory()))
-      continue;
     const auto given = theirs.rules.find(name);
     const bool deleted = given == theirs.rules.end();
     // As for SHARD ALIGN: a requirepass that is forgotten at one shard must not open the others.
     if (name == kDefaultUser && (deleted || lets_more_in(rules[name], given->second))) continue;
-    histories.users[name] = history;
+    if (!histories.users[name].merge(history)) continue;
     if (deleted) {
       rules.erase(name);
     } else {
@@ -53,7 +50,7 @@ shard_link::ChangedUsers changed_users_of(const UserHistories& histories,
                                           const SettingValues& rules, bool password_overlaps) {
   shard_link::ChangedUsers changed;
   for (const auto& [name, history] : histories.users) {
-    if (history.changed_ms == 0 || (password_overlaps && name == kDefaultUser)) continue;
+    if (!history.has_changed() || (password_overlaps && name == kDefaultUser)) continue;
     changed.histories.deployment = histories.deployment;
     changed.histories.users.emplace(name, history);
     if (const auto found = rules.find(name); found != rules.end()) changed.rules.insert(*found);
@@ -105,7 +102,7 @@ void UserExchange::update(const storage::ShardMap& map) {
   const std::optional<SettingValues> own = settings.read_users();
   if (!own.has_value()) return;
   UserHistories histories = load_user_histories(task, map.deployment, *own);
-  histories.note_changes(*own, static_cast<uint64_t>(task.clock.now_ms()));
+  histories.note_changes(*own);
 
   UserHistories merged = histories;
   SettingValues rules = *own;

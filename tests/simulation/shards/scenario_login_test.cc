@@ -149,6 +149,28 @@ TEST(ShardLoginTest, ASingleNodeKeepsItsFirstPasswordUntilItsFileHasANewOne) {
   EXPECT_TRUE(admits_login(story, kA, "edited"));
 }
 
+TEST(ShardLoginTest, AConcurrentChangeUndoesNoWithdrawal) {
+  MoveScenario story({1, 1});
+  for (const char* command :
+       {"ACL SETUSER app on >word", "ACL SETUSER app >temp", "ACL SETUSER guest on >word"})
+    change_login(story, kA, command);
+  story.isolate(kB);
+  change_login(story, kA, "ACL SETUSER app <temp");
+  change_login(story, kA, "ACL DELUSER guest");
+  change_login(story, kB, "ACL SETUSER app +set");
+  change_login(story, kB, "ACL SETUSER guest +set");
+  story.reconnect();
+  story.run_ms(15'000);
+  EXPECT_FALSE(admits_login(story, kA, "app temp"));
+  EXPECT_FALSE(admits_login(story, kA, "guest word"));
+
+  change_login(story, kA, "SHARD ALIGN");
+  change_login(story, kB, "ACL SETUSER app >from-b");
+  change_login(story, kA, "ACL SETUSER guest on >from-a");
+  EXPECT_TRUE(admits_login(story, kA, "app from-b"));
+  EXPECT_TRUE(admits_login(story, kB, "guest from-a"));
+}
+
 TEST(ShardLoginTest, AUserThatWasMadeDifferentStaysSo) {
   MoveScenario story({1, 1});
   story.allow_differences(kB);
