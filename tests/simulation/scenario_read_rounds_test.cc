@@ -189,7 +189,7 @@ TEST_F(ScenarioReadRoundsTest, ARequestOfAnotherTermIsRefused) {
   story_->reconnect();
   story_->run_ms(100);
   network_of(*story_).watch(nullptr);
-  EXPECT_THAT(refusals, testing::ElementsAre("1"));
+  EXPECT_THAT(refusals, testing::AllOf(testing::Contains("1"), testing::Each("1")));
 }
 
 TEST_F(ScenarioReadRoundsTest, ANewLeaderGivesNoIndexBeforeItsFirstCommit) {

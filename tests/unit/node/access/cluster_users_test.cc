@@ -213,8 +213,10 @@ TEST_F(ClusterUsersTest, WipedNodeGetsTheUsersAndEndsSessionsThatCameTooEarly) {
   kill(*asked);
   empty_disk(*asked);
   open(*asked);
-  TestClient& early = connect(*asked);
+  TestClient &early = connect(*asked), &silent = connect(*asked);
+  early.send({"CLIENT", "ID"});
   EXPECT_TRUE(wait_for([&] { return settled() && early.closed(); }));
+  EXPECT_THAT(ask(silent, {"GET", "k"}), StartsWith("-NOAUTH"));
   EXPECT_THAT(say(*asked, {"GET", "k"}), StartsWith("-NOAUTH"));
   EXPECT_EQ(ask(bob_at(*asked), {"SET", "k", "v"}), kDone);
 }
