@@ -125,7 +125,10 @@ class ClusterAdapter final : public ClusterOwner {
   }
   bool receives_messages() const override {
     if (!cluster_.started()) return cluster_.forming() || !admission_.has_peers();
-    return cluster_.leader_watch().has_had_leader() || cluster_.outage() || cluster_.only_voter();
+    if (cluster_.outage() || cluster_.only_voter()) return true;
+    // A new leader delivers the messages in its predecessor's records when these are committed.
+    if (cluster_.leads() && !cluster_.replica().settled()) return false;
+    return cluster_.leader_watch().has_had_leader();
   }
   void order_subscriptions(Session& session) override;
 

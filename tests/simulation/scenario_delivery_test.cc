@@ -63,6 +63,29 @@ TEST(ScenarioDeliveryTest, UnderFaultsRepliesAreExactAndNothingArrivesTwice) {
   }
 }
 
+TEST(ScenarioDeliveryTest, ANewLeaderDeliversARecordsMessageBeforeItEndsASubscription) {
+  Scenario story(3);
+  story.elect();
+  const Endpoint old = story.leader(), next = story.follower(), third = other_than(old, next);
+  ScenarioClient listener = subscriber_at(story, next, "news"), publisher = story.client(next);
+  // Only `next` gets the record, and the old leader never hears of that.
+  network_of(story).block(old, third);
+  const storage::Lsn before = log_of(story, old).last().lsn;
+  for (const auto& words : std::vector<std::vector<std::string>>{
+           {"MULTI"}, {"SET", "k", "v"}, {"PUBLISH", "news", "last"}, {"EXEC"}}) {
+    publisher.send(words);
+  }
+  ASSERT_TRUE(step_until(
+      story, [&] { return log_of(story, next).last().lsn > before; }, kSecondUs));
+  story.power_cut(old);
+  ASSERT_TRUE(step_until(
+      story, [&] { return replica_of(story, next).leading(); }, 10 * kSecondUs));
+  story.node(third).stick_disk(story.simulation().world().now_us() + 100'000);
+  EXPECT_EQ(listener.ask({"UNSUBSCRIBE", "news"}), "[message news last]");
+  EXPECT_EQ(listener.answer(), "[unsubscribe news 0]");
+  story.expect_recovery();
+}
+
 TEST(ScenarioDeliveryTest, AWatchSeesAChangeWhileItsNodeIsCutOff) {
   Scenario story(3);
   story.elect();
