@@ -28,8 +28,10 @@ constexpr std::string_view kLeaderCannotRollBack =
 
 // The refusal of a second attempt says nothing of the first, whose messages may have been sent.
 bool refuses_only_the_repeat(const ForwardedCommand& command, std::string_view reply) {
-  if (!command.may_have_published() || !reply.starts_with('-')) return false;
-  return command.is_publish() || reply.starts_with("-EXECABORT");
+  if (!command.may_have_published()) return false;
+  if (command.is_publish()) return reply.starts_with('-');
+  // EXEC checks the rights of each command again, and reports a denial among its replies.
+  return reply.starts_with("-EXECABORT") || reply.contains("\r\n-NOPERM ");
 }
 
 }  // namespace
