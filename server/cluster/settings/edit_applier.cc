@@ -73,7 +73,7 @@ bool change_users(Node& node, const WithdrawnLogins& withdrawn, Names names,
     const std::optional<std::string_view> line = setting_in(values, name);
     const std::optional<std::string> rules =
         line.has_value() ? rules_after_edit(users, withdrawn, name, *line) : std::nullopt;
-    withdrawn.note_edit(name, line, rules);
+    withdrawn.note_edit(name, rules);
     if (rules.has_value()) {
       users.put(name, *rules);
     } else {

@@ -43,9 +43,16 @@ std::set<std::string> present_login_digests(Node& node, std::string_view name) {
   return login_digests(node, name, account->user());
 }
 
-// Stands for a line that still has a login which an edit has withdrawn.
-std::string digest_of_stale_line(std::string_view login_digest, std::string_view line_digest) {
-  return digest_of_setting(base::concat(login_digest, " ", line_digest));
+std::string digest_if_withdrawn_by_edit(std::string_view login_digest) {
+  return digest_of_setting(base::concat(login_digest, " edit"));
+}
+
+// True if the node's line said what the user is now, or both are absent.
+bool was_up_to_date(const WithdrawnLogins& logins, std::string_view name) {
+  const std::shared_ptr<Account> account = logins.node.access().users().find(name);
+  const std::string_view before = digest_in(logins.digests_before, name);
+  return account == nullptr ? before == kNoSetting
+                            : before == digest_of_setting(account->user().stored_text());
 }
 
 bool is_withdrawn(const WithdrawnLogins& logins, std::string_view name,
@@ -56,7 +63,7 @@ bool is_withdrawn(const WithdrawnLogins& logins, std::string_view name,
   };
   return !present.contains(digest) &&
          (is_noted(digest) ||
-          is_noted(digest_of_stale_line(digest, digest_in(logins.digests_before, name))));
+          (is_noted(digest_if_withdrawn_by_edit(digest)) && !was_up_to_date(logins, name)));
 }
 
 }  // namespace
@@ -111,19 +118,13 @@ std::string WithdrawnLogins::without_passwords(std::string_view name,
   return user.stored_text();
 }
 
-void WithdrawnLogins::note_edit(std::string_view name, std::optional<std::string_view> line,
-                                std::optional<std::string_view> applied) const {
-  const std::set<std::string> kept = usable_login_digests(node, name, applied);
-  const auto note = [&](const std::set<std::string>& logins, std::string_view line_digest) {
-    for (const std::string& digest : logins) {
-      if (kept.contains(digest) || line_digest == kNoSetting) continue;
-      history.note_command(kUserSettings, kWithdrawnLogins,
-                           digest_of_stale_line(digest, line_digest));
-    }
-  };
-  note(present_login_digests(node, name), digest_in(digests_before, name));
-  // The edited line stays stale if it keeps a login that the user does not get.
-  note(usable_login_digests(node, name, line), digest_of_setting(line.value_or("")));
+void WithdrawnLogins::note_edit(std::string_view name,
+                                std::optional<std::string_view> rules) const {
+  const std::set<std::string> kept = usable_login_digests(node, name, rules);
+  for (const std::string& digest : present_login_digests(node, name)) {
+    if (!kept.contains(digest))
+      history.note_command(kUserSettings, kWithdrawnLogins, digest_if_withdrawn_by_edit(digest));
+  }
 }
 
 }  // namespace kvorum::server

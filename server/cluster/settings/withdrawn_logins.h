@@ -1,7 +1,7 @@
 // The logins that users have lost. They are noted in the history of edits, so that a stale line
 // which is edited later, or read later, does not bring them back. No line restores what a command
-// has withdrawn. What an edit has withdrawn, a line restores only if it lacked it before its own
-// edit. Belongs to the loop.
+// has withdrawn. What an edit has withdrawn, a line restores only if it was up to date before its
+// own edit. Belongs to the loop.
 #pragma once
 
 #include <map>
@@ -32,9 +32,8 @@ struct WithdrawnLogins {
   [[nodiscard]] bool would_return(std::string_view name, std::string_view rules) const;
   // `rules` without such passwords. The last password stays, even if it is one of them.
   [[nodiscard]] std::string without_passwords(std::string_view name, std::string_view rules) const;
-  // Call it before the user changes. `line`: what the file says now; `applied`: what the user gets.
-  void note_edit(std::string_view name, std::optional<std::string_view> line,
-                 std::optional<std::string_view> applied) const;
+  // Call it before an edit gives the user these rules, or deletes it.
+  void note_edit(std::string_view name, std::optional<std::string_view> rules) const;
 
   Node& node;
   EditHistory& history;

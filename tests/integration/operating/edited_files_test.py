@@ -157,14 +157,21 @@ class Users(Files):
 
     def test_an_old_line_at_another_node_does_not_undo_an_edited_password(self):
         first, second, _ = self.begin(3)
+        self.restart(first, acl=USERS.replace(">old ~*", ">old ~first:*"))
         self.restart(first, acl=USERS.replace(">old", ">new"))
-        for keys in ("~app:*", "~shop:*"):
-            self.restart(second, acl=USERS.replace(">old ~*", ">old " + keys))
-            self.assertEqual([accepts(second, "app", each) for each in ("old", "new")],
-                             [False, True])
-            self.assertIn(keys.encode(), admin(second, "ACL", "GETUSER", "app"))
-        self.restart(first, acl=USERS)
-        self.assertTrue(accepts(first, "app", "old"))
+        for rules in ("on >old ~app:*", "on >old ~shop:*", "off >old ~*", "on >old ~last:*"):
+            self.restart(second, acl=USERS.replace("on >old ~*", rules))
+            self.assertFalse(accepts(second, "app", "old"))
+            self.assertIn(rules.split()[2].encode(), admin(second, "ACL", "GETUSER", "app"))
+        admin(second, "ACL", "SETUSER", "app", "on")
+        self.assertEqual([accepts(second, "app", each) for each in ("old", "new")], [False, True])
+
+    def test_an_edit_of_a_password_can_be_undone(self):
+        first, second, _ = self.begin(3)
+        for password, other in (("new", "old"), ("old", "new")):
+            self.restart(first, acl=USERS.replace(">old", ">" + password))
+            self.assertEqual([accepts(second, "app", each) for each in (password, other)],
+                             [True, False])
 
     def test_a_stale_line_that_is_switched_off_keeps_the_present_password(self):
         node, = self.begin(1)

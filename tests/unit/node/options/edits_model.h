@@ -7,7 +7,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace kvorum::server {
@@ -73,11 +72,10 @@ struct EditsModel {
   std::string without_withdrawn_login(const std::string& before, const std::string& user) {
     const std::string now = in_force["app"], login = login_in(user);
     if (login == login_in(now)) return user;
-    if (!withdrawn.contains(login) && !stale_lines.contains({login, before})) {
-      if (!now.empty() && !before.empty()) stale_lines.emplace(login_in(now), before);
+    if (!withdrawn.contains(login) && (before == now || !withdrawn_by_edits.contains(login))) {
+      if (!now.empty()) withdrawn_by_edits.insert(login_in(now));
       return user;
     }
-    stale_lines.emplace(login, user);
     return now.starts_with('>') ? login_in(now) + user.substr(login.size()) : now;
   }
   void apply(Machine& node, const std::string& name) {
@@ -119,8 +117,7 @@ struct EditsModel {
   Files newest;    // that an edit has brought
   // The logins that commands have taken from the user.
   std::set<std::string> withdrawn;
-  // Each login that an edit has taken, with a line whose edit does not bring it back.
-  std::set<std::pair<std::string, std::string>> stale_lines;
+  std::set<std::string> withdrawn_by_edits;
 };
 
 }  // namespace kvorum::server
