@@ -21,6 +21,7 @@
 #include "server/engine/shared_options.h"
 #include "server/shards/commands/copied_password.h"
 #include "storage/keyspace/script_keys.h"
+#include "storage/keyspace/system_string.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::server {
@@ -54,6 +55,13 @@ class NodeSettings final : public OwnSettings {
   absl::Status take(const ShardSettings& wanted, OldLogins logins) override;
   std::optional<SettingValues> read_users() override;
   bool put_users(const SettingValues& wanted) override;
+  bool has_withdrawn_login(std::string_view name, std::string_view rules) override {
+    EditHistory history(storage::system_string(node_.keyspace(), kEditsKey));
+    // No line of a file is up to date here, whatever the user is.
+    const SettingValues no_line = {{std::string(name), std::string()}};
+    return WithdrawnLogins{node_, history, cluster_of(node_).identity().node, 0, no_line}
+        .would_return(name, rules);
+  }
   bool old_password_overlaps() override {
     return node_.access().users().password().has_overlap() &&
            !node_.access().users().default_has_own_password();

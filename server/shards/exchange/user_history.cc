@@ -86,6 +86,10 @@ bool UserHistory::merge(const UserHistory& theirs) {
   return false;
 }
 
+void UserHistory::overrule(const UserHistory& theirs) {
+  if (!has_left_state_of(*this, theirs)) add_past_states(theirs.current, past);
+}
+
 UserHistories UserHistories::begin_with(const storage::RandomId& deployment,
                                         const SettingValues& rules) {
   UserHistories histories{deployment};

@@ -21,6 +21,8 @@ struct UserHistory {
   [[nodiscard]] bool continues(const UserHistory& earlier) const;
   // Learns from another shard's history. True: the user must get that shard's rules.
   bool merge(const UserHistory& theirs);
+  // Makes this state a successor of the other shard's, so that it takes these rules.
+  void overrule(const UserHistory& theirs);
   bool operator==(const UserHistory&) const = default;
 
   // Never empty. Several if shards have reached the same rules in different ways. A state without

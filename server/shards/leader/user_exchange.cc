@@ -28,15 +28,22 @@ UserHistories load_user_histories(const TaskContext& task, const storage::Random
   return UserHistories::begin_with(deployment, rules);
 }
 
-void take_newer_users(const shard_link::ChangedUsers& theirs, UserHistories& histories,
-                      SettingValues& rules) {
+void take_newer_users(const shard_link::ChangedUsers& theirs, OwnSettings& settings,
+                      UserHistories& histories, SettingValues& rules) {
   if (theirs.histories.deployment != histories.deployment) return;
   for (const auto& [name, history] : theirs.histories.users) {
     const auto given = theirs.rules.find(name);
     const bool deleted = given == theirs.rules.end();
     // As for SHARD ALIGN: a requirepass that is forgotten at one shard must not open the others.
     if (name == kDefaultUser && (deleted || lets_more_in(rules[name], given->second))) continue;
-    if (!histories.users[name].merge(history)) continue;
+    UserHistory& own = histories.users[name];
+    if (!own.merge(history)) {
+      // Of two changes that did not know of each other, a withdrawal wins.
+      const auto present = rules.find(name);
+      const bool differs = !deleted && (present == rules.end() || present->second != given->second);
+      if (differs && settings.has_withdrawn_login(name, given->second)) own.overrule(history);
+      continue;
+    }
     if (deleted) {
       rules.erase(name);
     } else {
@@ -110,7 +117,7 @@ void UserExchange::update(const storage::ShardMap& map) {
     // A removed shard may have other administrators by now.
     const std::optional<uint16_t> sender = map.index_of(each.status.sender.id);
     if (sender.has_value() && !map.shards[*sender].removed())
-      take_newer_users(each.users, merged, rules);
+      take_newer_users(each.users, settings, merged, rules);
   }
   // In one record with the history, or the next leader would take them for a change of its own.
   if (rules == *own || settings.put_users(rules)) {

@@ -44,6 +44,8 @@ class OwnSettings {
   // Replaces the users, in the open record. False: it keeps its own. REQUIRES: read_users() has
   // just returned them.
   [[nodiscard]] virtual bool put_users(const SettingValues& wanted) = 0;
+  // True if these rules give the user a login that this shard has withdrawn.
+  [[nodiscard]] virtual bool has_withdrawn_login(std::string_view name, std::string_view rules) = 0;
   // True while requirepass-overlap keeps the default user's previous password valid.
   [[nodiscard]] virtual bool old_password_overlaps() = 0;
   // Writes a requirepass that a restart would forget to the open record. REQUIRES: as put_users().

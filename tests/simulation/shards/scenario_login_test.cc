@@ -161,8 +161,10 @@ TEST(ShardLoginTest, AConcurrentChangeUndoesNoWithdrawal) {
   change_login(story, kB, "ACL SETUSER guest +set");
   story.reconnect();
   story.run_ms(15'000);
-  EXPECT_FALSE(admits_login(story, kA, "app temp"));
-  EXPECT_FALSE(admits_login(story, kA, "guest word"));
+  for (const size_t site : {kA, kB}) {
+    EXPECT_FALSE(admits_login(story, site, "app temp"));
+    EXPECT_FALSE(admits_login(story, site, "guest word"));
+  }
 
   change_login(story, kA, "SHARD ALIGN");
   change_login(story, kB, "ACL SETUSER app >from-b");
