@@ -159,7 +159,7 @@ class Answers(MoveTest):
         cluster.start()
         self.wait_until_named(cluster.nodes, source)
         stale.stop()
-        wait_for(lambda: leader.ask("REPLICAOF", "NO", "ONE"), "it has switched")
+        wait_for(lambda: cluster.leader().ask("REPLICAOF", "NO", "ONE"), "it has switched")
         for node in (leader, other):
             node.kill()
         stale.start()
