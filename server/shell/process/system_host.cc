@@ -39,11 +39,11 @@ int64_t SystemHost::rough_monotonic_us() {
 int64_t SystemHost::stopwatch_us() { return read_clock_us(CLOCK_MONOTONIC); }
 
 std::string SystemHost::machine_name() {
-  static const std::string name = [] {
+  static const std::string kName = [] {
     std::array<char, 256> text{};
     return gethostname(text.data(), text.size() - 1) == 0 ? std::string(text.data()) : "";
   }();
-  return name;
+  return kName;
 }
 
 uint64_t SystemHost::random() {
