@@ -1,6 +1,7 @@
 #include "server/shards/exchange/user_history.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -65,11 +66,15 @@ bool UserHistory::continues(const UserHistory& earlier) const {
   return has_left_state_of(*this, earlier) && !has_left_state_of(earlier, *this);
 }
 
+void UserHistory::adopt(const UserHistory& theirs) {
+  add_past_states(current, past);
+  add_past_states(theirs.past, past);
+  current = theirs.current;
+}
+
 bool UserHistory::merge(const UserHistory& theirs) {
   if (theirs.continues(*this)) {
-    add_past_states(current, past);
-    add_past_states(theirs.past, past);
-    current = theirs.current;
+    adopt(theirs);
     return true;
   }
   if (current_rules_digest(*this) != current_rules_digest(theirs) ||
@@ -87,7 +92,14 @@ bool UserHistory::merge(const UserHistory& theirs) {
 }
 
 void UserHistory::overrule(const UserHistory& theirs) {
-  if (!has_left_state_of(*this, theirs)) add_past_states(theirs.current, past);
+  if (has_left_state_of(*this, theirs) || overrules(theirs)) return;
+  add_past_states(std::array{"!" + *theirs.current.begin()}, past);
+}
+
+bool UserHistory::overrules(const UserHistory& theirs) const {
+  return std::ranges::any_of(theirs.current, [&](const std::string& state) {
+    return std::ranges::contains(past, "!" + state);
+  });
 }
 
 UserHistories UserHistories::begin_with(const storage::RandomId& deployment,

@@ -21,14 +21,17 @@ struct UserHistory {
   [[nodiscard]] bool continues(const UserHistory& earlier) const;
   // Learns from another shard's history. True: the user must get that shard's rules.
   bool merge(const UserHistory& theirs);
-  // Makes this state a successor of the other shard's, so that it takes these rules.
+  // Goes on from the other shard's state. The user must get that shard's rules.
+  void adopt(const UserHistory& theirs);
+  // Asks the other shard to adopt this state, though it does not descend from that shard's.
   void overrule(const UserHistory& theirs);
+  [[nodiscard]] bool overrules(const UserHistory& theirs) const;
   bool operator==(const UserHistory&) const = default;
 
   // Never empty. Several if shards have reached the same rules in different ways. A state without
   // a digest: the user does not exist.
   std::set<std::string> current = {std::string(":")};
-  std::vector<std::string> past = {};  // the oldest first
+  std::vector<std::string> past = {};  // the oldest first; those that it overrules begin with `!`
 };
 
 struct UserHistories {

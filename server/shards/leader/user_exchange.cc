@@ -38,11 +38,16 @@ void take_newer_users(const shard_link::ChangedUsers& theirs, OwnSettings& setti
     if (name == kDefaultUser && (deleted || lets_more_in(rules[name], given->second))) continue;
     UserHistory& own = histories.users[name];
     if (!own.merge(history)) {
-      // Of two changes that did not know of each other, a withdrawal wins.
       const auto present = rules.find(name);
-      const bool differs = !deleted && (present == rules.end() || present->second != given->second);
-      if (differs && settings.has_withdrawn_login(name, given->second)) own.overrule(history);
-      continue;
+      const bool differs = deleted ? present != rules.end()
+                                   : present == rules.end() || present->second != given->second;
+      if (!differs) continue;
+      // Of two changes that did not know of each other, a withdrawal wins. So no shard gives way to
+      // rules with a login that it has withdrawn itself.
+      const bool revives = !deleted && settings.has_withdrawn_login(name, given->second);
+      if (revives) own.overrule(history);
+      if (revives || !history.overrules(own)) continue;
+      own.adopt(history);
     }
     if (deleted) {
       rules.erase(name);

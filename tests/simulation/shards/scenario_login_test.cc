@@ -173,6 +173,23 @@ TEST(ShardLoginTest, AConcurrentChangeUndoesNoWithdrawal) {
   EXPECT_TRUE(admits_login(story, kB, "guest from-a"));
 }
 
+TEST(ShardLoginTest, AShardYieldsToAWithdrawalOnlyIfItsOwnHolds) {
+  MoveScenario story({1, 1});
+  change_login(story, kA, "ACL SETUSER app on >kept >one >two");
+  story.isolate(kB);
+  change_login(story, kA, "ACL SETUSER app <one");
+  change_login(story, kB, "ACL SETUSER app <two");
+  story.reconnect();
+  story.run_ms(15'000);
+  change_login(story, kA, "ACL SETUSER app +get");
+  EXPECT_FALSE(admits_login(story, kA, "app one"));
+  EXPECT_FALSE(admits_login(story, kB, "app two"));
+
+  change_login(story, kA, "ACL SETUSER app <two");
+  EXPECT_FALSE(admits_login(story, kB, "app one"));
+  EXPECT_TRUE(admits_login(story, kB, "app kept"));
+}
+
 TEST(ShardLoginTest, AUserThatWasMadeDifferentStaysSo) {
   MoveScenario story({1, 1});
   story.allow_differences(kB);
