@@ -136,6 +136,19 @@ TEST_F(ScenarioUsersTest, AKillReachesANodeThatWasCutOff) {
   story.expect_recovery();
 }
 
+TEST_F(ScenarioUsersTest, AKillThatCannotBeKeptForANodeHasAnUnknownOutcome) {
+  ScenarioClient bob = bob_at(leader), admin = story.client(leader);
+  story.crash(follower);
+  story.run_ms(100);
+  std::vector<std::string> words = {"CLIENT", "KILL"};
+  while (words.size() < server::peer::Request::kMaxWords)
+    words.insert(words.end(), {"USER", "bob"});
+  admin.send(words);
+  EXPECT_THAT(admin.answer(), StartsWith("-TIMEOUT"));
+  EXPECT_EQ(bob.answer(), "closed");
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioUsersTest, CutOffNodeDoesNotGoByItsUsers) {
   ScenarioClient bob = bob_at(follower);
   story.cut_off(follower);

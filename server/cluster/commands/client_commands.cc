@@ -100,7 +100,7 @@ void finish_kill(CommandContext& context, int64_t killed_here, KillReach reach) 
     late.answer_timeout_ms = context.node.options().values().write_timeout_ms;
   }
   MissedKills::Words for_later;
-  if (reach == KillReach::kAlsoNodesThatReturn)
+  if (reach == KillReach::kAlsoNodesThatReturn && !unreached.empty())
     for_later.assign(context.arguments.begin(), context.arguments.end());
   late.write_reply = [&missed = cluster.missed_kills(), killed_here, old_form, unreached,
                       for_later](const Calls& calls, Session& session) {

@@ -454,7 +454,8 @@ void ForwardedClient::refuse_overdue() {
   if (queue.waiting() == 0 || cluster_.leads()) return;
   const bool behind_own = queue.sent() > 0 && same_leader() && !unanswered_.waits_for_log();
   unsent_.give_up_overdue(behind_own, [&](ForwardedCommand& command, std::string_view error) {
-    error.empty() ? queue.answer(command, {}) : answer_error(command, error);
+    if (error.empty()) return queue.answer(command, {});
+    answer_error(command, error);
   });
 }
 

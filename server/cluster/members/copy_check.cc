@@ -33,9 +33,8 @@ std::vector<std::string> listening_addresses(Host& host, const Options& options)
   for (std::string_view name : options.bind) {
     if (name.starts_with('-')) name.remove_prefix(1);
     const bool is_any = name == "*" || name == "0.0.0.0" || name == "::*" || name == "::";
-    const bool is_loopback = name.starts_with("127.") || name == "::1" || name == "localhost";
     const auto address = join_address(is_any ? std::string_view(machine) : name, port);
-    auto& list = is_loopback ? loopback : reachable;
+    auto& list = is_loopback_host(name) ? loopback : reachable;
     if (address.has_value() && std::ranges::count(list, *address) == 0) list.push_back(*address);
   }
   if (loopback.size() > 1) loopback.resize(1);

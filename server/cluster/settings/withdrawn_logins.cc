@@ -95,6 +95,15 @@ void note_withdrawn_logins(Node& node, const LoginsOfUsers& before) {
   store_history(node, history);
 }
 
+bool revives_login(Node& node, storage::NodeId self, std::string_view name,
+                   std::string_view rules) {
+  EditHistory history(storage::system_string(node.keyspace(), kEditsKey));
+  // The empty digest matches no user, so the rules never count as an up-to-date line.
+  const SettingValues before = {{std::string(name), std::string()}};
+  const WithdrawnLogins withdrawn{node, history, self, 0, before};
+  return withdrawn.would_return(name, rules);
+}
+
 bool WithdrawnLogins::would_return(std::string_view name, std::string_view rules) const {
   const std::set<std::string> present = present_login_digests(node, name);
   const std::set<std::string> wanted = login_digests(node, name, User::from_stored(rules));

@@ -25,6 +25,9 @@ using LoginsOfUsers = std::map<std::string, std::set<std::string>>;
 [[nodiscard]] LoginsOfUsers logins_of_users(Node& node, const std::vector<std::string>& names);
 // Notes in the open record which of these logins have ended. Call it after Access::refresh().
 void note_withdrawn_logins(Node& node, const LoginsOfUsers& before);
+// True if rules that come from no file give the user a withdrawn login.
+[[nodiscard]] bool revives_login(Node& node, storage::NodeId self, std::string_view name,
+                                 std::string_view rules);
 
 // Judges the users that one report of edits brings. Rules are given as User::stored_text().
 struct WithdrawnLogins {
@@ -39,7 +42,7 @@ struct WithdrawnLogins {
   EditHistory& history;
   storage::NodeId from;
   uint64_t serial = 0;
-  SettingValues digests_before = {};  // of that node's lines
+  const SettingValues& digests_before;  // of that node's lines
 };
 
 }  // namespace kvorum::server

@@ -23,9 +23,7 @@ Requirepass ClusterPassword::current() const {
 }
 
 bool ClusterPassword::overlaps(const PasswordHash& password) const {
-  const std::optional<Stored> last = in_log() ? stored_ : own_change();
-  return last.has_value() && last->previous.has_value() &&
-         same_password(password, *last->previous) && is_overlapping(*last);
+  return has_overlap() && same_password(password, *(in_log() ? stored_ : own_)->previous);
 }
 
 bool ClusterPassword::is_overlapping(const Stored& stored) const {

@@ -105,10 +105,6 @@ std::optional<ClusterProblem> check_witness(const Options& options) {
   return std::nullopt;
 }
 
-bool is_loopback(std::string_view host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
-
 }  // namespace
 
 std::optional<HostAndPort> split_address(std::string_view address) {
@@ -196,7 +192,7 @@ std::vector<std::string> cluster_warnings(const Options& options) {
   bool all_loopback = true;
   for (const PeerAddress& peer : *peers) {
     const HostAndPort where = *split_address(peer.address);
-    all_loopback = all_loopback && is_loopback(where.host);
+    all_loopback = all_loopback && is_loopback_host(where.host);
     if (static_cast<int64_t>(peer.id.value()) == options.id && !listens_on(options, where.port)) {
       const bool closed = main_port(options) == 0;
       warnings.push_back(base::concat(
@@ -228,6 +224,10 @@ std::optional<std::string> join_address(std::string_view host, std::string_view 
   const std::string address =
       bare_ipv6 ? base::concat("[", host, "]:", port) : base::concat(host, ":", port);
   return split_address(address) ? std::optional(address) : std::nullopt;
+}
+
+bool is_loopback_host(std::string_view host) {
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
 }
 
 }  // namespace kvorum::server

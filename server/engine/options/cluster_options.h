@@ -59,4 +59,6 @@ struct ClusterProblem {
 // no problem.
 [[nodiscard]] std::vector<std::string> cluster_warnings(const Options& options);
 
+[[nodiscard]] bool is_loopback_host(std::string_view host);
+
 }  // namespace kvorum::server

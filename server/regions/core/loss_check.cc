@@ -92,10 +92,10 @@ void LossCheck::note_table_change() {
   lost_name_.clear();
 }
 
-// So that it goes on serving when its last key is deleted, also after a restart.
 void LossCheck::tick() {
   note_use();
   log_early_backup();
+  // With kInUseKey the cluster goes on serving when its last key is deleted, also after a restart.
   if (!seen_in_use_ || !expects_creation() ||
       node_.cluster_status().version < storage::kRegionInUseVersion ||
       !node_.tasks().may_write({}) || !system_string(node_.keyspace(), kInUseKey).empty()) {

@@ -37,10 +37,8 @@ std::string_view copied_password_note(Node& node) {
 
 bool is_withdrawn_requirepass(Node& node, User user, std::string_view requirepass) {
   user.follow_requirepass();
-  EditHistory history(storage::system_string(node.keyspace(), kEditsKey));
-  const WithdrawnLogins withdrawn{node, history, cluster_of(node).identity().node};
-  return withdrawn.would_return(kDefaultUser,
-                                user.with_own_password(requirepass_of(requirepass)).stored_text());
+  return revives_login(node, cluster_of(node).identity().node, kDefaultUser,
+                       user.with_own_password(requirepass_of(requirepass)).stored_text());
 }
 
 }  // namespace

@@ -21,7 +21,6 @@
 #include "server/engine/shared_options.h"
 #include "server/shards/commands/copied_password.h"
 #include "storage/keyspace/script_keys.h"
-#include "storage/keyspace/system_string.h"
 #include "storage/values/collection.h"
 
 namespace kvorum::server {
@@ -56,11 +55,7 @@ class NodeSettings final : public OwnSettings {
   std::optional<SettingValues> read_users() override;
   bool put_users(const SettingValues& wanted) override;
   bool has_withdrawn_login(std::string_view name, std::string_view rules) override {
-    EditHistory history(storage::system_string(node_.keyspace(), kEditsKey));
-    // No line of a file is up to date here, whatever the user is.
-    const SettingValues no_line = {{std::string(name), std::string()}};
-    return WithdrawnLogins{node_, history, cluster_of(node_).identity().node, 0, no_line}
-        .would_return(name, rules);
+    return revives_login(node_, cluster_of(node_).identity().node, name, rules);
   }
   bool old_password_overlaps() override {
     return node_.access().users().password().has_overlap() &&
@@ -266,7 +261,7 @@ void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
   }
   copied_password_.note(before.at(std::string(kDefaultUser)), rules);
   node_.access().refresh();
-  // Or a file of this shard that is edited later would bring them back, at all shards.
+  // Otherwise a later edit of this shard's files would bring the old logins back, at all shards.
   note_withdrawn_logins(node_, old_logins);
   note_withdrawn_requirepass(node_, old_default);
 }
