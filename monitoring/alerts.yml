@@ -24,6 +24,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot serve clients; its /ready says why"
 
+      - alert: KvorumFormatNotRaised
+        expr: min by (job) (kvorum_newest_version) > max by (job) (kvorum_cluster_version)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The format of {{ $labels.job }} could be raised: send MEMBER UPGRADE"
+
       - alert: KvorumNodeBusy
         expr: kvorum_busy_seconds > 30
         labels: {severity: critical}

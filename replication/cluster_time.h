@@ -18,10 +18,6 @@ namespace kvorum::replication {
 
 class ClusterTime {
  public:
-  // From this cluster version on (storage/disk/cluster_version.h) a record carries the time of day
-  // if its stamp differs from it, and voters tell it to a candidate.
-  static constexpr uint32_t kSince = 3;
-
   // `log_us`: the time of day that the log's newest record carries; by now it is later. 0: it
   // carries none.
   explicit ClusterTime(int64_t log_us = 0) : log_us_(log_us) {}

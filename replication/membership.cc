@@ -69,12 +69,12 @@ bool take_member(Fields& fields, Member& member) {
 }
 
 uint8_t form_of(const Membership& membership) {
-  if (membership.version > storage::kOldestVersion) return kVersionedForm;
+  if (membership.version > storage::kOldestReadVersion) return kVersionedForm;
   return membership.divergence == Divergence::kMerge ? kMergingForm : kSavingForm;
 }
 
 bool is_valid(const Membership& membership) {
-  if (membership.version < storage::kOldestVersion) return false;
+  if (membership.version < storage::kOldestReadVersion) return false;
   if (membership.version > storage::newest_version()) return false;
   storage::NodeId before{0};
   for (const Member& member : membership.members) {

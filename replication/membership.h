@@ -57,7 +57,7 @@ struct Member {
 
 struct Membership {
   // The newest version that the cluster may write (storage/disk/cluster_version.h). Never falls.
-  uint32_t version = storage::kOldestVersion;
+  uint32_t version = storage::kOldestReadVersion;
   std::vector<Member> members;  // by id, ascending
   WriteQuorum write_quorum;
   uint32_t heartbeat_ms = 50;

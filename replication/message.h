@@ -51,8 +51,7 @@ struct Message {
   // kAppend without records: must be sent after the appends before it, however long they are. Not
   // transmitted.
   bool in_order = false;
-  // kVoteReply: the cluster's time of day, as the voter has it. 0: not known, or the cluster's
-  // version does not have this field.
+  // kVoteReply: the cluster's time of day, as the voter has it. 0: not known.
   int64_t time_us = 0;
   bool pre_vote = false;  // kVoteRequest, kVoteReply
   bool granted = false;   // kVoteReply

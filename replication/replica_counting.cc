@@ -7,7 +7,6 @@
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "replication/replica.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::replication {
 
@@ -26,8 +25,7 @@ bool Replica::may_allow_counting(NodeId follower) const {
   const size_t voters = membership().voter_count();
   // While a voter is silent, reads at followers would wait for the countable records.
   return found->second.shortest_round_us >= kFarRoundUs && voters <= kMostVoters &&
-         membership_committed() && version() >= storage::kCountingVersion &&
-         reachable_voters() == voters;
+         membership_committed() && reachable_voters() == voters;
 }
 
 void Replica::allow_counting(Lsn through) {

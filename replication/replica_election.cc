@@ -239,7 +239,7 @@ void Replica::step_vote_request(const Message& message) {
   reply.position = log_.last();
   reply.sent_us = message.sent_us;
   reply.pre_vote = message.pre_vote;
-  if (version() >= ClusterTime::kSince) reply.time_us = told_time_us(now_us_);
+  reply.time_us = told_time_us(now_us_);
   if (willing && doubt && knows_voters(message)) {
     reply.claim = claim_unknown_ ? kUnknownClaim : claim_;
     if (message.pre_vote) doubted_attempt_ = attempt;

@@ -79,8 +79,7 @@ void Replica::follow(const Message& message) {
     become_follower(term(), message.from);
     backoffs_.erase(message.from);
   }
-  // Also from an append that is rejected. In heartbeats, older builds tell no more of their commit
-  // than this node has, once they know how little that is.
+  // Also from an append that is rejected.
   leader_commit_ = std::max(leader_commit_, message.commit);
   leader_heard_us_ = now_us_;
   leader_sent_us_ = std::max(leader_sent_us_, message.sent_us);

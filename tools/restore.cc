@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "storage/disk/old_formats.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/identity.h"
 #include "storage/log/restored_membership.h"

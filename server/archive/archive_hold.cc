@@ -14,7 +14,7 @@ ArchiveHold::ArchiveHold(TaskContext& task) : task_(task) {
 }
 
 void ArchiveHold::tick(storage::Lsn archived) {
-  // For a leader of an older build.
+  // For a leader of release 0.7.0 without the option archive, which keeps no log for others.
   constexpr int64_t kFallbackHoldUs = 600'000'000;
   const bool uploads = !task_.options.archive.empty();
   if (!uploads && !task_.cluster->storage().any_member_has_archive()) {

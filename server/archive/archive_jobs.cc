@@ -6,7 +6,6 @@
 #include "storage/archive/archive.h"
 #include "storage/archive/origin.h"
 #include "storage/archive/snapshot_object.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/segment.h"
 
@@ -93,10 +92,7 @@ bool ArchiveJobs::make_copy(const SnapshotUpload& upload) {
   if (upload.may_compress && copy_source_ == upload.path) return true;
   remove_copy();
   const uint64_t most_bytes = upload.room / 4;  // the rest is for the log
-  if (!upload.may_compress || most_bytes == 0 ||
-      upload.writer.version < storage::kArchiveHoursVersion) {
-    return false;
-  }
+  if (!upload.may_compress || most_bytes == 0) return false;
   copy_bytes_ = std::min(most_bytes, upload.bytes);
   const absl::Status status =
       storage::compress_snapshot(*store_, access_.files, upload.path, copy_path(), most_bytes);

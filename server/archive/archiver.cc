@@ -9,8 +9,8 @@
 #include "server/engine/persistence/cluster_storage.h"
 #include "storage/archive/archive.h"
 #include "storage/archive/origin.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
+#include "storage/disk/old_formats.h"
 #include "storage/keyspace/system_string.h"
 #include "storage/log/wal.h"
 
@@ -117,7 +117,7 @@ void Archiver::follow_leadership() {
     }
     lead_.reset();
   }
-  if (lead_.has_value() || !log.leading()) return;
+  if (lead_.has_value() || !log.leading() || !task_.cluster.status.serves()) return;
   ++leaderships_;
   lead_ = Leadership{log.term(), ArchiveState(now_us())};
   for (Worker* worker : {&log_, &bulk_}) note_outcome(*worker, absl::OkStatus());
@@ -427,8 +427,7 @@ bool Archiver::is_empty() const {
 // An older kvorum-wal does not see the hours' folders, and would restore too little. So they are
 // used only after a snapshot that it refuses.
 bool Archiver::lacks_snapshot_for_hours() const {
-  return archive().chain().newest_snapshot.writer.version < storage::kArchiveHoursVersion &&
-         writer().version >= storage::kArchiveHoursVersion;
+  return archive().chain().newest_snapshot.writer.version < storage::kArchiveHoursVersion;
 }
 
 void Archiver::seek_snapshot() {

@@ -14,6 +14,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/loader.h"
+#include "storage/disk/old_formats.h"
 #include "storage/log/restored_membership.h"
 
 namespace kvorum::server {
@@ -78,8 +79,8 @@ absl::Status Admission::admit(storage::DataDirectory& directory, std::function<v
   return absl::OkStatus();
 }
 
-// What this node would found a cluster with. Restored data keeps its options, and its version, so
-// that the same old builds can read it as before.
+// What this node would found a cluster with. Restored data keeps its options, and its version until
+// that is raised like any cluster's.
 absl::StatusOr<replication::Membership> Admission::first_membership() const {
   replication::Membership first = configured_membership(options_);
   first.version = host_.newest_version();

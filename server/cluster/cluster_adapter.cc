@@ -32,7 +32,6 @@
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/usable_databases.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/hash_slot.h"
 
 namespace kvorum::server {
@@ -75,7 +74,8 @@ class ClusterAdapter final : public ClusterOwner {
   ForwardedClients& forwarded() override { return forwarding_.forwarder(); }
   ClusterStorage& storage() override { return admission_; }
 
-  std::string why_not_started() const override {
+  std::string why_not_serving() const override {
+    if (cluster_.started()) return base::concat("LOADING ", cluster_.versions().why_not_serving());
     return cluster_.forming() ? base::concat("CLUSTERDOWN The cluster is forming: waiting for ",
                                              cluster_.forming_waits_for())
                               : "LOADING kvorum is loading the dataset in memory";
@@ -89,11 +89,6 @@ class ClusterAdapter final : public ClusterOwner {
   }
   std::string why_cannot_elect() const override {
     return cluster_.why_cannot_elect().empty() ? "" : why_not_sent(cluster_);
-  }
-  std::string how_to_upgrade() override {
-    const std::string members = cluster_.versions().held_back_by(cluster_.membership());
-    if (members.empty()) return "send MEMBER UPGRADE";
-    return base::concat("MEMBER UPGRADE is held back by ", members);
   }
   Placement place(Session& session, const Command& command, resp::Arguments arguments) override;
   bool needs_leader(int database, const Command& command, resp::Arguments arguments) override {
@@ -276,8 +271,7 @@ Placement ClusterAdapter::catch_up(Session& session) {
 // To every node, as each may be the next leader. A report that finds no room is dropped.
 void ClusterAdapter::report_used_keys() {
   UsageSample& usage = node_.eviction().usage().for_nodes();
-  usage.set_wanted(node_.cluster_status().version >= storage::kEvictionVersion &&
-                   !cluster_.links().empty());
+  usage.set_wanted(!cluster_.links().empty());
   std::vector<UsedKey> keys = usage.take_report(node_.clock().monotonic_us());
   if (keys.empty()) return;
   const peer::Message report = peer::Used{std::move(keys)};

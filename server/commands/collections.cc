@@ -16,7 +16,6 @@
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/node.h"
 #include "server/engine/options/keyspace_events.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/regions/change_values.h"
 
 namespace kvorum::server {
@@ -53,8 +52,7 @@ bool refuse_long_removal(CommandContext& context, uint64_t record_bytes) {
 bool must_log_range(const CommandContext& context, uint64_t bytes) {
   // Other regions may have other elements there, so a shared database needs the names.
   const uint64_t open = context.node.log().open_bytes();
-  return open + bytes > (open + context.keys.room_in_record()) / 4 && !context.keys.shared() &&
-         context.node.version_of_all() >= storage::kRangeChangesVersion;
+  return open + bytes > (open + context.keys.room_in_record()) / 4 && !context.keys.shared();
 }
 
 Elements elements_of(const CommandContext& context, const Entry* entry, ValueType type) {
@@ -106,9 +104,8 @@ bool EncodingLimits::exceeded(const CommandContext& context, ValueType type, uin
   return longest_ > static_cast<uint64_t>(value) || size > static_cast<uint64_t>(entries);
 }
 
-bool drops_signs_of_zeros(const CommandContext& context, ValueType type, bool outgrown) {
-  return type == ValueType::kSortedSet &&
-         (!outgrown || context.node.cluster_status().version < storage::kNegativeZeroVersion);
+bool drops_signs_of_zeros(ValueType type, bool outgrown) {
+  return type == ValueType::kSortedSet && !outgrown;
 }
 
 void CollectionEdit::put(const Row& row, bool added) {
@@ -198,7 +195,7 @@ void CollectionEdit::make(storage::CollectionEvent event) {
   }
   if (!undo_fits(takes)) return;
   const bool outgrown = outgrows();
-  if (!takes && drops_signs_of_zeros(context_, type_, outgrown)) {
+  if (!takes && drops_signs_of_zeros(type_, outgrown)) {
     storage::clear_signs_of_zeros(change_, 1);  // behind the kind of the change
   }
   context_.keys.change_collection({.kind = storage::EffectKind::kChange,
@@ -233,7 +230,7 @@ void CollectionEdit::make_shared(storage::CollectionEvent event, ChangeKind kind
   const uint64_t value_bytes = bytes + std::max(meant.size(), change_.size());
   if (refuse_too_large(context_, value_bytes, meant.size(), added_)) return;
   const bool outgrown = outgrows();
-  if (!shrinks && drops_signs_of_zeros(context_, type_, outgrown)) {
+  if (!shrinks && drops_signs_of_zeros(type_, outgrown)) {
     storage::clear_signs_of_zeros(meant, 1);
   }
   storage::Effect effect{.kind = storage::EffectKind::kChange,
@@ -272,7 +269,7 @@ void NewCollection::store(std::string_view key, storage::CollectionEvent event) 
   }
   if (refuse_too_large(context_, rows_.size(), rows_.size())) return;
   const bool outgrown = limits_.exceeded(context_, type_, size_);
-  if (drops_signs_of_zeros(context_, type_, outgrown)) storage::clear_signs_of_zeros(rows_, 0);
+  if (drops_signs_of_zeros(type_, outgrown)) storage::clear_signs_of_zeros(rows_, 0);
   context_.keys.change({.kind = storage::EffectKind::kSet,
                         .database = database,
                         .type = type_,

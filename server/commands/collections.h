@@ -71,9 +71,8 @@ class EncodingLimits {
 };
 
 // Whether scores of -0 have to become 0 before they are stored: Redis's encoding for small sorted
-// sets has no -0, nor has an old version of the cluster. `outgrown`: see EncodingLimits.
-[[nodiscard]] bool drops_signs_of_zeros(const CommandContext& context, storage::ValueType type,
-                                        bool outgrown);
+// sets has no -0. `outgrown`: see EncodingLimits.
+[[nodiscard]] bool drops_signs_of_zeros(storage::ValueType type, bool outgrown);
 
 // One change of one key, put together and then made. What is not there comes into being, and a
 // collection without elements goes.

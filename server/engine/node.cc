@@ -78,10 +78,9 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
                                                })),
       tracking_(std::make_unique<Tracking>(options.values(), clock_, sessions_, log_, *gates_,
                                            *waits_, cluster_handle_)),
-      keys_(
-          log_, clock_, features_, {*transactions_, *key_waiters_, *tracking_, publications_},
-          statistics_, client_pause_, [this] { return cluster_status().only_voter; },
-          MemoryGuard(host, options.values())),
+      keys_(log_, clock_, features_, {*transactions_, *key_waiters_, *tracking_, publications_},
+            statistics_, client_pause_, cluster_handle_.status,
+            MemoryGuard(host, options.values())),
       document_indexes_(std::make_unique<storage::DocumentIndexes>()),
       monitors_(std::make_unique<Monitors>(host, options.values(), log_, *gates_)),
       slow_log_(std::make_unique<SlowLog>(options.values())),
@@ -430,6 +429,7 @@ size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 
 bool Node::may_write(WriteNeed need) {
   const ClusterStatus& cluster = cluster_status();
+  if (!cluster.serves() && !need.before_serving) return false;
   if (!log_.leading() || log_.disk().full() || log_.disk().closing() || cluster.being_removed ||
       cluster.time_unknown) {
     return false;

@@ -79,7 +79,7 @@ class Node {
   Node(OptionTable& options, Host& host, NodeParts parts);
   ~Node();
 
-  // Opens the data directory and begins to load it; commands answer -LOADING until loaded().
+  // Opens the data directory and begins to load it; commands answer -LOADING until it serves.
   absl::Status start();
   bool loaded() const { return cluster_handle_.status.started; }
 
@@ -204,10 +204,6 @@ class Node {
   bool follows() const { return loaded() ? !log_.leading() : lists_others(options_.values()); }
   // It has no keys in memory, and never executes commands on them (docs/internals/witness.md).
   bool is_witness() const { return options_.values().witness; }
-  // The newest version that this cluster and all other regions have.
-  uint32_t version_of_all() const {
-    return region_status().version_of_all(cluster_status().version);
-  }
   // What INFO replication, ROLE and HELLO tell the clients of a data node.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }
   bool appears_as_redis_cluster() const {

@@ -15,7 +15,6 @@
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/options/tls_options.h"
 #include "server/engine/options/without_meaning.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -112,8 +111,7 @@ bool would_protect(std::string_view name) {
 // Checks all names before any value, and returns the error. Leaves out the options that cannot be
 // changed, and that the client sets to the value that they have.
 std::string find_options(const OptionTable& table, resp::Arguments arguments, OptionScope scope,
-                         uint32_t version, std::vector<NamedOption>& found,
-                         std::vector<std::string_view>& ignored) {
+                         std::vector<NamedOption>& found, std::vector<std::string_view>& ignored) {
   const OptionValues fixed = fixed_values(table.values());
   std::vector<std::string> seen;
   for (size_t i = 2; i < arguments.size(); i += 2) {
@@ -122,7 +120,7 @@ std::string find_options(const OptionTable& table, resp::Arguments arguments, Op
     const Option* option = OptionTable::find(compound ? compound->first_option : name);
     if (name == "appendonly") option = nullptr;
     if (scope == OptionScope::kOnlyShared &&
-        (option == nullptr || !config_set_reaches_all_nodes(*option, version)))
+        (option == nullptr || !config_set_reaches_all_nodes(*option)))
       continue;
     const auto fixed_value = fixed.find(name);
     if (option == nullptr && fixed_value == fixed.end()) {
@@ -158,11 +156,10 @@ absl::Status add_value(const Option& option, std::string_view text, OptionValues
   return absl::OkStatus();
 }
 
-absl::Status add_change(const NamedOption& named, OptionScope scope, uint32_t version,
-                        OptionChanges& changes) {
+absl::Status add_change(const NamedOption& named, OptionScope scope, OptionChanges& changes) {
   const Option& option = *named.option;
   if (const auto* compound = compound_named(named.name)) return compound->add(named.value, changes);
-  if (scope == OptionScope::kNode || !config_set_reaches_all_nodes(option, version)) {
+  if (scope == OptionScope::kNode || !config_set_reaches_all_nodes(option)) {
     return add_value(option, named.value, changes.own);
   }
   if (!is_word(named.value, kOwnValue)) return add_value(option, named.value, changes.shared);
@@ -183,7 +180,7 @@ int64_t member_port(const Options& options) {
 
 // What a member may not do with its ports and certificates; returns the error.
 std::string check_member_sockets(const OptionTable& table, const std::vector<NamedOption>& found,
-                                 const OptionValues& own, uint32_t version) {
+                                 const OptionValues& own) {
   const Options& options = table.values();
   if (options.peers.empty() && options.cluster_id.empty()) return {};
   const auto of_sockets = [](const NamedOption& each) { return concerns_sockets(*each.option); };
@@ -201,7 +198,7 @@ std::string check_member_sockets(const OptionTable& table, const std::vector<Nam
     return of_sockets(each) && (each.name != "port" || wanted.values().port != options.port);
   };
   const auto of_cluster = [&](const NamedOption& each) {
-    return config_set_reaches_all_nodes(*each.option, version);
+    return config_set_reaches_all_nodes(*each.option);
   };
   if (std::ranges::any_of(found, changes_sockets) && std::ranges::any_of(found, of_cluster)) {
     return config_set_failure(
@@ -268,9 +265,8 @@ bool is_shared(const Option& option) {
              std::end(kSharedOptions);
 }
 
-bool config_set_reaches_all_nodes(const Option& option, uint32_t version) {
-  return is_shared(option) ||
-         (option.name == "notify-keyspace-events" && version >= storage::kSharedEventsVersion);
+bool config_set_reaches_all_nodes(const Option& option) {
+  return is_shared(option) || option.name == "notify-keyspace-events";
 }
 
 bool concerns_sockets(const Option& option) {
@@ -279,15 +275,14 @@ bool concerns_sockets(const Option& option) {
 }
 
 OptionChanges read_option_changes(const OptionTable& options, resp::Arguments arguments,
-                                  OptionScope scope, uint32_t version) {
+                                  OptionScope scope) {
   if (arguments.size() % 2 != 0) return {.error = std::string(kSyntaxError)};
   std::vector<NamedOption> found;
   OptionChanges changes;
-  std::string error =
-      find_options(options, arguments, scope, version, found, changes.without_meaning);
+  std::string error = find_options(options, arguments, scope, found, changes.without_meaning);
   if (!error.empty()) return {.error = std::move(error)};
   for (const NamedOption& named : found) {
-    absl::Status status = add_change(named, scope, version, changes);
+    absl::Status status = add_change(named, scope, changes);
     if (status.ok() && named.option->name == "maxmemory") {
       status = check_maxmemory(options.values(),
                                static_cast<uint64_t>(parse_bytes(named.value).value_or(0)));
@@ -309,7 +304,7 @@ OptionChanges read_option_changes(const OptionTable& options, resp::Arguments ar
               "other nodes may still need the previous secret: give cluster-previous-secret too")};
     }
   }
-  error = check_member_sockets(options, found, changes.own, version);
+  error = check_member_sockets(options, found, changes.own);
   if (!error.empty()) return {.error = std::move(error)};
   return changes;
 }

@@ -39,9 +39,9 @@ inline constexpr std::string_view kOwnValue = "own";
 // True if all nodes must have the same value, because it affects what a write or a script does at
 // the leader.
 [[nodiscard]] bool is_shared(const Option& option);
-// True for shared options and, from format version 16 on, for notify-keyspace-events, which has to
-// reach the node of any subscriber. In files that one stays each node's own.
-[[nodiscard]] bool config_set_reaches_all_nodes(const Option& option, uint32_t version);
+// True for shared options and for notify-keyspace-events, which has to reach the node of any
+// subscriber. In files that one stays each node's own.
+[[nodiscard]] bool config_set_reaches_all_nodes(const Option& option);
 // True if a change needs Host::change_sockets().
 [[nodiscard]] bool concerns_sockets(const Option& option);
 
@@ -61,11 +61,9 @@ struct OptionChanges {
   bool keeps_old_secret = false;
 };
 
-// `arguments`: the whole command. `version`: see config_set_reaches_all_nodes(); with 0 only
-// shared options count as the cluster's. Changes nothing.
+// `arguments`: the whole command. Changes nothing.
 [[nodiscard]] OptionChanges read_option_changes(const OptionTable& options,
-                                                resp::Arguments arguments, OptionScope scope,
-                                                uint32_t version = 0);
+                                                resp::Arguments arguments, OptionScope scope);
 [[nodiscard]] std::string config_set_failure(std::string_view name, std::string_view reason);
 void warn_without_meaning(Host& host, const OptionChanges& changes);
 

@@ -3,15 +3,14 @@
 #include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/keys/task_context.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
+#include "storage/disk/old_formats.h"
 #include "storage/keyspace/system_string.h"
 #include "storage/rdb/rdb_reader.h"
 
 namespace kvorum::server {
 
 bool may_adopt_script_numbers(const TaskContext& task) {
-  return task.keyspace().keys_of_clients() == 0 &&
-         task.cluster.status.version >= storage::kShortestNumbersVersion;
+  return task.keyspace().keys_of_clients() == 0;
 }
 
 bool keep_script_numbers(Node& node, uint32_t wanted_version) {
@@ -23,9 +22,11 @@ bool keep_script_numbers(Node& node, uint32_t wanted_version) {
   }
   // Scripts came with the system database, so older data has no spelling to keep.
   if (version < storage::kSystemDatabaseVersion) return true;
-  if (!node.tasks().may_write({.despite_pause = true, .despite_uncommitted = true})) return false;
+  constexpr WriteNeed kNeed = {
+      .despite_pause = true, .despite_uncommitted = true, .before_serving = true};
+  if (!node.tasks().may_write(kNeed)) return false;
   node.keys().changes().set_system_key(kScriptNumbers, kSeventeenDigits);
-  node.keys().changes().seal();
+  node.log().seal();
   return true;
 }
 

@@ -9,32 +9,15 @@
 #include "server/engine/access/login_change.h"
 #include "server/engine/access/safe_login.h"
 #include "server/engine/arguments.h"
-#include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/persistence.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
 namespace {
-
-// The version from which every leader knows this option of the cluster, and this value of it. In
-// lower case.
-uint32_t version_with_option(std::string_view name, std::string_view value) {
-  const Option* option = OptionTable::find(name);
-  if (option != nullptr && option->section == "region" && is_shared(*option)) {
-    return storage::kRegionsVersion;
-  }
-  if (name == "shard-allow-differences") return storage::kAlikeShardsVersion;
-  if (name == "script-numbers") return storage::kShortestNumbersVersion;
-  const bool newer = name == "set-max-listpack-entries" || name == "set-max-listpack-value" ||
-                     name == "stream-idmp-duration" || name == "stream-idmp-maxsize" ||
-                     (name == "maxmemory-policy" && value.ends_with("-lrm"));
-  return newer ? storage::kNewerOptionsVersion : storage::kSharedOptionsVersion;
-}
 
 OptionValues decode_options(std::string_view text) {
   OptionValues values;
@@ -55,8 +38,7 @@ std::string encode_options(const OptionValues& values) {
 // Null if this build does not know the name or the value: a later build may have written them.
 const Option* usable_option(std::string_view name, std::string_view value) {
   const Option* option = OptionTable::find(name);
-  if (option == nullptr || option->name != name ||
-      !config_set_reaches_all_nodes(*option, storage::kSharedEventsVersion))
+  if (option == nullptr || option->name != name || !config_set_reaches_all_nodes(*option))
     return nullptr;
   return OptionTable().set(*option, value).ok() ? option : nullptr;
 }
@@ -65,26 +47,17 @@ bool is_standalone(Node& node) {
   return node.cluster_status().started && !node.cluster_interface().storage().has_peers();
 }
 
-// A new leader may not know yet that the version is committed, though the client's node does.
-uint32_t version_for(Node& node, const Session& session) {
-  return std::max(node.cluster_status().version, session.proxy.source_version);
-}
-
 // Such a command becomes a membership record, which can hold nothing else.
 bool sets_membership(Node& node, const Session& session, resp::Arguments arguments) {
   for (size_t i = 2; i < arguments.size(); i += 2) {
     if (!is_membership_option(base::lower(arguments[i]))) return false;
   }
-  return version_for(node, session) >= storage::kMembershipOptionsVersion && !is_standalone(node) &&
-         !session.multi.open && !session.inside.any();
+  return !is_standalone(node) && !session.multi.open && !session.inside.any();
 }
 
 std::string why_member_cannot_set(Node& node, std::string_view name) {
   if (!is_membership_option(name)) return config_set_failure(name, "can't set immutable config");
-  if (!node.cluster_status().started) return node.cluster_interface().why_not_started();
-  if (node.cluster_status().version < storage::kMembershipOptionsVersion) {
-    return config_set_failure(name, needs_version(node, "it", storage::kMembershipOptionsVersion));
-  }
+  if (!node.cluster_status().serves()) return node.cluster_interface().why_not_serving();
   return config_set_failure(name, "it needs a command of its own, outside of a transaction");
 }
 
@@ -237,17 +210,12 @@ const Command& SharedOptions::row_for(const Session& session, resp::Arguments ar
       session.proxy.client != nullptr ? OptionScope::kOnlyShared : OptionScope::kBoth;
   // After a mistake there are no changes, so the client's own node answers with the error.
   if (!refusal_of(arguments).empty()) return row;
-  const OptionChanges changes = read_changes(session, arguments, scope);
+  const OptionChanges changes = read_option_changes(node_.options(), arguments, scope);
   // A follower sets its score after the leader's OK, which is too late to report a refusal.
   if (!is_logged(changes, arguments) || is_oom_score_refused(node_, changes.own)) return row;
   writing_row_ = row;
   writing_row_.flags = kWriting;
   return writing_row_;
-}
-
-OptionChanges SharedOptions::read_changes(const Session& session, resp::Arguments arguments,
-                                          OptionScope scope) const {
-  return read_option_changes(node_.options(), arguments, scope, version_for(node_, session));
 }
 
 std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
@@ -260,36 +228,27 @@ std::string SharedOptions::refusal_of(resp::Arguments arguments) const {
       return config_set_failure("keep-lsn", "set it in a CONFIG SET without other options");
   }
   const ClusterStatus& cluster = node_.cluster_status();
-  // Only this node's value would change, and the log may be about to replace that.
-  if (!cluster.started && node_.cluster_interface().storage().has_peers() &&
-      (read_login_change(arguments).sets_password ||
-       !read_option_changes(node_.options(), arguments, OptionScope::kBoth).shared.empty())) {
-    return node_.cluster_interface().why_not_started();
-  }
-  const bool goes_to_leader =
-      cluster.version >= storage::kSharedOptionsVersion && cluster.members > 1;
-  if (!goes_to_leader) return {};
-  for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
-    const std::string name = base::lower(arguments[i]);
-    const uint32_t version = version_with_option(name, base::lower(arguments[i + 1]));
-    if (cluster.version >= version) continue;
-    return config_set_failure(name, needs_version(node_, "it", version));
-  }
+  if (cluster.serves()) return {};
+  // Only this node's value would change, and the log may have another, or be about to replace it.
+  const OptionChanges changes = read_option_changes(node_.options(), arguments, OptionScope::kBoth);
+  const bool is_shared_with_peers =
+      node_.cluster_interface().storage().has_peers() &&
+      (read_login_change(arguments).sets_password || !changes.shared.empty());
+  if (is_shared_with_peers || (cluster.started && is_logged(changes, arguments)))
+    return node_.cluster_interface().why_not_serving();
   return {};
 }
 
 bool SharedOptions::is_logged(const OptionChanges& changes, resp::Arguments arguments) const {
   if (changes.error.empty() && changes_cluster_login(node_, arguments)) return true;
-  return std::ranges::any_of(
-      changes.shared, [&](const auto& each) { return goes_into_log(each.first, each.second); });
+  return std::ranges::any_of(changes.shared,
+                             [&](const auto& each) { return goes_into_log(each.first); });
 }
 
-bool SharedOptions::goes_into_log(std::string_view name, std::string_view value) const {
-  const ClusterStatus& cluster = node_.cluster_status();
+bool SharedOptions::goes_into_log(std::string_view name) const {
   // A standalone node has values in its log if it was restored from a cluster, or is what is left
   // of one. They would win over a value that is not logged.
-  return has_clusters_value(name) ||
-         (cluster.members > 1 && cluster.version >= version_with_option(name, value));
+  return has_clusters_value(name) || node_.cluster_status().members > 1;
 }
 
 void SharedOptions::change(const OptionValues& changes) {
@@ -311,14 +270,12 @@ void SharedOptions::change(const OptionValues& changes) {
 }
 
 void SharedOptions::share_own_values() {
-  const uint32_t version = node_.cluster_status().version;
+  if (!node_.cluster_status().serves()) return;
   OptionValues values;
   for (const auto& [name, value] : own_values()) {
     const Option& option = *OptionTable::find(name);
-    if (config_set_reaches_all_nodes(option, version) && !node_.options().is_default(option) &&
-        version >= version_with_option(name, value)) {
+    if (config_set_reaches_all_nodes(option) && !node_.options().is_default(option))
       values.emplace(name, value);
-    }
   }
   if (values.empty()) return;
   change(values);
@@ -396,8 +353,7 @@ void SharedOptions::set_at_leader(std::span<const std::vector<std::string>> comm
     if (command.size() < 2 || !is_word(command[0], "config") || !is_word(command[1], "set"))
       continue;
     const std::vector<std::string_view> words(command.begin(), command.end());
-    const OptionChanges changes = read_option_changes(node_.options(), words, OptionScope::kBoth,
-                                                      node_.cluster_status().version);
+    const OptionChanges changes = read_option_changes(node_.options(), words, OptionScope::kBoth);
     if (!is_logged(changes, words) || !refusal_of(words).empty()) continue;
     put_own_in_force(changes.own);
     if (changes.keeps_old_secret) limit_old_secret("cluster-previous-secret");

@@ -26,17 +26,14 @@ class SharedOptions {
   // The row with which this CONFIG SET runs. If it changes options of the cluster, that is a copy
   // of the table's row with the flag kWrite; for those of the membership, also with kOfMembers.
   const Command& row_for(const Session& session, resp::Arguments arguments);
-  // read_option_changes() for a CONFIG SET of this session.
-  [[nodiscard]] OptionChanges read_changes(const Session& session, resp::Arguments arguments,
-                                           OptionScope scope) const;
-  // The error if this CONFIG SET names an option that the leader's build may not know, or empty.
-  // Such a leader would skip the name, and answer OK. Also if it changes an option that describes
-  // the cluster where that is not possible, or to values that do not fit together.
+  // The error, or empty. This CONFIG SET must not change the cluster's options before the node
+  // serves, nor one that describes the cluster where that is not possible, nor to values that do
+  // not fit together.
   [[nodiscard]] std::string refusal_of(resp::Arguments arguments) const;
   // For the handler of CONFIG SET. REQUIRES: the command runs as a write (see row_for()).
   void change(const OptionValues& changes);
   // Logs this node's own values that are not defaults, so that they hold when another node leads.
-  // REQUIRES: leading, and no record is open.
+  // Does nothing before the node serves. REQUIRES: leading, and no record is open.
   void share_own_values();
   // Sets options of this node alone. Returns the error of CONFIG SET if a port or a certificate
   // cannot be used; then nothing has changed.
@@ -52,7 +49,7 @@ class SharedOptions {
   // The node's own value of a shared option, which is in force unless the log has one.
   void set_own_value(const Option& option, const std::string& value);
   // Whether a change of this shared option is written to the log, and so holds for all nodes.
-  [[nodiscard]] bool goes_into_log(std::string_view name, std::string_view value) const;
+  [[nodiscard]] bool goes_into_log(std::string_view name) const;
   // The changeable options that do not have the cluster's value.
   [[nodiscard]] OptionValues own_values() const;
   // The leader has executed these commands for a client of this node, at `record` or before. Sets

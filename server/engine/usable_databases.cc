@@ -4,9 +4,7 @@
 
 #include "base/text.h"
 #include "server/engine/arguments.h"
-#include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 namespace {
@@ -15,21 +13,14 @@ int64_t configured_for(const TaskContext& task, const Session& session) {
   return session.proxy.databases != 0 ? session.proxy.databases : task.options.databases;
 }
 
+// A node learns that it is in a region only when it has loaded, so an early SELECT succeeds.
+// refusals.cc then refuses that client's commands.
 int within_cluster(const TaskContext& task, int64_t databases) {
-  return static_cast<int>(lacks_high_databases(task)
-                              ? std::min<int64_t>(databases, storage::kLowDatabases)
-                              : databases);
+  return static_cast<int>(
+      task.regions().active ? std::min<int64_t>(databases, storage::kLowDatabases) : databases);
 }
 
 }  // namespace
-
-// False until the node knows its cluster, so an early SELECT succeeds. refusals.cc then refuses
-// that client's commands.
-bool lacks_high_databases(const TaskContext& task) {
-  const ClusterStatus& cluster = task.cluster.status;
-  return task.regions().active ||
-         (cluster.started && cluster.version < storage::kHighDatabasesVersion);
-}
 
 int usable_databases(const TaskContext& task) {
   return within_cluster(task, task.options.databases);
@@ -40,18 +31,14 @@ int usable_databases(const TaskContext& task, const Session& session) {
 }
 
 std::string database_limit_text(const TaskContext& task) {
-  const int usable = usable_databases(task);
-  return base::concat("kvorum has ", usable, " databases: see ",
-                      usable < task.options.databases ? "MEMBER UPGRADE" : "the option databases");
+  return base::concat("kvorum has ", usable_databases(task),
+                      " databases: see the option databases");
 }
 
 std::string refusal_of_database(Node& node, const Session& session, int64_t database) {
   if (database < 0 || database >= configured_for(node.tasks(), session))
     return std::string(kDatabaseOutOfRange);
-  if (node.region_status().active)
-    return base::concat(kDatabaseOutOfRange, ": regions have only the databases 0 to 15");
-  return needs_version(node, base::concat(kDatabaseOutOfRange, ": a database above 15"),
-                       storage::kHighDatabasesVersion);
+  return base::concat(kDatabaseOutOfRange, ": regions have only the databases 0 to 15");
 }
 
 }  // namespace kvorum::server

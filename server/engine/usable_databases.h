@@ -1,5 +1,5 @@
-// How many databases clients can use now. Regions, and clusters before format version 16, have only
-// the low ones, whatever `databases` says.
+// How many databases clients can use now. Regions have only the low ones, whatever `databases`
+// says.
 #pragma once
 
 #include <string>
@@ -14,7 +14,6 @@ struct Session;
 [[nodiscard]] int usable_databases(const TaskContext& task);
 // A client of another node goes by that node's option, or the two would disagree on a SELECT.
 [[nodiscard]] int usable_databases(const TaskContext& task, const Session& session);
-[[nodiscard]] bool lacks_high_databases(const TaskContext& task);
 // The error for a database that usable_databases() leaves out.
 [[nodiscard]] std::string refusal_of_database(Node& node, const Session& session, int64_t database);
 // "kvorum has 16 databases", and what would give it more.

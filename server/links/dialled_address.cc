@@ -7,6 +7,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/links/challenge.h"
+#include "server/links/old_partner.h"
 #include "storage/regions/region_state.h"
 
 namespace kvorum::server {
@@ -44,7 +45,7 @@ std::string why_no_challenge(const LinkSetting& setting, const resp::Reply& repl
       text.starts_with("ERR unknown command") || text.starts_with("ERR Unrecognized")) {
     return base::concat(
         setting.with_noun("it is an older build without $0s, or not kvorum: it answers "),
-        shown_answer(text));
+        shown_answer(text), ". If it is kvorum, ", kUpgradeOldPartner);
   }
   return base::concat("it refuses: ", shown_answer(text));
 }

@@ -2,12 +2,12 @@
 // it. Every unit is a RESP array of bulk strings; the dialler's begin with REPLCONF and
 // LinkProtocol::word.
 //
-//   dialler:  HELLO version [members]             from version 13: the other regions' names
+//   dialler:  HELLO version [members]             the other regions' names
 //   acceptor: CHALLENGE nonce
 //   dialler:  PROOF nonce name proof
 //   acceptor: LEADER|FOLLOWER|NONE name proof     the connection stays only after LEADER
 //   both:     DATA timeout-ms bytes               see message_stream.h; no bytes: a heartbeat
-//   either:   PROVE nonce                         it has withdrawn a secret; older builds hang up
+//   either:   PROVE nonce                         it has withdrawn a secret
 //   other:    PROVEN proofs                       one for each of its secrets, concatenated
 //
 // A FOLLOWER may add its leader's address, which the proof covers. Those of regions never do.

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "storage/disk/byte_order.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/crc32c.h"
 #include "storage/keyspace/effect.h"
 
@@ -68,11 +67,7 @@ void LogObjectBuilder::append(std::string_view plain) {
 
 void LogObjectBuilder::end_frame() {
   object_.crc = crc32c(frame_, object_.crc);
-  if (object_.writer.version < kArchiveHoursVersion) {
-    bytes_ += frame_;
-  } else {
-    compressor_.append(frame_, bytes_);
-  }
+  compressor_.append(frame_, bytes_);
   frame_.clear();
 }
 

@@ -28,8 +28,7 @@ struct LogObject {
 // Pure.
 class LogObjectBuilder {
  public:
-  // `after`: the record before the first one that will be added. It compresses if the version of
-  // `writer` allows that.
+  // `after`: the record before the first one that will be added.
   LogObjectBuilder(const RecordMark& after, const ArchiveWriter& writer);
 
   void reserve(size_t bytes) { bytes_.reserve(bytes); }

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/text.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
+#include "storage/disk/old_formats.h"
 #include "storage/disk/plausible.h"
 #include "storage/log/identity.h"
 

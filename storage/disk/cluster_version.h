@@ -48,120 +48,20 @@
 // |    | the log says where a cluster last ran, and that a future region has been in use |
 // |    | a shard's map names its earlier deployments; shards tell each other of changed users |
 // |    | the copy for a joining region has the primary's quorums |
+// |    | a joining region says whether it has a password |
+// |    | the log notes a backup from before REGION CREATE or SHARD CREATE |
 #pragma once
 
 #include <cstdint>
 
 namespace kvorum::storage {
 
-// Since when a cluster can hold collections.
-inline constexpr uint32_t kCollectionsVersion = 4;
-// Since when it can hold streams, and hash fields that expire.
-inline constexpr uint32_t kStreamsVersion = 5;
-inline constexpr uint32_t kFieldExpiryVersion = 5;
-// Since when a record names the forwarded command that made it.
-inline constexpr uint32_t kRecordSourceVersion = 5;
-// Since when the log holds more than keys (kSystemDatabase).
-inline constexpr uint32_t kSystemDatabaseVersion = 6;
-// Since when the log tells evictions from deletes, and nodes report which keys are used.
-inline constexpr uint32_t kEvictionVersion = 6;
-// Since when a record holds what its command has answered and published.
-inline constexpr uint32_t kRecordOutputVersion = 7;
-// Since when all nodes recognise a published message that comes twice, so that PUBLISH can go
-// through the leader.
-inline constexpr uint32_t kMessageIdVersion = 8;
-// Since when the log holds options of the cluster.
-inline constexpr uint32_t kSharedOptionsVersion = 8;
-// Since when the log tells every keyspace event: those of strings, and of writes that change
-// nothing.
-inline constexpr uint32_t kAllEventsVersion = 8;
-// Since when a stream holds the active times of consumers, pending entries without a consumer, and
-// the IDs by which it recognises a repeated XADD.
-inline constexpr uint32_t kStreamExtrasVersion = 9;
-// Since when a sorted set can hold the score -0.
-inline constexpr uint32_t kNegativeZeroVersion = 9;
-// Since when a follower tells the leader what rename-command has changed.
-inline constexpr uint32_t kCommandNamesVersion = 9;
-// Since when the leader tells a client's node of large requests and replies, and of the keys that
-// its scripts read.
-inline constexpr uint32_t kFullCallReportVersion = 9;
-// Since when every leader knows the options set-max-listpack-* and stream-idmp-*.
-inline constexpr uint32_t kNewerOptionsVersion = 9;
-// Since when the log holds users, and the leader is told whose commands are forwarded.
-inline constexpr uint32_t kUsersVersion = 10;
-// Since when nodes prove the cluster's secret by challenge, and do not send it.
-inline constexpr uint32_t kChallengeVersion = 10;
-// Since when a cluster can be a region.
-inline constexpr uint32_t kRegionsVersion = 11;
+// Data of every version from this one on opens. old_formats.h has what that takes.
+inline constexpr uint32_t kOldestReadVersion = 1;
+// That of the last release. Below it a node serves no clients, and no program that knows less is a
+// peer, so code may take everything up to here for granted. Each release moves it up.
+inline constexpr uint32_t kOldestRunningVersion = 16;
 
-// Since when the log alone tells every change, and a cluster can follow a Redis or Valkey.
-inline constexpr uint32_t kMigrationVersion = 12;
-// Since when the log says which server and version the source is.
-inline constexpr uint32_t kSourceServerVersion = 13;
-// Since when the log says at which offset the source has last changed data.
-inline constexpr uint32_t kSourceFailoverVersion = 13;
-// Since when regions judge by the time that most of their clocks agree on.
-inline constexpr uint32_t kRegionTimeVersion = 13;
-// Since when regions send each other notices, and an eviction spares concurrent writes.
-inline constexpr uint32_t kRegionEvictionVersion = 13;
-// Since when a quorum read waits for the merge of its keys.
-inline constexpr uint32_t kReadersWaitVersion = 13;
-// Since when a region's greeting names the other regions.
-inline constexpr uint32_t kGreetingMembersVersion = 13;
-// Since when the log says that a copied directory still has to be checked against other regions.
-inline constexpr uint32_t kDirectoryCheckVersion = 13;
-// Since when the log says that a cluster has left its region.
-inline constexpr uint32_t kRegionLeftVersion = 14;
-// Since when a region's leader logs which keys it doubts.
-inline constexpr uint32_t kStoredDoubtVersion = 14;
-// Since when a directory without an end mark has lost it. Older builds ignore the file.
-inline constexpr uint32_t kEndMarkVersion = 13;
-// Since when a follower tells the leader that its client's last write was lost.
-inline constexpr uint32_t kLostWriteVersion = 13;
-// Since when the options in the membership can change, and a forwarded write without CLIENT QUORUM
-// goes by the leader's write quorum.
-inline constexpr uint32_t kMembershipOptionsVersion = 13;
-// Since when a snapshot says where earlier terms ended.
-inline constexpr uint32_t kTermEndsVersion = 13;
-// Since when a cluster can be a shard.
-inline constexpr uint32_t kShardsVersion = 14;
-// Since when no node holds the data twice, so that memory-limit can give it more than half.
-inline constexpr uint32_t kMemoryShareVersion = 15;
-// Since when moves compare users and functions, and a shard stores that it was drained.
-inline constexpr uint32_t kAlikeShardsVersion = 15;
-// Since when an archive is compressed, and its log lies in a folder for each hour.
-inline constexpr uint32_t kArchiveHoursVersion = 15;
-// Since when there are JSON documents and Bloom filters.
-inline constexpr uint32_t kModuleTypesVersion = 15;
-// Since when scripts spell numbers in the shortest form, unless the data says otherwise.
-inline constexpr uint32_t kShortestNumbersVersion = 15;
-// Since when a leader tells a follower after which record its client's WATCH holds.
-inline constexpr uint32_t kWatchLsnVersion = 16;
-// Since when notify-keyspace-events is an option of the cluster.
-inline constexpr uint32_t kSharedEventsVersion = 16;
-// Since when every node takes a CLIENT KILL that also names other nodes' clients.
-inline constexpr uint32_t kClientScopeVersion = 16;
-// Since when a record can remove a range of a sorted set, equal elements of a list, or pending
-// entries of a stream, without naming them.
-inline constexpr uint32_t kRangeChangesVersion = 16;
-// Since when followers count the voters' syncs, and get the replies of writes ahead.
-inline constexpr uint32_t kCountingVersion = 16;
-// Since when a segment may begin before the end of the last one is synced.
-inline constexpr uint32_t kEarlyStartVersion = 16;
-// Since when there are more than 16 databases.
-inline constexpr uint32_t kHighDatabasesVersion = 16;
-// Since when a shard notes that its default user has a copied password.
-inline constexpr uint32_t kCopiedPasswordVersion = 16;
-// Since when a change of a document can have several edits, and all their verbs.
-inline constexpr uint32_t kDocumentEditsVersion = 16;
-// Since when a Bloom filter can have more than 512 MiB, and the effect of its COPY names its type.
-inline constexpr uint32_t kLargeFiltersVersion = 16;
-// Since when a member can be a witness.
-inline constexpr uint32_t kWitnessVersion = 16;
-// Since when a leader tells a follower what the `$` of its client's XREAD stands for.
-inline constexpr uint32_t kLastIdsVersion = 16;
-// Since when the log holds the definitions of search indexes.
-inline constexpr uint32_t kSearchVersion = 16;
 // Since when the log holds requirepass, and a login in any member's files reaches it.
 inline constexpr uint32_t kClusterPasswordVersion = 17;
 // Since when a shard's map names its earlier deployments, and changes of users spread among shards.
@@ -172,9 +72,8 @@ inline constexpr uint32_t kAddressesVersion = 17;
 inline constexpr uint32_t kCopiedQuorumsVersion = 17;
 // Since when a new cluster with a region's name and secret waits for REGION CREATE.
 inline constexpr uint32_t kRegionInUseVersion = 17;
-// The oldest version that this build can read, write and speak.
-inline constexpr uint32_t kOldestVersion = 1;
-// The newest one.
+
+// The newest version that this build knows.
 [[nodiscard]] uint32_t newest_version();
 
 }  // namespace kvorum::storage

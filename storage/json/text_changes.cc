@@ -159,15 +159,14 @@ absl::StatusOr<Edits> edits_of(const TextChanges& changes, const EditRules& rule
   const bool is_single = changes.all.size() == 1 && changes.all[0].children <= 1;
   if (!is_whole && is_single) {
     edits = SeparateEdits(changes, locator, SIZE_MAX, may_allocate).make();
-    if (!edits.empty() && (!rules.only_simple || edits[0].verb <= Verb::kAppend)) return edits;
-    edits.clear();
+    if (!edits.empty()) return edits;
   }
   if (!is_whole) {
     const auto [first, last] = std::ranges::minmax_element(changes.all, {}, &TextChange::subject);
     ancestor = locator.common_ancestor(first->subject, last->subject);
   }
   const size_t set_size = size - std::min(size, old_size - (ancestor.end - ancestor.begin));
-  if (!is_whole && !is_single && !rules.only_simple) {
+  if (!is_whole && !is_single) {
     edits = SeparateEdits(changes, locator, set_size + ancestor.path.size(), may_allocate).make();
     if (!edits.empty()) return edits;
   }

@@ -32,8 +32,6 @@ struct EditRules {
   // A result of at most this size replaces the root. An empty one always does, as a JSON.DEL that
   // empties the root would delete the key.
   size_t whole_bytes = 2;
-  // Format version 15 has one edit for each command, its first three verbs, and no slices.
-  bool only_simple = false;
 };
 
 // One edit for each change. Or one that sets the closest value around them all: if that is shorter

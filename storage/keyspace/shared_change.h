@@ -30,7 +30,7 @@ enum class ChangeKind : uint8_t {
   kAppend = 11,  // kSet with the bytes
   kBit = 12,     // kSet with the bit's number times two, plus its value, as a varint
   kRaise = 13,   // kSet with registers of a HyperLogLog: for each its index (2 bytes) and value (1)
-  kEvictIfDue = 14,  // as kDeleteIfDue, for the volatile policies of eviction
+  kEvictIfDue = 14,  // as kDeleteIfDue, for an eviction. Only records before version 13 have it
   // kSetExpiry, for a counter that an increment has just created: an earlier expiry stays. Since
   // version 13.
   kFirstExpiry = 15,

@@ -111,7 +111,7 @@ absl::StatusOr<Identity> parse_identity(const std::string& path, std::string_vie
   if (take_line(rest, "birthmark", value)) identity.birthmark = value;
   identity.node = NodeId{node};
   // An identity has exactly one text: if it prints differently from the file, the file is damaged.
-  if (!parsed || version < kOldestVersion || print_identity(identity) != text) return damaged;
+  if (!parsed || version < kOldestReadVersion || print_identity(identity) != text) return damaged;
   return identity;
 }
 

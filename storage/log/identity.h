@@ -20,7 +20,7 @@ namespace kvorum::storage {
 struct Identity {
   // The newest version (cluster_version.h) of anything in the directory: a build that does not know
   // it refuses the directory before changing anything. At least the cluster's version; never falls.
-  uint32_t version = kOldestVersion;
+  uint32_t version = kOldestReadVersion;
   NodeId node{0};
   Incarnation incarnation{};  // zeros: never a member of any cluster
   InstanceId instance{};

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "storage/disk/old_formats.h"
 #include "storage/log/segment.h"
 
 namespace kvorum::storage {

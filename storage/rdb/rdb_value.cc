@@ -79,7 +79,6 @@ bool CollectionReader::finish() {
   if (!rows_.finish()) return input_.refuse(rows_.wrong());
   value_.type = type_;
   value_.bytes = rows_.take_rows();
-  value_.fields_expire = rows_.any_expiry();
   return true;
 }
 

@@ -27,7 +27,6 @@ struct RdbValue {
   std::string bytes;
   // Redis 7.0 would hold the collection in one piece, as it does with small ones (OBJECT ENCODING).
   bool packed = false;
-  bool fields_expire = false;
   bool lost_digits = false;  // a number in a document was rounded to a double
   // Not empty: what it is, and why it cannot be had here: "an array". It was only skipped.
   std::string unsupported;

@@ -58,7 +58,6 @@ bool RowBuilder::add_row(const Row& row) {
   added.expiry_ms = std::min(added.expiry_ms, (ExpiryMs{1} << 48) - 1);
   append_row(added, tail_, rows_);
   if (rows_.size() > max_bytes_) return refuse(kRdbValueTooLarge);
-  any_expiry_ = any_expiry_ || row.expiry_ms != 0;
   ++row_count_;
   return true;
 }

@@ -28,8 +28,6 @@ class RowBuilder {
   [[nodiscard]] std::string_view wrong() const { return wrong_; }
 
   [[nodiscard]] std::string take_rows() { return std::move(rows_); }
-  // Some element has an expiry of its own.
-  [[nodiscard]] bool any_expiry() const { return any_expiry_; }
 
  private:
   bool refuse(std::string_view why) {
@@ -47,7 +45,6 @@ class RowBuilder {
   size_t held_count_ = 0;
   std::string rows_;
   uint64_t row_count_ = 0;
-  bool any_expiry_ = false;
   std::string_view wrong_;
 };
 

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "storage/archive/archive.h"
 #include "storage/archive/snapshot_object.h"
+#include "storage/disk/old_formats.h"
 #include "storage/log/identity.h"
 #include "storage/log/restored_membership.h"
 #include "storage/restore/archive_point.h"

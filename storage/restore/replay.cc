@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "storage/archive/origin.h"
-#include "storage/disk/cluster_version.h"
+#include "storage/disk/old_formats.h"
 #include "storage/keyspace/effect.h"
 #include "storage/keyspace/inverse.h"
 #include "storage/keyspace/users_key.h"

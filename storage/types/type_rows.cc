@@ -1,7 +1,5 @@
 #include "storage/types/type_rows.h"
 
-#include "storage/disk/cluster_version.h"
-
 namespace kvorum::storage {
 namespace {
 
@@ -10,7 +8,6 @@ constexpr TypeRow collection_type(std::string_view name, std::string_view plural
   return {.name = name,
           .plural = plural,
           .form = ValueForm::kCollection,
-          .version = kCollectionsVersion,
           .sharable = true,
           .event_class = event_class,
           .event_of_adding = event_of_adding};

@@ -25,7 +25,6 @@ struct TypeRow {
   std::string_view name;    // as TYPE answers
   std::string_view plural;  // for messages
   ValueForm form = ValueForm::kBytes;
-  uint32_t version = 0;   // the first format version that has it
   bool sharable = false;  // concurrent writes of several regions can be merged
   // False: readers of the change stream cannot rebuild a value from some of its rows at a time.
   bool rows_stand_alone = true;
@@ -33,9 +32,7 @@ struct TypeRow {
   CollectionEvent event_of_adding = CollectionEvent::kNone;
   // If the type numbers its own events, their names from 1 on. There is room for 32.
   std::span<const std::string_view> events = {};
-  std::string_view encoding = {};  // for OBJECT ENCODING, unless it is built in
-  // If some values need a later version than the type: the one of this value.
-  uint32_t (*version_of)(std::string_view value) = nullptr;
+  std::string_view encoding = {};        // for OBJECT ENCODING, unless it is built in
   bool redis_can_copy = true;            // by COPY
   const TypeMethods* methods = nullptr;  // null if it is built in
 };
@@ -46,11 +43,6 @@ extern const std::array<const TypeRow*, kValueTypeCount> kTypeTable;
 // REQUIRES: is_known(type), as for all that follows.
 [[nodiscard]] inline const TypeRow& type_row(ValueType type) {
   return *kTypeTable[static_cast<size_t>(type)];
-}
-// The first format version that can hold this value.
-[[nodiscard]] inline uint32_t version_of_value(ValueType type, std::string_view value) {
-  const TypeRow& row = type_row(type);
-  return row.version_of == nullptr ? row.version : row.version_of(value);
 }
 [[nodiscard]] inline bool has_rows(ValueType type) {
   return type != ValueType::kString && type_row(type).form != ValueForm::kBytes;

@@ -105,9 +105,8 @@ const std::vector<ArgumentDocumentation>& arguments_of(const Command& command) {
 // --- Messages between nodes.
 
 // The fields behind each word: i a number, p a position, f a flag, o an id, d a digest, b bytes,
-// r records, c commands, s counts of subscribers, w the words of a command, and packed: C
-// commands, K calls, R replies, M messages. PAUSE is left out,
-// as is CLIENT PAUSE: nothing would be executed after it.
+// r records, s counts of subscribers, w the words of a command, and packed: C commands, K calls,
+// R replies, M messages. PAUSE is left out, as is CLIENT PAUSE: nothing would be executed after it.
 constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"BIRTH", "odr"},
     {"MEMBERS", "ib"},
@@ -123,14 +122,10 @@ constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"SNAPSHOT-WANTED", "i"},
     {"DIGEST", "id"},
     {"DIFFERS", "id"},
-    {"FORWARD", "iiiiiifc"},
-    {"FORWARD", "iiiiiifcifi"},
     {"RELAY", "iipfb"},
     {"GONE", "i"},
     {"READ-INDEX", "ii"},
     {"READ-INDEX-ACK", "iiif"},
-    {"PUBLISHED", "bb"},
-    {"PUBLISHED", "bbpi"},
     {"ORPHANS", "iir"},
     {"ORPHANS-ACK", "ipiiif"},
     {"PART", "fb"},
@@ -142,7 +137,7 @@ constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"BUSY", "ii"},
     {"COMMANDS", "iiiiC"},
     {"REPLIES", "iipfKR"},
-    {"MESSAGES", "iM"},
+    {"MESSAGES", "iMiiiii"},
     {"MESSAGES-ACK", "i"},
     {"COUNTABLE", "ipii"},
     {"COUNT", "ii"},
@@ -190,12 +185,6 @@ void add_command(Input& input, Words& words) {
   Words command = command_words(input);
   words.push_back(std::to_string(command.size()));
   for (std::string& word : command) words.push_back(std::move(word));
-}
-
-void add_commands(Input& input, Words& words) {
-  const size_t count = input.below(3);
-  words.push_back(std::to_string(count));
-  for (size_t i = 0; i < count; ++i) add_command(input, words);
 }
 
 std::string packed_commands(Input& input) {
@@ -282,8 +271,6 @@ void add_field(Input& input, const Knowledge& knowledge, char kind, Words& words
     case 'r':
       words.push_back(records(input, knowledge));
       return;
-    case 'c':
-      return add_commands(input, words);
     case 'w':
       return add_command(input, words);
     default:
@@ -325,9 +312,7 @@ std::string hello(Input& input, const Knowledge& knowledge, server::peer::Hello&
   if (known) hello.instance = knowledge.instances[node];
   if (!input.one_in(2)) hello.incarnation = knowledge.incarnation;
   hello.boot = input.below(100);
-  const bool proves = hello.version >= storage::kChallengeVersion;
-  std::string bytes =
-      proves ? server::peer::encode_hello_answer(hello) : server::peer::encode(hello);
+  std::string bytes = server::peer::encode_without_secret(hello);
   if (input.one_in(8)) edit(input, bytes);
   return bytes;
 }

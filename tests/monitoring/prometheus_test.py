@@ -26,6 +26,8 @@ HEALTHY = {
     "kvorum_witness": "0x120",
     "kvorum_ready": "1x120",
     "kvorum_busy_seconds": "0x120",
+    "kvorum_cluster_version": "16x120",
+    "kvorum_newest_version": "16x120",
     'kvorum_alarm alarm="disk_full"': "0x120",
     'kvorum_log_lines_total level="error"': "3x120",
     'kvorum_member_connected member="2"': "1x120",
@@ -63,6 +65,7 @@ CASES = [
     ({"up": "0x120"}, "KvorumNodeDown"),
     ({'kvorum_role role="leader"': "0x120"}, "KvorumNoLeader"),
     ({"kvorum_ready": "0x120"}, "KvorumNodeNotReady"),
+    ({"kvorum_newest_version": "17x120"}, "KvorumFormatNotRaised"),
     ({"kvorum_busy_seconds": "0+60x120"}, "KvorumNodeBusy"),
     ({'kvorum_alarm alarm="disk_full"': "1x120"}, "KvorumAlarm"),
     ({'kvorum_alarm alarm="wrong_clock"': "1x120"}, "KvorumLastingAlarm"),
@@ -137,17 +140,16 @@ class Rules(unittest.TestCase):
         self.check([rule_test(*case) for case in CASES])
 
     def test_panels_tell_a_witness_from_data_nodes(self):
-        # The node "old" runs a release without the metric kvorum_witness.
-        nodes = {"leader": 0, "old": None, "witness": 1}
+        nodes = {"leader": 0, "follower": 0, "witness": 1}
         inputs = [
             {"series": f'{name}{{job="kvorum",instance="{node}",{labels}}}', "values": str(value)}
             for node, witness in nodes.items() for name, labels, value in (
                 ("kvorum_witness", "", witness), ("kvorum_ready", "", 1),
                 ("kvorum_role", 'role="leader"', int(node == "leader")),
                 ("kvorum_keys", 'db="0"', 9 if witness else 7), ("kvorum_memory_data_bytes", "", 5)
-            ) if value is not None]
-        expected = {"Roles": {"leader": 2, "old": 1, "witness": 3}, "Keys": {"": 7},
-                    "Memory": {"leader": 5, "old": 5}}
+            )]
+        expected = {"Roles": {"leader": 2, "follower": 1, "witness": 3}, "Keys": {"": 7},
+                    "Memory": {"leader": 5, "follower": 5}}
         queries = {panel["title"]: panel["targets"][0]["expr"]
                    for panel in json.loads(DASHBOARD.read_text())["panels"] if "targets" in panel}
         self.check([{"interval": "1m", "input_series": inputs, "promql_expr_test": [

@@ -34,6 +34,8 @@ if(NOT KVORUM_SANITIZE)
     add_test(NAME promises.version_${version}_opens_whole COMMAND ${samples_test} ${version})
     list(APPEND tests promises.version_${version}_opens_whole)
   endforeach()
+  add_test(NAME promises.crash_during_the_raise COMMAND ${samples_test} crashes)
+  list(APPEND tests promises.crash_during_the_raise)
 endif()
 
 set_tests_properties(${tests} PROPERTIES LABELS promises TIMEOUT 300)

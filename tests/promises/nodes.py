@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import signal
 import struct
 import subprocess
 import time
@@ -48,6 +49,7 @@ class Node:
         self.command_line = [str(server), "--bind", "127.0.0.1", "--port", str(self.port),
                              "--data-dir", directory.name, *flags]
         self.password = ""
+        self.was_killed = False  # by a fail point
         self._environment = environment
         self._log = directory.with_suffix(".log")
         self._process: Optional["subprocess.Popen[bytes]"] = None
@@ -73,7 +75,10 @@ class Node:
                 self.do("AUTH", self.password)
         answer = text(self.ask("INFO", "persistence"))
         # A restored node with users tells nothing else until the other nodes are started.
-        return "loading:0" in answer.split() or "The cluster is forming" in answer
+        if "loading:0" in answer.split() or "The cluster is forming" in answer:
+            return True
+        # A member of an old format loads until the other nodes are started, too.
+        return "cluster_version:" in text(self.ask("INFO", "quorum"))
 
     def stop(self) -> None:
         assert self._process is not None
@@ -85,6 +90,7 @@ class Node:
 
     def kill(self) -> None:
         if self._process is not None:
+            self.was_killed = self._process.poll() == -signal.SIGKILL
             self._process.kill()
             self._process.wait()
         if self._connection is not None:
@@ -112,8 +118,7 @@ class Node:
         return dict(line.split(":", 1) for line in lines if ":" in line)
 
     def version(self) -> int:
-        """The format version in force. Builds of version 1 do not say it."""
-        return int(self.info().get("cluster_version", 1))
+        return int(self.info()["cluster_version"])
 
     def log_tail(self) -> str:
         lines = self._log.read_text(errors="replace").splitlines()

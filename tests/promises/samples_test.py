@@ -1,9 +1,11 @@
 """What each format version stored opens whole in this build.
 
     samples_test.py SERVER WAL CLOCK VERSION    the samples of that version
+    samples_test.py SERVER WAL CLOCK crashes    a crash during the raise loses nothing
     samples_test.py SERVER WAL CLOCK newest     every version up to the server's has samples
 """
 
+import itertools
 import re
 import shutil
 import subprocess
@@ -19,7 +21,7 @@ import contents  # noqa: E402
 import region_sample  # noqa: E402
 import samples  # noqa: E402
 import shard_sample  # noqa: E402
-from nodes import Broken, Node, clock_at, running, settle  # noqa: E402
+from nodes import Broken, Node, clock_at, running, settle, text  # noqa: E402
 
 # Each changes one value from the snapshot or the log. The first number is the version it needs.
 WRITES = [
@@ -35,6 +37,11 @@ WRITES = [
     (15, "BF.ADD log:filter today"),
 ]
 
+# Older data is raised to this version before it is served.
+OLDEST_RUNNING = 16
+# Data of these versions keeps the 17 digits with which its scripts have passed numbers.
+LONG_NUMBERS = range(6, 15)
+
 # These small lists and sets were stored before OBJECT ENCODING called any of them a listpack.
 NOW_LISTPACKS = re.compile(
     r'(OBJECT ENCODING "\w+:(?:list|set|union)" => \$)"(?:quicklist|hashtable)"')
@@ -48,6 +55,12 @@ def expect(nodes, version, lines, when):
                        if line != answer]
         if differences:
             raise Broken("\n".join([f"{node.directory.name}, {when}:", *differences]))
+        if node.version() < OLDEST_RUNNING:
+            raise Broken(f"{node.directory.name} serves at version {node.version()}, {when}")
+        if version in LONG_NUMBERS:
+            number = text(node.do("EVAL_RO", "return redis.call('ECHO', 19.99)", 0))
+            if number != "19.989999999999998":
+                raise Broken(f"{node.directory.name} spells {number}, {when}")
 
 
 def expect_version(nodes, version):
@@ -120,7 +133,7 @@ class Sample:
                 node.stop()
         with running(nodes) as leader:
             expect(nodes, self.version, lines, "after writes and a restart")
-            expect_version(nodes, self.version)
+            expect_version(nodes, max(self.version, OLDEST_RUNNING))
             leader.do("MEMBER", "UPGRADE")
             settle(nodes)
             for node in nodes:
@@ -132,11 +145,41 @@ class Sample:
     def check(self):
         self.verify()
         self.restore(self.work / "backup")
+        self.restore(self.directories[0])
         if self.kind == "standalone":
-            self.restore(self.directories[0])
             self.start_on_backup()
         self.open_write_and_upgrade()
         self.verify()
+
+    def crash_and_open(self, fail_point):
+        """Starts all nodes with the fail point. False if none reaches it before it is raised."""
+        nodes = samples.nodes_on(self.server, self.version, self.directories,
+                                 {**self.clock, "KVORUM_FAIL_POINTS": fail_point})
+        try:
+            with running(nodes):
+                return False
+        except (Broken, OSError, KeyError):
+            if not any(node.was_killed for node in nodes):
+                raise
+        nodes = self.nodes(self.directories)
+        with running(nodes):
+            expect(nodes, self.version, self.lines, f"after {fail_point}")
+        return True
+
+
+def check_crashes(programs):
+    """Kills the nodes after each of their syncs and renames in turn. The raise of version 14 writes
+    the most."""
+    version = 14
+    for kind, operation in itertools.product(samples.DIRECTORIES, ("sync", "rename")):
+        for calls in itertools.count():
+            fail_point = f"any.{operation}:after:{calls}=kill-after"
+            print(kind, fail_point, flush=True)
+            with tempfile.TemporaryDirectory() as work, samples.own_ports(version):
+                if not Sample(programs, version, kind, Path(work)).crash_and_open(fail_point):
+                    break
+        if calls < 2:
+            raise Broken(f"the raise makes only {calls} calls of {operation}")
 
 
 def check_every_version_has_samples(server):
@@ -154,6 +197,9 @@ def main():
     programs = [Path(program).resolve() for program in programs]
     if version == "newest":
         check_every_version_has_samples(programs[0])
+        return
+    if version == "crashes":
+        check_crashes(programs)
         return
     for kind in samples.DIRECTORIES:
         print(f"version {version}, {kind}", flush=True)

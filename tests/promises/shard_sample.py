@@ -38,6 +38,11 @@ def wait_for_rest(nodes: Sequence[Node]) -> None:
                "the shards are linked, and no slot moves")
 
 
+def wait_for_archives(nodes: Sequence[Node]) -> None:
+    wait_until(lambda: all(node.info("archive")["archive_lsn"] == node.info()["last_lsn"]
+                           for node in nodes), "the archives have the whole logs")
+
+
 def move(tag: str, sender: Node, receiver: Node) -> None:
     slot = text(sender.do("CLUSTER", "KEYSLOT", tag))
     sender.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot,
@@ -60,8 +65,7 @@ def write(server: Path, version: int, work: Path, clock: Environment) -> None:
         for node in nodes:
             node.do("SAVE")
         move(MOVED_LATE, first, second)
-        wait_until(lambda: all(node.info("archive")["archive_lsn"] == node.info()["last_lsn"]
-                               for node in nodes), "the archives have the whole logs")
+        wait_for_archives(nodes)
         first.stop()
 
 
@@ -73,14 +77,16 @@ def answers(node: Node, version: int) -> List[str]:
 
 
 def read(server: Path, version: int, work: Path, clock: Environment,
-         restored: bool = False) -> List[str]:
-    nodes = shards_on(server, version, work, clock, "-restored" if restored else "")
+         suffix: str = "") -> List[str]:
+    """`suffix`: that of restored directories."""
+    nodes = shards_on(server, version, work, clock, suffix)
     with killed_afterwards(nodes):
         for node in nodes:
             start(node)
-        if restored:
+        if suffix:
             nodes[0].do("SHARD", "CREATE", *map(address, nodes))
         wait_for_rest(nodes)
+        wait_for_archives(nodes)
         return [line for node in nodes for line in answers(node, version)]
 
 
@@ -89,12 +95,22 @@ def check(server: Path, wal: Path, clock_library: Path, version: int, work: Path
         archive.extractall(work)
     expected = samples.expected_contents(version, samples.SHARDS).read_text().splitlines()[1:]
     clock = clock_at(samples.READ_AT, clock_library, work / "clock")
-    for name in SHARDS:
-        for words in (["verify", name], ["verify", f"{name}-archive"],
-                      ["restore", "--from", f"{name}-archive", "--to", f"{name}-restored"]):
-            subprocess.run([str(wal), *words], cwd=work, env=clock, check=True,
-                           stdout=subprocess.DEVNULL)
-    for what, restored in ("shards", False), ("restored archives", True):
-        lines = read(server, version, work, clock, restored)
+
+    def expect(what: str, suffix: str) -> None:
+        lines = read(server, version, work, clock, suffix)
         if lines != expected:
             raise Broken("\n".join([f"the {what} differ:", *sorted(set(lines) ^ set(expected))]))
+
+    def restore(suffix: str) -> None:
+        for name in SHARDS:
+            for words in (["verify", name], ["verify", f"{name}-archive"],
+                          ["restore", "--from", f"{name}-archive", "--to", name + suffix]):
+                subprocess.run([str(wal), *words], cwd=work, env=clock, check=True,
+                               stdout=subprocess.DEVNULL)
+
+    restore("-restored")
+    expect("restored archives", "-restored")
+    expect("shards", "")
+    # The shards have gone on with their archives, whose histories now mix two formats.
+    restore("-continued")
+    expect("continued archives", "-continued")

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <string_view>
 
-#include "replication/cluster_time.h"
 #include "storage/disk/byte_order.h"
 
 namespace kvorum::simulation {
@@ -222,7 +221,7 @@ uint32_t version_that_reads(const storage::RecordView& record) {
   const auto flags = static_cast<uint8_t>(record.bytes[kFlagsAt]);
   if (flags & kHasSource) payload.remove_suffix(kSourceBytes);
   if (flags & kHasTime) {
-    version = replication::ClusterTime::kSince;
+    version = 3;
     payload.remove_suffix(kTimeBytes);
   }
   for (const uint8_t flag : {kHasReplies, kHasMessages}) {

@@ -518,13 +518,12 @@ bool Nemesis::strike_clock(Fault fault) {
   return true;
 }
 
-// Before this version a new leader that hears only one other voter may believe the wrong clock
-// (docs/operate/operations.md, Clocks). The same holds while the log has only the founding record,
-// whose time is not trusted (docs/internals/replication.md, Time of day).
+// The time of the founding record is not trusted (docs/internals/replication.md, Time of day).
+// While the log has no other, a new leader that hears only one other voter may believe the wrong
+// clock.
 bool Nemesis::log_tells_time() const {
   return std::any_of(nodes_.begin(), nodes_.end(), [](const auto& node) {
-    return node->loaded() && node->node()->log().commit().lsn > storage::Lsn{1} &&
-           cluster_of(*node->node()).version() >= replication::ClusterTime::kSince;
+    return node->loaded() && node->node()->log().commit().lsn > storage::Lsn{1};
   });
 }
 

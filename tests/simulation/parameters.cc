@@ -29,11 +29,7 @@ void draw_outages(Parameters& p, Random& random) {
   // The lease is not meant for machines that may be suspended (docs/concepts/consistency.md).
   p.lease_based_reads = p.weight(Fault::kSuspend) == 0 && !random.one_in(4) && p.seed % 2 == 1;
   p.weight(Fault::kClockJump) *= 3;  // costs nobody anything, or should
-  if (random.one_in(4)) {
-    const int64_t newest = storage::newest_version();
-    p.first_build = static_cast<uint32_t>(random.between(storage::kOldestVersion, newest - 1));
-    if (p.seed % 2 == 0) p.first_build = storage::newest_version() - 1;  // the usual upgrade
-  }
+  if (random.one_in(4)) p.first_build = storage::kOldestRunningVersion;
 }
 
 // With a generator of its own: that of the other parameters gives neighbouring seeds the same
@@ -122,10 +118,7 @@ void draw_witnesses(Parameters& p) {
 void draw_everyday_events(Parameters& p) {
   Random random(p.seed ^ 0x6576657279646179u);
   p.changes_owner = random.one_in(2);
-  // Builds without an end mark cannot tell what a kill has torn.
-  if (p.first_build >= storage::kEndMarkVersion && random.one_in(2)) {
-    p.weight(Fault::kKillInsideWrite) = 8;
-  }
+  if (random.one_in(2)) p.weight(Fault::kKillInsideWrite) = 8;
   if (p.nodes > 1 && random.one_in(3)) p.weight(Fault::kPriority) = 15;
   draw_witnesses(p);
 }

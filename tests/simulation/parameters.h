@@ -102,13 +102,9 @@ struct Parameters {
   bool has_archive() const { return archive_interval_s != 0; }
   bool begins_old() const { return first_build < storage::newest_version(); }
   // JSON documents and Bloom filters in the other databases.
-  bool has_module_types() const {
-    return seed % 3 == 0 && first_build >= storage::kModuleTypesVersion;
-  }
+  bool has_module_types() const { return seed % 3 == 0; }
   // An operator creates and drops search indexes of the hashes in database 0.
-  bool has_indexes() const {
-    return seed % 3 == 2 && !collections.empty() && first_build >= storage::kSearchVersion;
-  }
+  bool has_indexes() const { return seed % 3 == 2 && !collections.empty(); }
   // Most voters' clocks are right at any time, so keys have to expire on time. Not if machines may
   // be suspended: one that goes on may show a state as old as its clocks.
   bool judges_expiry() const {

@@ -1,4 +1,4 @@
-// Collections through changes of the leader, of the clocks and of the cluster's version.
+// Collections through changes of the leader and of the clocks.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -260,26 +260,6 @@ TEST(ScenarioCollectionsOfFiveTest, AReaderAtAFollowerMissesNoEntryInAFailover) 
   ASSERT_EQ(story.client(story.leader()).ask({"XADD", "s", "1-2", "f", "new"}), "1-2");
   story.reconnect();
   EXPECT_EQ(reader.answer(), "[[s [[1-2 [f new]]]]]");
-  story.expect_recovery();
-}
-
-TEST(ScenarioCollectionsVersionTest, Version3HasNoCollections) {
-  Scenario story(3);
-  story.node(3).install(storage::kCollectionsVersion - 1);
-  ASSERT_NO_FATAL_FAILURE(story.elect());
-  EXPECT_THAT(story.client(story.leader()).ask({"SADD", "set", "a"}), HasSubstr("version 4"));
-  story.expect_recovery();
-}
-
-// earlier_readers.cc looks at every record meanwhile.
-TEST(ScenarioCollectionsVersionTest, Version4HasNoStreamsAndNoFieldsThatExpire) {
-  Scenario story(3);
-  story.node(3).install(storage::kCollectionsVersion);
-  ASSERT_NO_FATAL_FAILURE(story.elect());
-  ScenarioClient client = story.client(story.follower());
-  EXPECT_EQ(client.ask({"HSET", "hash", "a", "1"}), "1");
-  EXPECT_THAT(client.ask({"HEXPIRE", "hash", "60", "FIELDS", "1", "a"}), HasSubstr("version 5"));
-  EXPECT_THAT(client.ask({"XADD", "s", "*", "f", "v"}), HasSubstr("version 5"));
   story.expect_recovery();
 }
 

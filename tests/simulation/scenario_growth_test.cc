@@ -164,7 +164,7 @@ TEST(ScenarioGrowthTest, ThePowerMayFailAtAnyWriteOfTheGrowth) {
 }
 
 TEST(ScenarioGrowthTest, TheDirectoryOfAnOlderBuildGrowsAndKeepsItsVersion) {
-  GrowthStory growth([](Parameters& each) { each.first_build = storage::kOldestVersion; });
+  GrowthStory growth([](Parameters& each) { each.first_build = storage::kOldestRunningVersion; });
   ASSERT_EQ(growth.story.client(1).ask({"INCR", "n"}), "1");
   growth.story.crash(1);
   for (const Endpoint id : {1, 2, 3}) growth.story.node(id).install(storage::newest_version());
@@ -173,7 +173,7 @@ TEST(ScenarioGrowthTest, TheDirectoryOfAnOlderBuildGrowsAndKeepsItsVersion) {
   growth.count();
   growth.configure();
   ASSERT_NO_FATAL_FAILURE(growth.grow());
-  EXPECT_EQ(replica_of(growth.story, 2).version(), storage::kOldestVersion);
+  EXPECT_EQ(replica_of(growth.story, 2).version(), storage::kOldestRunningVersion);
   EXPECT_EQ(growth.story.client(1).ask({"MEMBER", "UPGRADE"}), "OK");
   growth.expect_cluster();
 }

@@ -26,8 +26,8 @@ class ScenarioSecretTest : public testing::Test {
   static constexpr std::string_view kWrongSecret = "-NOAUTH wrong cluster secret";
   static constexpr std::string_view kNonce = "0123456789abcdef0123456789abcdef";
 
-  void begin(uint32_t build) {
-    story = std::make_unique<Scenario>(3, [=](Parameters& each) { each.first_build = build; });
+  void begin() {
+    story = std::make_unique<Scenario>(3);
     network().watch([this](Endpoint from, Endpoint to, std::string_view bytes) {
       if (bytes.find(kClusterSecret) != std::string_view::npos) showed.emplace(from, to);
     });
@@ -39,9 +39,8 @@ class ScenarioSecretTest : public testing::Test {
   bool linked(Endpoint from, Endpoint to) {
     return cluster(from).ready_link(storage::NodeId{static_cast<uint16_t>(to)}) != nullptr;
   }
-  void replace_build(Endpoint id, uint32_t build) {
+  void restart(Endpoint id) {
     story->crash(id);
-    story->node(id).install(build);
     story->start(id);
     story->run_ms(3000);
     for (const Endpoint other : {id % 3 + 1, (id + 1) % 3 + 1}) {
@@ -74,7 +73,7 @@ class ScenarioSecretTest : public testing::Test {
   }
   // Asks for a challenge, and returns the HELLO that answers it.
   static Hello proven(ScenarioClient& client, Hello hello, uint16_t dialled) {
-    const std::string challenge = say(client, server::peer::encode_hello_answer(hello));
+    const std::string challenge = say(client, server::peer::encode_without_secret(hello));
     EXPECT_THAT(challenge, testing::MatchesRegex("CHALLENGE [0-9a-f]{32}"));
     hello.secret =
         Proof::make(hello, storage::NodeId{dialled}, challenge.substr(10), kNonce).field();
@@ -107,15 +106,15 @@ class ScenarioSecretTest : public testing::Test {
 };
 
 TEST_F(ScenarioSecretTest, NoLinkCarriesItFromBirthToAWipedNodesReturn) {
-  begin(storage::newest_version());
-  replace_build(story->leader(), storage::newest_version());
+  begin();
+  restart(story->leader());
   story->wipe(story->follower());
   story->expect_recovery();
   EXPECT_THAT(showed, testing::IsEmpty());
 }
 
 TEST_F(ScenarioSecretTest, AProofHoldsForOneConnectionAndOneSetOfClaims) {
-  begin(storage::newest_version());
+  begin();
   const Hello third = stop_third();
   ScenarioClient first = story->client(1);
   const std::string recorded = server::peer::encode(proven(first, third, 1));
@@ -129,7 +128,7 @@ TEST_F(ScenarioSecretTest, AProofHoldsForOneConnectionAndOneSetOfClaims) {
   for (size_t field = 2; field < 10; ++field) {
     ScenarioClient changing = story->client(1);
     Words words = words_of(server::peer::encode(proven(changing, third, 1)));
-    words[field].back() = words[field].back() == '1' ? '2' : '1';
+    words[field].back() = words[field].back() == '9' ? '8' : '9';
     changing.send(words);
     EXPECT_EQ(changing.answer(), kWrongSecret) << "field " << field;
     EXPECT_EQ(changing.answer(), "closed");
@@ -138,7 +137,7 @@ TEST_F(ScenarioSecretTest, AProofHoldsForOneConnectionAndOneSetOfClaims) {
 
 // Whoever has node 2's address passes node 1's challenge on to node 3, and the proof back.
 TEST_F(ScenarioSecretTest, AProofForAnotherNodeIsRefused) {
-  begin(storage::newest_version());
+  begin();
   const Hello third = stop_third();
   ScenarioClient passing = story->client(1), changing = story->client(1);
   EXPECT_THAT(say(passing, server::peer::encode(proven(passing, third, 2))),
@@ -149,9 +148,9 @@ TEST_F(ScenarioSecretTest, AProofForAnotherNodeIsRefused) {
 }
 
 TEST_F(ScenarioSecretTest, TheDialledNodeHasToProveItToo) {
-  begin(storage::newest_version());
+  begin();
   Hello third = stop_third();
-  pose_as_third([=](const Hello&) { return server::peer::encode_hello_answer(third); });
+  pose_as_third([=](const Hello&) { return server::peer::encode_without_secret(third); });
   for (const size_t skipped : {0, 35}) {  // the dialler's own proof, whole or its last part
     pose_as_third([=](const Hello& dialler) mutable {
       if (dialler.secret.empty()) return base::concat("+CHALLENGE ", kNonce, "\r\n");
@@ -163,7 +162,7 @@ TEST_F(ScenarioSecretTest, TheDialledNodeHasToProveItToo) {
 
 // A node without a leader would stop serving and campaigning.
 TEST_F(ScenarioSecretTest, ARefusalWithoutAProofRemovesNobody) {
-  begin(storage::newest_version());
+  begin();
   stop_third();
   story->crash(2);
   network().listen(3, [this](SimulatedNetwork::ConnectionId id, Endpoint) {
@@ -180,45 +179,24 @@ TEST_F(ScenarioSecretTest, ARefusalWithoutAProofRemovesNobody) {
   EXPECT_FALSE(cluster(1).removed());
 }
 
-TEST_F(ScenarioSecretTest, WhoPosesAsAnOlderBuildDoesNotGetIt) {
-  begin(storage::kChallengeVersion - 1);
-  replace_build(1, storage::newest_version());
-  replace_build(2, storage::newest_version());
+TEST_F(ScenarioSecretTest, AProgramThatSendsAndWantsItIsRefusedAndDoesNotGetIt) {
+  begin();
   Hello third = stop_third();
-  third.version = storage::kChallengeVersion - 1;
-  third.secret = "a guess";
+  third.version = 9;
+  ScenarioClient showing = story->client(1);
+  EXPECT_THAT(say(showing, server::peer::encode(third)),
+              testing::StartsWith("-ERR node 3 runs a release before 0.7.0"));
   showed.clear();
-  ScenarioClient guessing = story->client(1);
-  EXPECT_EQ(say(guessing, server::peer::encode(third)), kWrongSecret);
   pose_as_third([](const Hello&) { return base::concat(kWrongSecret, "\r\n"); });
-  pose_as_third([=](const Hello&) { return server::peer::encode_hello_answer(third); });
+  pose_as_third([=](const Hello&) { return server::peer::encode_without_secret(third); });
   EXPECT_THAT(showed, testing::IsEmpty());
 }
 
-TEST_F(ScenarioSecretTest, OnlyOlderBuildsGetItAndOnlyUntilTheUpgrade) {
-  constexpr uint32_t kOlder = storage::kChallengeVersion - 1;
-  begin(kOlder);
-  replace_build(1, storage::newest_version());
-  story->wipe(2);
-  showed.clear();
-  replace_build(2, storage::newest_version());
-  EXPECT_THAT(showed, testing::ElementsAre(testing::Pair(2, 3), testing::Pair(3, 2)));
-  replace_build(1, kOlder);
-  replace_build(1, storage::newest_version());
-  replace_build(3, storage::newest_version());
-  story->expect_recovery();
-  EXPECT_EQ(story->client(story->leader()).ask({"MEMBER", "UPGRADE"}), "OK");
-  story->run_ms(1000);
-  showed.clear();
-  replace_build(1, storage::newest_version());
-  EXPECT_THAT(showed, testing::IsEmpty());
-
-  Hello third = stop_third();
-  ScenarioClient as_newer = story->client(1), as_older = story->client(1);
-  EXPECT_EQ(say(as_newer, server::peer::encode(third)), kWrongSecret);
-  third.version = kOlder;
-  EXPECT_THAT(say(as_older, server::peer::encode(third)),
-              testing::StartsWith("-ERR the cluster has version"));
+TEST_F(ScenarioSecretTest, ItIsNoSubstituteForAProof) {
+  begin();
+  const Hello third = stop_third();
+  ScenarioClient showing = story->client(1);
+  EXPECT_EQ(say(showing, server::peer::encode(third)), kWrongSecret);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "server/cluster/pubsub/message_sender.h"
 #include "tests/simulation/scenario.h"
 #include "tests/simulation/scenario_support.h"
 
@@ -36,16 +37,15 @@ TEST(ScenarioStartingNodeTest, ANodeThatStillLoadsTakesAMessage) {
 }
 
 // A follower's time lags by the delay of heartbeats, so an old record can seem to have been made
-// after the subscription. A leader of version 16 would send the old message, with its age.
+// after the subscription. The leader has given the node up, or it would send the old message too.
 TEST(ScenarioStartingNodeTest, AMessageFromBeforeItsStartDoesNotFollowLaterOnes) {
-  Scenario story(3, [](Parameters& parameters) {
-    parameters.snapshot_wal_bytes = 8 << 20;
-    parameters.first_build = 15;
-  });
+  Scenario story(3, [](Parameters& parameters) { parameters.snapshot_wal_bytes = 8 << 20; });
   story.elect();
   const Endpoint leader = story.leader(), late = story.follower();
   ScenarioClient publisher = story.client(leader);
   story.crash(late);
+  ASSERT_EQ(publisher.ask({"PUBLISH", "c", "given up"}), "0");
+  story.run_ms(server::MessageSender::kKeptUs / 1000 + 1000);
   network_of(story).block(leader, late);
   network_of(story).block(late, leader);
   story.start(late);

@@ -12,7 +12,7 @@ using testing::StartsWith;
 class ScenarioVersionTest : public testing::Test {
  protected:
   static void with_old_builds(Parameters& parameters) {
-    parameters.first_build = storage::kOldestVersion;
+    parameters.first_build = storage::kOldestRunningVersion;
   }
 
   static void replace_builds(Scenario& story) {
@@ -61,41 +61,9 @@ class ScenarioVersionTest : public testing::Test {
 
 TEST_F(ScenarioVersionTest, AClusterBeginsWithTheVersionThatAllFoundersKnow) {
   Scenario story(3);
-  story.node(3).install(storage::kOldestVersion);
+  story.node(3).install(storage::kOldestRunningVersion);
   story.elect();
-  EXPECT_TRUE(all_have(story, storage::kOldestVersion));
-  story.expect_recovery();
-}
-
-TEST_F(ScenarioVersionTest, RecordsOfVersion6HaveNeitherRepliesNorMessages) {
-  Scenario story(3, [](Parameters& parameters) { parameters.first_build = 6; });
-  story.elect();
-  ASSERT_NO_FATAL_FAILURE(replace_builds(story));
-  ASSERT_TRUE(all_have(story, 6));
-  ScenarioClient subscriber = subscriber_at(story, story.follower(1), "news");
-  constexpr char kScript[] = "redis.call('PUBLISH', 'news', 'm') return redis.call('INCR', 'n')";
-  EXPECT_EQ(story.client(story.follower(0)).ask({"EVAL", kScript, "0"}), "1");
-  EXPECT_EQ(subscriber.answer(), "[message news m]");
-  story.expect_recovery();  // earlier_readers.cc has read every record
-}
-
-TEST_F(ScenarioVersionTest, HighDatabasesWaitForVersion16) {
-  Scenario story(3, [](Parameters& parameters) { parameters.first_build = 15; });
-  story.elect();
-  ASSERT_NO_FATAL_FAILURE(replace_builds(story));
-  ASSERT_TRUE(all_have(story, 15));
-  ScenarioClient client = story.client(story.follower());
-  const auto needs_it = ::testing::HasSubstr("above 15 needs version 16");
-  EXPECT_THAT(client.ask({"SELECT", "16"}), needs_it);
-  ASSERT_EQ(client.ask({"SET", "k", "v"}), "OK");
-  EXPECT_THAT(client.ask({"MOVE", "k", "300"}), needs_it);
-  EXPECT_THAT(client.ask({"SWAPDB", "0", "300"}), needs_it);
-  EXPECT_THAT(client.ask({"EVAL", "redis.call('SELECT', 300)", "0"}), needs_it);
-  ASSERT_EQ(client.ask({"MEMBER", "UPGRADE"}), "OK");
-  ASSERT_TRUE(all_have(story, storage::newest_version()));
-  EXPECT_EQ(client.ask({"SELECT", "300"}), "OK");
-  EXPECT_EQ(client.ask({"SET", "k", "v"}), "OK");
-  EXPECT_EQ(client.ask({"GETDEL", "k"}), "v");
+  EXPECT_TRUE(all_have(story, storage::kOldestRunningVersion));
   story.expect_recovery();
 }
 
@@ -104,11 +72,11 @@ TEST_F(ScenarioVersionTest, TheVersionDoesNotRiseWhileADiskIsStuck) {
   Scenario story(3, with_old_builds);
   story.elect();
   ASSERT_NO_FATAL_FAILURE(replace_builds(story));
-  ASSERT_TRUE(all_have(story, storage::kOldestVersion));
+  ASSERT_TRUE(all_have(story, storage::kOldestRunningVersion));
   const Endpoint slow = story.follower();
   story.node(slow).stick_disk(story.simulation().world().now_us() + 10 * kSecondUs);
   EXPECT_THAT(story.client(story.leader()).ask({"MEMBER", "UPGRADE"}), StartsWith("-TIMEOUT"));
-  EXPECT_TRUE(all_have(story, storage::kOldestVersion));
+  EXPECT_TRUE(all_have(story, storage::kOldestRunningVersion));
   // Whichever node leads next completes the upgrade that was asked for.
   story.crash(story.leader());
   story.expect_recovery();
@@ -121,18 +89,20 @@ TEST_F(ScenarioVersionTest, AVersionThatIsNotCommittedDoesNotCount) {
   ASSERT_NO_FATAL_FAILURE(replace_builds(story));
   const Endpoint old = story.leader();
   server::Cluster& cluster = cluster_of(*story.node(old).node());
-  story.node(old).post([&cluster] { cluster.versions().raise(); });
+  story.node(old).post([&cluster] { cluster.versions().raise(storage::newest_version()); });
   ASSERT_TRUE(step_until(
       story,
       [&] {
-        return cluster.versions().noted_by_all(cluster.membership()) > storage::kOldestVersion;
+        return cluster.versions().noted_by_all(cluster.membership()) >
+               storage::kOldestRunningVersion;
       },
       kSecondUs));
   // The record that raises the version does not leave the leader.
   story.cut_off(old);
   ASSERT_TRUE(step_until(
-      story, [&] { return cluster.membership().version > storage::kOldestVersion; }, kSecondUs));
-  EXPECT_EQ(cluster.version(), storage::kOldestVersion);
+      story, [&] { return cluster.membership().version > storage::kOldestRunningVersion; },
+      kSecondUs));
+  EXPECT_EQ(cluster.version(), storage::kOldestRunningVersion);
   ASSERT_TRUE(story.simulation().run_until(
       [&] { return story.leader() != 0 && story.leader() != old; }, 10 * kSecondUs));
   story.reconnect();
@@ -146,11 +116,11 @@ TEST_F(ScenarioVersionTest, AnUpgradeIsNotRefusedByALeaderThatDoesNotKnowTheVers
   ASSERT_NO_FATAL_FAILURE(replace_builds(story));
   const Endpoint raises = story.leader();
   server::Cluster& cluster = cluster_of(*story.node(raises).node());
-  story.node(raises).post([&cluster] { cluster.versions().raise(); });
+  story.node(raises).post([&cluster] { cluster.versions().raise(storage::newest_version()); });
   ASSERT_TRUE(step_until(
-      story, [&] { return cluster.version() > storage::kOldestVersion; }, kSecondUs));
+      story, [&] { return cluster.version() > storage::kOldestRunningVersion; }, kSecondUs));
   // No other node has heard of the commit, and this one forgets it at its restart.
-  const Endpoint has_it = version_in_log(story, other_than(raises)) > storage::kOldestVersion
+  const Endpoint has_it = version_in_log(story, other_than(raises)) > storage::kOldestRunningVersion
                               ? other_than(raises)
                               : other_than(raises, other_than(raises));
   for (Endpoint id = 1; id <= 3; ++id) story.crash(id);
@@ -161,31 +131,19 @@ TEST_F(ScenarioVersionTest, AnUpgradeIsNotRefusedByALeaderThatDoesNotKnowTheVers
   const Endpoint other = story.leader() == raises ? has_it : raises;
   story.node(other).stick_disk(story.simulation().world().now_us() + kSecondUs / 2);
   ScenarioClient client = story.client(story.leader());
-  ASSERT_EQ(version_of(story, story.leader()), storage::kOldestVersion);
+  ASSERT_EQ(version_of(story, story.leader()), storage::kOldestRunningVersion);
   EXPECT_EQ(client.ask({"MEMBER", "UPGRADE"}), "OK") << "though a member is away";
   story.expect_recovery();
 }
 
-// The checkers make sure that builds of version 1 can read the log as long as it has that version.
-TEST_F(ScenarioVersionTest, RecordsSayTheTimeWhenAllBuildsCanReadIt) {
-  Scenario story(3, with_old_builds);
+TEST_F(ScenarioVersionTest, RecordsSayTheTimeWhenTheStampsAreAhead) {
+  Scenario story(3);
   story.elect();
-  const Endpoint changed = story.follower();
-  story.crash(changed);
-  story.node(changed).install(storage::newest_version());
-  story.start(changed);
-  story.run_ms(1000);
-  story.hand_over(changed);
-  EXPECT_FALSE(time_goes_back(story));
-  story.expect_well();
-  ASSERT_NO_FATAL_FAILURE(replace_builds(story));
-  EXPECT_FALSE(time_goes_back(story)) << "the build before may come back";
-  EXPECT_EQ(story.client(story.leader()).ask({"MEMBER", "UPGRADE"}), "OK");
   EXPECT_TRUE(time_goes_back(story));
   story.expect_recovery();
 }
 
-// The offer that tells a wiped node its cluster's birth still has version 1.
+// The offer that tells a wiped node its cluster's birth still has the earlier version.
 TEST_F(ScenarioVersionTest, AWipedMemberNotesTheVersionBeforeItGetsTheLog) {
   Scenario story(3, with_old_builds);
   story.elect();
@@ -216,11 +174,11 @@ TEST_F(ScenarioVersionTest, AnOldBuildIsRefusedByItsDirectoryAndWithAnEmptyOne) 
   story.elect();
   const Endpoint old = story.follower();
   story.crash(old);
-  story.node(old).install(storage::kOldestVersion);
+  story.node(old).install(storage::kOldestRunningVersion);
   story.start(old);
   EXPECT_EQ(story.simulation().world().faults.of(Fault::kOldBuildRefused), 1u);
   EXPECT_EQ(story.node(old).node(), nullptr);
-  story.node(old).install(storage::kOldestVersion);
+  story.node(old).install(storage::kOldestRunningVersion);
   story.wipe(old);
   story.run_ms(5000);
   EXPECT_FALSE(story.node(old).loaded());

@@ -77,13 +77,11 @@ void SimulatedDialler::print_messages(Slot peer, std::string_view bytes) {
 }
 
 bool SimulatedDialler::shows_secret(std::string_view bytes) const {
-  server::Node& node = *machine_.node();
   if (kind_ == server::LinkKind::kPeer) {
     return bytes.starts_with("*10\r\n$8\r\nREPLCONF\r\n$5\r\nHELLO\r\n") &&
-           node.cluster_status().version >= storage::kChallengeVersion &&
            bytes.find(kClusterSecret) != std::string::npos;
   }
-  const server::Options& options = node.options().values();
+  const server::Options& options = machine_.node()->options().values();
   const std::string& secret =
       kind_ == server::LinkKind::kShard ? options.shard_secret : options.region_secret;
   return !secret.empty() && bytes.find(secret) != std::string::npos;

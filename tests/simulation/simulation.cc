@@ -303,8 +303,8 @@ void Simulation::demand_upgrade() {
     leading->post([leading] {
       if (!leading->leads()) return;
       server::Cluster& cluster = cluster_of(*leading->node());
-      const bool held_back = !cluster.versions().held_back_by(cluster.membership()).empty();
-      if (!held_back) cluster.versions().raise();
+      const uint32_t newest = storage::newest_version();
+      if (cluster.versions().held_back_by(newest).empty()) cluster.versions().raise(newest);
     });
     return all_members([](SimulatedNode& each) {
       return each.loaded() && cluster_of(*each.node()).version() == storage::newest_version();

@@ -33,8 +33,8 @@ class VersionChecker {
 
   World& world_;
   const std::vector<std::unique_ptr<SimulatedNode>>& nodes_;
-  std::vector<Seen> seen_;                      // by id - 1
-  uint32_t highest_ = storage::kOldestVersion;  // of a membership in any log
+  std::vector<Seen> seen_;                          // by id - 1
+  uint32_t highest_ = storage::kOldestReadVersion;  // of a membership in any log
 };
 
 }  // namespace kvorum::simulation

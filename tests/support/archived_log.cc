@@ -4,12 +4,33 @@
 
 #include "base/check.h"
 #include "storage/archive/snapshot_object.h"
+#include "storage/disk/byte_order.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/disk/crc32c.h"
+#include "storage/disk/old_formats.h"
 #include "storage/keyspace/effect.h"
 #include "storage/restore/replay.h"
 #include "storage/snapshot/snapshot_file.h"
 
 namespace kvorum::storage {
+
+LogObject make_log_object(const RecordMark& after, const ArchiveWriter& writer,
+                          std::span<const std::string> records) {
+  LogObjectBuilder builder(after, writer);
+  for (std::string_view bytes : records) builder.add(take_record(bytes));
+  LogObject log = std::move(builder).finish(writer.uptime_ms);
+  if (writer.version >= kArchiveHoursVersion) return log;
+  log.bytes = "kvarch\r\n";
+  log.bytes.append(writer.incarnation.begin(), writer.incarnation.end());
+  append_little_endian(writer.version, log.bytes);
+  append_little_endian(after.lsn.value(), log.bytes);
+  append_little_endian(after.term.value(), log.bytes);
+  append_little_endian(after.hlc.value(), log.bytes);
+  for (const std::string& record : records) log.bytes += record;
+  CHECK(crc32c(log.bytes) == log.object.crc) << "the builder compresses other bytes";
+  log.object.bytes = log.bytes.size();
+  return log;
+}
 
 ArchivedLog::ArchivedLog(FileSystem& files, std::string directory, uint8_t cluster)
     : files_(files), directory_(std::move(directory)) {
@@ -48,9 +69,8 @@ RecordMark ArchivedLog::mark(uint64_t lsn) const {
 }
 
 LogObject ArchivedLog::log_object(uint64_t after, uint64_t last) const {
-  LogObjectBuilder builder(mark(after), writer);
-  for (uint64_t lsn = after + 1; lsn <= last; ++lsn) builder.add(record(lsn));
-  return std::move(builder).finish(writer.uptime_ms);
+  CHECK(after <= last && last <= records_.size());
+  return make_log_object(mark(after), writer, std::span(records_).subspan(after, last - after));
 }
 
 ArchiveObject ArchivedLog::put_log(ArchiveStore& store, uint64_t after, uint64_t last) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,11 @@
 #include "storage/disk/hlc.h"
 
 namespace kvorum::storage {
+
+// Of these whole records. Before kArchiveHoursVersion it is not compressed, as releases of that
+// time wrote it.
+LogObject make_log_object(const RecordMark& after, const ArchiveWriter& writer,
+                          std::span<const std::string> records);
 
 class ArchivedLog {
  public:

@@ -372,6 +372,42 @@ def value_types(files):
                 yield Violation(file.path, line, f"{match.group(0)}: ask type_row() instead")
 
 
+# The code that reads or migrates the formats below kOldestRunningVersion, and the writers that a
+# node runs before its format is raised.
+OLD_FORMAT_USERS = (
+    "server/archive/archiver.cc",
+    "server/cluster/admission.cc",
+    "server/cluster/core/replica_driver.cc",
+    "server/cluster/members/member_links.cc",
+    "server/engine/keys/number_spelling.cc",
+    "server/engine/script_numbers.cc",
+    "storage/archive/",
+    "storage/log/",
+    "storage/restore/",
+    "tools/restore.cc",
+)
+VERSIONS, OLD_FORMATS = "storage/disk/cluster_version.h", "storage/disk/old_formats.h"
+
+
+def version_gates(files):
+    """No code asks for a format version that every serving node has."""
+    header = "".join(file.code for file in files if file.path == VERSIONS)
+    running = re.search(r"kOldestRunningVersion = (\d+)", header)
+    for file in cpp(files) if running else []:
+        if not file.path.startswith(("replication/", "server/", "storage/", "tools/")):
+            continue
+        if not file.path.startswith(OLD_FORMAT_USERS):
+            for line, included, _ in source.includes(file):
+                if OLD_FORMATS in included:
+                    yield Violation(file.path, line, "only readers of old data may ask for it")
+        # The log's frames, snapshots and Redis's dumps have numbers of their own.
+        gates = r"uint32_t k(?!Oldest|\w*(?:Format|Redis)Version)\w*(?:Version|Since) = (\d+);"
+        for gate in re.finditer(gates, file.code) if file.path != OLD_FORMATS else []:
+            if int(gate[1]) <= int(running[1]):
+                line = source.line_of(file.code, gate.start())
+                yield Violation(file.path, line, "every serving node has this version")
+
+
 def length(files):
     """Lines that fit the screen, functions that fit into a head."""
     for file in files:
@@ -621,6 +657,7 @@ RULES = {
         banned_headers,
         banned_code,
         value_types,
+        version_gates,
         length,
         markers,
         uncounted_skips,

@@ -122,6 +122,17 @@ class Tidy(unittest.TestCase):
                 }
                 self.expect_found(planted, lower + "c.cc", 1, "layering")
 
+    def test_nothing_waits_for_a_version_that_every_serving_node_has(self):
+        formats = {
+            rules.VERSIONS: "#pragma once\ninline constexpr uint32_t kOldestRunningVersion = 16;\n",
+            rules.OLD_FORMATS: "#pragma once\ninline constexpr uint32_t kMarkVersion = 13;\n",
+            "storage/log/b.cc": f'#include "{rules.OLD_FORMATS}"\n',
+            "server/shell/b.cc": "constexpr uint32_t kSince = 17;\n",
+        }
+        for text in ("constexpr uint32_t kSince = 16;\n", f'#include "{rules.OLD_FORMATS}"\n'):
+            path = "server/shell/a.cc"
+            self.expect_found({**formats, path: text}, path, 1, "version_gates")
+
     def test_a_new_room_needs_its_place(self):
         path = "server/engine/extra/a.cc"
         self.expect_found({path: "int a;\n"}, path, 1, "layering")

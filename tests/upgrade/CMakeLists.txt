@@ -1,4 +1,4 @@
-# Rolling upgrades from earlier builds to this one: the same tests once for each earlier server,
+# Rolling upgrades from the last release to this build: the same tests once for each earlier server,
 # which KVORUM_EARLIER_SERVER names.
 add_compile_options(-O0)
 
@@ -11,57 +11,17 @@ add_executable(upgrade_test ${upgrade_tests} ${CMAKE_SOURCE_DIR}/tests/chaos/wal
 kvorum_build_together(upgrade_test ${upgrade_tests})
 target_compile_definitions(upgrade_test
                            PRIVATE KVORUM_SHIFTED_CLOCK="$<TARGET_FILE:kvorum_shifted_clock>")
-add_dependencies(upgrade_test kvorum_shifted_clock kvorum_server_before kvorum_server_14)
+add_dependencies(upgrade_test kvorum_shifted_clock kvorum_server_before)
 target_link_libraries(upgrade_test PRIVATE kvorum_integration GTest::gmock GTest::gtest_main)
 
 # upgrade_from(<name> <server> [<property of the tests> <value>]...)
 function(upgrade_from name server)
-  set(filter "-MemoryUpgradeTest.*") # memory-limit came with version 14
-  if(name MATCHES "^from_(87c0ab8|e23231b|d69105a)$")
-    set(filter "*")
-  elseif(name STREQUAL "stand_in_14")
-    set(filter "MemoryUpgradeTest.*")
-  endif()
   gtest_discover_tests(
     upgrade_test
-    TEST_FILTER ${filter}
     TEST_PREFIX "upgrade_test.${name}."
     DISCOVERY_MODE PRE_TEST
     DISCOVERY_TIMEOUT 60
     PROPERTIES LABELS upgrade TIMEOUT 3600 ENVIRONMENT KVORUM_EARLIER_SERVER=${server} ${ARGN})
-endfunction()
-
-# Today's server as one that knows only version 5 (storage/disk/cluster_version.h). It needs no
-# history, and cannot show that a format has changed without a new version.
-add_executable(kvorum_server_before $<TARGET_OBJECTS:kvorum-server>
-                                    ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
-target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-12)
-target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
-upgrade_from(stand_in ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_before)
-
-# The same for version 14, the last that gives data the smaller share of memory-limit.
-add_executable(kvorum_server_14 $<TARGET_OBJECTS:kvorum-server>
-                                ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
-target_compile_definitions(kvorum_server_14 PRIVATE KVORUM_LATER_VERSIONS=-3)
-target_link_libraries(kvorum_server_14 PRIVATE kvorum_shell)
-upgrade_from(stand_in_14 ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_14)
-
-# Built from the repository's history when their tests run, once for all build directories: the
-# releases a4ece05 (version 1), 451f3b7 (7), 39c35e5 (12), 8d87a45 (13), 87c0ab8 (14),
-# e23231b (15) and d69105a (16), and 823f0a1 (3), the last that holds only strings.
-foreach(commit IN ITEMS a4ece05 823f0a1 451f3b7 39c35e5 8d87a45 87c0ab8 e23231b d69105a)
-  set(directory ${CMAKE_SOURCE_DIR}/build/earlier-servers/${commit})
-  add_test(NAME upgrade_test.from_${commit}.build
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_earlier_server ${commit} ${CMAKE_SOURCE_DIR}
-                   ${directory})
-  set_tests_properties(
-    upgrade_test.from_${commit}.build PROPERTIES LABELS upgrade FIXTURES_SETUP ${commit} RUN_SERIAL
-                                                 ON TIMEOUT 3600)
-  upgrade_from(from_${commit} ${directory}/kvorum-server FIXTURES_REQUIRED ${commit})
-endforeach()
-
-# shard_upgrade_from(<name> <server> [<property of the test> <value>]...)
-function(shard_upgrade_from name server)
   add_test(NAME upgrade_test.${name}.shards
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/shard_upgrade_test.py)
   set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server> KVORUM_EARLIER_SERVER=${server})
@@ -69,9 +29,34 @@ function(shard_upgrade_from name server)
                                                               "${programs}" ${ARGN})
 endfunction()
 
-# Shards came with version 14.
-shard_upgrade_from(stand_in_14 ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_14)
-foreach(commit IN ITEMS 87c0ab8 e23231b d69105a)
-  set(server ${CMAKE_SOURCE_DIR}/build/earlier-servers/${commit}/kvorum-server)
-  shard_upgrade_from(from_${commit} ${server} FIXTURES_REQUIRED ${commit})
-endforeach()
+# Today's server as one that knows only the last release's version (storage/disk/cluster_version.h).
+# It needs no history, and cannot show that a format has changed without a new version.
+add_executable(kvorum_server_before $<TARGET_OBJECTS:kvorum-server>
+                                    ${CMAKE_SOURCE_DIR}/storage/disk/cluster_version.cc)
+target_compile_definitions(kvorum_server_before PRIVATE KVORUM_LATER_VERSIONS=-1)
+target_link_libraries(kvorum_server_before PRIVATE kvorum_shell)
+upgrade_from(stand_in ${CMAKE_CURRENT_BINARY_DIR}/kvorum_server_before)
+
+# The last release is built from the repository's history when its tests run, once for all build
+# directories.
+set(commit d69105a)
+set(directory ${CMAKE_SOURCE_DIR}/build/earlier-servers/${commit})
+add_test(NAME upgrade_test.from_${commit}.build
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_earlier_server ${commit} ${CMAKE_SOURCE_DIR}
+                 ${directory})
+set_tests_properties(
+  upgrade_test.from_${commit}.build PROPERTIES LABELS upgrade FIXTURES_SETUP ${commit} RUN_SERIAL ON
+                                               TIMEOUT 3600)
+upgrade_from(from_${commit} ${directory}/kvorum-server FIXTURES_REQUIRED ${commit})
+
+# Only the real release serves at an older format.
+if(NOT KVORUM_SANITIZE)
+  add_test(NAME upgrade_test.from_${commit}.unraised
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/unraised_test.py)
+  set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server>
+               KVORUM_EARLIER_SERVER=${directory}/kvorum-server
+               KVORUM_CLOCK_LIBRARY=$<TARGET_FILE:kvorum_shifted_clock>)
+  set_tests_properties(
+    upgrade_test.from_${commit}.unraised PROPERTIES LABELS upgrade TIMEOUT 600 ENVIRONMENT
+                                                    "${programs}" FIXTURES_REQUIRED ${commit})
+endif()

@@ -41,6 +41,13 @@ const std::vector<Arguments>& every_change() {
       {"EXPIREAT", "c", "4102444800"},
       {"GETEX", "d", "PX", "1"},
       {"PERSIST", "b"},
+      {"HSET", "hash", "field", "value"},
+      {"RPUSH", "list", "element"},
+      {"SADD", "set", "member"},
+      {"ZADD", "zset", "1", "member"},
+      {"XADD", "stream", "*", "field", "value"},
+      {"JSON.SET", "document", "$", "[1]"},
+      {"BF.ADD", "filter", "item"},
       {"COPY", "a", "e", "REPLACE"},
       {"COPY", "long", "long", "DB", "2", "REPLACE"},
       {"RENAME", "e", "f"},
@@ -56,19 +63,6 @@ const std::vector<Arguments>& every_change() {
       {"SELECT", "3"},
       {"SET", "a", "1"},
       {"FLUSHDB"},
-  };
-  return commands;
-}
-
-// One for each type that version 3 does not have, and the version that brings it. Its key is the
-// name of the type.
-const std::map<Arguments, long long>& new_types() {
-  static const std::map<Arguments, long long> commands = {
-      {{"HSET", "hash", "field", "value"}, 4},
-      {{"RPUSH", "list", "element"}, 4},
-      {{"SADD", "set", "member"}, 4},
-      {{"ZADD", "zset", "1", "member"}, 4},
-      {{"XADD", "stream", "*", "field", "value"}, 5},
   };
   return commands;
 }
@@ -101,31 +95,6 @@ class RollingUpgradeTest : public UpgradeFixture {
         ASSERT_NO_FATAL_FAILURE(change_everything(through));
       }
       ASSERT_NO_FATAL_FAILURE(expect_progress());
-    }
-  }
-
-  // Those that the earlier build has, too, are taken.
-  void expect_new_types_refused(int node, const std::string& advice) {
-    for (const auto& [command, version] : new_types()) {
-      if (version <= earlier_version_) {
-        EXPECT_THAT(cluster_->ask(node, command), Not(StartsWith("-")));
-        continue;
-      }
-      EXPECT_THAT(cluster_->ask(node, command),
-                  testing::AllOf(HasSubstr("' needs version "), testing::EndsWith(advice)));
-    }
-  }
-  void write_new_types(int node) {
-    for (const auto& [command, version] : new_types()) {
-      EXPECT_EQ(cluster_->ask(node, {"EXISTS", command[1]}),
-                version <= earlier_version_ ? "1" : "0")
-          << command[1];
-      EXPECT_THAT(cluster_->ask(node, command), Not(StartsWith("-")));
-    }
-  }
-  void expect_new_types(int node) {
-    for (const auto& [command, version] : new_types()) {
-      EXPECT_EQ(cluster_->ask(node, {"TYPE", command[1]}), command[1]) << "at node " << node;
     }
   }
 
@@ -162,15 +131,11 @@ class RollingUpgradeTest : public UpgradeFixture {
       EXPECT_THAT(cluster_->node(node).log(), Not(HasSubstr("ALARM"))) << "node " << node;
     }
   }
-
-  long long earlier_version_ = 0;
 };
 
 TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
   ASSERT_NO_FATAL_FAILURE(start_earlier());
-  // Builds of version 1 do not say their version.
-  earlier_version_ =
-      base::parse_integer<long long>(cluster_->info(3, "quorum", "newest_version")).value_or(1);
+  const std::string earlier = cluster_->info(3, "quorum", "newest_version");
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(mixed_seconds());
   // One node is replaced, then a second one, then both go back: the builds are mixed all the time.
   do {
@@ -183,8 +148,6 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
     ASSERT_NO_FATAL_FAILURE(make_leader(1));
     EXPECT_THAT(cluster_->ask(1, {"MEMBER", "UPGRADE"}),
                 HasSubstr("is held back by node 3 (its build knows version "));
-    expect_new_types_refused(
-        2, base::concat("held back by node 3 (its build knows version ", earlier_version_, ")"));
     ASSERT_NO_FATAL_FAILURE(replace(1, earlier_server()));
     ASSERT_NO_FATAL_FAILURE(replace(2, earlier_server()));
   } while (std::chrono::steady_clock::now() < end);
@@ -194,16 +157,13 @@ TEST_F(RollingUpgradeTest, BothBuildsServeTogetherUntilTheVersionIsRaised) {
   const std::string newest = cluster_->info(1, "quorum", "newest_version");
   const std::string before = cluster_->info(1, "quorum", "cluster_version");
   EXPECT_NE(before, newest);
-  EXPECT_EQ(before, std::to_string(earlier_version_));
+  EXPECT_EQ(before, earlier);
   EXPECT_TRUE(all_have(before)) << cluster_->logs();
-  expect_new_types_refused(2, "send MEMBER UPGRADE");
   EXPECT_EQ(cluster_->ask(2, {"MEMBER", "UPGRADE"}), "OK") << cluster_->logs();
   EXPECT_TRUE(all_have(newest)) << cluster_->logs();
-  write_new_types(2);
   ASSERT_NO_FATAL_FAILURE(let_everybody_lead());
   for (int node = 1; node <= 3; ++node) {
     ASSERT_NO_FATAL_FAILURE(replace(node, KVORUM_SERVER));
-    expect_new_types(node);
   }
   EXPECT_TRUE(all_have(newest)) << cluster_->logs();
   EXPECT_EQ(load_->errors(), "") << cluster_->logs();

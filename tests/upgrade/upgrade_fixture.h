@@ -24,7 +24,7 @@ inline const char* earlier_server() {
 class UpgradeFixture : public ClusterLoadFixture {
  protected:
   static constexpr int kWriters = 6;
-  // So small that snapshots are taken, and sent between builds. Earlier builds send the secret.
+  // So small that snapshots are taken, and sent between builds.
   inline static const ClusterProcess::Flags kFlags =
       steady_and({"--snapshot-wal-size", "1mb", "--cluster-secret", "of the upgrade"});
 

@@ -50,8 +50,6 @@ int main_with(const std::vector<std::string>& words) {
     std::cerr << "kvorum-ctl: " << options.status().message() << "; see kvorum-ctl --help\n";
     return 2;
   }
-  for (const std::string& flag : options->ignored_flags)
-    std::cerr << "kvorum-ctl: warning: this command ignores " << flag << "\n";
   std::signal(SIGPIPE, SIG_IGN);  // a closed connection is reported, with the node's address
   const absl::Status status = run(*options);
   if (!status.ok()) std::cerr << "kvorum-ctl: " << status.message() << "\n";

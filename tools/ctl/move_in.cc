@@ -109,11 +109,8 @@ absl::Status check_follower_can_be_shard(const Options& options, NodeClient& nod
     // CONFIG GET hides it once it is set.
     if (!secret->elements.empty()) return absl::AbortedError(address + " has no shard-secret");
   }
-  const absl::StatusOr<resp::Reply> info = node.ask({"INFO", "quorum", "keyspace"});
+  const absl::StatusOr<resp::Reply> info = node.ask({"INFO", "keyspace"});
   if (!info.ok()) return info.status();
-  constexpr int64_t kFirstVersionWithShards = 14;
-  if (info_number(*info, "cluster_version") < kFirstVersionWithShards)
-    return absl::AbortedError(node.address() + " has a version without shards: see MEMBER UPGRADE");
   if (options.shards.size() == 1) return absl::OkStatus();
   if (addresses->size() == 1) {
     const absl::StatusOr<std::string> peers = node.read_option("peers");

@@ -36,8 +36,7 @@ absl::Status read_shard_lists(const std::vector<std::string>& words, Action acti
   return absl::OkStatus();
 }
 
-// Earlier releases accept these with any command, so a misplaced one is only a warning.
-std::vector<std::string> find_ignored_flags(const CLI::App& app, std::string_view command) {
+absl::Status check_flags_fit(const CLI::App& app, std::string_view command) {
   constexpr std::pair<const char*, std::string_view> kCommandsOfFlags[] = {
       {"--before-restarts", "members"},
       {"--drop-keys", "remove replace"},
@@ -46,12 +45,11 @@ std::vector<std::string> find_ignored_flags(const CLI::App& app, std::string_vie
       {"--source", "move-in"},
       {"--switch", "move-in"},
       {"--leaving", "shrink"}};
-  std::vector<std::string> ignored;
   for (const auto& [flag, commands] : kCommandsOfFlags) {
     if (app.count(flag) > 0 && std::ranges::count(base::split(commands, " "), command) == 0)
-      ignored.emplace_back(flag);
+      return absl::InvalidArgumentError(base::concat(command, " does not take ", flag));
   }
-  return ignored;
+  return absl::OkStatus();
 }
 
 // `words`: the command and its arguments.
@@ -215,7 +213,7 @@ absl::StatusOr<Options> parse_options(const std::vector<std::string>& words) {
     options.login.password_file = password_file;
   }
   if (absl::Status status = read_command(rest, options); !status.ok()) return status;
-  options.ignored_flags = find_ignored_flags(app, rest.front());
+  if (absl::Status status = check_flags_fit(app, rest.front()); !status.ok()) return status;
   return options;
 }
 

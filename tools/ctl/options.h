@@ -36,7 +36,6 @@ struct Options {
   client::ServerOptions source;  // any node of a Redis Cluster
   bool switches = false, drops_keys = false, accepts_empty_slots = false, before_restarts = false;
   bool assumes_stopped = false, dry_run = false;
-  std::vector<std::string> ignored_flags;  // given, but meant for other commands
   std::chrono::seconds timeout{180};
 };
 

@@ -126,7 +126,7 @@ void list_clients_of_all_nodes(CommandContext& context, std::string lines_here) 
   const auto write = [lines_here = std::move(lines_here)](const Calls& calls, Session& session) {
     std::string lines = lines_here;
     for (const auto& call : calls) {
-      // A node that is silent, busy or too old to answer is left out, like one that is down.
+      // A node that is silent or busy is left out, like one that is down.
       if (!call->reply.has_value() || !call->reply->starts_with('$')) continue;
       const std::string_view text =
           std::string_view(*call->reply).substr(0, call->reply->size() - 2);
@@ -144,18 +144,14 @@ NodeId member_with_client(Node& node, uint64_t id) {
   // A client from before a standalone node grew has an id that names no node.
   if (node.sessions().contains(id)) return NodeId{0};
   const NodeId other = other_node_of_client(node.options().values(), id);
-  Cluster& cluster = cluster_of(node);
-  // An older build numbers its clients 1, 2, 3, so the last digits of an id do not name that node.
-  const bool older =
-      cluster.ready_link(other) != nullptr && cluster.requests().link_to(other) == nullptr;
-  return cluster.links().contains(other) && !older ? other : NodeId{0};
+  return cluster_of(node).links().contains(other) ? other : NodeId{0};
 }
 
 bool pass_on_to_clients_node(CommandContext& context, uint64_t id) {
   NodeRequests& requests = cluster_of(context.node).requests();
   const NodeId member = member_with_client(context.node, id);
   if (member == NodeId{0} || requests.serves(context.session)) return false;
-  if (requests.link_to(member) == nullptr) {
+  if (cluster_of(context.node).ready_link(member) == nullptr) {
     context.reply.error(base::concat("TRYAGAIN The client belongs to node ", member.value(),
                                      ", which cannot be reached"));
   } else if (requests.pass_on(context, member) && context.session.inside.any()) {

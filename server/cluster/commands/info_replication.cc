@@ -104,7 +104,7 @@ void write_version(Node& node, InfoLines& lines) {
   Cluster& cluster = cluster_of(node);
   const uint32_t newest = node.host().newest_version();
   const std::string held_back_by =
-      cluster.version() >= newest ? "" : cluster.versions().held_back_by(cluster.membership());
+      cluster.version() >= newest ? "" : cluster.versions().held_back_by(newest);
   lines.add("cluster_version", cluster.version());
   lines.add("newest_version", newest);  // that this build knows
   lines.add("version_held_back_by", held_back_by.empty() ? "none" : std::string_view(held_back_by));

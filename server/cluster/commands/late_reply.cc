@@ -18,8 +18,7 @@ namespace {
 bool can_fence(Node& node) {
   Cluster& cluster = cluster_of(node);
   return cluster.started() && node.cluster_status().members > 1 && !cluster.outage() &&
-         !cluster.removed() && cluster.version() >= peer::Recall::kSince &&
-         !cluster.busy_nodes().leader_is_busy();
+         !cluster.removed() && !cluster.busy_nodes().leader_is_busy();
 }
 
 }  // namespace

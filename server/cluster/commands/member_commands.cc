@@ -91,25 +91,38 @@ MemberView view_of(Node& node, const Member& member, const FollowerView* followe
   return view;
 }
 
-// True: the command is answered. An upgrade that has begun goes on, even under another leader.
-bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, bool& begun) {
+// The version that MEMBER UPGRADE raises the cluster to next. Beside nodes of the last release, a
+// cluster that does not serve yet gets what those know.
+uint32_t next_version(Node& node) {
+  return node.cluster_status().serves() ? node.host().newest_version()
+                                        : storage::kOldestRunningVersion;
+}
+
+// True: the command is answered. `begun`: the version of the raise that it has begun, which goes on
+// even under another leader; 0: none.
+bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, uint32_t& begun) {
   Cluster& cluster = cluster_of(node);
-  const uint32_t newest = node.host().newest_version();
-  if (cluster.version() >= newest) {
+  const uint32_t wanted = next_version(node);
+  const std::string held_back_by = cluster.versions().held_back_by(wanted);
+  const bool got_what_all_know = begun != 0 && begun < wanted && !held_back_by.empty();
+  if (cluster.version() >= wanted || got_what_all_know) {
     reply.ok();
     return true;
   }
   // A new leader may not know yet that the version was raised.
-  if (cluster.leads() && (begun || !cluster.replica().settled())) return false;
-  const std::string held_back_by =
-      begun ? std::string() : cluster.versions().held_back_by(cluster.membership());
-  if (!held_back_by.empty()) {
-    reply.error(base::concat("ERR version ", newest, " is held back by ", held_back_by));
+  if (cluster.leads() && (begun == wanted || !cluster.replica().settled())) return false;
+  if (begun != wanted && !held_back_by.empty()) {
+    reply.error(base::concat("ERR version ", wanted, " is held back by ", held_back_by));
     return true;
   }
   if (!cluster.leads()) {
     reply.error("TRYAGAIN This node is no longer the leader. Ask again.");
     return true;
+  }
+  if (!node.cluster_status().serves()) {
+    begun = wanted;
+    cluster.versions().ask_for_running_version();
+    return false;
   }
   const NodeCount nodes =
       cluster.membership().members.size() > 1 ? NodeCount::kSeveral : NodeCount::kOne;
@@ -119,8 +132,8 @@ bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, bool& begun) {
     reply.error(base::concat("ERR ", why));
     return true;
   }
-  begun = true;
-  cluster.versions().raise();
+  begun = wanted;
+  cluster.versions().raise(wanted);
   return false;
 }
 
@@ -199,7 +212,7 @@ void member_remove_command(CommandContext& context) {
 // build answers.
 void member_upgrade_command(CommandContext& context) {
   Node& node = context.node;
-  bool begun = false;
+  uint32_t begun = 0;
   if (go_on_with_upgrade(node, context.reply, begun)) return;
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
@@ -211,7 +224,7 @@ void member_upgrade_command(CommandContext& context) {
   };
   blocked->on_timeout = [&node](Session& session) {
     session.writer().error(base::concat(
-        "TIMEOUT version ", node.host().newest_version(),
+        "TIMEOUT version ", next_version(node),
         " is not in force yet, as not every member has saved it. Ask again, or see INFO quorum"));
   };
   node.waits().block(context.session, std::move(blocked));

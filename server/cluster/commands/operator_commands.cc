@@ -15,8 +15,8 @@ namespace {
 // A transaction cannot wait for the answer, and another node's request goes no further.
 bool may_wait_for_node(CommandContext& context, NodeId node) {
   const NodeRequests& requests = cluster_of(context.node).requests();
-  return requests.link_to(node) != nullptr && !requests.serves(context.session) &&
-         !context.session.inside.any();
+  return cluster_of(context.node).ready_link(node) != nullptr &&
+         !requests.serves(context.session) && !context.session.inside.any();
 }
 
 }  // namespace

@@ -68,7 +68,7 @@ bool ask_for_leadership(Node& node) {
   Cluster& cluster = cluster_of(node);
   SentinelWatch& watch = sentinel_watch_of(node);
   if (!cluster.started() || !cluster.replica().is_voter() || !watch.may_be_promoted() ||
-      cluster.requests().link_to(cluster.leader()) == nullptr) {
+      cluster.ready_link(cluster.leader()) == nullptr) {
     return false;
   }
   const HostAndPort own = address_of(cluster.membership().find(cluster.replica().id())->address);

@@ -73,9 +73,6 @@ std::string_view why_not_take_over(Cluster& cluster, const Session& session) {
   if (!cluster.replica().is_voter()) return "it is not a voter";
   if (cluster.is_witness()) return "it is a witness";
   if (cluster.ready_link(cluster.leader()) == nullptr) return "it is not connected to a leader";
-  if (cluster.requests().link_to(cluster.leader()) == nullptr) {
-    return "the leader has an older build; send FAILOVER TO there";
-  }
   return {};
 }
 

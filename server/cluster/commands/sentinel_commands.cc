@@ -115,29 +115,10 @@ void fail_over_as_leader(CommandContext& context) {
   context.reply.ok();
 }
 
-// `reply`: to plain FAILOVER, from a released build. Those refuse only with ERR and these words.
-void translate_older_reply(const std::string& reply, Session& session) {
-  if (reply.starts_with("-ERR FAILOVER requires")) {
-    session.writer().error(kNoGoodReplica);
-  } else if (reply.starts_with("-ERR FAILOVER")) {  // under way, or it is no longer the leader
-    session.writer().error(kFailoverInProgress);
-  } else {
-    session.output.buffer().append(reply);
-  }
-}
-
 void fail_over_as_follower(CommandContext& context) {
   Cluster& cluster = cluster_of(context.node);
   NodeRequests& requests = cluster.requests();
-  if (requests.link_to(cluster.leader()) == nullptr) {
-    return context.reply.error("ERR the leader has an older build; send FAILOVER there");
-  }
   const int64_t wait_ms = context.node.options().values().write_timeout_ms;
-  if (cluster.link_since(cluster.leader(), peer::Request::kSentinelFailoverSince) == nullptr) {
-    const std::string_view words[] = {"FAILOVER"};
-    const auto call = requests.ask(cluster.leader(), words, resp::Protocol::kResp2);
-    return requests.relay_answer(context.session, call, wait_ms, translate_older_reply);
-  }
   const std::string_view words[] = {"SENTINEL", "FAILOVER", ""};
   const auto call = requests.ask(cluster.leader(), words, resp::Protocol::kResp2);
   requests.relay_answer(context.session, call, wait_ms);

@@ -37,7 +37,6 @@ Cluster::Cluster(Node& node)
                              std::string_view error) { own_membership_.link_refused(peer, error); },
            .lost = [this](NodeId peer) { link_lost(peer); },
            .room = [this] { write_path_.advance(); },
-           .showed_secret = [this](NodeId peer) { return handshake_.showed_secret(peer); },
            .secrets = [&node] { return cluster_secrets(node.options().values()); },
            .check =
                [this](const peer::Hello& theirs) { return handshake_.check_instance(theirs); }}),
@@ -192,6 +191,8 @@ absl::StatusOr<replication::Membership> Cluster::with_member(const PeerAddress& 
     return absl::FailedPreconditionError(std::string(kShardCannotMerge));
   auto changed = add_member(replica(), *first, added.id, added.address, stays_learner);
   if (!changed.ok() || present.members.size() > 1) return changed;
+  // A lone member raises itself, and only then can it share its options.
+  if (!node_.cluster_status().serves()) return absl::UnavailableError(versions_.why_not_serving());
   absl::Status status = check_next_start(node_.host(), grows);
   if (status.ok() && grows) status = found_alone(*first);
   if (!status.ok()) return status;
@@ -309,8 +310,11 @@ void Cluster::update_may_campaign() {
   // The only voter has to lead even when it is stopping: no other node can commit the end of its
   // log.
   const bool leaves = node_.shut_down().in_progress() && voters_ > 1;
+  // In an outage this node's log may be the only one that can win. It then hands leadership over,
+  // by its priority.
+  const bool defers = versions_.defers_to_last_release() && !outage() && !replica().leading();
   driver_.replica().set_may_campaign(
-      !log_.disk().full() && !keyspace_differs() && !snapshots_.installs() && !leaves &&
+      !log_.disk().full() && !keyspace_differs() && !snapshots_.installs() && !leaves && !defers &&
       !handshake_.hears_other_cluster() && own_membership_.may_campaign());
 }
 
@@ -321,12 +325,21 @@ void Cluster::tick_as_leader() {
   succession_.hand_over_if_log_lacks(node_.region_status().backlog_from);
   succession_.hand_over_if_another_is_preferred();
   if (replica().settled() && !replica().transferring()) {
+    if (versions_.running_version_is_due()) raise_to_running_version();
     member_watch_.propose_membership(
         [this](uint32_t wanted) { return keep_script_numbers(node_, wanted); });
     orphan_merge_.tick(orphan_offer_.files_left() > 0);
     keyspace_check_.propose_digest();
   }
   snapshots_.serve();
+}
+
+// Without a membership in its log, a standalone node has the version of its directory. So the
+// spelling of its scripts' numbers has to be synced before the directory is raised.
+void Cluster::raise_to_running_version() {
+  if (!keep_script_numbers(node_, storage::kOldestRunningVersion)) return;
+  if (log_.wal().surely_synced() < log_.last().lsn) return log_.wal().request_sync();
+  versions_.raise(storage::kOldestRunningVersion);
 }
 
 // --- What the log reports.
@@ -410,7 +423,7 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   orphan_offer_.link_ready(peer);
   file_edits_.peer_files().link_ready(peer);
   // First, as it needs to know whether the peer had subscribers, which the next call may forget.
-  message_sender_.link_ready(peer, hello.start);
+  message_sender_.link_ready(peer);
   subscriber_reports_->link_ready(peer);
   message_receiver_.link_ready(peer, hello.start);
   listener_->link_ready(peer);

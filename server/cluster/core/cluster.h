@@ -116,6 +116,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
 
   // --- The parts.
   VersionKeeper& versions() { return versions_; }
+  const VersionKeeper& versions() const { return versions_; }
   StartProbe& start_probe() { return start_probe_; }
   const Whereabouts& whereabouts() const { return whereabouts_; }
   CopyCheck& copy_check() { return copy_check_; }
@@ -147,6 +148,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   void update_keep_recent();
   void region_changed();
   void tick_as_leader();
+  void raise_to_running_version();
   void update_may_campaign();
   void keyspace_dropped();
 

@@ -112,7 +112,6 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
       [&](const peer::Counted& counted) {
         if (cluster_.started()) parts_.read_index.receive(session.peer, counted);
       },
-      [&](const peer::Published& published) { parts_.message_receiver.receive(published); },
       [&](const peer::Subscribers& report) { parts_.subscriber_reports.receive(session, report); },
       [&](const peer::Used& used) {
         if (cluster_.started()) node_.eviction().usage().note_reported(node_.keyspace(), used.keys);
@@ -134,7 +133,6 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
       [&](const peer::Busy& busy) { parts_.busy_nodes.receive(session, busy); },
       [&](const peer::Commands&) { listener_->receive(session, message); },
       [&](const peer::Replies&) { listener_->receive(session, message); },
-      [&](const peer::Forward&) { listener_->receive(session, message); },
       [&](const peer::Relay&) { listener_->receive(session, message); },
       [&](const peer::Gone&) { listener_->receive(session, message); },
       [&](const peer::Recall&) { listener_->receive(session, message); },

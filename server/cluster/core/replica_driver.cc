@@ -11,6 +11,7 @@
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/persistence.h"
+#include "storage/disk/old_formats.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
@@ -49,7 +50,7 @@ void ReplicaDriver::start(ClusterStart start) {
   replica.now_us = host_.monotonic_us();
   replica.commit_news_delay_us = host_.soon_us();
   replica.lease_based_reads = node_.options().values().lease_based_reads;
-  if (replica.membership.version >= replication::ClusterTime::kSince) {
+  if (replica.membership.version >= storage::kTimeOfDayVersion) {
     replica.log_time_us = static_cast<int64_t>(start.log_time_ms) * 1000;
   }
   replica_ = std::make_unique<Replica>(std::move(replica));
@@ -120,11 +121,6 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
   if (const auto told = members_before_vote_.find(from.id); told != members_before_vote_.end()) {
     message.membership = &told->second.membership;
     message.membership_lsn = told->second.lsn;
-  }
-  // A leader of an older build sends its own clock, not the cluster's time of day.
-  if (message.kind == replication::MessageKind::kAppend &&
-      cluster_.link_since(from.peer, replication::ClusterTime::kSince) == nullptr) {
-    message.wall_us = 0;
   }
   // Without room a follower cannot take records, and only notes that the leader is alive. If it
   // answered, the leader would at once send more.
@@ -254,8 +250,7 @@ void ReplicaDriver::do_log_changes(const Ready& ready) {
 
 void ReplicaDriver::begin_leading() {
   node_.refresh_clock();  // the voters' answers have brought the time
-  log_.builder().set_tells_time(replica_->version() >= replication::ClusterTime::kSince);
-  log_.builder().set_tells_expiries(replica_->version() >= storage::kMigrationVersion);
+  log_.builder().set_tells_time(replica_->version() >= storage::kTimeOfDayVersion);
   led_term_ = replica_->term();
   // A caretaker's log goes on following, so nothing that only a leader may do can begin.
   if (cluster_.is_witness()) {
@@ -289,8 +284,7 @@ void ReplicaDriver::send(const Message& message) {
   if (link == nullptr) return;
   if (message.in_order) {
     link->send_bulk(message);
-  } else if (message.kind == replication::MessageKind::kAck &&
-             link->version() >= peer::Sync::kSince) {
+  } else if (message.kind == replication::MessageKind::kAck) {
     Message ack = message;
     ack.synced = log_.wal().surely_synced();
     link->send(ack);
@@ -305,7 +299,7 @@ void ReplicaDriver::ask_followers_to_sync(storage::Lsn lsn) {
   for (const auto& [follower, progress] : replica_->progress()) {
     if (progress.match.lsn < lsn || progress.synced >= lsn) continue;
     SyncRequest& request = sync_requests_[follower];
-    PeerLink* const link = cluster_.link_since(follower, peer::Sync::kSince);
+    PeerLink* const link = cluster_.ready_link(follower);
     if (link == nullptr || (request.through >= lsn && now_us - request.sent_us < repeat_us))
       continue;
     request = {progress.match.lsn, now_us};

@@ -15,7 +15,7 @@ bool SnapshotTurns::ask(uint64_t data_bytes) {
   int64_t rank = 1;
   bool is_taken = !overtaken_.empty();
   for (const auto& [id, standing] : standings_.others()) {
-    if (cluster_.link_since(id, peer::Standing::kSnapshotSince) == nullptr) continue;
+    if (cluster_.ready_link(id) == nullptr) continue;
     ++peers;
     if (id < cluster_.identity().node) ++rank;
     is_taken |= standing.snapshot == SnapshotState::kWriting ||

@@ -1,6 +1,6 @@
 // Lets the members write their snapshots one after the other. They have the same log and the same
 // rules, so all are due at once, and a majority of slow disks would delay every write. This is only
-// a hint: nothing waits for long, and older builds take no part. Belongs to the loop.
+// a hint: nothing waits for long. Belongs to the loop.
 #pragma once
 
 #include <cstdint>

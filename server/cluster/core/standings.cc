@@ -21,24 +21,15 @@ void Standings::receive(NodeId from, const peer::Standing& standing) {
 
 void Standings::link_ready(NodeId peer) const {
   peer::Standing told = own_;
-  if (cluster_.link_since(peer, peer::Standing::kSnapshotSince) == nullptr) {
-    told.snapshot = {};
-    told.archive_hold = storage::Lsn{0};
-    told.declared = 0;
-  }
-  if (cluster_.link_since(peer, peer::Standing::kArchivesFromSince) == nullptr)
-    told.archives_from = storage::Lsn{0};
-  if (cluster_.link_since(peer, peer::Standing::kWitnessSince) == nullptr) {
-    told.witness = false;
-    told.data_bytes = 0;
-  }
   if (cluster_.link_since(peer, peer::Standing::kRenamedSince) == nullptr) told.renamed.clear();
-  cluster_.send_to(peer, told, peer::Standing::kSince);
+  cluster_.send_to(peer, told);
 }
 
 void Standings::tick() {
   peer::Standing now = own_;
-  now.priority = static_cast<uint32_t>(options_.replica_priority);
+  // A node that serves no clients leaves leadership to one of the last release, which does.
+  const bool serves = cluster_.version() >= storage::kOldestRunningVersion;
+  now.priority = serves ? static_cast<uint32_t>(options_.replica_priority) : 0;
   now.announced = options_.replica_announced;
   now.silent.clear();
   if (now.priority != own_.priority) chosen_term_ = storage::Term{0};

@@ -8,7 +8,6 @@
 #include "server/cluster/settings/cluster_memory.h"
 #include "server/cluster/settings/edit_applier.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
 #include "storage/keyspace/witness_keys.h"
 
@@ -53,8 +52,6 @@ void Witnesses::store_list() {
   const std::string list = storage::encode(list_witnesses(cluster_, files_, node_.keyspace()));
   if (list == system_string(node_.keyspace(), storage::kWitnessesKey) || !may_write_settings(node_))
     return;
-  // Older versions have no such key, and a witness exits when it finds itself in such a cluster.
-  if (cluster_.version() < storage::kWitnessVersion) return;
   node_.keys().change(
       {.kind = list.empty() ? storage::EffectKind::kDelete : storage::EffectKind::kSet,
        .database = storage::kSystemDatabase,
@@ -91,12 +88,6 @@ bool Witnesses::are_majority() const {
 std::string Witnesses::why_this_node_cannot_be_one() const {
   if (!node_.is_witness()) return {};
   const RecordLog& log = node_.log();
-  // A node gets no record before its directory has the cluster's version.
-  if (log.last().lsn != storage::Lsn{0} && cluster_.identity().version < storage::kWitnessVersion) {
-    return base::concat("that needs version ", storage::kWitnessVersion,
-                        " of the cluster, which has ", cluster_.identity().version,
-                        " until MEMBER UPGRADE");
-  }
   if (cluster_.only_voter()) return "it is the only voter";
   // Check these settings only when up to date: a later record may have changed them.
   const bool is_current = cluster_.leader() != storage::kNobody &&

@@ -23,9 +23,6 @@ namespace {
 
 using Watch = ForwardedCommand::Watch;
 
-constexpr std::string_view kLeaderCannotRollBack =
-    "EXECABORT Transaction discarded because of: CLIENT ROLLBACK needs version 6 at the leader";
-
 // The refusal of a second attempt says nothing of the first, whose messages may have been sent.
 bool refuses_only_the_repeat(const ForwardedCommand& command, std::string_view reply) {
   if (!command.may_have_published()) return false;
@@ -45,7 +42,7 @@ ForwardedClient::ForwardedClient(Node& node, Shared& shared, Session& of)
       watches_(node, of, queue, shared.pool),
       unsent_(node, shared.cluster, queue, of),
       delivery_(node, shared.cluster, shared.read_index, queue, watches_, of),
-      unanswered_(node, shared.cluster, shared.version, queue, trace_, of),
+      unanswered_(node, shared.cluster, queue, trace_, of),
       writer_(node.cluster_status(), node.options().values(), node.monitors(),
               node.access().logins(), shared.links, SentScripts(node.commands(), node.scripts()),
               of, ++shared.newest_id) {}
@@ -71,8 +68,8 @@ void ForwardedClient::unwatch() {
 
 void ForwardedClient::unblock(bool with_error) {
   using Unblock = LeaderWait::Unblock;
-  if (recall())
-    session.forwarding.leader_wait.unblock = with_error ? Unblock::kWithError : Unblock::kAsTimeout;
+  recall();
+  session.forwarding.leader_wait.unblock = with_error ? Unblock::kWithError : Unblock::kAsTimeout;
 }
 
 void ForwardedClient::end_unblocked() {
@@ -122,7 +119,8 @@ bool ForwardedClient::wind_up() {
     if (oldest.state == State::kWaiting) return true;
   }
   if (oldest.state == State::kAnswered) return true;
-  if (oldest.state == State::kSent && (std::exchange(oldest.recalled_for_good, true) || recall())) {
+  if (oldest.state == State::kSent) {
+    if (!std::exchange(oldest.recalled_for_good, true)) recall();
     return true;
   }
   close_stream();
@@ -176,7 +174,6 @@ ForwardedClient::Next ForwardedClient::send_some() {
   if ((closed_ || !same_leader()) && !begin_stream()) return Next::kNothing;
   if (!shared_.links.up(leader_)) return Next::kNothing;
   if (!shared_.links.takes_commands(leader_)) return Next::kSoon;
-  const uint32_t version = shared_.links.version(leader_);
   size_t bytes = 0;
   for (size_t i = queue.first_waiting(); i < queue.size() && bytes < kBatchBytes && !closed_; ++i) {
     if (queue[i].state != State::kWaiting) continue;
@@ -191,16 +188,16 @@ ForwardedClient::Next ForwardedClient::send_some() {
       // queue[0] is the first renewal now.
     }
     const ForwardedCommand& command = queue[i];
-    if (!may_send(i, version)) break;
+    if (!may_send(i)) break;
     if (bytes == 0) writer_.expect(std::min(queue.waiting() * command.words.size(), kBatchBytes));
     bytes += 1 + command.words.size();
-    if (!answer_unsent(i, version)) send(i);
+    if (!answer_unsent(i)) send(i);
   }
   writer_.flush();
   return bytes > 0 && queue.waiting() > 0 ? Next::kMore : Next::kNothing;
 }
 
-bool ForwardedClient::may_send(size_t index, uint32_t version) {
+bool ForwardedClient::may_send(size_t index) {
   // An XREAD with `$` is sent twice, first for its IDs. No other command may come in between.
   if (index > 0 && (queue[index].needs_last_ids || queue.front().needs_last_ids)) return false;
   if (queue[index].waits_for_copies() &&
@@ -208,28 +205,24 @@ bool ForwardedClient::may_send(size_t index, uint32_t version) {
     return false;
   }
   if (!queue[index].prepare_arguments()) return false;
-  if (version < peer::Commands::kSince) {
-    return queue.sent() < peer::Forward::kMaxUnderWay && !queue[index].inherits_database;
-  }
   // The leader knows the database if it has the command before this one.
   return queue.sent() < peer::Commands::kMaxUnderWay &&
          (!queue[index].inherits_database || queue[index - 1].state == State::kSent);
 }
 
 // True for a transaction that this leader must not execute.
-bool ForwardedClient::answer_unsent(size_t index, uint32_t version) {
+bool ForwardedClient::answer_unsent(size_t index) {
   ForwardedCommand& command = queue[index];
-  if (!command.settings.transaction) return false;
-  if (command.watch == Watch::kEnds && watches_.must_answer_nil(command)) {
-    if (command.may_have_published()) {
-      answer_error(command, kLeaderLost);
-    } else {
-      answer_nil(command);
-    }
-  } else if (command.settings.rolls_back && version < peer::Forward::kRollsBackSince) {
-    answer_error(command, kLeaderCannotRollBack);
+  if (!command.settings.transaction || command.watch != Watch::kEnds ||
+      !watches_.must_answer_nil(command)) {
+    return false;
   }
-  return command.state == State::kAnswered;
+  if (command.may_have_published()) {
+    answer_error(command, kLeaderLost);
+  } else {
+    answer_nil(command);
+  }
+  return true;
 }
 
 // False if the leader already watches all keys of the EXEC at the front of the queue.
@@ -255,10 +248,6 @@ void ForwardedClient::send(size_t index) {
 }
 
 void ForwardedClient::send_again(ForwardedCommand& command) {
-  if (command.first_leader_only &&
-      session.forwarding.leader_wait.unblock == LeaderWait::Unblock::kNo) {
-    return answer_error(command, kAskAgain);
-  }
   queue.set_state(command, State::kWaiting);
   queue.release_pushes(command);
   if (ForwardedRead* read = command.tracked()) read->keys_of_scripts.reset();
@@ -267,14 +256,11 @@ void ForwardedClient::send_again(ForwardedCommand& command) {
   unsent_.move_deadline(command);
 }
 
-// Asks the leader for the oldest command. False: its build cannot give it back.
-bool ForwardedClient::recall() {
+// Asks the leader to give the oldest command back. Without a link, it comes back anyway.
+void ForwardedClient::recall() {
   const ForwardedCommand& oldest = queue.front();
-  if (oldest.state != State::kSent || !shared_.links.up(leader_))
-    return true;  // it is back, or will be
-  if (shared_.links.version(leader_) < peer::Recall::kSince) return false;
-  shared_.links.send_to_leader(leader_, peer::Recall{stream_, oldest.sequence});
-  return true;
+  if (oldest.state == State::kSent)
+    shared_.links.send_to_leader(leader_, peer::Recall{stream_, oldest.sequence});
 }
 
 void ForwardedClient::recall_waiters() {
@@ -289,7 +275,6 @@ void ForwardedClient::recall_waiters() {
 void ForwardedClient::receive(const peer::Relay& relay) {
   if (relay.sequence == peer::Relay::kEnded) return trace_.ends_by(relay.reflects);
   if (unanswered_.waits_for_log()) return;  // the replies before these may be missing
-  if (!relay.refused) return take_replies(relay.bytes, relay.sequence, relay.reflects, false);
   closed_ = true;
   refused_ = same_leader();  // sent at once, they would be refused again
   for (ForwardedCommand& command : queue) {
@@ -340,12 +325,12 @@ void ForwardedClient::take(const peer::Replies& replies, bool timed_out) {
     // The rest of the report comes after these replies.
     if (replies.calls.size() == peer::Replies::kMaxBytes) node_.tracking().leader_has_read(session);
   }
-  take_replies(replies.bytes, replies.sequence, replies.reflects, /*counted=*/true, timed_out);
+  take_replies(replies.bytes, replies.sequence, replies.reflects, timed_out);
 }
 
 // `bytes` answer the commands up to `through`, and may end with the first part of the next reply.
 void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
-                                   storage::Position reflects, bool counted, bool timed_out) {
+                                   storage::Position reflects, bool timed_out) {
   const size_t new_bytes = bytes.size();
   session.reads.see(reflects);
   shared_.relayed = std::max(shared_.relayed, reflects);
@@ -372,7 +357,6 @@ void ForwardedClient::take_replies(std::string_view bytes, uint64_t through,
     } else {
       take_reply(command, reply);
     }
-    if (!counted) queue.count(command);
     command.reflects = reflects;
     if (command.at_most_once() && !stays_lost) session.write_elsewhere = reflects;
     begin = end;

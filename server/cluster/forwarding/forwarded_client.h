@@ -35,7 +35,6 @@ class ForwardedClient {
     ReadIndex& read_index;
     ForwardingLinks& links;
     uint64_t newest_id = 0;  // of streams and publishers: unique across nodes and restarts
-    uint32_t version = 0;    // the cluster's format version: decides what log records contain
     bool hurries = false;    // shutting down: wait only for commands that have been executed
     size_t bytes = 0;        // of all queues
     storage::Position relayed = {};  // see Forwarder::relayed()
@@ -76,8 +75,8 @@ class ForwardedClient {
   bool hold_push(std::string_view bytes);
   // Call when a snapshot replaces log records that this node has not seen.
   void records_skipped() { trace_.doubt_through(sequence_); }
-  // Takes commands blocked on a key back from the leader and resends them. Otherwise, after an
-  // upgrade or a snapshot, the log could not show at the next failover whether they were executed.
+  // Takes commands blocked on a key back from the leader and resends them. Otherwise, after a
+  // snapshot, the log could not show at the next failover whether they were executed.
   void recall_waiters();
   // Call when more commands are disabled: those that wait to be sent may be among them.
   void refuse_disabled();
@@ -100,18 +99,18 @@ class ForwardedClient {
   bool same_leader() const;
   bool begin_stream();
   Next send_some();
-  bool may_send(size_t index, uint32_t version);
-  bool answer_unsent(size_t index, uint32_t version);
+  bool may_send(size_t index);
+  bool answer_unsent(size_t index);
   bool put_renewals_first();
   void send(size_t index);
   void send_again(ForwardedCommand& command);
-  bool recall();
+  void recall();
 
   bool may_take(const peer::Replies& replies) const;
   void take_held_replies();
   void take(const peer::Replies& replies, bool timed_out);
   void take_replies(std::string_view bytes, uint64_t through, storage::Position reflects,
-                    bool counted, bool timed_out = false);
+                    bool timed_out);
   void take_reply(ForwardedCommand& command, std::string_view reply);
   void take_error(ForwardedCommand& command, std::string_view error);
   void answer_error(ForwardedCommand& command, std::string_view error);

@@ -6,7 +6,6 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
-#include "server/cluster/forwarding/reply_span.h"
 #include "server/engine/access/password.h"
 #include "server/engine/dispatch/request_ids.h"
 #include "server/engine/dispatch/users_to_load.h"
@@ -14,7 +13,6 @@
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/transactions.h"
 #include "server/engine/usable_databases.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/hash_slot.h"
 
 namespace kvorum::server {
@@ -31,9 +29,8 @@ bool acts_outside_log(const Command& command) {
          ((command.flags & (kAdmin | kOfCursor)) || belongs_to_own_node(command));
 }
 
-// `inner`: the command without ONCE. `version`: the cluster's.
-Repeat repeat_of(const Session& session, const Command& command, const Command& inner,
-                 uint32_t version) {
+// `inner`: the command without ONCE.
+Repeat repeat_of(const Session& session, const Command& command, const Command& inner) {
   const auto acts = [](const QueuedCommand& each) { return acts_outside_log(*each.command); };
   if (acts_outside_log(command) || (inner.flags & kSendsKeys) ||
       std::any_of(session.multi.queued.begin(), session.multi.queued.end(), acts)) {
@@ -42,12 +39,9 @@ Repeat repeat_of(const Session& session, const Command& command, const Command& 
   // A function that only reads here may have been replaced at the leader by one that writes.
   const bool may_write = has_flag(session, command, kWrite | kScriptByName);
   if (!publishes(session, command)) return may_write ? Repeat::kIfUnlogged : Repeat::kHarmless;
-  if (writes(session, command)) {
-    return version >= storage::kRecordOutputVersion ? Repeat::kIfUnlogged : Repeat::kNever;
-  }
+  if (writes(session, command)) return Repeat::kIfUnlogged;
   // The leader treats a script beside a PUBLISH as a write (row_choice.h).
-  if (has_flag(session, command, kScript)) return Repeat::kNever;
-  return version >= storage::kMessageIdVersion ? Repeat::kByMessageId : Repeat::kNever;
+  return has_flag(session, command, kScript) ? Repeat::kNever : Repeat::kByMessageId;
 }
 
 void take_settings(Node& node, const Session& session, ForwardedCommand& forwarded) {
@@ -68,6 +62,14 @@ void find_timeout(const Invocation& inner, resp::Arguments arguments, ForwardedC
   forwarded.more().timeout_index =
       arguments.size() - inner.arguments.size() + timeout_index(form, inner.arguments);
   forwarded.begin_wait(forwarded.taken_us);
+}
+
+// XREAD BLOCK with `$`, which stands for the stream's end when the command begins.
+bool reads_from_end(const Command& command, resp::Arguments arguments) {
+  if (command.keys.streams_from == 0 || (command.flags & kWrite)) return false;
+  const StreamArguments found = find_stream_arguments(arguments);
+  const resp::Arguments ids = arguments.last(found.keys);
+  return found.timeout != 0 && std::find(ids.begin(), ids.end(), "$") != ids.end();
 }
 
 // The passwords of ACL SETUSER travel as hashes, which mean the same to the leader.
@@ -130,7 +132,7 @@ void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session
   }
   if (session.multi.open && may_split(session)) forwarded.more().kept = split_transaction(session);
   const Invocation inner = without_request_id(node.commands(), session, {command, arguments});
-  forwarded.repeat = repeat_of(session, command, inner.command, node.cluster_status().version);
+  forwarded.repeat = repeat_of(session, command, inner.command);
   forwarded.runs_scripts = has_flag(session, inner.command, kScript);
   forwarded.sets_options = has_flag(session, command, kSetsOptions);
   forwarded.sets_users = has_flag(session, command, kSetsUsers);
@@ -143,10 +145,7 @@ void fill_from_command(ForwardedCommand& forwarded, Node& node, Session& session
   append_command(command, arguments, forwarded.words);
   if (inner.command.flags & (kBlocking | kWaitsForFollowers)) {
     find_timeout(inner, arguments, forwarded);
-    if (reads_from_end(command, arguments)) {
-      forwarded.needs_last_ids = node.cluster_status().version >= storage::kLastIdsVersion;
-      forwarded.first_leader_only = !forwarded.needs_last_ids;
-    }
+    forwarded.needs_last_ids = reads_from_end(command, arguments);
   }
   if (command.flags & kWatches) take_watch(node, session, arguments.subspan(1), forwarded);
 }
@@ -204,32 +203,28 @@ void fill_as_renewal(ForwardedCommand& forwarded, Node& node, const Session& ses
   forwarded.silent = true;
 }
 
-bool reads_from_end(const Command& command, resp::Arguments arguments) {
-  if (command.keys.streams_from == 0 || (command.flags & kWrite)) return false;
-  const StreamArguments found = find_stream_arguments(arguments);
-  const resp::Arguments ids = arguments.last(found.keys);
-  return found.timeout != 0 && std::find(ids.begin(), ids.end(), "$") != ids.end();
-}
-
 bool ForwardedCommand::exec_has_run() const {
-  return (answer.starts_with('*') && !answer.starts_with("*-1")) || answer == kTooLongToRelay;
+  return answer.starts_with('*') && !answer.starts_with("*-1");
 }
 
-peer::PackedCommand ForwardedCommand::packed(bool oldest, uint32_t version) const {
+peer::PackedCommand ForwardedCommand::packed(bool oldest) const {
   peer::PackedCommand sent;
   sent.settings = settings;
   sent.keeps_database = inherits_database;
   // A reply about the node is not recorded: CONFIG GET in a transaction may show a password. So may
   // the error of ACL SETUSER.
-  sent.records_reply = version >= storage::kRecordOutputVersion && repeat != Repeat::kNever &&
-                       !is_publish() && !sets_users;
+  sent.records_reply = repeat != Repeat::kNever && !is_publish() && !sets_users;
   const bool has_waited = oldest && keeps_its_place && waits();
   sent.counted = command == nullptr || has_waited;
   // With this the next leader restores the order in which the waiters of all nodes came.
   if (has_waited && waits_for_key())
     sent.waited_us = static_cast<uint64_t>(sent_us - extras->came_us);
   sent.serial = message_id.serial;
+  sent.after_lost_write = after_lost_write;
+  sent.watch_returns_lsn = watch == Watch::kBegins;
   sent.returns_last_ids = needs_last_ids;
+  sent.reports_keys = tracked() != nullptr && tracked()->runs_scripts;
+  if (extras != nullptr) sent.attachment = extras->attachment;
   sent.words = words;
   return sent;
 }

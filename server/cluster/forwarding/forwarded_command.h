@@ -76,9 +76,8 @@ struct ForwardedCommand {
   bool silent = false;             // CLIENT REPLY: its reply is dropped
   bool inherits_database = false;  // from an EXEC before it, whose outcome is not known yet
   // XREAD BLOCK with `$`, which would mean something else at a second leader. So the leader first
-  // answers with the IDs, and then gets the command again with these. An older leader cannot: then
-  // the command is never resent.
-  bool needs_last_ids = false, first_leader_only = false;
+  // answers with the IDs, and then gets the command again with these.
+  bool needs_last_ids = false;
   MessageId message_id;  // of its first message, for Repeat::kByMessageId
   std::unique_ptr<Extras> extras;
 
@@ -112,8 +111,8 @@ struct ForwardedCommand {
     return extras == nullptr && following.empty() && !silent && !sets_options && !is_publish();
   }
   bool exec_has_run() const;
-  // The wire form at `sent_us`. `oldest`: all earlier commands are done. `version`: the cluster's.
-  peer::PackedCommand packed(bool oldest, uint32_t version) const;
+  // The wire form at `sent_us`. `oldest`: all earlier commands are done.
+  peer::PackedCommand packed(bool oldest) const;
 
   // Starts the timeout. In a pipeline, a command blocks only once the earlier ones are done.
   void begin_wait(int64_t now_us);
@@ -140,8 +139,5 @@ void fill_as_unwatch(ForwardedCommand& forwarded, Node& node, const Session& ses
 // reply from it.
 void fill_as_renewal(ForwardedCommand& forwarded, Node& node, const Session& session,
                      const std::shared_ptr<WatchSet>& set, size_t begin);
-
-// XREAD BLOCK with `$`, which stands for the stream's end when the command begins.
-bool reads_from_end(const Command& command, resp::Arguments arguments);
 
 }  // namespace kvorum::server

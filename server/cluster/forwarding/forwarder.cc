@@ -161,22 +161,18 @@ void Forwarder::command_applied(const storage::RecordView& record) {
 }
 
 void Forwarder::records_skipped() {
-  for (const auto& [id, client] : clients_) client->records_skipped();
-  recall_waiters();
+  for (const auto& [id, client] : clients_) {
+    client->records_skipped();
+    if (client->queue.empty()) continue;
+    client->recall_waiters();
+    schedule(*client);
+  }
 }
 
 void Forwarder::commands_disabled() {
   for (const auto& [id, client] : clients_) {
     if (client->queue.waiting() == 0) continue;
     client->refuse_disabled();
-    schedule(*client);
-  }
-}
-
-void Forwarder::recall_waiters() {
-  for (const auto& [id, client] : clients_) {
-    if (client->queue.empty()) continue;
-    client->recall_waiters();
     schedule(*client);
   }
 }
@@ -206,10 +202,6 @@ void Forwarder::end_turn() {
 void Forwarder::tick() {
   own_.tick();
   shared_.hurries &= node_.shut_down().in_progress();  // SHUTDOWN ABORT
-  if (node_.cluster_status().version > shared_.version) {
-    shared_.version = node_.cluster_status().version;
-    recall_waiters();
-  }
   for (const auto& [id, client] : clients_) {
     if (client->tick()) schedule(*client);
   }

@@ -85,7 +85,6 @@ class Forwarder final : public ForwardedClients {
   void add(Session& session, std::unique_ptr<ForwardedCommand> command);
   ForwardedClient& client_of(const Session& session);
   ForwardedClient* client_of_stream(uint64_t stream) const;
-  void recall_waiters();
   void schedule(ForwardedClient& client);
 
   Node& node_;

@@ -25,7 +25,7 @@ void Forwarding::receive_own_messages() {
   if (!links_.any_own()) return;
   const storage::NodeId self = cluster_.identity().node;
   while (std::optional<peer::Message> message = links_.take_own()) {
-    dispatch({self, 0, {}, false}, *message);
+    dispatch({self, 0}, *message);
   }
 }
 
@@ -39,9 +39,6 @@ void Forwarding::dispatch(CommandOrigin origin, peer::Message& message) {
     remote_sessions_.receive(sender, *gone);
   } else if (const auto* recall = std::get_if<peer::Recall>(&message)) {
     remote_sessions_.receive(sender, *recall);
-  } else if (const auto* forward = std::get_if<peer::Forward>(&message)) {
-    origin.old_build = true;
-    remote_sessions_.receive(origin, peer::commands_of(*forward));
   } else {
     forwarder_.receive(sender, std::get<peer::Relay>(message));
   }

@@ -31,7 +31,7 @@ class Forwarding final : public ClusterListener {
 
   // --- ClusterListener.
   void receive(Session& from, peer::Message& message) override {
-    dispatch({from.peer, from.id, from.connection.address, false}, message);
+    dispatch({from.peer, from.id}, message);
   }
   void link_ready(storage::NodeId peer) override { remote_sessions_.link_ready(peer); }
   void link_lost(storage::NodeId peer) override {

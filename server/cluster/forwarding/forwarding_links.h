@@ -3,7 +3,6 @@
 // node wins. Belongs to the loop.
 #pragma once
 
-#include <cstdint>
 #include <deque>
 #include <optional>
 
@@ -18,8 +17,6 @@ class ForwardingLinks {
 
   bool is_self(storage::NodeId node) const;
   bool up(storage::NodeId node) const;
-  // REQUIRES: up(node).
-  uint32_t version(storage::NodeId node) const;
 
   // True if the link is up and its send queue has room.
   bool takes_commands(storage::NodeId leader) const;

@@ -37,7 +37,7 @@ std::string_view LeaderWatches::answered(const ForwardedCommand& watch, std::str
     if (!can_retry) span.set->lose();
     return reply;
   }
-  // An older leader answers OK. Then every change counts that this node has noted.
+  // A renewal is answered with OK. Then every change counts that this node has noted.
   const std::string_view number = reply.substr(1, reply.find('\r') - 1);
   const storage::Lsn since{base::parse_integer<uint64_t>(number).value_or(0)};
   span.set->set_start(span.begin, span.end, since, /*may_be_cut=*/false);

@@ -17,7 +17,6 @@
 #include "server/engine/node.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/replies/waiting_sessions.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -47,7 +46,6 @@ RemoteClient::RemoteClient(Node& node, const ClusterView& cluster, ForwardingLin
     : follower(origin.follower),
       stream(stream_id),
       link(origin.link),
-      old_build(origin.old_build),
       session(0, owner),
       node_(node),
       cluster_(cluster),
@@ -62,7 +60,6 @@ RemoteClient::RemoteClient(Node& node, const ClusterView& cluster, ForwardingLin
   node.access().logins().log_in_remote(session, {});
   // The strictest level, whatever the client has asked for.
   session.settings.consistency = Consistency::kLinearizable;
-  session.connection.address = origin.address;  // an older build does not say the client's
   session.activity.created_us = session.activity.last_interaction_us = node.clock().monotonic_us();
   // What the client wrote before is not known here, so its WAIT waits for the whole log.
   session.last_write = begun_at_;
@@ -73,10 +70,6 @@ bool RemoteClient::may_execute(const ClusterView& cluster, storage::NodeId follo
                                storage::Term term) {
   return cluster.leads() && cluster.term() == term &&
          cluster.membership().find(follower) != nullptr;
-}
-
-peer::Relay RemoteClient::refusal(uint64_t stream, uint64_t sequence) {
-  return {stream, sequence, {}, /*refused=*/true, {}};
 }
 
 // --- What the follower says.
@@ -124,7 +117,7 @@ void RemoteClient::give_back_wait() {
 }
 
 void RemoteClient::repeat_refusal() {
-  if (refused_ != 0) links_.send_to_follower(follower, refusal(stream, refused_));
+  if (refused_ != 0) links_.send_to_follower(follower, peer::Relay{stream, refused_});
 }
 
 // --- Executing.
@@ -133,7 +126,7 @@ RemoteClient::Next RemoteClient::serve() {
   session.looked_at();
   const bool allowed = may_execute(cluster_, follower, term_);
   if (allowed) execute_some();
-  if (session.state() == SessionState::kClosed && !old_build) {
+  if (session.state() == SessionState::kClosed) {
     if (!links_.up(follower)) return Next::kNothing;
     links_.send_to_follower(follower,
                             peer::Replies{stream, answered_, {}, /*cut_off=*/true, {}, {}});
@@ -145,7 +138,7 @@ RemoteClient::Next RemoteClient::serve() {
   // A recalled command that only waits for its turn is tried first.
   if (recalled_ != 0 && !(recalled_ > executed_ && may_go_on())) give_back_recalled();
   if (allowed && session.output.gated()) open_ahead();
-  if (has_news() && links_.takes_replies(follower)) old_build ? relay_to_old_build() : relay();
+  if (has_news() && links_.takes_replies(follower)) relay();
   if (may_go_on()) return Next::kMore;
   if (!has_news() || !links_.up(follower)) return Next::kNothing;
   return links_.takes_replies(follower) ? Next::kMore : Next::kNeedsRoom;
@@ -211,21 +204,17 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
   session.protocol = settings.protocol;
   session.settings.write_quorum = replication::WriteQuorum(settings.write_quorum);
   // The client's node may not have heard of a new write quorum yet.
-  if (!settings.own_quorum && cluster_.membership().version >= storage::kMembershipOptionsVersion) {
-    session.settings.write_quorum = cluster_.membership().write_quorum;
-  }
+  if (!settings.own_quorum) session.settings.write_quorum = cluster_.membership().write_quorum;
   session.settings.rolls_back = settings.rolls_back;
   session.proxy.write_lost_at = command.after_lost_write ? std::optional(begun_at_) : std::nullopt;
   session.proxy.watch_returns_lsn = command.watch_returns_lsn;
   session.proxy.returns_last_ids = command.returns_last_ids;
   session.publisher.message_id = {command.serial == 0 ? 0 : publisher_, command.serial, 0};
-  // Use the version of the newest membership, committed or not. The follower may learn of its
-  // commit before a new leader does, and then expects records to name their commands. This node's
-  // own clients always get an answer, so their records need no name.
-  const uint32_t version = links_.is_self(follower) ? 0 : cluster_.membership().version;
-  session.proxy.source_version = version;
-  if (version >= storage::kRecordSourceVersion) session.proxy.source = {stream, sequence};
-  const bool records_reply = command.records_reply && version >= storage::kRecordOutputVersion;
+  // This node's own clients always get an answer, so their records need not name their commands.
+  // Before the cluster serves, its format may have no place for that.
+  const bool named = !links_.is_self(follower) && node_.cluster_status().serves();
+  if (named) session.proxy.source = {stream, sequence};
+  const bool records_reply = named && command.records_reply;
   reply_recorder_.command_begins(sequence, records_reply ? oldest_unanswered : 0);
   report_.command_begins(sequence, command.counted,
                          command.reports_keys && session.proxy.call_report != nullptr);
@@ -314,7 +303,7 @@ void RemoteClient::open_ahead() {
 // The report goes with the replies. Only that of a command which waits goes by itself.
 bool RemoteClient::has_news() {
   if (!session.output.sendable().empty() || !calls_.empty()) return true;
-  if (old_build || session.output.gated()) return false;
+  if (session.output.gated()) return false;
   report_.take(executed_, calls_);
   return !calls_.empty();
 }
@@ -360,16 +349,6 @@ std::string RemoteClient::take_replies(size_t max_bytes) {
   std::string taken(bytes.substr(0, end));
   session.output.sent(end);
   return taken;
-}
-
-void RemoteClient::relay_to_old_build() {
-  ReplyBatch batch =
-      batch_replies(session.output.sendable(), peer::kMaxMessageBytes - peer::kPartBytes);
-  answered_ += batch.replies;
-  session.output.sent(batch.consumed);
-  links_.send_to_follower(follower, peer::Relay{stream, answered_, reflected(), /*refused=*/false,
-                                                std::move(batch.bytes)});
-  cluster_.tell_commit();
 }
 
 // With a write quorum below a majority, writes are answered before they are committed. A former

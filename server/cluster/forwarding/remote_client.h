@@ -27,8 +27,6 @@ namespace kvorum::server {
 struct CommandOrigin {
   storage::NodeId follower{0};
   uint64_t link = 0;  // id of the session on which they came; 0: the follower is this node
-  std::string_view address;
-  bool old_build = false;  // they came as FORWARD, and are answered by RELAY
 };
 
 class RemoteClient {
@@ -41,13 +39,11 @@ class RemoteClient {
 
   const storage::NodeId follower;
   const uint64_t stream, link;
-  const bool old_build;
   Session session;  // not among Node::sessions()
   bool scheduled = false;
 
   // True if this node leads in `term` and the follower is a member.
   static bool may_execute(const ClusterView& cluster, storage::NodeId follower, storage::Term term);
-  static peer::Relay refusal(uint64_t stream, uint64_t sequence);
 
   void receive(const CommandOrigin& origin, peer::Commands commands);
   // Returns the command to the follower if it is blocked or not executed. A command that has not
@@ -86,7 +82,6 @@ class RemoteClient {
   void open_ahead();
   bool has_news();
   void relay();
-  void relay_to_old_build();
   std::string take_replies(size_t max_bytes);
   storage::Position reflected() const;
 

@@ -16,7 +16,7 @@ void RemoteSessions::receive(const CommandOrigin& origin, peer::Commands command
     if (commands.sequence != 1 ||
         !RemoteClient::may_execute(cluster_, origin.follower, commands.term)) {
       return links_.send_to_follower(origin.follower,
-                                     RemoteClient::refusal(commands.stream, commands.sequence));
+                                     peer::Relay{commands.stream, commands.sequence});
     }
     auto client = std::make_unique<RemoteClient>(node_, cluster_, links_, *this, origin,
                                                  commands.stream, commands.term);
@@ -40,8 +40,8 @@ void RemoteSessions::receive(NodeId from, const peer::Recall& recall) {
   // The stream cannot begin later either: its first command was sent before this message, or on a
   // connection that this one has replaced.
   if (!cluster_.leads()) return;
-  links_.send_to_follower(
-      from, peer::Relay{recall.client, peer::Relay::kEnded, node_.log().last(), false, {}});
+  links_.send_to_follower(from,
+                          peer::Relay{recall.client, peer::Relay::kEnded, node_.log().last()});
 }
 
 RemoteSessions::Clients::iterator RemoteSessions::end(Clients::iterator row) {
@@ -144,11 +144,6 @@ bool RemoteSessions::owes_replies(NodeId follower) const {
   return link->has_replies() || std::any_of(clients_.begin(), clients_.end(), [&](const auto& row) {
            return row.first.first == follower && row.second->session.output.size() > 0;
          });
-}
-
-bool RemoteSessions::streams_ended() const {
-  return std::all_of(clients_.begin(), clients_.end(),
-                     [](const auto& row) { return row.second->old_build; });
 }
 
 }  // namespace kvorum::server

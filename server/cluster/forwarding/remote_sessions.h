@@ -39,8 +39,8 @@ class RemoteSessions final : public SessionOwner {
   // True if replies for the follower's clients have not been sent yet.
   bool owes_replies(storage::NodeId follower) const;
   // For a former leader: true once the followers have ended their streams, so all replies have
-  // arrived. Ignores followers with an older build, which keep their streams open.
-  bool streams_ended() const;
+  // arrived.
+  bool streams_ended() const { return clients_.empty(); }
 
  private:
   using Key = std::pair<storage::NodeId, uint64_t>;

@@ -63,16 +63,4 @@ size_t reply_end(std::string_view bytes, size_t begin) {
   return begin;
 }
 
-ReplyBatch batch_replies(std::string_view bytes, size_t max_bytes) {
-  size_t end = 0, replies = 0;
-  for (; end < bytes.size(); ++replies) {
-    const size_t next = reply_end(bytes, end);
-    if (next == kNowhere) break;
-    if (next > max_bytes && replies == 0) return {std::string(kTooLongToRelay), 1, next};
-    if (next > max_bytes) break;
-    end = next;
-  }
-  return {base::copy_of_long(bytes.substr(0, end)), replies, end};
-}
-
 }  // namespace kvorum::server

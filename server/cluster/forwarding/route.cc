@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
-#include "server/cluster/forwarding/forwarded_command.h"
 #include "server/cluster/forwarding/forwarder.h"
+#include "server/cluster/forwarding/split_transaction.h"
 #include "server/cluster/links/peer_link.h"
 #include "server/engine/access/access.h"
 #include "server/engine/command/command_traits.h"
@@ -18,7 +18,6 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
 #include "server/engine/shared_options.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
@@ -166,25 +165,11 @@ Route route_of_read(Node& node, Session& session, const Command& command,
   return lacks_index && cluster.leader() != storage::NodeId{0} ? Route::kLeader : Route::kHere;
 }
 
-// XREAD BLOCK with `$` had better first run at the client's node, which replaces the `$` by an ID.
-// Sent to a second leader after a failover, a `$` would skip the entries that came in between.
-Route route_of_stream_read(Node& node, Session& session, const Command& command,
-                           resp::Arguments arguments) {
-  const Route route = route_of_read(node, session, command, arguments);
-  const bool leader_tells_ids = node.cluster_status().version >= storage::kLastIdsVersion;
-  if (route != Route::kLeader || leader_tells_ids || !reads_from_end(command, arguments))
-    return route;
-  if (session.forwarding.commands != 0) return Route::kLater;
-  const int64_t limit_us = cluster_of(node).election_timeout_us();
-  return read_waited_us(node, session) < limit_us ? Route::kLater : Route::kLeader;
-}
-
 // Messages go through the leader, so that all nodes get them in one order. Without a leader each
 // node sends its own.
 bool publishes_at_leader(Node& node, const Session& session, const Command& command) {
-  const ClusterStatus& status = node.cluster_status();
-  if (!publishes(session, command) || status.version < storage::kMessageIdVersion) return false;
-  if (cluster_of(node).outage() || status.only_voter) return false;
+  if (!publishes(session, command)) return false;
+  if (cluster_of(node).outage() || node.cluster_status().only_voter) return false;
   return obstacle_to_forwarding(session) == nullptr;
 }
 
@@ -202,18 +187,11 @@ Route route_here(const Session& session, const Command& command) {
   return independent ? Route::kHere : Route::kLater;
 }
 
-// True if the cluster's version, as known here, is too old for scripts. The leader has to decide
-// then: this node may not have heard of an upgrade yet.
-bool script_lacks_version(Node& node, const Session& session, const Command& command) {
-  return has_flag(session, command, kScript) &&
-         cluster_of(node).membership().version < needed_version(session, command);
-}
-
 // REQUIRES: runs_transaction().
 Route route_of_exec(Node& node, Session& session, const Command& command,
                     resp::Arguments arguments) {
   if (writes(session, command) || session.forwarding.watches || !session.watches.empty() ||
-      script_lacks_version(node, session, command) || publishes_at_leader(node, session, command)) {
+      publishes_at_leader(node, session, command)) {
     return Route::kLeader;
   }
   const auto any_queued = [&](bool (*is)(const Command&)) {
@@ -409,10 +387,11 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
                ? Route::kLeader
                : here();
   }
-  if ((command.flags & kRaisesVersion) && leader_is_older(node)) return here();
+  // Until the cluster serves, a leader with an older build can raise it too.
+  if ((command.flags & kRaisesVersion) && node.cluster_status().serves() && leader_is_older(node))
+    return here();
   // Most commands at a follower are plain reads: the special cases below do not concern them.
   if (!session.multi.open && reads(command) && !(command.flags & (kWrite | kScript))) {
-    if (command.flags & kBlocking) return route_of_stream_read(node, session, command, arguments);
     return route_of_read(node, session, command, arguments);
   }
   if (waits_for_answered_writes(node, forwarder, session, command)) return Route::kLater;
@@ -436,7 +415,7 @@ Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command
   // Only the leader knows how far each member is. Without one this node answers what it knows.
   const bool members_asked = lists_members(command) && cluster.leader() != storage::NodeId{0};
   if (writing || waits_for_followers(command) || (command.flags & kWatches) || members_asked ||
-      script_lacks_version(node, session, command) || publishes_at_leader(node, session, command)) {
+      publishes_at_leader(node, session, command)) {
     return Route::kLeader;
   }
   if (reads(command)) return route_of_read(node, session, command, arguments);

@@ -39,16 +39,13 @@ std::string_view SentScripts::body_for(std::string_view words) {
   return script && serials_.insert(script->serial).second ? script->body : std::string_view();
 }
 
-void SentScripts::add_bodies(peer::Words& commands, bool transaction) {
-  forget_if_many();
-  absl::flat_hash_set<uint64_t> in_transaction;
+void SentScripts::add_bodies(peer::Words& commands) {
+  absl::flat_hash_set<uint64_t> sent;
   for (std::vector<std::string>& all : commands) {
-    const auto arguments = evalsha_in(commands_, std::span(all), transaction);
+    const auto arguments = evalsha_in(commands_, std::span(all), /*transaction=*/true);
     if (arguments.empty()) continue;
     const auto script = scripts_.find_unlogged(arguments[1]);
-    if (!script) continue;
-    auto& sent = transaction ? in_transaction : serials_;
-    if (!sent.insert(script->serial).second) continue;
+    if (!script || !sent.insert(script->serial).second) continue;
     const bool writes = commands_.find(arguments[0])->flags & command_flag::kWrite;
     arguments[0] = writes ? "eval" : "eval_ro";
     arguments[1] = base::copy_of_long(script->body);

@@ -24,8 +24,8 @@ class SentScripts {
 
   // The body that a single command needs; empty: none. Valid until the cache of scripts changes.
   std::string_view body_for(std::string_view words);
-  // For transactions and older builds: turns each EVALSHA that needs its body into EVAL.
-  void add_bodies(peer::Words& commands, bool transaction);
+  // For a transaction: turns each EVALSHA that needs its body into EVAL.
+  void add_bodies(peer::Words& commands);
   // From now on each script counts as not sent.
   void forget() { serials_.clear(); }
 

@@ -1,5 +1,5 @@
-// Encodes one client's forwarded commands in the protocol version of the leader, and remembers
-// which client state and scripts that leader has been sent. Belongs to the loop.
+// Encodes one client's forwarded commands, and remembers which client state and scripts the leader
+// has been sent. Belongs to the loop.
 #pragma once
 
 #include <cstddef>
@@ -39,9 +39,7 @@ class StreamWriter {
   void forget_scripts() { scripts_.forget(); }
 
   // Reserves space for about this many bytes of arguments, to be added before the next flush().
-  void expect(size_t bytes) {
-    if (version_ >= peer::Commands::kSince) batch_.bytes.reserve(bytes + bytes / 8);
-  }
+  void expect(size_t bytes) { batch_.bytes.reserve(bytes + bytes / 8); }
   // `oldest`: all earlier commands are done. REQUIRES: the link is up, and the command has its
   // stream id and the next sequence number.
   void add(const ForwardedCommand& command, bool oldest, uint64_t oldest_unanswered);
@@ -49,8 +47,6 @@ class StreamWriter {
   void flush();
 
  private:
-  void send_to_old_build(const ForwardedCommand& command, const peer::PackedCommand& packed,
-                         uint64_t oldest_unanswered);
   bool update_description();
 
   const ClusterStatus& cluster_;
@@ -60,7 +56,6 @@ class StreamWriter {
   ForwardingLinks& links_;
   const Session& session_;
   storage::NodeId leader_{0};
-  uint32_t version_ = 0;  // of the link
   peer::Commands batch_;
   SentScripts scripts_;
   peer::ClientDescription described_;  // as last sent to the leader

@@ -4,7 +4,6 @@
 
 #include "server/engine/node.h"
 #include "server/engine/replies/reply_gates.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -26,17 +25,14 @@ constexpr std::string_view kLostWhileBusy =
 // command that waits changes a part of a collection, and such records are never merged.
 bool UnansweredCommands::shows_in_log(const ForwardedCommand& command) const {
   const bool may_merge = cluster_.membership().divergence == replication::Divergence::kMerge;
-  return version_ >= storage::kRecordSourceVersion && command.repeat == Repeat::kIfUnlogged &&
-         (!may_merge || command.waits_for_key());
+  return command.repeat == Repeat::kIfUnlogged && (!may_merge || command.waits_for_key());
 }
 
 // --- Waiting.
 
 bool UnansweredCommands::log_will_tell() const {
-  const bool records_replies = node_.cluster_status().version >= storage::kRecordOutputVersion;
-  return queue_.any_from(0, [&](const auto& command) {
-    return command.state == State::kSent && command.repeat == Repeat::kIfUnlogged &&
-           (command.sequence > trace_.in_doubt_through() || records_replies);
+  return queue_.any_from(0, [](const auto& command) {
+    return command.state == State::kSent && command.repeat == Repeat::kIfUnlogged;
   });
 }
 
@@ -102,7 +98,7 @@ bool UnansweredCommands::settles_without_errors() const {
     return !outcome.error.empty() || (command.at_most_once() && !shows_in_log(command)) ||
            (command.watch == ForwardedCommand::Watch::kEnds &&
             command.repeat == Repeat::kByMessageId) ||
-           command.first_leader_only || command.losses + 1 >= kMaxLosses;
+           command.losses + 1 >= kMaxLosses;
   });
 }
 

@@ -20,15 +20,9 @@ inline constexpr std::string_view kAskAgain =
 
 class UnansweredCommands {
  public:
-  // `version`: the cluster's format version, which decides what log records contain.
-  UnansweredCommands(Node& node, const ClusterView& cluster, const uint32_t& version,
-                     CommandQueue& queue, StreamTrace& trace, const Session& session)
-      : node_(node),
-        cluster_(cluster),
-        version_(version),
-        queue_(queue),
-        trace_(trace),
-        session_(session) {}
+  UnansweredCommands(Node& node, const ClusterView& cluster, CommandQueue& queue,
+                     StreamTrace& trace, const Session& session)
+      : node_(node), cluster_(cluster), queue_(queue), trace_(trace), session_(session) {}
 
   // True if the command has had no effect unless the log has its record.
   bool shows_in_log(const ForwardedCommand& command) const;
@@ -71,7 +65,6 @@ class UnansweredCommands {
 
   Node& node_;
   const ClusterView& cluster_;
-  const uint32_t& version_;
   CommandQueue& queue_;
   StreamTrace& trace_;
   const Session& session_;

@@ -33,7 +33,6 @@ absl::Status HandOver::begin(Replica& replica, const Request& request, const Exc
   const bool waits = pausing(now_us) && term_ == replica.term() && !request.force;
   const bool has_target = target(replica, excluded) != NodeId{0};
   if (!has_target && replica.successor(excluded) != NodeId{0}) {
-    // Followers with a released build make -NOGOODSLAVE of the first two words.
     return absl::UnavailableError(
         "FAILOVER requires a replica whose replica-priority is not 0, online and caught up. "
         "FAILOVER TO can name one with priority 0.");

@@ -116,9 +116,7 @@ void LeaderWatch::update_cannot_elect() {
   if (now_us - std::max(reported_us_, leader_lost_us_) >= kReportIntervalUs) {
     reported_us_ = now_us;
     const peer::Leaderless report{cluster_.replica().voter_state()};
-    for (const auto& [id, link] : cluster_.links()) {
-      cluster_.send_to(id, report, peer::Leaderless::kSince);
-    }
+    for (const auto& [id, link] : cluster_.links()) cluster_.send_to(id, report);
   }
   if (!cluster_.outage()) return cluster_.set_why_cannot_elect({});
   replication::VoterStates others;

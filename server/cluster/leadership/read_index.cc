@@ -148,7 +148,7 @@ void ReadIndex::end_turn() {
   const bool may_ask = started() && !refused_ && !cluster_.leads();
   if ((asking_.empty() && !probe_due_) || !may_ask) return;
   PeerLink* link = cluster_.ready_link(cluster_.leader());
-  if (link != nullptr && (in_flight_.empty() || may_overlap(*link))) send_request(*link);
+  if (link != nullptr && (in_flight_.empty() || may_overlap())) send_request(*link);
 }
 
 void ReadIndex::send_request(PeerLink& link) {
@@ -170,14 +170,13 @@ void ReadIndex::send_request(PeerLink& link) {
 
 // A read that waits for the request under way takes up to two round trips. Near the leader that
 // costs less than more messages would.
-bool ReadIndex::may_overlap(const PeerLink& link) const {
+bool ReadIndex::may_overlap() const {
   const int64_t round_us = shortest_round_us_.value_or(0);
   // Most of them are spread over the round trip, or a burst of reads would use them up.
   const bool is_spaced = in_flight_.size() < kMostRounds / 4 ||
                          clock_.monotonic_us() - sent_us_ >= round_us / int64_t{kMostRounds / 2};
   return wanted_round_ == round_ && round_us >= replication::kFarRoundUs &&
-         in_flight_.size() < kMostRounds && is_spaced &&
-         link.version() >= peer::ReadIndex::kOverlapSince;
+         in_flight_.size() < kMostRounds && is_spaced;
 }
 
 void ReadIndex::wake_all() {
@@ -315,10 +314,8 @@ void ReadIndex::answer(const Request& request, bool refused) {
   // Without a link the follower asks again.
   if (PeerLink* link = cluster_.ready_link(request.follower)) {
     peer::ReadIndexAck ack{request.term, request.sequence, request.index, refused};
-    if (!refused && link->version() >= peer::ReadIndexAck::kUsersSince) {
+    if (!refused) {
       ack.users = users_.revision();
-    }
-    if (!refused && link->version() >= peer::ReadIndexAck::kTimeSince) {
       ack.time_us = request.time_us;
       ack.message = newest_message_(request.follower);
     }

@@ -134,7 +134,7 @@ class ReadIndex {
   std::optional<storage::Lsn> index_of(const Round& round) const;
   void confirm_newest_round();
   void confirm(const Round& round, storage::Lsn index);
-  bool may_overlap(const PeerLink& link) const;
+  bool may_overlap() const;
   storage::Lsn index() const;
   void answer(const Request& request, bool refused);
 

@@ -13,7 +13,6 @@
 namespace kvorum::server::peer {
 namespace {
 
-constexpr size_t kVersionAt = 2, kSecretAt = 8;
 constexpr size_t kNonceDigits = 32, kMacDigits = 2 * SHA256_DIGEST_SIZE;
 
 // Each kind of proof has a label of its own, so that none can be sent back as another.
@@ -26,11 +25,16 @@ const uint8_t* bytes_of(std::string_view text) {
   return reinterpret_cast<const uint8_t*>(text.data());
 }
 
-// The HELLO as it came, with an empty secret: what encode_hello_answer() gives its sender. So the
+std::string_view secret_field(resp::Arguments hello) {
+  return hello.size() > kHelloSecretAt ? hello[kHelloSecretAt] : std::string_view();
+}
+
+// The HELLO as it came, with an empty secret: what encode_without_secret() gives its sender. So the
 // proof also covers fields that only a later version knows. REQUIRES: it has a secret field.
 std::string claims_in(resp::Arguments hello) {
-  FieldWriter out(kHello, hello.size() - kVersionAt);
-  for (size_t i = kVersionAt; i < hello.size(); ++i) out.bytes(i == kSecretAt ? "" : hello[i]);
+  FieldWriter out(kHello, hello.size() - kHelloVersionAt);
+  for (size_t i = kHelloVersionAt; i < hello.size(); ++i)
+    out.bytes(i == kHelloSecretAt ? "" : hello[i]);
   return out.take();
 }
 
@@ -54,13 +58,10 @@ std::string draw_nonce(Host& host) {
   return hex(first) + hex(host.random());
 }
 
-bool knows_challenges(resp::Arguments hello) {
-  return hello.size() > kVersionAt &&
-         base::parse_integer<uint32_t>(hello[kVersionAt]).value_or(0) >= storage::kChallengeVersion;
-}
-
-std::string_view secret_field(resp::Arguments hello) {
-  return hello.size() > kSecretAt ? hello[kSecretAt] : std::string_view();
+bool asks_for_challenge(resp::Arguments hello) {
+  return hello.size() > kHelloVersionAt &&
+         base::parse_integer<uint32_t>(hello[kHelloVersionAt]).has_value() &&
+         secret_field(hello).empty();
 }
 
 std::string repeated_proof(std::string_view secret, std::string_view nonce, storage::NodeId prover,
@@ -79,7 +80,7 @@ Proof::Proof(std::string_view secret, storage::NodeId dialled, std::string_view 
 
 Proof Proof::make(const Hello& ours, storage::NodeId dialled, std::string_view challenge,
                   std::string_view nonce) {
-  return {ours.secret, dialled, challenge, nonce, encode_hello_answer(ours)};
+  return {ours.secret, dialled, challenge, nonce, encode_without_secret(ours)};
 }
 
 std::optional<Proof> Proof::check(std::string_view secret, std::string_view challenge,
@@ -95,7 +96,7 @@ std::optional<Proof> Proof::check(std::string_view secret, std::string_view chal
 }
 
 std::string Proof::answer(Hello ours) const {
-  ours.secret = mac(secret_, {kAnswerLabel, field_, encode_hello_answer(ours)});
+  ours.secret = mac(secret_, {kAnswerLabel, field_, encode_without_secret(ours)});
   return encode(ours);
 }
 

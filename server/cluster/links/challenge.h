@@ -1,6 +1,6 @@
 // Challenge-response authentication: two nodes prove that they know the cluster's secret without
-// sending it (docs/internals/replication.md, Proving the secret). A proof goes in the field of
-// HELLO where builds before version 10 put the secret itself. Belongs to the loop.
+// sending it (docs/internals/replication.md, Proving the secret). A proof goes in the secret
+// field of HELLO. Belongs to the loop.
 #pragma once
 
 #include <initializer_list>
@@ -21,11 +21,9 @@ namespace kvorum::server::peer {
 // 128 random bits, in hex.
 [[nodiscard]] std::string draw_nonce(Host& host);
 
-// These look at a HELLO before it is decoded. `hello`: REPLCONF, HELLO, its fields.
-// True if the sender's build knows challenges, and so never sends the secret to one that does too.
-[[nodiscard]] bool knows_challenges(resp::Arguments hello);
-// The HELLO's secret or proof, found by position only; empty if there is none.
-[[nodiscard]] std::string_view secret_field(resp::Arguments hello);
+// True if the HELLO has a version, and no proof. Looks at it before it is decoded. `hello`:
+// REPLCONF, HELLO, its fields.
+[[nodiscard]] bool asks_for_challenge(resp::Arguments hello);
 
 // The reply to a HELLO without a proof is a simple string: this prefix, then a nonce.
 inline constexpr std::string_view kChallenge = "CHALLENGE ";

@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "server/cluster/wire/peer_fields.h"
+#include "server/cluster/wire/peer_words.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server::peer {
 namespace {
@@ -12,18 +14,6 @@ absl::Status mismatch(std::string_view what, std::string_view here, std::string_
                       std::string_view advice = {}) {
   return absl::FailedPreconditionError(
       base::concat(what, " ", here, " here, ", there, " there", advice));
-}
-
-// If their version is newer than ours, they decide: only they know how old a version they still
-// speak.
-absl::Status check_version(const Hello& ours, const Hello& theirs) {
-  if (theirs.version >= storage::kOldestVersion) return absl::OkStatus();
-  const std::string newest = std::to_string(ours.version);
-  return mismatch("version",
-                  ours.version == storage::kOldestVersion
-                      ? newest
-                      : base::concat(storage::kOldestVersion, " to ", newest),
-                  std::to_string(theirs.version));
 }
 
 // What both ends check.
@@ -58,9 +48,24 @@ std::string list(std::span<const storage::NodeId> nodes) {
 
 }  // namespace
 
+absl::Status check_release(resp::Arguments hello) {
+  const auto field = [&](size_t at) { return at < hello.size() ? hello[at] : std::string_view(); };
+  const auto version = base::parse_integer<uint32_t>(field(kHelloVersionAt));
+  if (!version.has_value() || *version >= storage::kOldestRunningVersion) return absl::OkStatus();
+  const storage::NodeId node{base::parse_integer<uint16_t>(field(kHelloNodeAt)).value_or(0)};
+  return absl::FailedPreconditionError(
+      release_too_old(node, base::concat("it knows format version ", *version)));
+}
+
+std::string release_too_old(storage::NodeId node, std::string_view evidence) {
+  static_assert(storage::kOldestRunningVersion == 16, "the text names the release of this version");
+  return base::concat("node ", node.value(), " runs a release before 0.7.0 (", evidence,
+                      "): upgrade the cluster to 0.7.0 and send MEMBER UPGRADE, or stop all nodes "
+                      "and start this release");
+}
+
 absl::Status check_hello(const Hello& ours, const Hello& theirs,
                          std::span<const storage::NodeId> known) {
-  if (absl::Status status = check_version(ours, theirs); !status.ok()) return status;
   if (theirs.cluster_id == ours.cluster_id) {  // in another cluster node ids mean other nodes
     if (theirs.node == ours.node) {
       return absl::FailedPreconditionError(
@@ -76,7 +81,6 @@ absl::Status check_hello(const Hello& ours, const Hello& theirs,
 }
 
 absl::Status check_answer(const Hello& ours, const Hello& theirs, storage::NodeId expected) {
-  if (absl::Status status = check_version(ours, theirs); !status.ok()) return status;
   if (theirs.cluster_id == ours.cluster_id && theirs.node != expected) {
     return absl::FailedPreconditionError(base::concat("node id ", expected.value(), " expected, ",
                                                       theirs.node.value(), " answered"));

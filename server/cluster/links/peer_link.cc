@@ -90,17 +90,8 @@ void PeerLink::connected() {
   state_ = State::kHandshake;
   deadline_us_ = host_.monotonic_us() + kHandshakeTimeoutUs;
   identity_.hello.secret = secret_.current(secrets());
-  const bool shows = may_show_secret();
-  step_ = shows ? Step::kShowedSecret : Step::kAskedForChallenge;
-  channel_.send(shows ? peer::encode(identity_.hello) : peer::encode_hello_answer(identity_.hello));
-}
-
-// An older build needs the secret itself. Anybody can answer like one, so the peer has to show the
-// secret first.
-bool PeerLink::may_show_secret() const {
-  if (identity_.hello.version < storage::kChallengeVersion) return true;
-  if (identity_.hello.cluster_version >= storage::kChallengeVersion) return false;
-  return events_.showed_secret && events_.showed_secret();
+  proof_.reset();
+  channel_.send(peer::encode_without_secret(identity_.hello));
 }
 
 void PeerLink::received(std::string_view bytes) {
@@ -112,7 +103,7 @@ void PeerLink::received(std::string_view bytes) {
 void PeerLink::answer(const resp::Reply& reply) {
   if (reply.type == resp::Reply::Type::kError) return refused(reply.text);
   if (state_ == State::kReady) return fail("it sent an unexpected reply");
-  if (step_ == Step::kAskedForChallenge && reply.text.starts_with(peer::kChallenge)) {
+  if (!proof_.has_value() && reply.text.starts_with(peer::kChallenge)) {
     return prove(std::string_view(reply.text).substr(peer::kChallenge.size()));
   }
   peer::Hello theirs;
@@ -136,7 +127,6 @@ void PeerLink::dial_again_now() {
 }
 
 void PeerLink::prove(std::string_view challenge) {
-  step_ = Step::kProved;
   deadline_us_ = host_.monotonic_us() + kHandshakeTimeoutUs;
   proof_ = peer::Proof::make(identity_.hello, identity_.peer, challenge, peer::draw_nonce(host_));
   peer::Hello proving = identity_.hello;
@@ -147,56 +137,31 @@ void PeerLink::prove(std::string_view challenge) {
 void PeerLink::refused(std::string_view error) {
   if (state_ == State::kHandshake) {
     if (error.ends_with(peer::kStillLoading)) return fail("it is still loading", LogLevel::kInfo);
-    // A build that knows challenges does not say this before it has seen a proof.
-    if (step_ == Step::kAskedForChallenge && error.ends_with(peer::kWrongSecret)) {
-      return wait_for_older_build();
+    // Only a program that wants the secret itself says this before it has seen a proof.
+    if (!proof_.has_value() && error.ends_with(peer::kWrongSecret)) {
+      return fail(peer::release_too_old(identity_.peer, "it asks for the secret in clear text"));
     }
     if (error.ends_with(peer::kWrongSecret) && secret_.try_next(secrets())) {
       return dial_again_now();
     }
-    const auto proven = step_ == Step::kProved ? proof_->proven_refusal(error) : std::nullopt;
+    const auto proven = proof_.has_value() ? proof_->proven_refusal(error) : std::nullopt;
     error = proven.value_or(error);
-    const bool believed = proven.has_value() || !needs_proof();
-    if (believed && events_.refused) events_.refused(error);
+    if (proven.has_value() && events_.refused) events_.refused(error);
   }
   fail(base::concat("it refuses: \"", shown_text(error), "\""));
-}
-
-// Without a secret there is nothing to prove, and an older build answers the first HELLO.
-bool PeerLink::needs_proof() const {
-  if (step_ == Step::kAskedForChallenge) return !identity_.hello.secret.empty();
-  return step_ == Step::kProved;
-}
-
-// It logs each attempt as a wrong secret, so the next one waits. When it dials us, admit() ends the
-// wait.
-void PeerLink::wait_for_older_build() {
-  const uint32_t version = identity_.hello.cluster_version;
-  if (version >= storage::kChallengeVersion) {
-    return fail(base::concat("the cluster has version ", version,
-                             ", and its build is older: upgrade that node"));
-  }
-  constexpr std::string_view kReason = "it has an older build, which has to connect first";
-  const size_t address = address_;
-  log_once(kReason, LogLevel::kInfo);
-  go_down(kReason);
-  // With several addresses, it may be another node that has answered at this one.
-  if (identity_.addresses.size() == 1) dial_at_us_ = host_.monotonic_us() + kOlderBuildWaitUs;
-  if (!may_show_secret()) return;
-  address_ = address;  // it has connected meanwhile
-  dial_at_us_ = 0;
 }
 
 absl::Status PeerLink::check(const resp::Reply& reply, peer::Hello& theirs) {
   std::vector<std::string_view> fields;
   for (const resp::Reply& element : reply.elements) fields.push_back(element.text);
+  if (absl::Status status = peer::check_release(fields); !status.ok()) return status;
   const absl::StatusOr<peer::Message> message = peer::decode({}, fields);
   if (!message.ok() || !std::holds_alternative<peer::Hello>(*message)) {
     return absl::InvalidArgumentError(
         base::concat("its answer to HELLO is invalid: ",
                      message.ok() ? "another message" : base::view(message.status().message())));
   }
-  if (needs_proof() && !(step_ == Step::kProved && proof_->proves_answer(fields))) {
+  if (!proof_.has_value() || !proof_->proves_answer(fields)) {
     return absl::UnauthenticatedError(
         "its answer does not prove the cluster's secret: check its cluster-secret, and which "
         "server has that address");

@@ -33,7 +33,6 @@ class PeerLink final : public ChannelListener {
   // While nobody listens at the address, or a node of another cluster does. A peer that starts
   // with an empty directory has to be dialled before it founds a second cluster (birth.h).
   static constexpr int64_t kMaxUnreachedBackoffUs = 200'000;
-  static constexpr int64_t kOlderBuildWaitUs = 5'000'000;  // longer than its backoff
   static constexpr int64_t kRestartUs = 30'000'000;  // a shorter absence is no cause for a warning
   static constexpr int64_t kProvenAfterUs =
       1'000'000;                                      // ready for so long: the backoff begins anew
@@ -52,8 +51,6 @@ class PeerLink final : public ChannelListener {
     std::function<void()> lost;
     // There is room for bulk messages again (was_full before).
     std::function<void()> room;
-    // Asks whether the peer has a connection to this node on which it has sent the secret itself.
-    std::function<bool()> showed_secret = nullptr;
     // Asks for the valid ones. Null: only that of the HELLO.
     std::function<Secrets()> secrets = nullptr;
     // Asks whether the link may come up with this answer to HELLO. Null: it may.
@@ -131,9 +128,6 @@ class PeerLink final : public ChannelListener {
  private:
   enum class State : uint8_t { kDown, kDialling, kHandshake, kReady };
 
-  // What the dialled node was sent last.
-  enum class Step : uint8_t { kAskedForChallenge, kProved, kShowedSecret };
-
   // A long message, sent whole or in parts: head, records if there are any, tail.
   struct Bulk {
     std::string head;
@@ -147,8 +141,6 @@ class PeerLink final : public ChannelListener {
   };
 
   void dial(int64_t now_us);
-  bool may_show_secret() const;
-  bool needs_proof() const;
   void answer(const resp::Reply& reply);
   Secrets secrets() const {
     return events_.secrets ? events_.secrets() : Secrets{identity_.hello.secret};
@@ -156,7 +148,6 @@ class PeerLink final : public ChannelListener {
   void dial_again_now();
   void prove(std::string_view challenge);
   void refused(std::string_view error);
-  void wait_for_older_build();
   absl::Status check(const resp::Reply& reply, peer::Hello& theirs);
   void come_up(const peer::Hello& theirs);
   // Hangs up, unless the connection is gone already, and says why, once.
@@ -179,9 +170,8 @@ class PeerLink final : public ChannelListener {
   bool retried_first_ = false;
   Events events_;
   State state_ = State::kDown;
-  Step step_ = Step::kAskedForChallenge;
   SecretChoice secret_;
-  std::optional<peer::Proof> proof_;  // at Step::kProved
+  std::optional<peer::Proof> proof_;  // once this connection has had its challenge
   uint32_t version_ = 0;
   std::string last_error_;
   // For each address what was logged last; no reason: the link has been up since.

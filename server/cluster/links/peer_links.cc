@@ -17,7 +17,6 @@ void PeerLinks::open(NodeId peer, std::vector<std::string> addresses) {
   events.secrets = events_.secrets;
   events.check = events_.check;
   events.room = events_.room;
-  events.showed_secret = [this, peer] { return events_.showed_secret(peer); };
   links_[peer] = std::make_unique<PeerLink>(
       host_, PeerLink::Identity{std::move(ours), peer, std::move(addresses)}, std::move(events));
 }

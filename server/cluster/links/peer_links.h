@@ -27,7 +27,6 @@ class PeerLinks {
     std::function<void(storage::NodeId peer, std::string_view error)> refused;
     std::function<void(storage::NodeId peer)> lost;
     std::function<void()> room;
-    std::function<bool(storage::NodeId peer)> showed_secret;
     std::function<Secrets()> secrets = nullptr;
     std::function<absl::Status(const peer::Hello& theirs)> check = nullptr;
   };

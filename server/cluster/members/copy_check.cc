@@ -23,12 +23,15 @@ constexpr char kSearchingMark[] = "searching";
 // What a copy has taken over from its original.
 constexpr char kRegionsMark[] = "regions", kSourceMark[] = "source", kArchiveMark[] = "archive";
 
+int64_t port_for_peers(const Options& options) {
+  return dials_with_tls(options) ? options.tls_port : main_port(options);
+}
+
 // For a node without peers. Every machine has the loopback address, so that is the last choice.
 std::vector<std::string> listening_addresses(Host& host, const Options& options) {
   const std::string machine = host.machine_name();
   if (machine.empty()) return {};
-  const std::string port =
-      std::to_string(dials_with_tls(options) ? options.tls_port : main_port(options));
+  const std::string port = std::to_string(port_for_peers(options));
   std::vector<std::string> reachable, loopback;
   for (std::string_view name : options.bind) {
     if (name.starts_with('-')) name.remove_prefix(1);
@@ -52,6 +55,7 @@ std::string_view CopyCheck::logged_text() const {
 void CopyCheck::reload_from_log() {
   if (logged_text() == read_text_) return;
   read_text_ = logged_text();
+  logged_.reset();
   stored_.reset();
   search_.reset();
   const std::vector<std::string_view> words = base::split(read_text_, " ");
@@ -65,7 +69,7 @@ void CopyCheck::reload_from_log() {
       stored.marks.emplace(words[i]);
     }
   }
-  stored_ = std::move(stored);
+  logged_ = stored_ = std::move(stored);
 }
 
 std::string CopyCheck::to_text(const Stored& stored) const {
@@ -77,7 +81,7 @@ std::string CopyCheck::to_text(const Stored& stored) const {
 
 bool CopyCheck::must_save() const {
   return stored_.has_value() && cluster_.leads() &&
-         cluster_.version() >= storage::kAddressesVersion && to_text(*stored_) != read_text_;
+         cluster_.version() >= storage::kAddressesVersion && stored_ != logged_;
 }
 
 void CopyCheck::save() {
@@ -85,6 +89,7 @@ void CopyCheck::save() {
       !node_.tasks().may_write({.despite_pause = true})) {
     return;
   }
+  logged_ = stored_;
   read_text_ = to_text(*stored_);
   node_.tasks().changes.set_system_key(kAddressesKey, read_text_);
   node_.tasks().changes.seal();
@@ -92,18 +97,29 @@ void CopyCheck::save() {
 
 // --- Addresses.
 
-std::vector<std::string> CopyCheck::addresses_of_members() const {
-  std::vector<std::string> addresses;
-  for (const replication::Member& member : cluster_.membership().members) {
-    if (!member.address.empty()) addresses.push_back(member.address);
+void CopyCheck::refresh_addresses() {
+  const Options& options = node_.options().values();
+  const replication::Membership& membership = cluster_.membership();
+  const DeclaredList peers = member_links_.configured();
+  const bool distrusts_members = member_links_.may_be_copy();
+  if (sources_.has_value() && sources_->membership == membership &&
+      std::ranges::equal(sources_->peers, peers) &&
+      sources_->distrusts_members == distrusts_members && sources_->bind == options.bind &&
+      sources_->port == port_for_peers(options)) {
+    return;
   }
-  return addresses;
+  sources_ = AddressSources{membership, std::vector<PeerAddress>(peers.begin(), peers.end()),
+                            distrusts_members, options.bind, port_for_peers(options)};
+  member_addresses_.clear();
+  for (const replication::Member& member : membership.members) {
+    if (!member.address.empty()) member_addresses_.push_back(member.address);
+  }
+  own_addresses_ = find_own_addresses();
 }
 
-std::vector<std::string> CopyCheck::own_addresses() const {
+std::vector<std::string> CopyCheck::find_own_addresses() const {
+  if (!member_links_.may_be_copy() && !member_addresses_.empty()) return member_addresses_;
   std::vector<std::string> addresses;
-  if (!member_links_.may_be_copy()) addresses = addresses_of_members();
-  if (!addresses.empty()) return addresses;
   for (const PeerAddress& peer : member_links_.configured()) {
     if (cluster_.membership().find(peer.id) != nullptr) addresses.push_back(peer.address);
   }
@@ -123,17 +139,18 @@ bool CopyCheck::runs_the_search() const {
 void CopyCheck::tick() {
   if (!node_.loaded() || cluster_.is_witness()) return;
   reload_from_log();
-  std::vector<std::string> own = own_addresses();
-  Stored known = stored_.has_value() ? *stored_ : Stored{addresses_of_members()};
-  const bool has_moved = !has_led_at_stored_addresses_ && !known.addresses.empty() &&
-                         std::ranges::find_first_of(own, known.addresses) == own.end();
-  may_be_copy_ = has_moved || known.marks.contains(kSearchingMark);
+  refresh_addresses();
+  const std::vector<std::string>& known =
+      stored_.has_value() ? stored_->addresses : member_addresses_;
+  const bool has_moved = !has_led_at_stored_addresses_ && !known.empty() &&
+                         std::ranges::find_first_of(own_addresses_, known) == own_addresses_.end();
+  may_be_copy_ = has_moved || (stored_.has_value() && stored_->marks.contains(kSearchingMark));
   if (!runs_the_search()) return search_.reset();
   if (may_be_copy_) {
-    stored_ = std::move(known);
+    if (!stored_.has_value()) stored_ = Stored{member_addresses_};
     search();
   }
-  if (!may_be_copy_) update_addresses_and_marks(std::move(own));
+  if (!may_be_copy_) update_addresses_and_marks();
   save();
 }
 
@@ -158,16 +175,17 @@ void CopyCheck::search() {
                                 ". It will not use the original's regions, source or archive"));
 }
 
-void CopyCheck::update_addresses_and_marks(std::vector<std::string> own) {
+void CopyCheck::update_addresses_and_marks() {
   const bool is_region = node_.region_status().active;
   const bool has_source = node_.migration_status().follows_source();
   const bool has_archive = !node_.options().values().archive.empty();
   // The members' addresses need no second record, and most standalone nodes need none at all.
-  if (!stored_.has_value() && (is_region || has_source || has_archive) && !own.empty() &&
-      addresses_of_members().empty()) {
+  if (!stored_.has_value() && (is_region || has_source || has_archive) && !own_addresses_.empty() &&
+      member_addresses_.empty()) {
     stored_ = Stored();
   }
-  if (stored_.has_value()) stored_->addresses = std::move(own);
+  if (stored_.has_value() && stored_->addresses != own_addresses_)
+    stored_->addresses = own_addresses_;
   if (!cluster_.leads()) return;  // its keyspace may be behind
   // After a search, the stored addresses are this process's own result. If that record is rolled
   // back, the old addresses return, and tick() must notice the move again.

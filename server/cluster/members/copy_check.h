@@ -3,6 +3,7 @@
 // there, and logs the result. docs/internals/replication.md, Copies. Belongs to the loop.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <set>
@@ -45,17 +46,26 @@ class CopyCheck {
   struct Stored {
     std::vector<std::string> addresses;
     std::set<std::string, std::less<>> marks = {};
+    bool operator==(const Stored&) const = default;
+  };
+  // What the lists of addresses are made from.
+  struct AddressSources {
+    replication::Membership membership;
+    std::vector<PeerAddress> peers;
+    bool distrusts_members = false;  // MemberLinks::may_be_copy()
+    std::vector<std::string> bind;
+    int64_t port = 0;
   };
 
   [[nodiscard]] std::string_view logged_text() const;
   void reload_from_log();
   [[nodiscard]] std::string to_text(const Stored& stored) const;
   void save();
-  [[nodiscard]] std::vector<std::string> addresses_of_members() const;
-  [[nodiscard]] std::vector<std::string> own_addresses() const;
+  void refresh_addresses();
+  [[nodiscard]] std::vector<std::string> find_own_addresses() const;
   [[nodiscard]] bool runs_the_search() const;
   void search();
-  void update_addresses_and_marks(std::vector<std::string> own);
+  void update_addresses_and_marks();
   [[nodiscard]] OutsideUse use_of(std::string_view mark) const;
   [[nodiscard]] std::string mark_of_own_archive() const;
 
@@ -64,8 +74,11 @@ class CopyCheck {
   const MemberLinks& member_links_;
   StartProbe& probe_;
   const Whereabouts& whereabouts_;
-  std::string read_text_;         // logged_text() when it was last read or written
-  std::optional<Stored> stored_;  // may be ahead of the log; nullopt: go by the members
+  std::string read_text_;                  // logged_text() when it was last read or written
+  std::optional<Stored> logged_;           // what read_text_ says
+  std::optional<Stored> stored_;           // may be ahead of the log; nullopt: go by the members
+  std::optional<AddressSources> sources_;  // of these two:
+  std::vector<std::string> member_addresses_, own_addresses_;
   std::optional<OriginalSearch> search_;
   bool may_be_copy_ = true;
   bool has_searched_ = false;

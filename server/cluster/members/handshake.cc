@@ -5,7 +5,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/secret.h"
 #include "base/text.h"
 #include "server/cluster/links/hello_check.h"
 #include "server/cluster/links/secrets.h"
@@ -69,55 +68,51 @@ std::optional<peer::Hello> Handshake::receive(Session& session, resp::Arguments 
     }
     return std::nullopt;
   }
+  if (const absl::Status status = peer::check_release(arguments); !status.ok()) {
+    refuse(session, peer::Hello(), status);
+    return std::nullopt;
+  }
   // Until the secret is right, nothing else is decoded.
-  std::optional<peer::Proof> proof;
-  if (!authenticate(session, arguments, proof)) return std::nullopt;
+  const std::optional<peer::Proof> proof = authenticate(session, arguments);
+  if (!proof.has_value()) return std::nullopt;
   absl::StatusOr<peer::Message> message = peer::decode({}, arguments);
   if (!message.ok()) {
     refuse_malformed(session, message.status());
     return std::nullopt;
   }
   peer::Hello& hello = std::get<peer::Hello>(*message);
-  if (!accept(session, hello, proof)) return std::nullopt;
+  if (!accept(session, hello, *proof)) return std::nullopt;
   return std::move(hello);
 }
 
-// False: the session has been answered, with a challenge or an error. An older build sends the
-// secret itself and leaves `proof` empty; check_hello() refuses it if the cluster is newer.
-bool Handshake::authenticate(Session& session, resp::Arguments arguments,
-                             std::optional<peer::Proof>& proof) {
-  const std::string_view given = peer::secret_field(arguments);
+// nullopt: the session has been answered, with a challenge or an error.
+std::optional<peer::Proof> Handshake::authenticate(Session& session, resp::Arguments arguments) {
   const auto challenge = challenges_.extract(session.id);  // one try for each
   if (!challenge.empty()) {
     for (const std::string& secret : cluster_secrets(options_)) {
-      proof = peer::Proof::check(secret, challenge.mapped(), arguments);
-      if (proof.has_value()) return true;
+      if (auto proof = peer::Proof::check(secret, challenge.mapped(), arguments)) return proof;
     }
-  } else if (host_.newest_version() < storage::kChallengeVersion ||
-             !peer::knows_challenges(arguments)) {
-    if (base::same_secret(given, options_.cluster_secret)) return true;
-  } else if (given.empty()) {
+  } else if (peer::asks_for_challenge(arguments)) {
     const std::string& nonce = challenges_[session.id] = peer::draw_nonce(host_);
     session.writer().simple_string(base::concat(peer::kChallenge, nonce));
-    return false;
+    return std::nullopt;
   }
   refuse(session, peer::Hello(), absl::UnauthenticatedError(std::string(peer::kWrongSecret)));
-  return false;
+  return std::nullopt;
 }
 
-bool Handshake::accept(Session& session, const peer::Hello& hello,
-                       const std::optional<peer::Proof>& proof) {
+bool Handshake::accept(Session& session, const peer::Hello& hello, const peer::Proof& proof) {
   const peer::Hello ours = our_hello();
-  if (proof.has_value() && proof->dialled() == ours.node) note_other_cluster(ours, hello);
+  if (proof.dialled() == ours.node) note_other_cluster(ours, hello);
   if (cluster_.started() && hello.incarnation == ours.incarnation && hello.node != ours.node &&
       cluster_.membership().find(hello.node) != nullptr) {
     whereabouts_.note_process(hello);
   }
   absl::Status status = check_dialler(ours, hello);
   // Whoever answers at another node's address could pass our challenge on, and the proof back.
-  if (status.ok() && proof.has_value() && proof->dialled() != ours.node) {
+  if (status.ok() && proof.dialled() != ours.node) {
     status = absl::FailedPreconditionError(base::concat(
-        "node id ", proof->dialled().value(), " expected, ", ours.node.value(), " answered"));
+        "node id ", proof.dialled().value(), " expected, ", ours.node.value(), " answered"));
   }
   if (status.ok()) status = check_instance(hello);
   PeerLink* link = links_.find(hello.node);
@@ -130,15 +125,12 @@ bool Handshake::accept(Session& session, const peer::Hello& hello,
     return false;
   }
   refusals_.erase(hello.node);
-  showing_.erase(hello.node);
-  if (!proof.has_value()) showing_[hello.node] = session.id;
   links_.note_incarnation(hello);
   versions_.met(hello);
   session.authenticated = true;
   session.peer = hello.node;
   session.peer_instance = hello.instance;
-  session.output.buffer().append(proof.has_value() ? proof->answer(ours)
-                                                   : peer::encode_hello_answer(ours));
+  session.output.buffer().append(proof.answer(ours));
   return true;
 }
 
@@ -201,12 +193,6 @@ void Handshake::set_birth(const peer::Birth& birth) {
   const auto founding = founding_membership(birth);
   // A founder that brings data is the only voter.
   if (founding.ok() && founding->voter_count() > 1) empty_founders_ = founding->members;
-}
-
-void Handshake::session_closed(const Session& session) {
-  challenges_.erase(session.id);
-  const auto showing = showing_.find(session.peer);
-  if (showing != showing_.end() && showing->second == session.id) showing_.erase(showing);
 }
 
 absl::Status Handshake::check_dialler(const peer::Hello& ours, const peer::Hello& theirs) const {

@@ -51,9 +51,7 @@ class Handshake {
   // For connections in both directions. With a login but no secret, refuses a data directory that
   // the membership does not name: any process could have started in a member's place.
   [[nodiscard]] absl::Status check_instance(const peer::Hello& theirs) const;
-  void session_closed(const Session& session);
-  // True if the peer, an older build, sent the plain secret on a connection that is still open.
-  bool showed_secret(storage::NodeId peer) const { return showing_.contains(peer); }
+  void session_closed(const Session& session) { challenges_.erase(session.id); }
   // Notes the initial members from the cluster's bootstrap record, for hears_other_cluster().
   void set_birth(const peer::Birth& birth);
   // True while members of another cluster with the same id and secret dial this node as one of
@@ -65,8 +63,8 @@ class Handshake {
   void refuse_malformed(Session& session, const absl::Status& status);
 
  private:
-  bool authenticate(Session& session, resp::Arguments arguments, std::optional<peer::Proof>& proof);
-  bool accept(Session& session, const peer::Hello& hello, const std::optional<peer::Proof>& proof);
+  std::optional<peer::Proof> authenticate(Session& session, resp::Arguments arguments);
+  bool accept(Session& session, const peer::Hello& hello, const peer::Proof& proof);
   absl::Status check_dialler(const peer::Hello& ours, const peer::Hello& theirs) const;
   // True if it has a member's id, and a data directory that the membership does not name.
   bool replaces_member(const peer::Hello& theirs) const;
@@ -90,8 +88,7 @@ class Handshake {
   const Users& users_;
   const TurnClock& clock_;
   const uint64_t start_number_ = host_.random() >> 16;
-  std::map<uint64_t, std::string> challenges_;   // by session: the nonce that it has to answer
-  std::map<storage::NodeId, uint64_t> showing_;  // the sessions for showed_secret()
+  std::map<uint64_t, std::string> challenges_;  // by session: the nonce that it has to answer
   std::map<storage::InstanceId, absl::Status> shut_out_;
   std::map<storage::NodeId, std::string> refusals_;  // logged, by node id
   std::vector<replication::Member> empty_founders_;  // none: the cluster was founded with data

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "server/engine/options/cluster_options.h"
+#include "storage/disk/old_formats.h"
 
 namespace kvorum::server {
 
@@ -128,8 +129,7 @@ void MemberLinks::tick() {
   if (std::exchange(reviewed_, replica.membership_lsn()) != replica.membership_lsn()) {
     review();
     links_.renew_next_hello();
-    log_.builder().set_tells_time(cluster_.version() >= replication::ClusterTime::kSince);
-    log_.builder().set_tells_expiries(cluster_.version() >= storage::kMigrationVersion);
+    log_.builder().set_tells_time(cluster_.version() >= storage::kTimeOfDayVersion);
   }
   if (cluster_.leads() && announced_ != replica.membership_lsn()) {
     announced_ = replica.membership_lsn();

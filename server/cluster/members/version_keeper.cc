@@ -1,6 +1,7 @@
 #include "server/cluster/members/version_keeper.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "base/text.h"
@@ -13,11 +14,38 @@ using replication::Member;
 using replication::Membership;
 using storage::NodeId;
 
+using storage::kOldestRunningVersion;
+
 namespace {
+
+// A build that knows this version does not serve below kOldestRunningVersion.
+constexpr uint32_t kAfterLastRelease = kOldestRunningVersion + 1;
 constexpr int64_t kRetryIntervalUs = 1'000'000;
+// Long enough for the members of a starting cluster to connect.
+constexpr int64_t kAdviceIntervalUs = 3'000'000;
+
+// What operators notice when a cluster passes a version.
+constexpr std::pair<uint32_t, std::string_view> kChanges[] = {
+    {8, "CONFIG SET of the cluster's options reaches all nodes, and survives restarts"},
+    {10, "the users in the leader's files hold at all nodes, unless the log has users"},
+    {13, "edits of the write quorum, divergence and the election timing in files take effect"},
+    {15, "memory-limit gives data up to 76 % of a node, not 40 %"},
+    {16, "CONFIG SET notify-keyspace-events reaches all nodes, and all databases can be used"},
+};
+
+}  // namespace
+
+bool VersionKeeper::running_version_is_due() const {
+  return cluster_.membership().version < kOldestRunningVersion && wanted_ < kOldestRunningVersion &&
+         held_back_by(running_version_asked_ ? kOldestRunningVersion : kAfterLastRelease).empty();
 }
 
-void VersionKeeper::raise() { want(host_.newest_version()); }
+bool VersionKeeper::defers_to_last_release() const {
+  if (cluster_.membership().version >= kOldestRunningVersion) return false;
+  return std::ranges::any_of(cluster_.membership().voters(), [this](NodeId voter) {
+    return cluster_.ready_link(voter) != nullptr && peers_.at(voter).newest < kAfterLastRelease;
+  });
+}
 
 void VersionKeeper::met(const peer::Hello& theirs) {
   Peer& peer = peers_[theirs.node];
@@ -39,10 +67,52 @@ void VersionKeeper::receive(NodeId peer, const peer::DirectoryVersion& message) 
 
 void VersionKeeper::tick() {
   const uint32_t version = cluster_.version();
-  if (std::exchange(shown_, version) < version) {
-    host_.log(LogLevel::kInfo, base::concat("the cluster has version ", version));
-  }
+  if (const uint32_t before = std::exchange(shown_, version); before < version)
+    log_new_version(before, version);
   if (!writing_ && clock_.monotonic_us() >= retry_us_) write();
+  if (version < host_.newest_version() && clock_.monotonic_us() >= next_advice_us_) log_advice();
+}
+
+void VersionKeeper::log_new_version(uint32_t before, uint32_t version) const {
+  host_.log(LogLevel::kInfo, base::concat("the cluster has version ", version));
+  // A follower may only be catching up with a raise of long ago.
+  if (before == 0 || !cluster_.leads()) return;
+  for (const auto& [since, change] : kChanges) {
+    if (before < since && since <= version)
+      host_.log(LogLevel::kWarning, base::concat("new with format version ", since, ": ", change));
+  }
+}
+
+void VersionKeeper::log_advice() {
+  if (std::exchange(next_advice_us_, clock_.monotonic_us() + kAdviceIntervalUs) == 0) return;
+  const uint32_t newest = host_.newest_version();
+  std::string advice;
+  if (cluster_.version() < kOldestRunningVersion) {
+    advice = base::concat("this node serves no clients: ", why_not_serving());
+  } else if (wanted_ < newest && held_back_by(newest).empty()) {
+    advice =
+        base::concat("the format version could be raised from ", cluster_.version(), " to ", newest,
+                     ", and the next release needs that: send MEMBER UPGRADE once you no "
+                     "longer want to go back");
+  }
+  if (advice.empty() || advice == advice_) return;
+  advice_ = std::move(advice);
+  host_.log(LogLevel::kWarning, advice_);
+}
+
+std::string VersionKeeper::why_not_serving() const {
+  const std::string state = base::concat("the cluster has format version ", cluster_.version(),
+                                         ", and this release needs ", kOldestRunningVersion);
+  if (const std::string away = held_back_by(kOldestRunningVersion); !away.empty()) {
+    return base::concat(state, ". The raise waits for ", away,
+                        ": start each with this release, or send MEMBER REMOVE");
+  }
+  const std::string earlier = held_back_by(kAfterLastRelease);
+  if (!earlier.empty() && wanted_ < kOldestRunningVersion)
+    return base::concat(state, ". Send MEMBER UPGRADE, or install this release at ", earlier);
+  return base::concat(state,
+                      ". It is raised as soon as there is a leader, and every member has "
+                      "room on its disk to note that");
 }
 
 // Ignores a version that this build does not know: the cluster cannot get it while this node is a
@@ -74,8 +144,7 @@ void VersionKeeper::write() {
 }
 
 void VersionKeeper::tell(NodeId peer) const {
-  cluster_.send_to(peer, peer::DirectoryVersion{cluster_.identity().version},
-                   peer::DirectoryVersion::kSince);
+  cluster_.send_to(peer, peer::DirectoryVersion{cluster_.identity().version});
 }
 
 uint32_t VersionKeeper::noted_by_all(const Membership& membership) const {
@@ -85,26 +154,25 @@ uint32_t VersionKeeper::noted_by_all(const Membership& membership) const {
     if (member.id == self.node) continue;
     const auto peer = peers_.find(member.id);
     const bool known = peer != peers_.end() && peer->second.instance == member.instance;
-    noted = std::min(noted, known ? peer->second.noted : storage::kOldestVersion);
+    noted = std::min(noted, known ? peer->second.noted : storage::kOldestReadVersion);
   }
   return noted;
 }
 
 bool VersionKeeper::has_noted(NodeId peer, uint32_t version) const {
-  if (version == storage::kOldestVersion) return true;
+  if (version == storage::kOldestReadVersion) return true;
   const auto known = peers_.find(peer);
   return known != peers_.end() && known->second.noted >= version;
 }
 
-std::string VersionKeeper::held_back_by(const Membership& membership) const {
-  const uint32_t newest = host_.newest_version();
+std::string VersionKeeper::held_back_by(uint32_t version) const {
   std::string text;
-  for (const Member& member : membership.members) {
-    if (member.id == cluster_.identity().node || has_noted(member.id, newest)) continue;
+  for (const Member& member : cluster_.membership().members) {
+    if (member.id == cluster_.identity().node || has_noted(member.id, version)) continue;
     std::string reason = "not connected";
     if (cluster_.ready_link(member.id) != nullptr) {
       const uint32_t known = peers_.at(member.id).newest;
-      if (known >= newest) continue;
+      if (known >= version) continue;
       reason = base::concat("its build knows version ", known);
     }
     text += base::concat(text.empty() ? "" : ", ", "node ", member.id.value(), " (", reason, ")");

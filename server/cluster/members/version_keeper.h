@@ -1,4 +1,5 @@
-// Raises the cluster's version (storage/disk/cluster_version.h) when an operator asks for it.
+// Raises the cluster's version (storage/disk/cluster_version.h): to the newest when an operator
+// asks for it, and to the oldest at which a node serves as soon as all members run this release.
 // Before anything of the new version is written, every member, learners and absent ones too, notes
 // it in its identity file, so that older builds refuse the directory. A member that has noted a
 // version tells the others, and they do the same. When all members have, the leader appends the
@@ -37,8 +38,15 @@ class VersionKeeper {
         persistence_(persistence),
         on_noted_(std::move(noted)) {}
 
-  // An operator wants the newest version of this build. REQUIRES: held_back_by() is empty.
-  void raise();
+  // Begins the raise. REQUIRES: held_back_by(version) is empty.
+  void raise(uint32_t version) { want(version); }
+  // An operator wants kOldestRunningVersion, though some members run the last release.
+  void ask_for_running_version() { running_version_asked_ = true; }
+  // The leader has to raise the cluster to kOldestRunningVersion now.
+  bool running_version_is_due() const;
+  // The cluster is below that version, and a connected voter runs the last release, which serves
+  // there. That one should lead.
+  bool defers_to_last_release() const;
   // A peer has said HELLO, or has answered it.
   void met(const peer::Hello& theirs);
   // Our link to it is up.
@@ -50,9 +58,11 @@ class VersionKeeper {
   uint32_t noted_by_all(const replication::Membership& membership) const;
   // Whether the peer's directory may hold what this version brought in.
   bool has_noted(storage::NodeId peer, uint32_t version) const;
-  // The members that keep the cluster from the newest version of this build, and why: "node 2 (its
-  // build knows version 1), node 3 (not connected)". Empty: nobody does.
-  std::string held_back_by(const replication::Membership& membership) const;
+  // The members that keep the cluster from this version, and why: "node 2 (its build knows version
+  // 16), node 3 (not connected)". Empty: nobody does.
+  std::string held_back_by(uint32_t version) const;
+  // What a node below kOldestRunningVersion waits for, and what an operator can do.
+  std::string why_not_serving() const;
 
  private:
   // What is known of one start of a peer: a later one may be of an older copy of the directory.
@@ -66,6 +76,8 @@ class VersionKeeper {
   void want(uint32_t version);
   void write();
   void tell(storage::NodeId peer) const;
+  void log_new_version(uint32_t before, uint32_t version) const;
+  void log_advice();
 
   const ClusterView& cluster_;
   Host& host_;
@@ -76,8 +88,11 @@ class VersionKeeper {
   std::map<storage::NodeId, Peer> peers_;
   uint32_t shown_ = 0;   // the cluster's version that was logged last
   uint32_t wanted_ = 0;  // the newest version that was asked for, or that a peer has noted
+  bool running_version_asked_ = false;
   bool writing_ = false;
-  int64_t retry_us_ = 0;  // monotonic: not before, after a failure
+  std::string advice_;          // logged last
+  int64_t next_advice_us_ = 0;  // monotonic
+  int64_t retry_us_ = 0;        // monotonic: not before, after a failure
 };
 
 }  // namespace kvorum::server

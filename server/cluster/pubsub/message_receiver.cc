@@ -1,7 +1,6 @@
 #include "server/cluster/pubsub/message_receiver.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "base/long_work.h"
 #include "base/text.h"
@@ -18,8 +17,8 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
   std::string_view rest = resume(from.peer, messages);
   const int64_t now_us = clock_.monotonic_us();
   // A client that has subscribed since they were published may have had them at another node.
-  const int64_t waited_us = messages.resumption ? messages.resumption->waited_us : 0;
-  const int64_t subscribed_by_us = waited_us == 0 ? PubSub::kAnyTime : time_before(waited_us);
+  const int64_t subscribed_by_us =
+      messages.waited_us == 0 ? PubSub::kAnyTime : time_before(messages.waited_us);
   if (held_.empty()) rest = deliver(from.peer, rest, may_wait(), now_us, subscribed_by_us);
   if (held_.empty() && rest.empty()) {
     note_delivered(from.peer, from.id, messages);
@@ -27,7 +26,7 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
   }
   held_.push_back({.sender = from.peer,
                    .session = from.id,
-                   .messages = {messages.last, base::copy_of_long(rest), messages.resumption},
+                   .messages = {messages.last, base::copy_of_long(rest), messages.start},
                    .term = cluster_.term(),
                    .until_us = clock_.patience_us() + 2 * cluster_.heartbeat_us(),
                    .came_us = now_us,
@@ -36,18 +35,16 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
 
 std::string_view MessageReceiver::resume(storage::NodeId sender, const peer::Messages& messages) {
   std::string_view rest = messages.bytes;
-  if (!messages.resumption) return rest;
-  const peer::Messages::Resumption& told = *messages.resumption;
-  Progress& progress = progress_of(sender, told.start);
-  if (told.lost > progress.accepted) {
-    disconnect_subscribers(time_before(told.lost_age_us),
+  Progress& progress = progress_of(sender, messages.start);
+  if (messages.lost > progress.accepted) {
+    disconnect_subscribers(time_before(messages.lost_age_us),
                            base::concat("messages that node ", sender.value(), " could not send"));
   }
   peer::PackedMessage repeated;
-  for (uint64_t number = told.first; number <= progress.accepted; ++number) {
+  for (uint64_t number = messages.first; number <= progress.accepted; ++number) {
     if (!peer::take_message(rest, repeated)) break;
   }
-  progress.accepted = std::max({progress.accepted, told.lost, messages.last});
+  progress.accepted = std::max({progress.accepted, messages.lost, messages.last});
   return rest;
 }
 
@@ -80,7 +77,7 @@ void MessageReceiver::note_delivered(storage::NodeId sender, uint64_t session,
                                      const peer::Messages& messages) {
   if (session != 0) received_[sender] = {session, messages.last, /*confirmed=*/false};
   Progress& progress = progress_[sender];
-  if (!messages.resumption || messages.resumption->start != progress.start) return;
+  if (messages.start != progress.start) return;
   progress.delivered = std::max(progress.delivered, messages.last);
   if (std::exchange(sessions_wait_, false)) waits_.wake_all();
 }
@@ -150,14 +147,8 @@ void MessageReceiver::end_turn() {
 void MessageReceiver::confirm() {
   for (auto& [sender, received] : received_) {
     if (std::exchange(received.confirmed, true)) continue;
-    cluster_.send_to(sender, peer::MessagesAck{received.last}, peer::Messages::kSince);
+    cluster_.send_to(sender, peer::MessagesAck{received.last});
   }
-}
-
-void MessageReceiver::receive(const peer::Published& published) {
-  std::ignore = recorded_.receive(
-      {published.channel, published.message, published.record, published.number, {}},
-      PubSub::kAnyTime);
 }
 
 bool MessageReceiver::is_new(storage::NodeId sender, const MessageId& id) {
@@ -194,7 +185,7 @@ void MessageReceiver::link_ready(storage::NodeId peer, uint64_t peer_start) {
   progress_of(peer, peer_start);
   const auto row = received_.find(peer);
   if (row == received_.end()) return;
-  cluster_.send_to(peer, peer::MessagesAck{row->second.last}, peer::Messages::kSince);
+  cluster_.send_to(peer, peer::MessagesAck{row->second.last});
 }
 
 void MessageReceiver::peer_session_closed(const Session& session) {

@@ -45,7 +45,6 @@ class MessageReceiver {
         recorded_(cluster, clock, log, pubsub) {}
 
   void receive(const Session& from, const peer::Messages& messages);
-  void receive(const peer::Published& published);
   // Delivers and acknowledges held messages. A message is held so that it does not overtake the
   // keyspace events and invalidations of earlier log records.
   void end_turn();

@@ -6,6 +6,7 @@
 
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/cluster/links/peer_link.h"
 #include "server/cluster/pubsub/subscriber_reports.h"
 #include "server/engine/replies/waiting_sessions.h"
 
@@ -51,7 +52,7 @@ void MessageSender::forget_above(storage::Lsn kept) {
 // A node that hangs, or whose link stays down, is not waited for. Otherwise each PUBLISH would take
 // an election timeout. Its silence does not count while this node is the one that is cut off.
 bool MessageSender::is_confirming(const Receiver& receiver) const {
-  if (!receiver.confirms || receiver.skipped_after != 0 || receiver.confirmed == newest()) {
+  if (!receiver.ever_linked || receiver.skipped_after != 0 || receiver.confirmed == newest()) {
     return false;
   }
   const int64_t silent_us =
@@ -93,22 +94,14 @@ uint64_t MessageSender::last_unconfirmed_by(NodeId peer) const {
 
 // --- Links.
 
-void MessageSender::link_ready(NodeId peer, uint64_t peer_start) {
-  const uint32_t version = cluster_.ready_link(peer)->version();
-  const bool resumes = version >= peer::Messages::Resumption::kSince;
+// Even a new process gets what the last one has not confirmed: it may have subscribers, from a time
+// when it was cut off, and knows which messages are theirs.
+void MessageSender::link_ready(NodeId peer) {
   const auto [row, added] = receivers_.try_emplace(peer);
   Receiver& receiver = row->second;
-  // Even a new process may have subscribers, from a time when it was cut off. It knows which
-  // messages are theirs, unless its build is older.
-  const bool restarted = receiver.start != 0 && receiver.start != peer_start;
-  if (!added && !restarted && !resumes)
-    count_lost(peer, count_messages(receiver.confirmed, newest()));
-  if (added || !resumes) receiver = {.confirmed = newest()};
+  if (added) receiver.confirmed = newest();
   log_end_of_loss(peer);
-  receiver.linked = true;
-  receiver.start = peer_start;
-  receiver.confirms = version >= peer::Messages::kSince;
-  receiver.resumes = resumes;
+  receiver.linked = receiver.ever_linked = true;
   receiver.linked_after = newest();
   receiver.sent = receiver.confirmed;
   receiver.unconfirmed_bytes = receiver.skipped_after = 0;
@@ -161,15 +154,10 @@ void MessageSender::send_until(storage::Lsn commit) {
 }
 
 void MessageSender::send(NodeId peer, Receiver& receiver) {
+  if (receiver.skipped_after != 0) return skip(peer, receiver);
+  const bool tells_loss = std::exchange(receiver.must_tell_loss, false);
   PeerLink* const link = receiver.linked ? cluster_.ready_link(peer) : nullptr;
-  if (receiver.skipped_after != 0) {
-    if (link == nullptr || receiver.confirms || link->full()) return skip(peer, receiver);
-    receiver.skipped_after = 0;
-    log_end_of_loss(peer);
-  }
-  const bool tells_loss = std::exchange(receiver.must_tell_loss, false) && receiver.resumes;
   if (link == nullptr) return;
-  if (!receiver.confirms) return send_one_by_one(*link, receiver);
   if (tells_loss) link->send_bulk(next_batch(receiver));
   while (receiver.sent < released_ && receiver.unconfirmed_bytes < kWindowBytes) {
     // Markers take none of the window, and follow reports that wait for room on the link.
@@ -184,40 +172,28 @@ peer::Messages MessageSender::next_batch(Receiver& receiver) {
   constexpr int64_t kSameAgeUs = 1000;
   const int64_t now_us = clock_.patience_us();
   peer::Messages batch;
-  peer::Messages::Resumption resumption{.start = start_, .lost = receiver.newest_lost};
-  if (resumption.lost != 0) resumption.lost_age_us = now_us - receiver.lost_added_us;
+  batch.start = start_;
+  batch.lost = receiver.newest_lost;
+  if (batch.lost != 0) batch.lost_age_us = now_us - receiver.lost_added_us;
   for (uint64_t next = 0; receiver.sent < released_; ++receiver.sent) {
     const uint64_t number = receiver.sent + 1;
     const Queued& each = queued(number);
     if (each.bytes.empty()) continue;
     if (next == 0) {
-      resumption.first = number;
+      batch.first = number;
     } else if (number != next || batch.bytes.size() + each.bytes.size() > peer::kPartBytes ||
-               (resumption.first <= receiver.linked_after &&
-                std::abs(each.added_us - queued(resumption.first).added_us) > kSameAgeUs)) {
+               (batch.first <= receiver.linked_after &&
+                std::abs(each.added_us - queued(batch.first).added_us) > kSameAgeUs)) {
       break;
     }
     next = number + 1;
-    resumption.waited_us = number <= receiver.linked_after ? now_us - each.added_us : 0;
+    batch.waited_us = number <= receiver.linked_after ? now_us - each.added_us : 0;
     base::append_long(batch.bytes, each.bytes);
   }
   batch.last = receiver.sent;
-  if (receiver.resumes) batch.resumption = resumption;
   receiver.unconfirmed_bytes += batch.bytes.size();
   receiver.progress_us = now_us;
   return batch;
-}
-
-void MessageSender::send_one_by_one(PeerLink& link, Receiver& receiver) {
-  while (receiver.sent < released_ && !link.full()) {
-    std::string_view bytes = queued(++receiver.sent).bytes;
-    receiver.confirmed = receiver.sent;
-    receiver.progress_us = clock_.patience_us();
-    peer::PackedMessage message;
-    if (!peer::take_message(bytes, message)) continue;  // forgotten
-    link.send_bulk(peer::Published{std::string(message.channel), base::copy_of_long(message.text),
-                                   message.record, message.number});
-  }
 }
 
 void MessageSender::trim() {

@@ -13,7 +13,6 @@
 #include <string>
 #include <utility>
 
-#include "server/cluster/links/peer_link.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_messages.h"
 #include "server/engine/host/host.h"
@@ -77,7 +76,7 @@ class MessageSender {
   void give_up();
 
   // Events of this node's outgoing link to the peer.
-  void link_ready(storage::NodeId peer, uint64_t peer_start);
+  void link_ready(storage::NodeId peer);
   void link_lost(storage::NodeId peer);
   void receive(storage::NodeId from, const peer::MessagesAck& ack);
   // Sends the messages that wait for no record after `commit`.
@@ -94,17 +93,15 @@ class MessageSender {
   // A peer. Messages are numbered 1, 2, 3 … from the start of this process.
   struct Receiver {
     bool linked = false;
-    uint64_t start = 0;    // its Hello::start; 0: not known yet
-    bool resumes = false;  // its build takes messages again after a reset
+    bool ever_linked = false;  // until then nothing waits for its confirmations
     // The messages up to this one were published before its link came up.
     uint64_t linked_after = 0;
-    bool confirms = false;  // a build before version 8 does not: there, sent counts as confirmed
     uint64_t sent = 0, confirmed = 0;
     size_t unconfirmed_bytes = 0;
     int64_t confirmed_us = 0;  // when it last confirmed something
     int64_t progress_us = 0;   // when it last had room, or nothing to be sent
     // Not 0: the peer has blocked publishers for too long. It is skipped until it confirms this
-    // message number or, if it never confirms, until its link has room.
+    // message number.
     uint64_t skipped_after = 0;
     uint64_t in_doubt = 0;     // while skipped: messages sent and not confirmed
     uint64_t newest_lost = 0;  // the newest message that was given up, or is in doubt
@@ -123,7 +120,6 @@ class MessageSender {
   bool awaited(storage::NodeId peer, const Receiver& receiver) const;
   void send(storage::NodeId peer, Receiver& receiver);
   peer::Messages next_batch(Receiver& receiver);
-  void send_one_by_one(PeerLink& link, Receiver& receiver);
   void skip(storage::NodeId peer, Receiver& receiver);
   void count_lost(storage::NodeId peer, uint64_t messages);
   void log_end_of_loss(storage::NodeId peer);

@@ -36,7 +36,6 @@ peer::Subscribers SubscriberReports::Outgoing::take_report() {
 }
 
 void SubscriberReports::link_ready(storage::NodeId peer) {
-  if (cluster_.ready_link(peer)->version() < peer::Subscribers::kSince) return;
   const bool has_reported = std::any_of(incoming_.begin(), incoming_.end(), [&](const auto& row) {
     return row.second.session->peer == peer;
   });

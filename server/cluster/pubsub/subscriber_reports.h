@@ -71,7 +71,7 @@ class SubscriberReports final : private PubSub::Reporter {
   Host& host_;
   const TurnClock& clock_;
   PubSub& pubsub_;
-  std::map<storage::NodeId, Outgoing> outgoing_;  // links that are up and know the message
+  std::map<storage::NodeId, Outgoing> outgoing_;  // links that are up
   std::map<uint64_t, Incoming> incoming_;         // by session
   std::set<storage::NodeId> with_subscribers_;
 };

@@ -24,8 +24,7 @@ void BusyNodes::script_ended() {
 }
 
 void BusyNodes::tell(const peer::Busy& busy) {
-  for (const auto& [peer, link] : cluster_.links())
-    cluster_.send_to(peer, busy, peer::Request::kSince);
+  for (const auto& [peer, link] : cluster_.links()) cluster_.send_to(peer, busy);
   host_.dialler(LinkKind::kPeer).flush_now();
 }
 
@@ -45,12 +44,12 @@ const peer::Busy* BusyNodes::leaders_script() const {
 }
 
 NodeId BusyNodes::target_of_kill(bool function) const {
-  NodeId target = takes_requests(cluster_.leader()) ? cluster_.leader() : NodeId{0};
+  NodeId target = is_linked(cluster_.leader()) ? cluster_.leader() : NodeId{0};
   int best = 0;
   for (const auto& [node, busy] : busy_) {
     const int rank =
         (busy.with == busy_with(function) ? 3 : 1) + (node == cluster_.leader() ? 1 : 0);
-    if (rank <= best || !takes_requests(node)) continue;
+    if (rank <= best || !is_linked(node)) continue;
     best = rank;
     target = node;
   }

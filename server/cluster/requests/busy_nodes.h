@@ -37,9 +37,7 @@ class BusyNodes {
   storage::NodeId target_of_kill(bool function) const;
 
  private:
-  bool takes_requests(storage::NodeId node) const {
-    return cluster_.link_since(node, peer::Request::kSince) != nullptr;
-  }
+  bool is_linked(storage::NodeId node) const { return cluster_.ready_link(node) != nullptr; }
   void tell(const peer::Busy& busy);
 
   const ClusterView& cluster_;

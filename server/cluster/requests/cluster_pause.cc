@@ -24,7 +24,6 @@ NodeRequests::Calls ClusterPause::unpause() {
 }
 
 bool ClusterPause::has_reached_majority(NodeRequests::Calls& calls) {
-  if (cluster_.version() < peer::Request::kSince) return true;  // some cannot confirm
   const std::vector<storage::NodeId> voters = cluster_.membership().voters();
   const auto confirmed = std::ranges::count_if(voters, [&](storage::NodeId voter) {
     const auto call = std::ranges::find(calls, voter, &NodeRequests::Call::to);
@@ -51,7 +50,7 @@ void ClusterPause::receive(const Session& from, const peer::Pause& told) {
 }
 
 void ClusterPause::tell(storage::NodeId peer) {
-  PeerLink* link = requests_.link_to(peer);
+  PeerLink* link = cluster_.ready_link(peer);
   if (link != nullptr && (begun_ != 0 || ended_ != 0)) link->send(message(0));
 }
 
@@ -80,7 +79,7 @@ peer::Pause ClusterPause::message(uint64_t number) const {
 NodeRequests::Calls ClusterPause::tell_all(NodeRequests::Calls calls) {
   for (const auto& [peer, link] : cluster_.links()) {
     const bool is_told = std::ranges::count(calls, peer, &NodeRequests::Call::to) != 0;
-    if (is_told || requests_.link_to(peer) == nullptr) continue;
+    if (is_told || cluster_.ready_link(peer) == nullptr) continue;
     calls.push_back(requests_.expect_answer(peer));
     link->send(message(calls.back()->number));
   }

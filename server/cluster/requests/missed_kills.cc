@@ -33,7 +33,7 @@ void MissedKills::tick() {
   for (auto& [which, kill] : kills_) {
     const auto& [peer, command] = which;
     const bool under_way = kill.call != nullptr && !kill.call->over();
-    if (under_way || now_us < kill.next_try_us || requests_.link_to(peer) == nullptr) continue;
+    if (under_way || now_us < kill.next_try_us || cluster_.ready_link(peer) == nullptr) continue;
     // MAXAGE spares the clients that have connected since.
     const std::string age = std::to_string((now_us - kill.missed_us) / kMaxAgeUnitUs);
     std::vector<std::string_view> words(command.begin(), command.end());

@@ -43,15 +43,16 @@ std::shared_ptr<const NodeRequests::Call> NodeRequests::expect_answer(NodeId fro
 std::shared_ptr<const NodeRequests::Call> NodeRequests::ask(NodeId to, resp::Arguments words,
                                                             resp::Protocol protocol) {
   std::shared_ptr<const Call> call = expect_answer(to);
-  link_to(to)->send(peer::Request{call->number, protocol == resp::Protocol::kResp3,
-                                  std::vector<std::string>(words.begin(), words.end())});
+  cluster_.ready_link(to)->send(
+      peer::Request{call->number, protocol == resp::Protocol::kResp3,
+                    std::vector<std::string>(words.begin(), words.end())});
   return call;
 }
 
 NodeRequests::Calls NodeRequests::ask_all(resp::Arguments words) {
   Calls calls;
   for (const auto& [peer, link] : cluster_.links()) {
-    if (link_to(peer) != nullptr) calls.push_back(ask(peer, words, resp::Protocol::kResp2));
+    if (link->ready()) calls.push_back(ask(peer, words, resp::Protocol::kResp2));
   }
   return calls;
 }
@@ -71,16 +72,14 @@ bool NodeRequests::pass_on(CommandContext& context, NodeId to, int64_t more_ms) 
 }
 
 void NodeRequests::relay_answer(Session& client, const std::shared_ptr<const Call>& call,
-                                int64_t wait_ms, WriteReply write) {
+                                int64_t wait_ms) {
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   blocked->deadline_us = node_.clock().monotonic_us() + 1000 * wait_ms;
   blocked->on_timeout = [to = call->to](Session& session) { reply_timeout(session, to); };
-  blocked->try_finish = [call, write, give_up = blocked->on_timeout](Session& session) {
-    if (call->reply.has_value() && write == nullptr) {
+  blocked->try_finish = [call, give_up = blocked->on_timeout](Session& session) {
+    if (call->reply.has_value()) {
       session.output.buffer().append(*call->reply);
-    } else if (call->reply.has_value()) {
-      write(*call->reply, session);
     } else if (call->lost) {
       give_up(session);
     }
@@ -136,7 +135,7 @@ void NodeRequests::serve(const Session& from, const peer::Request& request, bool
   if (busy && node_.keys().refused()) busy_nodes_.script_ended();
   std::string reply(session.output.unsealed());
   // A list of clients may be long. Only a node that is not busy can send it in parts.
-  PeerLink* link = link_to(from.peer);
+  PeerLink* link = cluster_.ready_link(from.peer);
   if (link != nullptr && !busy && reply.size() > peer::kPartBytes)
     return link->send_bulk(peer::Answer{request.number, std::move(reply)});
   answer(from.peer, request.number, std::move(reply));
@@ -158,7 +157,7 @@ void NodeRequests::execute(Session& session, resp::Arguments arguments, bool bus
   if (std::ranges::count(kRequestedCommands, command->name) == 0) {
     return session.writer().error("ERR this command is not taken from another node");
   }
-  if (!node_.loaded()) return session.writer().error(node_.cluster_interface().why_not_started());
+  if (!node_.loaded()) return session.writer().error(node_.cluster_interface().why_not_serving());
   if (busy && !(command->flags & command_flag::kAllowBusy)) {
     return session.writer().error(node_.scripts().busy_error().text());
   }
@@ -184,7 +183,7 @@ void NodeRequests::answer(NodeId to, uint64_t number, std::string reply) {
     reply = base::concat("-ERR the reply is too long to be passed on: ask node ",
                          node_.options().values().id, "\r\n");
   }
-  if (PeerLink* link = link_to(to)) link->send(peer::Answer{number, std::move(reply)});
+  if (PeerLink* link = cluster_.ready_link(to)) link->send(peer::Answer{number, std::move(reply)});
 }
 
 // --- Connections.

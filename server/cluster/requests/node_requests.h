@@ -39,14 +39,10 @@ class NodeRequests final : private SessionOwner {
       : node_(node), cluster_(cluster), busy_nodes_(busy_nodes), number_(first_number) {}
 
   // --- Asking.
-  // Null unless the link is up, and the node's build knows requests.
-  PeerLink* link_to(storage::NodeId node) const {
-    return cluster_.link_since(node, peer::Request::kSince);
-  }
-  // REQUIRES: link_to(to).
+  // REQUIRES: the link is up.
   [[nodiscard]] std::shared_ptr<const Call> ask(storage::NodeId to, resp::Arguments words,
                                                 resp::Protocol protocol);
-  // Asks every node with a link_to(), for replies in RESP2. REQUIRES: fits(words).
+  // Asks every node whose link is up, for replies in RESP2. REQUIRES: fits(words).
   [[nodiscard]] Calls ask_all(resp::Arguments words);
   // A request has to be short: it overtakes the log, and a busy node does not put parts together.
   static bool fits(resp::Arguments words);
@@ -54,13 +50,10 @@ class NodeRequests final : private SessionOwner {
   [[nodiscard]] std::shared_ptr<const Call> expect_answer(storage::NodeId from);
   // Runs the current command at node `to` and relays the reply, or times out after write-timeout-ms
   // plus `more_ms`. In a transaction, which cannot wait, the caller replies. Replies with an error
-  // and returns false if the command is too long to send. REQUIRES: link_to(to).
+  // and returns false if the command is too long to send. REQUIRES: the link is up.
   bool pass_on(CommandContext& context, storage::NodeId to, int64_t more_ms = 0);
-  // Blocks the client until it can be given the answer, as it is or by `write`; -TIMEOUT if that is
-  // lost or late.
-  using WriteReply = void (*)(const std::string& reply, Session& session);
-  void relay_answer(Session& client, const std::shared_ptr<const Call>& call, int64_t wait_ms,
-                    WriteReply write = nullptr);
+  // Blocks the client until it can be given the answer; -TIMEOUT if that is lost or late.
+  void relay_answer(Session& client, const std::shared_ptr<const Call>& call, int64_t wait_ms);
   static void reply_timeout(Session& client, storage::NodeId silent);
   void receive(const Session& from, const peer::Answer& answer);
 

@@ -34,7 +34,7 @@ void SecretCheck::review_secrets() {
   sessions_.close_where([this](NodeId node) { return !cluster_.links().contains(node); });
   for (const auto& row : cluster_.links()) {
     const NodeId node = row.first;
-    if (requests_.link_to(node) == nullptr) {
+    if (cluster_.ready_link(node) == nullptr) {
       disconnect(node);
       continue;
     }

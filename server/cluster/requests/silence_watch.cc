@@ -50,7 +50,7 @@ void SilenceWatch::receive(NodeId from, const peer::Request& request) {
 
 void SilenceWatch::tick() {
   for (auto& [node, contact] : contacts_) {
-    if (PeerLink* link = requests_.link_to(node)) check(node, contact, *link);
+    if (PeerLink* link = cluster_.ready_link(node)) check(node, contact, *link);
   }
 }
 

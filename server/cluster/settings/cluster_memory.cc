@@ -11,13 +11,12 @@
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/shared_options.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
 
 namespace kvorum::server {
 namespace {
 
-// A decimal number in the system database. Older builds keep it like any other key.
+// A decimal number in the system database.
 constexpr std::string_view kDefaultMaxmemoryKey = "default-maxmemory";
 
 bool all_have_told(std::span<const MemberFit> members) {
@@ -44,15 +43,16 @@ MemberMemory smallest_member(const ClusterView& cluster, const PeerFiles& files)
 
 using MemberFits = absl::InlinedVector<MemberFit, 8>;
 
-// The maxmemory that each data node's limit gives in this format version.
-MemberFits member_fits(const ClusterView& cluster, const PeerFiles& files, uint32_t version) {
+// The maxmemory that each data node's limit gives, if the data gets this share of it.
+MemberFits member_fits(const ClusterView& cluster, const PeerFiles& files,
+                       uint64_t (*share_of_data)(uint64_t usable_bytes)) {
   MemberFits members;
   for (const replication::Member& member : cluster.membership().members) {
     if (cluster.is_witness(member.id)) continue;
     MemberFit& fit = members.emplace_back(MemberFit{member.voter, std::nullopt});
     if (const NodeFiles* told = files.last_of(member.id)) {
       const uint64_t usable = told->usable_memory;
-      fit.bytes = usable == 0 ? kUnlimitedMemory : fitting_maxmemory(usable, version);
+      fit.bytes = usable == 0 ? kUnlimitedMemory : share_of_data(usable);
     }
   }
   return members;
@@ -64,9 +64,7 @@ uint64_t lower_limit(uint64_t one, uint64_t other) {
 }
 
 void store_default(Node& node, uint64_t bytes) {
-  if (node.cluster_status().version < storage::kSharedOptionsVersion || !may_write_settings(node)) {
-    return;
-  }
+  if (!may_write_settings(node)) return;
   const std::string text = std::to_string(bytes);
   node.keys().change({.kind = storage::EffectKind::kSet,
                       .database = storage::kSystemDatabase,
@@ -120,7 +118,7 @@ ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerF
       cluster_(cluster),
       files_(files),
       usable_bytes_(node.is_witness() ? 0 : usable_memory(node.options().values())),
-      fitting_bytes_(fitting_maxmemory(usable_bytes_, storage::newest_version())),
+      fitting_bytes_(fitting_maxmemory(usable_bytes_)),
       default_bytes_(fitting_bytes_) {}
 
 bool ClusterMemory::tick() {
@@ -154,8 +152,7 @@ uint64_t ClusterMemory::memory_for_writes() const {
     const NodeFiles* const told = files_.last_of(member.id);
     const uint64_t usable =
         told == nullptr ? usable_memory_from_old_default(default_bytes_) : told->usable_memory;
-    if (usable == 0 || fitting_maxmemory(usable, storage::newest_version()) < default_bytes_)
-      continue;
+    if (usable == 0 || fitting_maxmemory(usable) < default_bytes_) continue;
     if (smallest == 0 || usable < smallest) smallest = usable;
   }
   return smallest == 0 ? usable_bytes_ : smallest;
@@ -194,11 +191,10 @@ uint64_t ClusterMemory::agree() {
   if (!is_first && !cluster_.leads()) return stored;
   if (is_first && node_.options().values().smallest_member.usable_bytes == 0) return stored;
 
-  const MemberFits members = member_fits(cluster_, files_, node_.cluster_status().version);
+  const MemberFits members = member_fits(cluster_, files_, fitting_maxmemory);
   const uint64_t agreed =
       node_.region_status().active
-          ? maxmemory_of_region(members,
-                                member_fits(cluster_, files_, storage::kMemoryShareVersion - 1),
+          ? maxmemory_of_region(members, member_fits(cluster_, files_, maxmemory_fitting_twice),
                                 stored, node_.used_bytes())
           : agreed_maxmemory(members, stored, node_.used_bytes());
   // The first value waits for all members, as a smaller one could not lower it later.

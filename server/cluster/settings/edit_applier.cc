@@ -18,7 +18,6 @@
 #include "server/engine/options/membership_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/shared_options.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
 
 namespace kvorum::server {
@@ -60,8 +59,7 @@ bool change_users(Node& node, const WithdrawnLogins& withdrawn, Names names,
   std::erase_if(names, [&](const std::string& name) {
     return setting_in(present, name) == setting_in(values, name);
   });
-  if (node.cluster_status().version < storage::kUsersVersion ||
-      !node.region_status().writes_users ||
+  if (!node.region_status().writes_users ||
       !why_no_first_login(node.options().values(), users, node.cluster_status().members).empty()) {
     return names.empty() && !seeds;
   }
@@ -81,6 +79,14 @@ bool change_users(Node& node, const WithdrawnLogins& withdrawn, Names names,
     }
   }
   return true;
+}
+
+// Such an edit counts as applied earlier, so change_password() does not get it.
+bool is_withdrawn_password(const WithdrawnLogins& withdrawn, std::string_view option,
+                           const SettingValues& values) {
+  if (option != kPasswordOption) return false;
+  const Requirepass wanted = password_of_hex(setting_in(values, option).value_or(""));
+  return wanted.has_value() && withdrawn.has_requirepass(*wanted);
 }
 
 // `values` has the overlap of the node whose files were edited.
@@ -136,16 +142,12 @@ Requirepass edited_password(Node& node, const EditHistory& history, const Names&
 
 }  // namespace
 
-// Older builds keep this key like any other, so it can be written from kSharedOptionsVersion on.
 void store_history(Node& node, const EditHistory& history) {
   const std::string bytes = history.bytes();
   const std::string_view stored = system_string(node.keyspace(), kEditsKey);
   // The options of a standalone node are not in its log, and need no history.
   const bool needed = is_member(node) || !stored.empty() || node.log().record_open();
-  if (!needed || bytes == stored ||
-      node.cluster_status().version < storage::kSharedOptionsVersion) {
-    return;
-  }
+  if (!needed || bytes == stored) return;
   node.keys().change({.kind = storage::EffectKind::kSet,
                       .database = storage::kSystemDatabase,
                       .key = kEditsKey,
@@ -165,13 +167,12 @@ absl::Status change_options(Node& node, const ClusterView& cluster,
         !wanted.set(*option, value.value_or(OptionTable::default_value(*option))).ok()) {
       return not_now;  // a later build knows it
     }
-    if (is_shared(*option) && node.shared_options().goes_into_log(name, value.value_or(""))) {
+    if (is_shared(*option) && node.shared_options().goes_into_log(name)) {
       shared[name] = value.value_or(kOwnValue);
     }
   }
   absl::Status refusal;
   if (is_member(node) && std::ranges::any_of(names, is_membership_option)) {
-    if (cluster.version() < storage::kMembershipOptionsVersion) return not_now;
     const auto changed =
         with_options(cluster.replica(), wanted.values(), node.shard_status().has_map);
     if (!changed.ok()) {
@@ -206,11 +207,13 @@ std::optional<peer::Edited> apply_edits(Node& node, const ClusterView& cluster,
                 [&](const auto& each) { return each.second == digest_in(*before, each.first); });
 
   EditHistory history(system_string(node.keyspace(), kEditsKey));
+  const WithdrawnLogins withdrawn{node, history, from, edits.serial, *before};
   Names fresh, repeated;
   for (const auto& [name, digest] : digests) {
-    (history.is_new(kind, name, digest, from, edits.serial) ? fresh : repeated).push_back(name);
+    const bool is_new = history.is_new(kind, name, digest, from, edits.serial) &&
+                        (edits.of_users || !is_withdrawn_password(withdrawn, name, *values));
+    (is_new ? fresh : repeated).push_back(name);
   }
-  const WithdrawnLogins withdrawn{node, history, from, edits.serial, *before};
   absl::Status status;
   if (!edits.only_note) {
     if (!edits.of_users) {

@@ -15,7 +15,6 @@
 #include "server/engine/node.h"
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/shared_options.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
@@ -292,7 +291,7 @@ void FileEdits::advance_report(SettingKind kind, Report& report) {
   if (cluster_.leads()) {
     report.answer = apply_edits(node_, cluster_, propose_, cluster_.identity().node, report.edits);
   } else {
-    PeerLink* link = cluster_.link_since(cluster_.leader(), peer::Edits::kSince);
+    PeerLink* link = cluster_.ready_link(cluster_.leader());
     if (link == nullptr || link->full() || !peer_files_.has_told(cluster_.leader())) return;
     link->send_bulk(report.edits);
   }

@@ -39,9 +39,9 @@ struct NodeFiles {
   ByKind<SettingValues> on_disk;  // when it last read its files
   SettingValues own_options;      // that it runs with
   bool has_requirepass = false;
-  uint64_t usable_memory = 0;       // see usable_memory()
-  bool lacks_shard_secret = false;  // false also if its build does not tell
-  // With shard-secret: a few bits that differ if requirepass does. 0: not told.
+  uint64_t usable_memory = 0;  // see usable_memory()
+  bool lacks_shard_secret = false;
+  // With shard-secret: a few bits that differ if requirepass does. Otherwise 0.
   uint32_t password_mark = 0;
   // The login that it offers to a cluster without one. Not told before kClusterPasswordVersion.
   Requirepass requirepass = {};

@@ -1,6 +1,5 @@
 #include "server/cluster/settings/peer_files.h"
 
-#include "server/engine/options/memory_limit.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
@@ -15,20 +14,22 @@ void PeerFiles::set_own(NodeFiles own) {
 
 void PeerFiles::tell_peers() {
   std::erase_if(untold_, [&](storage::NodeId peer) {
-    PeerLink* link = cluster_.link_since(peer, peer::Files::kSince);
-    if (link == nullptr) return true;  // link_ready() follows, unless its build is too old
+    PeerLink* link = cluster_.ready_link(peer);
+    if (link == nullptr) return true;  // link_ready() follows
     if (link->full()) return false;
     const NodeFiles& own = files_[cluster_.identity().node];
-    const bool knows_usable = cluster_.link_since(peer, storage::kMemoryShareVersion) != nullptr;
     const bool knows_login = link->version() >= storage::kClusterPasswordVersion;
     const Requirepass password = knows_login ? own.requirepass : Requirepass();
-    link->send_bulk(
-        peer::Files{start_, pack_settings(own.on_disk[kUserSettings]),
-                    pack_settings(own.on_disk[kOptionSettings]), pack_settings(own.own_options),
-                    own.has_requirepass, fitting_maxmemory(own.usable_memory, peer::Files::kSince),
-                    knows_usable ? own.usable_memory : 0, knows_usable && own.lacks_shard_secret,
-                    knows_usable ? own.password_mark : 0,
-                    password ? hex_of_password(*password) : "", knows_login && own.has_users});
+    link->send_bulk(peer::Files{.start = start_,
+                                .users = pack_settings(own.on_disk[kUserSettings]),
+                                .options = pack_settings(own.on_disk[kOptionSettings]),
+                                .own_options = pack_settings(own.own_options),
+                                .has_requirepass = own.has_requirepass,
+                                .usable_memory = own.usable_memory,
+                                .lacks_shard_secret = own.lacks_shard_secret,
+                                .password_mark = own.password_mark,
+                                .password = password ? hex_of_password(*password) : "",
+                                .has_users = knows_login && own.has_users});
     return true;
   });
 }
@@ -40,9 +41,7 @@ void PeerFiles::receive(storage::NodeId from, const peer::Files& files) {
   files_[from] = {{*std::move(users), *std::move(options)},
                   *std::move(own),
                   files.has_requirepass,
-                  files.usable_memory != 0
-                      ? files.usable_memory
-                      : usable_memory_from_old_default(files.fitting_maxmemory),
+                  files.usable_memory,
                   files.lacks_shard_secret,
                   files.password_mark,
                   password_of_hex(files.password),

@@ -10,9 +10,7 @@
 #include "server/engine/node.h"
 #include "server/engine/options/membership_options.h"
 #include "server/engine/options/memory_limit.h"
-#include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/shared_options.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
 
 namespace kvorum::server {
@@ -22,7 +20,7 @@ enum class Risk : uint8_t {
   kNone,
   kNeedsMajority,
   kNeedsSeveral,  // a forgotten flag or an emptied file: a node alone cannot confirm that
-  kMustWait,      // no majority helps: the cluster's version or other nodes have to change first
+  kMustWait,      // no majority helps: other nodes have to change first
 };
 
 bool can_log_in(const Options& options, std::string_view rules) {
@@ -105,9 +103,9 @@ bool outgrows_a_node(const Options& options, const ClusterView& cluster, const F
                      const std::string& maxmemory) {
   const uint64_t wanted = base::parse_integer<uint64_t>(maxmemory).value_or(0);
   if (!check_maxmemory(options, wanted).ok()) return true;
-  const uint64_t own = fitting_maxmemory(usable_memory(options), cluster.version());
+  const uint64_t own = fitting_maxmemory(usable_memory(options));
   return std::ranges::any_of(files, [&](const auto& each) {
-    const uint64_t fitting = fitting_maxmemory(each.second->usable_memory, cluster.version());
+    const uint64_t fitting = fitting_maxmemory(each.second->usable_memory);
     return !cluster.is_witness(each.first) && fitting != 0 && fitting < own &&
            (wanted == 0 || fitting < wanted);
   });
@@ -156,11 +154,7 @@ Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& 
                     const FileSettings& options, const std::string& name) {
   if (name == kPasswordOption)
     return password_edit_waits(node, cluster, files, options) ? Risk::kMustWait : Risk::kNone;
-  if (is_membership_option(name)) {
-    const bool fixed = node.cluster_interface().storage().has_peers() &&
-                       cluster.version() < storage::kMembershipOptionsVersion;
-    return fixed ? Risk::kMustWait : Risk::kNone;  // the leader refuses what cannot work
-  }
+  if (is_membership_option(name)) return Risk::kNone;  // the leader refuses what cannot work
   const auto line = options.find(name);
   if (line == options.end()) {
     return brings_back_own_value(node, cluster, files, name) ? Risk::kMustWait : Risk::kNone;
@@ -214,7 +208,6 @@ std::vector<std::string> edits_to_hold(Node& node, const ClusterView& cluster,
   if (kind == kUserSettings && edited.empty()) return {};
   Risk of_file = Risk::kNone;
   if (kind == kUserSettings) {
-    if (cluster.version() < storage::kUsersVersion) return {};  // they hold only at this node
     // All of them: `default off` without the user that is meant to replace it locks everybody out.
     const auto is_public = [&](const auto& name) {
       return brings_placeholder(node, settings, name);

@@ -112,6 +112,12 @@ bool WithdrawnLogins::would_return(std::string_view name, std::string_view rules
   });
 }
 
+bool WithdrawnLogins::has_requirepass(const PasswordHash& password) const {
+  const std::string digest = digest_of_login(kDefaultUser, hex_of_password(password));
+  return !present_login_digests(node, kDefaultUser).contains(digest) &&
+         !history.is_new(kUserSettings, kWithdrawnLogins, digest, from, serial);
+}
+
 std::string WithdrawnLogins::without_passwords(std::string_view name,
                                                std::string_view rules) const {
   const std::set<std::string> present = present_login_digests(node, name);

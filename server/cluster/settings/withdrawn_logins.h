@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "server/cluster/settings/edit_history.h"
+#include "server/engine/access/password.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -33,7 +34,9 @@ void note_withdrawn_logins(Node& node, const LoginsOfUsers& before);
 struct WithdrawnLogins {
   // True if `rules` give the user a withdrawn login, at once or when it is switched on.
   [[nodiscard]] bool would_return(std::string_view name, std::string_view rules) const;
-  // `rules` without such passwords. The last password stays, even if it is one of them.
+  // True if a command, here or at another shard, has taken this password from the default user.
+  [[nodiscard]] bool has_requirepass(const PasswordHash& password) const;
+  // `rules` without withdrawn passwords. The last password stays, even if it is one of them.
   [[nodiscard]] std::string without_passwords(std::string_view name, std::string_view rules) const;
   // Call it before an edit gives the user these rules, or deletes it.
   void note_edit(std::string_view name, std::optional<std::string_view> rules) const;

@@ -76,9 +76,9 @@ class ClusterView {
     PeerLink* link = ready_link(peer);
     return link != nullptr && link->version() >= version ? link : nullptr;
   }
-  // Sends a short message, or drops it if the link is down or its version is below `since`.
-  void send_to(storage::NodeId to, const peer::Message& message, uint32_t since = 0) const {
-    if (PeerLink* link = link_since(to, since)) link->send(message);
+  // Sends a short message, or drops it if the link is down.
+  void send_to(storage::NodeId to, const peer::Message& message) const {
+    if (PeerLink* link = ready_link(to)) link->send(message);
   }
 
   // --- REQUIRES: started().

@@ -326,31 +326,4 @@ Words unpack_words(std::string_view words) {
   return commands;
 }
 
-Commands commands_of(const Forward& forward) {
-  const std::string words = pack_words(forward.commands);
-  PackedCommand command;
-  command.settings = {forward.database,
-                      forward.protocol == 3 ? resp::Protocol::kResp3 : resp::Protocol::kResp2,
-                      forward.write_quorum, forward.rolls_back, forward.transaction};
-  command.records_reply = forward.oldest_unanswered != 0;
-  command.waited_us = forward.waited_us;
-  command.words = words;
-  Commands commands{forward.client, forward.sequence, forward.term, forward.oldest_unanswered, {},
-                    /*count=*/1};
-  append_command(command, commands.bytes);
-  return commands;
-}
-
-Forward forward_of(const PackedCommand& command, uint32_t version) {
-  Forward forward;
-  forward.database = static_cast<uint8_t>(command.settings.database);  // low, in those versions
-  forward.protocol = static_cast<uint8_t>(command.settings.protocol);
-  forward.write_quorum = command.settings.write_quorum;
-  forward.commands = unpack_words(command.words);
-  forward.transaction = command.settings.transaction;
-  forward.waited_us = version >= Forward::kWaitedSince ? command.waited_us : 0;
-  forward.rolls_back = version >= Forward::kRollsBackSince && command.settings.rolls_back;
-  return forward;
-}
-
 }  // namespace kvorum::server::peer

@@ -12,7 +12,6 @@
 
 #include "resp/parser.h"
 #include "resp/reply_writer.h"
-#include "server/cluster/wire/peer_message.h"
 #include "server/engine/options/command_names.h"
 #include "server/engine/session/login.h"
 #include "server/engine/stats/call_report.h"
@@ -25,9 +24,9 @@ struct ClientDescription {
   uint64_t publisher = 0;  // MessageId::publisher
   CallReport::Wanted wanted;
   bool no_touch = false, no_evict = false;
-  CommandNames command_names = {};  // for its scripts; since storage::kCommandNamesVersion
-  RemoteLogin login = {};           // since storage::kUsersVersion
-  uint16_t databases = 0;           // that its node has; since storage::kHighDatabasesVersion
+  CommandNames command_names = {};  // for its scripts
+  RemoteLogin login = {};
+  uint16_t databases = 0;  // that its node has
 };
 [[nodiscard]] std::string pack_description(const ClientDescription& description);
 [[nodiscard]] bool unpack_description(std::string_view bytes, ClientDescription& description);
@@ -48,14 +47,14 @@ struct PackedCommand {
   bool keeps_database = false;  // runs in the database that the previous command left selected
   bool records_reply = false;
   bool after_lost_write = false;   // the client's last write before this stream is, or may be, lost
-  bool watch_returns_lsn = false;  // WATCH is to answer with an lsn; since kWatchLsnVersion
+  bool watch_returns_lsn = false;  // WATCH is to answer with an lsn
   bool returns_last_ids = false;   // see ForwardedCommand::needs_last_ids
   bool counted = false, reports_keys = false;  // see CallReport::command_begins
   uint64_t waited_us = 0;
   uint64_t serial = 0;           // MessageId::serial; 0: its messages have no id
   std::string_view description;  // empty: unchanged
   std::string_view script;       // a body to cache first, for EVALSHA
-  std::string_view attachment;   // see ProxyState; since storage::kUsersVersion
+  std::string_view attachment;   // see ProxyState
   std::string_view words;        // one command, or any number in a transaction
 };
 void append_command(const PackedCommand& command, std::string& out);
@@ -83,10 +82,5 @@ void append_words(const std::vector<std::string>& arguments, std::string& out);
 // One command from the front of `words`. False: there is none, or it is malformed.
 [[nodiscard]] bool take_words(std::string_view& words, std::vector<std::string_view>& arguments);
 [[nodiscard]] Words unpack_words(std::string_view words);
-
-// --- For builds before version 8, whose message has one command.
-[[nodiscard]] Commands commands_of(const Forward& forward);
-// Sets the fields that protocol `version` has. The caller adds stream id, sequence number and term.
-[[nodiscard]] Forward forward_of(const PackedCommand& command, uint32_t version);
 
 }  // namespace kvorum::server::peer

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/long_work.h"
 #include "base/text.h"
 #include "server/cluster/wire/packed_commands.h"
 #include "server/cluster/wire/packed_messages.h"
@@ -201,21 +200,15 @@ Message decode_hello(FieldReader& fields, const storage::Incarnation&) {
   fields.quote_nothing();
   Hello hello;
   hello.version = fields.number<uint32_t>("version");
-  if (!fields.failed() && hello.version < storage::kOldestVersion) {
-    fields.skip_the_rest();
-    return hello;
-  }
   hello.cluster_id = fields.bytes("cluster id");
   hello.node = fields.named<NodeId>("node id");
   hello.instance = fields.id("instance");
   hello.incarnation = fields.id("incarnation");
   hello.boot = fields.number<uint64_t>("boot");
-  if (fields.left() > 0 || is_long(hello)) hello.secret = fields.bytes("secret");
-  if (is_long(hello)) {
-    const uint64_t directory = fields.digest("directory");
-    hello.noted = static_cast<uint32_t>(directory >> kStartBits);
-    hello.start = directory & ((uint64_t{1} << kStartBits) - 1);
-  }
+  hello.secret = fields.bytes("secret");
+  const uint64_t directory = fields.digest("directory");
+  hello.noted = static_cast<uint32_t>(directory >> kStartBits);
+  hello.start = directory & ((uint64_t{1} << kStartBits) - 1);
   if (hello.version > storage::newest_version()) fields.skip_the_rest();
   if (hello.node == NodeId{0}) fields.fail("node id", "1 or more", "0");
   return hello;
@@ -304,16 +297,14 @@ Message decode_messages(FieldReader& fields, const storage::Incarnation&) {
   for (PackedMessage message; take_message(rest, message);) {
   }
   if (!rest.empty()) fields.fail_bytes("messages", "whole messages", rest);
-  if (fields.left() == 0) return messages;
   const auto age = [&](std::string_view field) {
     return static_cast<int64_t>(fields.number<uint64_t>(field, INT64_MAX / 8));
   };
-  Messages::Resumption& resumption = messages.resumption.emplace();
-  resumption.start = fields.number<uint64_t>("start");
-  resumption.first = fields.number<uint64_t>("first");
-  resumption.waited_us = age("waited");
-  resumption.lost = fields.number<uint64_t>("lost");
-  resumption.lost_age_us = age("age of the lost");
+  messages.start = fields.number<uint64_t>("start");
+  messages.first = fields.number<uint64_t>("first");
+  messages.waited_us = age("waited");
+  messages.lost = fields.number<uint64_t>("lost");
+  messages.lost_age_us = age("age of the lost");
   return messages;
 }
 
@@ -321,62 +312,13 @@ Message decode_messages_ack(FieldReader& fields, const storage::Incarnation&) {
   return MessagesAck{fields.number<uint64_t>("last")};
 }
 
-// For each command the number of arguments, then these. No number may exceed the fields left.
-void decode_commands(FieldReader& fields, Forward& forward) {
-  const auto commands = fields.number<uint64_t>("commands");
-  if (fields.failed()) return;
-  if (forward.transaction ? commands > fields.left() : commands != 1) {
-    const std::string most = std::to_string(fields.left());
-    fields.fail("commands", forward.transaction ? "at most " + most : "1", base::concat(commands));
-    return;
-  }
-  forward.commands.reserve(commands);
-  base::LongLoop loop;
-  for (uint64_t i = 0; i < commands; ++i) {
-    const auto arguments = fields.number<uint64_t>("arguments");
-    if (fields.failed()) return;
-    if (arguments == 0 || arguments > fields.left()) {
-      fields.fail("arguments", base::concat("from 1 to ", fields.left()), base::concat(arguments));
-      return;
-    }
-    std::vector<std::string>& command = forward.commands.emplace_back();
-    command.reserve(arguments);
-    for (uint64_t j = 0; j < arguments; ++j) {
-      command.push_back(fields.copy("argument"));
-      loop.step_over(command.back().size());
-    }
-  }
-}
-
-Message decode_forward(FieldReader& fields, const storage::Incarnation&) {
-  Forward forward;
-  forward.client = fields.number<uint64_t>("client");
-  forward.sequence = fields.number<uint64_t>("sequence");
-  forward.term = fields.named<Term>("term");
-  forward.database = fields.number<uint8_t>("database");
-  forward.protocol = fields.number<uint8_t>("protocol");
-  forward.write_quorum = fields.number<uint16_t>("write quorum");
-  forward.transaction = fields.flag("transaction");
-  if (!fields.failed() && forward.protocol != 2 && forward.protocol != 3) {
-    fields.fail("protocol", "2 or 3", std::to_string(forward.protocol));
-  }
-  decode_commands(fields, forward);
-  if (fields.left() > (forward.transaction ? 1u : 0u)) {
-    forward.waited_us = fields.number<uint64_t>("waited", forward.transaction ? 0 : INT64_MAX / 2);
-    if (fields.left() > 0) forward.rolls_back = fields.flag("rollback");
-    if (fields.left() > 0)
-      forward.oldest_unanswered = fields.number<uint64_t>("oldest unanswered", forward.sequence);
-  }
-  return forward;
-}
-
 Message decode_relay(FieldReader& fields, const storage::Incarnation&) {
   Relay relay;
   relay.client = fields.number<uint64_t>("client");
   relay.sequence = fields.number<uint64_t>("sequence");
   relay.reflects = fields.position("reflected position");
-  relay.refused = fields.flag("refused");
-  relay.bytes = fields.bytes("bytes");
+  fields.flag("refused");  // follows from the sequence
+  fields.bytes("empty field");
   return relay;
 }
 
@@ -428,17 +370,6 @@ Message decode_read_index_ack(FieldReader& fields, const storage::Incarnation&) 
     for (NodeId& id : ack.counting) id = fields.named<NodeId>("node");
   }
   return ack;
-}
-
-Message decode_published(FieldReader& fields, const storage::Incarnation&) {
-  Published published;
-  published.channel = fields.bytes("channel");
-  published.message = fields.bytes("message");
-  if (fields.left() >= 3) {
-    published.record = fields.position("record");
-    published.number = fields.number<uint32_t>("number");
-  }
-  return published;
 }
 
 Message decode_subscribers(FieldReader& fields, const storage::Incarnation&) {
@@ -565,9 +496,7 @@ constexpr Word kWords[] = {
     {kReplies, decode_replies},
     {kMessages, decode_messages},
     {kMessagesAck, decode_messages_ack},
-    {kForward, decode_forward},
     {kRelay, decode_relay},
-    {kPublished, decode_published},
     {kGone, decode_gone},
     {kReadIndex, decode_read_index},
     {kReadIndexAck, decode_read_index_ack},

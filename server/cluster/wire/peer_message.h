@@ -5,7 +5,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -34,26 +33,24 @@ inline constexpr size_t kMaxWholeBytes = kPartBytes + 1024;
 inline constexpr size_t kMaxMessageBytes = storage::kMaxRecordPayloadBytes + kPartBytes;
 
 // Says who dials; the dialled node answers with its own, as an array of the same strings. A later
-// version may have more fields after these: they are ignored. If the version is too old, only
-// `version` is decoded.
+// version may have more fields after these: they are ignored.
 struct Hello {
   uint32_t version = storage::newest_version();  // the newest that this node knows
   // Only in our own, and not sent: the cluster's version. Nodes that do not know it are refused.
-  uint32_t cluster_version = storage::kOldestVersion;
+  uint32_t cluster_version = storage::kOldestReadVersion;
   std::string cluster_id;
-  std::string secret;  // on the wire: a proof of it (links/challenge.h), before version 10 itself
+  std::string secret;  // on the wire: a proof of it (links/challenge.h)
   storage::NodeId node{0};
   storage::InstanceId instance{};
   storage::Incarnation incarnation{};  // zeros: never a member of a cluster
   uint64_t boot = 0;
-  // Sent from version 2 on, as one field:
-  uint32_t noted = storage::kOldestVersion;  // its directory's version: 16 bits
-  uint64_t start = 0;                        // drawn when the process started: 48 bits
+  // Sent as one field:
+  uint32_t noted = storage::kOldestReadVersion;  // its directory's version: 16 bits
+  uint64_t start = 0;                            // drawn when the process started: 48 bits
 };
 
 // The sender's data directory has this version now (storage/log/identity.h).
 struct DirectoryVersion {
-  static constexpr uint32_t kSince = 2;  // version of the protocol
   uint32_t version = 0;
 };
 
@@ -87,30 +84,24 @@ struct SnapshotAck {
   bool failed = false;
 };
 
-// The leader asks a follower to sync its log now, for WAITAOF. From the same version on, an ACK
-// says if less is synced than it acknowledges.
+// The leader asks a follower to sync its log now, for WAITAOF.
 struct Sync {
-  static constexpr uint32_t kSince = 13;
   storage::Lsn through{0};
 };
 
 // Sent to all peers whenever it changes (standings.h).
 struct Standing {
-  static constexpr uint32_t kSince = 13;
   uint32_t priority = 0;         // the sender's replica-priority
   storage::Term chosen_term{0};  // its leader was chosen on purpose, whatever the priorities say
   std::vector<storage::NodeId> silent = {};  // from a leader: connected, but not answering
   bool announced = true;                     // the sender's replica-announced
-  static constexpr uint32_t kSnapshotSince = 15;
   enum class Snapshot : uint8_t { kNone, kWaiting, kWriting };  // see snapshot_turns.h
   Snapshot snapshot = Snapshot::kNone;                          // not sent if kNone
-  storage::Lsn archive_hold{0};  // since kSnapshotSince; see archive_hold.h
-  uint64_t declared = 0;         // likewise, and not sent if 0; see declared_members.h
-  static constexpr uint32_t kArchivesFromSince = 16;
+  storage::Lsn archive_hold{0};                                 // see archive_hold.h
+  uint64_t declared = 0;          // not sent if 0; see declared_members.h
   storage::Lsn archives_from{0};  // the oldest record that the sender could upload; not sent if 0
-  static constexpr uint32_t kWitnessSince = storage::kWitnessVersion;
-  bool witness = false;     // not sent if false, unless data_bytes is
-  uint64_t data_bytes = 0;  // upper bound on the sender's snapshot size; not sent if 0
+  bool witness = false;           // not sent if false, unless data_bytes is
+  uint64_t data_bytes = 0;        // upper bound on the sender's snapshot size; not sent if 0
   static constexpr uint32_t kRenamedSince = 17;
   std::vector<std::string> renamed = {};  // see peer_renames.h; not sent if empty
   bool operator==(const Standing&) const = default;
@@ -118,18 +109,16 @@ struct Standing {
 
 // Repeated to all peers while the sender has no leader (leader_watch.h).
 struct Leaderless {
-  static constexpr uint32_t kSince = 14;
   replication::VoterState state;
 };
 
 // The digests of the users and cluster-wide options of the sender: see NodeFiles.
 struct Files {
-  static constexpr uint32_t kSince = 14;
   uint64_t start = 0;                       // as in Hello
   std::string users, options, own_options;  // see pack_settings
   bool has_requirepass = false;
   uint64_t fitting_maxmemory = 0;
-  uint64_t usable_memory = 0;       // since kMemoryShareVersion; not sent if 0
+  uint64_t usable_memory = 0;       // not sent if 0
   bool lacks_shard_secret = false;  // likewise
   uint32_t password_mark = 0;       // likewise
   std::string password = {};        // in hex; since kClusterPasswordVersion; not sent if empty
@@ -138,7 +127,6 @@ struct Files {
 
 // A node's files have changed since it last read them (file_edits.h).
 struct Edits {
-  static constexpr uint32_t kSince = 13;
   bool of_users = false;               // or else of options
   uint64_t serial = 0;                 // of the last reading
   std::string digests_before, values;  // see pack_settings
@@ -159,7 +147,6 @@ struct SnapshotWanted {
 
 // Commands of one client, from its node to the leader.
 struct Commands {
-  static constexpr uint32_t kSince = 8;
   static constexpr size_t kMaxUnderWay = 16'384;  // of one stream
 
   uint64_t stream = 0;             // the follower's name for its client, never used twice
@@ -173,7 +160,6 @@ struct Commands {
 // What has become of them. Both `calls` and `bytes` go on where the last message has left off, and
 // may end in the middle of an entry or a reply.
 struct Replies {
-  static constexpr uint32_t kSince = 8;
   static constexpr size_t kMaxBytes = kPartBytes / 2;  // of each of the two
 
   uint64_t stream = 0;
@@ -186,47 +172,18 @@ struct Replies {
   storage::Position after = {};
 };
 
-// The same as Commands, for builds before version 8: one command. `transaction`: EXEC with what
-// MULTI queued.
-struct Forward {
-  static constexpr size_t kMaxUnderWay = 1024;
-
-  uint64_t client = 0;    // the follower's name for its client on this link, never used twice
-  uint64_t sequence = 0;  // 1, 2, 3 … per client
-  storage::Term term{0};  // of the leader it is meant for: another one refuses it
-  uint8_t database = 0;
-  uint8_t protocol = 2;
-  uint16_t write_quorum = 0;                       // replication::WriteQuorum::setting()
-  std::vector<std::vector<std::string>> commands;  // one, or a transaction's (none: empty EXEC)
-  bool transaction = false;
-  // How long the command has waited for a key already. Sent unless it is 0.
-  static constexpr uint32_t kWaitedSince = 5;
-  uint64_t waited_us = 0;
-  // CLIENT ROLLBACK. Sent if it is set, and then `waited_us` is sent too.
-  static constexpr uint32_t kRollsBackSince = 6;
-  bool rolls_back = false;
-  // Asks for the reply to be recorded in the log, and says from which sequence on the follower
-  // lacks replies. Sent unless it is 0, and then both fields above are sent too. Since version 7.
-  uint64_t oldest_unanswered = 0;
-};
-
-// Refuses forwarded commands, or ends their stream. For builds before version 8 it also has the
-// replies: `bytes` answers everything up to `sequence`.
+// Refuses forwarded commands, or ends their stream.
 struct Relay {
   // In place of a sequence: the stream has ended, and has no record after `reflects`.
   static constexpr uint64_t kEnded = 0;
 
   uint64_t client = 0;
-  uint64_t sequence = 0;
-  storage::Position reflects;  // what the follower must have applied before it reads for the client
-  bool refused = false;        // certainly not executed, and nothing after it: may be sent again
-  std::string bytes;
+  uint64_t sequence = 0;  // certainly not executed, and nothing after it: may be sent again
+  storage::Position reflects = {};
 };
 
 // A follower's reads wait for the leader's commit position (read_index.h).
 struct ReadIndex {
-  // Older leaders keep only the newest request of a follower.
-  static constexpr uint32_t kOverlapSince = 15;
   storage::Term term{0};  // of the leader it is meant for: another one refuses it
   uint64_t sequence = 0;  // identifies the request, even across restarts of the follower
   // The sender is not doubtful, so it has never been in a later term. Not sent in COUNT.
@@ -239,11 +196,9 @@ struct ReadIndexAck {
   uint64_t sequence = 0;
   storage::Lsn index{0};  // everything answered before the request came is at or before it
   bool refused = false;   // not the leader, or not any more: ask the current one
-  static constexpr uint32_t kUsersSince = 13;
-  uint64_t users = 0;                         // the leader's Users::revision(); 0: not told
-  static constexpr uint32_t kTimeSince = 16;  // of time_us and message
-  int64_t time_us = 0;                        // the time of day; 0: not told
-  uint64_t message = 0;  // number of the newest message that the follower is yet to confirm, or 0
+  uint64_t users = 0;     // the leader's Users::revision(); 0: not told
+  int64_t time_us = 0;    // the time of day; 0: not told
+  uint64_t message = 0;   // number of the newest message that the follower is yet to confirm, or 0
   // Not 0: these voters may have committed more than `index` by counting, up to this record.
   storage::Lsn countable{0};
   std::vector<storage::NodeId> counting = {};
@@ -271,30 +226,21 @@ struct Alive {};
 // The follower wants a command back: the leader refuses it if it still waits. If the leader does
 // not have the stream, it says where its log ends (Relay::kEnded).
 struct Recall {
-  static constexpr uint32_t kSince = 5;
-
   uint64_t client = 0;
   uint64_t sequence = 0;
 };
 
 // Published messages, in order. The sender numbers them from its start.
 struct Messages {
-  static constexpr uint32_t kSince = 8;
-
   uint64_t last = 0;  // number of the last of them
   std::string bytes;  // packed_messages.h
 
-  // What a receiver needs to take messages that are sent again after a reset.
-  struct Resumption {
-    static constexpr uint32_t kSince = 16;
-
-    uint64_t start = 0;       // the sender's Hello::start
-    uint64_t first = 0;       // number of the first message in `bytes`; the others follow by one
-    int64_t waited_us = 0;    // how long the last of them has waited for the link; 0: it has not
-    uint64_t lost = 0;        // number of the newest message that the sender has given up, or 0
-    int64_t lost_age_us = 0;  // how long ago that was published
-  };
-  std::optional<Resumption> resumption = {};
+  // What a receiver needs to take messages that are sent again after a reset:
+  uint64_t start = 0;       // the sender's Hello::start
+  uint64_t first = 0;       // number of the first message in `bytes`; the others follow by one
+  int64_t waited_us = 0;    // how long the last of them has waited for the link; 0: it has not
+  uint64_t lost = 0;        // number of the newest message that the sender has given up, or 0
+  int64_t lost_age_us = 0;  // how long ago that was published
 };
 
 // The subscribers here have been given the messages up to this one.
@@ -302,18 +248,8 @@ struct MessagesAck {
   uint64_t last = 0;
 };
 
-// The same as Messages, for builds before version 8: one message.
-struct Published {
-  std::string channel, message;
-  // If a record has the message too: which, and its number there, from 1. Sent unless that is 0.
-  // Since version 7.
-  storage::Position record = {};
-  uint32_t number = 0;
-};
-
 // How many subscribers these names have at the sender now. On a new connection all counts are 0.
 struct Subscribers {
-  static constexpr uint32_t kSince = 7;
   static constexpr size_t kMaxCounts = 512;
   // Longer names are not reported: with each new connection they would hold up the log's records.
   static constexpr size_t kMaxNameBytes = 64 * 1024;
@@ -326,7 +262,7 @@ struct Subscribers {
   std::vector<Count> counts;
 };
 
-// A sample of the keys that were used at the sender, for eviction. Since version 6.
+// A sample of the keys that were used at the sender, for eviction.
 struct Used {
   std::vector<UsedKey> keys;  // at most kMaxUsedKeys
 };
@@ -362,8 +298,6 @@ struct OrphansAck {
 
 // An operator's command that concerns the receiver, such as SCRIPT KILL (node_requests.h).
 struct Request {
-  static constexpr uint32_t kSince = 8;  // as are Answer, Pause and Busy
-  static constexpr uint32_t kSentinelFailoverSince = 16;
   static constexpr size_t kMaxWords = 64;
   static constexpr size_t kMaxWordBytes = 256;
 
@@ -406,10 +340,10 @@ struct Part {
 
 using Message =
     std::variant<replication::Message, Hello, DirectoryVersion, Birth, Members, SnapshotChunk,
-                 SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Forward,
-                 Relay, Gone, Alive, Recall, ReadIndex, ReadIndexAck, Count, Counted, Published,
-                 Subscribers, Used, DigestReport, Differs, Orphans, OrphansAck, Request, Answer,
-                 Pause, Busy, Sync, Standing, Leaderless, Files, Edits, Edited, Part>;
+                 SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Relay, Gone,
+                 Alive, Recall, ReadIndex, ReadIndexAck, Count, Counted, Subscribers, Used,
+                 DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync,
+                 Standing, Leaderless, Files, Edits, Edited, Part>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in
@@ -432,9 +366,8 @@ struct EncodedAppend {
 // True for a word that is a message between nodes (not LISTENING-PORT, CAPA, GETACK … of Redis).
 [[nodiscard]] bool is_peer_word(std::string_view word);
 
-// As encode(hello), but the secret is not there, from version 2 on empty: the answer to a Hello
-// that has shown the secret, and the Hello that asks for a challenge.
-[[nodiscard]] std::string encode_hello_answer(const Hello& hello);
+// As encode(hello), but with an empty secret: it asks for a challenge, and is what proofs cover.
+[[nodiscard]] std::string encode_without_secret(const Hello& hello);
 
 // One part of a long message: REPLCONF PART … around a piece of its bytes.
 [[nodiscard]] std::string encode_part(std::string_view bytes, bool last);

@@ -114,50 +114,17 @@ std::string encode_message(const replication::Message& message) {
   return {};
 }
 
-std::string encode_hello(const Hello& hello, bool with_secret) {
-  FieldWriter out(kHello, is_long(hello) ? 8 : with_secret ? 7 : 6);
-  out.number(hello.version)
-      .bytes(hello.cluster_id)
-      .number(hello.node.value())
-      .id(hello.instance)
-      .id(hello.incarnation)
-      .number(hello.boot);
-  if (with_secret || is_long(hello)) out.bytes(with_secret ? hello.secret : "");
-  if (is_long(hello)) out.digest(uint64_t{hello.noted} << kStartBits | hello.start);
-  return out.take();
-}
-
-std::string encode_forward(const Forward& forward) {
-  const size_t optional = forward.oldest_unanswered != 0 ? 3
-                          : forward.rolls_back           ? 2
-                          : forward.waited_us != 0       ? 1
-                                                         : 0;
-  size_t fields = 8 + optional + forward.commands.size();
-  for (const auto& command : forward.commands) fields += command.size();
-  FieldWriter out(kForward, fields);
-  out.number(forward.client)
-      .number(forward.sequence)
-      .number(forward.term.value())
-      .number(forward.database)
-      .number(forward.protocol)
-      .number(forward.write_quorum)
-      .flag(forward.transaction)
-      .number(forward.commands.size());
-  for (const auto& command : forward.commands) {
-    out.number(command.size());
-    for (const std::string& argument : command) out.bytes(argument);
-  }
-  if (optional > 0) out.number(forward.waited_us);
-  if (optional > 1) out.flag(forward.rolls_back);
-  if (optional > 2) out.number(forward.oldest_unanswered);
-  return out.take();
+std::string encode_hello(const Hello& hello, std::string_view secret) {
+  return encode_fields(kHello, hello.version, hello.cluster_id, hello.node, hex(hello.instance),
+                       hex(hello.incarnation), hello.boot, secret,
+                       hex(uint64_t{hello.noted} << kStartBits | hello.start));
 }
 
 struct Encode {
   std::string operator()(const replication::Message& message) const {
     return encode_message(message);
   }
-  std::string operator()(const Hello& hello) const { return encode_hello(hello, true); }
+  std::string operator()(const Hello& hello) const { return encode_hello(hello, hello.secret); }
   std::string operator()(const DirectoryVersion& noted) const {
     return encode_fields(kVersion, noted.version);
   }
@@ -243,19 +210,15 @@ struct Encode {
                          field_if(replies.after != storage::Position(), replies.after));
   }
   std::string operator()(const Messages& messages) const {
-    if (!messages.resumption) return encode_fields(kMessages, messages.last, messages.bytes);
-    const Messages::Resumption& resumption = *messages.resumption;
-    return encode_fields(kMessages, messages.last, messages.bytes, resumption.start,
-                         resumption.first, resumption.waited_us, resumption.lost,
-                         resumption.lost_age_us);
+    return encode_fields(kMessages, messages.last, messages.bytes, messages.start, messages.first,
+                         messages.waited_us, messages.lost, messages.lost_age_us);
   }
   std::string operator()(const MessagesAck& ack) const {
     return encode_fields(kMessagesAck, ack.last);
   }
-  std::string operator()(const Forward& forward) const { return encode_forward(forward); }
   std::string operator()(const Relay& relay) const {
-    return encode_fields(kRelay, relay.client, relay.sequence, relay.reflects, relay.refused,
-                         relay.bytes);
+    return encode_fields(kRelay, relay.client, relay.sequence, relay.reflects,
+                         /*refused=*/relay.sequence != Relay::kEnded, std::string_view());
   }
   std::string operator()(const Gone& gone) const { return encode_fields(kGone, gone.client); }
 
@@ -280,12 +243,6 @@ struct Encode {
   }
   std::string operator()(const Counted& counted) const {
     return encode_fields(kCounted, counted.request.term, counted.request.sequence, counted.lsn);
-  }
-  std::string operator()(const Published& published) const {
-    const bool recorded = published.number != 0;
-    return encode_fields(kPublished, published.channel, published.message,
-                         field_if(recorded, published.record),
-                         field_if(recorded, published.number));
   }
   std::string operator()(const Subscribers& report) const {
     FieldWriter out(kSubscribers, 1 + 3 * report.counts.size());
@@ -349,7 +306,7 @@ EncodedAppend encode_append(const replication::Message& message, size_t records_
   return {append_head(message, records_bytes), "\r\n"};
 }
 
-std::string encode_hello_answer(const Hello& hello) { return encode_hello(hello, false); }
+std::string encode_without_secret(const Hello& hello) { return encode_hello(hello, ""); }
 
 std::string encode_part(std::string_view bytes, bool last) {
   return encode_fields(kPart, last, bytes);

@@ -2,9 +2,8 @@
 // Messages).
 #pragma once
 
+#include <cstddef>
 #include <string_view>
-
-#include "server/cluster/wire/peer_message.h"
 
 namespace kvorum::server::peer {
 
@@ -32,7 +31,6 @@ inline constexpr std::string_view kCommands = "COMMANDS";
 inline constexpr std::string_view kReplies = "REPLIES";
 inline constexpr std::string_view kMessages = "MESSAGES";
 inline constexpr std::string_view kMessagesAck = "MESSAGES-ACK";
-inline constexpr std::string_view kForward = "FORWARD";
 inline constexpr std::string_view kRelay = "RELAY";
 inline constexpr std::string_view kGone = "GONE";
 inline constexpr std::string_view kRecall = "RECALL";
@@ -40,7 +38,6 @@ inline constexpr std::string_view kReadIndex = "READ-INDEX";
 inline constexpr std::string_view kReadIndexAck = "READ-INDEX-ACK";
 inline constexpr std::string_view kCount = "COUNT";
 inline constexpr std::string_view kCounted = "COUNTED";
-inline constexpr std::string_view kPublished = "PUBLISHED";
 inline constexpr std::string_view kSubscribers = "SUBSCRIBERS";
 inline constexpr std::string_view kUsed = "USED";
 inline constexpr std::string_view kDigest = "DIGEST";
@@ -53,14 +50,13 @@ inline constexpr std::string_view kPause = "PAUSE";
 inline constexpr std::string_view kBusy = "BUSY";
 inline constexpr std::string_view kPart = "PART";
 
+// Places among the arguments of HELLO, which are the same in every version.
+inline constexpr size_t kHelloVersionAt = 2, kHelloNodeAt = 4, kHelloSecretAt = 8;
 // Low bits of the field after the secret: Hello::start. The others are the directory's version.
 inline constexpr int kStartBits = 48;
 
 // Of each key in USED: prefix (4), the database's low byte, frequency, and a byte with `raised`
 // in its lowest bit and the rest of the database above.
 inline constexpr size_t kUsedKeyBytes = 7;
-
-// Whether HELLO has that field.
-inline bool is_long(const Hello& hello) { return hello.version >= 2; }
 
 }  // namespace kvorum::server::peer

@@ -189,7 +189,7 @@ void acl_save_command(CommandContext& context) {
   const std::string& path = context.node.options().values().aclfile;
   if (path.empty()) return context.reply.error(base::concat("ERR ", kNoUserFile));
   if (!context.node.loaded()) {
-    return context.reply.error(context.node.cluster_interface().why_not_started());
+    return context.reply.error(context.node.cluster_interface().why_not_serving());
   }
   if (!may_overwrite_file(context, /*of_users=*/true)) return;
   std::string text;

@@ -3,9 +3,7 @@
 #include <string>
 
 #include "server/engine/arguments.h"
-#include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/values/type_methods.h"
 
 namespace kvorum::server {
@@ -22,13 +20,15 @@ bool fits_machine(Node& node, uint64_t bytes) {
 
 // The filter has `before` bytes of bitmaps, and is about to get `more`.
 void check_growth(CommandContext& context, uint64_t before, uint64_t more) {
-  if (more == 0 || before + more <= storage::kMaxSmallFilterBytes) return;
-  Node& node = context.node;
-  const std::string error = version_refusal(node, "ERR a Bloom filter of more than 512 MiB",
-                                            storage::kLargeFiltersVersion);
-  if (!error.empty()) {
-    context.keys.refuse(error);
-  } else if (!node.clock().replays() && !fits_machine(node, more)) {
+  constexpr uint64_t kUncheckedBytes = uint64_t{512} << 20;
+  if (more == 0 || before + more <= kUncheckedBytes) return;
+  // A region that is too old to link with this one may get the layer from a third, and ignore it.
+  const RegionStatus& regions = context.node.region_status();
+  if (regions.members > 1 && regions.common_version < storage::kOldestRunningVersion) {
+    context.keys.refuse(
+        "ERR a Bloom filter of more than 512 MiB needs every region to be raised, and to reach the "
+        "primary");
+  } else if (!context.node.clock().replays() && !fits_machine(context.node, more)) {
     context.keys.refuse(
         "OOM the Bloom filter would not fit into maxmemory or the machine's memory");
   }
@@ -75,8 +75,6 @@ const storage::Filter* find_existing_filter(CommandContext& context, Lookup mode
 const storage::Filter* create_filter(CommandContext& context, const storage::FilterHeader& header,
                                      storage::FilterEvent event) {
   CHECK(header.is_valid());
-  const std::string error = type_refusal(context.node, storage::ValueType::kFilter);
-  if (!error.empty()) context.keys.refuse(error);
   std::string rows;
   append_header_row(header, rows);
   return apply_to_filter(context, storage::EffectKind::kSet, rows, event);

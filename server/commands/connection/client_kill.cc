@@ -9,7 +9,6 @@
 #include "server/engine/node.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/session_kind.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 namespace {
@@ -65,11 +64,8 @@ bool pass_kill_on(CommandContext& context, const std::vector<uint64_t>& ids) {
     if (member == storage::NodeId{0} && !context.node.sessions().contains(id)) continue;
     if (!first) first = id;
     if (member == member_with_client(context.node, *first)) continue;
-    // With client-scope cluster all nodes get the command. Not before version 16: an older node
-    // would refuse it after the others had killed their clients.
-    if (covers_all_nodes(context) &&
-        context.node.cluster_status().version >= storage::kClientScopeVersion)
-      return false;
+    // With client-scope cluster all nodes get the command.
+    if (covers_all_nodes(context)) return false;
     context.reply.error("ERR these clients belong to different nodes: send one command for each");
     return true;
   }

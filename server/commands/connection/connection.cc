@@ -19,7 +19,6 @@
 #include "server/engine/replies/tracking.h"
 #include "server/engine/session/session.h"
 #include "server/engine/session/transactions.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 namespace {
@@ -50,9 +49,7 @@ bool may_lack_users(Node& node) {
   if (node.access().users().in_log() || !node.cluster_interface().storage().has_peers()) {
     return false;
   }
-  const ClusterStatus& cluster = node.cluster_status();
-  return !cluster.started || (cluster.version >= storage::kUsersVersion &&
-                              node.access().logins().update_sure_until() <= 0);
+  return !node.loaded() || node.access().logins().update_sure_until() <= 0;
 }
 
 // False if it has replied with an error.

@@ -6,13 +6,10 @@
 #include "server/commands/shared_writes.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/arguments.h"
-#include "server/engine/dispatch/refusals.h"
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/rdb/dump_payload.h"
 #include "storage/rdb/rdb_input.h"
-#include "storage/types/stream/stream_rows.h"
 
 namespace kvorum::server {
 
@@ -76,11 +73,6 @@ bool read_restore_expiry(CommandContext& context, bool absolute, ExpiryMs& expir
   return true;
 }
 
-uint32_t version_that_holds(const RdbValue& value) {
-  return value.fields_expire ? storage::kFieldExpiryVersion
-                             : version_of_value(value.type, value.bytes);
-}
-
 bool read_payload(CommandContext& context, RdbValue& value) {
   ++context.node.statistics().checked_dump_payloads;
   const absl::Status status =
@@ -93,24 +85,8 @@ bool read_payload(CommandContext& context, RdbValue& value) {
     context.reply.error(kRecordTooLong);
   } else if (!status.ok()) {
     context.reply.error("ERR Bad data format");
-  } else if (context.node.cluster_status().version < version_that_holds(value)) {
-    context.reply.error(
-        needs_version(context.node, "ERR 'restore' of this value", version_that_holds(value)));
-  } else if (const std::string error = type_refusal(context.node, value.type); !error.empty()) {
-    context.reply.error(error);
-  } else if (const std::string too_large =
-                 version_refusal(context.node, "ERR a value of this size",
-                                 version_of_value(value.type, value.bytes));
-             !too_large.empty()) {
-    context.reply.error(too_large);
-  } else {
-    if (value.type == ValueType::kStream &&
-        context.node.cluster_status().version < storage::kStreamExtrasVersion) {
-      value.bytes = storage::without_stream_extras(value.bytes);
-    }
-    return true;
   }
-  return false;
+  return status.ok();
 }
 
 // If the restored key has expired already, only deletes the key that is there.
@@ -139,7 +115,7 @@ void restore_value(CommandContext& context, RdbValue& value, ExpiryMs expiry_ms)
   const int database = context.session.database;
   const bool is_string = value.type == ValueType::kString;
   const bool outgrown = outgrows(context, value);
-  if (drops_signs_of_zeros(context, value.type, outgrown)) {
+  if (drops_signs_of_zeros(value.type, outgrown)) {
     storage::clear_signs_of_zeros(value.bytes, 0);
   }
   context.keys.change(Effect{.kind = EffectKind::kSet,

@@ -9,7 +9,6 @@
 #include "server/engine/keys/effect_events.h"
 #include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/values/type_table.h"
 
 namespace kvorum::server {
@@ -148,9 +147,7 @@ void copy_command(CommandContext& context) {
                  .key = from,
                  .other_key = to};
   // The effect then names the type, so that a replica is sent something other than COPY.
-  if (!storage::type_row(*type).redis_can_copy &&
-      node.version_of_all() >= storage::kLargeFiltersVersion)
-    copy.type = *type;
+  if (!storage::type_row(*type).redis_can_copy) copy.type = *type;
   node.keys().change(copy);
   node.keys().notify('n', "new", to, options.database);
   node.keys().notify('g', "copy_to", to, options.database);

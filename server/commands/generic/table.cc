@@ -83,7 +83,7 @@ constexpr Command kGenericTable[] = {
      "2.8.0", "cursor<integer> pattern<pattern>=MATCH? count<integer>=COUNT? type<string>=TYPE?",
      "Walk through the keys, some at a time",
      "nondeterministic_output request_policy:special response_policy:special"},
-    {"sort", -2, kWrite | kDenyOom | kMovableKeys | kCollections | kSharable,
+    {"sort", -2, kWrite | kDenyOom | kMovableKeys | kSharable,
      one_key("RO access;?RO access;?OW update"), sort_command, "generic", "1.0.0",
      "key pattern<pattern>=BY? offset_count{offset<integer> count<integer>}=LIMIT? "
      "pattern<pattern>=GET?+ order(ASC|DESC)? sorting=ALPHA? destination<key>=STORE?",

@@ -8,8 +8,8 @@ namespace {
 using namespace command_flag;
 
 constexpr Command kGeoTable[] = {
-    {"geoadd", -5, kWrite | kDenyOom | kCollections | kSharable, one_key("RW update"),
-     geoadd_command, "geo", "3.2.0",
+    {"geoadd", -5, kWrite | kDenyOom | kSharable, one_key("RW update"), geoadd_command, "geo",
+     "3.2.0",
      "key condition(NX|XX)? change=CH? longitude_latitude_member{longitude<double> "
      "latitude<double> member}*",
      "Put members of a sorted set at positions on the earth"},
@@ -19,7 +19,7 @@ constexpr Command kGeoTable[] = {
      "The positions of members as geohashes"},
     {"geopos", -2, kReadOnly, one_key("RO access"), geopos_command, "geo", "3.2.0", "key member*",
      "Longitude and latitude of members"},
-    {"georadius", -6, kWrite | kDenyOom | kMovableKeys | kCollections | kSharable,
+    {"georadius", -6, kWrite | kDenyOom | kMovableKeys | kSharable,
      one_key("RO access;STORE@6 OW update;STOREDIST@6 OW update"), georadius_command, "geo",
      "3.2.0",
      "key longitude<double> latitude<double> radius<double> unit(M|KM|FT|MI) WITHCOORD? WITHDIST? "
@@ -30,7 +30,7 @@ constexpr Command kGeoTable[] = {
      "key longitude<double> latitude<double> radius<double> unit(M|KM|FT|MI) WITHCOORD? WITHDIST? "
      "WITHHASH? count{count<integer>=COUNT ANY?}? order(ASC|DESC)?",
      "GEORADIUS without STORE, for any node"},
-    {"georadiusbymember", -5, kWrite | kDenyOom | kMovableKeys | kCollections | kSharable,
+    {"georadiusbymember", -5, kWrite | kDenyOom | kMovableKeys | kSharable,
      one_key("RO access;STORE@5 OW update;STOREDIST@5 OW update"), georadiusbymember_command, "geo",
      "3.2.0",
      "key member radius<double> unit(M|KM|FT|MI) WITHCOORD? WITHDIST? WITHHASH? "
@@ -49,8 +49,8 @@ constexpr Command kGeoTable[] = {
      "polygon{num-vertices<integer>=BYPOLYGON vertices{longitude<double> latitude<double>}*}) "
      "order(ASC|DESC)? count-block{count<integer>=COUNT ANY?}? WITHCOORD? WITHDIST? WITHHASH?",
      "The members in a circle, a box or a polygon"},
-    {"geosearchstore", -8, kWrite | kDenyOom | kCollections | kSharable,
-     keys_at(1, 2, 1, "OW update;RO access"), geosearchstore_command, "geo", "6.2.0",
+    {"geosearchstore", -8, kWrite | kDenyOom | kSharable, keys_at(1, 2, 1, "OW update;RO access"),
+     geosearchstore_command, "geo", "6.2.0",
      "destination<key> source<key> "
      "from(member<string>=FROMMEMBER|"
      "fromlonlat{longitude<double> latitude<double>}=FROMLONLAT)? "

@@ -1,8 +1,5 @@
 #include "server/commands/json/access.h"
 
-#include <string>
-
-#include "server/engine/dispatch/refusals.h"
 #include "storage/json/limits.h"
 
 namespace kvorum::server {
@@ -29,11 +26,7 @@ void set_document(CommandContext& context, std::string_view key, const storage::
                   std::string_view text, storage::DocumentEvent event) {
   CHECK(text.size() <= json::kMaxTextBytes);
   storage::Effect set = document_effect(context, storage::EffectKind::kSet, key, text, event);
-  if (old != nullptr) {
-    set.expiry_ms = old->expiry_ms();
-  } else if (const std::string error = type_refusal(context.node, set.type); !error.empty()) {
-    return context.keys.refuse(error);
-  }
+  if (old != nullptr) set.expiry_ms = old->expiry_ms();
   context.keys.change_collection(set);
 }
 

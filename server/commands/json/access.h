@@ -15,8 +15,7 @@ namespace kvorum::server {
 [[nodiscard]] bool is_document(const storage::Entry* entry);
 
 // These log the change, announce its event and keep the key's expiry. The entry and its text are
-// invalid afterwards. They call KeyAccess::refuse() if the cluster's version has no documents; the
-// caller just goes on to write its reply.
+// invalid afterwards.
 
 // `old`: the document that is there, or null. REQUIRES: `text` is normalised, and within the
 // limits.

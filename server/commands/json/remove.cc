@@ -98,7 +98,7 @@ void json_del_command(CommandContext& context) {
                             ? empty_matches(target, editor)
                             : remove_slices(target, *range, editor);
   json::Edits edits;
-  if (!take_result(context, editor.finish(edit_rules(context)), edits)) return;
+  if (!take_result(context, editor.finish(kEditRules), edits)) return;
   // Valkey keeps a root that has become empty.
   if (!edits.empty() && edits[0].replaces_root() && json::is_empty_container(edits[0].bytes) &&
       !replays_valkey(context.node)) {
@@ -126,7 +126,7 @@ void json_clear_command(CommandContext& context) {
     ++count;
   }
   json::Edits edits;
-  if (!take_result(context, editor.finish(edit_rules(context)), edits)) return;
+  if (!take_result(context, editor.finish(kEditRules), edits)) return;
   store_edits(context, context.arguments[1], target.entry, edits, storage::DocumentEvent::kClear);
   context.reply.integer(count);
 }

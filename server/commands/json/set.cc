@@ -108,7 +108,7 @@ absl::StatusOr<json::Edits> edits_for(CommandContext& context, const json::Docum
   } else if (assignment.may_replace) {
     replace_matches(editor, *std::move(matches), assignment);
   }
-  return editor.finish(edit_rules(context));
+  return editor.finish(kEditRules);
 }
 
 absl::StatusOr<json::Edits> edits_for(CommandContext& context, const storage::Entry* entry,

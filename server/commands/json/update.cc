@@ -2,15 +2,8 @@
 
 #include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server::documents {
-
-json::EditRules edit_rules(const CommandContext& context) {
-  // A short document is made anew for each change anyway.
-  return {.whole_bytes = storage::kMaxInlineValueBytes,
-          .only_simple = context.node.version_of_all() < storage::kDocumentEditsVersion};
-}
 
 void store_edits(CommandContext& context, std::string_view key, const storage::Entry* entry,
                  const json::Edits& edits, storage::DocumentEvent event) {

@@ -11,8 +11,9 @@
 
 namespace kvorum::server::documents {
 
-// For the cluster's format version.
-[[nodiscard]] json::EditRules edit_rules(const CommandContext& context);
+// A short document is made anew for each change anyway.
+inline constexpr json::EditRules kEditRules = {.whole_bytes = storage::kMaxInlineValueBytes};
+
 // Does nothing without edits. `entry` may be null if one replaces the root.
 void store_edits(CommandContext& context, std::string_view key, const storage::Entry* entry,
                  const json::Edits& edits, storage::DocumentEvent event);
@@ -42,7 +43,7 @@ class Update {
     if (is_legacy() && last_ == nullptr) {
       return fail_at_path(context_, path, lack_of(kind));
     }
-    return take_result(context_, editor.finish(edit_rules(context_)), edits_);
+    return take_result(context_, editor.finish(kEditRules), edits_);
   }
 
   bool is_legacy() const { return target_.path.legacy; }

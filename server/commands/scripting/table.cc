@@ -10,10 +10,10 @@ namespace {
 using namespace command_flag;
 
 constexpr uint64_t kRunsScript =
-    kScript | kNoScript | kStale | kSkipMonitor | kNoMandatoryKeys | kMovableKeys | kNeedsVersion6;
+    kScript | kNoScript | kStale | kSkipMonitor | kNoMandatoryKeys | kMovableKeys;
 constexpr uint64_t kRunsWritingScript = kRunsScript | kWrite | kMayReplicate;
 constexpr uint64_t kShowsScripts = kNoScript | kOfScripts | kReadOnly | kKeyspaceWide;
-constexpr uint64_t kChangesScripts = kNoScript | kOfScripts | kWrite | kNeedsVersion6;
+constexpr uint64_t kChangesScripts = kNoScript | kOfScripts | kWrite;
 constexpr uint64_t kChangesLibraries = kNoScript | kWrite | kKeyspaceWide;
 constexpr KeyRange kKeysOfScript = counted_keys(2, "RW access update");
 constexpr KeyRange kKeysOfReadingScript = counted_keys(2, "RO access");
@@ -38,13 +38,11 @@ constexpr Command kFunctionSubcommands[] = {
     {"function|list", -2, kShowsScripts, kNoKeys, function_list_command, "scripting", "7.0.0",
      "library-name-pattern<string>=LIBRARYNAME? WITHCODE?", "The libraries and their functions",
      "nondeterministic_output_order"},
-    {"function|load", -3, kChangesLibraries | kDenyOom | kNeedsVersion6, kNoKeys,
-     function_load_command, "scripting", "7.0.0", "REPLACE? function-code",
-     "Store a library on all nodes", kAllShardsSucceed},
-    {"function|restore", -3, kChangesLibraries | kDenyOom | kNeedsVersion6, kNoKeys,
-     function_restore_command, "scripting", "7.0.0",
-     "serialized-value policy(FLUSH|APPEND|REPLACE)?", "Store the libraries of a FUNCTION DUMP",
-     kAllShardsSucceed},
+    {"function|load", -3, kChangesLibraries | kDenyOom, kNoKeys, function_load_command, "scripting",
+     "7.0.0", "REPLACE? function-code", "Store a library on all nodes", kAllShardsSucceed},
+    {"function|restore", -3, kChangesLibraries | kDenyOom, kNoKeys, function_restore_command,
+     "scripting", "7.0.0", "serialized-value policy(FLUSH|APPEND|REPLACE)?",
+     "Store the libraries of a FUNCTION DUMP", kAllShardsSucceed},
     {"function|stats", 2, kShowsScripts | kAllowBusy, kNoKeys, function_stats_command, "scripting",
      "7.0.0", "", "Which function is running, and how many there are",
      "nondeterministic_output request_policy:all_shards response_policy:special"},

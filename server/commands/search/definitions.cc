@@ -9,10 +9,8 @@
 #include "server/commands/search/handlers.h"
 #include "server/commands/system_keys.h"
 #include "server/engine/arguments.h"
-#include "server/engine/dispatch/refusals.h"
 #include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/errors.h"
 #include "storage/search/limits.h"
@@ -26,7 +24,7 @@ std::string obstacle_to_indexes(CommandContext& context) {
     return "Cannot create index on db != 0";
   if (node.region_status().active) return "ERR regions have no search indexes";
   if (node.shard_status().checks_slots) return std::string(kNoIndexesInShards);
-  return version_refusal(node, "ERR a search index", storage::kSearchVersion);
+  return {};
 }
 
 void delete_indexed_keys(CommandContext& context, const search::Documents& documents) {

@@ -118,11 +118,10 @@ void config_set_command(CommandContext& context) {
   const bool logged = (context.command.flags & command_flag::kWrite) != 0;
   // The client's own node checks and sets the options that are a node's.
   const bool forwarded = logged && context.session.proxy.client != nullptr;
-  const OptionChanges changes =
-      node.shared_options().read_changes(context.session, context.arguments,
-                                         forwarded ? OptionScope::kOnlyShared
-                                         : logged  ? OptionScope::kBoth
-                                                   : OptionScope::kNode);
+  const OptionChanges changes = read_option_changes(node.options(), context.arguments,
+                                                    forwarded ? OptionScope::kOnlyShared
+                                                    : logged  ? OptionScope::kBoth
+                                                              : OptionScope::kNode);
   if (!changes.error.empty()) return context.reply.error(changes.error);
   if (node.shard_status().has_map && changes.own.contains("divergence") &&
       changes.own.at("divergence") == "merge")

@@ -204,7 +204,9 @@ void write_memory_section(Node& node, InfoLines& lines) {
 void write_persistence_section(Node& node, InfoLines& lines) {
   const PersistenceFigures figures = node.persistence().figures();
   const char* last_snapshot = figures.snapshot_last_ok ? "ok" : "err";
-  lines.add("loading", figures.loading.loading ? 1 : 0);
+  // Scripts wait for 0, so the raise of an old format counts as loading.
+  const bool awaits_raise = node.loaded() && !node.cluster_status().serves();
+  lines.add("loading", figures.loading.loading || awaits_raise ? 1 : 0);
   lines.add("async_loading", 0);
   lines.add("current_cow_peak", 0);
   lines.add("current_cow_size", 0);

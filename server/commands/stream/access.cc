@@ -4,11 +4,9 @@
 
 #include "base/text.h"
 #include "server/commands/collections.h"
-#include "server/engine/dispatch/refusals.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/key_waiters.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -31,16 +29,6 @@ const Stream* find_stream_with_group(CommandContext& context, Lookup mode) {
   context.reply.error(base::concat("NOGROUP No such key ", quoted_name(key), " or consumer group ",
                                    quoted_name(group)));
   return nullptr;
-}
-
-bool has_stream_extras(const CommandContext& context) {
-  return context.node.cluster_status().version >= storage::kStreamExtrasVersion;
-}
-
-bool check_stream_extras(CommandContext& context, std::string_view what) {
-  return has_stream_extras(context) ||
-         fail_with(context, needs_version(context.node, base::concat("ERR ", what),
-                                          storage::kStreamExtrasVersion));
 }
 
 void StreamEdit::limit_name(std::string_view name) {

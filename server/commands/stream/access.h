@@ -35,11 +35,6 @@ using storage::StreamPending;
 [[nodiscard]] const Stream* find_stream_with_group(CommandContext& context,
                                                    Lookup mode = Lookup::kRead);
 
-// Whether the cluster's version lets streams hold active times, released entries and tokens.
-[[nodiscard]] bool has_stream_extras(const CommandContext& context);
-// The same, and false after replying with an error. `what`: the command or option, in quotes.
-[[nodiscard]] bool check_stream_extras(CommandContext& context, std::string_view what);
-
 // One change of one stream, put together and then made. A stream that is not there is created.
 class StreamEdit {
  public:

@@ -55,8 +55,7 @@ bool read_xadd_producer(CommandContext& context, resp::Arguments words, XaddOpti
         context, base::concat("ERR syntax error, ", base::upper(words[0]), " requires a non-empty ",
                               options.producer.empty() ? "producer" : "idempotent", " ID"));
   }
-  return check_token_size(context, options.producer, options.token) &&
-         check_stream_extras(context, "'xadd' with IDMP or IDMPAUTO");
+  return check_token_size(context, options.producer, options.token);
 }
 
 bool read_xadd_options(CommandContext& context, XaddOptions& options) {

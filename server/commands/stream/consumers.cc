@@ -21,17 +21,12 @@ storage::CollectionEvent note_consumer(CommandContext& context, const Stream& st
                                        ConsumerVisit visit, StreamEdit& edit) {
   using storage::CollectionEvent;
   const auto known = stream.find_consumer(group, name);
-  const bool has_active_times = has_stream_extras(context);
-  if (visit == ConsumerVisit::kFoundNothing) {
-    // Where there is only one time, it has to say when the consumer was active.
-    if (!has_active_times) return CollectionEvent::kNone;
-    if (known && known->seen_ms <= stream_time_ms(context) &&
-        idle_ms(context, known->seen_ms) < pause_between_empty_visits_ms(stream, group)) {
-      return CollectionEvent::kNone;
-    }
+  if (visit == ConsumerVisit::kFoundNothing && known && known->seen_ms <= stream_time_ms(context) &&
+      idle_ms(context, known->seen_ms) < pause_between_empty_visits_ms(stream, group)) {
+    return CollectionEvent::kNone;
   }
   storage::StreamConsumer consumer{group, name, stream_time_ms(context)};
-  if (has_active_times && visit != ConsumerVisit::kActive) {
+  if (visit != ConsumerVisit::kActive) {
     consumer.active_ms = known ? known->active_ms : storage::kNeverActive;
   }
   if (!known || known->seen_ms != consumer.seen_ms || known->active_ms != consumer.active_ms) {

@@ -133,7 +133,6 @@ bool check_token_size(CommandContext& context, std::string_view producer, std::s
 
 // XCFGSET key [IDMP-DURATION seconds] [IDMP-MAXSIZE count]
 void xcfgset_command(CommandContext& context) {
-  if (!check_stream_extras(context, "'xcfgset'")) return;
   const Stream* stream = find_existing_stream(context);
   if (stream == nullptr) return;
   const StreamIdempotence before = idempotence_of(context, stream);
@@ -154,10 +153,7 @@ void xcfgset_command(CommandContext& context) {
 // XIDMPRECORD key producer token id. Redis writes it into append-only files.
 void xidmprecord_command(CommandContext& context) {
   StreamToken token{context.arguments[2], context.arguments[3]};
-  if (!check_stream_extras(context, "'xidmprecord'") ||
-      !read_stream_id(context, context.arguments[4], token.id)) {
-    return;
-  }
+  if (!read_stream_id(context, context.arguments[4], token.id)) return;
   if (token.producer.empty()) return context.reply.error("ERR producer ID must be non-empty");
   if (token.token.empty()) return context.reply.error("ERR idempotent ID must be non-empty");
   if (!check_token_size(context, token.producer, token.token)) return;

@@ -161,9 +161,7 @@ ConsumerVisit serve_history(CommandContext& context, const StreamReadRequest& re
                            .first(streams.room());
   streams.add(request.keys[i], history.size());
   deliver_again(context, stream, history, edit);
-  // Older versions note no empty visit, but have always noted this one.
-  return edit.empty() && has_stream_extras(context) ? ConsumerVisit::kFoundNothing
-                                                    : ConsumerVisit::kSeen;
+  return edit.empty() ? ConsumerVisit::kFoundNothing : ConsumerVisit::kSeen;
 }
 
 void deliver_from_stream(CommandContext& context, const StreamReadRequest& request, size_t i,

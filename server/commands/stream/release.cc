@@ -73,7 +73,6 @@ uint64_t deliveries_after_release(const XnackOptions& options, uint64_t before) 
 
 // XNACK key group SILENT|FAIL|FATAL IDS count id [id ...] [RETRYCOUNT count] [FORCE]
 void xnack_command(CommandContext& context) {
-  if (!check_stream_extras(context, "'xnack'")) return;
   const Stream* stream = find_stream_with_group(context, Lookup::kWrite);
   XnackOptions options;
   std::vector<StreamId> ids;

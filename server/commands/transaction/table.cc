@@ -236,8 +236,7 @@ constexpr Command kTransactionTable[] = {
      "Make EXEC fail if one of these keys changes first"},
     {"unwatch", 1, kNoScript | kLoading | kStale | kFast | kAllowBusy | kRunsAhead | kNoEffect,
      kNoKeys, unwatch, "transactions", "2.2.0", "", "Undo every WATCH of this connection"},
-    {"once", -2,
-     kWrite | kMayReplicate | kNoScript | kMovableKeys | kNeedsVersion6 | kGivesRequestId, kNoKeys,
+    {"once", -2, kWrite | kMayReplicate | kNoScript | kMovableKeys | kGivesRequestId, kNoKeys,
      once_command, "transactions", "7.0.0", "id request{command argument?*}?",
      "Give a command or transaction an id: a retry gets the first reply"},
 };

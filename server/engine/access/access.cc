@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "server/engine/access/safe_login.h"
 #include "server/engine/keys/task_context.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -45,8 +44,8 @@ void Access::cluster_login_is_known() {
 void Access::update_trust() {
   const int64_t sure_until_us = logins_.update_sure_until();
   const ClusterStatus& status = task_.cluster.status;
-  const bool may_be_stale = status.started && !(status.only_voter && task_.log.leading()) &&
-                            status.version >= storage::kUsersVersion && has_users();
+  const bool may_be_stale =
+      status.serves() && !(status.only_voter && task_.log.leading()) && has_users();
   trusted_until_us_ = may_be_stale && !task_.options.trust_stale_users ? sure_until_us : INT64_MAX;
   if (!logins_.knows_cluster_login()) trusted_until_us_ = INT64_MIN;
   monitors_.show_until(trusted_until_us_);
@@ -65,9 +64,8 @@ void Access::drop_subscribers() {
 }
 
 bool Access::needs_read_index_each_heartbeat() const {
-  return task_.cluster.status.version >= storage::kUsersVersion &&
-         (has_users() || users_.password().in_log() || logins_.any_unverified() ||
-          !logins_.knows_cluster_login());
+  return has_users() || users_.password().in_log() || logins_.any_unverified() ||
+         !logins_.knows_cluster_login();
 }
 
 void Access::tick(bool may_write) {
@@ -84,10 +82,9 @@ void Access::tick(bool may_write) {
     if (told_no_secret_)
       task_.host.log(LogLevel::kWarning, base::concat("the login is unsafe: ", why));
   }
-  if (!users_.in_files() || users_.in_log() || !users_.known()) return;
-  std::string obstacle = task_.cluster.status.version < storage::kUsersVersion
-                             ? task_.cluster->how_to_upgrade()
-                             : why_no_first_login(task_.options, users_, members);
+  if (!task_.cluster.status.serves() || !users_.in_files() || users_.in_log() || !users_.known())
+    return;
+  std::string obstacle = why_no_first_login(task_.options, users_, members);
   if (may_write && obstacle.empty()) return seed();
   constexpr int64_t kPatienceUs = 5'000'000;
   if (unseeded_since_us_ == 0) unseeded_since_us_ = task_.clock.monotonic_us();

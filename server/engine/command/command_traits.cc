@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -55,15 +54,6 @@ bool is_reconfiguration(std::span<const QueuedCommand> queued) {
                                [&](const QueuedCommand& each) { return is(*each.command); });
   };
   return has(changes_roles) && has(accompanies_role_change);
-}
-
-uint32_t needed_version(const Session& session, const Command& command) {
-  if ((command.flags & kOfRegions) && (command.flags & kWrite)) return storage::kRegionsVersion;
-  if (has_flag(session, command, kSetsUsers)) return storage::kUsersVersion;
-  if (has_flag(session, command, kNeedsVersion6)) return storage::kSystemDatabaseVersion;
-  if (has_flag(session, command, kNeedsVersion5)) return storage::kStreamsVersion;
-  if (has_flag(session, command, kCollections)) return storage::kCollectionsVersion;
-  return 0;
 }
 
 bool changes_membership(const Command& command) {

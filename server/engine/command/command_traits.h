@@ -48,9 +48,6 @@ bool changes_roles(const Command& command);
 bool accompanies_role_change(const Command& command);
 // True if a transaction has commands of both kinds, so that it must not be done in part.
 bool is_reconfiguration(std::span<const QueuedCommand> queued);
-// The oldest version of the cluster in which the command can run.
-uint32_t needed_version(const Session& session, const Command& command);
-inline constexpr uint32_t kNewestNeededVersion = 11;  // by any command
 // MEMBER ADD, PROMOTE, REMOVE: they change no keys, and their replies wait for a majority.
 bool changes_membership(const Command& command);
 // Reads or changes keys, or waits for what was written.

@@ -10,7 +10,6 @@
 #include "server/engine/node.h"
 #include "server/engine/replies/publications.h"
 #include "server/engine/session/session.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
 
 namespace kvorum::server {
@@ -45,7 +44,7 @@ bool commit_proves(replication::WriteQuorum quorum, size_t voters) {
     if (!has_room || !(pops || commit_proves(*session.settings.write_quorum, cluster.voters)))
       replies.clear();
   }
-  if (has_room && cluster.version >= storage::kRecordOutputVersion && cluster.voters > 1) {
+  if (has_room && cluster.voters > 1) {
     messages = node.publications().record_messages();
   }
   const storage::RecordOutput output{replies, messages};
@@ -57,7 +56,7 @@ bool commit_proves(replication::WriteQuorum quorum, size_t voters) {
 void open_record_if_published(const RecordLog& log, const Publications& publications,
                               KeyAccess& keys, const Session& session) {
   if (log.record_open() || !publications.any_message()) return;
-  if (session.proxy.source_version < storage::kSystemDatabaseVersion) return;
+  if (session.proxy.source.stream == 0) return;  // a client of this node always gets its answer
   keys.change({.kind = storage::EffectKind::kSet,
                .database = storage::kSystemDatabase,
                .key = storage::kScriptRanKey});

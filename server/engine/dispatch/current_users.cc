@@ -9,7 +9,6 @@
 #include "server/engine/command/command_traits.h"
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -77,8 +76,7 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
 
 Placement place_by_newest_users(Node& node, Session& session) {
   using Kind = Placement::Kind;
-  const ClusterStatus& cluster = node.cluster_status();
-  if (!cluster.started || cluster.version < storage::kUsersVersion) return {Kind::kHere};
+  if (!node.cluster_status().serves()) return {Kind::kHere};
   const Users& users = node.access().users();
   const bool has_to_know =
       (users.in_log() || users.in_files()) && !trusts_stale_users(node, session);

@@ -37,7 +37,6 @@
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/session/transactions.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/script_keys.h"
 
 namespace kvorum::server {
@@ -134,7 +133,7 @@ void take_back(CommandContext& context, size_t reply_begin) {
   // Without a lease another leader may have changed what was read. A message can only wait for a
   // record, and the commit of a new one proves that there was no such change.
   if (gate.has_value() && gate->read_us != INT64_MIN && node.publications().any_message() &&
-      !log.disk().full() && node.cluster_status().version >= storage::kSystemDatabaseVersion) {
+      !log.disk().full()) {
     node.keys().change({.kind = storage::EffectKind::kSet,
                         .database = storage::kSystemDatabase,
                         .key = storage::kScriptRanKey});

@@ -7,7 +7,6 @@
 #include "server/engine/keys/source_option.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/engine/persistence/shut_down.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -50,7 +49,7 @@ bool paused(const Attempt& a, ClientPause::Mode mode) {
 }
 
 [[gnu::noinline]] bool awaits_source(Attempt a) {
-  return a.leads() && a.cluster().version >= storage::kMigrationVersion &&
+  return a.leads() && a.cluster().serves() &&
          pending_source(a.options(), a.node.keyspace()).has_value();
 }
 

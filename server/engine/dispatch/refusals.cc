@@ -12,7 +12,6 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/shared_options.h"
 #include "server/engine/usable_databases.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -95,6 +94,20 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
   return limit != 0 && a.session.multi.bytes > limit;
 }
 
+// While it loads, a node takes what Redis takes. Until an old format is raised, it writes only
+// memberships and passes on no messages, but operators can replace the members that hold it back.
+[[gnu::noinline]] bool needs_serving_node(Attempt a) {
+  if (!a.cluster().started) {
+    return !a.is(kLoading) || a.is(kSetsUsers) || (a.is(kWatches) && lists_others(a.options()));
+  }
+  // By name, as REGION, SHARD and some CONFIG SET have kOfMembers too.
+  if (a.command.name.starts_with("member|") || a.command.name == "failover") return false;
+  // An EXEC deletes the expired keys that its client has watched since the node was loading.
+  return !a.is(kLoading) || a.does(kWrite | kMayReplicate | kSetsUsers | kWatches) ||
+         (a.does(kPubSub) && !a.command.name.ends_with("unsubscribe")) ||
+         (a.is(kExec) && !a.session.watches.empty());
+}
+
 struct RefusalRule {
   bool (*applies)(const Attempt&);
   FixedRefusal refusal;
@@ -141,12 +154,9 @@ constexpr RefusalRule kRefusals[] = {
                            "allowed in this context");
      }},
 
-    {[](const Attempt& a) {
-       return !a.cluster().started && (!a.is(kLoading) || a.is(kSetsUsers) ||
-                                       (a.is(kWatches) && lists_others(a.options())));
-     },
+    {[](const Attempt& a) { return !a.cluster().serves() && needs_serving_node(a); },
      {},
-     [](const Attempt& a) { return a.node.cluster_interface().why_not_started(); }},
+     [](const Attempt& a) { return a.node.cluster_interface().why_not_serving(); }},
 
     {[](const Attempt& a) { return a.is(kCopiesAllData) && a.options().witness; },
      {.reason = kWitnessHasNoKeys}},
@@ -172,7 +182,7 @@ constexpr RefusalRule kRefusals[] = {
     // It has selected that database before the cluster was known, or became a region.
     {[](const Attempt& a) {
        return a.session.database >= storage::kLowDatabases &&
-              !a.is(kSelects | kNoAuth | kWhileSubscribed) && lacks_high_databases(a.node.tasks());
+              !a.is(kSelects | kNoAuth | kWhileSubscribed) && a.node.region_status().active;
      },
      {},
      [](const Attempt& a) { return refusal_of_database(a.node, a.session, a.session.database); }},
@@ -180,33 +190,10 @@ constexpr RefusalRule kRefusals[] = {
     {[](const Attempt& a) { return a.session.multi.open && a.is(kNoMulti); },
      {.reason = "ERR Command not allowed inside a transaction"}},
 
-    {[](const Attempt& a) {
-       return a.cluster().version < kNewestNeededVersion && a.leads() &&
-              a.cluster().version < needed_version(a.session, a.command);
-     },
-     {},
-     [](const Attempt& a) {
-       return needs_version(a.node, base::concat("ERR '", a.command.name, "'"),
-                            needed_version(a.session, a.command));
-     }},
-
-    // The leader would let the script call commands by names that this node has taken away.
-    {[](const Attempt& a) {
-       return !a.options().command_names.empty() &&
-              a.cluster().version < storage::kCommandNamesVersion && !a.leads() &&
-              !a.cluster().only_voter && inner_has(a, kScript);
-     },
-     {},
-     [](const Attempt& a) {
-       return needs_version(a.node, "ERR a script at a follower with rename-command",
-                            storage::kCommandNamesVersion);
-     }},
-
     // The leader would begin with its own users, and those of this node would be lost.
     {[](const Attempt& a) {
        return a.is(kSetsUsers) && !a.is(kLoadsUsers) && !a.leads() && !a.cluster().only_voter &&
-              a.cluster().version >= storage::kUsersVersion && a.node.access().users().in_files() &&
-              !a.node.access().users().in_log();
+              a.node.access().users().in_files() && !a.node.access().users().in_log();
      },
      {RefusalKind::kTryAgain,
       "The users of this node are not in the log yet: configure the same users at the leader"}},
@@ -245,26 +232,6 @@ KVORUM_FLATTEN void find_refusal(Node& node, const Session& session, const Comma
                                  resp::Arguments arguments, Refusal& refusal) {
   const Attempt attempt{node, session, command, arguments};
   if (const RefusalRule* rule = first_rule<kRefusals>(attempt)) apply_rule(*rule, attempt, refusal);
-}
-
-std::string needs_version(Node& node, std::string_view what, uint32_t version) {
-  return base::concat(what, " needs version ", version, " of the cluster, which has ",
-                      node.cluster_status().version, ": ",
-                      node.cluster_interface().how_to_upgrade());
-}
-
-std::string version_refusal(Node& node, std::string_view what, uint32_t version) {
-  if (node.version_of_all() >= version) return {};
-  if (node.cluster_status().version < version) return needs_version(node, what, version);
-  return base::concat(what, " needs version ", version,
-                      " in every region: upgrade the others, and let them reach the primary");
-}
-
-std::string type_refusal(Node& node, storage::ValueType type) {
-  const storage::TypeRow& row = type_row(type);
-  // Asked first, so that an accepted write builds no text.
-  if (node.version_of_all() >= row.version) return {};
-  return version_refusal(node, base::concat("ERR storing ", row.plural), row.version);
 }
 
 std::string_view write_refusal(Node& node, const Session& session) {

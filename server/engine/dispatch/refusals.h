@@ -2,13 +2,11 @@
 // Belongs to the loop.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include "resp/parser.h"
 #include "server/engine/command/command.h"
 #include "server/engine/command/refusal.h"
-#include "storage/values/value_type.h"
 
 namespace kvorum::server {
 
@@ -28,12 +26,5 @@ std::string_view write_refusal(Node& node, const Session& session);
 
 inline constexpr std::string_view kLoadsSource =
     "LOADING The copy of the source is being loaded: see INFO replication";
-
-// An error text: `what` needs this format version, and how to upgrade the cluster to it.
-[[nodiscard]] std::string needs_version(Node& node, std::string_view what, uint32_t version);
-// That error, or one that names the regions, unless all have the version; then it is empty.
-[[nodiscard]] std::string version_refusal(Node& node, std::string_view what, uint32_t version);
-// The same for storing a value of this type.
-[[nodiscard]] std::string type_refusal(Node& node, storage::ValueType type);
 
 }  // namespace kvorum::server

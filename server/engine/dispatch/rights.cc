@@ -152,7 +152,7 @@ std::string denial_text(std::string_view user, const Denial& denial, bool names_
 
 // A restored node loads its data only when its new cluster has formed.
 std::string why_users_unknown(Node& node) {
-  if (!node.loaded()) return node.cluster_interface().why_not_started();
+  if (!node.loaded()) return node.cluster_interface().why_not_serving();
   const std::string never = node.cluster_interface().why_cannot_elect();
   return never.empty() ? "LOADING This node is getting its users from the leader" : never;
 }

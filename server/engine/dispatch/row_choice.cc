@@ -25,7 +25,7 @@ const Command& row_of_script(Node& node, const Command& command, std::string_vie
 const Command& choose_row(Node& node, Session& session, const Command& command,
                           resp::Arguments arguments) {
   using namespace command_flag;
-  if (!node.loaded()) return command;
+  if (!node.cluster_status().serves()) return command;
   if (session.multi.open && !(command.flags & kExec)) return command;
   if (command.flags & kSetsOptions) return node.shared_options().row_for(session, arguments);
   if (command.flags & kScript) return row_of_script(node, command, arguments[1]);

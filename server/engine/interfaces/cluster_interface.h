@@ -16,6 +16,7 @@
 #include "server/engine/command/refusal.h"
 #include "server/engine/session/output_queue.h"
 #include "server/engine/session/session.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/disk/types.h"
 #include "storage/values/digest.h"
 
@@ -45,6 +46,10 @@ struct ClusterStatus {
   bool membership_busy = false;      // no new membership can be appended yet
   bool changes_write_rules = false;  // a change of the write quorum or of merging is uncommitted
   size_t awaited_voters = 0;         // not heard from yet, as this node has just begun to lead
+
+  // False while the log is loaded, and until an older format has been raised. The node then refuses
+  // commands with ClusterInterface::why_not_serving(), and writes nothing but memberships.
+  [[nodiscard]] bool serves() const { return version >= storage::kOldestRunningVersion; }
 
   bool operator==(const ClusterStatus&) const = default;
 };
@@ -172,16 +177,14 @@ class ClusterInterface : protected ClusterQuorum,
   virtual ForwardedClients& forwarded() = 0;
   virtual ClusterStorage& storage() = 0;
 
-  // The error that commands get until the cluster has started.
-  virtual std::string why_not_started() const = 0;
+  // The error that commands get until ClusterStatus::serves().
+  virtual std::string why_not_serving() const = 0;
   // The -MOVED for a client of Redis Cluster, if this node is removed or cut off; otherwise empty.
   virtual std::string send_away(const Session&, const Command&, resp::Arguments) const {
     return {};
   }
   // The error for clients if the cluster can never elect a leader; otherwise empty.
   virtual std::string why_cannot_elect() const { return {}; }
-  // What an operator has to do for the newest version, and which members hold it back.
-  virtual std::string how_to_upgrade() = 0;
   // Of the messages that wait to be sent to other members.
   virtual size_t queued_link_bytes() const { return 0; }
 

@@ -2,7 +2,6 @@
 // it. Without regions a command only tests RegionStatus::active. Belongs to the loop.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -10,7 +9,6 @@
 
 #include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/interfaces/loop_participant.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/types.h"
 #include "storage/keyspace/databases.h"
 #include "storage/keyspace/effect.h"
@@ -25,12 +23,6 @@ namespace kvorum::server {
 // The region's state according to the log. Every node has it.
 struct RegionStatus {
   [[nodiscard]] bool is_shared(int database) const { return storage::has_table(shared, database); }
-
-  // The newest format version that all regions read, if this one has `own_version`.
-  [[nodiscard]] uint32_t version_of_all(uint32_t own_version) const {
-    if (members < 2) return own_version;
-    return std::min(own_version, std::max(common_version, storage::kRegionsVersion));
-  }
 
   bool active = false;  // this cluster is a region, or is becoming one
   size_t members = 0;   // regions, with this one

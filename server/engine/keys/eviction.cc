@@ -9,7 +9,6 @@
 #include "base/check.h"
 #include "server/engine/keys/index_upkeep.h"
 #include "server/engine/keys/request_id_usage.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/table.h"
 #include "storage/regions/region_state.h"
@@ -253,25 +252,15 @@ bool Eviction::evict_batch() {
 
 void Eviction::evict(int database, const Entry& entry) {
   const std::string_view key = entry.key();
-  const bool shared = keys_.regions().is_shared(database);
-  if (shared && keys_.regions().common_version >= storage::kRegionEvictionVersion) {
+  if (keys_.regions().is_shared(database)) {
     // If another region has changed the key meanwhile, it comes back.
     const std::string seen = storage::fingerprint(entry);
     task_.features.regions->change_shared(
         {.kind = storage::ChangeKind::kEvictIfSame,
          .effect = {.database = database, .key = key, .value = seen}});
-  } else if (shared && (only_expiring_ || entry.expires_by(task_.clock.now_ms()))) {
-    // If another region has renewed the key or made it last, it comes back.
-    task_.features.regions->change_shared({.kind = storage::ChangeKind::kEvictIfDue,
-                                           .effect = {.kind = storage::EffectKind::kSetExpiry,
-                                                      .database = database,
-                                                      .key = key,
-                                                      .expiry_ms = entry.expiry_ms()}});
   } else {
-    keys_.changes().apply({.kind = storage::EffectKind::kDelete,
-                           .database = database,
-                           .evicted = task_.cluster.status.version >= storage::kEvictionVersion,
-                           .key = key});
+    keys_.changes().apply(
+        {.kind = storage::EffectKind::kDelete, .database = database, .evicted = true, .key = key});
   }
   ++task_.statistics.evicted_keys;
   task_.publications.notify('e', "evicted", key, database);

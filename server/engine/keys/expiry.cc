@@ -157,11 +157,10 @@ void Expiry::expire(int database, const Entry& entry) {
   // The entry moves into the inverse: its key stays readable until the record is committed.
   const std::string_view key = entry.key();
   note_expiry(key);
-  changes_.apply(
-      {.kind = EffectKind::kDelete,
-       .database = database,
-       .expired = database != storage::kSystemDatabase && log_.builder().tells_expiries(),
-       .key = key});
+  changes_.apply({.kind = EffectKind::kDelete,
+                  .database = database,
+                  .expired = database != storage::kSystemDatabase,
+                  .key = key});
   if (database != storage::kSystemDatabase) ++statistics_.expired_keys;
   publications_.notify('x', "expired", key, database);
 }
@@ -273,8 +272,7 @@ const Entry* Expiry::expire_fields(int database, const Entry& hash, DueFields du
   due.most = hash.count_due_fields(due);
   statistics_.expired_fields += due.most;
   std::string change = encode_due_fields(due);
-  if (log_.builder().tells_expiries())
-    name_due_fields(hash, due, changes_.room_in_record() / 4, change);
+  name_due_fields(hash, due, changes_.room_in_record() / 4, change);
   return remove_as_expired(database, key, change);
 }
 

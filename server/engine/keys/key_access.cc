@@ -16,7 +16,7 @@ using storage::Entry;
 
 KeyAccess::KeyAccess(RecordLog& log, const TurnClock& clock, const Features& features,
                      ChangeListeners listeners, Statistics& statistics, const ClientPause& pause,
-                     Expiry::Alone alone, MemoryGuard memory)
+                     const ClusterStatus& cluster, MemoryGuard memory)
     : log_(log),
       clock_(clock),
       features_(features),
@@ -24,9 +24,9 @@ KeyAccess::KeyAccess(RecordLog& log, const TurnClock& clock, const Features& fea
       publications_(listeners.publications),
       statistics_(statistics),
       memory_(memory),
-      changes_(log, clock, running_, features, listeners),
+      changes_(log, clock, running_, features, cluster, listeners),
       expiry_(changes_, running_, features, log, clock, publications_, statistics, pause,
-              std::move(alone)) {}
+              [&cluster] { return cluster.only_voter; }) {}
 
 const Entry* KeyAccess::lookup_in(int database, std::string_view key, Lookup mode) {
   const Entry* entry = keyspace().find(database, key);

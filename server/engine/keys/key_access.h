@@ -38,7 +38,7 @@ class KeyAccess {
  public:
   KeyAccess(RecordLog& log, const TurnClock& clock, const Features& features,
             ChangeListeners listeners, Statistics& statistics, const ClientPause& pause,
-            Expiry::Alone alone, MemoryGuard memory);
+            const ClusterStatus& cluster, MemoryGuard memory);
 
   storage::Keyspace& keyspace() { return changes_.keyspace(); }
   const storage::Keyspace& keyspace() const { return changes_.keyspace(); }

@@ -17,12 +17,14 @@ using storage::Effect;
 using storage::EffectKind;
 
 KeyChanges::KeyChanges(RecordLog& log, const TurnClock& clock, const RunningCommand& running,
-                       const Features& features, ChangeListeners listeners)
+                       const Features& features, const ClusterStatus& cluster,
+                       ChangeListeners listeners)
     : keyspace_(std::make_unique<storage::Keyspace>(0)),
       log_(log),
       clock_(clock),
       running_(running),
       features_(features),
+      cluster_(cluster),
       listeners_(listeners) {
   listeners.publications.skip_hidden_keys(features_.shards);
 }
@@ -79,6 +81,12 @@ void KeyChanges::remove_all_data() {
   set_system_key(storage::kFunctionsKey, {});
   if (storage::find_index_definitions(*keyspace_) != nullptr)
     set_system_key(storage::kIndexesKey, {});
+}
+
+void KeyChanges::seal() {
+  if (!log_.record_open()) return;
+  CHECK(cluster_.serves()) << "a record may hold what a format below the running ones lacks";
+  listeners_.publications.publish(log_.seal());
 }
 
 void KeyChanges::merge(storage::Stamp stamp, std::string_view effects) {

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/interfaces/features.h"
 #include "server/engine/keys/running_command.h"
 #include "server/engine/log/record_log.h"
@@ -34,7 +35,7 @@ struct ChangeListeners {
 class KeyChanges {
  public:
   KeyChanges(RecordLog& log, const TurnClock& clock, const RunningCommand& running,
-             const Features& features, ChangeListeners listeners);
+             const Features& features, const ClusterStatus& cluster, ChangeListeners listeners);
 
   storage::Keyspace& keyspace() const { return *keyspace_; }
   // Begins with an empty keyspace that has the data directory's hash seed. REQUIRES: nothing is
@@ -82,9 +83,8 @@ class KeyChanges {
   // Empties the clients' databases, and removes the functions and search indexes.
   void remove_all_data();
   // Seals the open record, if there is one. Its keyspace events leave when it is committed.
-  void seal() {
-    if (log_.record_open()) listeners_.publications.publish(log_.seal());
-  }
+  // REQUIRES: ClusterStatus::serves(), as TaskContext::may_write makes sure.
+  void seal();
 
   // --- Each of these makes a whole record. REQUIRES: this node leads, no record is open.
   // Applies effects that a deposed leader had given this stamp, and that are newer than what is
@@ -98,6 +98,7 @@ class KeyChanges {
   const TurnClock& clock_;
   const RunningCommand& running_;
   const Features& features_;
+  const ClusterStatus& cluster_;
   const ChangeListeners listeners_;
   uint64_t max_record_bytes_ = kMaxTransactionBytes;
 };

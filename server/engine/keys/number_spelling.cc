@@ -2,7 +2,7 @@
 
 #include "server/engine/keys/task_context.h"
 #include "server/engine/options/options.h"
-#include "storage/disk/cluster_version.h"
+#include "storage/disk/old_formats.h"
 #include "storage/keyspace/system_string.h"
 
 namespace kvorum::server {

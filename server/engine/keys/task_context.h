@@ -19,6 +19,7 @@ struct WriteNeed {
   bool despite_uncommitted = false;  // ignores only the pauses that end with a commit
   bool of_migrate = false;           // MIGRATE's own deletion, which its hold must not block
   bool of_arriving_slots = false;    // or two shards that send to each other would block each other
+  bool before_serving = false;       // the record migrates data of an old format, in that format
 };
 
 struct TaskContext {

@@ -22,9 +22,6 @@ class RecordBuilder {
   // Whether records may contain the time of day, where it differs from their stamps: older builds
   // cannot read such records.
   void set_tells_time(bool tells) { tells_time_ = tells; }
-  // Whether they may say what has expired (storage::kMigrationVersion).
-  void set_tells_expiries(bool tells) { tells_expiries_ = tells; }
-  bool tells_expiries() const { return tells_expiries_; }
 
   // --- For RecordLog: begin(), append the payload to bytes(), finish(), clear().
   void begin(storage::NodeId node, uint64_t now_ms) {
@@ -52,7 +49,7 @@ class RecordBuilder {
   int64_t stamp_offset_ms_ = 0;
   storage::Stamp stamp_;
   uint64_t time_ms_ = 0;
-  bool tells_time_ = false, tells_expiries_ = false;
+  bool tells_time_ = false;
   std::string bytes_;
 };
 

@@ -9,7 +9,6 @@
 #include "server/engine/options/byte_amount.h"
 #include "server/engine/options/option_row.h"
 #include "storage/archive/location.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 namespace {
@@ -97,7 +96,7 @@ absl::Status apply_memory_limit(OptionTable& options) {
   const uint64_t usable = usable_memory(values);
   if (!values.witness) {
     set_memory_default(options, *OptionTable::find("maxmemory"),
-                       std::to_string(fitting_maxmemory(usable, storage::newest_version())));
+                       std::to_string(fitting_maxmemory(usable)));
   }
   for (const MemoryShare& share : kMemoryShares) {
     const Option& option = *OptionTable::find(share.option);
@@ -119,12 +118,16 @@ bool exceeds_own_limit(const Options& options, uint64_t maxmemory) {
   return options.memory_limit != 0 && !options.witness && maxmemory > usable_memory(options);
 }
 
-uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version) {
+uint64_t maxmemory_fitting_twice(uint64_t usable_bytes) {
+  const auto usable = static_cast<int64_t>(std::min<uint64_t>(usable_bytes, INT64_MAX));
+  return static_cast<uint64_t>(share_of(usable, kFitsTwicePerMille));
+}
+
+uint64_t fitting_maxmemory(uint64_t usable_bytes) {
   // Buffers fill as fast on a small node as on a large one, so their room has a fixed minimum.
   constexpr int64_t kLeastSlackBytes = 160 * kMiB;
   const auto usable = static_cast<int64_t>(std::min<uint64_t>(usable_bytes, INT64_MAX));
   const int64_t fits_twice = share_of(usable, kFitsTwicePerMille);
-  if (version < storage::kMemoryShareVersion) return static_cast<uint64_t>(fits_twice);
   return static_cast<uint64_t>(std::clamp(share_of(usable, kTightPerMille) - kLeastSlackBytes,
                                           fits_twice, share_of(usable, kMostDataPerMille)));
 }

@@ -16,9 +16,11 @@ namespace kvorum::server {
 // memory-limit without the fixed part: what the data and the buffers share. 0: there is no limit.
 [[nodiscard]] uint64_t usable_memory(const Options& options);
 [[nodiscard]] bool exceeds_own_limit(const Options& options, uint64_t maxmemory);
-// The default of maxmemory for so much usable memory, in a cluster of this format version.
-[[nodiscard]] uint64_t fitting_maxmemory(uint64_t usable_bytes, uint32_t version);
-// Builds before kMemoryShareVersion tell only that default. The least usable memory that gives it.
+// The default of maxmemory for so much usable memory.
+[[nodiscard]] uint64_t fitting_maxmemory(uint64_t usable_bytes);
+// A smaller one, with room for the data twice. Regions prefer it.
+[[nodiscard]] uint64_t maxmemory_fitting_twice(uint64_t usable_bytes);
+// The least usable memory for which maxmemory_fitting_twice() gives so much.
 [[nodiscard]] uint64_t usable_memory_from_old_default(uint64_t fitting_bytes);
 
 // Whether this node, and every member that it knows, could start with this maxmemory. The start,

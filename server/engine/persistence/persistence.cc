@@ -196,7 +196,6 @@ bool Persistence::step(SpareTime& time) {
   retention_.tick();
   schedule_.tick();
   if (retention_.snapshot_is_futile()) writes_need_snapshot_ = false;
-  if (left_region_at_ != storage::Lsn{0}) update_fsync();
   const bool another_plan = room_.tick();
   if (room_.files_are_deleted()) report_deleted_files();
   dump_->step();
@@ -389,7 +388,8 @@ void Persistence::note_version(uint32_t version, std::function<void(const absl::
       },
       [this, status, version, done = std::move(done)] {
         if (status->ok()) directory_.identity.version = version;
-        if (status->ok() && version >= storage::kEarlyStartVersion && task_.cluster.status.started)
+        if (status->ok() && version >= storage::kOldestRunningVersion &&
+            task_.cluster.status.started)
           task_.log.wal().allow_early_starts();
         done(*status);
       });
@@ -472,20 +472,10 @@ void Persistence::options_changed() {
   task_.log.wal().set_retention(task_.options.keep_bytes);
 }
 
-// An older build decides by the log whether acknowledged records may be lost (ended_as_region). So
-// the option counts again only when the end of the region is on disk.
 void Persistence::update_fsync() {
   storage::Wal& wal = task_.log.wal();
-  if (task_.regions().active) {
-    if (!std::exchange(syncs_for_region_, true)) wal.request_sync();
-    left_region_at_ = storage::Lsn{0};
-  } else if (syncs_for_region_) {
-    if (left_region_at_ == storage::Lsn{0}) left_region_at_ = task_.log.applied().lsn;
-    if (wal.synced().lsn >= left_region_at_) {
-      syncs_for_region_ = false;
-      left_region_at_ = storage::Lsn{0};
-    }
-  }
+  if (task_.regions().active && !syncs_for_region_) wal.request_sync();
+  syncs_for_region_ = task_.regions().active;
   wal.set_fsync(fsync_policy());
 }
 

@@ -251,8 +251,7 @@ class Persistence {
   bool writes_need_snapshot_ = false;  // writes wait for the next snapshot
   bool awaits_turn_ = false;           // a snapshot or dump is due, but another member has one
   bool syncs_for_region_ = false;
-  storage::Lsn left_region_at_{0};  // syncing goes on until this record is on disk; 0: none
-  bool cancelled_ = false;          // the newest snapshot that was asked for
+  bool cancelled_ = false;  // the newest snapshot that was asked for
   int64_t last_seconds_ = -1;
   uint64_t taken_ = 0;
   int64_t started_us_ = 0, last_check_us_ = 0;  // monotonic

@@ -37,8 +37,8 @@ storage::WalOptions wal_options(const Options& options, Host& host,
   result.max_spares = kHeldSpares + 2;
   result.held_spares = kHeldSpares;
   result.fsync = options.fsync;
-  result.marks_end = host.newest_version() >= storage::kEndMarkVersion;
-  result.begins_early = directory.identity.version >= storage::kEarlyStartVersion;
+  result.marks_end = true;
+  result.begins_early = directory.identity.version >= storage::kOldestRunningVersion;
   result.keep_bytes = options.keep_bytes;
   result.kernel_boot = host.kernel_boot();
   result.monotonic_us = host.lane_clock_us();

@@ -31,10 +31,9 @@ bool caches_next_reply(const TrackingSettings& settings) {
 template <class Arguments>
 void add_keys_read(const Command& command, const Arguments& arguments, ForwardedRead& read) {
   read.runs_scripts |= is_script(command);
-  if (!reads(command) && !is_script(command)) return;
-  std::vector<std::string>& keys = is_script(command) ? read.declared_keys : read.keys;
+  if (is_script(command) || !reads(command)) return;
   for_each_key(command, arguments,
-               [&](std::string_view key) { keys.push_back(base::copy_of_long(key)); });
+               [&](std::string_view key) { read.keys.push_back(base::copy_of_long(key)); });
 }
 
 bool removes_expired(const Effect& effect, const storage::Keyspace& keyspace, int64_t unix_ms) {
@@ -226,16 +225,13 @@ void Tracking::reply_relayed(const Session& session, const ForwardedRead& read) 
 void Tracking::track_keys_of_scripts(Client& client, const ForwardedRead& read) {
   const uint64_t id = client.session->id;
   const uint64_t last_flush = client.last_flush;
-  const bool told = read.keys_of_scripts.has_value();
-  const bool has_read = client.last_read > read.messages_before;
-  if ((!told && !read.leader_is_older) || recent_ == nullptr) {
-    if (has_read) send(client, {});
+  if (!read.keys_of_scripts.has_value() || recent_ == nullptr) {
+    if (client.last_read > read.messages_before) send(client, {});
     client.last_flush = last_flush;  // later replies were not overtaken by it: it is for this one
     return;
   }
-  if (!told && !has_read) return;
   base::LongLoop loop;
-  for (const std::string_view key : told ? *read.keys_of_scripts : read.declared_keys) {
+  for (const std::string_view key : *read.keys_of_scripts) {
     loop.step_over(key.size());
     const uint64_t changed = recent_->newest(key, client.settings.no_loop ? id : 0);
     if (std::max(changed, last_flush) > read.messages_before) {

@@ -49,8 +49,6 @@ struct ForwardedRead {
   uint64_t messages_before = 0;  // how many this node had sent when it took the command
   bool runs_scripts = false;     // they read further keys
   std::optional<std::vector<std::string>> keys_of_scripts = {};  // once the leader has told them
-  bool leader_is_older = false;  // it tells none, so the keys that the scripts declare count
-  std::vector<std::string> declared_keys = {};
   bool has_too_many = false;  // `keys` is empty, and all keys are invalidated after the reply
 };
 

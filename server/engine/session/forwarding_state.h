@@ -42,7 +42,6 @@ struct ForwardingState {
 struct ProxyState {
   RemoteClient* client = nullptr;  // null: the session is this node's own
   storage::RecordSource source;    // how a record names its current command
-  uint32_t source_version = 0;     // of the membership that was in force when that command began
   uint16_t databases = 0;          // the option at the client's node; 0: not known
   ReplyRecorder* reply_recorder = nullptr;
   CallReport* call_report = nullptr;            // set if the other node counts its commands

@@ -9,7 +9,6 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/unsent_commands.h"
 #include "server/engine/arguments.h"
-#include "server/engine/dispatch/refusals.h"
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/migration/commands/handlers.h"
@@ -182,9 +181,6 @@ void changes_command(CommandContext& context) {
   Node& node = context.node;
   ChangesArguments given;
   if (!read_changes_options(context, given)) return;
-  if (node.cluster_status().version < storage::kMigrationVersion) {
-    return context.reply.error(needs_version(node, "ERR 'changes'", storage::kMigrationVersion));
-  }
   const std::string_view from = context.arguments[1];
   if (is_word(from, "SNAPSHOT")) return begin_changes_with_snapshot(context, given);
   if (const std::optional<SnapshotPosition> place = parse_snapshot_position(from)) {

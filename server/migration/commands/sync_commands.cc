@@ -41,22 +41,20 @@ void note_option(std::string_view name, std::string_view value, ReplconfOptions&
   }
 }
 
-// The error if this node cannot feed the session; empty: it can.
-std::string refusal_to_feed(Node& node, const Session& session) {
+// The error if this node cannot feed a replica; empty: it can.
+std::string refusal_to_feed(Node& node) {
   if (node.migration_status().source == SourcePhase::kLoading) return std::string(kLoadsSource);
   if (node.region_status().active && !regions_of(node).refusals().of_all_keys().empty()) {
     return std::string(regions_of(node).refusals().of_all_keys());
   }
   if (cluster_of(node).keyspace_check().reads_refused()) return std::string(kDataIsRepaired);
-  const bool only_copy = migration_of(node).replicas().options_of(session).only_copy;
-  if (only_copy || node.cluster_status().version >= storage::kMigrationVersion) return {};
-  return needs_version(node, "ERR a replica", storage::kMigrationVersion);
+  return {};
 }
 
 // False, after the reply, if this node cannot feed the session.
 bool may_feed(CommandContext& context) {
   if (context.session.is_replica) return false;  // as Redis: the command is ignored
-  const std::string refusal = refusal_to_feed(context.node, context.session);
+  const std::string refusal = refusal_to_feed(context.node);
   return refusal.empty() || fail_with(context, refusal);
 }
 
@@ -124,7 +122,7 @@ void feed_old_source(CommandContext& context, int64_t offset, storage::Lsn after
     if (!fence.nothing_undone() || (switches && !node.log().leading())) {
       return refuse("TRYAGAIN The leader has changed.");
     }
-    if (const std::string error = refusal_to_feed(node, session); !error.empty()) {
+    if (const std::string error = refusal_to_feed(node); !error.empty()) {
       return how != OldSource::kSwitchesLate && refuse(error);
     }
     if (newest_settled(node.log()).position.lsn < after) return false;
@@ -167,7 +165,7 @@ void send_current_copy(CommandContext& context, bool uses_psync) {
     const absl::StatusOr<bool> current = node.persistence().has_writes_until(asked_us);
     if (current.ok() && !*current) return false;
     const std::string refusal =
-        current.ok() ? refusal_to_feed(node, session)
+        current.ok() ? refusal_to_feed(node)
                      : base::concat("ERR no copy can be made: ", current.status().message());
     if (refusal.empty()) {
       migration_of(node).replicas().add(session).begin_with_copy(uses_psync);

@@ -32,12 +32,11 @@ constexpr size_t kSourcePartBytes = size_t{256} << 10;
 class CopyEffects final : public PartMaker {
  public:
   CopyEffects(std::unique_ptr<storage::SequentialFile> file, uint64_t databases,
-              std::string limit_text, uint32_t version, std::shared_ptr<CopyLoader::Rest> rest)
+              std::string limit_text, std::shared_ptr<CopyLoader::Rest> rest)
       : file_(std::move(file)),
         input_(*file_),
         databases_(databases),
         limit_text_(std::move(limit_text)),
-        version_(version),
         rest_(std::move(rest)) {}
 
   absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
@@ -69,13 +68,8 @@ class CopyEffects final : public PartMaker {
 
   // Why key_ cannot be taken. Empty: it can.
   std::string obstacle() const {
-    const storage::TypeRow& type = type_row(key_.value.type);
     if (!key_.value.unsupported.empty()) return "it is " + shown_text(key_.value.unsupported);
-    if (key_.database >= databases_) return limit_text_;
-    const uint32_t needed = version_of_value(key_.value.type, key_.value.bytes);
-    if (version_ >= needed) return {};
-    return base::concat(type.plural, needed > type.version ? " of this size" : "", " need version ",
-                        needed, " of the cluster, which has ", version_);
+    return key_.database >= databases_ ? limit_text_ : std::string();
   }
 
   absl::StatusOr<bool> next_key() {
@@ -119,7 +113,6 @@ class CopyEffects final : public PartMaker {
   storage::RdbInput input_;
   const uint64_t databases_;
   const std::string limit_text_;
-  const uint32_t version_;  // of the format
   const std::shared_ptr<CopyLoader::Rest> rest_;
   std::unique_ptr<storage::RdbReader> reader_;
   storage::RdbKey key_;
@@ -131,18 +124,16 @@ class CopyEffects final : public PartMaker {
 CopyLoader::CopyLoader(TaskContext& task, const std::string& path)
     : task_(task),
       rest_(std::make_shared<Rest>()),
-      parts_(task.host,
-             [&files = task.host.file_system(), path, rest = rest_,
-              databases = usable_databases(task), limit_text = database_limit_text(task),
-              version = task.regions().version_of_all(
-                  task.cluster.status.version)]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
-               auto opened = files.open(path, storage::OpenMode::kRead);
-               if (!opened.ok()) return opened.status();
-               auto file = storage::SequentialFile::open(*std::move(opened));
-               if (!file.ok()) return file.status();
-               return std::make_unique<CopyEffects>(*std::move(file), databases, limit_text,
-                                                    version, rest);
-             }) {}
+      parts_(
+          task.host,
+          [&files = task.host.file_system(), path, rest = rest_, databases = usable_databases(task),
+           limit_text = database_limit_text(task)]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
+            auto opened = files.open(path, storage::OpenMode::kRead);
+            if (!opened.ok()) return opened.status();
+            auto file = storage::SequentialFile::open(*std::move(opened));
+            if (!file.ok()) return file.status();
+            return std::make_unique<CopyEffects>(*std::move(file), databases, limit_text, rest);
+          }) {}
 
 bool CopyLoader::load_some() {
   const std::optional<std::string> part = parts_.next();
@@ -177,13 +168,10 @@ std::string CopyLoader::finish(SourceSession& session) {
                    "the source's copy has data of modules outside its keys, of which only search "
                    "indexes are taken");
   }
-  if (task_.cluster.status.version >= storage::kSourceServerVersion) {
-    task_.changes.apply_here({.database = storage::kSystemDatabase,
-                              .key = storage::kSourceServerKey,
-                              .value = rest_->server});
-  }
-  if (task_.cluster.status.version >= storage::kShortestNumbersVersion)
-    task_.changes.set_system_key(kScriptNumbers, rest_->script_numbers);
+  task_.changes.apply_here({.database = storage::kSystemDatabase,
+                            .key = storage::kSourceServerKey,
+                            .value = rest_->server});
+  task_.changes.set_system_key(kScriptNumbers, rest_->script_numbers);
   for (const std::string& code : rest_->libraries) {
     const std::array<std::string_view, 4> load = {"FUNCTION", "LOAD", "REPLACE", code};
     const std::string error = session.run(load);

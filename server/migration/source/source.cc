@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster.h"
 #include "server/cluster/core/cluster_of.h"
-#include "server/engine/dispatch/refusals.h"
 #include "server/engine/keys/source_option.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/options/cluster_options.h"
@@ -57,9 +56,6 @@ std::optional<storage::NodeId> Source::member_at(std::string_view address) const
 std::string Source::obstacle(std::string_view address) const {
   if (member_at(address).has_value()) return std::string(kSourceIsMember);
   if (node_.migration_status().follows_source()) return {};
-  if (node_.cluster_status().version < storage::kMigrationVersion) {
-    return needs_version(node_, "following a source", storage::kMigrationVersion);
-  }
   if (node_.region_status().active) return "a region cannot follow a source";
   if (node_.shard_status().has_map) return "a shard cannot follow a source";
   const uint64_t keys = node_.keyspace().keys_of_clients();
@@ -88,7 +84,6 @@ std::string Source::obstacle_to_ending() const {
 // The pause shows that the operator means to go back, and keeps the old server from falling behind.
 bool Source::may_go_back(std::string_view address) const {
   return state_.has_value() && state_->phase == SourcePhase::kNone &&
-         node_.cluster_status().version >= storage::kMigrationVersion &&
          !node_.region_status().active && !node_.shard_status().has_map &&
          !member_at(address).has_value() &&
          node_.client_pause().mode(node_.clock().monotonic_us()) != ClientPause::Mode::kNone;
@@ -178,7 +173,6 @@ void Source::start_by_option() {
   if (!why.empty() && !std::exchange(option_refused_, true)) {
     note_trouble(base::concat("replicaof is set, but ", why), /*alarm=*/true);
   }
-  if (node_.cluster_status().version < storage::kMigrationVersion) return;
   if (!option_refused_) {
     follow(*address);
   } else {
@@ -251,7 +245,7 @@ void Source::note_trouble(std::string text, bool alarm) {
 }
 
 void Source::tick() {
-  if (!node_.loaded()) return;
+  if (!node_.cluster_status().serves()) return;
   link();  // drops a link whose records were undone, or whose leadership has ended
   if (state_.has_value() && !std::exchange(cleaned_, true)) {
     node_.host().run(

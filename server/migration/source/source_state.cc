@@ -35,13 +35,10 @@ std::optional<SourceState> parse_source_state(std::string_view text) {
 }
 
 void save_source_state(Node& node, const SourceState& state) {
-  std::string text =
-      base::concat(kSourcePhaseWords[static_cast<size_t>(state.phase)], " ", state.address, " ",
-                   state.id, " ", state.offset, " ", state.database, " ", state.ended_at.value());
-  if (node.cluster_status().version >= storage::kSourceFailoverVersion) {
-    text += base::concat(" ", state.last_write_offset, " ",
-                         state.id_address.empty() ? state.address : state.id_address);
-  }
+  const std::string text = base::concat(
+      kSourcePhaseWords[static_cast<size_t>(state.phase)], " ", state.address, " ", state.id, " ",
+      state.offset, " ", state.database, " ", state.ended_at.value(), " ", state.last_write_offset,
+      " ", state.id_address.empty() ? state.address : state.id_address);
   node.keys().changes().set_system_key(storage::kSourceKey, text);
   node.migration().keyspace_changed();
 }

@@ -46,7 +46,7 @@ std::optional<std::string> VisitingSentinels::pursue(const std::string& present)
   if (node_.log().leading()) return wanted_->address;
   Cluster& cluster = cluster_of(node_);
   const int64_t now_us = node_.clock().monotonic_us();
-  if (now_us - passed_on_us_ < kRepeatUs || cluster.requests().link_to(cluster.leader()) == nullptr)
+  if (now_us - passed_on_us_ < kRepeatUs || cluster.ready_link(cluster.leader()) == nullptr)
     return std::nullopt;
   passed_on_us_ = now_us;
   const HostAndPort address = address_of(wanted_->address);

@@ -1,5 +1,7 @@
 #include "server/regions/core/loss_check.h"
 
+#include <utility>
+
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/keys/task_context.h"
@@ -19,13 +21,14 @@ constexpr std::string_view kRegionEarlyBackupKey = "regions-early-backup";
 
 }  // namespace
 
+LossCheck::LossCheck(Node& node, std::function<bool()> has_left)
+    : node_(node),
+      has_left_(std::move(has_left)),
+      early_backup_(node.tasks(), kRegionEarlyBackupKey) {}
+
 bool LossCheck::has_name_and_secret() const {
   const Options& options = node_.options().values();
   return !options.region_name.empty() && !options.region_secret.empty();
-}
-
-bool LossCheck::has_early_backup_note() const {
-  return !system_string(node_.keyspace(), kRegionEarlyBackupKey).empty();
 }
 
 bool LossCheck::expects_creation() const {
@@ -59,42 +62,23 @@ bool LossCheck::is_early_backup() const {
       node_.migration_status().follows_source()) {
     return false;
   }
-  return (node_.log().started_from_backup() && !was_region_ && !ran_without_name_or_secret_) ||
-         has_early_backup_note();
+  return early_backup_.was_restored();
 }
 
 void LossCheck::note_use() {
   seen_in_use_ = has_been_in_use();
-  ran_without_name_or_secret_ |= node_.loaded() && !has_name_and_secret();
-}
-
-void LossCheck::forget_early_backup() {
-  if (has_early_backup_note()) node_.keys().changes().set_system_key(kRegionEarlyBackupKey, {});
-}
-
-// Only the first start of the restored node knows of the restore; other members and later starts
-// need the key. Older builds keep it as any other string, so it does not wait for a format version.
-void LossCheck::log_early_backup() {
-  if (!node_.loaded()) return;
-  const bool is_noted = has_early_backup_note();
-  // Without the options it is an ordinary cluster, which must keep serving if it gets them later.
-  const bool must_change = is_noted ? !has_name_and_secret() : is_early_backup();
-  if (!must_change || node_.cluster_status().version < storage::kSystemDatabaseVersion ||
-      !node_.tasks().may_write({})) {
-    return;
-  }
-  node_.keys().changes().set_system_key(kRegionEarlyBackupKey, is_noted ? "" : "1");
-  node_.keys().changes().seal();
+  if (node_.loaded() && !has_name_and_secret()) early_backup_.ignore_own_start();
 }
 
 void LossCheck::note_table_change() {
   was_region_ = true;
+  early_backup_.ignore_own_start();
   lost_name_.clear();
 }
 
 void LossCheck::tick() {
   note_use();
-  log_early_backup();
+  if (node_.loaded()) early_backup_.tick(is_early_backup(), has_name_and_secret());
   // With kInUseKey the cluster goes on serving when its last key is deleted, also after a restart.
   if (!seen_in_use_ || !expects_creation() ||
       node_.cluster_status().version < storage::kRegionInUseVersion ||

@@ -6,17 +6,16 @@
 #include <functional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "server/engine/node.h"
+#include "server/engine/persistence/early_backup_note.h"
 
 namespace kvorum::server {
 
 class LossCheck {
  public:
   // `has_left`: see Regions::has_left().
-  LossCheck(Node& node, std::function<bool()> has_left)
-      : node_(node), has_left_(std::move(has_left)) {}
+  LossCheck(Node& node, std::function<bool()> has_left);
 
   // True if it has a region's name and secret, and has never been in use.
   [[nodiscard]] bool awaits_creation() const;
@@ -33,24 +32,22 @@ class LossCheck {
   // Call it before a command that may delete the last key.
   void note_use();
   // Call it when the cluster becomes a region, or stops being one. Adds to the open record.
-  void forget_early_backup();
+  void forget_early_backup() { early_backup_.remove(); }
   // REQUIRES: no record is open.
   void tick();
 
  private:
   [[nodiscard]] bool has_name_and_secret() const;
-  [[nodiscard]] bool has_early_backup_note() const;
   [[nodiscard]] bool expects_creation() const;
   [[nodiscard]] bool has_been_in_use() const;
-  void log_early_backup();
 
   Node& node_;
   const std::function<bool()> has_left_;
+  EarlyBackupNote early_backup_;
   // Set if region lost_name_told_by_ lists this cluster's region-name, though it is not a region.
   std::string lost_name_, lost_name_told_by_;
-  bool was_region_ = false;                  // since this process started
-  bool seen_in_use_ = false;                 // has_been_in_use() was true in this process
-  bool ran_without_name_or_secret_ = false;  // since this process loaded its data
+  bool was_region_ = false;   // since this process started
+  bool seen_in_use_ = false;  // has_been_in_use() was true in this process
 };
 
 }  // namespace kvorum::server

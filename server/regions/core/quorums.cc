@@ -9,6 +9,7 @@
 #include "server/engine/replies/reply_gates.h"
 #include "server/regions/core/unmerged_commands.h"
 #include "server/regions/state/quorum_members.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -165,9 +166,10 @@ bool Quorums::follow_links() {
   };
   absl::erase_if(confirmed_by_, removed);
   absl::erase_if(answered_by_, removed);
-  // A reader waits for the merge of its keys, unless its read quorum is 1 or its build is older. So
-  // for those a write has to be shown, and for the others logged.
-  const bool readers_wait = node_.region_status().common_version >= storage::kReadersWaitVersion;
+  // A reader waits for the merge of its keys, unless its read quorum is 1. A region that is too old
+  // to link with this one may not wait, and can still read at a third one. So for those a write has
+  // to be shown, and for the others logged.
+  const bool readers_wait = node_.region_status().common_version >= storage::kOldestRunningVersion;
   confirmed_.fill(storage::Lsn{0});
   size_t count = 0;
   storage::Lsn shown_by_all = storage::Lsn::max();

@@ -9,7 +9,6 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "server/regions/state/stored_state.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/regions/table_change.h"
 
 namespace kvorum::server {
@@ -26,6 +25,7 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       reserve_(reserve),
       fence_(node.log()),
       began_copying_(table.stage == RegionStage::kCopying),
+      began_serving_(node.cluster_status().serves()),
       ledger_(node.tasks(), std::move(table), std::move(saved)),
       note_(node.tasks(), ledger_),
       merger_(node.tasks(), ledger_, note_, alarms),
@@ -37,12 +37,15 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       quorums_(node, ledger_, merger_, links_, round),
       room_(node.tasks(), node.persistence(), ledger_, reserve) {}
 
+// A new one begins when the format has been raised. Otherwise the wait for that would count as the
+// other regions' absence, and region-auto-remove might remove them before they could link.
 bool RegionLeader::is_current() const {
-  return fence_.holds() && began_copying_ == (ledger_.table().stage == RegionStage::kCopying);
+  return fence_.holds() && began_serving_ == node_.cluster_status().serves() &&
+         began_copying_ == (ledger_.table().stage == RegionStage::kCopying);
 }
 
 bool RegionLeader::links_wanted() const {
-  return ledger_.committed() != nullptr && !links_.verdict().has_value() &&
+  return began_serving_ && ledger_.committed() != nullptr && !links_.verdict().has_value() &&
          cluster_of(node_).copy_check().use_of_regions() == OutsideUse::kAllowed;
 }
 
@@ -259,7 +262,6 @@ void RegionLeader::tend_reserve(bool writes) {
 void RegionLeader::raise_common_version() {
   const uint32_t lowest = links_.notices().lowest_version();
   if (ledger_.table().primary() != ledger_.self() || ledger_.table().count() == 1 ||
-      lowest < storage::kRegionEvictionVersion ||
       lowest <= stored_common_version(node_.keyspace())) {
     return;
   }

@@ -75,6 +75,7 @@ class RegionLeader {
   DiskReserve& reserve_;
   const LogFence fence_;
   const bool began_copying_;
+  const bool began_serving_;  // see ClusterStatus::serves()
   const int64_t began_us_ = node_.clock().patience_us();
   Ledger ledger_;
   OwnNote note_;

@@ -22,7 +22,6 @@
 #include "server/regions/state/stored_state.h"
 #include "server/regions/writes/shared_effects.h"
 #include "server/regions/writes/travelling_keys.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/log/wal.h"
 
@@ -92,8 +91,7 @@ LeaderConnections::Events Regions::connection_events() {
 
 std::string Regions::other_members() const {
   std::string names;
-  if (!table_.has_value() || node_.cluster_status().version < storage::kGreetingMembersVersion)
-    return {};
+  if (!table_.has_value()) return {};
   for (const storage::Region& region : table_->regions) {
     if (region.removed || region.id == table_->self) continue;
     names += base::concat(names.empty() ? "" : ",", region.name);
@@ -219,8 +217,7 @@ bool Regions::leaves_for_good() const {
 }
 
 void Regions::leave() {
-  const bool marks =
-      leaves_for_good() && node_.cluster_status().version >= storage::kRegionLeftVersion;
+  const bool marks = leaves_for_good();
   KeyChanges& changes = node_.keys().changes();
   leader_ = nullptr;
   if (table_->stage < RegionStage::kMember) changes.remove_all_data();  // only part of a copy
@@ -251,11 +248,6 @@ std::string Regions::obstacle_to_joining() const {
   if (!storage::is_region_name(options.region_name)) return "region-name is not set";
   if (options.region_secret.empty()) return "region-secret is not set";
   if (std::string why = why_links_need_tls(kRegionLinks, node_.options()); !why.empty()) return why;
-  // The log starts before the cluster, which has no version and no members until then.
-  if (node_.cluster_status().started && node_.cluster_status().version < storage::kRegionsVersion) {
-    return base::concat("regions need version ", storage::kRegionsVersion,
-                        " of the cluster: ", node_.cluster_interface().how_to_upgrade());
-  }
   if (node_.migration_status().follows_source()) return "it follows a source (REPLICAOF)";
   for (const int database : node_.keyspace().databases()) {
     if (node_.keyspace().size(database) > 0) {

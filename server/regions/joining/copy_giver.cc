@@ -9,10 +9,8 @@
 #include "server/regions/joining/copied_quorums.h"
 #include "server/regions/state/quorum_members.h"
 #include "server/regions/state/stored_state.h"
-#include "storage/keyspace/table.h"
 #include "storage/keyspace/users_key.h"
 #include "storage/regions/table_change.h"
-#include "storage/types/filter/filter_header.h"
 
 namespace kvorum::server {
 
@@ -58,20 +56,6 @@ std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
     return refuse("it has version ", joiner_.version, " and all regions have ", common,
                   ": upgrade it");
   }
-  for (size_t number = 0; number < storage::kValueTypeCount; ++number) {
-    const auto type = static_cast<storage::ValueType>(number);
-    for (int database = 0; database < storage::kLowDatabases; ++database) {
-      // Without looking at each key, any filter of so large a database may be a large one.
-      const bool may_be_large =
-          type_row(type).version_of != nullptr && task_.keyspace().size(database) != 0 &&
-          task_.keyspace().table(database)->memory_bytes() > storage::kMaxSmallFilterBytes &&
-          task_.cluster.status.version >= storage::kLargeFiltersVersion;
-      const uint32_t needed = may_be_large ? storage::kLargeFiltersVersion : type_row(type).version;
-      if (joiner_.version >= needed || !task_.keyspace().has_type(database, type)) continue;
-      return refuse("it has version ", joiner_.version, ", which cannot hold the ",
-                    type_row(type).plural, " of database ", database, ": upgrade it");
-    }
-  }
   if (joiner_.has_users && storage::find_users(task_.keyspace()) == nullptr) {
     return refuse("it has users and the primary has none, so joining would remove them");
   }
@@ -94,10 +78,9 @@ std::optional<link::Refusal> CopyGiver::admit(bool may_write) {
   }
   if (!may_write) return std::nullopt;
   id_ = table.regions.back().id.next();
-  // The joiner tells its version again only after its copy. Until then, the primary would have to
-  // refuse the types that it has stored while it was alone.
-  if (const uint32_t both = std::min(task_.cluster.status.version, joiner_.version);
-      table.count() == 1 && both >= storage::kModuleTypesVersion) {
+  // The joiner tells its version again only after its copy, and no older region may join meanwhile.
+  if (table.count() == 1) {
+    const uint32_t both = std::min(task_.cluster.status.version, joiner_.version);
     note_.apply_as_item({.database = storage::kSystemDatabase,
                          .key = storage::kRegionVersionKey,
                          .value = std::to_string(both)},
@@ -147,16 +130,14 @@ std::optional<link::Refusal> CopyGiver::step(bool may_write) {
   if (finished_ || (source_ == nullptr && !all_know_it())) return std::nullopt;
   if (source_ == nullptr) {
     source_ = std::make_unique<CopySource>(task_, persistence_, task_.log.last().lsn);
-    if (joiner_.version >= storage::kShortestNumbersVersion) {
-      std::string part;
-      storage::encode_effect({.database = storage::kSystemDatabase,
-                              .key = kScriptNumbers,
-                              .value = script_numbers(task_)},
-                             part);
-      encode_quorums(task_, joiner_.version, part);
-      sent_bytes_ += part.size();
-      channel_.send(link::encode(link::CopyPart{part}));
-    }
+    std::string part;
+    storage::encode_effect({.database = storage::kSystemDatabase,
+                            .key = kScriptNumbers,
+                            .value = script_numbers(task_)},
+                           part);
+    encode_quorums(task_, joiner_.version, part);
+    sent_bytes_ += part.size();
+    channel_.send(link::encode(link::CopyPart{part}));
   }
   constexpr int kPartsAtOnce = 8;
   for (int i = 0; i < kPartsAtOnce && sent_bytes_ < taken_bytes_ + link::kWindowBytes; ++i) {

@@ -53,9 +53,6 @@ void CopyTaker::clear_data() {
        {storage::kConflictsKey, storage::kConflictCountKey, storage::kRegionVersionKey}) {
     changes.set_system_key(key, {});
   }
-  // A primary whose copy does not replace this is too old to know another spelling.
-  if (task_.cluster.status.version >= storage::kShortestNumbersVersion)
-    changes.set_system_key(kScriptNumbers, kSeventeenDigits);
 }
 
 bool CopyTaker::apply(std::string_view effects) {

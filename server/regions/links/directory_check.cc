@@ -6,7 +6,6 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/regions/state/quorum_members.h"
 #include "server/regions/state/stored_state.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -79,7 +78,6 @@ void DirectoryCheck::tick(const std::vector<Link*>& links) {
 
 void DirectoryCheck::save() {
   if (pending_in_log_ == pending()) return;
-  if (task_.cluster.status.version < storage::kDirectoryCheckVersion) return;
   pending_in_log_ = pending();
   task_.changes.set_system_key(kDirectoryCheckKey, pending() ? "1" : "");
   task_.changes.seal();

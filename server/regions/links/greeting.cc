@@ -1,6 +1,7 @@
 #include "server/regions/links/greeting.h"
 
 #include "base/text.h"
+#include "server/links/old_partner.h"
 #include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
@@ -12,13 +13,9 @@ std::optional<link::Refusal> judge_greeting(const storage::RegionTable& table, b
     return link::Refusal{cause, base::concat("'", ours.name, "' does not link with '", theirs.name,
                                              "': ", parts...)};
   };
-  if (theirs.version < storage::kRegionsVersion)
-    return refuse(Cause::kOther, "its version is too old");
   // Records travel as they are, and an older cluster must not log what it could not read.
-  if ((theirs.version < storage::kMigrationVersion) !=
-      (ours.version < storage::kMigrationVersion)) {
-    return refuse(Cause::kOther, "one has version ", ours.version, " and the other ",
-                  theirs.version, ": upgrade the older one");
+  if (theirs.version < storage::kOldestRunningVersion) {
+    return refuse(Cause::kOther, "'", theirs.name, "' ", has_old_format(theirs.version));
   }
   if (ours.id == storage::kNoRegion || theirs.id == storage::kNoRegion) {
     if (ours.id == theirs.id) return refuse(Cause::kOther, "both are waiting to join");

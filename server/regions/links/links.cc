@@ -79,9 +79,7 @@ std::vector<Notices::Neighbour> Links::neighbours() const {
   std::vector<Notices::Neighbour> found;
   for (const auto& each : contacts_) {
     if (each->ended || each->link == nullptr) continue;
-    if (std::min(each->ours.version, each->theirs->version) >= storage::kRegionEvictionVersion) {
-      found.push_back({each->link->region(), each->channel.get()});
-    }
+    found.push_back({each->link->region(), each->channel.get()});
   }
   return found;
 }
@@ -325,8 +323,7 @@ bool Links::send(uint64_t round, bool may_write, TimeSlice& time) {
       if (const auto refusal = contact->giver->step(may_write)) refuse(*contact, *refusal);
     } else if (contact->link != nullptr) {
       more |= contact->link->sender().step(only_checks, time);
-      if (!only_checks)
-        contact->link->send_status(round, parts_.time.clocks_for(contact->theirs->version));
+      if (!only_checks) contact->link->send_status(round, parts_.time.clocks());
       check_sender(*contact);
     }
   }

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/regions/state/stored_state.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/regions/change_values.h"
 #include "storage/regions/region_state.h"
 #include "storage/values/digest.h"
@@ -22,10 +20,6 @@ bool is_lasting_counter(const storage::Entry* entry) {
 }
 
 }  // namespace
-
-bool CounterWindows::all_regions_can_read() const {
-  return stored_common_version(task_.keyspace()) >= storage::kRegionTimeVersion;
-}
 
 uint64_t CounterWindows::hash_of(const storage::Effect& effect) const {
   return storage::hash_key(effect.key, task_.keyspace().hash_seed() + effect.database);
@@ -54,7 +48,7 @@ void CounterWindows::note_own(SharedChange& change, const storage::Entry* entry)
   const uint64_t hash = hash_of(effect);
   if (creates) {
     created_[0].insert(hash);
-  } else if (created_[0].erase(hash) + created_[1].erase(hash) > 0 && all_regions_can_read()) {
+  } else if (created_[0].erase(hash) + created_[1].erase(hash) > 0) {
     change.kind = ChangeKind::kFirstExpiry;
   }
 }
@@ -107,7 +101,7 @@ std::optional<SharedChange> CounterWindows::check_one(std::string& name) {
   if (!is_lasting_counter(task_.keyspace().find(database, key))) return std::nullopt;
   const int64_t now_ms = task_.clock.now_ms();
   return SharedChange{
-      .kind = all_regions_can_read() ? ChangeKind::kFirstExpiry : ChangeKind::kExpiry,
+      .kind = ChangeKind::kFirstExpiry,
       .effect = {.kind = storage::EffectKind::kSetExpiry,
                  .database = database,
                  .key = key,

@@ -51,7 +51,6 @@ class CounterWindows {
     int64_t noticed_us = 0;   // monotonic
   };
 
-  [[nodiscard]] bool all_regions_can_read() const;
   [[nodiscard]] uint64_t hash_of(const storage::Effect& effect) const;
   void age();
   void forget_if_replaced(const storage::SharedChange& change, storage::Hlc stamp);

@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "server/regions/state/stored_state.h"
-#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -154,13 +153,11 @@ void RegionTime::write_begins() {
 void RegionTime::save() {
   constexpr int64_t kIntervalUs = 500'000;
   const int64_t monotonic_us = task_.clock.monotonic_us();
-  if (task_.cluster.status.version < storage::kRegionTimeVersion) return;
   if (!stored_.empty() && monotonic_us - saved_us_ < kIntervalUs) return;
   saved_us_ = monotonic_us;
   storage::StoredTime time{vote_.floor_us() / 1000, stamps_ahead_ms_};
   // Whether another region contradicts the clock is for each leader to find out.
-  if (doubted_until_.has_value() && *doubted_until_ != storage::Hlc::max() &&
-      task_.cluster.status.version >= storage::kStoredDoubtVersion) {
+  if (doubted_until_.has_value() && *doubted_until_ != storage::Hlc::max()) {
     time.doubted_until = *doubted_until_;
     time.unconfirmed_ms = vote_.now_us() / 1000;
   }
@@ -168,12 +165,10 @@ void RegionTime::save() {
   task_.changes.set_system_key(storage::kRegionTimeKey, stored_);
 }
 
-link::Clocks RegionTime::clocks_for(uint32_t version) const {
-  const bool tells = vote_.confirmed() &&
-                     std::min(version, task_.cluster.status.version) >= storage::kRegionTimeVersion;
+link::Clocks RegionTime::clocks() const {
   const int64_t monotonic_us = task_.clock.monotonic_us();
   return {.own_ms = (monotonic_us + own_offset_us_.value_or(0)) / 1000,
-          .agreed_ms = tells ? task_.clock.now_ms() : 0};
+          .agreed_ms = vote_.confirmed() ? task_.clock.now_ms() : 0};
 }
 
 int64_t RegionTime::due_everywhere_ms() const {

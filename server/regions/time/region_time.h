@@ -42,8 +42,8 @@ class RegionTime {
   // Adds the last trusted time to the open record, at most twice a second, for the next start.
   void save();
 
-  // The clock readings to send to a region that has this format version.
-  [[nodiscard]] link::Clocks clocks_for(uint32_t version) const;
+  // The clock readings to send to other regions.
+  [[nodiscard]] link::Clocks clocks() const;
   // Keys that expire by this time have expired in all regions whose clocks are right.
   [[nodiscard]] int64_t due_everywhere_ms() const;
   // See ClockVote::ahead_us.

@@ -62,7 +62,7 @@ struct Records {
 
 struct Clocks {
   int64_t own_ms = 0;     // what the sender's cluster shows
-  int64_t agreed_ms = 0;  // the time that the sender is sure of; 0: none, or below version 13
+  int64_t agreed_ms = 0;  // the time that the sender is sure of; 0: none
 };
 
 struct Status {
@@ -98,7 +98,7 @@ struct Check {
   std::vector<Key> keys = {};
 };
 
-// From one region to all others (links/notices.h). Since version 13.
+// From one region to all others (links/notices.h).
 struct Notice {
   struct Use {
     int database = 0;

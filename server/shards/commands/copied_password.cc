@@ -1,18 +1,16 @@
 #include "server/shards/commands/copied_password.h"
 
-#include <algorithm>
 #include <optional>
 
 #include "base/text.h"
 #include "server/cluster/core/cluster.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/settings/edit_applier.h"
-#include "server/cluster/settings/edit_history.h"
 #include "server/cluster/settings/withdrawn_logins.h"
 #include "server/engine/access/access.h"
 #include "server/engine/access/password.h"
+#include "server/engine/access/user.h"
 #include "server/engine/node.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/system_string.h"
 #include "storage/keyspace/users_key.h"
 
@@ -43,23 +41,6 @@ bool is_withdrawn_requirepass(Node& node, User user, std::string_view requirepas
 
 }  // namespace
 
-User default_user_of(Node& node) {
-  Users& users = node.access().users();
-  return users.find(kDefaultUser)->user().with_own_password(users.password().current());
-}
-
-void note_withdrawn_requirepass(Node& node, const User& before) {
-  const User now = default_user_of(node);
-  if (before.passwords() == now.passwords()) return;
-  EditHistory history(storage::system_string(node.keyspace(), kEditsKey));
-  for (const PasswordHash& each : before.passwords()) {
-    if (std::ranges::contains(now.passwords(), each)) continue;
-    history.note_command(kOptionSettings, kPasswordOption,
-                         digest_of_setting(hex_of_password(each)));
-  }
-  store_history(node, history);
-}
-
 CopiedPassword::CopiedPassword(Node& node)
     : node_(node),
       requirepass_at_start_(node.options().values().requirepass),
@@ -67,8 +48,7 @@ CopiedPassword::CopiedPassword(Node& node)
 
 void CopiedPassword::note(std::string_view before, std::string_view after) {
   const std::string copied = hash_of_passwords(User::from_stored(after));
-  if (node_.cluster_status().version < storage::kCopiedPasswordVersion ||
-      User::from_stored(after).follows_requirepass() ||
+  if (User::from_stored(after).follows_requirepass() ||
       copied == hash_of_passwords(User::from_stored(before))) {
     return;
   }
@@ -93,7 +73,7 @@ void CopiedPassword::log_unsaved_requirepass() {
     saved_requirepass_ = requirepass;
     return;
   }
-  const std::string fixed = default_user_of(node_).stored_text();
+  const std::string fixed = following.with_own_password(users.password().current()).stored_text();
   users.put(kDefaultUser, fixed);
   note(following.stored_text(), fixed);
   node_.access().refresh();
@@ -120,13 +100,11 @@ void CopiedPassword::follow_new_requirepass(absl::FunctionRef<bool()> members_sh
     }
     if (!members_share_it()) return;
     const LoginsOfUsers old_logins = logins_of_users(node_, {std::string(kDefaultUser)});
-    const User old_default = user;
     user.follow_requirepass();
     users.put(kDefaultUser, user.stored_text());
     if (users.password().is_shared()) set_cluster_password(node_, requirepass_of(requirepass));
     node_.access().refresh();
     note_withdrawn_logins(node_, old_logins);
-    note_withdrawn_requirepass(node_, old_default);
     node_.host().log(LogLevel::kInfo,
                      "the new requirepass of all members replaces the password that was copied "
                      "from another shard");

@@ -8,17 +8,10 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "server/engine/access/user.h"
 
 namespace kvorum::server {
 
 class Node;
-
-// If it follows requirepass, the result has that value as a fixed password.
-[[nodiscard]] User default_user_of(Node& node);
-// Notes in the open record the passwords that the default user has lost since `before`, so that an
-// edit of requirepass to one of them counts as already applied. Call it after Access::refresh().
-void note_withdrawn_requirepass(Node& node, const User& before);
 
 // REQUIRES of all: this node leads.
 class CopiedPassword {

@@ -43,6 +43,17 @@ std::string digest_of_all(const SettingValues& values) {
   return digest_of_setting(pack_settings(values)).substr(0, kDigits);
 }
 
+// Users::replace_all() logs every user, so taking n changes one by one would cost n * n rows.
+void put_differing_users(Users& users, const UserRules& wanted) {
+  if (!users.in_log()) return users.replace_all(wanted);
+  UserRules others = users.all();
+  for (const auto& [name, rules] : wanted) {
+    const auto present = others.extract(name);
+    if (present.empty() || present.mapped() != rules) users.put(name, rules);
+  }
+  for (const auto& [name, rules] : others) users.remove(name);
+}
+
 class NodeSettings final : public OwnSettings {
  public:
   explicit NodeSettings(Node& node) : node_(node) {}
@@ -247,9 +258,8 @@ void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
   std::vector<std::string> names;
   for (const auto& [name, old_rules] : before) names.push_back(name);
   const LoginsOfUsers old_logins = logins_of_users(node_, names);
-  const User old_default = default_user_of(node_);
   Users& own = node_.access().users();
-  own.replace_all(wanted);
+  put_differing_users(own, wanted);
   for (const auto& [name, old_rules] : before) {
     const auto now = given.find(name);
     if (now == given.end() || now->second == old_rules) continue;
@@ -263,7 +273,6 @@ void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
   node_.access().refresh();
   // Otherwise a later edit of this shard's files would bring the old logins back, at all shards.
   note_withdrawn_logins(node_, old_logins);
-  note_withdrawn_requirepass(node_, old_default);
 }
 
 void NodeSettings::take_functions(const SettingValues& wanted) {

@@ -160,7 +160,9 @@ bool Shards::tick() {
   const bool sent_away = std::exchange(sends_away_, context_.sends_clients_away());
   if (sends_away_ && !sent_away) context_.end_subscriptions(~storage::SlotSet());
   context_.task.keyspace().table(0)->count_by_slot(kKeysCountedPerTick);
-  if (leader() == nullptr) {
+  // Until its format is raised, a leader answers other shards as a follower does, so they retry.
+  if (!context_.task.cluster.status.serves() || leader() == nullptr) {
+    leader_ = nullptr;
     connections_->tick(name_, /*leads=*/false, {});
     return false;
   }

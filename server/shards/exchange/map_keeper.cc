@@ -141,7 +141,7 @@ void MapKeeper::merge_status(const shard_link::Status& theirs, bool may_finish_m
   if (own == nullptr) {
     // Others redirect clients here. With keys of an early backup or an import, it would serve them.
     if (theirs.map->serves_with_others() && has_address_of_shard(heard) &&
-        context_.cluster.version() >= storage::kShardsVersion && !context_.task.regions().active) {
+        !context_.task.regions().active) {
       log_map({.deployment = random_id(context_.task.host),
                .stage = ShardStage::kLost,
                .shards = {describe_cluster()}});

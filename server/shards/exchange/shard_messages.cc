@@ -20,14 +20,8 @@ storage::ShardMap read_map(FieldReader& fields) {
   return std::move(map).value_or(storage::ShardMap());
 }
 
-// Version 14 ends its messages before these.
-bool read_later_flag(FieldReader& fields) { return !fields.rest().empty() && fields.flag(); }
-std::string_view read_later_text(FieldReader& fields) {
-  return fields.rest().empty() ? std::string_view() : fields.text();
-}
-
-SettingValues read_later_settings(FieldReader& fields, bool of_users = false) {
-  const std::string_view bytes = read_later_text(fields);
+SettingValues read_settings(FieldReader& fields, bool of_users = false) {
+  const std::string_view bytes = fields.text();
   auto values = of_users && !bytes.empty() ? unpack_users(bytes) : unpack_settings(bytes);
   fields.require(values.has_value());
   return std::move(values).value_or(SettingValues());
@@ -60,7 +54,7 @@ void append(const Figures& figures, std::string& out) {
 Figures read_figures(FieldReader& fields) {
   Figures figures{fields.number(), fields.number(), fields.number<uint8_t>(100),
                   fields.number<uint32_t>()};
-  for (std::string& digest : figures.settings) digest = read_later_text(fields);
+  for (std::string& digest : figures.settings) digest = fields.text();
   return figures;
 }
 
@@ -109,12 +103,11 @@ Needs read_needs(FieldReader& fields) {
     for (uint64_t left = fields.number(); left > 0 && fields.ok(); --left)
       names->emplace_back(fields.text());
   }
-  needs.rules = read_later_settings(fields, /*of_users=*/true);
-  needs.digests = read_later_settings(fields);
-  needs.shortest_numbers = read_later_text(fields) == kShortestNumbers;
-  if (!fields.rest().empty())
-    needs.most_eviction =
-        storage::EvictionScope{fields.number(static_cast<uint8_t>(needs.most_eviction))};
+  needs.rules = read_settings(fields, /*of_users=*/true);
+  needs.digests = read_settings(fields);
+  needs.shortest_numbers = fields.text() == kShortestNumbers;
+  needs.most_eviction =
+      storage::EvictionScope{fields.number(static_cast<uint8_t>(needs.most_eviction))};
   return needs;
 }
 
@@ -168,9 +161,9 @@ Order read_order(FieldReader& fields) {
               std::string(fields.text())};
   for (size_t left = fields.number(storage::kMaxQueuedMoves); left > 0 && fields.ok(); --left)
     order.moves.push_back({fields.id(), read_slots(fields)});
-  order.drains = read_later_flag(fields);
-  order.settings = {read_later_settings(fields, /*of_users=*/true), read_later_settings(fields),
-                    read_later_settings(fields), read_later_settings(fields)};
+  order.drains = fields.flag();
+  order.settings = {read_settings(fields, /*of_users=*/true), read_settings(fields),
+                    read_settings(fields), read_settings(fields)};
   const bool aligns = order.kind == Order::Kind::kAlign || order.kind == Order::Kind::kWelcome;
   fields.require(!aligns || !order.settings.users.empty());
   return order;
@@ -188,10 +181,9 @@ Message read_message(FieldReader& fields) {
     case 2:
       return read_figures(fields);
     case 3:
-      return Offer{fields.number(), fields.flag(), fields.id(), read_map(fields),
-                   read_later_flag(fields)};
+      return Offer{fields.number(), fields.flag(), fields.id(), read_map(fields), fields.flag()};
     case 4:
-      return Answer{fields.number(), std::string(fields.text()), read_later_flag(fields)};
+      return Answer{fields.number(), std::string(fields.text()), fields.flag()};
     case 5:
       return Published{std::string(fields.text()),
                        std::string(fields.text()),
@@ -208,11 +200,11 @@ Message read_message(FieldReader& fields) {
       return MoveProgress{fields.number(), fields.number()};
     case 11:
       return MoveRefusal{fields.number(),
-                         {std::string(fields.text()), fields.flag(), read_later_flag(fields)}};
+                         {std::string(fields.text()), fields.flag(), fields.flag()}};
     case 12:
       return read_order(fields);
     case 13:
-      return ChangedUsers{read_user_histories(fields), read_later_settings(fields)};
+      return ChangedUsers{read_user_histories(fields), read_settings(fields)};
     default:
       return Unknown();
   }

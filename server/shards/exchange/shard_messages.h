@@ -136,7 +136,6 @@ struct Order {
   bool drains = false;          // for kMove
   ShardSettings settings = {};  // for kAlign and kWelcome
 };
-inline constexpr char kUnknownOrder[] = "its build does not know the command";
 
 // The users that have changed in this deployment. It replaces the link's earlier one.
 struct ChangedUsers {

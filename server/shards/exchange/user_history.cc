@@ -122,13 +122,23 @@ void UserHistories::note_changes(const SettingValues& rules) {
   }
 }
 
+void append_user_history(const UserHistory& history, std::string& out) {
+  append_user_states(history.current, out);
+  append_user_states(history.past, out);
+}
+
+UserHistory read_user_history(storage::FieldReader& fields) {
+  const std::vector<std::string> current = read_user_states(fields);
+  fields.require(!current.empty());
+  return {std::set<std::string>(current.begin(), current.end()), read_user_states(fields)};
+}
+
 void append_user_histories(const UserHistories& histories, std::string& out) {
   storage::append_id(histories.deployment, out);
   storage::append_varint(histories.users.size(), out);
   for (const auto& [name, history] : histories.users) {
     storage::append_sized(name, out);
-    append_user_states(history.current, out);
-    append_user_states(history.past, out);
+    append_user_history(history, out);
   }
 }
 
@@ -136,11 +146,8 @@ UserHistories read_user_histories(storage::FieldReader& fields) {
   UserHistories histories{fields.id()};
   for (uint64_t left = fields.number(); left > 0 && fields.ok(); --left) {
     const std::string name(fields.text());
-    UserHistory& history = histories.users[name];
-    const std::vector<std::string> current = read_user_states(fields);
-    history.current = std::set<std::string>(current.begin(), current.end());
-    history.past = read_user_states(fields);
-    fields.require(!current.empty() && check_user_name(name).empty());
+    histories.users[name] = read_user_history(fields);
+    fields.require(check_user_name(name).empty());
   }
   return histories;
 }

@@ -47,6 +47,9 @@ struct UserHistories {
   std::map<std::string, UserHistory, std::less<>> users = {};
 };
 
+void append_user_history(const UserHistory& history, std::string& out);
+[[nodiscard]] UserHistory read_user_history(storage::FieldReader& fields);
+
 void append_user_histories(const UserHistories& histories, std::string& out);
 [[nodiscard]] UserHistories read_user_histories(storage::FieldReader& fields);
 

@@ -206,10 +206,7 @@ void DeploymentCommand::receive(const shard_link::Status& from, const shard_link
   for (size_t i = 0; i < participants_.size() && answer.number == number_; ++i) {
     Participant& each = participants_[i];
     if (each.shard.id != from.sender.id || each.answered) continue;
-    // A shard with an older build is added as that build would add it.
-    const bool is_older =
-        kind_ == Order::Kind::kWelcome && answer.obstacle == shard_link::kUnknownOrder;
-    if (!answer.obstacle.empty() && !is_older)
+    if (!answer.obstacle.empty())
       return fail("ERR", base::concat("at the shard of ", from.sender.leader_address(), ": ",
                                       answer.obstacle));
     if (!from.map.has_value() || !from.serves_in(deployment_))

@@ -60,7 +60,8 @@ void OrderExecutor::carry_out(Pending& pending) {
         [this](storage::ShardMap& next) { cancel_moves(parts_.context.now_s(), next); });
     *result = "";
   } else {
-    *result = order.kind == Order::Kind::kMove ? queue_moves(order) : shard_link::kUnknownOrder;
+    *result = order.kind == Order::Kind::kMove ? queue_moves(order)
+                                               : "its build does not know the command";
   }
 }
 
@@ -104,7 +105,7 @@ std::string OrderExecutor::queue_moves(const Order& order) {
       return why;
     for (storage::Move& move : map.moves) move.insists |= move.slots == each.slots;
   }
-  map.drained |= order.drains && parts_.context.cluster.version() >= storage::kAlikeShardsVersion;
+  map.drained |= order.drains;
   parts_.keeper.change([&](storage::ShardMap& next) { next = map; });
   return {};
 }

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "server/cluster/wire/peer_fields.h"
+#include "server/links/old_partner.h"
 
 namespace kvorum::server {
 
@@ -29,6 +30,11 @@ std::string_view describe_outsider(const shard_link::Status& status) {
       return "has lost the shard's data, and is stopped";
   }
   return "is another shard, or one of another deployment";
+}
+
+// Links do not tell the format version, but older programs end some messages early.
+std::string why_malformed() {
+  return base::concat("it sends malformed messages. If its release is older, ", kUpgradeOldPartner);
 }
 
 bool is_removed(const storage::ShardId& id, const storage::ShardMap* map) {
@@ -204,10 +210,24 @@ void ShardLeader::choose_addresses() {
   std::erase(addresses_, "");
 }
 
+void ShardLeader::refuse_malformed(const ShardLink& from) {
+  constexpr int64_t kPauseUs = 1'000'000;
+  const std::shared_ptr<LinkChannel> channel = from.channel;
+  if (from.known() && malformed_from_.size() < storage::kMaxShards &&
+      malformed_from_.insert(from.status.sender.id).second) {
+    context_.task.host.log(LogLevel::kWarning, base::concat("refused a shard's link from ",
+                                                            from.status.sender.leader_address(),
+                                                            ": ", why_malformed()));
+  }
+  channel->close(kPauseUs);
+  links_.remove(*channel);
+}
+
 void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
   ShardLink* const from = links_.find(channel);
   std::optional<shard_link::Message> message = shard_link::decode(bytes);
-  if (from == nullptr || !message.has_value()) return links_.remove(channel);
+  if (from == nullptr) return links_.remove(channel);
+  if (!message.has_value()) return refuse_malformed(*from);
   if (auto* const status = std::get_if<shard_link::Status>(&*message)) {
     if (status->sender.id == context_.cluster.identity().incarnation) return links_.remove(channel);
     from->status = std::move(*status);
@@ -215,6 +235,7 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
     has_heard_ = true;
   } else if (const auto* const figures = std::get_if<shard_link::Figures>(&*message)) {
     from->figures = *figures;
+    malformed_from_.erase(from->status.sender.id);
   } else if (auto* const offer = std::get_if<shard_link::Offer>(&*message)) {
     from->offer = std::move(*offer);
   } else if (const auto* const question = std::get_if<shard_link::Question>(&*message)) {
@@ -257,6 +278,7 @@ void ShardLeader::node_answered(const std::string& address, std::string_view nam
 }
 
 std::string ShardLeader::why_no_link(const storage::Shard& shard) const {
+  if (malformed_from_.contains(shard.id)) return why_malformed();
   const ShardLink* outsider = links_.to_cluster(shard.id);
   for (const storage::ShardMember& member : shard.members) {
     if (outsider == nullptr) outsider = links_.dialled_at(member.address);

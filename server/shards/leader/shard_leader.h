@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -68,6 +69,7 @@ class ShardLeader {
   void node_answered(const std::string& address, std::string_view name, std::string_view leader);
 
  private:
+  void refuse_malformed(const ShardLink& from);
   void handle_status_and_offer(ShardLink& from);
   void pass_answer(const shard_link::Status& from, const shard_link::Answer& answer);
   [[nodiscard]] bool has_move_spread();
@@ -91,6 +93,7 @@ class ShardLeader {
   OrderExecutor orders_{parts_};
   UserExchange user_exchange_{parts_};
   std::list<DeploymentCommand> deployment_commands_;
+  std::set<storage::ShardId> malformed_from_;  // their last link was closed by refuse_malformed()
   bool move_has_spread_ = false;
   bool has_heard_ = false;  // a status or a request, since the last advance()
   std::unique_ptr<Enrolment> enrolment_;

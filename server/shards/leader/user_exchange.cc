@@ -7,25 +7,67 @@
 #include "server/engine/access/user_comparison.h"
 #include "server/engine/access/users.h"
 #include "storage/disk/cluster_version.h"
-#include "storage/keyspace/system_string.h"
 #include "storage/keyspace/users_key.h"
+#include "storage/values/collection.h"
 
 namespace kvorum::server {
 
 namespace {
 
-std::string_view stored_user_histories(const TaskContext& task) {
-  return storage::system_string(task.keyspace(), storage::kUserHistoriesKey);
+// No user's name has a blank.
+constexpr std::string_view kDeploymentField = "deployment id";
+
+const storage::Entry* find_user_histories(const TaskContext& task) {
+  return task.keyspace().find(storage::kSystemDatabase, storage::kUserHistoriesKey);
 }
 
 // A restored shard serves again only in a new deployment. Its history begins anew there, so neither
 // the users of its backup nor the password of its files count as a change.
-UserHistories load_user_histories(const TaskContext& task, const storage::RandomId& deployment,
-                                  const SettingValues& rules) {
-  storage::FieldReader fields(stored_user_histories(task));
-  UserHistories stored = read_user_histories(fields);
-  if (fields.ok() && stored.deployment == deployment) return stored;
-  return UserHistories::begin_with(deployment, rules);
+std::optional<UserHistories> load_user_histories(const TaskContext& task,
+                                                 const storage::RandomId& deployment) {
+  const storage::Entry* const entry = find_user_histories(task);
+  if (entry == nullptr || entry->type() != storage::ValueType::kHash) return std::nullopt;
+  UserHistories stored;
+  const storage::Elements rows = entry->elements(task.keyspace().hash_seed());
+  for (auto place = rows.begin(); !place.at_end(); place.next()) {
+    storage::FieldReader fields(place.row().value);
+    if (place.row().name == kDeploymentField) {
+      stored.deployment = fields.id();
+    } else {
+      stored.users.emplace(place.row().name, read_user_history(fields));
+    }
+    if (!fields.ok()) return std::nullopt;
+  }
+  if (stored.deployment != deployment) return std::nullopt;
+  return stored;
+}
+
+// Adds to the open record the fields that differ from `stored`. Histories never lose a user.
+void store_user_histories(TaskContext& task, const std::optional<UserHistories>& stored,
+                          const UserHistories& histories) {
+  if (stored == histories) return;
+  std::string rows;
+  storage::begin_put(rows);
+  if (!stored.has_value()) {
+    if (find_user_histories(task) != nullptr)
+      task.changes.set_system_key(storage::kUserHistoriesKey, {});
+    std::string id;
+    storage::append_id(histories.deployment, id);
+    storage::append_row({.name = kDeploymentField, .value = id}, storage::RowTail::kValue, rows);
+  }
+  for (const auto& [name, history] : histories.users) {
+    if (stored.has_value() && stored->users.contains(name) && stored->users.at(name) == history)
+      continue;
+    std::string bytes;
+    append_user_history(history, bytes);
+    storage::append_row({.name = name, .value = bytes}, storage::RowTail::kValue, rows);
+  }
+  task.changes.apply_here({.kind = storage::EffectKind::kChange,
+                           .database = storage::kSystemDatabase,
+                           .type = storage::ValueType::kHash,
+                           .raw = true,
+                           .key = storage::kUserHistoriesKey,
+                           .value = rows});
 }
 
 void take_newer_users(const shard_link::ChangedUsers& theirs, OwnSettings& settings,
@@ -73,7 +115,7 @@ shard_link::ChangedUsers changed_users_of(const UserHistories& histories,
 }  // namespace
 
 void forget_user_histories(TaskContext& task) {
-  if (stored_user_histories(task).empty()) return;
+  if (find_user_histories(task) == nullptr) return;
   task.changes.set_system_key(storage::kUserHistoriesKey, {});
   task.changes.seal();
 }
@@ -105,7 +147,7 @@ UserExchange::Inputs UserExchange::inputs() const {
           .requirepass = context.users.password().current(),
           .old_password_overlaps = context.settings->old_password_overlaps(),
           .map_changes = parts_.state.changes(),
-          .has_stored_history = !stored_user_histories(context.task).empty()};
+          .has_stored_history = find_user_histories(context.task) != nullptr};
 }
 
 void UserExchange::update(const storage::ShardMap& map) {
@@ -113,7 +155,9 @@ void UserExchange::update(const storage::ShardMap& map) {
   OwnSettings& settings = *parts_.context.settings;
   const std::optional<SettingValues> own = settings.read_users();
   if (!own.has_value()) return;
-  UserHistories histories = load_user_histories(task, map.deployment, *own);
+  const std::optional<UserHistories> stored = load_user_histories(task, map.deployment);
+  UserHistories histories =
+      stored.has_value() ? *stored : UserHistories::begin_with(map.deployment, *own);
   histories.note_changes(*own);
 
   UserHistories merged = histories;
@@ -132,10 +176,7 @@ void UserExchange::update(const storage::ShardMap& map) {
   }
   // Also in that record, or after a restart the file's password would count as a change.
   if (map.shards.size() > 1) settings.log_unsaved_password();
-  std::string bytes;
-  append_user_histories(histories, bytes);
-  if (bytes != stored_user_histories(task))
-    task.changes.set_system_key(storage::kUserHistoriesKey, bytes);
+  store_user_histories(task, stored, histories);
   if (task.log.record_open()) task.changes.seal();
   tell_when_durable(changed_users_of(histories, rules, settings.old_password_overlaps()));
   updated_for_ = inputs();

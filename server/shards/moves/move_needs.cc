@@ -7,6 +7,8 @@
 #include "server/engine/access/users.h"
 #include "server/engine/dispatch/stored_request.h"
 #include "server/engine/script_numbers.h"
+#include "server/links/old_partner.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
@@ -60,8 +62,7 @@ shard_link::Needs needs_of_sender(const ShardContext& context) {
   ShardSettings own = context.settings->read();
   for (const auto& [name, rules] : own.users) needs.users.push_back(name);
   for (const auto& [name, code] : own.functions) needs.libraries.push_back(name);
-  if (task.options.shard_allow_differences || needs.version < storage::kAlikeShardsVersion)
-    return needs;
+  if (task.options.shard_allow_differences) return needs;
   needs.most_eviction = storage::eviction_scope(task.options.maxmemory_policy);
   needs.rules = std::move(own.users);
   for (const auto& [name, code] : own.functions) needs.digests[name] = digest_of_setting(code);
@@ -70,6 +71,9 @@ shard_link::Needs needs_of_sender(const ShardContext& context) {
 
 std::optional<storage::MoveFailure> find_unmet_need(const ShardContext& context,
                                                     const shard_link::Needs& needs) {
+  // Not final: the move goes on once the sender is raised.
+  if (needs.version < storage::kOldestRunningVersion)
+    return storage::MoveFailure{base::concat("the sender ", has_old_format(needs.version))};
   if (needs.version > context.cluster.version())
     return unmet_need("lacks the format version", std::to_string(needs.version), "");
   if (auto failure = find_unmet_setting(context, needs)) return failure;

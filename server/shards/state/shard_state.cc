@@ -10,9 +10,7 @@
 #include "server/engine/options/cluster_options.h"
 #include "server/engine/persistence/cluster_storage.h"
 #include "server/links/plain_links.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
-#include "storage/keyspace/system_string.h"
 #include "storage/keyspace/table.h"
 #include "storage/shards/slot_moves.h"
 
@@ -20,14 +18,6 @@ namespace kvorum::server {
 
 using storage::ShardMap;
 using storage::ShardStage;
-
-namespace {
-
-bool has_early_backup_note(const TaskContext& task) {
-  return !storage::system_string(task.keyspace(), storage::kEarlyBackupKey).empty();
-}
-
-}  // namespace
 
 void ShardState::refresh() {
   const TaskContext& task = context_.task;
@@ -40,7 +30,8 @@ void ShardState::refresh() {
     replace_map(entry == nullptr ? std::nullopt : storage::decode_shard_map(entry->string()));
     CHECK(map_.has_value() == (entry != nullptr)) << "the stored map of shards breaks an invariant";
   }
-  has_served_ |= task.log.started() && (map_.has_value() || task.options.shard_secret.empty());
+  if (task.log.started() && (map_.has_value() || task.options.shard_secret.empty()))
+    early_backup_.ignore_own_start();
   ShardStatus& status = context_.status;
   status.has_map = map_.has_value();
   status.visible = map_.has_value() && map_->hides_keys ? &own_slots_ : nullptr;
@@ -88,30 +79,19 @@ bool ShardState::is_restored(const ShardMap& map) const {
 void ShardState::store(const std::optional<ShardMap>& map) {
   CHECK(!map.has_value() || map->stage != ShardStage::kRestored);
   context_.task.changes.set_system_key(storage::kShardMapKey, map.has_value() ? encode(*map) : "");
-  if (has_early_backup_note(context_.task))
-    context_.task.changes.set_system_key(storage::kEarlyBackupKey, {});
+  early_backup_.remove();
   refresh();
 }
 
 bool ShardState::is_early_backup() const {
   const TaskContext& task = context_.task;
   if (map_.has_value() || task.options.shard_secret.empty() || !task.log.started()) return false;
-  return (task.log.started_from_backup() && !has_served_) || has_early_backup_note(task);
+  return early_backup_.was_restored();
 }
 
-// Older builds keep the key as any other string, so it does not wait for a new format version.
 void ShardState::note_early_backup() {
-  TaskContext& task = context_.task;
-  if (!task.log.started()) return;
-  const bool is_noted = has_early_backup_note(task);
-  // Without the secret it is an ordinary cluster, which must keep serving if it gets one later.
-  const bool must_change = is_noted ? task.options.shard_secret.empty() : is_early_backup();
-  if (!must_change || task.cluster.status.version < storage::kSystemDatabaseVersion ||
-      task.log.record_open() || !task.may_write({})) {
-    return;
-  }
-  task.changes.set_system_key(storage::kEarlyBackupKey, is_noted ? "" : "1");
-  task.changes.seal();
+  const TaskContext& task = context_.task;
+  if (task.log.started()) early_backup_.tick(is_early_backup(), !task.options.shard_secret.empty());
 }
 
 std::string_view ShardState::key_refusal() const {
@@ -169,10 +149,6 @@ std::string ShardState::address_of(const replication::Member& member) const {
 std::string ShardState::obstacle(bool of_several) const {
   const TaskContext& task = context_.task;
   const replication::Membership& membership = context_.cluster.membership();
-  if (task.cluster.status.version < storage::kShardsVersion) {
-    return base::concat("shards need version ", storage::kShardsVersion,
-                        " of the cluster: ", task.cluster->how_to_upgrade());
-  }
   // These three write keys without asking who owns their slots.
   if (task.regions().active) return "it is a region";
   if (task.features.migration.follows_source())

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "server/engine/persistence/early_backup_note.h"
 #include "server/shards/state/shard_context.h"
 #include "storage/shards/shard_map.h"
 
@@ -14,7 +15,8 @@ namespace kvorum::server {
 
 class ShardState {
  public:
-  explicit ShardState(const ShardContext& context) : context_(context) {}
+  explicit ShardState(const ShardContext& context)
+      : context_(context), early_backup_(context.task, storage::kEarlyBackupKey) {}
 
   // Call it when the keyspace, the members or the options may have changed.
   void refresh();
@@ -31,8 +33,7 @@ class ShardState {
   // True if it was restored with shard-secret, from a backup that has no map. Other shards may own
   // most slots by now.
   [[nodiscard]] bool is_early_backup() const;
-  // Logs that, for the other members and the next start. Deletes the note if the leader has no
-  // shard-secret. Call it at each tick.
+  // See EarlyBackupNote::tick.
   void note_early_backup();
   // The error for all commands on keys; empty: keys are served.
   [[nodiscard]] std::string_view key_refusal() const;
@@ -52,10 +53,10 @@ class ShardState {
   void replace_map(std::optional<storage::ShardMap> map);
 
   const ShardContext& context_;
+  EarlyBackupNote early_backup_;
   std::optional<storage::ShardMap> map_;
   storage::Stamp stamp_;  // of the entry that map_ was decoded from; a record stores at most one
   storage::ShardStage stored_stage_ = storage::ShardStage::kServing;
-  bool has_served_ = false;  // since the start, it has had a map or lacked shard-secret
   storage::SlotSet own_slots_;
   storage::SlotSet departed_;
   int64_t ready_since_us_ = 0;     // when this node applied ShardMap::arrival

@@ -99,7 +99,6 @@ absl::Status check_together(const OptionTable& options) {
       base::concat(options.origin(option, problem->element), ": ", problem->text));
 }
 
-// The chart may run an older image, which would refuse the flag but ignores a variable.
 absl::Status read_environment(OptionTable& options) {
   constexpr std::pair<const char*, std::string_view> kVariables[] = {
       {"KVORUM_CLIENT_SCOPE", "client-scope"},

@@ -89,6 +89,7 @@ std::string_view why_state_is_not_ready(Node& node) {
   if (is_unwanted(node.options().values(), cluster)) return "it is not among its peers";
   if (!node.loaded()) return cluster.forming() ? "the cluster is forming" : "loading";
   if (cluster.removed()) return "no longer a member";
+  if (!node.cluster_status().serves()) return "its format version is not raised yet: see its log";
   if (most_members_are_foreign(cluster)) return "most of its peers belong to another cluster";
   if (!node.access().users().known()) return "loading";
   if (const std::string_view why = why_region_is_not_ready(node); !why.empty()) return why;

@@ -49,7 +49,7 @@ struct DocumentEdit {
 // At least one, ordered as json::Edits.
 using DocumentEdits = absl::InlinedVector<DocumentEdit, 1>;
 
-// More than one, a verb above kAppend and a slice need kDocumentEditsVersion.
+// More than one, a verb above kAppend and a slice exist since version 16.
 [[nodiscard]] std::string encode_document_edits(std::span<const DocumentEdit> edits);
 // False if the bytes are no edits. Their strings point into them.
 [[nodiscard]] bool decode_document_edits(std::string_view change, DocumentEdits& edits);

@@ -1,7 +1,6 @@
 // The row of JSON documents in the table of types.
 #include "base/check.h"
 #include "storage/changes/command_builder.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/json/cbor.h"
 #include "storage/json/location.h"
 #include "storage/json/scanner.h"
@@ -173,7 +172,6 @@ constinit const TypeRow kDocumentType = {
     .name = "ReJSON-RL",
     .plural = "JSON documents",
     .form = ValueForm::kBytes,
-    .version = kModuleTypesVersion,
     .event_class = 'd',
     .event_of_adding = static_cast<CollectionEvent>(DocumentEvent::kSet),
     .events = kDocumentEvents,

@@ -12,8 +12,6 @@ namespace kvorum::storage {
 
 // Of all bitmaps together. It is the limit of every value, which one block of a snapshot must hold.
 inline constexpr uint64_t kMaxFilterBytes = uint64_t{3} << 30;
-// The same before kLargeFiltersVersion.
-inline constexpr uint64_t kMaxSmallFilterBytes = uint64_t{512} << 20;
 // Each layer halves the error rate, so a double allows little more.
 inline constexpr size_t kMaxFilterLayers = 1024;
 inline constexpr uint32_t kMaxFilterExpansion = 32768;

@@ -1,6 +1,5 @@
 // The row of Bloom filters in the table of types.
 #include "storage/changes/command_builder.h"
-#include "storage/disk/cluster_version.h"
 #include "storage/disk/sized_bytes.h"
 #include "storage/keyspace/effect.h"
 #include "storage/rdb/rdb_format.h"
@@ -48,11 +47,6 @@ uint64_t bytes_of_new_bitmaps(const Effect& effect) {
   rest.remove_prefix(1);
   FilterLayer layer;
   return kind == FilterChange::kAddLayer && take_filter_layer(rest, layer) ? layer.bytes : 0;
-}
-
-uint32_t version_of_filter(std::string_view rows) {
-  const bool is_large = take_header_row(rows)->total(&FilterLayer::bytes) > kMaxSmallFilterBytes;
-  return is_large ? kLargeFiltersVersion : kModuleTypesVersion;
 }
 
 base::Steps add_whole_filter(std::string_view key, ByteRange value, CommandBuilder& out) {
@@ -132,11 +126,9 @@ constinit const TypeRow kFilterType = {
     .name = "MBbloom--",
     .plural = "Bloom filters",
     .form = ValueForm::kCompound,
-    .version = kModuleTypesVersion,
     .event_of_adding = kChunkLoaded,
     .events = kFilterEvents,
     .encoding = "raw",
-    .version_of = version_of_filter,
     .redis_can_copy = false,
     .methods = &kFilterMethods,
 };

@@ -35,8 +35,8 @@ inline constexpr uint64_t kRdbEntryHasNamesOfNode = 2;
                                std::string& rows);
 
 // The oldest type from which Redis gets the whole state, except for the active times of consumers.
-// Valkey gets the stream as without_stream_extras() leaves it. `rows` are in the order of their
-// names, as in a snapshot; otherwise their source fails.
+// Valkey gets no tokens either, and released entries go to a consumer with an empty name. `rows`
+// are in the order of their names, as in a snapshot; otherwise their source fails.
 [[nodiscard]] RdbType rdb_type_of_stream(ByteRange rows, bool for_valkey);
 // Writes the stream as a value of that type, with pauses (rdb_output.h).
 base::Steps write_rdb_stream(ByteRange rows, bool for_valkey, std::string& out);

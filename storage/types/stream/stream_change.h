@@ -23,7 +23,7 @@ struct StreamStep {
 };
 
 // Each appends one step. The head cannot be taken. Of the indexes only a range of kOwned can, which
-// takes those pending entries. That needs kRangeChangesVersion, and so does a range of entries
+// takes those pending entries. That needs format version 16, and so does a range of entries
 // behind one that stays.
 template <typename Part>
 void append_put_step(const Part& part, std::string& change) {

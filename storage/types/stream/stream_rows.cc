@@ -2,7 +2,6 @@
 
 #include <bit>
 #include <cstring>
-#include <set>
 
 #include "base/long_work.h"
 #include "storage/disk/byte_order.h"
@@ -441,34 +440,6 @@ bool are_stream_rows(std::string_view rows) {
     if (first != (part_of(row.name) == StreamPart::kHead)) return false;
   }
   return !first;
-}
-
-std::string without_stream_extras(std::string_view rows) {
-  std::string kept;
-  std::set<std::string_view> have_nameless, need_nameless;  // groups
-  Row row;
-  for (base::LongLoop loop; take_row(rows, RowTail::kValue, row); loop.step()) {
-    const StreamPart part = part_of(row.name);
-    if (part == StreamPart::kConsumer) {
-      StreamConsumer consumer;
-      parse_stream_row(row, consumer);
-      if (consumer.name.empty()) have_nameless.insert(consumer.group);
-      consumer.active_ms = consumer.seen_ms;
-      append_stream_row(consumer, kept);
-    } else if (part == StreamPart::kPending) {
-      StreamPending pending;
-      parse_stream_row(row, pending);
-      if (pending.released != 0) need_nameless.insert(pending.group);
-      pending.released = 0;
-      append_stream_row(pending, kept);
-    } else if (part < StreamPart::kIdempotence) {
-      append_row(row, RowTail::kValue, kept);
-    }
-  }
-  for (const std::string_view group : need_nameless) {
-    if (!have_nameless.contains(group)) append_stream_row(StreamConsumer{.group = group}, kept);
-  }
-  return kept;
 }
 
 }  // namespace kvorum::storage

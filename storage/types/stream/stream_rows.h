@@ -195,8 +195,5 @@ void load_stream_head(const Row& row, StreamHead& head);
 [[nodiscard]] bool is_stream_row(const Row& row);
 // A whole stream: the head, then the other rows in any order.
 [[nodiscard]] bool are_stream_rows(std::string_view rows);
-// The same stream without what needs version 9. Released entries go to a consumer with an empty
-// name. REQUIRES: are_stream_rows().
-[[nodiscard]] std::string without_stream_extras(std::string_view rows);
 
 }  // namespace kvorum::storage

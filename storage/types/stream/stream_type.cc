@@ -1,5 +1,4 @@
 // The row of streams in the table of types.
-#include "storage/disk/cluster_version.h"
 #include "storage/rdb/rdb_value.h"
 #include "storage/types/stream/print_stream.h"
 #include "storage/types/stream/rdb_stream.h"
@@ -79,7 +78,6 @@ constinit const TypeRow kStreamType = {
     .name = "stream",
     .plural = "streams",
     .form = ValueForm::kCompound,
-    .version = kStreamsVersion,
     .rows_stand_alone = false,
     .event_class = 't',
     .event_of_adding = CollectionEvent::kStreamAdd,

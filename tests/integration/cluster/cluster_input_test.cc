@@ -104,8 +104,9 @@ TEST_F(ClusterInputTest, AMismatchNamesBothSidesValues) {
   other_cluster.cluster = "production";
   EXPECT_THAT(answer_and_close(other_cluster),
               AllOf(StartsWith("-ERR cluster id"), HasSubstr("test"), HasSubstr("production")));
-  EXPECT_THAT(answer_and_close(encode({"REPLCONF", "HELLO", "0", "", "", "", "", "", kSecret})),
-              AllOf(StartsWith("-ERR version"), HasSubstr("1"), HasSubstr("0 there")));
+  EXPECT_THAT(answer_and_close(encode(
+                  {"REPLCONF", "HELLO", "1", "test", "3", kInstance, kNobody, "1", kSecret})),
+              StartsWith("-ERR node 3 runs a release before 0.7.0 (it knows format version 1)"));
   Identity nobodys;
   nobodys.node = "7";
   EXPECT_THAT(answer_and_close(nobodys), AllOf(StartsWith("-ERR"), HasSubstr("7")));
@@ -183,7 +184,7 @@ TEST_F(ClusterInputTest, GarbageClosesItsConnectionAndNothingElse) {
       encode({"REPLCONF", "APPEND", "no", "number"}),
       encode({"REPLCONF", "APPEND", "99", "1", "1", "0", "0", "0", "not a record"}),
       encode({"REPLCONF", "VOTE", "-1", "0", "0", "0", "0", "0", "0", "0"}),
-      encode({"REPLCONF", "FORWARD", "1", "1", "1", "0", "2", "0", "0", "99999"}),
+      encode({"REPLCONF", "COMMANDS", "1", "1", "1", "0", "no command"}),
       encode({"REPLCONF", "SNAPSHOT", "1"}),
       encode({"REPLCONF", "PART", "1", "not a message"}),
       std::string(1000, '\xff') + "\r\n",

@@ -416,9 +416,9 @@ class Control(ShardsTest):
         self.assertTrue(own["slots"])
 
     def test_a_mistyped_folder_and_a_misplaced_flag_are_named(self):
-        output = self.ctl("shrink", [self.candidate()], "--switch", "--leaving",
-                          self.directory / "mistyped/peers", code=1)
-        self.assertRegex(output, "ignores --switch\n.*no such folder")
+        shrink = ("shrink", [self.candidate()], "--leaving", self.directory / "mistyped/peers")
+        self.assertIn("shrink does not take --switch", self.ctl(*shrink, "--switch", code=2))
+        self.assertIn("no such folder", self.ctl(*shrink, code=1))
 
     def test_a_growth_that_is_stuck_is_taken_back(self):
         first, paused, dead = shards = [self.candidate() for _ in range(3)]

@@ -25,8 +25,7 @@ struct MadeRecord {
   storage::VersionVector seen;  // as the record says
   storage::VersionVector had;   // what its region's log held before it, its own records too
   std::string items;
-  // What its region showed of the keys that it evicts, by database and key. Empty while some region
-  // may have a version below 13.
+  // What its region showed of the keys that it evicts, by database and key.
   std::map<std::pair<int, std::string>, SharedValue> evicted = {};
 };
 

@@ -28,7 +28,6 @@ std::vector<size_t> databases_written_by(const storage::Effect& effect) {
 }
 
 void note_evicted_values(const storage::ModelContents& shown, MadeRecord& record) {
-  if (!shown[storage::kSystemDatabase].contains(std::string(storage::kRegionVersionKey))) return;
   record.for_each_change([&](const storage::SharedChange& change) {
     const storage::Effect& effect = change.effect;
     const bool evicts = effect.evicted || (storage::frees_key(change.kind) &&

@@ -110,7 +110,6 @@ TEST(RegionCacheTest, AnEvictionSparesWritesThatItsRegionHasNotSeen) {
     EXPECT_EQ(story.ask(kB, "SET text new KEEPTTL"), "OK");
     EXPECT_EQ(story.ask(kB, "INCR n"), "101");
     EXPECT_EQ(story.ask(kB, "HSET hash g 2"), "1");
-    // The next leader knows from its log that all regions have the version.
     story.fail_over(kA);
     EXPECT_EQ(story.await(kA, "CONFIG SET maxmemory 1 maxmemory-policy " + policy, "OK"), "OK");
     EXPECT_EQ(story.await(kA, "DBSIZE", "0"), "0");
@@ -120,39 +119,6 @@ TEST(RegionCacheTest, AnEvictionSparesWritesThatItsRegionHasNotSeen) {
     EXPECT_EQ(story.ask(kA, "HMGET hash f g"), "[1 2]");
     EXPECT_EQ(story.figures(kA).conflicts, 0u);
   }
-}
-
-TEST(RegionCacheTest, EvictionsSpareWritesOnceAllRegionsAreUpgradedAndOlderOnesCannotJoinThen) {
-  RegionScenario story({1, 1, 1, 1}, [](RegionPlan& plan) {
-    plan.topology = Topology::kStar;
-    plan.hub = kB;
-  });
-  for (const size_t site : {kB, kC, kD}) story.node(site).install(storage::kMigrationVersion);
-  story.form(3);
-  const auto evict_during_a_write = [&story] {
-    EXPECT_EQ(story.ask(kA, "SET key old"), "OK");
-    story.expect_agreement();
-    story.isolate(kC);
-    EXPECT_EQ(story.ask(kC, "SET key new"), "OK");
-    story.run_ms(100);
-    EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory-policy allkeys-lru maxmemory 1"), "OK");
-    EXPECT_EQ(story.await(kA, "DBSIZE", "0"), "0");
-    EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 0"), "OK");
-    story.expect_agreement();
-    return story.ask(kC, "GET key");
-  };
-  EXPECT_EQ(evict_during_a_write(), "nil");
-  for (const size_t site : {kB, kC}) {
-    story.node(site).install(storage::newest_version());
-    story.fail_over(site);
-    EXPECT_EQ(story.await(site, "MEMBER UPGRADE", "OK"), "OK");
-  }
-  EXPECT_TRUE(
-      story.eventually([&] { return story.node(kC).node()->region_status().common_version != 0; }));
-  EXPECT_EQ(evict_during_a_write(), "new");
-  story.outsider(kD).start();
-  EXPECT_TRUE(story.eventually(
-      [&] { return story.alarms(kA).find("and all regions have") != std::string::npos; }));
 }
 
 TEST(RegionCacheTest, OneRegionEvictsForAnExcessThatAllHave) {

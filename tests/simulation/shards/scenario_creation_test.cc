@@ -16,6 +16,17 @@ TEST(ShardCreationTest, AClusterWithTlsGetsNoPlainLinksByOversight) {
   EXPECT_EQ(story.ask(kA, "SHARD ALIGN"), "OK") << "the links of a running deployment stay";
 }
 
+TEST(ShardCreationTest, AClusterWithTlsGetsPlainLinksIfItsOptionsSaySo) {
+  ShardScenario story(
+      {1, 1}, [](size_t site, server::Options& options) { options.tls_replication = site == kB; });
+  EXPECT_THAT(story.ask(kA, story.kCreate), HasSubstr("start them with shard-tls no"));
+  // The value stays the default one, but now comes from a file.
+  story.node(kB).node()->options().set_origin(*server::OptionTable::find("shard-tls"),
+                                              {"kvorum.conf:1"});
+  story.create();
+  EXPECT_EQ(story.ask(kA, "GET foo"), story.moved_to_b());
+}
+
 TEST(ShardCreationTest, AMistakeIsNamedAndChangesNothing) {
   ShardScenario story({3, 1, 1});
   story.set_secret(kC, "different");

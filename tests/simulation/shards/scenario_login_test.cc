@@ -2,6 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
+
+#include "storage/log/wal.h"
 #include "tests/simulation/shards/move_scenario.h"
 
 namespace kvorum::simulation {
@@ -149,6 +152,29 @@ TEST(ShardLoginTest, ASingleNodeKeepsItsFirstPasswordUntilItsFileHasANewOne) {
   EXPECT_TRUE(admits_login(story, kA, "edited"));
 }
 
+TEST(ShardLoginTest, AnEditedRequirepassReachesOtherShardsWhenItsOverlapEnds) {
+  bool is_edited = false;
+  MoveScenario story({3, 1}, [&](size_t site, server::Options& options) {
+    if (site != kA || !is_edited) return;
+    options.requirepass = "new";
+    options.requirepass_overlap_s = 30;
+  });
+  change_login(story, kA, "CONFIG SET requirepass old");
+  is_edited = true;
+  story.node(kA).crash();
+  story.node(kA).start();
+  story.run_ms(15'000);
+  EXPECT_TRUE(admits_login(story, kA, "new"));
+  for (const size_t site : {kA, kB}) EXPECT_TRUE(admits_login(story, site, "old")) << site;
+  EXPECT_FALSE(admits_login(story, kB, "new"));
+
+  story.run_ms(30'000);
+  for (const size_t site : {kA, kB}) {
+    EXPECT_TRUE(admits_login(story, site, "new")) << site;
+    EXPECT_FALSE(admits_login(story, site, "old")) << site;
+  }
+}
+
 TEST(ShardLoginTest, AConcurrentChangeUndoesNoWithdrawal) {
   MoveScenario story({1, 1});
   for (const char* command :
@@ -219,6 +245,30 @@ TEST(ShardLoginTest, ARestoredShardBringsNoWithdrawnLoginBack) {
   EXPECT_TRUE(admits_login(story, kA, "app new"));
   EXPECT_FALSE(admits_login(story, kA, "app old"));
   EXPECT_FALSE(admits_login(story, kA, "guest word"));
+}
+
+TEST(ShardLoginTest, AChangeOfOneUserLogsNoMoreAmongManyUsers) {
+  MoveScenario story({1, 1});
+  RegionClient admin = story.client(kA);
+  int users = 0;
+  const auto logged_bytes = [&](size_t site) {
+    return story.node(site).node()->log().wal().appended_bytes();
+  };
+  // Returns by how much each shard's log has grown.
+  const auto add_users = [&] {
+    const uint64_t at_a = logged_bytes(kA), at_b = logged_bytes(kB);
+    for (int i = 0; i < 100; ++i) {
+      EXPECT_EQ(admin.ask(base::concat("ACL SETUSER user-", ++users, " on >word")), "OK");
+      story.run_ms(100);
+    }
+    return std::array{logged_bytes(kA) - at_a, logged_bytes(kB) - at_b};
+  };
+  const auto first = add_users();
+  add_users();
+  const auto third = add_users();
+  for (const size_t site : {kA, kB}) EXPECT_LT(third[site], first[site] * 3 / 2) << site;
+  story.run_ms(1000);
+  EXPECT_TRUE(admits_login(story, kB, base::concat("user-", users, " word")));
 }
 
 }  // namespace

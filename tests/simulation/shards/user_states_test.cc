@@ -5,6 +5,7 @@
 #include <array>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "server/shards/exchange/user_history.h"
 #include "tests/support/random.h"
@@ -54,6 +55,57 @@ TEST(ShardUserStatesTest, AShardTakesExactlyTheDescendantsOfItsState) {
     }
   }
   EXPECT_GT(taken, 0);
+}
+
+// A state is named by the step that has made it. Rules never repeat.
+struct ShardThatOverrules : ShardWithOneUser {
+  void change(int step) {
+    set_rules(std::to_string(step));
+    left.insert(std::exchange(state, step));
+  }
+  void follow(const ShardThatOverrules& other) {
+    rules = other.rules;
+    left.insert(std::exchange(state, other.state));
+    left.insert(other.left.begin(), other.left.end());
+    overruled.insert(other.overruled.begin(), other.overruled.end());
+  }
+
+  int state = -1;
+  std::set<int> left, overruled;
+};
+
+// It is drawn whether another shard's rules have a login that this one has withdrawn.
+TEST(ShardUserStatesTest, AShardAlsoYieldsExactlyToThoseThatOverruleItsState) {
+  int yielded = 0;
+  for (uint64_t seed = 1; seed <= 500; ++seed) {
+    Random random(seed);
+    std::array<ShardThatOverrules, 3> shards;
+    for (int step = 0; step < 40; ++step) {
+      SCOPED_TRACE(testing::Message() << "seed " << seed << ", step " << step);
+      ShardThatOverrules& own = shards[random.next() % shards.size()];
+      if (random.one_in(5)) {
+        own.change(step);
+        continue;
+      }
+      ShardThatOverrules& other = shards[random.next() % shards.size()];
+      if (&other == &own || !other.history().has_changed()) continue;
+      const bool descends = other.left.contains(own.state) && !own.left.contains(other.state);
+      ASSERT_EQ(own.history().merge(other.history()), descends);
+      if (descends) own.follow(other);
+      if (own.state == other.state) continue;
+      const bool is_overruled = other.overruled.contains(own.state);
+      ASSERT_EQ(other.history().overrules(own.history()), is_overruled);
+      if (random.one_in(3)) {
+        own.history().overrule(other.history());
+        if (!own.left.contains(other.state)) own.overruled.insert(other.state);
+      } else if (is_overruled) {
+        own.history().adopt(other.history());
+        own.follow(other);
+        ++yielded;
+      }
+    }
+  }
+  EXPECT_GT(yielded, 0);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "tests/unit/engine/lone_leader.h"
@@ -97,6 +98,25 @@ TEST_F(EngineTest, AWriteIsAnsweredWhenItIsOnTheDisk) {
   EXPECT_EQ(take(reader), "$5\r\nvalue\r\n");
   execute(reader, {"GET", "key"});
   EXPECT_EQ(take(reader), "$5\r\nvalue\r\n");
+}
+
+TEST_F(EngineTest, BelowTheRunningVersionsOnlyMigrationsAreWritten) {
+  ClusterStatus status = node_.cluster_status();
+  status.version = storage::kOldestRunningVersion - 1;
+  node_.set_cluster_status(status);
+  Session& session = node_.connect();
+  execute(session, {"SET", "key", "value"});
+  execute(session, {"GET", "key"});
+  EXPECT_EQ(take(session), "-LOADING\r\n-LOADING\r\n");
+  EXPECT_FALSE(node_.tasks().may_write({.despite_pause = true}));
+  EXPECT_TRUE(node_.tasks().may_write({.before_serving = true}));
+
+  status.version = storage::kOldestRunningVersion;
+  node_.set_cluster_status(status);
+  EXPECT_TRUE(node_.tasks().may_write({}));
+  execute(session, {"SET", "key", "value"});
+  let_disk_write();
+  EXPECT_EQ(take(session), "+OK\r\n");
 }
 
 TEST_F(EngineTest, TheClusterDecidesAboutCommandsIfAnotherNodeLeads) {

@@ -27,8 +27,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage, privat
 
   ForwardedClients& forwarded() override { return *this; }
   ClusterStorage& storage() override { return *this; }
-  std::string why_not_started() const override { return "LOADING"; }
-  std::string how_to_upgrade() override { return {}; }
+  std::string why_not_serving() const override { return "LOADING"; }
   Placement place(Session&, const Command&, resp::Arguments) override { return placement; }
   void wait_elsewhere(Session&, Blocked, bool) override {}
   void unblock(Session&, bool) override {}
@@ -87,7 +86,8 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage, privat
     state.term = storage::Term{state.term.value() + 1};
     node_.log().disk().save_hard_state(state);
     node_.log().lead(state.term, static_cast<uint64_t>(node_.clock().now_ms()));
-    node_.set_cluster_status({.started = true, .only_voter = true, .voters = 1});
+    node_.set_cluster_status(
+        {.started = true, .only_voter = true, .voters = 1, .version = version()});
   }
   std::optional<SnapshotLabel> snapshot_label(bool) const override { return std::nullopt; }
   void log_replaced(const storage::SnapshotInfo&) override {}

@@ -64,7 +64,7 @@ Tree changed(const Tree& node, const Nodes& nodes, Change change, const Tree& va
 }
 
 Edits edits_for(const Document& document, const Matches& matches, Change change,
-                std::string_view value, const EditRules& rules = {}) {
+                std::string_view value) {
   Editor editor(document);
   if (change == Change::kRemove) editor.remove(outermost(matches));
   for (const Match& match : change == Change::kMerge ? outermost(matches) : matches) {
@@ -86,7 +86,7 @@ Edits edits_for(const Document& document, const Matches& matches, Change change,
       editor.insert_before(element_at(document, match, size / 2), value);
     if (change == Change::kTrim && size > 0) editor.keep_range(match, size / 4, size * 3 / 4, size);
   }
-  return editor.finish(rules).value();
+  return editor.finish().value();
 }
 
 // Applies the edits to the text, and returns those that undo them.
@@ -253,14 +253,10 @@ TEST_F(JsonModel, PathsAndEditsAgree) {
     for (size_t i = 0; i < nodes.size(); ++i) ASSERT_EQ(matches[i].in(text), nodes[i]->dump());
 
     std::string result = text;
-    const EditRules rules = {.only_simple = round % 4 == 0};
-    const Edits edits = edits_for(text, matches, kind, value.dump(), rules);
+    const Edits edits = edits_for(text, matches, kind, value.dump());
     apply(edits, result);
     ASSERT_EQ(replayed(document, edits), result);
     ASSERT_EQ(result, changed(document, nodes, kind, value).dump());
-    if (!rules.only_simple || edits.empty()) continue;
-    ASSERT_EQ(edits.size(), 1u);
-    ASSERT_TRUE(edits[0].verb <= Verb::kAppend && is_plain_path(edits[0].path));
   }
 }
 

@@ -30,8 +30,7 @@ class PeerLinkTest : public testing::Test {
                   },
               .refused = [this](std::string_view error) { refusal = error; },
               .lost = [this] { events.push_back("lost"); },
-              .room = [this] { events.push_back("room"); },
-              .showed_secret = [this] { return showed_secret; }}) {}
+              .room = [this] { events.push_back("room"); }}) {}
 
   void tick(int64_t after_us = 0) {
     host.monotonic_now_us += after_us;
@@ -50,10 +49,7 @@ class PeerLinkTest : public testing::Test {
     EXPECT_TRUE(parser.add({.last = true, .bytes = sent()}).ok());
     return peer::Proof::check("hunter2", "abc", parser.arguments()).value();
   }
-  void answer(const Hello& hello) {
-    const bool shown = sent().find("hunter2") != std::string::npos;
-    link.received(shown ? peer::encode_hello_answer(hello) : challenge().answer(hello));
-  }
+  void answer(const Hello& hello) { link.received(challenge().answer(hello)); }
   void come_up() {
     dial();
     answer(hello_of(2));
@@ -100,7 +96,6 @@ class PeerLinkTest : public testing::Test {
   std::optional<Hello> answered;
   peer::PartAssembler assembler;
   std::string refusal;
-  bool showed_secret = false;
   PeerLink link;
 };
 

@@ -26,7 +26,6 @@ void answer(LoneReplica& leader, uint16_t from, int64_t ahead_us) {
 // The start of one of three nodes in a cluster whose voters tell candidates the time of day.
 ReplicaStart told_start() {
   ReplicaStart start = start_of(3);
-  start.membership.version = ClusterTime::kSince;
   return start;
 }
 
@@ -103,21 +102,16 @@ TEST(ReplicaClockTest, AVoterThatRemembersTheTimeTellsItToTheNextLeader) {
   }
 }
 
-TEST(ReplicaClockTest, AVoterTellsACandidateTheTimeOnceAllBuildsReadThat) {
-  for (const uint32_t version : {ClusterTime::kSince - 1, ClusterTime::kSince}) {
-    ReplicaStart start = start_of(3);
-    start.membership.version = version;
-    LoneReplica voter(std::move(start));
-    voter.pass(1);
-    voter.step(2, with_clock(LoneReplica::append(1, {}), voter.now_us() + kOneHour));
-    voter.pass(1000);
-    voter.sent();
-    voter.step(3, LoneReplica::vote_request(2, {}));
-    const std::vector<Message> replies = voter.sent(MessageKind::kVoteReply);
-    ASSERT_EQ(replies.size(), 1u);
-    const bool tells = version == ClusterTime::kSince;
-    EXPECT_EQ(replies[0].time_us, tells ? voter.now_us() + kOneHour : 0);
-  }
+TEST(ReplicaClockTest, AVoterTellsACandidateTheTime) {
+  LoneReplica voter(start_of(3));
+  voter.pass(1);
+  voter.step(2, with_clock(LoneReplica::append(1, {}), voter.now_us() + kOneHour));
+  voter.pass(1000);
+  voter.sent();
+  voter.step(3, LoneReplica::vote_request(2, {}));
+  const std::vector<Message> replies = voter.sent(MessageKind::kVoteReply);
+  ASSERT_EQ(replies.size(), 1u);
+  EXPECT_EQ(replies[0].time_us, voter.now_us() + kOneHour);
 }
 
 TEST(ReplicaClockTest, TheTimeInAnAppendWithRecordsIsIgnored) {

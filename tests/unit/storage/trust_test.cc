@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
+#include "storage/disk/old_formats.h"
 #include "storage/log/wal_job.h"
 #include "tests/support/log_driver.h"
 #include "tests/support/simulated_disk.h"

@@ -61,7 +61,7 @@ class EarlyLog {
     RecoveryOptions options;
     options.directory = "data";
     options.identity = *read_identity(disk, "data");
-    options.identity.version = kEarlyStartVersion;
+    options.identity.version = kOldestRunningVersion;
     options.member = member;
     options.read_only = true;
     options.mark = *read_end_mark(disk, "data", options.identity.instance, boot);

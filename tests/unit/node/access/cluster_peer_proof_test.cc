@@ -1,4 +1,4 @@
-// What the dialling node believes, and to whom it sends the secret. The dialled node's half is in
+// What the dialling node believes, and that it keeps the secret. The dialled node's half is in
 // cluster_unauthenticated_test.cc and the simulator's scenario_secret_test.cc.
 #include <gmock/gmock.h>
 
@@ -35,35 +35,33 @@ TEST_F(PeerLinkTest, OnlyARefusalWithAProofIsReported) {
   EXPECT_EQ(refusal, "REMOVED node id 1");
 }
 
-TEST_F(PeerLinkTest, AnOlderBuildGetsTheSecretAsSoonAsItHasShownIt) {
-  dial();
-  link.received("-NOAUTH wrong cluster secret\r\n");
-  tick(3'000'000);
-  EXPECT_EQ(link.last_error(), "it has an older build, which has to connect first");
-  EXPECT_EQ(link.state_text(), "down");
-  // This time it connects while the link waits for its answer.
-  dial();
-  showed_secret = true;
-  link.received("-NOAUTH wrong cluster secret\r\n");
-  tick();
-  link.connected();
-  EXPECT_EQ(sent(), peer::encode(hello_of(1)));
-
-  Hello upgraded = hello_of(1);
-  upgraded.cluster_version = storage::kChallengeVersion;
-  link.set_hello(upgraded);
-  dial();
-  EXPECT_THAT(sent(), testing::Not(HasSubstr("hunter2")));
+TEST_F(PeerLinkTest, AProgramThatWantsTheSecretNeverGetsItAndTheLogHasTheRemedy) {
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    dial();
+    EXPECT_EQ(sent(), peer::encode_without_secret(hello_of(1)));
+    link.received("-NOAUTH wrong cluster secret\r\n");
+    EXPECT_EQ(link.state_text(), "down");
+  }
+  EXPECT_THAT(
+      host.log_lines,
+      testing::ElementsAre("peer 2 (127.0.0.1:7001): node 2 runs a release before 0.7.0 (it "
+                           "asks for the secret in clear text): upgrade the cluster to 0.7.0 "
+                           "and send MEMBER UPGRADE, or stop all nodes and start this release"));
 }
 
-TEST_F(PeerLinkTest, WithoutASecretAnOlderBuildAnswersTheFirstHello) {
+TEST_F(PeerLinkTest, EvenWithoutASecretAnAnswerToTheFirstHelloIsRefused) {
   Hello ours = hello_of(1), theirs = hello_of(2);
   ours.secret = "";
-  theirs.version = storage::kChallengeVersion - 1;
   link.set_hello(ours);
   dial();
-  link.received(peer::encode_hello_answer(theirs));
-  EXPECT_TRUE(link.ready());
+  link.received(peer::encode_without_secret(theirs));
+  EXPECT_THAT(std::string(link.last_error()), HasSubstr("does not prove"));
+  theirs.version = 9;
+  dial();
+  link.received(peer::encode_without_secret(theirs));
+  EXPECT_THAT(std::string(link.last_error()),
+              HasSubstr("node 2 runs a release before 0.7.0 (it knows format version 9): upgrade"));
+  EXPECT_THAT(events, testing::IsEmpty());
 }
 
 }  // namespace

@@ -6,7 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
 #include "server/cluster/links/challenge.h"
+#include "storage/disk/cluster_version.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -16,6 +18,7 @@ using testing::HasSubstr;
 using Words = std::vector<std::string>;
 
 constexpr std::string_view kWrongSecret = "-NOAUTH wrong cluster secret\r\n";
+const std::string kRunningVersion = std::to_string(storage::kOldestRunningVersion);
 
 // Sends this on a new connection, which the node has to close.
 std::string say(Node& node, const Words& words, const std::string& host = "10.0.0.9") {
@@ -57,25 +60,40 @@ TEST_F(UnauthenticatedPeerTest, NothingOfAHelloIsDecodedBeforeItsSecretIsRight) 
   EXPECT_EQ(say(*node, {"REPLCONF", "HELLO"}), kWrongSecret);
   EXPECT_EQ(say(*node, {"REPLCONF", "HELLO", "no version"}), kWrongSecret);
   EXPECT_EQ(say(*node, hello("no version", "no node", "guess")), kWrongSecret);
-  EXPECT_EQ(say(*node, hello("0", "7", "guess")), kWrongSecret);
   EXPECT_EQ(say(*node, hello("99", "7", "secret")), kWrongSecret) << "it has to be proven";
-  for (const char* secret : {"", "secre", "secrets", "secreT", "secretsecret"}) {
-    EXPECT_EQ(say(*node, hello("1", "7", secret)), kWrongSecret) << secret;
+  for (const char* secret : {"secre", "secrets", "secreT", "secretsecret"}) {
+    EXPECT_EQ(say(*node, hello(kRunningVersion, "7", secret)), kWrongSecret) << secret;
   }
   Words longer = hello("99", "no node", "guess");
   longer.insert(longer.end(), 1000, "secret");
   EXPECT_EQ(say(*node, longer), kWrongSecret);
+  EXPECT_EQ(say(*node, hello("no version", "7", "secret")), kWrongSecret);
+}
 
-  EXPECT_THAT(say(*node, hello("no version", "7", "secret")), HasSubstr("version: expected"));
-  EXPECT_THAT(say(*node, hello("0", "7", "secret")), HasSubstr(" here, 0 there"));
+// Programs before version 10 send the secret itself, later ones ask for a challenge.
+TEST_F(UnauthenticatedPeerTest, AnOldReleaseIsToldTheRemedyWhateverItsSecret) {
+  for (const uint32_t version : {1u, 9u, 10u, storage::kOldestRunningVersion - 1}) {
+    const std::string error =
+        base::concat("node 2 runs a release before 0.7.0 (it knows format version ", version,
+                     "): upgrade the cluster to 0.7.0 and send MEMBER UPGRADE, or stop all nodes "
+                     "and start this release");
+    run_ms(1000);
+    int peers = 0;
+    for (const char* secret : {"", "secret", "guess"}) {
+      EXPECT_EQ(
+          say(*node, hello(std::to_string(version), "2", secret), base::concat("10.0.0.", ++peers)),
+          base::concat("-ERR ", error, "\r\n"));
+    }
+    EXPECT_EQ(lines_with(leader()->host, error), 1u) << "one line a second";
+  }
 }
 
 TEST_F(UnauthenticatedPeerTest, AConnectionGetsOneChallengeAndOneTry) {
   for (const char* proof : {"", "secret", "1", "1 ", "1 a b", "99999 a b", " "}) {
     TestClient& stranger = connect(*leader());
-    EXPECT_THAT(ask(stranger, hello("10", "no node", "")),
+    EXPECT_THAT(ask(stranger, hello(kRunningVersion, "no node", "")),
                 testing::MatchesRegex("\\+CHALLENGE [0-9a-f]{32}\r\n"));
-    EXPECT_EQ(ask(stranger, hello("10", "no node", proof)), kWrongSecret) << proof;
+    EXPECT_EQ(ask(stranger, hello(kRunningVersion, "no node", proof)), kWrongSecret) << proof;
     EXPECT_TRUE(stranger.closed());
   }
 }
@@ -83,14 +101,14 @@ TEST_F(UnauthenticatedPeerTest, AConnectionGetsOneChallengeAndOneTry) {
 TEST_F(UnauthenticatedPeerTest, NoHandshakeBeginsInATransaction) {
   TestClient& client = connect(*leader());
   EXPECT_EQ(ask(client, {"MULTI"}), "+OK\r\n");
-  EXPECT_EQ(ask(client, hello("10", "2", "")), "+QUEUED\r\n");
+  EXPECT_EQ(ask(client, hello(kRunningVersion, "2", "")), "+QUEUED\r\n");
   EXPECT_THAT(ask(client, {"EXEC"}), HasSubstr("not allowed inside a transaction"));
 }
 
 TEST_F(UnauthenticatedPeerTest, RefusalsAreLoggedOnceASecondAndRepeatedOnesNotAtAll) {
   const TestHost& host = leader()->host;
   const auto guess = [&](int i) {
-    say(*node, hello("1", "7", "guess"), "10.0.0." + std::to_string(i));
+    say(*node, hello(kRunningVersion, "7", "guess"), "10.0.0." + std::to_string(i));
   };
   for (int i = 0; i < 100; ++i) guess(i);
   EXPECT_EQ(lines_with(host, "refused the peer"), 1u);
@@ -119,7 +137,7 @@ TEST_F(UnauthenticatedPeerTest, ASessionThatEndsIsNotMadeReadyAnyMore) {
     ASSERT_TRUE(parser.add({.last = true, .bytes = message}).ok());
     other.node->execute(session, parser.arguments());
   };
-  execute(peer::encode_hello_answer(hello));
+  execute(peer::encode_without_secret(hello));
   const std::string_view challenge = session.output.sendable().substr(11, 32);
   hello.secret = peer::Proof::make(hello, other.id, challenge, std::string(32, '0')).field();
   execute(peer::encode(hello));

@@ -331,23 +331,6 @@ TEST_F(ClusterUsersTest, ARepeatedTransactionThatPublishesAndIsRefusedHasAnUnkno
   EXPECT_THAT(publisher.take(), StartsWith("-TIMEOUT"));
 }
 
-TEST_F(ClusterUsersTest, OlderClusterKeepsUsersOutOfItsLog) {
-  builds = {{1, 9}, {2, 9}, {3, 9}};
-  start_three();
-  asked->host.newest = storage::newest_version();
-  restart_with_file(*asked, "user bob on >pw ~k* +@all\n");
-  EXPECT_THAT(say(*asked, {"ACL", "SETUSER", "eve"}), HasSubstr("version 10"));
-  TestClient& bob = bob_at(*asked);
-  EXPECT_EQ(ask(bob, {"SET", "k", "v"}), kDone);
-  EXPECT_THAT(ask(bob, {"SET", "other", "v"}), StartsWith("-NOPERM"));
-  EXPECT_THAT(ask(bob, {"EVAL", "return redis.call('set', 'other', 1)", "0"}),
-              StartsWith("-TRYAGAIN"));
-  cluster_of(*leads->node).transfer(asked->id);
-  run_ms(1000);
-  EXPECT_EQ(leader(), asked);
-  EXPECT_FALSE(asked->node->access().users().in_log());
-}
-
 TEST_F(ClusterUsersTest, RequirepassHoldsAtAllNodesAndReplacesTheDefaultUsersPasswords) {
   start_with_bob();
   TestClient& admin = bob_at(*asked);

@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 #include "server/engine/stats/slow_log.h"
-#include "storage/disk/cluster_version.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {
@@ -73,13 +72,6 @@ TEST_F(CommandLogInCluster, AFollowerLogsForwardedCommandsByItsOwnThresholds) {
   EXPECT_EQ(logged_commands(*asked->node, Measure::kRequestBytes), "SET=128 ");
   EXPECT_EQ(logged_commands(*asked->node, Measure::kReplyBytes), "GETDEL=108 ");
   EXPECT_EQ(logged_commands(*leads->node, Measure::kRequestBytes), "");
-}
-
-TEST_F(CommandLogInCluster, ALeaderOfAnOlderBuildIsNotAsked) {
-  for (const uint16_t id : {1, 2, 3}) builds[id] = storage::kFullCallReportVersion - 1;
-  start_three();
-  write_and_read_through(*asked);
-  EXPECT_EQ(logged_commands(*asked->node, Measure::kRequestBytes), "");
 }
 
 class LatencyGraph : public NodeFixture {

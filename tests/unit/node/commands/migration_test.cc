@@ -1,42 +1,15 @@
-// What tests with a real Redis (tests/integration/migration/migration_test.py) cannot reach: older
-// versions of the cluster, and every order of the spool's steps.
-#include <gmock/gmock.h>
+// What tests with a real Redis (tests/integration/migration/migration_test.py) cannot reach: every
+// order of the spool's steps.
 #include <gtest/gtest.h>
 
 #include <random>
 #include <string>
 
 #include "server/migration/source/spool.h"
-#include "server/regions/links/greeting.h"
-#include "storage/disk/cluster_version.h"
 #include "tests/support/test_host.h"
-#include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
 namespace {
-
-using MigrationVersionTest = ClusterFixture;
-
-TEST_F(MigrationVersionTest, SourcesReplicasAndChangesNeedVersion12) {
-  builds = {{1, storage::kMigrationVersion - 1}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  for (const std::vector<std::string>& words : std::vector<std::vector<std::string>>{
-           {"REPLICAOF", "source", "6379"}, {"PSYNC", "?", "-1"}, {"CHANGES", "NOW"}}) {
-    EXPECT_THAT(ask(connect(follower()), words),
-                testing::HasSubstr("needs version 12 of the cluster, which has 11"));
-  }
-}
-
-TEST(MigrationGreetingTest, RegionsLinkOnlyOnTheSameSideOfVersion12) {
-  const link::Hello older{.version = 11}, member{.version = 12, .id = storage::RegionId{1}};
-  const storage::RegionTable table;
-  for (const auto& refusal :
-       {judge_greeting(table, true, older, member), judge_greeting(table, true, member, older)}) {
-    EXPECT_THAT(refusal.value_or(link::Refusal()).text, testing::EndsWith("upgrade the older one"));
-  }
-  EXPECT_FALSE(judge_greeting(table, true, member, {.version = 13}).has_value());
-}
 
 TEST(SpoolTest, BytesComeOnceAndInOrderHoweverSlowTheFileIs) {
   constexpr size_t kLimit = 100, kLongestPiece = 80;

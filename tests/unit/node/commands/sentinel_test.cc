@@ -213,13 +213,7 @@ TEST_F(SentinelOfThree, FailoverAtAnyNodeIsPublishedOnceAtEach) {
   }
 }
 
-// The parameter is the format version of the builds. Older ones are asked by plain FAILOVER.
-class SentinelFailover : public SentinelOfThree, public testing::WithParamInterface<uint32_t> {};
-
-INSTANTIATE_TEST_SUITE_P(Builds, SentinelFailover, testing::Values(15, storage::newest_version()));
-
-TEST_P(SentinelFailover, SaysWhyItDoesNotBegin) {
-  builds = {{1, GetParam()}, {2, GetParam()}, {3, GetParam()}};
+TEST_F(SentinelOfThree, FailoverSaysWhyItDoesNotBegin) {
   start_three();
   EXPECT_THAT(all_replies(send(*asked, {{"MULTI"}, kFailover, {"EXEC"}})), HasSubstr("EXECABORT"));
   held = {{leads->id, third->id}};

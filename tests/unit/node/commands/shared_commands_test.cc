@@ -351,9 +351,7 @@ TEST_F(SharedCommands, DueKeysAndFieldsAreOnlyHiddenOutsideTheirHome) {
 }
 
 TEST_F(SharedCommands, EvictionSparesForeignDatabases) {
-  for (const auto& [policy, kind] : {std::pair("volatile-ttl", ChangeKind::kEvictIfDue),
-                                     std::pair("volatile-lru", ChangeKind::kEvictIfDue),
-                                     std::pair("allkeys-random", ChangeKind::kOverwrite)}) {
+  for (const char* policy : {"volatile-ttl", "volatile-lru", "allkeys-random"}) {
     set_option("maxmemory", "0");
     status().foreign = 0;
     for (const char* line : {"SELECT 2", "SET foreign v EX 10", "SELECT 0", "SET shared v EX 100"})
@@ -369,7 +367,7 @@ TEST_F(SharedCommands, EvictionSparesForeignDatabases) {
     EXPECT_NE(node->keyspace().find(2, "foreign"), nullptr);
     EXPECT_EQ(node->keyspace().find(0, "shared"), nullptr);
     ASSERT_EQ(items().size(), 1u);
-    EXPECT_EQ(static_cast<ChangeKind>(items()[0].front()), kind);
+    EXPECT_EQ(static_cast<ChangeKind>(items()[0].front()), ChangeKind::kEvictIfSame);
   }
 }
 

@@ -1,5 +1,6 @@
 // Any node can be asked: commands through a node that does not lead.
 #include "server/cluster/forwarding/forwarding.h"
+#include "server/cluster/wire/packed_commands.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -18,12 +19,16 @@ class ForwardingTest : public ClusterFixture {
   }
   // The session on which the follower's messages come to the leader.
   Session& inbound(Member& at, Member& from) { return *connections.at({from.id, at.id}).session; }
-  peer::Forward forward(Member& to, uint64_t sequence, std::vector<std::string> words) {
-    peer::Forward message;
-    message.client = 4711;
+  peer::Commands forward(Member& to, uint64_t sequence, std::vector<std::string> words) {
+    peer::Commands message;
+    message.stream = 4711;
     message.sequence = sequence;
     message.term = cluster_of(*to.node).term();
-    message.commands = {std::move(words)};
+    message.count = 1;
+    const std::string packed_words = peer::pack_words({std::move(words)});
+    peer::PackedCommand command;
+    command.words = packed_words;
+    peer::append_command(command, message.bytes);
     return message;
   }
 };
@@ -242,37 +247,6 @@ TEST_F(ForwardingTest, OnlyClientsThatUnderstandItAreRedirected) {
             base::concat("-REDIRECT 127.0.0.1:", 7000 + leader()->id.value(), "\r\n"));
 }
 
-TEST_F(ForwardingTest, BeforeVersion7ALostLeaderLeavesTheOutcomeOfAWriteUnknown) {
-  builds[3] = 6;
-  start_three();
-  Member& asked = follower();
-  Member* old = leader();
-  TestClient& client = connect(asked);
-  ask(client, {"CLIENT", "CONSISTENCY", "session"});
-  held.push_back({old->id, asked.id});  // no answer comes back
-  client.send({"GET", "a"});
-  client.send({"SET", "a", "1"});
-  client.send({"GET", "a"});
-  client.send({"SET", "a", "2"});
-  client.send({"GET", "a"});
-  client.pump();
-  run_ms(10);
-  kill(*old);
-  held.clear();
-  ASSERT_TRUE(wait_for([&] { return client.output().find("outcome") != std::string::npos; }));
-  ASSERT_TRUE(wait_for([&] { return leader() != nullptr; }));
-  run_ms(500);
-  const std::string output = client.take();
-  // The first GET was executed at this node. The one between the two writes must not be executed
-  // after the second.
-  EXPECT_THAT(output, StartsWith("$-1\r\n-TIMEOUT The leader was lost; the outcome of the command "
-                                 "is unknown.\r\n-TRYAGAIN"));
-  EXPECT_THAT(output, testing::AnyOf(testing::EndsWith("unknown.\r\n$1\r\n2\r\n"),
-                                     testing::EndsWith("unknown.\r\n$1\r\n1\r\n"),
-                                     testing::EndsWith("unknown.\r\n$-1\r\n")));
-  EXPECT_EQ(ask(client, {"SET", "b", "1"}), "+OK\r\n");  // it kept its connection
-}
-
 TEST_F(ForwardingTest, UnsentCommandsWaitForTheNextLeader) {
   start_three();
   Member* old = leader();
@@ -451,12 +425,12 @@ TEST_F(ForwardingTest, ACommandForAnotherTermIsRefused) {
   start_three();
   Member& at = *leader();
   for (const int64_t difference : {-1, 1}) {
-    peer::Forward message = forward(at, 1, {"SET", "a", "1"});
-    message.client += static_cast<uint64_t>(difference);
+    peer::Commands message = forward(at, 1, {"SET", "a", "1"});
+    message.stream += static_cast<uint64_t>(difference);
     message.term = storage::Term{message.term.value() + static_cast<uint64_t>(difference)};
     deliver_forwarded(*at.node, inbound(at, follower()), message);
   }
-  peer::Forward message = forward(at, 2, {"SET", "a", "1"});  // and one that begins in the middle
+  peer::Commands message = forward(at, 2, {"SET", "a", "1"});  // and one that begins in the middle
   deliver_forwarded(*at.node, inbound(at, follower()), message);
   run_ms(50);
   EXPECT_EQ(ask(connect(at), {"EXISTS", "a"}), ":0\r\n");

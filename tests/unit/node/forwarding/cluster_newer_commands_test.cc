@@ -1,5 +1,5 @@
 // Commands on data that are newer than Redis 7.0, where recorded replies cannot tell: through a
-// follower, after a failover, and beside older builds.
+// follower, and after a failover.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -73,22 +73,6 @@ TEST_F(NewerCommandsTest, MinusZeroIsReplicatedSavedAndDumped) {
   for (Member* member : everyone()) {
     EXPECT_EQ(say(*member, {"ZSCORE", "z", "a"}), "$2\r\n-0\r\n");
     EXPECT_EQ(say(*member, {"ZSCORE", "copy", "a"}), "$2\r\n-0\r\n");
-  }
-}
-
-TEST_F(NewerCommandsTest, BelowVersion9MinusZeroIsStoredAsZero) {
-  builds[3] = 8;
-  start_three();
-  add_minus_zero(*leads);
-  say(*leads, {"ZUNIONSTORE", "union", "1", "z", "WEIGHTS", "-1"});
-  // What redis-server 7.0 dumps of the same sorted set.
-  using std::string_literals::operator""s;
-  const std::string dump =
-      "\x05\x02\xc3\x09\x40\x41\x01\x78\x78\xe0\x34\x00\x01\x78\x78\x00\x00\x00\x00\x00\x00\xf0"
-      "\x3f\x01\x61\x00\x00\x00\x00\x00\x00\x00\x80\x0a\x00\x33\x63\x67\xe3\xa2\xd0\xcf\x3f"s;
-  EXPECT_EQ(say(*leads, {"RESTORE", "restored", "0", dump}), "+OK\r\n");
-  for (const char* key : {"z", "union", "restored"}) {
-    EXPECT_EQ(say(*asked, {"ZSCORE", key, "a"}), "$1\r\n0\r\n") << key;
   }
 }
 

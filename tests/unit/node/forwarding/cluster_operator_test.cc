@@ -311,25 +311,6 @@ TEST_F(OperatorTest, CursorsMeanTheSameAtAllNodes) {
   }
 }
 
-// --- Older builds.
-
-TEST_F(OperatorTest, NothingIsSentToAnOlderBuild) {
-  builds[leads_->id.value()] = 7;
-  for (Member* member : alive()) kill(*member);
-  members.clear();
-  start(3);
-  settle();
-  const NodeId old{builds.begin()->first};
-  ASSERT_TRUE(leader()->id == old || cluster_of(*leader()->node).transfer(old));
-  ASSERT_TRUE(wait_for([&] { return settled() && leader()->id == old; }));
-  Member& newer = follower();
-  EXPECT_THAT(say(newer, {"REPLICAOF", "NO", "ONE"}), HasSubstr("older build"));
-  EXPECT_THAT(say(newer, {"SCRIPT", "KILL"}), StartsWith("-NOTBUSY"));
-  EXPECT_EQ(say(newer, {"CLIENT", "KILL", "ID", id_of(connect(*leader()))}), ":0\r\n");
-  EXPECT_EQ(say(newer, {"CLIENT", "PAUSE", "60000", "WRITE"}), kOk);
-  EXPECT_EQ(pause_of(*leader()), Mode::kNone);
-}
-
 // --- Busy scripts. tests/integration/cluster/cluster_busy_script_test.cc has them with real
 // sockets.
 

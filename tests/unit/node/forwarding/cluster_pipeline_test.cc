@@ -70,15 +70,6 @@ TEST_F(ClusterPipelineTest, NoCommandWaitsForAnEarlierReply) {
   }
 }
 
-TEST_F(ClusterPipelineTest, AnOlderLeaderGivesTheSameReplies) {
-  builds = {{1, 7}, {2, 7}, {3, 7}};
-  start_three();
-  for (const std::vector<Words>& mix : mixes()) {
-    const std::string expected = all_replies(send(*leads, repeated(mix)));
-    EXPECT_EQ(all_replies(send(*asked, repeated(mix))), expected) << testing::PrintToString(mix);
-  }
-}
-
 TEST_F(ClusterPipelineTest, ItGoesOnWhenItsNodeBecomesTheLeader) {
   start_three();
   for (const std::vector<Words>& mix : mixes()) {

@@ -236,24 +236,19 @@ TEST_F(ClusterPlacesTest, TimeAtAFormerLeaderIsNotAheadOfTheNewLeaders) {
 
 // --- Behind one address.
 
-TEST_F(ClusterPlacesTest, KeyspaceEventsAreSetAtAllNodesFromVersion16On) {
+TEST_F(ClusterPlacesTest, KeyspaceEventsAreSetAtAllNodes) {
   const auto events_at = [](Member* member) {
     return member->options.values().notify_keyspace_events;
   };
-  for (const uint32_t version : {15u, 16u}) {
-    builds = {{1, version}, {2, version}, {3, version}};
-    start_three();
-    EXPECT_EQ(say(*asked, {"CONFIG", "SET", "notify-keyspace-events", "Kg", "maxmemory", "1gb"}),
-              "+OK\r\n");
-    run_ms(20);
-    EXPECT_NE(events_at(asked), "");
-    for (Member* other : {leads, third}) EXPECT_EQ(events_at(other).empty(), version < 16);
-    EXPECT_EQ(say(*asked, {"CONFIG", "SET", "notify-keyspace-events", ""}), "+OK\r\n");
-    run_ms(20);
-    for (Member* member : alive()) EXPECT_EQ(events_at(member), "");
-    for (Member* member : alive()) kill(*member);
-    members.clear();
-  }
+  start_three();
+  EXPECT_EQ(say(*asked, {"CONFIG", "SET", "notify-keyspace-events", "Kg", "maxmemory", "1gb"}),
+            "+OK\r\n");
+  run_ms(20);
+  EXPECT_NE(events_at(asked), "");
+  for (Member* other : {leads, third}) EXPECT_NE(events_at(other), "");
+  EXPECT_EQ(say(*asked, {"CONFIG", "SET", "notify-keyspace-events", ""}), "+OK\r\n");
+  run_ms(20);
+  for (Member* member : alive()) EXPECT_EQ(events_at(member), "");
 }
 
 TEST_F(ClusterPlacesTest, EventsBeginAndEndAtThePlaceOfConfigSetAtEveryNode) {

@@ -252,34 +252,5 @@ TEST_F(FiveNodesRecordedOutputTest, APopIsAnsweredThoughItsQuorumHasOutgrownTheM
   EXPECT_EQ(replies_after_failover({}), "*2\r\n$1\r\nq\r\n$3\r\njob\r\n");
 }
 
-class ClusterBeforeRecordedOutputTest : public ClusterRecordedOutputTest {
- protected:
-  ClusterBeforeRecordedOutputTest() { builds[3] = 6; }
-};
-
-TEST_F(ClusterBeforeRecordedOutputTest, TheRecordHasNeitherRepliesNorMessages) {
-  send_unheard(publishing_);
-  const std::string record = newest_record();
-  std::string_view bytes = record;
-  const storage::RecordOutput output = storage::output_of(storage::take_record(bytes));
-  EXPECT_EQ(output.replies, "");
-  EXPECT_EQ(output.messages, "");
-  EXPECT_THAT(replies_after_failover({}), HasSubstr("-TIMEOUT"));
-}
-
-TEST_F(ClusterBeforeRecordedOutputTest, AWorkerThatWaitsDuringTheUpgradeGetsItsJobFromTheLog) {
-  Member& upgraded = *members[2];
-  kill(upgraded);
-  upgraded.host.newest = storage::newest_version();
-  open(upgraded);
-  find_roles();
-  client_->send({"BLPOP", "q", "0"});
-  run_ms(20);
-  ASSERT_EQ(ask(connect(*old_), {"MEMBER", "UPGRADE"}), "+OK\r\n");
-  run_ms(200);
-  connect(*old_).send({"RPUSH", "q", "job"});
-  EXPECT_THAT(replies_after_failover({}), EndsWith("job\r\n"));
-}
-
 }  // namespace
 }  // namespace kvorum::server

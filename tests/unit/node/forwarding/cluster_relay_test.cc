@@ -1,6 +1,5 @@
 // Forwarding when one connection of the two fails, and transactions that change their session.
 #include "server/cluster/forwarding/forwarding.h"
-#include "server/cluster/forwarding/reply_span.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -149,17 +148,6 @@ TEST_F(ClusterRelayTest, ATransactionWithTooMuchDataDoesNotBegin) {
                                        {"EXEC"}});
   EXPECT_THAT(client.take(), HasSubstr("max-record-bytes"));
   EXPECT_EQ(client.session().name, "");
-}
-
-TEST(ReplyBatchTest, EndsAtTheLimitAndReplacesWhatNeverFits) {
-  constexpr std::string_view kReplies = ":1\r\n:2\r\n$3\r\nabc\r\n:3\r\n";
-  const ReplyBatch first = batch_replies(kReplies, 8);
-  EXPECT_EQ(first.bytes, ":1\r\n:2\r\n");
-  EXPECT_EQ(first.replies, 2u);
-  const ReplyBatch second = batch_replies(kReplies.substr(first.consumed), 8);
-  EXPECT_EQ(second.bytes, kTooLongToRelay);
-  EXPECT_EQ(second.replies, 1u);
-  EXPECT_EQ(second.consumed, 9u);
 }
 
 }  // namespace

@@ -1,7 +1,4 @@
 // Streams in a cluster: where reads run, and readers that wait through a failover.
-#include "storage/disk/cluster_version.h"
-#include "storage/rdb/dump_payload.h"
-#include "storage/types/stream/stream.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -184,55 +181,6 @@ TEST_F(ClusterStreams, ANewConsumerAtADeposedLeaderGoesOnWaiting) {
   add(*leader(), "2");
   heal();
   EXPECT_EQ(answer(consumer), only_entry("2"));
-}
-
-class StreamsBeforeVersion9 : public ClusterStreams {
- protected:
-  StreamsBeforeVersion9() { builds = {{1, storage::kStreamExtrasVersion - 1}}; }
-
-  void expect_only_older_rows() {
-    std::string rows;
-    leader()->node->keyspace().find(0, "s")->as<storage::Stream>().visit_encoded(
-        [&](std::string_view piece) { rows += piece; });
-    EXPECT_EQ(storage::without_stream_extras(rows), rows);
-  }
-};
-
-TEST_F(StreamsBeforeVersion9, WhatNeedsItIsRefusedAndTheRestWritesOlderRows) {
-  TestClient& client = connect(follower());
-  for (const std::vector<std::string>& words :
-       std::vector<std::vector<std::string>>{{"XNACK", "s", "g", "FAIL", "IDS", "1", "1", "FORCE"},
-                                             {"XCFGSET", "s", "IDMP-MAXSIZE", "3"},
-                                             {"XIDMPRECORD", "s", "p", "a", "1"},
-                                             {"XADD", "s", "IDMPAUTO", "p", "*", "f", "v"}}) {
-    EXPECT_THAT(ask(client, words), HasSubstr(" needs version 9 of the cluster, which has 8: "));
-  }
-  add(*leader(), "2");
-  EXPECT_THAT(ask(client, {"XREADGROUP", "GROUP", "g", "c", "CLAIM", "0", "STREAMS", "s", ">"}),
-              HasSubstr("2-0"));
-  run_ms(500);
-  ask(client, {"XGROUP", "CREATECONSUMER", "s", "g", "d"});
-  ask(client, {"XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", "s", ">", "0"});
-  EXPECT_EQ(ask(client, {"XACKDEL", "s", "g", "ACKED", "IDS", "1", "2"}), "*1\r\n:1\r\n");
-  expect_only_older_rows();
-}
-
-TEST_F(StreamsBeforeVersion9, RestoreLeavesOutWhatNeedsIt) {
-  std::string rows;
-  append_stream_row(storage::StreamHead{.last_id = {1, 0}}, rows);
-  append_stream_row(storage::StreamGroup{"g"}, rows);
-  append_stream_row(storage::StreamConsumer{"g", "c", 5, 3}, rows);
-  append_stream_row(storage::StreamPending{"g", {1, 0}, "", 0, 1, 1}, rows);
-  append_stream_row(storage::StreamIdempotence(), rows);
-  append_stream_row(storage::StreamToken{"p", "a", {1, 0}}, rows);
-  const std::string payload =
-      storage::dump_value(storage::ValueType::kStream, *storage::Stream::create(1, rows));
-  TestClient& client = connect(follower());
-  ASSERT_EQ(ask(client, {"RESTORE", "s", "0", payload, "REPLACE"}), kOk);
-  expect_only_older_rows();
-  EXPECT_THAT(ask(client, {"XPENDING", "s", "g"}), testing::EndsWith("$0\r\n\r\n$1\r\n1\r\n"));
-  EXPECT_FALSE(
-      leader()->node->keyspace().find(0, "s")->as<storage::Stream>().idempotence().has_value());
 }
 
 }  // namespace

@@ -5,9 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/text.h"
 #include "server/cluster/links/hello_check.h"
-#include "storage/disk/cluster_version.h"
 #include "tests/unit/node/test_hello.h"
 
 namespace kvorum::server {
@@ -22,10 +20,6 @@ TEST(HelloCheckTest, AcceptsAKnownNodeOfThisCluster) {
   EXPECT_TRUE(peer::check_hello(hello_of(1), hello_of(2), known).ok());
 }
 
-// A HELLO of version 0.
-const std::string kTooOld =
-    base::concat("version 1 to ", storage::newest_version(), " here, 0 there");
-
 TEST(HelloCheckTest, RefusesWithBothSidesValues) {
   const std::vector<NodeId> known = {NodeId{1}, NodeId{2}};
   const auto refusal = [&](auto change) {
@@ -36,7 +30,6 @@ TEST(HelloCheckTest, RefusesWithBothSidesValues) {
   };
   EXPECT_EQ(refusal([](Hello& hello) { hello.cluster_id = "prod"; }),
             "ERR cluster id \"demo\" here, \"prod\" there");
-  EXPECT_EQ(refusal([](Hello& hello) { hello.version = 0; }), "ERR " + kTooOld);
   EXPECT_EQ(refusal([](Hello& hello) { hello.node = NodeId{9}; }),
             "ERR node id one of 1 2 here, 9 there");
   EXPECT_THAT(refusal([](Hello& hello) { hello.node = NodeId{1}; }),
@@ -55,21 +48,17 @@ TEST(HelloCheckTest, AnEarlierAndALaterBuildAcceptEachOther) {
   EXPECT_TRUE(peer::check_answer(earlier, later, NodeId{2}).ok());
   EXPECT_TRUE(peer::check_hello(later, earlier, known).ok());
   EXPECT_TRUE(peer::check_answer(later, earlier, NodeId{1}).ok());
-  earlier.version = storage::kOldestVersion - 1;
-  later.version = storage::newest_version();
-  EXPECT_EQ(peer::refusal(peer::check_hello(later, earlier, known)), "ERR " + kTooOld);
-  EXPECT_EQ(peer::check_answer(later, earlier, NodeId{1}).message(), kTooOld);
 }
 
 TEST(HelloCheckTest, ABuildThatDoesNotKnowTheClustersVersionIsRefusedByName) {
   const std::vector<NodeId> known = {NodeId{1}, NodeId{2}};
   Hello ours = hello_of(1), theirs = hello_of(2);
-  ours.version = 3;
-  ours.cluster_version = theirs.version = 2;
+  ours.version = 18;
+  ours.cluster_version = theirs.version = 17;
   EXPECT_TRUE(peer::check_hello(ours, theirs, known).ok());
-  theirs.version = 1;
+  theirs.version = 16;
   // Logs show the first 64 bytes.
-  constexpr char kRefused[] = "the cluster has version 2, the build of node 2 knows 1";
+  constexpr char kRefused[] = "the cluster has version 17, the build of node 2 knows 16";
   EXPECT_EQ(peer::refusal(peer::check_hello(ours, theirs, known)), std::string("ERR ") + kRefused);
   EXPECT_EQ(peer::check_answer(ours, theirs, NodeId{2}).message(), kRefused);
 }

@@ -39,7 +39,7 @@ std::string record(size_t payload_bytes) {
   return bytes;
 }
 
-peer::Published published(size_t bytes) { return {"c", std::string(bytes, 'x')}; }
+peer::Answer long_answer(size_t bytes) { return {1, std::string(bytes, 'x')}; }
 
 // --- Coming up.
 
@@ -50,7 +50,7 @@ TEST_F(PeerLinkTest, DialsAndSaysHelloWithoutTheSecret) {
   EXPECT_EQ(connection().address, "127.0.0.1:7001");
   link.connected();
   EXPECT_EQ(link.state_text(), "handshake");
-  EXPECT_EQ(sent(), peer::encode_hello_answer(hello_of(1)));
+  EXPECT_EQ(sent(), peer::encode_without_secret(hello_of(1)));
   EXPECT_EQ(challenge().dialled(), kPeer);
   EXPECT_THAT(sent(), testing::Not(HasSubstr("hunter2")));
   EXPECT_FALSE(link.ready());
@@ -71,16 +71,16 @@ TEST_F(PeerLinkTest, IsReadyWhenTheAnswerFitsHoweverItIsCut) {
 }
 
 TEST_F(PeerLinkTest, RefusesAnUnexpectedNodeAndNamesBothValues) {
-  showed_secret = true;  // no build of version 0 has a proof
   Hello wrong = hello_of(3);
   EXPECT_EQ(refused(wrong), "node id 2 expected, 3 answered");
   wrong = hello_of(2);
   wrong.cluster_id = "pro\nd";
   EXPECT_EQ(refused(wrong), "cluster id \"demo\" here, \"pro\\nd\" there");
   wrong = hello_of(2);
-  wrong.version = 0;
-  EXPECT_EQ(refused(wrong),
-            base::concat("version 1 to ", storage::newest_version(), " here, 0 there"));
+  wrong.version = storage::kOldestRunningVersion - 1;
+  EXPECT_THAT(refused(wrong),
+              HasSubstr(base::concat("node 2 runs a release before 0.7.0 (it knows format version ",
+                                     wrong.version, "): upgrade")));
   wrong = hello_of(2);
   wrong.incarnation = {0xbb};
   EXPECT_EQ(refused(wrong),
@@ -99,21 +99,21 @@ TEST_F(PeerLinkTest, SpeaksTheLowerOfBothNewestVersions) {
   EXPECT_EQ(link.version(), hello_of(1).version);
   EXPECT_EQ(host.log_lines.back(), "peer 2 (127.0.0.1:7001): connected");
   Hello ours = hello_of(1), theirs = hello_of(2);
-  ours.version = 3;
-  theirs.version = 2;
+  ours.version = 17;
+  theirs.version = 16;
   link.set_hello(ours);
   dial();
   answer(theirs);
   ASSERT_TRUE(link.ready());
-  EXPECT_EQ(link.version(), 2u);
+  EXPECT_EQ(link.version(), 16u);
   EXPECT_EQ(host.log_lines.back(),
-            "peer 2 (127.0.0.1:7001): connected, speaking version 2 (3 here, 2 there)");
-  theirs.version = 4;
+            "peer 2 (127.0.0.1:7001): connected, speaking version 16 (17 here, 16 there)");
+  theirs.version = 18;
   link.set_hello(ours);
   dial();
   answer(theirs);
   ASSERT_TRUE(link.ready());
-  EXPECT_EQ(link.version(), 3u);
+  EXPECT_EQ(link.version(), 17u);
 }
 
 TEST_F(PeerLinkTest, EitherSideMayBeUnborn) {
@@ -301,7 +301,7 @@ TEST_F(PeerLinkTest, ANewIdentityIsSaidInANewConnection) {
   EXPECT_TRUE(host.connections.empty());
   tick();
   link.connected();
-  EXPECT_EQ(sent(), peer::encode_hello_answer(ours));
+  EXPECT_EQ(sent(), peer::encode_without_secret(ours));
 }
 
 TEST_F(PeerLinkTest, ANewIdentityIsNoFailureThatDelays) {
@@ -424,17 +424,17 @@ TEST_F(PeerLinkTest, ShortMessagesOvertakeLongOnes) {
 TEST_F(PeerLinkTest, AShortMessageOvertakesTheRestOfALongOne) {
   host.socket_takes_all = false;
   come_up();
-  link.send_bulk(published(200 * 1024));
+  link.send_bulk(long_answer(200 * 1024));
   link.send(append());
   connection().unsent = 0;
   link.sent();
-  EXPECT_THAT(sent_words(), ElementsAre("PART", "PART", "APPEND", "PART", "PART", "PUBLISHED"));
+  EXPECT_THAT(sent_words(), ElementsAre("PART", "PART", "APPEND", "PART", "PART", "ANSWER"));
 }
 
 TEST_F(PeerLinkTest, TheHostHoldsABoundedNumberOfBytes) {
   host.socket_takes_all = false;
   come_up();
-  for (int i = 0; i < 40; ++i) link.send_bulk(published(50 * 1024));
+  for (int i = 0; i < 40; ++i) link.send_bulk(long_answer(50 * 1024));
   EXPECT_GE(connection().unsent, PeerLink::kHostBytes);
   EXPECT_LE(connection().unsent, PeerLink::kHostBytes + peer::kMaxWholeBytes);
   size_t rounds = 0;
@@ -449,7 +449,7 @@ TEST_F(PeerLinkTest, TheHostHoldsABoundedNumberOfBytes) {
 TEST_F(PeerLinkTest, AFullBulkQueueReportsWhenThereIsRoomAgain) {
   host.socket_takes_all = false;
   come_up();
-  while (!link.full()) link.send_bulk(published(50 * 1024));
+  while (!link.full()) link.send_bulk(long_answer(50 * 1024));
   EXPECT_GT(link.queued_bytes(), PeerLink::kFullBytes);
   EXPECT_THAT(events, IsEmpty());
   while (link.full()) {
@@ -465,7 +465,7 @@ TEST_F(PeerLinkTest, AFullBulkQueueReportsWhenThereIsRoomAgain) {
 
 TEST_F(PeerLinkTest, ASocketThatTakesAllLeavesNothingQueued) {
   come_up();
-  for (int i = 0; i < 100; ++i) link.send_bulk(published(50 * 1024));
+  for (int i = 0; i < 100; ++i) link.send_bulk(long_answer(50 * 1024));
   EXPECT_EQ(link.queued_bytes(), 0u);
   EXPECT_FALSE(link.full());
 }
@@ -482,14 +482,14 @@ TEST_F(PeerLinkTest, APeerThatReadsNothingIsHungUpAndNothingIsKeptForIt) {
   EXPECT_THAT(events, ElementsAre("lost"));
   EXPECT_EQ(link.queued_bytes(), 0u);
   dial();
-  EXPECT_EQ(sent(), peer::encode_hello_answer(hello_of(1)));
+  EXPECT_EQ(sent(), peer::encode_without_secret(hello_of(1)));
 }
 
 TEST_F(PeerLinkTest, QueuedMessagesAreDroppedWithTheConnection) {
   host.socket_takes_all = false;
   come_up();
-  for (int i = 0; i < 40; ++i) link.send_bulk(published(50 * 1024));
-  link.send_bulk(published(200 * 1024));
+  for (int i = 0; i < 40; ++i) link.send_bulk(long_answer(50 * 1024));
+  link.send_bulk(long_answer(200 * 1024));
   host.hang_up(kPeer.value());
   link.closed("reset");
   EXPECT_EQ(link.queued_bytes(), 0u);

@@ -30,11 +30,13 @@ constexpr storage::InstanceId kInstance = {0xcd, 0xef};
 
 // The bytes of an array of bulk strings, from words with blanks between them.
 std::string array(std::string_view words) {
-  std::vector<std::string> all;
-  while (!words.empty()) {
-    const size_t end = std::min(words.find(' '), words.size());
-    all.emplace_back(words.substr(0, end));
-    words.remove_prefix(std::min(end + 1, words.size()));
+  std::vector<std::string> all(1);
+  for (const char byte : words) {
+    if (byte == ' ') {
+      all.emplace_back();
+    } else {
+      all.back() += byte;
+    }
   }
   std::string bytes = base::concat("*", all.size(), "\r\n");
   for (const std::string& word : all) {
@@ -94,17 +96,17 @@ std::string two_records() {
   return bytes;
 }
 
-Hello hello(uint32_t version) {
+Hello hello() {
   Hello hello;
-  hello.version = version;
+  hello.version = 16;
   hello.cluster_id = "demo";
   hello.secret = "hunter2";
   hello.node = NodeId{3};
   hello.instance = kInstance;
   hello.incarnation = kIncarnation;
   hello.boot = 9;
-  hello.noted = version;
-  hello.start = version >= 2 ? 7 : 0;
+  hello.noted = 2;
+  hello.start = 7;
   return hello;
 }
 
@@ -144,26 +146,11 @@ std::vector<Golden> replication_messages() {
 }
 
 std::vector<Golden> other_messages() {
-  Forward forward{.client = 8,
-                  .sequence = 2,
-                  .term = Term{7},
-                  .database = 15,
-                  .protocol = 3,
-                  .write_quorum = 65535,
-                  .commands = {{"SET", "k", "v"}, {"GET", "k"}},
-                  .transaction = true};
-  Forward rolled_back = forward;
-  rolled_back.rolls_back = true;
-  Forward recorded = forward;
-  recorded.oldest_unanswered = 2;
   Members members{Lsn{41}, {}};
   members.membership.members.push_back({.id = NodeId{3}, .address = "a:1", .instance = kInstance});
   return {
-      {hello(1),
-       "REPLCONF HELLO 1 demo 3 cdef0000000000000000000000000000 "
-       "ab0102030405060708090a0b0c0d0e0f 9 hunter2"},
-      {hello(2),
-       "REPLCONF HELLO 2 demo 3 cdef0000000000000000000000000000 "
+      {hello(),
+       "REPLCONF HELLO 16 demo 3 cdef0000000000000000000000000000 "
        "ab0102030405060708090a0b0c0d0e0f 9 hunter2 0002000000000007"},
       {DirectoryVersion{2}, "REPLCONF VERSION 2"},
       {Birth{kIncarnation, 0xfeed, "record"},
@@ -182,10 +169,8 @@ std::vector<Golden> other_messages() {
       {Edits{true, 9, "old", "new"}, "REPLCONF EDITS 1 9 old new 0"},
       {Edited{9, {Term{7}, Lsn{43}}, "done"}, "REPLCONF EDITED 9 7 43 done"},
       {SnapshotWanted{Lsn{41}}, "REPLCONF SNAPSHOT-WANTED 41"},
-      {forward, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k"},
-      {rolled_back, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k 0 1"},
-      {recorded, "REPLCONF FORWARD 8 2 7 15 3 65535 1 2 3 SET k v 2 GET k 0 0 2"},
-      {Relay{8, 2, {Term{7}, Lsn{43}}, false, "+OK"}, "REPLCONF RELAY 8 2 7 43 0 +OK"},
+      {Relay{8, 2}, "REPLCONF RELAY 8 2 0 0 1 "},
+      {Relay{8, Relay::kEnded, {Term{7}, Lsn{43}}}, "REPLCONF RELAY 8 0 7 43 0 "},
       {Gone{8}, "REPLCONF GONE 8"},
       {Alive{}, "REPLCONF GONE 0"},
       {Recall{8, 2}, "REPLCONF RECALL 8 2"},
@@ -195,8 +180,6 @@ std::vector<Golden> other_messages() {
        "REPLCONF READ-INDEX-ACK 7 12 43 0 0 0 0 45 2 1 3"},
       {Count{{Term{7}, 12}}, "REPLCONF COUNT 7 12"},
       {Counted{{Term{7}, 12}, Lsn{44}}, "REPLCONF COUNTED 7 12 44"},
-      {Published{"news", "flash"}, "REPLCONF PUBLISHED news flash"},
-      {Published{"news", "flash", {Term{7}, Lsn{43}}, 2}, "REPLCONF PUBLISHED news flash 7 43 2"},
       {Subscribers{{{Subscription::kPattern, "n*", 3}, {Subscription::kShardChannel, "s", 0}}},
        "REPLCONF SUBSCRIBERS 2 1 n* 3 2 s 0"},
       {Used{{{0x64636261, 15, 'f', true}}}, "REPLCONF USED abcd\017f\001"},
@@ -242,7 +225,7 @@ std::vector<Golden> packed_messages() {
   command.words = words;
   Commands commands{8, 2, Term{7}, 1, "", 1};
   append_command(command, commands.bytes);
-  Messages messages{9, ""};
+  Messages messages{9, "", 5, 9, 30, 4, 60};
   peer::append_message({"cn", "hi", {Term{7}, Lsn{43}}, 1, {2, 3, 4}}, messages.bytes);
   return {
       {commands, "REPLCONF COMMANDS 8 2 7 1 \102\017\001\005\007\002\003GET\001k"},
@@ -250,7 +233,7 @@ std::vector<Golden> packed_messages() {
        "REPLCONF REPLIES 8 2 7 43 0 calls +OK"},
       {Replies{8, 2, {Term{7}, Lsn{43}}, false, "calls", "+OK", {Term{7}, Lsn{44}}},
        "REPLCONF REPLIES 8 2 7 43 0 calls +OK 7 44"},
-      {messages, "REPLCONF MESSAGES 9 \007\053\001\002\003\004\002cn\002hi"},
+      {messages, "REPLCONF MESSAGES 9 \007\053\001\002\003\004\002cn\002hi 5 9 30 4 60"},
       {MessagesAck{9}, "REPLCONF MESSAGES-ACK 9"},
   };
 }
@@ -385,24 +368,14 @@ TEST(PeerMessageTest, ARecordOfAnotherClusterOrADamagedOneIsRefused) {
   EXPECT_THAT(std::string(status_of(kIncarnation).message()), HasSubstr("a piece of one"));
 }
 
-TEST(PeerMessageTest, TheAnswerToHelloHasNoSecret) {
-  const std::string answer = encode_hello_answer(hello(1));
-  EXPECT_EQ(answer, array("REPLCONF HELLO 1 demo 3 cdef0000000000000000000000000000 "
-                          "ab0102030405060708090a0b0c0d0e0f 9"));
-  const absl::StatusOr<Message> decoded = decode({}, Parsed(answer).arguments());
+TEST(PeerMessageTest, AHelloThatAsksForAChallengeHasNoSecret) {
+  const std::string bytes = encode_without_secret(hello());
+  EXPECT_EQ(bytes, array("REPLCONF HELLO 16 demo 3 cdef0000000000000000000000000000 "
+                         "ab0102030405060708090a0b0c0d0e0f 9  0002000000000007"));
+  const absl::StatusOr<Message> decoded = decode({}, Parsed(bytes).arguments());
   ASSERT_TRUE(decoded.ok()) << decoded.status();
   EXPECT_EQ(std::get<Hello>(*decoded).secret, "");
   EXPECT_EQ(std::get<Hello>(*decoded).node, NodeId{3});
-  EXPECT_EQ(encode_hello_answer(hello(2)),
-            array("REPLCONF HELLO 2 demo 3 cdef0000000000000000000000000000 "
-                  "ab0102030405060708090a0b0c0d0e0f 9  0002000000000007"));
-}
-
-TEST(PeerMessageTest, OnlyTheVersionIsReadOfATooOldHello) {
-  const absl::StatusOr<Message> decoded =
-      decode({}, Parsed(array("REPLCONF HELLO 0 whatever comes then")).arguments());
-  ASSERT_TRUE(decoded.ok()) << decoded.status();
-  EXPECT_EQ(std::get<Hello>(*decoded).version, 0u);
 }
 
 TEST(PeerMessageTest, HelloFieldsOfALaterVersionAreIgnored) {
@@ -417,9 +390,9 @@ TEST(PeerMessageTest, HelloFieldsOfALaterVersionAreIgnored) {
   EXPECT_EQ(std::get<Hello>(*decoded).version, later);
   EXPECT_EQ(std::get<Hello>(*decoded).node, NodeId{3});
   EXPECT_EQ(std::get<Hello>(*decoded).secret, "hunter2");
-  EXPECT_EQ(error_of({"HELLO", "1", "demo", "3", std::string(32, '1'), std::string(32, '2'), "9",
-                      "hunter2", "more"}),
-            "REPLCONF HELLO: fields: expected 7, got 8");
+  EXPECT_EQ(error_of({"HELLO", "16", "demo", "3", std::string(32, '1'), std::string(32, '2'), "9",
+                      "hunter2", "0001000000000007", "more"}),
+            "REPLCONF HELLO: fields: expected 8, got 9");
 }
 
 TEST(PeerMessageTest, AWrongHelloFieldBeforeIgnoredOnesIsAnError) {
@@ -439,8 +412,8 @@ TEST(PeerMessageTest, ErrorsSayWhatWasExpectedAndWhatCame) {
   EXPECT_EQ(error_of({"PART", "2", "x"}), "REPLCONF PART: last: expected 0 or 1, got \"2\"");
   EXPECT_EQ(error_of({"DIGEST", "1", "FEED"}),
             "REPLCONF DIGEST: digest: expected 16 hexadecimal digits, got \"FEED\"");
-  EXPECT_EQ(error_of({"FORWARD", "1", "1", "1", "256", "2", "0", "0", "1", "1", "PING"}),
-            "REPLCONF FORWARD: database: expected a number from 0 to 255, got \"256\"");
+  EXPECT_EQ(error_of({"BUSY", "256", "1"}),
+            "REPLCONF BUSY: with: expected a number from 0 to 2, got \"256\"");
   EXPECT_EQ(error_of({"SNAPSHOT", "1", "1", "1", "10", "8", "0", "abc"}),
             "REPLCONF SNAPSHOT: bytes: expected no more than 10 in all, got 3 from 8");
   const std::string long_word(1000, 'x');
@@ -460,33 +433,14 @@ TEST(PeerMessageTest, TermsAndLsnsAboveTheMaximumAreRefused) {
 }
 
 TEST(PeerMessageTest, ErrorsAboutAHelloQuoteNoField) {
-  EXPECT_EQ(error_of({"HELLO", "1", "demo", "hunter2"}),
+  EXPECT_EQ(error_of({"HELLO", "16", "demo", "hunter2"}),
             "REPLCONF HELLO: node id: expected a number from 0 to 65535, got 7 other bytes");
   EXPECT_EQ(error_of({"HELLO", "hunter2"}),
             "REPLCONF HELLO: version: expected a number from 0 to 4294967295, got 7 other bytes");
 }
 
-TEST(PeerMessageTest, ACountThatDoesNotFitTheFieldsIsAnError) {
-  const std::string huge = "18446744073709551615";
-  EXPECT_EQ(error_of({"FORWARD", "1", "1", "1", "0", "2", "0", "1", huge, "1", "PING"}),
-            "REPLCONF FORWARD: commands: expected at most 2, got " + huge);
-  EXPECT_EQ(error_of({"FORWARD", "1", "1", "1", "0", "2", "0", "0", "1", huge, "PING"}),
-            "REPLCONF FORWARD: arguments: expected from 1 to 1, got " + huge);
-  EXPECT_EQ(error_of({"FORWARD", "1", "1", "1", "0", "2", "0", "0", "1", "0"}),
-            "REPLCONF FORWARD: arguments: expected from 1 to 0, got 0");
-  EXPECT_EQ(error_of({"FORWARD", "1", "1", "1", "0", "2", "0", "0", "2", "1", "A", "1", "B"}),
-            "REPLCONF FORWARD: commands: expected 1, got 2");
-  EXPECT_EQ(error_of({"FORWARD", "1", "1", "1", "0", "2", "0", "1", "0"}), "no error");
-}
-
-// Without so many of its last fields the message has an earlier form.
+// So many of its last fields are left out if they are empty.
 bool may_lack(const Message& message, size_t fields) {
-  // The secret of version 1 is not in the answer.
-  if (const auto* hello = std::get_if<Hello>(&message)) return hello->version == 1 && fields == 1;
-  if (const auto* forward = std::get_if<Forward>(&message)) {
-    if (forward->oldest_unanswered != 0) return fields == 1 || fields == 3;
-    return forward->rolls_back && fields == 2;
-  }
   if (const auto* ack = std::get_if<ReadIndexAck>(&message))
     return ack->countable != Lsn{0} && (fields == 4 || fields == 6 || fields == 7);
   if (const auto* replies = std::get_if<Replies>(&message))
@@ -505,8 +459,7 @@ bool may_lack(const Message& message, size_t fields) {
     return (standing->snapshot != Standing::Snapshot::kNone || standing->archive_hold != Lsn{0}) &&
            fields == 3;
   }
-  const auto* published = std::get_if<Published>(&message);
-  return published != nullptr && published->number != 0 && fields == 3;
+  return false;
 }
 
 TEST(PeerMessageTest, FewerOrMoreFieldsThanThereAreIsAnError) {

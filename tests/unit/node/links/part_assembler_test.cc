@@ -22,7 +22,7 @@ std::vector<Part> parts_of(const std::string& bytes, size_t size) {
 }
 
 TEST(PartAssemblerTest, PartsPutTogetherAreTheMessage) {
-  const std::string bytes = encode(Message{Published{"news", std::string(1000, 'x')}});
+  const std::string bytes = encode(Message{Answer{1, std::string(1000, 'x')}});
   PartAssembler assembler;
   for (const size_t size : {size_t{1}, size_t{7}, size_t{100}, bytes.size()}) {
     for (const Part& part : parts_of(bytes, size)) {

@@ -2,10 +2,7 @@
 #include "storage/disk/cluster_version.h"
 
 #include "server/cluster/members/version_keeper.h"
-#include "storage/log/frame.h"
 #include "storage/log/identity.h"
-#include "storage/log/segment.h"
-#include "storage/rdb/dump_payload.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -18,9 +15,9 @@ using testing::StartsWith;
 
 class VersionTest : public ClusterFixture {
  protected:
-  // Starts three nodes of a build that knows only version 1.
+  // Starts three nodes of a build that knows only version 16.
   void start_old() {
-    builds = {{1, 1}, {2, 1}, {3, 1}};
+    builds = {{1, 16}, {2, 16}, {3, 16}};
     start(3);
     ASSERT_TRUE(wait_for([&] { return settled(); }));
     EXPECT_EQ(say(*leader(), {"SET", "k", "v"}), kOk);
@@ -32,7 +29,7 @@ class VersionTest : public ClusterFixture {
     ASSERT_TRUE(wait_for([&] { return settled(); }));
   }
   void upgrade_builds() {
-    for (Member* member : everyone()) ASSERT_NO_FATAL_FAILURE(restart_as(*member, 2));
+    for (Member* member : everyone()) ASSERT_NO_FATAL_FAILURE(restart_as(*member, 17));
   }
   std::string say(Member& member, const std::vector<std::string>& words) {
     return ask(connect(member), words);
@@ -70,174 +67,36 @@ TEST_F(VersionTest, ANewClusterBeginsWithTheNewestThatAllItsFoundersKnow) {
   }
 }
 
-TEST_F(VersionTest, ACommandThatNeedsANewerOneSaysWhoHoldsItBack) {
-  builds = {{3, 3}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  kill(*members[2]);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], 3));
-  const std::string needs = "-ERR 'sadd' needs version 4 of the cluster, which has 3: ";
-  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}),
-            needs + "MEMBER UPGRADE is held back by node 3 (its build knows version 3)\r\n");
-  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
-  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), needs + "send MEMBER UPGRADE\r\n");
-  EXPECT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
-  EXPECT_EQ(say(follower(), {"SADD", "s", "m"}), ":1\r\n");
-}
-
-TEST_F(VersionTest, SearchIndexesNeedVersion16) {
-  builds = {{3, 15}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  const std::vector<std::string> create = {"FT.CREATE", "i", "SCHEMA", "t", "TAG"};
-  EXPECT_THAT(say(follower(), create), HasSubstr("needs version 16 of the cluster"));
-  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
-  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
-  EXPECT_EQ(say(follower(), create), kOk);
-}
-
-TEST_F(VersionTest, DocumentsAndFiltersNeedVersion15) {
-  builds = {{3, 14}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  const std::vector<std::string> writes[] = {
-      {"JSON.SET", "d", "$", "1"},
-      {"BF.RESERVE", "f", "0.1", "1"},
-      {"RESTORE", "r", "0", dump_value(storage::ValueType::kDocument, "[]")}};
-  for (const auto& words : writes)
-    EXPECT_THAT(say(follower(), words), HasSubstr("needs version 15 of the cluster"));
-  EXPECT_EQ(say(follower(), {"DBSIZE"}), ":0\r\n");
-  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
-  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
-  for (const auto& words : writes) EXPECT_EQ(say(follower(), words), kOk);
-}
-
-TEST_F(VersionTest, SeparateEditsAndLargeFiltersNeedVersion16) {
-  builds = {{3, 15}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  const std::string text = R"({"a":1,"s":")" + std::string(20'000, 'x') + R"(","b":1})";
-  ASSERT_EQ(say(follower(), {"JSON.SET", "d", "$", text}), kOk);
-  const auto logs_little = [&] {
-    const uint64_t before = follower().node->statistics().replication_input_bytes;
-    EXPECT_EQ(say(follower(), {"JSON.SET", "d", "$['a','b']", "22"}), kOk);
-    run_ms(50);
-    return follower().node->statistics().replication_input_bytes - before < 1000;
-  };
-  EXPECT_FALSE(logs_little());
-  EXPECT_THAT(say(follower(), {"BF.RESERVE", "f", "0.001", "300000000"}),
-              HasSubstr("512 MiB needs version 16 of the cluster, which has 15"));
-  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
-  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
-  run_ms(200);
-  EXPECT_TRUE(logs_little());
-}
-
-TEST_F(VersionTest, SegmentsBeginEarlyOnlyFromVersion16) {
-  builds = {{3, 15}};
-  start(3, {{"fsync", "everysec"}, {"segment-size", "64kb"}});
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  const auto writes_begin_one_early = [&] {
-    for (int i = 0; i < 20; ++i) {
-      EXPECT_EQ(say(*leader(), {"SET", "k", std::string(10'000, 'v')}), kOk);
-      run_ms(200);
-    }
-    constexpr size_t kFlag = storage::kFrameHeaderBytes + 122;  // see wal-format.md
-    Member& member = *members[0];
-    const std::string directory = member.options.values().data_dir;
-    return std::ranges::any_of(member.host.disk.list(directory).value(), [&](const auto& name) {
-      return storage::parse_segment_file_name(name).has_value() &&
-             member.host.disk.contents(base::concat(directory, "/", name)).at(kFlag) == 1;
-    });
-  };
-  EXPECT_FALSE(writes_begin_one_early());
-  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
-  EXPECT_FALSE(writes_begin_one_early());
-  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
-  EXPECT_TRUE(writes_begin_one_early());
-}
-
-TEST_F(VersionTest, AnUpgradedClusterKeepsItsSpellingOfNumbers) {
-  builds = {{3, 14}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  const auto expect_everywhere = [&](const char* text) {
-    run_ms(100);
-    for (Member* member : everyone()) {
-      EXPECT_THAT(say(*member, {"EVAL_RO", "return redis.call('echo', 19.99)", "0"}),
-                  HasSubstr(text));
-    }
-  };
-  expect_everywhere("19.989999999999998");
-  ASSERT_NO_FATAL_FAILURE(restart_as(*members[2], storage::newest_version()));
-  ASSERT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk);
-  ASSERT_NO_FATAL_FAILURE(restart_as(*leader(), storage::newest_version()));
-  expect_everywhere("19.989999999999998");
-  ASSERT_EQ(say(follower(), {"CONFIG", "SET", "script-numbers", "shortest"}), kOk);
-  expect_everywhere("19.99\r");
-}
-
-TEST_F(VersionTest, NoFieldGetsAnExpiryBeforeVersion5) {
-  builds = {{3, 4}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  EXPECT_EQ(say(follower(), {"HSET", "h", "f", "v"}), ":1\r\n");
-  const auto refused = HasSubstr("needs version 5");
-  for (const char* command : {"HEXPIRE", "HPEXPIRE", "HEXPIREAT", "HPEXPIREAT"}) {
-    EXPECT_THAT(say(follower(), {command, "h", "9", "FIELDS", "1", "f"}), refused);
-  }
-  EXPECT_THAT(say(follower(), {"HGETEX", "h", "EX", "9", "FIELDS", "1", "f"}), refused);
-  EXPECT_THAT(say(follower(), {"HSETEX", "h", "EX", "9", "FIELDS", "1", "f", "v"}), refused);
-  EXPECT_EQ(say(follower(), {"HTTL", "h", "FIELDS", "1", "f"}), "*1\r\n:-1\r\n");
-}
-
-TEST_F(VersionTest, RestoreTakesOnlyWhatTheVersionCanHold) {
-  using namespace std::string_literals;
-  builds = {{3, 4}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled() && all_have(4); }));
-  const auto restore = [&](std::string payload) {
-    storage::append_dump_footer(payload);
-    return say(*leader(), {"RESTORE", "k", "0", payload, "REPLACE"});
-  };
-  const std::string stream = "\x0f\0\0\0\0\0"s;
-  const std::string expiring = "\x18\0\0\0\0\0\x10\0\0\x01\x01\x01g\x01v"s;
-  EXPECT_EQ(restore("\x04\x01\x01g\x01v"), kOk);
-  EXPECT_THAT(restore(stream), HasSubstr("needs version 5"));
-  EXPECT_THAT(restore(expiring), HasSubstr("needs version 5"));
-  ASSERT_NO_FATAL_FAILURE(restart_as(*members.back(), storage::newest_version()));
-  ASSERT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}), kOk);
-  EXPECT_EQ(restore(stream), kOk);
-  EXPECT_EQ(restore(expiring), kOk);
-}
-
 TEST_F(VersionTest, OneOldBuildAmongTheFoundersKeepsTheVersionDown) {
-  builds = {{3, 1}};
+  builds = {{3, 16}};
   start(3);
-  ASSERT_TRUE(wait_for([&] { return settled() && all_have(1); }));
-  for (Member* member : everyone()) EXPECT_EQ(directory_version(*member), 1u);
+  ASSERT_TRUE(wait_for([&] { return settled() && all_have(16); }));
+  for (Member* member : everyone()) EXPECT_EQ(directory_version(*member), 16u);
 }
 
 TEST_F(VersionTest, NewBuildsChangeNothingUntilAnOperatorSaysSo) {
   start_old();
   ASSERT_NO_FATAL_FAILURE(upgrade_builds());
   run_ms(5000);
-  EXPECT_TRUE(all_have(1));
+  EXPECT_TRUE(all_have(16));
   EXPECT_THAT(say(*leader(), {"INFO", "quorum"}),
-              AllOf(HasSubstr("cluster_version:1\r\n"), HasSubstr("newest_version:2\r\n"),
+              AllOf(HasSubstr("cluster_version:16\r\n"), HasSubstr("newest_version:17\r\n"),
                     HasSubstr("version_held_back_by:none\r\n")));
+  for (Member* member : everyone()) {
+    EXPECT_THAT(member->host.log_lines,
+                Contains(StartsWith("the format version could be raised from 16 to 17")).Times(1));
+  }
   // The earlier build can still be put back.
-  for (Member* member : everyone()) ASSERT_NO_FATAL_FAILURE(restart_as(*member, 1));
+  for (Member* member : everyone()) ASSERT_NO_FATAL_FAILURE(restart_as(*member, 16));
   EXPECT_EQ(say(*leader(), {"GET", "k"}), "$1\r\nv\r\n");
   ASSERT_NO_FATAL_FAILURE(upgrade_builds());
 
   EXPECT_EQ(say(follower(), {"MEMBER", "UPGRADE"}), kOk) << "through any node";
-  EXPECT_TRUE(wait_for([&] { return all_have(2); }));
-  for (Member* member : everyone()) EXPECT_EQ(directory_version(*member), 2u);
+  EXPECT_TRUE(wait_for([&] { return all_have(17); }));
+  for (Member* member : everyone()) EXPECT_EQ(directory_version(*member), 17u);
   EXPECT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}), kOk) << "again";
-  for (Member* member : everyone()) ASSERT_NO_FATAL_FAILURE(restart_as(*member, 2));
-  EXPECT_TRUE(all_have(2));
+  for (Member* member : everyone()) ASSERT_NO_FATAL_FAILURE(restart_as(*member, 17));
+  EXPECT_TRUE(all_have(17));
   EXPECT_EQ(say(*leader(), {"GET", "k"}), "$1\r\nv\r\n");
 }
 
@@ -246,39 +105,40 @@ TEST_F(VersionTest, MembersThatHoldTheVersionBackAreNamed) {
   Member& leads = *leader();
   Member& old = follower();
   Member& away = other_than(leads, old);
-  ASSERT_NO_FATAL_FAILURE(restart_as(leads, 2));
-  ASSERT_NO_FATAL_FAILURE(restart_as(away, 2));
+  ASSERT_NO_FATAL_FAILURE(restart_as(leads, 17));
+  ASSERT_NO_FATAL_FAILURE(restart_as(away, 17));
   if (leader() == &old) {
     EXPECT_EQ(say(old, {"FAILOVER"}), kOk);
     ASSERT_TRUE(wait_for([&] { return leader() != &old && settled(); }));
   }
   const std::string id = std::to_string(old.id.value());
   EXPECT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}),
-            "-ERR version 2 is held back by node " + id + " (its build knows version 1)\r\n");
+            "-ERR version 17 is held back by node " + id + " (its build knows version 16)\r\n");
   EXPECT_THAT(say(*leader(), {"INFO", "quorum"}),
-              HasSubstr("version_held_back_by:node " + id + " (its build knows version 1)\r\n"));
+              HasSubstr("version_held_back_by:node " + id + " (its build knows version 16)\r\n"));
   kill(old);
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr; }));
   ASSERT_TRUE(wait_for([&] { return cluster_of(*leader()->node).ready_link(old.id) == nullptr; }));
   EXPECT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}),
-            "-ERR version 2 is held back by node " + id + " (not connected)\r\n");
-  EXPECT_TRUE(all_have(1));
-  for (Member* member : alive()) EXPECT_EQ(directory_version(*member), 1u);
+            "-ERR version 17 is held back by node " + id + " (not connected)\r\n");
+  run_ms(7000);
+  EXPECT_THAT(leader()->host.log_lines, testing::Not(Contains(HasSubstr("could be raised"))));
+  EXPECT_TRUE(all_have(16));
+  for (Member* member : alive()) EXPECT_EQ(directory_version(*member), 16u);
 }
 
-// An old leader does not know the newer version, or not even the command.
 TEST_F(VersionTest, AnOldLeaderIsNamedWhicheverNodeIsAsked) {
   start_old();
   Member& old = *leader();
   Member& changed = follower();
-  ASSERT_NO_FATAL_FAILURE(restart_as(changed, 2));
+  ASSERT_NO_FATAL_FAILURE(restart_as(changed, 17));
   ASSERT_EQ(leader(), &old);
   EXPECT_EQ(say(old, {"MEMBER", "UPGRADE"}), kOk);
   EXPECT_THAT(
       say(changed, {"MEMBER", "UPGRADE"}),
-      AllOf(StartsWith("-ERR version 2 is held back by "),
-            HasSubstr(base::concat("node ", old.id.value(), " (its build knows version 1)"))));
-  EXPECT_TRUE(all_have(1));
+      AllOf(StartsWith("-ERR version 17 is held back by "),
+            HasSubstr(base::concat("node ", old.id.value(), " (its build knows version 16)"))));
+  EXPECT_TRUE(all_have(16));
 }
 
 // Before that nothing of the new version may be written anywhere.
@@ -289,17 +149,17 @@ TEST_F(VersionTest, TheVersionDoesNotRiseBeforeEveryMemberHasNotedIt) {
   slow.background_stuck = true;
   EXPECT_THAT(say(*leader(), {"MEMBER", "UPGRADE"}), StartsWith("-TIMEOUT "));
   run_ms(2000);
-  EXPECT_TRUE(all_have(1));
-  EXPECT_EQ(cluster_of(*leader()->node).membership().version, 1u);
-  EXPECT_EQ(directory_version(*leader()), 2u);
+  EXPECT_TRUE(all_have(16));
+  EXPECT_EQ(cluster_of(*leader()->node).membership().version, 16u);
+  EXPECT_EQ(directory_version(*leader()), 17u);
   kill(slow);
   slow.background_stuck = false;
   run_ms(1000);
-  EXPECT_TRUE(all_have(1)) << "who is away counts";
+  EXPECT_TRUE(all_have(16)) << "who is away counts";
   // The leader that was asked is gone, but it had noted the new version: the next one goes on.
   kill(*leader());
   open(slow);
-  EXPECT_TRUE(wait_for([&] { return settled() && all_have(2); }));
+  EXPECT_TRUE(wait_for([&] { return settled() && all_have(17); }));
 }
 
 TEST_F(VersionTest, AFailedWriteOfTheVersionIsTriedAgain) {
@@ -315,8 +175,8 @@ TEST_F(VersionTest, AFailedWriteOfTheVersionIsTriedAgain) {
   EXPECT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}), kOk);
   EXPECT_THAT(
       full.host.log_lines,
-      Contains("version 2 cannot be saved in the data directory, so the upgrade waits: full"));
-  EXPECT_EQ(directory_version(full), 2u);
+      Contains("version 17 cannot be saved in the data directory, so the upgrade waits: full"));
+  EXPECT_EQ(directory_version(full), 17u);
 }
 
 TEST_F(VersionTest, AnOlderBuildIsRefusedByItsDirectoryAndByThePeers) {
@@ -324,12 +184,12 @@ TEST_F(VersionTest, AnOlderBuildIsRefusedByItsDirectoryAndByThePeers) {
   ASSERT_TRUE(wait_for([&] { return settled(); }));
   Member& old = follower();
   kill(old);
-  old.host.newest = 1;
+  old.host.newest = 16;
   const std::string identity = identity_of(old);
   auto refused = std::make_unique<Node>(old.options, old.host, whole_node());
   EXPECT_EQ(refused->start().message(),
             base::concat(identity_path(old), ": written by a newer version (format ",
-                         storage::newest_version(), ", this program knows up to 1)"));
+                         storage::newest_version(), ", this program knows up to 16)"));
   EXPECT_EQ(identity_of(old), identity);
   // With an empty directory it gets as far as HELLO, and is refused there.
   refused.reset();
@@ -338,12 +198,12 @@ TEST_F(VersionTest, AnOlderBuildIsRefusedByItsDirectoryAndByThePeers) {
   run_ms(2000);
   EXPECT_FALSE(old.node->loaded());
   const std::string reason = base::concat("the cluster has version ", storage::newest_version(),
-                                          ", the build of node ", old.id.value(), " knows 1");
+                                          ", the build of node ", old.id.value(), " knows 16");
   EXPECT_THAT(old.host.log_lines, Contains(HasSubstr(reason)));
   EXPECT_THAT(leader()->host.log_lines, Contains(HasSubstr(reason)));
 }
 
-// The cluster was born with version 1, and that is what a wiped node is told.
+// The cluster was born with version 16, and that is what a wiped node is told.
 TEST_F(VersionTest, AWipedMemberGetsNothingBeforeItsDirectoryRefusesOlderBuilds) {
   start_old();
   ASSERT_NO_FATAL_FAILURE(upgrade_builds());
@@ -358,11 +218,11 @@ TEST_F(VersionTest, AWipedMemberGetsNothingBeforeItsDirectoryRefusesOlderBuilds)
   open(wiped);
   run_ms(3000);
   EXPECT_TRUE(wiped.node->loaded());
-  EXPECT_EQ(directory_version(wiped), 1u);
+  EXPECT_EQ(directory_version(wiped), 16u);
   EXPECT_EQ(wiped.node->log().last().lsn, storage::Lsn{0});
   wiped.host.disk.set_fault(nullptr);
-  EXPECT_TRUE(wait_for([&] { return settled() && all_have(2); }));
-  EXPECT_EQ(directory_version(wiped), 2u);
+  EXPECT_TRUE(wait_for([&] { return settled() && all_have(17); }));
+  EXPECT_EQ(directory_version(wiped), 17u);
   EXPECT_EQ(say(wiped, {"GET", "k"}), "$1\r\nv\r\n");
 }
 
@@ -380,20 +240,20 @@ class LoneVersionTest : public NodeFixture {
 TEST_F(LoneVersionTest, ANodeAloneKeepsItsVersionUntilItIsRaised) {
   EXPECT_EQ(cluster_of(*node).version(), storage::newest_version());
   ASSERT_TRUE(options.set(*OptionTable::find("data-dir"), "of-an-old-build").ok());
-  host.newest = 1;
+  host.newest = 16;
   restart();
   EXPECT_EQ(run({"SET", "k", "v"}), kOk);
-  host.newest = 2;
+  host.newest = 17;
   restart();
-  EXPECT_EQ(cluster_of(*node).version(), 1u);
+  EXPECT_EQ(cluster_of(*node).version(), 16u);
   client = &connect();
   execute(*client, {"MEMBER", "UPGRADE"});
   pass_a_second();
   EXPECT_EQ(take(*client), kOk);
-  EXPECT_EQ(cluster_of(*node).version(), 2u);
+  EXPECT_EQ(cluster_of(*node).version(), 17u);
   restart();
   pass_a_second();
-  EXPECT_EQ(cluster_of(*node).version(), 2u);
+  EXPECT_EQ(cluster_of(*node).version(), 17u);
   EXPECT_EQ(run({"GET", "k"}), "$1\r\nv\r\n");
 }
 

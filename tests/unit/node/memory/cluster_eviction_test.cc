@@ -72,14 +72,5 @@ TEST_P(ClusterEvictionTest, EveryNodeAnnouncesTheSameEvictions) {
   EXPECT_EQ(of_deletes.output(), "");
 }
 
-TEST_P(ClusterEvictionTest, AtVersion5EvictionsArePlainDeletesAndNothingIsReported) {
-  builds = {{3, 5}};
-  start_filled();
-  TestClient& of_deletes = listen_to(follower(), "del");
-  read_hot_keys(follower());
-  EXPECT_LT(evict_half(), 10);
-  EXPECT_NE(of_deletes.output(), "");
-}
-
 }  // namespace
 }  // namespace kvorum::server

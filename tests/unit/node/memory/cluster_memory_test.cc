@@ -58,11 +58,11 @@ TEST(AgreedMaxmemory, ARegionKeepsTheSmallerShareUnlessThatCostsKeys) {
   EXPECT_EQ(of_region(800, 400, 390), 400u) << "one small node does not raise it";
 }
 
-TEST(AgreedMaxmemory, AnOlderBuildIsTakenAtItsWord) {
-  EXPECT_EQ(fitting_maxmemory(992 << 20, 14), 396u << 20);
+TEST(AgreedMaxmemory, TheSmallerShareTellsTheLeastMemoryBehindIt) {
+  EXPECT_EQ(maxmemory_fitting_twice(992 << 20), 396u << 20);
   for (uint64_t usable = 0; usable < uint64_t{1} << 40; usable = usable * 9 / 8 + (64 << 20)) {
-    const uint64_t told = fitting_maxmemory(usable, 14);
-    EXPECT_EQ(fitting_maxmemory(usable_memory_from_old_default(told), 14), told);
+    const uint64_t told = maxmemory_fitting_twice(usable);
+    EXPECT_EQ(maxmemory_fitting_twice(usable_memory_from_old_default(told)), told);
     EXPECT_LE(usable_memory_from_old_default(told), usable);
   }
 }

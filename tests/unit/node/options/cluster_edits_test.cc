@@ -252,7 +252,7 @@ TEST_F(EditedFiles, AnEditThatWasRolledBackCanBeTriedAgainAtAnotherNode) {
 }
 
 TEST_F(EditedFiles, TheLatestChangeHoldsInAnOlderFormatVersionAndAfterItsUpgrade) {
-  begin({{"app", ">a"}}, 12);
+  begin({{"app", ">a"}}, storage::kOldestRunningVersion);
   edit(0, "app", ">b");
   edit(0, "maxmemory", "100000000");
   restart(0);
@@ -286,7 +286,8 @@ class DrawnEdits : public EditedFiles, public testing::WithParamInterface<int> {
 TEST_P(DrawnEdits, FollowTheRule) {
   std::mt19937 random(static_cast<unsigned>(GetParam()));
   bool old_version = random() % 3 == 0;
-  begin({{"app", ">a"}, {"maxmemory", "100000000"}}, old_version ? 12 : storage::newest_version());
+  begin({{"app", ">a"}, {"maxmemory", "100000000"}},
+        old_version ? storage::kOldestRunningVersion : storage::newest_version());
   // Few settings in a run, so that the same values come back often.
   std::shuffle(model.names.begin(), model.names.end(), random);
   for (int step = 0; step < 40 && !HasFailure(); ++step) {
@@ -294,7 +295,6 @@ TEST_P(DrawnEdits, FollowTheRule) {
     const std::string name = model.names[random() % 2];
     const std::string value = kValues.at(name)[random() % kValues.at(name).size()];
     const bool others_up = model.nodes[(i + 1) % 3].up && model.nodes[(i + 2) % 3].up;
-    if (old_version && name == "max-clock-drift-ms") continue;
     const auto draw = random() % 20;
     if (draw < 4) {
       edit(i, name, value);

@@ -1,6 +1,5 @@
 // CONFIG SET of options that are the cluster's, and the option appear-as-master.
 #include "server/engine/option_changes.h"
-#include "storage/disk/cluster_version.h"
 #include "tests/unit/node/cluster_fixture.h"
 
 namespace kvorum::server {
@@ -286,32 +285,6 @@ TEST_F(SharedOptionsTest, AStandaloneNodeLogsNothing) {
   EXPECT_EQ(leader()->node->log().last(), before);
 }
 
-TEST_F(SharedOptionsTest, InAClusterOfAnEarlierVersionOnlyTheAskedNodeChanges) {
-  builds = {{1, storage::kSharedOptionsVersion - 1}};
-  begin();
-  EXPECT_EQ(say(*members[1], {"CONFIG", "SET", "maxmemory", "7000000"}), kOk);
-  EXPECT_THAT(values("maxmemory"), testing::ElementsAre("0", "7000000", "0"));
-}
-
-TEST_F(SharedOptionsTest, AnOptionThatAnOlderLeaderWouldSkipIsRefused) {
-  builds = {{1, storage::kNewerOptionsVersion - 1}};
-  begin();
-  for (const char* name : {"set-max-listpack-entries", "set-max-listpack-value",
-                           "stream-idmp-duration", "stream-idmp-maxsize"}) {
-    for (Member* member : everyone()) {
-      EXPECT_THAT(say(*member, {"CONFIG", "SET", "maxmemory", "7000000", name, "5"}),
-                  HasSubstr("needs version 9 of the cluster, which has 8"));
-    }
-    EXPECT_THAT(values(name), Each(Not("5")));
-  }
-  EXPECT_THAT(say(follower(), {"CONFIG", "SET", "maxmemory-policy", "allkeys-LRM"}),
-              HasSubstr("needs version 9 of the cluster, which has 8"));
-  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"}), kOk);
-  EXPECT_THAT(values("maxmemory"), Each("0"));
-  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "maxmemory", "7000000"}), kOk);
-  EXPECT_THAT(values("maxmemory"), Each("7000000"));
-}
-
 TEST_F(SharedOptionsTest, OptionsOfRegionsHoldOnEveryNodeExceptTheSecret) {
   begin();
   EXPECT_EQ(say(follower(), {"CONFIG", "SET", "region-sources", "a:1,b:2", "region-secret", "s"}),
@@ -321,25 +294,6 @@ TEST_F(SharedOptionsTest, OptionsOfRegionsHoldOnEveryNodeExceptTheSecret) {
   EXPECT_EQ(leader()->options.values().region_secret, "");
   EXPECT_EQ(say(follower(), {"CONFIG", "SET", "region-sources", ""}), kOk);
   EXPECT_THAT(values("region-sources"), Each(""));
-}
-
-TEST_F(SharedOptionsTest, AnOptionOfRegionsIsRefusedWhileALeaderMightSkipIt) {
-  builds = {{1, storage::kRegionsVersion - 1}};
-  begin();
-  EXPECT_THAT(say(follower(), {"CONFIG", "SET", "region-name", "eu"}),
-              HasSubstr("needs version 11 of the cluster, which has 10"));
-  EXPECT_THAT(values("region-name"), Each(""));
-  EXPECT_EQ(say(follower(), {"CONFIG", "SET", "region-secret", "s"}), kOk);
-}
-
-TEST_F(SharedOptionsTest, AFollowerWithRenamedCommandsSendsNoScriptToALeaderThatIgnoresThem) {
-  builds = {{1, storage::kCommandNamesVersion - 1}};
-  begin();
-  follower().options.set_command_names({{"flushall", ""}});
-  EXPECT_EQ(say(follower(), {"SET", "k", "v"}), kOk);
-  EXPECT_THAT(say(follower(), {"EVAL", "return redis.call('flushall')", "0"}),
-              HasSubstr("with rename-command needs version 9 of the cluster, which has 8"));
-  EXPECT_EQ(say(follower(), {"GET", "k"}), bulk_of("v"));
 }
 
 TEST_F(SharedOptionsTest, TheAskedNodeWarnsOfWhatHasNoMeaning) {

@@ -195,33 +195,41 @@ TEST_F(ClusterArchive, LogBeforeTheSnapshotThatBeginsAChainIsNotHeld) {
   expect_whole();
 }
 
-TEST_F(ClusterArchive, FollowersOfAnOlderLeaderHoldTheLogForMinutes) {
-  builds = {{1, 14}, {2, 14}, {3, 14}};
-  begin({{"segment-size", "64kb"}, {"write-dump", "no"}});
-  write();
-  wait_until_current();
-  const uint64_t archived = figures().lsn;
-  bucket.draw_fault = [] { return Fault::kRefused; };
-  trim_logs();
-  EXPECT_LE(asked->node->log().wal().oldest_lsn().value(), archived);
-  idle_seconds(1210);
-  trim_logs();
-  EXPECT_GT(asked->node->log().wal().oldest_lsn().value(), archived);
+// Replaces the object by the one that a node of format version 14 would have uploaded.
+void rewrite_as_version_14(storage::FaultyBucket& bucket, const storage::ArchiveObject& object) {
+  const std::string path = "bucket/" + object.folder() + "/" + object.name();
+  storage::ArchiveObject old = object;
+  old.writer.version = 14;
+  std::string bytes;
+  if (object.is_snapshot()) {
+    const auto file = storage::open_unpacked(bucket.disk, path, path).value();
+    bytes.resize(file->size().value());
+    ASSERT_EQ(file->read_at(0, bytes.data(), bytes.size()).value(), bytes.size());
+    old.bytes = bytes.size();
+  } else {
+    const auto reader = storage::LogObjectReader::open(bucket.disk, path, object, path).value();
+    std::vector<std::string> records;
+    while (const storage::RecordView* record = reader->next().value())
+      records.emplace_back(record->bytes);
+    const storage::LogObject log = storage::make_log_object(object.from, old.writer, records);
+    old = log.object;
+    bytes = log.bytes;
+  }
+  ASSERT_TRUE(bucket.disk.remove(path).ok());
+  ASSERT_TRUE(bucket.sound->put(old.folder(), old.name(), bytes).ok());
+  if (object.hour().has_value()) bucket.sound->remove_folder(object.folder());
 }
 
 TEST_F(ClusterArchive, AnArchiveOfVersion14GoesOnAfterAnUpgradeAndIsPruned) {
-  builds = {{1, 14}, {2, 14}, {3, 14}};
   begin({{"archive-keep-for", "60"}});
   for (int i = 0; i < 2; ++i) {
     write();
     wait_until_current();
   }
-  for (Member* member : everyone()) {
-    kill(*member);
-    member->host.newest = storage::newest_version();
-    open(*member);
-    ASSERT_TRUE(wait_for([&] { return settled(); }));
-  }
+  for (Member* member : everyone()) kill(*member);
+  const storage::ArchiveCatalog before = catalog();
+  for (const storage::ArchiveObject& object : before.folders[0].objects())
+    ASSERT_NO_FATAL_FAILURE(rewrite_as_version_14(bucket, object));
   int snapshots = 0, in_hours = 0;
   bucket.on_put = [&](const std::string& folder, const std::string& name, std::string_view) {
     refuse_call = name.starts_with("snap-") && ++snapshots <= 4;
@@ -232,7 +240,8 @@ TEST_F(ClusterArchive, AnArchiveOfVersion14GoesOnAfterAnUpgradeAndIsPruned) {
   bucket.draw_fault = [this] {
     return std::exchange(refuse_call, false) ? Fault::kRefused : Fault::kNone;
   };
-  ASSERT_EQ(say(*leader(), {"MEMBER", "UPGRADE"}), "+OK\r\n");
+  for (Member* member : everyone()) open(*member);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
   for (int i = 0; i < 40; ++i, run_ms(1000)) write();
   wait_until_current();
   bucket.on_put = nullptr;

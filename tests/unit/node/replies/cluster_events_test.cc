@@ -219,22 +219,6 @@ TEST_F(EventsTest, EveryNodeAnnouncesTheSameOfAMergedRecord) {
   }
 }
 
-TEST_F(EventsTest, BelowVersion8RecordsSayNoEventsOfStrings) {
-  builds[3] = 7;
-  start_three({{"notify-keyspace-events", "EA"}});
-  TestClient& listener = listen(follower());
-  TestClient& writer = connect(*leader());
-  ask(writer, {"INCR", "n"});
-  ask(writer, {"SETBIT", "b", "1", "1"});
-  ask(writer, {"BITOP", "OR", "copy", "b"});
-  ask(writer, {"RPUSH", "l", "1"});
-  const storage::Position last = leader()->node->log().last();
-  ask(writer, {"BITOP", "OR", "copy", "b"});
-  ask(writer, {"LTRIM", "l", "0", "9"});
-  EXPECT_EQ(leader()->node->log().last(), last);
-  EXPECT_EQ(heard(listener), "0:set n, 0:append b, 0:set copy, 0:rpush l");
-}
-
 golden::Section section_of(std::string name, const std::vector<std::string>& lines) {
   golden::Section section{"more", std::move(name), 0, {}};
   for (const std::string& line : lines) section.text += "> " + line + "\n\n";

@@ -107,15 +107,6 @@ TEST_F(ClusterMessagesTest, AFullLinkSlowsThePublisherAndDropsNothing) {
   EXPECT_EQ(lost(), 0u);
 }
 
-TEST_F(ClusterMessagesTest, AnOlderBuildGetsThemAllToo) {
-  builds = {{1, 7}, {2, 7}, {3, 7}};
-  start_three();
-  TestClient& listener = subscriber(*third);
-  const std::string expected = flood(connect(*asked));
-  ASSERT_TRUE(wait_for([&] { return listener.output().size() >= expected.size(); }));
-  EXPECT_TRUE(listener.take() == expected);
-}
-
 TEST_F(ClusterMessagesTest, ANodeThatTakesNothingIsGivenUpAndItsLossCounted) {
   start_three({{"write-timeout-ms", "600"}});
   TestClient& listener = subscriber(*third);
@@ -195,23 +186,18 @@ TEST_F(ClusterMessagesTest, SubscribersAreDisconnectedIfTheirNodeWasAwayForTooLo
   EXPECT_FALSE(newcomer.closed());
 }
 
-TEST_F(ClusterMessagesTest, WhatAnOlderBuildLosesWithALinkIsCountedIfItHadSubscribers) {
-  builds = {{1, 15}, {2, 15}, {3, 15}};
+TEST_F(ClusterMessagesTest, WhatIsGivenUpIsCountedIfTheNodeHadSubscribers) {
   start_three();
   subscriber(*third);
-  held = {{leads->id, third->id}};
-  send(*leads, {{"PUBLISH", "c", "under way"}});
-  run_ms(10);
-  separate(leads->id, third->id);
-  say(*leads, {"PUBLISH", "c", "later"});
-  heal();
-  ASSERT_TRUE(wait_for([&] { return has_logged(*leads, "it may have missed 2"); }));
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  separate(leads->id, asked->id);
-  say(*leads, {"PUBLISH", "c", "nobody there"});
-  heal();
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  EXPECT_THAT(say(*leads, {"INFO", "stats"}), testing::HasSubstr("pubsub_messages_lost:2\r\n"));
+  for (Member* away : {third, asked}) {
+    separate(leads->id, away->id);
+    say(*leads, {"PUBLISH", "c", "given up"});
+    run_ms(MessageSender::kKeptUs / 1000, 50);
+    heal();
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+  }
+  EXPECT_TRUE(has_logged(*leads, "it may have missed 1"));
+  EXPECT_THAT(say(*leads, {"INFO", "stats"}), testing::HasSubstr("pubsub_messages_lost:1\r\n"));
 }
 
 TEST_F(ClusterMessagesTest, APublishWhoseLeaderDiesArrivesOnceEverywhere) {

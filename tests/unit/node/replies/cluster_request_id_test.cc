@@ -80,15 +80,5 @@ TEST_F(ClusterRequestIdTest, RollbackGoesWithEachForwardedCommand) {
   EXPECT_THAT(fail_half_way(client), StartsWith("*2\r\n:1\r\n-WRONGTYPE"));
 }
 
-TEST_F(ClusterRequestIdTest, AnOlderLeaderIsNotAskedForWhatItCannotDo) {
-  builds = {{1, 5}, {2, 5}, {3, 5}};
-  form();
-  TestClient& client = connect(follower());
-  EXPECT_THAT(ask(client, request_), HasSubstr("needs version 6"));
-  ask(client, {"CLIENT", "ROLLBACK", "ON"});
-  EXPECT_THAT(fail_half_way(client), HasSubstr("needs version 6"));
-  EXPECT_EQ(ask(client, {"INCR", "n"}), ":1\r\n");
-}
-
 }  // namespace
 }  // namespace kvorum::server

@@ -192,7 +192,7 @@ TEST_F(ClusterSubscribersTest, AFullLinkIsToldOnlyTheOutcomeOfChanges) {
   start_three();
   TestClient& client = subscribe(*there_, {"SUBSCRIBE", "old"});
   held.push_back({there_->id, here_->id});
-  link_to_here().send_bulk(peer::Published{"cc", std::string(2 * PeerLink::kFullBytes, 'x')});
+  link_to_here().send_bulk(peer::Answer{0, std::string(2 * PeerLink::kFullBytes, 'x')});
   const size_t queued = link_to_here().queued_bytes();
   ask(client, {"SUBSCRIBE", "c", "short-lived"});
   ask(client, {"UNSUBSCRIBE", "old", "short-lived"});
@@ -214,17 +214,6 @@ TEST_F(ClusterSubscribersTest, AVeryLongNameIsCountedOnlyAtItsOwnNode) {
   EXPECT_EQ(count(*here_, longest), 1);
   EXPECT_EQ(count(*here_, longer), 0);
   EXPECT_EQ(count(*there_, longer), 1);
-}
-
-TEST_F(ClusterSubscribersTest, AnOlderBuildIsSentNoReports) {
-  builds[3] = peer::Subscribers::kSince - 1;
-  start_three();
-  TestClient& client = connect(*members[0]);
-  ask(client, {"CLIENT", "CONSISTENCY", "SESSION"});  // so that SUBSCRIBE runs at once
-  at_once(client, {"SUBSCRIBE", "c"});
-  EXPECT_EQ(members[0]->host.unsent[NodeId{3}], "");
-  run_ms(5);
-  EXPECT_EQ(count(*members[1]), 1);
 }
 
 TEST_F(ClusterSubscribersTest, HeartbeatsGoOnWhilePatternsAreMatched) {

@@ -120,27 +120,6 @@ TEST_F(ClusterTracking, AScriptThatReadsTooManyKeysToReportInvalidatesAll) {
             base::concat(":1\r\n", kInvalidateAll));
 }
 
-class ClusterTrackingWithOlderBuilds : public ClusterTracking {
- protected:
-  ClusterTrackingWithOlderBuilds() { builds = {{1, 8}, {2, 8}, {3, 8}}; }
-};
-
-TEST_F(ClusterTrackingWithOlderBuilds, AForwardedScriptThatReadsTracksWhatItDeclares) {
-  TestClient& client = tracker(follower());
-  EXPECT_EQ(pipeline(client, {{"EVAL", "return redis.call('set', 'w', 1)", "1", "k"}}), kOk);
-  write("k", "2");
-  EXPECT_EQ(client.take(), "");
-  EXPECT_EQ(pipeline(client, {{"EVAL", "return redis.call('exists', 'k')", "1", "k"}}), ":1\r\n");
-  write("k", "3");
-  EXPECT_EQ(client.take(), invalidation_of({"k"}));
-}
-
-TEST_F(ClusterTrackingWithOlderBuilds, AChangeOfADeclaredKeyBeforeTheReplyIsToldAfterIt) {
-  const std::string script = "return redis.call('set', 'k', redis.call('get', 'k'))";
-  EXPECT_EQ(pipeline(tracker(follower()), {{"EVAL", script, "1", "k"}}),
-            base::concat(kOk, invalidation_of({"k"})));
-}
-
 TEST_F(ClusterTracking, AClientIsNotToldOfWhatItWroteBeforeItTracked) {
   TestClient& client = connect(follower());
   ask(client, {"HELLO", "3"});

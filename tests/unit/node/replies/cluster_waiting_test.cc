@@ -271,24 +271,15 @@ TEST_F(ClusterWaitingTest, AWorkerOutlastsAnOutageOfItsNode) {
   expect_still_waiting(client);
 }
 
-TEST_F(ClusterWaitingTest, BeforeVersion5TheLogTellsNothing) {
-  builds = {{1, 4}};
-  start_three();
-  TestClient& client = worker(*asked_);
-  kill_leader();
-  EXPECT_EQ(client.take(), "");
-  EXPECT_TRUE(client.closed());
-}
-
 TEST_F(ClusterWaitingTest, AWorkerFromBeforeTheUpgradeOutlivesTheLeader) {
-  builds = {{3, 4}};
+  builds = {{3, storage::kOldestRunningVersion}};
   start_three();
   kill(*members[2]);
   members[2]->host.newest = storage::newest_version();
   open(*members[2]);
   find_roles();
   TestClient& client = worker(*asked_);
-  ASSERT_EQ(cluster_of(*old_->node).version(), 4u);
+  ASSERT_EQ(cluster_of(*old_->node).version(), storage::kOldestRunningVersion);
   ASSERT_EQ(say({"MEMBER", "UPGRADE"}), kOk);
   run_ms(100);
   kill_leader();

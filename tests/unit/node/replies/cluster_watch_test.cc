@@ -165,22 +165,17 @@ TEST_F(ClusterWatchTest, TheDeletionOfAKeyThatHadExpiredBeforeWatchDoesNotCount)
 }
 
 TEST_F(ClusterWatchTest, AChangeAfterAPipelinedReadCounts) {
-  for (const uint32_t version : {15u, 16u}) {
-    builds = {{1, version}, {2, version}, {3, version}};
-    start_three();
-    held = {{leads->id, third->id}};
-    TestClient& client = send(*third, {{"WATCH", "k"}, {"GET", "k"}});
-    run_ms(5);
-    say(*leads, {"SET", "k", "1"});
-    held.clear();
-    EXPECT_EQ(all_replies(client), "+OK\r\n$-1\r\n");
-    TestClient& untouched = watcher(*third, "other");
-    hand_over(*asked);
-    EXPECT_EQ(transact(client), kAborted) << version;
-    EXPECT_EQ(transact(untouched), kRan) << version;
-    for (Member* member : alive()) kill(*member);
-    members.clear();
-  }
+  start_three();
+  held = {{leads->id, third->id}};
+  TestClient& client = send(*third, {{"WATCH", "k"}, {"GET", "k"}});
+  run_ms(5);
+  say(*leads, {"SET", "k", "1"});
+  held.clear();
+  EXPECT_EQ(all_replies(client), "+OK\r\n$-1\r\n");
+  TestClient& untouched = watcher(*third, "other");
+  hand_over(*asked);
+  EXPECT_EQ(transact(client), kAborted);
+  EXPECT_EQ(transact(untouched), kRan);
 }
 
 TEST_F(ClusterWatchTest, AChangeThatTheNodeHasNotAppliedYetCounts) {

@@ -257,21 +257,6 @@ TEST_F(ClusterScriptingTest, InstalledSnapshotBringsScriptsAndFunctions) {
   EXPECT_EQ(run_by_leader(), forwarded);
 }
 
-using ClusterScriptVersionTest = ClusterFixture;
-
-TEST_F(ClusterScriptVersionTest, AtVersion5EveryNodeRefusesScriptsThatRead) {
-  builds = {{3, 5}};
-  start(3);
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  for (Member* member : alive()) {
-    TestClient& client = connect(*member);
-    EXPECT_THAT(ask(client, {"EVAL_RO", "return 1", "0"}), testing::HasSubstr("needs version 6"));
-    ask(client, {"MULTI"});
-    ask(client, {"EVAL_RO", "return 1", "0"});
-    EXPECT_THAT(ask(client, {"EXEC"}), StartsWith("-EXECABORT"));
-  }
-}
-
 TEST_F(ClusterScriptingTest, AReadOnlyFollowerQueuesScriptsThatOnlyRead) {
   ask(*client_, load("return 7"));
   set(*asked_, "follower-writes", "readonly");

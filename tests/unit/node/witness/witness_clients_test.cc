@@ -225,14 +225,6 @@ TEST_F(WitnessClientsTest, ItStopsInAClusterThatMergesOrIsARegion) {
   expect_stop("cannot be a witness: its cluster is a region");
 }
 
-TEST_F(WitnessClientsTest, ItStopsInAClusterOfAnOlderVersion) {
-  builds[1] = 15;
-  ASSERT_NO_FATAL_FAILURE(start_three());
-  restart_as(*members[2], true);
-  EXPECT_TRUE(wait_for([&] { return has_logged(*members[2], "that needs version 16"); }));
-  EXPECT_EQ(members[2]->host.exit_code, 1);
-}
-
 TEST_F(WitnessClientsTest, ItStopsIfItIsTheOnlyVoter) {
   ASSERT_NO_FATAL_FAILURE(start_with_witness());
   for (Member* member : {witness, other}) {

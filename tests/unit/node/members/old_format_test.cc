@@ -1,0 +1,185 @@
+// Nodes whose data has a format from before the last release: they serve only once it is raised.
+#include "server/cluster/members/birth.h"
+#include "server/cluster/members/birth_file.h"
+#include "server/engine/options/cluster_options.h"
+#include "storage/disk/cluster_version.h"
+#include "storage/log/identity.h"
+#include "tests/unit/node/cluster_fixture.h"
+
+namespace kvorum::server {
+namespace {
+
+using storage::kOldestRunningVersion;
+using testing::AllOf;
+using testing::Contains;
+using testing::HasSubstr;
+using testing::StartsWith;
+
+class OldFormatTest : public ClusterFixture {
+ protected:
+  // Starts nodes on the directories of a cluster that was founded with this version.
+  void start_at(uint32_t version, uint16_t nodes = 3,
+                const std::vector<std::pair<std::string, std::string>>& settings = {}) {
+    std::optional<peer::Birth> birth;
+    prepare = [&](Member& member) {
+      const Options& options = member.options.values();
+      if (!birth.has_value()) {
+        replication::Membership founding = configured_membership(options);
+        founding.version = version;
+        for (replication::Member& each : founding.members) each.instance = instance_of(each.id);
+        birth = found_cluster(member.host, member.id, founding);
+      }
+      storage::Identity identity;
+      identity.node = member.id;
+      identity.instance = instance_of(member.id);
+      identity.partition_count = storage::kPartitionCount;
+      auto directory = storage::open_data_directory(member.host.disk, options.data_dir, identity);
+      ASSERT_TRUE(directory.ok());
+      ASSERT_TRUE(nodes == 1 || save_birth(member.host.disk, options.data_dir, *birth).ok());
+      ASSERT_TRUE(storage::join_cluster(member.host.disk, *directory, birth->incarnation,
+                                        birth->hash_seed, version)
+                      .ok());
+    };
+    start(nodes, settings);
+    prepare = [](Member&) {};
+  }
+  static storage::InstanceId instance_of(NodeId node) {
+    storage::InstanceId instance{};
+    instance.fill(static_cast<uint8_t>(node.value()));
+    return instance;
+  }
+  // Node 3 passes for the last release until the others have elected a leader, and then stops.
+  void start_without_node_3(uint32_t version) {
+    builds = {{3, kOldestRunningVersion}};
+    start_at(version);
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    kill(*members[2]);
+    members[2]->host.newest = storage::newest_version();
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    run_ms(7000);
+  }
+  std::string reply_of(Member& member, const std::vector<std::string>& words) {
+    return ask(connect(member), words);
+  }
+  bool all_run_at(uint32_t version) {
+    return settled() && std::ranges::all_of(alive(), [&](Member* member) {
+             return member->node->cluster_status().version == version;
+           });
+  }
+  void expect_serving() {
+    ASSERT_TRUE(wait_for([&] { return all_run_at(kOldestRunningVersion); }, 30'000));
+    for (Member* member : alive()) EXPECT_EQ(reply_of(*member, {"SET", "k", "v"}), kOk);
+  }
+  void expect_spelling(std::string_view text) {
+    for (Member* member : alive()) {
+      EXPECT_THAT(reply_of(*member, {"EVAL", "return redis.call('echo', 19.99)", "0"}),
+                  HasSubstr(text));
+    }
+  }
+};
+
+TEST_F(OldFormatTest, AClusterRaisesItselfOnlyToTheLastReleasesVersion) {
+  start_at(7);
+  ASSERT_NO_FATAL_FAILURE(expect_serving());
+  expect_spelling("19.989999999999998");
+  for (const char* version : {"8", "10", "15"}) {
+    EXPECT_THAT(leader()->host.log_lines,
+                Contains(StartsWith(base::concat("new with format version ", version, ": "))));
+  }
+  run_ms(5000);
+  EXPECT_TRUE(all_run_at(kOldestRunningVersion));
+  EXPECT_EQ(reply_of(follower(), {"MEMBER", "UPGRADE"}), kOk);
+  EXPECT_TRUE(wait_for([&] { return all_run_at(storage::newest_version()); }));
+  expect_spelling("19.989999999999998");
+}
+
+TEST_F(OldFormatTest, AnAbsentMemberIsNamedAndNoClientIsServed) {
+  ASSERT_NO_FATAL_FAILURE(start_without_node_3(12));
+  const std::vector<std::string> commands[] = {{"GET", "k"},
+                                               {"SET", "k", "v"},
+                                               {"PING"},
+                                               {"PUBLISH", "c", "m"},
+                                               {"SUBSCRIBE", "c"},
+                                               {"CONFIG", "SET", "maxmemory", "1gb"},
+                                               {"ACL", "SETUSER", "app"},
+                                               {"SAVE"}};
+  const auto names_it = HasSubstr("The raise waits for node 3 (not connected)");
+  for (Member* member : alive()) {
+    for (const auto& words : commands)
+      EXPECT_THAT(reply_of(*member, words), AllOf(StartsWith("-LOADING "), names_it)) << words[0];
+    EXPECT_THAT(member->host.log_lines, Contains(names_it));
+    EXPECT_THAT(reply_of(*member, {"INFO"}),
+                AllOf(HasSubstr("cluster_version:12\r"), HasSubstr("loading:1\r")));
+    EXPECT_EQ(reply_of(*member, {"MEMBER", "UPGRADE"}),
+              "-ERR version 16 is held back by node 3 (not connected)\r\n");
+  }
+  open(*members[2]);
+  expect_serving();
+}
+
+TEST_F(OldFormatTest, ADeadMemberIsRemovedThroughAFollower) {
+  ASSERT_NO_FATAL_FAILURE(start_without_node_3(1));
+  EXPECT_EQ(reply_of(follower(), {"MEMBER", "REMOVE", "3"}), kOk);
+  expect_serving();
+}
+
+TEST_F(OldFormatTest, AWipedMemberIsAdmittedBeforeTheRaise) {
+  ASSERT_NO_FATAL_FAILURE(start_without_node_3(4));
+  empty_disk(*members[2]);
+  open(*members[2]);
+  expect_serving();
+}
+
+TEST_F(OldFormatTest, TheRaiseWaitsForAFullDisk) {
+  ASSERT_NO_FATAL_FAILURE(start_without_node_3(14));
+  Member& full = follower();
+  full.host.disk.set_fault([](storage::DiskOperation operation, const std::string&) {
+    return operation == storage::DiskOperation::kRename ? absl::ResourceExhaustedError("full")
+                                                        : absl::OkStatus();
+  });
+  open(*members[2]);
+  run_ms(5000);
+  EXPECT_THAT(reply_of(*leader(), {"GET", "k"}), HasSubstr("room on its disk"));
+  full.host.disk.set_fault(nullptr);
+  expect_serving();
+}
+
+TEST_F(OldFormatTest, BesideTheLastReleaseANodeNeitherLeadsNorBeginsTheRaise) {
+  builds = {{2, kOldestRunningVersion}, {3, kOldestRunningVersion}};
+  start_at(12);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  run_ms(7000);
+  Member& upgraded = *members[0];
+  EXPECT_NE(leader(), &upgraded);
+  EXPECT_TRUE(all_run_at(12));
+  EXPECT_EQ(cluster_of(*upgraded.node).identity().version, 12u);
+  EXPECT_THAT(reply_of(upgraded, {"GET", "k"}), HasSubstr("Send MEMBER UPGRADE, or install"));
+  EXPECT_EQ(reply_of(upgraded, {"MEMBER", "UPGRADE"}), kOk);
+  expect_serving();
+}
+
+class OldFormatPowerLossTest : public OldFormatTest, public testing::WithParamInterface<int> {};
+
+// Without syncs of its own, the log must not lose the spelling while the directory keeps its raise.
+TEST_P(OldFormatPowerLossTest, AStandaloneNodeKeepsItsSpellingOfNumbers) {
+  start_at(14, 1, {{"fsync", "never"}});
+  Member& alone = *members[0];
+  int calls = 0;
+  alone.host.disk.set_fault([&](storage::DiskOperation, const std::string&) {
+    if (calls++ == GetParam()) alone.disk_stuck = alone.background_stuck = true;
+    return absl::OkStatus();
+  });
+  run_ms(1000);
+  kill(alone);
+  alone.host.disk.set_fault(nullptr);
+  alone.host.disk.crash();
+  alone.disk_stuck = alone.background_stuck = false;
+  open(alone);
+  ASSERT_NO_FATAL_FAILURE(expect_serving());
+  expect_spelling("19.989999999999998");
+}
+
+INSTANTIATE_TEST_SUITE_P(Calls, OldFormatPowerLossTest, testing::Range(0, 90, 3));
+
+}  // namespace
+}  // namespace kvorum::server
