@@ -344,7 +344,7 @@ class Copies(unittest.TestCase):
         chart = Rendered({"global": {"imagePullSecrets": "a"}})
         self.assertEqual(chart.template["spec"]["imagePullSecrets"], [{"name": "a"}])
 
-    def test_names_and_selectors_are_those_of_chart_0_5_0(self):
+    def test_names_and_selectors_are_those_of_the_last_release(self):
         released = {"app.kubernetes.io/name": "kvorum", "app.kubernetes.io/instance": "kvorum",
                     "app.kubernetes.io/component": "node"}
         for folder in (CHART, parent_chart(self, CHART, cache={"commonLabels": {"a": "b"}})):

@@ -69,8 +69,7 @@ class Hooks(unittest.TestCase):
         return holder.getsockname()[1]
 
     @contextlib.contextmanager
-    def job(self, name, values, installed, more_users=b"", ports=None, old_image=False,
-            leaving=None, deleted=None):
+    def job(self, name, values, installed, more_users=b"", ports=None, leaving=None, deleted=None):
         """Yields the result. Paths lead into self.folder, and nodes' addresses to unused ports."""
         self.folder = folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         chart = Rendered({"hookTimeoutSeconds": 1, **values})
@@ -80,9 +79,6 @@ class Hooks(unittest.TestCase):
         (folder / "run/kvorum/users/aclfile").write_bytes(base64.b64decode(users) + more_users)
         (folder / "rclone").write_text(f"#!/bin/sh\ntouch {folder}/rclone-ran\n")
         (folder / "rclone").chmod(0o755)
-        if old_image:
-            (folder / "kvorum-ctl").write_text('#!/bin/sh\n[ "$1" = --help ] || echo "ran $*"\n')
-            (folder / "kvorum-ctl").chmod(0o755)
         if values.get("tls") == TLS:
             write_certificate(folder / "run/kvorum/tls")
         (container,) = chart.job(name)["spec"]["containers"]
@@ -165,14 +161,6 @@ class Hooks(unittest.TestCase):
                 self.assertEqual(result.returncode, 0, result.stderr)
                 self.assertEqual("dry run" in result.stdout, is_dry)
 
-    def test_an_image_without_dry_runs_acts_only_in_the_job_that_acts(self):
-        for asks, acts in (*ACTS.items(), ("shrink", "drain")):
-            for name in (asks, acts):
-                with self.job(name, {}, {}, old_image=True) as result:
-                    self.assertEqual(result.returncode, 0, result.stderr)
-                    self.assertIn("not asked" if name == asks else "ran ", result.stdout)
-                    self.assertEqual("ran " in result.stdout, name == acts)
-
     def test_bad_settings_and_users_are_refused(self):
         for values, reason in (
             ({"settings": {"maxmemory": "1Gi"}}, "must be a memory value"),
@@ -203,7 +191,6 @@ class Hooks(unittest.TestCase):
             {"shards": 2, "users": ["shop on >password"], "settings": {"write-quorum": 3}},
             {"settings": {"maxmemory": "1gb"}, "resources": {"limits": {"memory": "1.5Gi"}}},
             {"tls": TLS, "shards": 1},
-            {"auth": {"overlapSeconds": 600}},
             {"replicas": 1, "archive": {"location": "s3:new", "restoreFrom": "s3:old"}},
             {"replicas": 1, "settings": {"replicaof": [host, port]}},
             {"replicas": 1, "settings": region},
@@ -228,19 +215,14 @@ class Hooks(unittest.TestCase):
                 self.assertEqual(result.returncode, 1)
                 self.assertIn(reason, result.stdout + result.stderr)
 
-    def test_an_image_that_cannot_check_restarts_says_so(self):
-        with self.job("resize", {**RESTART, "replicas": 2}, {}, old_image=True) as result:
-            self.assertIn("cannot check restarts", result.stdout)
-
     def test_a_rollback_skips_a_stage_of_tls_only_if_the_cluster_is_down(self):
         running, _ = self.start_cluster()
-        for mode, ports, old_image, status in (
-            ("accept", running, False, 0), ("peers", running, False, 1),
-            ("peers", running, True, 1), ("peers", None, False, 0),
+        for mode, ports, status in (
+            ("accept", running, 0), ("peers", running, 1), ("peers", None, 0),
         ):
             installed = {"tls": {**TLS, "mode": mode}}
-            with self.subTest((mode, ports, old_image)), self.job(
-                    "rollback", {}, installed, ports=ports, old_image=old_image) as result:
+            with self.subTest((mode, ports)), self.job(
+                    "rollback", {}, installed, ports=ports) as result:
                 self.assertEqual(result.returncode, status, result.stdout + result.stderr)
                 self.assertEqual("one stage at a time" in result.stdout, status == 1)
 

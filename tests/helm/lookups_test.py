@@ -119,14 +119,6 @@ class Lookups(InstalledTest):
         self.add_claims(2026, 2025, 2026, 2025, 2025)
         self.assertEqual(self.refusal({"replicas": 5}), "")
 
-    def test_an_overlap_is_not_added_together_with_a_new_image(self):
-        overlap, image = {"auth": {"overlapSeconds": 0}}, {"image": {"tag": "new"}}
-        self.install({}, ready=3)
-        self.assertIn("change the image first", self.refusal({**overlap, **image}))
-        self.assertEqual(self.refusal(overlap), "")
-        self.install(overlap, ready=3)
-        self.assertEqual(self.refusal({**overlap, **image}), "")
-
     def test_a_subchart_keeps_its_name_and_may_get_a_second_copy(self):
         self.install({}, ready=3, chart=parent_chart(self, CHART, cache={}))
         other = {"nameOverride": "other"}

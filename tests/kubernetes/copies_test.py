@@ -1,4 +1,4 @@
-"""Releases of earlier charts upgrade in place, and two copies in one release stay apart."""
+"""The last release upgrades in place, and two copies in one release stay apart."""
 
 import json
 import sys
@@ -12,22 +12,24 @@ from writers import connect
 sys.path.append(str(ROOT / "tests/helm"))
 from parent_chart import parent_chart  # noqa: E402
 
+LAST = "0.7.0"
+
 
 class Copies(KubernetesTest):
     def test_released_chart_upgrades_with_its_values(self):
         values = {**self.release.values, "users": ["shop on >password ~* +@all"],
-                  "image": image_values("0.5.0"),
+                  "image": image_values(LAST),
                   "settings": {"maxmemory-policy": "volatile-lru"},
                   "podSecurityContext": {"runAsGroup": None}}
-        self.release.helm("install", released_chart("0.5.0"), "--values=-", "--wait",
+        self.release.helm("install", released_chart(LAST), "--values=-", "--wait",
                           text_in=json.dumps(values))
         self.start_writers(password=self.release.password())
         context = self.namespace.nodes()["kvorum-1"]["spec"]["securityContext"]
-        with self.step("upgrade from chart 0.5.0"):
+        with self.step(f"upgrade from chart {LAST}"):
             self.release.helm("upgrade", CHART, "--reuse-values", "--wait")
             self.wait_for_voters(3)
-        self.assertEqual(self.node("kvorum-1").config_get("members-follow-peers"), {})
-        with self.step("upgrade from image 0.5.0"):
+        self.assertEqual(self.running_releases(), {LAST})
+        with self.step(f"upgrade from image {LAST}"):
             self.release.helm("upgrade", CHART, "--reuse-values", "--wait",
                               f"--set=image.tag={image.TAGS[0]}")
             self.wait_for_voters(3)
@@ -39,26 +41,25 @@ class Copies(KubernetesTest):
             self.assertEqual(pod["spec"]["securityContext"], context)
 
     def test_last_release_upgrades_chart_and_image_at_once(self):
-        values = {**self.release.values, "image": image_values("0.6.0")}
-        self.release.helm("install", released_chart("0.6.0"), "--values=-", "--wait",
+        values = {**self.release.values, "image": image_values(LAST)}
+        self.release.helm("install", released_chart(LAST), "--values=-", "--wait",
                           text_in=json.dumps(values))
         self.start_writers(password=self.release.password())
-        self.assertEqual(self.running_releases(), {"0.6.0"})
-        with self.step("upgrade from chart and image 0.6.0"):
+        self.assertEqual(self.running_releases(), {LAST})
+        with self.step(f"upgrade from chart and image {LAST}"):
             self.release.helm("upgrade", CHART, "--reuse-values", "--wait",
                               f"--set=image.tag={image.TAGS[0]}")
             self.wait_for_voters(3)
-        self.assertNotIn("0.6.0", self.running_releases())
+        self.assertNotIn(LAST, self.running_releases())
 
     def test_released_subchart_upgrades_and_gets_a_second_copy(self):
         cache = {**self.release.values, "auth": {"password": "same"}}
         queue = {**cache, "nameOverride": "queue"}
-        earlier = parent_chart(self, released_chart("0.5.0"), cache=cache)
+        earlier = parent_chart(self, released_chart(LAST), cache=cache)
         self.release.helm("install", earlier, "--wait")
         self.start_writers(password="same")
         both = parent_chart(self, CHART, cache=cache, queue=queue)
-        self.assertIn("finish its upgrade", self.release.helm("upgrade", both, check=False).stderr)
-        with self.step("upgrade from subchart 0.5.0"):
+        with self.step(f"upgrade from subchart {LAST}"):
             self.release.helm("upgrade", parent_chart(self, CHART, cache=cache), "--wait")
             self.wait_for_voters(3)
         containers = self.namespace.containers()

@@ -15,7 +15,7 @@ CXX_LIBRARY = "usr/lib/kvorum/libstdc++.so.6"
 # As in packaging/container/Containerfile.
 CONFIG = {
     "User": "999:999",
-    # The programs of earlier releases do not look for CXX_LIBRARY by themselves.
+    # The programs of the last release do not look for CXX_LIBRARY by themselves.
     "Env": ["PATH=/usr/sbin:/usr/bin", "LD_LIBRARY_PATH=/usr/lib/kvorum"],
     "WorkingDir": "/data",
     "Entrypoint": ["kvorum-server"],

@@ -66,8 +66,7 @@ auth:
   # Raise this number to generate new secrets. A lower number changes nothing.
   generation: 1
   # Seconds for which the old password stays valid after a change. Give clients the new one once all
-  # nodes have it. Set this only when no pod runs 0.5.0, which cannot start with it. After a leak,
-  # set 0: removing the value does not affect running nodes.
+  # nodes have it. After a leak, set 0: removing the value does not affect running nodes.
   # overlapSeconds: 600
   # Your own Secret with both. Required where the chart is only rendered, as by Argo CD: every
   # rendering would generate new secrets. To switch a running cluster, copy both values into it.

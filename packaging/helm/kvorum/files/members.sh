@@ -16,21 +16,7 @@ if [[ $WANTED_TLS && $INSTALLED_TLS ]] && (((WANTED_TLS - INSTALLED_TLS) ** 2 > 
   tls_refusal="a running cluster changes TLS one stage at a time."
   tls_refusal+=" First roll back or upgrade to the next tls.mode in that direction."
 fi
-# An image of 0.5.0 lacks both flags, and one of 0.6.0 the first.
-help=$(kvorum-ctl --help) || exit
-if [[ $ONLY_ASKS = yes ]]; then
-  if [[ $help != *--dry-run* ]]; then
-    [[ -z $tls_refusal ]] || refuse "$tls_refusal"
-    echo "not asked: this image has no --dry-run, so the Job that acts makes the checks"
-    exit 0
-  fi
-  set -- "$@" --dry-run
-fi
-if [[ $guard = yes && $help = *--before-restarts* ]]; then
-  set -- "$@" --before-restarts
-elif [[ $guard = yes ]]; then
-  echo "warning: this image cannot check restarts in an upgrade that also changes the members"
-fi
+[[ $guard != yes ]] || set -- "$@" --before-restarts
 # A rollback or repair may itself restore the leader or the login. If it removes no node, it goes on
 # when kvorum-ctl has waited 30 s for the same reason.
 brief_wait=()

@@ -2,9 +2,7 @@
 # Starts an empty node with the given flags, and fails if it does not come up or would refuse the
 # hooks. The node ends with the container. kvorum.rolloutEnv in _hooks.tpl explains the variables.
 
-# requirepass-overlap restarts no pod, but the image must still support it.
-if [[ -z $INSTALLED_PEERS$INSTALLED_PODS ||
-  ($INSTALLED_PODS = "$WANTED_PODS" && $* != *--requirepass-overlap=*) ]]; then
+if [[ -z $INSTALLED_PEERS$INSTALLED_PODS || $INSTALLED_PODS = "$WANTED_PODS" ]]; then
   echo "no pod will restart"
   exit 0
 fi

@@ -17,15 +17,12 @@ containers:
       {{- include "kvorum.rolloutEnv" $root | nindent 6 }}
       - {name: CHECK_RESTARTS, value: {{ include "kvorum.text" (dig "checks" "restarts" true (omit $root.Values)) | quote }}}
       - {name: NEEDS_LEADER, value: {{ include "kvorum.text" $root.needsLeader | quote }}}
-      - {name: ONLY_ASKS, value: {{ include "kvorum.text" (not (empty $root.asks)) | quote }}}
       {{- if and $root.asks $root.rollsBack }}
       - {name: WANTED_TLS, value: {{ include "kvorum.tlsStage" $root | quote }}}
       - name: INSTALLED_TLS
         valueFrom:
           configMapKeyRef: {name: {{ include "kvorum.shardName" $root }}-pods, key: tls-stage, optional: true}
       {{- end }}
-    {{- else if $root.asks }}
-    {{- include "kvorum.script" (list $root "ask.sh") | nindent 4 }}
     {{- else }}
     command: [kvorum-ctl]
     {{- end }}
@@ -45,6 +42,9 @@ containers:
       - /run/kvorum/tls/tls.key
       - --tls-name
       - {{ $root.Values.tls.serverName | default (include "kvorum.clientHost" $root) | quote }}
+      {{- end }}
+      {{- if $root.asks }}
+      - --dry-run
       {{- end }}
       {{- range slice . 2 }}
       - {{ include "kvorum.text" . | quote }}

@@ -41,10 +41,9 @@ spec:
               fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
         {{- /* Without CONFIG or INFO the hook cannot give the nodes a list, so it changes the members itself. */}}
         {{- if not (regexMatch "(?i)--rename-command(=|\n- \")(config|info)\\b" (include "kvorum.settingsArguments" .)) }}
-        # Not a flag, which an image of 0.5.0 would refuse.
         - {name: KVORUM_MEMBERS_FOLLOW_PEERS, value: "yes"}
         {{- end }}
-        # The Service spreads the clients over all nodes. Not a flag, which an image of 0.6.0 would refuse.
+        # The Service spreads the clients over all nodes.
         - {name: KVORUM_CLIENT_SCOPE, value: cluster}
         # For the readiness probe.
         - name: ROLLED_BACK

@@ -24,6 +24,7 @@
 {{- if not (dig "readinessProbe" "enabled" true (omit .Values)) -}}
   {{- fail "readinessProbe cannot be turned off: an upgrade would not wait for restarted nodes" -}}
 {{- end -}}
+{{- include "kvorum.registerCopy" . -}}
 {{- include "kvorum.validateArchive" . -}}
 {{- include "kvorum.validateSettings" . -}}
 {{- include "kvorum.validateShards" . -}}
@@ -31,7 +32,6 @@
 {{- include "kvorum.validateWitnessSwitch" . -}}
 {{- include "kvorum.forEachShard" (list . "kvorum.validateTlsStage") | trim -}}
 {{- include "kvorum.validatePassword" . -}}
-{{- include "kvorum.validateOverlap" . -}}
 {{- include "kvorum.validateVolumes" . -}}
 {{- include "kvorum.forEachWitness" (list . "kvorum.validateVolumes") | trim -}}
 {{- include "kvorum.forEachShard" (list . "kvorum.validateKeptVolumes") | trim -}}
@@ -89,9 +89,7 @@ its data. A subchart knows its own StatefulSet from those of other copies by the
   {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
     {{- $copy := dig "metadata" "annotations" "kvorum/copy" "" . -}}
     {{- $inRelease := deepEqual .spec.selector.matchLabels $labels -}}
-    {{- if and $inRelease (not $copy) -}}
-      {{- fail (printf "%s has pods of chart 0.5.0: keep its name, and finish its upgrade before you add a second copy" .metadata.name) -}}
-    {{- else if and $inRelease (eq $copy (dir $.Template.BasePath)) -}}
+    {{- if and $inRelease (eq $copy (dir $.Template.BasePath)) -}}
       {{- fail (printf "An upgrade cannot rename %s to %s, which would be empty: set fullnameOverride=%[1]s" .metadata.name $name) -}}
     {{- end -}}
   {{- end -}}
@@ -106,19 +104,6 @@ its data. A subchart knows its own StatefulSet from those of other copies by the
 {{- end -}}
 {{- if regexMatch "[\r\n]" (toString $password) -}}
   {{- fail "The password has a line end: write it with printf or echo -n" -}}
-{{- end -}}
-{{- end -}}
-
-{{/* requirepass-overlap also reaches pods that still run the old image, and only the new one is checked. */}}
-{{- define "kvorum.validateOverlap" -}}
-{{- $name := include "kvorum.name" . -}}
-{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-peers" $name) | dig "data" "requirepass-overlap" "" -}}
-{{- if not (or $installed (kindIs "invalid" .Values.auth.overlapSeconds)) -}}
-  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
-    {{- if ne (first .spec.template.spec.containers).image (include "kvorum.image" $) -}}
-      {{- fail "The old image may not know auth.overlapSeconds: change the image first, and add the value in the next upgrade" -}}
-    {{- end -}}
-  {{- end -}}
 {{- end -}}
 {{- end -}}
 

@@ -60,7 +60,7 @@ The template sees `.witness`, and the witness's values in place of the data node
 {{/* A label selector for the data nodes of kvorum.nodeSelector, and their witnesses. */}}
 {{- define "kvorum.memberSelector" -}}
 {{- if (.Values.witness).enabled -}}
-{{- $labels := include "kvorum.nodeSelector" . | fromYaml -}}
+{{- $labels := include "kvorum.ownNodeLabels" . | fromYaml -}}
 {{- $key := hasKey $labels "kvorum/role" | ternary "kvorum/role" "app.kubernetes.io/component" -}}
 {{- $node := get $labels $key -}}
 matchLabels:
@@ -69,6 +69,6 @@ matchExpressions:
   - {key: {{ $key }}, operator: In, values: [{{ $node }}, {{ replace "node" "witness" $node }}]}
 {{- else -}}
 matchLabels:
-  {{- include "kvorum.nodeSelector" . | nindent 2 }}
+  {{- include "kvorum.ownNodeLabels" . | nindent 2 }}
 {{- end -}}
 {{- end -}}

@@ -2,7 +2,8 @@
 The leader follows the list in the ConfigMap by itself. But the kubelet takes up to a minute to
 deliver it, and by then the pods that leave have stopped, perhaps with the majority. So one Job
 refuses an unsafe list, and the next gives a safe one to the nodes at once, and waits for the leader.
-For an image of 0.5.0 it changes the members itself, also after an installation over kept volumes.
+With a renamed CONFIG or INFO it changes the members itself, also after an installation over kept
+volumes.
 
 If no leader answers, the hook may only be unable to reach it. Pods then restart only for a repair:
 in a rollback, or if Kubernetes reports that none is ready.

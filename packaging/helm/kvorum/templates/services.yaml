@@ -11,7 +11,7 @@ spec:
   {{- end }}
   {{- end }}
   selector:
-    {{- include "kvorum.nodeSelector" . | nindent 4 }}
+    {{- include "kvorum.ownNodeLabels" . | nindent 4 }}
   ports:
     - name: redis
       port: 6379
@@ -25,12 +25,12 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "kvorum.metadata" (list . "-nodes" (include "kvorum.nodeSelector" . | fromYaml)) | nindent 2 }}
+  {{- include "kvorum.metadata" (list . "-nodes" (include "kvorum.ownNodeLabels" . | fromYaml)) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    {{- include "kvorum.nodeSelector" . | nindent 4 }}
+    {{- include "kvorum.ownNodeLabels" . | nindent 4 }}
   ports:
     - {name: redis, port: 6379, targetPort: redis}
     - {name: metrics, port: 9121, targetPort: metrics}
@@ -57,7 +57,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  {{- include "kvorum.metadata" (list . "" (include "kvorum.nodeSelector" . | fromYaml)) | nindent 2 }}
+  {{- include "kvorum.metadata" (list . "" (include "kvorum.ownNodeLabels" . | fromYaml)) | nindent 2 }}
 spec:
   publishNotReadyAddresses: true
   selector:

@@ -25,9 +25,6 @@ region. Its Secrets are optional, because Argo CD runs this hook before the firs
             {{- if .Values.shards }}
             - --shard-secret=trial
             {{- end }}
-            {{- if not (kindIs "invalid" .Values.auth.overlapSeconds) }}
-            - --requirepass-overlap={{ int .Values.auth.overlapSeconds }}
-            {{- end }}
           env:
             {{- include "kvorum.rolloutEnv" . | nindent 12 }}
             - {name: POD_INDEX, value: {{ empty .witness | ternary 1 (len $peers) | quote }}}
