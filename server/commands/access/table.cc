@@ -8,7 +8,6 @@ namespace {
 
 using namespace command_flag;
 
-constexpr uint64_t kAnyTime = kNoScript | kLoading | kStale;
 constexpr uint64_t kShows = kAnyTime | kAdmin | kShowsUsers;
 constexpr uint64_t kSets = kAnyTime | kAdmin | kWrite | kSetsUsers;
 

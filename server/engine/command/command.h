@@ -49,6 +49,7 @@ inline constexpr uint64_t kMovableKeys = 1ul << 15;
 inline constexpr uint64_t kAllowBusy = 1ul << 16;
 inline constexpr uint64_t kNoAsyncLoading = 1ul << 17;
 inline constexpr uint64_t kNoMandatoryKeys = 1ul << 18;
+inline constexpr uint64_t kAnyTime = kNoScript | kLoading | kStale;
 
 // kvorum's own flags. To treat a kind of command specially, prefer a flag to comparing names.
 inline constexpr uint64_t kKeyspaceWide = 1ul << 20;       // shows data that it does not name
