@@ -16,7 +16,7 @@ constexpr Command help_row(std::string_view name, std::string_view group, std::s
                            std::string_view own_categories = {}) {
   return {.name = name,
           .arity = 2,
-          .flags = command_flag::kLoading | command_flag::kStale,
+          .flags = CommandKind::kFixed | command_flag::kLoading | command_flag::kStale,
           .handler = help_command,
           .group = group,
           .since = since,

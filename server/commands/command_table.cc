@@ -37,6 +37,9 @@ struct Table {
       for (const Command& row : rows) {
         CHECK(row.name.size() <= kLongestName);
         CHECK(by_name.emplace(row.name, &row).second) << "command listed twice: " << row.name;
+        CHECK(row.handler == nullptr || row.kind != CommandKind::kNone) << "no kind: " << row.name;
+        for (const Command& each : row.subcommands)
+          CHECK(each.kind != CommandKind::kNone) << "no kind: " << each.name;
         sorted.push_back(&row);
       }
     }

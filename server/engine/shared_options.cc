@@ -204,6 +204,7 @@ const Command& SharedOptions::row_for(const Session& session, resp::Arguments ar
   if (sets_membership(node_, session, arguments)) {
     membership_row_ = row;
     membership_row_.flags = kWriting | kOfMembers;
+    membership_row_.kind = Kind::kWrite;
     return membership_row_;
   }
   const OptionScope scope =
@@ -215,6 +216,7 @@ const Command& SharedOptions::row_for(const Session& session, resp::Arguments ar
   if (!is_logged(changes, arguments) || is_oom_score_refused(node_, changes.own)) return row;
   writing_row_ = row;
   writing_row_.flags = kWriting;
+  writing_row_.kind = Kind::kWrite;
   return writing_row_;
 }
 

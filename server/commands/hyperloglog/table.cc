@@ -19,8 +19,8 @@ constexpr Command kHyperloglogTable[] = {
     {"pfmerge", -2, kWrite | kDenyOom | kSharable, keys_at(1, -1, 1, "RW access insert;RO access"),
      pfmerge_command, "hyperloglog", "2.8.9", "destkey<key> sourcekey<key>*",
      "Add to a HyperLogLog what others have"},
-    {"pfselftest", 1, kAdmin, kNoKeys, pfselftest_command, "hyperloglog", "2.8.9", "",
-     "For tests: whether HyperLogLogs estimate well"},
+    {"pfselftest", 1, Kind::kFixed | kAdmin, kNoKeys, pfselftest_command, "hyperloglog", "2.8.9",
+     "", "For tests: whether HyperLogLogs estimate well"},
 };
 
 }  // namespace

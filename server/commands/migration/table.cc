@@ -13,8 +13,8 @@ constexpr uint64_t kFeeds =
     kAdmin | kNoScript | kNoMulti | kNoAsyncLoading | kShowsUsers | kCopiesAllData;
 
 constexpr Command kMigrationCommands[] = {
-    {"changes", -2, kBlocking | kNoScript | kNoMulti | kCopiesAllData, kNoKeys, changes_command,
-     "server", "7.0.0",
+    {"changes", -2, Kind::kCopy | kBlocking | kNoScript | kNoMulti | kCopiesAllData, kNoKeys,
+     changes_command, "server", "7.0.0",
      "position count<integer>=COUNT? milliseconds<integer>=BLOCK? pattern<pattern>=MATCH? "
      "grace<integer>=GRACE? index<integer>=DB? reader(SERVER)=FOR?",
      "The committed changes after a position", "nondeterministic_output",
@@ -24,19 +24,20 @@ constexpr Command kMigrationCommands[] = {
      "host port<integer> key destination-db<integer> timeout<integer> COPY? REPLACE? "
      "password=AUTH? login{username password}=AUTH2? keys<key>=KEYS?*",
      "Move keys to another server", "nondeterministic_output", "keyspace dangerous"},
-    {"psync", -3, kFeeds, kNoKeys, psync_command, "server", "2.8.0",
+    {"psync", -3, Kind::kCopy | kFeeds, kNoKeys, psync_command, "server", "2.8.0",
      "replicationid offset<integer>", "Internal: a replica asks to go on, or for a copy"},
-    {"replconf", -1, kAdmin | kAnyTime | kAllowBusy | kFromPeers, kNoKeys, any_replconf_command,
-     "server", "3.0.0", "", "Internal: what nodes and replicas tell each other"},
-    {"replicaof", 3, kAdmin | kNoScript | kStale | kNoAsyncLoading, kNoKeys, replicaof_command,
-     "server", "5.0.0", "args(host-port{host port<integer>}|no-one{NO ONE})",
+    {"replconf", -1, Kind::kConnection | kAdmin | kAnyTime | kAllowBusy | kFromPeers, kNoKeys,
+     any_replconf_command, "server", "3.0.0", "",
+     "Internal: what nodes and replicas tell each other"},
+    {"replicaof", 3, Kind::kNode | kAdmin | kNoScript | kStale | kNoAsyncLoading, kNoKeys,
+     replicaof_command, "server", "5.0.0", "args(host-port{host port<integer>}|no-one{NO ONE})",
      "Follow a Redis or Valkey, or stop that"},
-    {"role", 1, kAnyTime | kFast, kNoKeys, role_command, "server", "2.8.12", "",
+    {"role", 1, Kind::kNode | kAnyTime | kFast, kNoKeys, role_command, "server", "2.8.12", "",
      "Whether this node leads or follows, and whom", "", "admin dangerous"},
-    {"slaveof", 3, kAdmin | kNoScript | kStale | kNoAsyncLoading, kNoKeys, replicaof_command,
-     "server", "1.0.0", "args(host-port{host port<integer>}|no-one{NO ONE})",
+    {"slaveof", 3, Kind::kNode | kAdmin | kNoScript | kStale | kNoAsyncLoading, kNoKeys,
+     replicaof_command, "server", "1.0.0", "args(host-port{host port<integer>}|no-one{NO ONE})",
      "The old name of REPLICAOF"},
-    {"sync", 1, kFeeds, kNoKeys, sync_command, "server", "1.0.0", "",
+    {"sync", 1, Kind::kCopy | kFeeds, kNoKeys, sync_command, "server", "1.0.0", "",
      "Internal: a replica asks for a copy"},
 };
 

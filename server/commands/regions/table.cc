@@ -12,8 +12,8 @@ using namespace command_flag;
 constexpr uint64_t kOfOperators = kAdmin | kNoScript | kNoMulti | kOfMembers | kOfRegions;
 
 constexpr Command kRegionSubcommands[] = {
-    {"region|conflicts", -2, kOfOperators | kKeyspaceWide, kNoKeys, region_conflicts_command,
-     "cluster", "7.0.0", "after-id<integer>? count<integer>=COUNT?",
+    {"region|conflicts", -2, Kind::kNode | kOfOperators | kKeyspaceWide, kNoKeys,
+     region_conflicts_command, "cluster", "7.0.0", "after-id<integer>? count<integer>=COUNT?",
      "List values that have lost against writes of other regions, oldest first"},
     {"region|create", 2, kWrite | kOfOperators, kNoKeys, region_create_command, "cluster", "7.0.0",
      "", "Make this cluster the first region"},
@@ -27,13 +27,14 @@ constexpr Command kRegionSubcommands[] = {
      "Let a cluster that has left join again once it is empty"},
     {"region|leave", 2, kWrite | kOfOperators, kNoKeys, region_leave_command, "cluster", "7.0.0",
      "", "Make a removed or the last region an ordinary cluster"},
-    {"region|list", 2, kOfOperators | kStale, kNoKeys, region_list_command, "cluster", "7.0.0", "",
-     "Homes, links, lag, backlog and alarms of the regions"},
+    {"region|list", 2, Kind::kNode | kOfOperators | kStale, kNoKeys, region_list_command, "cluster",
+     "7.0.0", "", "Homes, links, lag, backlog and alarms of the regions"},
     {"region|remove", 3, kWrite | kOfOperators, kNoKeys, region_remove_command, "cluster", "7.0.0",
      "name", "Go on without a region"},
     {"region|share", 3, kWrite | kOfOperators, kNoKeys, region_share_command, "cluster", "7.0.0",
      "database", "Let all regions write a database, or ALL; cannot be undone"},
-    {"region|wait", 4, kBlocking | kNoScript | kNoMulti | kWaitsForFollowers | kOfRegions, kNoKeys,
+    {"region|wait", 4,
+     Kind::kWait | kBlocking | kNoScript | kNoMulti | kWaitsForFollowers | kOfRegions, kNoKeys,
      region_wait_command, "cluster", "7.0.0", "numregions<integer> timeout<integer>",
      "Wait until so many other regions have all that this one has", "", "connection"},
 };

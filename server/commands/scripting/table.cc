@@ -32,8 +32,8 @@ constexpr Command kFunctionSubcommands[] = {
     {"function|flush", -2, kChangesLibraries, kNoKeys, function_flush_command, "scripting", "7.0.0",
      "async(ASYNC|SYNC)?", "Remove all libraries", kAllShardsSucceed},
     help_row("function|help", "scripting", "7.0.0"),
-    {"function|kill", 2, kNoScript | kAllowBusy, kNoKeys, function_kill_command, "scripting",
-     "7.0.0", "", "End the function that keeps this node busy, and undo its changes",
+    {"function|kill", 2, Kind::kNode | kNoScript | kAllowBusy, kNoKeys, function_kill_command,
+     "scripting", "7.0.0", "", "End the function that keeps this node busy, and undo its changes",
      kOneShardSucceeds},
     {"function|list", -2, kShowsScripts, kNoKeys, function_list_command, "scripting", "7.0.0",
      "library-name-pattern<string>=LIBRARYNAME? WITHCODE?", "The libraries and their functions",
@@ -49,8 +49,8 @@ constexpr Command kFunctionSubcommands[] = {
 };
 
 constexpr Command kScriptSubcommands[] = {
-    {"script|debug", 3, kNoScript, kNoKeys, script_debug_command, "scripting", "3.2.0",
-     "mode(YES|SYNC|NO)", "Accepts only NO: there is no debugger"},
+    {"script|debug", 3, Kind::kConnection | kNoScript, kNoKeys, script_debug_command, "scripting",
+     "3.2.0", "mode(YES|SYNC|NO)", "Accepts only NO: there is no debugger"},
     {"script|exists", -3, kShowsScripts, kNoKeys, script_exists_command, "scripting", "2.6.0",
      "sha1*", "Which of these scripts this node has",
      "request_policy:all_shards response_policy:agg_logical_and"},
@@ -58,8 +58,9 @@ constexpr Command kScriptSubcommands[] = {
      "scripting", "2.6.0", "async(ASYNC|SYNC)?", "Forget all scripts, on all nodes",
      kAllNodesSucceed},
     help_row("script|help", "scripting", "5.0.0"),
-    {"script|kill", 2, kNoScript | kAllowBusy, kNoKeys, script_kill_command, "scripting", "2.6.0",
-     "", "End the script that keeps this node busy, and undo its changes", kOneShardSucceeds},
+    {"script|kill", 2, Kind::kNode | kNoScript | kAllowBusy, kNoKeys, script_kill_command,
+     "scripting", "2.6.0", "", "End the script that keeps this node busy, and undo its changes",
+     kOneShardSucceeds},
     {"script|load", 3, kChangesScripts | kStale, kNoKeys, script_load_command, "scripting", "2.6.0",
      "script", "Store a script on all nodes, and answer its SHA-1", kAllNodesSucceed},
     {"script|show", 3, kShowsScripts | kStale, kNoKeys, script_show_command, "scripting", "8.0.0",

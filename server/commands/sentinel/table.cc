@@ -15,7 +15,7 @@ constexpr Command sentinel_question(std::string_view name, int arity, Handler ha
                                     uint64_t more_flags = 0) {
   return {.name = name,
           .arity = arity,
-          .flags = kNoScript | kStale | more_flags,
+          .flags = Kind::kNode | kNoScript | kStale | more_flags,
           .handler = handler,
           .group = "sentinel",
           .since = since,
@@ -28,7 +28,7 @@ constexpr Command sentinel_question(std::string_view name, int arity, Handler ha
 constexpr Command kSentinelSubcommands[] = {
     sentinel_question("sentinel|ckquorum", 3, sentinel_ckquorum_command, "2.8.4",
                       "Whether this node reaches a majority of the voters"),
-    {"sentinel|failover", 3, kAdmin | kNoScript | kStale | kNoMulti, kNoKeys,
+    {"sentinel|failover", 3, Kind::kNode | kAdmin | kNoScript | kStale | kNoMulti, kNoKeys,
      sentinel_failover_command, "sentinel", "2.8.4", "master-name",
      "Make the leader hand over to another node"},
     sentinel_question("sentinel|get-master-addr-by-name", 3, sentinel_get_master_addr_command,

@@ -28,6 +28,27 @@ struct CommandContext {
 
 using Handler = void (*)(CommandContext&);
 
+// Decides where a command takes its place in the log's order: docs/internals/ordering.md.
+enum class CommandKind : uint8_t {
+  kNone,  // a container, which never runs
+  kWrite,
+  kRead,
+  kScript,
+  kTransaction,
+  kWatch,
+  kWait,
+  kMessage,
+  kSubscription,
+  kCount,
+  kTime,
+  kFence,
+  kSetting,
+  kCopy,
+  kConnection,
+  kNode,
+  kFixed,
+};
+
 // Redis' names (COMMAND INFO shows them in Redis' order).
 namespace command_flag {
 inline constexpr uint64_t kWrite = 1ul << 0;
@@ -90,7 +111,22 @@ inline constexpr uint64_t kCountsIndex = 1ul << 56;    // needs only the number 
 inline constexpr uint64_t kOpensCursor = 1ul << 57;    // with the word WITHCURSOR
 inline constexpr uint64_t kOfCursor = 1ul << 58;       // argument 3 is a cursor's number
 inline constexpr uint64_t kUsesIndex = kReadsIndex | kCountsIndex;
+inline constexpr int kKindShift = 59;  // the bits from here on hold a stated kind
+using Kind = CommandKind;
 }  // namespace command_flag
+
+// A row states its kind before its flags: `Kind::kNode | kAdmin`.
+constexpr uint64_t operator|(CommandKind kind, uint64_t flags) {
+  return static_cast<uint64_t>(kind) << command_flag::kKindShift | flags;
+}
+// Scripts, writes and reads need not state it.
+constexpr CommandKind kind_in(uint64_t flags) {
+  using namespace command_flag;
+  if (const uint64_t stated = flags >> kKindShift) return static_cast<Kind>(stated);
+  if (flags & kScript) return Kind::kScript;
+  if (flags & kWrite) return Kind::kWrite;
+  return flags & kReadOnly ? Kind::kRead : Kind::kNone;
+}
 
 // Which arguments are keys, and what happens to them.
 struct KeyRange {
@@ -141,6 +177,7 @@ struct Command {
   // are added.
   std::string_view own_categories = {};
   std::span<const Command> subcommands = {};
+  CommandKind kind = kind_in(flags);
 };
 
 // The row of a command that does nothing without a subcommand.

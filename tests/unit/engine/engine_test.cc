@@ -34,13 +34,7 @@ void get(CommandContext& context) {
 }
 
 Command command(std::string_view name, int arity, uint64_t flags, Handler handler) {
-  Command row{};
-  row.name = name;
-  row.arity = arity;
-  row.flags = flags;
-  row.keys = {1, 1, 1};
-  row.handler = handler;
-  return row;
+  return {name, arity, flags, {1, 1, 1}, handler};
 }
 
 const Command kCommands[] = {command("set", 3, command_flag::kWrite, set),

@@ -1,54 +1,23 @@
-// docs/internals/ordering.md gives every command a place in the log's order.
-#include <gmock/gmock.h>
+// Every command has a kind, which gives it a place in the log's order (docs/internals/ordering.md).
 #include <gtest/gtest.h>
 
-#include <fstream>
-#include <map>
-#include <set>
-#include <sstream>
+#include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <vector>
 
 #include "base/text.h"
 #include "server/engine/command/command.h"
 #include "server/engine/command/command_traits.h"
+#include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {
 namespace {
 
-class CommandPlacesTest : public testing::Test {
+using namespace command_flag;
+
+class CommandPlacesTest : public ThreeNodes {
  protected:
-  // The cells of the table's rows in this section, without its head.
-  static std::vector<std::vector<std::string>> rows_of(const std::string& heading) {
-    std::ifstream file(KVORUM_SOURCE_DIR "/docs/internals/ordering.md");
-    std::vector<std::vector<std::string>> rows;
-    bool inside = false;
-    for (std::string line; std::getline(file, line);) {
-      if (line.starts_with("## ")) inside = line == heading;
-      if (!inside || !line.starts_with("| ") || line.starts_with("| kind ")) continue;
-      std::vector<std::string>& cells = rows.emplace_back();
-      for (const std::string_view cell : base::split(line, "|"))
-        cells.emplace_back(cell.substr(1, cell.size() - 2));
-    }
-    return rows;
-  }
-
-  // "`CLIENT KILL/PAUSE`" stands for "client|kill" and "client|pause".
-  static std::map<std::string, std::string> listed_kinds() {
-    std::map<std::string, std::string> kinds;
-    for (const std::vector<std::string>& row : rows_of("## The command table")) {
-      const std::string list = base::lower(row.at(1));
-      for (const std::string_view item : base::split(list, "`,")) {
-        const std::vector<std::string_view> words = base::split(item, " /");
-        for (size_t i = words.size() > 1 ? 1 : 0; i < words.size(); ++i) {
-          const std::string name = base::concat(words[0], i > 0 ? "|" : "", i > 0 ? words[i] : "");
-          EXPECT_TRUE(kinds.emplace(name, row[0]).second) << name << " is listed twice";
-        }
-      }
-    }
-    return kinds;
-  }
-
   static std::vector<const Command*> runnable_commands() {
     std::vector<const Command*> commands;
     for (const Command* command : all_commands()) {
@@ -58,42 +27,74 @@ class CommandPlacesTest : public testing::Test {
     return commands;
   }
 
-  static bool has_kind_by_its_row(const Command& command) {
-    using namespace command_flag;
-    return (command.flags & (kWrite | kScript | kReadOnly | kKeyspaceWide)) != 0 ||
-           command.name.ends_with("|help");
+  // With the fewest arguments that it takes.
+  static Words call_of(const Command& command) {
+    Words words;
+    for (const std::string_view word : base::split(command.name, "|")) words.emplace_back(word);
+    words.resize(std::max(words.size(), static_cast<size_t>(std::abs(command.arity))), "1");
+    return words;
   }
 };
 
-TEST_F(CommandPlacesTest, EveryCommandHasOneKind) {
-  std::map<std::string, std::string> kinds = listed_kinds();
+TEST_F(CommandPlacesTest, TheKindOfACommandAgreesWithItsFlags) {
   for (const Command* command : runnable_commands()) {
-    const bool listed = kinds.erase(std::string(command->name)) == 1;
-    EXPECT_NE(listed, has_kind_by_its_row(*command))
-        << command->name << (listed ? " need not be listed" : " has no place");
-  }
-  EXPECT_THAT(kinds, testing::IsEmpty()) << "these are no commands";
-}
-
-TEST_F(CommandPlacesTest, EveryKindHasAPlaceAtTheLeaderAndAtAFollower) {
-  std::set<std::string> placed;
-  for (const std::vector<std::string>& row : rows_of("## Kinds of commands")) {
-    ASSERT_EQ(row.size(), 3u);
-    placed.insert(row[0]);
-  }
-  for (const auto& [name, kind] : listed_kinds()) EXPECT_TRUE(placed.contains(kind)) << name;
-}
-
-TEST_F(CommandPlacesTest, TheFlagsThatRouteACommandAgreeWithItsKind) {
-  using namespace command_flag;
-  std::map<std::string, std::string> kinds = listed_kinds();
-  for (const Command* command : runnable_commands()) {
-    const std::string& kind = kinds[std::string(command->name)];
     SCOPED_TRACE(command->name);
-    EXPECT_EQ((command->flags & kCatchesUp) != 0, kind == "subscription" || kind == "time");
-    EXPECT_EQ((command->flags & kWatches) != 0, kind == "watch");
-    EXPECT_EQ(publishes(*command), kind == "message");
-    EXPECT_TRUE(!waits_for_followers(*command) || kind == "wait");
+    const auto has = [&](uint64_t flags) { return (command->flags & flags) == flags; };
+    const Kind kind = command->kind;
+    EXPECT_EQ(kind == Kind::kScript, has(kScript));
+    EXPECT_EQ(kind == Kind::kWrite, has(kWrite) && !has(kScript));
+    EXPECT_EQ(kind == Kind::kRead, reads(*command) && !has(kScript));
+    EXPECT_EQ(kind == Kind::kTransaction, has(kExec));
+    EXPECT_EQ(kind == Kind::kWatch, has(kWatches));
+    EXPECT_EQ(kind == Kind::kCopy, has(kCopiesAllData));
+    EXPECT_EQ(kind == Kind::kMessage, has(kPubSub | kMayReplicate));
+    EXPECT_EQ(changes_subscriptions(*command), has(kPubSub | kNoScript));
+    EXPECT_EQ(kind == Kind::kCount, has(kPubSub) && !has(kMayReplicate) && !has(kNoScript));
+    EXPECT_TRUE(kind == Kind::kWait || !has(kWaitsForFollowers));
+    // route_of() looks for these flags only in these kinds.
+    EXPECT_TRUE(kind == Kind::kSetting || kind == Kind::kNode || !has(kShowsOptions));
+    EXPECT_TRUE(kind == Kind::kSetting || kind == Kind::kNode || has(kWrite) || !has(kOfMembers));
+  }
+}
+
+TEST_F(CommandPlacesTest, AFollowerAsksTheLeaderBeforeItAnswersWhatDependsOnOtherNodes) {
+  start_three();
+  for (const char* line : {"GET k",
+                           "DBSIZE",
+                           "SET k 1",
+                           "EVAL return 0",
+                           "EVAL_RO return 0",
+                           "WATCH k",
+                           "WAIT 0 0",
+                           "WAITAOF 0 0 0",
+                           "PUBLISH c m",
+                           "SPUBLISH c m",
+                           "SUBSCRIBE c",
+                           "PSUBSCRIBE c",
+                           "SSUBSCRIBE c",
+                           "UNSUBSCRIBE",
+                           "PUNSUBSCRIBE",
+                           "SUNSUBSCRIBE",
+                           "TIME",
+                           "CONFIG GET port",
+                           "CONFIG SET maxmemory 1gb",
+                           "MEMBER LIST"}) {
+    const std::vector<std::string_view> words = base::split(line, " ");
+    TestClient& client = send(*asked, {Words(words.begin(), words.end())});
+    EXPECT_TRUE(client.unexecuted() == 1 || client.session().forwarding.commands == 1) << line;
+    EXPECT_NE(all_replies(client), "") << line;
+  }
+}
+
+TEST_F(CommandPlacesTest, AFixedReplyComesAtOnceAndIsTheSameAtAnyPlace) {
+  start_three();
+  for (const Command* command : runnable_commands()) {
+    if (command->kind != Kind::kFixed) continue;
+    if (command->name == "acl|genpass" || command->name == "pfselftest") continue;  // random; slow
+    const std::string before = send(*asked, {call_of(*command)}).take();
+    say(*leads, {"INCR", "1"});
+    EXPECT_NE(before, "") << command->name;
+    EXPECT_TRUE(say(*leads, call_of(*command)) == before) << command->name;
   }
 }
 
