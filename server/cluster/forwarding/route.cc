@@ -187,10 +187,10 @@ Route route_here(const Session& session, const Command& command) {
   return independent ? Route::kHere : Route::kLater;
 }
 
-// REQUIRES: runs_transaction().
+// REQUIRES: runs_transaction(), and it does not write.
 Route route_of_exec(Node& node, Session& session, const Command& command,
                     resp::Arguments arguments) {
-  if (writes(session, command) || session.forwarding.watches || !session.watches.empty() ||
+  if (session.forwarding.watches || !session.watches.empty() ||
       publishes_at_leader(node, session, command)) {
     return Route::kLeader;
   }
@@ -228,15 +228,28 @@ Route route_of_refused(Node& node, Session& session, Route refusal, const Comman
   return unknown_sha && refusal == Route::kReadOnly ? Route::kNoScript : refusal;
 }
 
+// REQUIRES: writes().
+Route route_of_write(Node& node, Session& session, const Command& command,
+                     resp::Arguments arguments) {
+  // MEMBER, SCRIPT and CONFIG SET may be sent to any node.
+  if (!changes_membership(command) && !of_scripts_or_options(session, command)) {
+    const std::string_view mode = node.options().values().follower_writes;
+    if (mode == "readonly"sv) {
+      return route_of_refused(node, session, Route::kReadOnly, command, arguments);
+    }
+    if (mode == "redirect"sv && can_redirect(node, session, {command, arguments}) &&
+        cluster_of(node).leader() != storage::NodeId{0}) {
+      return route_of_refused(node, session, Route::kRedirect, command, arguments);
+    }
+  }
+  const bool runs = !session.multi.open || runs_transaction(session, command);
+  return runs ? Route::kLeader : route_here(session, command);
+}
+
 // INFO should show what this node's clients have just written, and a client that begins to listen
 // should not be told of that. But these commands have to work at a node that lags, so they do not
-// wait long.
-bool waits_for_answered_writes(Node& node, Forwarder& forwarder, Session& session,
-                               const Command& command) {
-  const bool shows = has_flag(session, command, kShowsOptions);
-  if (shows && node.shared_options().behind()) return true;
-  // This also covers connections that are not linearizable, which waits_to_catch_up() skips.
-  if (!shows && !changes_what_is_pushed(command)) return false;
+// wait long. This also covers connections that are not linearizable, unlike waits_to_catch_up().
+bool waits_for_answered_writes(Node& node, Forwarder& forwarder, Session& session) {
   Cluster& cluster = cluster_of(node);
   const storage::Position applied = node.log().applied();
   // The wait begins when the client's own forwarded commands are answered.
@@ -256,10 +269,15 @@ bool waits_for_answered_writes(Node& node, Forwarder& forwarder, Session& sessio
   return false;
 }
 
+bool waits_to_show_options(Node& node, Forwarder& forwarder, Session& session,
+                           const Command& command) {
+  return has_flag(session, command, kShowsOptions) &&
+         (node.shared_options().behind() || waits_for_answered_writes(node, forwarder, session));
+}
+
 // CONFIG GET and REWRITE wait up to two heartbeats for changes made through other nodes. Their
 // route is kLater, as kIndexed would not wake them at that limit.
-bool waits_for_current_options(Node& node, Session& session, const Command& command) {
-  if (!(command.flags & kShowsOptions) || !command.name.starts_with("config|")) return false;
+bool waits_for_current_options(Node& node, Session& session) {
   Cluster& cluster = cluster_of(node);
   ReadIndex& index = cluster.read_index();
   if (cluster.busy_nodes().leader_is_busy()) return false;
@@ -283,9 +301,7 @@ bool can_catch_up(Node& node, bool needs_records) {
 // answered before. They also follow the messages that were published before. Unlike a read, they
 // run even if this node cannot catch up.
 bool waits_to_catch_up(Node& node, Session& session, const Command& command) {
-  if (!has_flag(session, command, kCatchesUp) || writes(session, command)) return false;
   if (session.multi.open && !runs_inside_multi(command)) return false;  // only queued
-  if (command.name == "reset" && !session.subscriptions.any()) return false;
   if (session.forwarding.commands != 0) {
     session.reads.indexed_inputs = 0;  // they may publish after that index
     return false;
@@ -314,18 +330,89 @@ bool waits_to_catch_up(Node& node, Session& session, const Command& command) {
 }
 
 // Only the leader knows which writes lie before the present time.
-bool tells_time_at_leader(Node& node, const Session& session, const Command& command) {
+bool tells_time_at_leader(Node& node, const Session& session) {
   const Cluster& cluster = cluster_of(node);
-  return (command.flags & kCatchesUp) && command.name == "time" && !session.multi.open &&
-         node.consistency_of(session) == Consistency::kLinearizable &&
+  return !session.multi.open && node.consistency_of(session) == Consistency::kLinearizable &&
          can_catch_up(node, /*needs_records=*/false) &&
          cluster.ready_link(cluster.leader()) != nullptr;
 }
 
-// The leader's build is older than this one: it would answer that there is no newer version.
-bool leader_is_older(Node& node) {
+// The leader's build is older than this one: it would answer that there is no newer version. Until
+// the cluster serves, it can raise the version too.
+bool leader_cannot_upgrade(Node& node) {
   const PeerLink* link = cluster_of(node).ready_link(cluster_of(node).leader());
-  return link != nullptr && link->version() < node.host().newest_version();
+  return node.cluster_status().serves() && link != nullptr &&
+         link->version() < node.host().newest_version();
+}
+
+// Only the leader knows how far each member is. Without one this node answers what it knows.
+bool lists_members_at_leader(Node& node, const Command& command) {
+  return (command.flags & kOfMembers) && cluster_of(node).leader() != storage::NodeId{0};
+}
+
+// The column "at a follower" of docs/internals/ordering.md. `break`: it runs, or is queued, here.
+Route route_at_follower(Node& node, Forwarder& forwarder, Session& session, const Command& command,
+                        resp::Arguments arguments) {
+  switch (command.kind) {
+    case Kind::kWrite:
+      if ((command.flags & kRaisesVersion) && leader_cannot_upgrade(node)) break;
+      return route_of_write(node, session, command, arguments);
+    case Kind::kScript:
+      if (command.flags & kWrite) return route_of_write(node, session, command, arguments);
+      [[fallthrough]];
+    case Kind::kRead:
+      if (session.multi.open) break;
+      return route_of_read(node, session, command, arguments);
+    case Kind::kTransaction:
+      if (waits_to_show_options(node, forwarder, session, command)) return Route::kLater;
+      if (writes(session, command)) return route_of_write(node, session, command, arguments);
+      if (is_placed_like_read(session, command) && waits_to_catch_up(node, session, command))
+        return Route::kLater;
+      if (!runs_transaction(session, command)) break;
+      return route_of_exec(node, session, command, arguments);
+    case Kind::kWatch:
+      if (!session.multi.open) return Route::kLeader;
+      break;
+    case Kind::kWait:
+      if (!session.multi.open && waits_for_followers(command)) return Route::kLeader;
+      break;
+    case Kind::kMessage:
+      if (!session.multi.open && publishes_at_leader(node, session, command)) return Route::kLeader;
+      break;
+    case Kind::kSubscription:
+      if (!changes_subscriptions(command) && !session.subscriptions.any()) break;  // RESET
+      if (changes_subscriptions(command) && waits_for_answered_writes(node, forwarder, session))
+        return Route::kLater;
+      return waits_to_catch_up(node, session, command) ? Route::kLater
+                                                       : route_here(session, command);
+    case Kind::kTime:
+      if (tells_time_at_leader(node, session)) return Route::kLeader;
+      if (waits_to_catch_up(node, session, command)) return Route::kLater;
+      // It has to follow the commands before it, but need not wait for their replies.
+      if (!session.multi.open && session.forwarding.commands != 0) return Route::kLeader;
+      break;
+    case Kind::kSetting:  // those that show users have waited in current_users.cc
+      if (waits_to_show_options(node, forwarder, session, command)) return Route::kLater;
+      if ((command.flags & kShowsOptions) && waits_for_current_options(node, session))
+        return Route::kLater;
+      if (lists_members_at_leader(node, command)) return Route::kLeader;
+      break;
+    case Kind::kNode:
+      if (waits_to_show_options(node, forwarder, session, command)) return Route::kLater;
+      if (lists_members_at_leader(node, command)) return Route::kLeader;
+      break;
+    case Kind::kConnection:
+      if ((command.flags & kTracksKeys) && waits_for_answered_writes(node, forwarder, session))
+        return Route::kLater;
+      break;
+    case Kind::kFence:  // its reply waits, in CommitFences
+    case Kind::kCount:
+    case Kind::kCopy:
+    case Kind::kFixed:
+    case Kind::kNone:
+      break;
+  }
+  return route_here(session, command);
 }
 
 }  // namespace
@@ -377,52 +464,13 @@ bool read_needs_leader(Node& node, int database, const Command& command,
 
 Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command& command,
                resp::Arguments arguments) {
-  const Cluster& cluster = cluster_of(node);
-  const auto here = [&] { return route_here(session, command); };
-  if (cluster.leads()) {
-    // This node has just become the leader. The forwarder has to end a WATCH that it has
-    // sent.
-    const bool watches = (command.flags & kWatches) && !session.multi.open;
-    return session.forwarding.watches && (watches || runs_transaction(session, command))
-               ? Route::kLeader
-               : here();
-  }
-  // Until the cluster serves, a leader with an older build can raise it too.
-  if ((command.flags & kRaisesVersion) && node.cluster_status().serves() && leader_is_older(node))
-    return here();
-  // Most commands at a follower are plain reads: the special cases below do not concern them.
-  if (!session.multi.open && reads(command) && !(command.flags & (kWrite | kScript))) {
-    return route_of_read(node, session, command, arguments);
-  }
-  if (waits_for_answered_writes(node, forwarder, session, command)) return Route::kLater;
-  if (waits_for_current_options(node, session, command)) return Route::kLater;
-  if (tells_time_at_leader(node, session, command)) return Route::kLeader;
-  if (waits_to_catch_up(node, session, command)) return Route::kLater;
-  const bool writing = writes(session, command);
-  // MEMBER, SCRIPT and CONFIG SET may be sent to any node.
-  if (writing && !changes_membership(command) && !of_scripts_or_options(session, command)) {
-    const std::string_view mode = node.options().values().follower_writes;
-    if (mode == "readonly"sv) {
-      return route_of_refused(node, session, Route::kReadOnly, command, arguments);
-    }
-    if (mode == "redirect"sv && can_redirect(node, session, {command, arguments}) &&
-        cluster.leader() != storage::NodeId{0}) {
-      return route_of_refused(node, session, Route::kRedirect, command, arguments);
-    }
-  }
-  if (runs_transaction(session, command)) return route_of_exec(node, session, command, arguments);
-  if (session.multi.open || (command.flags & kExec)) return here();  // queued, or an error, or nil
-  // Only the leader knows how far each member is. Without one this node answers what it knows.
-  const bool members_asked = lists_members(command) && cluster.leader() != storage::NodeId{0};
-  if (writing || waits_for_followers(command) || (command.flags & kWatches) || members_asked ||
-      publishes_at_leader(node, session, command)) {
-    return Route::kLeader;
-  }
-  if (reads(command)) return route_of_read(node, session, command, arguments);
-  // TIME has to follow the commands before it, but need not wait for their replies.
-  const bool follows =
-      (command.flags & (kNoEffect | kRunsAhead)) == kNoEffect && session.forwarding.commands != 0;
-  return follows ? Route::kLeader : here();
+  if (!cluster_of(node).leads())
+    return route_at_follower(node, forwarder, session, command, arguments);
+  // This node has just become the leader. The forwarder has to end a WATCH that it has sent.
+  const bool watches = command.kind == Kind::kWatch && !session.multi.open;
+  return session.forwarding.watches && (watches || runs_transaction(session, command))
+             ? Route::kLeader
+             : route_here(session, command);
 }
 
 }  // namespace kvorum::server

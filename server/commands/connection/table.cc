@@ -79,8 +79,8 @@ constexpr Command kClientSubcommands[] = {
     {"client|token", -2, Kind::kWait | kNoScript | kNoMulti, kNoKeys, client_token_command,
      "connection", "7.0.0", "token?",
      "What this connection has seen, as a token; or catch up with another's"},
-    {"client|tracking", -3, Kind::kConnection | kAnyTime, kNoKeys, client_tracking_command,
-     "connection", "6.0.0",
+    {"client|tracking", -3, Kind::kConnection | kAnyTime | kTracksKeys, kNoKeys,
+     client_tracking_command, "connection", "6.0.0",
      "status(ON|OFF) client-id<integer>=REDIRECT? prefix<string>=PREFIX?+ BCAST? OPTIN? OPTOUT? "
      "NOLOOP?",
      "Be told when keys change that this client may have cached"},
@@ -123,7 +123,7 @@ constexpr Command kConnectionTable[] = {
      "cluster", "3.0.0", "", "For clients of Redis Cluster; changes nothing", "", "connection"},
     {"reset", 1,
      Kind::kSubscription | kAnyTime | kFast | kNoAuth | kAllowBusy | kRunsInMulti |
-         kWhileSubscribed | kCatchesUp,
+         kWhileSubscribed,
      kNoKeys, reset_command, "connection", "6.2.0", "", "Make the connection as if it were new"},
 };
 

@@ -200,8 +200,8 @@ constexpr Command kServerTable[] = {
      shutdown_command, "server", "1.0.0",
      "nosave_save(NOSAVE|SAVE)? NOW? FORCE? SAFE? FAILOVER? ABORT?", "Stop the server"},
     container("slowlog", "server", "2.2.12", "Commands that took long", kSlowlogSubcommands),
-    {"time", 1, Kind::kTime | kLoading | kStale | kFast | kNoEffect | kCatchesUp, kNoKeys,
-     time_command, "server", "2.6.0", "", "The server's clock: seconds and microseconds",
+    {"time", 1, Kind::kTime | kLoading | kStale | kFast | kNoEffect, kNoKeys, time_command,
+     "server", "2.6.0", "", "The server's clock: seconds and microseconds",
      "nondeterministic_output"},
 };
 

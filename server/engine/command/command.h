@@ -72,7 +72,7 @@ inline constexpr uint64_t kNoAsyncLoading = 1ul << 17;
 inline constexpr uint64_t kNoMandatoryKeys = 1ul << 18;
 inline constexpr uint64_t kAnyTime = kNoScript | kLoading | kStale;
 
-// kvorum's own flags. To treat a kind of command specially, prefer a flag to comparing names.
+// kvorum's own flags. Where a command differs from its kind, prefer a flag to comparing names.
 inline constexpr uint64_t kKeyspaceWide = 1ul << 20;       // shows data that it does not name
 inline constexpr uint64_t kRunsInMulti = 1ul << 21;        // MULTI does not queue it
 inline constexpr uint64_t kExec = 1ul << 22;               // runs what MULTI has queued
@@ -105,7 +105,7 @@ inline constexpr uint64_t kMeetsAnyKey = 1ul << 50;    // shows keys that it doe
 inline constexpr uint64_t kCopiesAllData = 1ul << 51;  // to a file, a replica or a consumer
 inline constexpr uint64_t kSendsKeys = 1ul << 52;      // to another server
 inline constexpr uint64_t kOtherDatabase = 1ul << 53;  // may name a database to write
-inline constexpr uint64_t kCatchesUp = 1ul << 54;      // a follower first asks for a read index
+inline constexpr uint64_t kTracksKeys = 1ul << 54;     // CLIENT TRACKING
 inline constexpr uint64_t kReadsIndex = 1ul << 55;     // needs the whole search index of argument 1
 inline constexpr uint64_t kCountsIndex = 1ul << 56;    // needs only the number of its keys
 inline constexpr uint64_t kOpensCursor = 1ul << 57;    // with the word WITHCURSOR

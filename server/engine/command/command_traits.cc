@@ -8,10 +8,6 @@ namespace kvorum::server {
 
 using namespace command_flag;
 
-bool lists_members(const Command& command) {
-  return (command.flags & (kOfMembers | kWrite)) == kOfMembers;
-}
-
 bool has_keys(const Command& command) {
   return command.keys.first != 0 || (command.flags & kMovableKeys) != 0;
 }
@@ -78,17 +74,17 @@ bool is_about_data(const Session& session, const Command& command) {
 }
 
 bool needs_membership(const Command& command) {
-  return speaks_of_keyspace(command) || lists_members(command) || (command.flags & kPubSub) != 0;
+  return speaks_of_keyspace(command) || (command.flags & (kOfMembers | kPubSub)) != 0;
 }
 
-bool publishes(const Session& session, const Command& command) {
-  if (!(command.flags & kExec)) return publishes(command);
-  return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
-                     [](const QueuedCommand& each) { return publishes(*each.command); });
+bool has_kind(const Session& session, const Command& command, CommandKind kind) {
+  const auto is_of_kind = [&](const QueuedCommand& each) { return each.command->kind == kind; };
+  return command.kind == kind ||
+         ((command.flags & kExec) && std::ranges::any_of(session.multi.queued, is_of_kind));
 }
 
-bool changes_what_is_pushed(const Command& command) {
-  return changes_subscriptions(command) || command.name == "client|tracking";
+bool is_placed_like_read(const Session& session, const Command& command) {
+  return has_kind(session, command, Kind::kSubscription) || has_kind(session, command, Kind::kTime);
 }
 
 bool waits_for_followers(const Command& command) {

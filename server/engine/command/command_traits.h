@@ -59,20 +59,18 @@ bool is_about_data(const Command& command);
 bool is_about_data(const Session& session, const Command& command);
 // Only a member of the cluster can answer it: it is about keys, members or messages.
 bool needs_membership(const Command& command);
-// PUBLISH, SPUBLISH.
-inline bool publishes(const Command& command) {
-  constexpr uint64_t kBoth = command_flag::kPubSub | command_flag::kMayReplicate;
-  return (command.flags & kBoth) == kBoth;
+// True if the command is of this kind, or is an EXEC with such a command.
+bool has_kind(const Session& session, const Command& command, CommandKind kind);
+inline bool publishes(const Command& command) { return command.kind == CommandKind::kMessage; }
+inline bool publishes(const Session& session, const Command& command) {
+  return has_kind(session, command, CommandKind::kMessage);
 }
-// The same, or an EXEC with one of them.
-bool publishes(const Session& session, const Command& command);
-// SUBSCRIBE, UNSUBSCRIBE and their like.
+// It shows no keys, but takes its place as a read does.
+bool is_placed_like_read(const Session& session, const Command& command);
+// SUBSCRIBE, UNSUBSCRIBE and their like, but not RESET.
 inline bool changes_subscriptions(const Command& command) {
-  constexpr uint64_t kBoth = command_flag::kPubSub | command_flag::kNoScript;
-  return (command.flags & kBoth) == kBoth;
+  return command.kind == CommandKind::kSubscription && (command.flags & command_flag::kPubSub);
 }
-// The same, or CLIENT TRACKING.
-bool changes_what_is_pushed(const Command& command);
 // WAIT, WAITAOF.
 bool waits_for_followers(const Command& command);
 // Where a command that waits says how long: 0, for ever.
@@ -139,7 +137,5 @@ std::optional<int> database_selected_by(const Command& command, const Arguments&
 }
 // Its reply shows something about keys.
 bool reads(const Command& command);
-// MEMBER LIST.
-bool lists_members(const Command& command);
 
 }  // namespace kvorum::server

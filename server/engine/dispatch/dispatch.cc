@@ -394,7 +394,7 @@ void Dispatch::call(CommandContext& context) {
   ReplyBasis& basis = node_.keys().basis();
   if (command.flags & command_flag::kKeyspaceWide) depend_on_all_it_shows(node_, command);
   // Not INFO, which has to answer when nothing can be committed.
-  if ((command.flags & command_flag::kShowsOptions) && (command.flags & command_flag::kAdmin) &&
+  if ((command.flags & command_flag::kShowsOptions) && command.kind == CommandKind::kSetting &&
       has_uncommitted_options(node_)) {
     context.keys.depend_on(node_.log().last().lsn);
   }

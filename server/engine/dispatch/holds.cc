@@ -98,7 +98,7 @@ constexpr HoldRule kHoldRules[] = {
     {Verdict::kHold,
      [](const Attempt& a) {
        return (a.cluster().transferring || a.cluster().being_removed) && !a.does(kChanges) &&
-              (a.does(kReadOnly | kWatches | kCatchesUp) ||
+              (a.does(kReadOnly | kWatches) || is_placed_like_read(a.session, a.command) ||
                (a.is(kExec) && !a.session.watches.empty())) &&
               !a.node.cluster_interface().quorum().lease_covers(a.node.clock().monotonic_us());
      }},

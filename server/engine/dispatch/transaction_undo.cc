@@ -18,7 +18,7 @@ bool cannot_be_undone(const QueuedCommand& queued) {
     const std::vector<std::string_view> words(queued.arguments.begin(), queued.arguments.end());
     return password_in(command, words).has_value();
   }
-  return changes_what_is_pushed(command);
+  return changes_subscriptions(command) || (command.flags & command_flag::kTracksKeys);
 }
 
 std::unique_ptr<TransactionUndo> TransactionUndo::prepare(Node& node, const Session& session,

@@ -52,6 +52,7 @@ TEST_F(CommandPlacesTest, TheKindOfACommandAgreesWithItsFlags) {
     EXPECT_EQ(kind == Kind::kCount, has(kPubSub) && !has(kMayReplicate) && !has(kNoScript));
     EXPECT_TRUE(kind == Kind::kWait || !has(kWaitsForFollowers));
     // route_of() looks for these flags only in these kinds.
+    EXPECT_TRUE(kind == Kind::kConnection || !has(kTracksKeys));
     EXPECT_TRUE(kind == Kind::kSetting || kind == Kind::kNode || !has(kShowsOptions));
     EXPECT_TRUE(kind == Kind::kSetting || kind == Kind::kNode || has(kWrite) || !has(kOfMembers));
   }
