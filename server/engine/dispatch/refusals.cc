@@ -100,8 +100,7 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
   if (!a.cluster().started) {
     return !a.is(kLoading) || a.is(kSetsUsers) || (a.is(kWatches) && lists_others(a.options()));
   }
-  // By name, as REGION, SHARD and some CONFIG SET have kOfMembers too.
-  if (a.command.name.starts_with("member|") || a.command.name == "failover") return false;
+  if (a.is(kAtOldFormat)) return false;
   // An EXEC deletes the expired keys that its client has watched since the node was loading.
   return !a.is(kLoading) || a.does(kWrite | kMayReplicate | kSetsUsers | kWatches) ||
          (a.does(kPubSub) && !a.command.name.ends_with("unsubscribe")) ||
