@@ -41,6 +41,7 @@ class CommandQueue {
   size_t size() const { return session_.forwarding.commands; }  // cheaper than a deque's
   ForwardedCommand& operator[](size_t index) { return *commands_[index]; }
   ForwardedCommand& front() { return *commands_.front(); }
+  bool front_is_answered() { return !empty() && front().state == State::kAnswered; }
   Iterator begin() { return {commands_.begin()}; }
   Iterator end() { return {commands_.end()}; }
   template <class Predicate>

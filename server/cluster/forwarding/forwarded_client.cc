@@ -88,22 +88,31 @@ void ForwardedClient::end_unblocked() {
   }
 }
 
-ForwardedClient::Next ForwardedClient::pump() {
-  if (session.state() != SessionState::kClosed) take_held_replies();
-  if (session.state() == SessionState::kClosed) return Next::kNothing;
-  const bool delivered = delivery_.deliver(/*from_leader=*/same_leader());
+// See recall_waiters(). Only the oldest command can be blocked at the leader.
+[[gnu::always_inline]] inline void ForwardedClient::recall_marked_waiter() {
   if (queue.sent() > 0 && std::exchange(queue.front().to_recall, false)) recall();
-  end_unblocked();
-  const Next next = wind_up() ? Next::kNothing : send_some();
-  if (cluster_.outage()) refuse_overdue();
-  if (delivered && !queue.empty() && queue.front().state == State::kAnswered) return Next::kMore;
-  // Close a finished stream at once: a former leader that is stopping waits for that. An idle
-  // stream to this node itself is closed, too.
+}
+
+// A former leader that is stopping waits for that. An idle stream to this node itself ends, too.
+[[gnu::always_inline]] inline void ForwardedClient::close_finished_stream() {
   const bool over =
       closed_ || term_ != cluster_.term() ||
       (shared_.links.is_self(leader_) && queue.empty() && !session.forwarding.watches);
   if (over && queue.sent() == 0) close_stream();
-  return (delivered && ahead_.empty()) || next == Next::kMore ? next : Next::kSoon;
+}
+
+ForwardedClient::Next ForwardedClient::pump() {
+  if (session.state() != SessionState::kClosed) take_held_replies();
+  if (session.state() == SessionState::kClosed) return Next::kNothing;
+  const bool delivered = delivery_.deliver(/*from_leader=*/same_leader());
+  recall_marked_waiter();
+  end_unblocked();
+  const Next next = wind_up() ? Next::kNothing : send_some();
+  if (cluster_.outage()) refuse_overdue();
+  if (delivered && queue.front_is_answered()) return Next::kMore;
+  close_finished_stream();
+  const bool replies_wait = !delivered || !ahead_.empty();
+  return replies_wait && next != Next::kMore ? Next::kSoon : next;
 }
 
 // The client may be gone, or this node stops. Only the leader knows whether a command waits or has

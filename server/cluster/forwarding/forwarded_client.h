@@ -118,6 +118,8 @@ class ForwardedClient {
   ForwardedCommand* find_sent(uint64_t sequence);
   void end_unblocked();
   bool wind_up();
+  void recall_marked_waiter();
+  void close_finished_stream();
 
   void refuse_overdue();
   void stop_taking_answers();

@@ -122,26 +122,35 @@ void RemoteClient::repeat_refusal() {
 
 // --- Executing.
 
-RemoteClient::Next RemoteClient::serve() {
-  session.looked_at();
-  const bool allowed = may_execute(cluster_, follower, term_);
-  if (allowed) execute_some();
-  if (session.state() == SessionState::kClosed) {
-    if (!links_.up(follower)) return Next::kNothing;
-    links_.send_to_follower(follower,
-                            peer::Replies{stream, answered_, {}, /*cut_off=*/true, {}, {}});
-    cut_off_ = true;
-    return Next::kNothing;
-  }
+// Those that are recalled, and all that this node may no longer execute.
+[[gnu::always_inline]] inline void RemoteClient::give_back_commands(bool allowed) {
   if (session.closing() || !allowed) refuse_unexecuted();
   if (!allowed && session.awaits_key_here()) recalled_ = executed_;
   // A recalled command that only waits for its turn is tried first.
   if (recalled_ != 0 && !(recalled_ > executed_ && may_go_on())) give_back_recalled();
-  if (allowed && session.output.gated()) open_ahead();
-  if (has_news() && links_.takes_replies(follower)) relay();
+}
+
+[[gnu::always_inline]] inline RemoteClient::Next RemoteClient::work_left() {
   if (may_go_on()) return Next::kMore;
   if (!has_news() || !links_.up(follower)) return Next::kNothing;
   return links_.takes_replies(follower) ? Next::kMore : Next::kNeedsRoom;
+}
+
+RemoteClient::Next RemoteClient::serve() {
+  session.looked_at();
+  const bool allowed = may_execute(cluster_, follower, term_);
+  if (allowed) execute_some();
+  if (session.state() == SessionState::kClosed) return cut_off();
+  give_back_commands(allowed);
+  if (allowed && session.output.gated()) open_ahead();
+  if (has_news() && links_.takes_replies(follower)) relay();
+  return work_left();
+}
+
+RemoteClient::Next RemoteClient::cut_off() {
+  if (!links_.up(follower)) return Next::kNothing;
+  links_.send_to_follower(follower, peer::Replies{stream, answered_, {}, /*cut_off=*/true, {}, {}});
+  return Next::kCutOff;
 }
 
 bool RemoteClient::may_go_on() const {

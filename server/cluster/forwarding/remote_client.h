@@ -58,6 +58,7 @@ class RemoteClient {
     kNothing,    // until the session is ready, or a message comes
     kMore,       // call again, when the other clients have had their turn
     kNeedsRoom,  // on the link
+    kCutOff,     // it exceeded a buffer limit here, and its node was told to disconnect it
   };
   // Executes and relays a fair share.
   Next serve();
@@ -65,8 +66,6 @@ class RemoteClient {
   bool has_lone_command() const { return !waiting_.empty() && received_ - executed_ == 1; }
   // Adds the likely keys of the next commands; returns how many commands. REQUIRES: one waits.
   size_t gather_keys(KeyBatch& batch) const;
-  // True if the client exceeded a buffer limit here, and its node was told to disconnect it.
-  bool cut_off() const { return cut_off_; }
 
  private:
   bool may_go_on() const;
@@ -76,6 +75,9 @@ class RemoteClient {
   Execution execute(const peer::PackedCommand& command, uint64_t oldest_unanswered);
   void describe(std::string_view bytes);
   Execution execute_transaction(std::string_view words);
+  Next cut_off();
+  Next work_left();
+  void give_back_commands(bool allowed);
   void give_back_recalled();
   void refuse_unexecuted();
   bool may_answer_ahead();
@@ -105,7 +107,6 @@ class RemoteClient {
   std::string calls_;      // taken from report_, and relayed up to calls_sent_
   size_t calls_sent_ = 0;
   storage::Position ahead_;  // the follower holds the sendable replies for it; zeros: none
-  bool cut_off_ = false;
 };
 
 }  // namespace kvorum::server

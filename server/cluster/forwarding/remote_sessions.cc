@@ -129,7 +129,7 @@ void RemoteSessions::end_turn() {
     client.scheduled = next != RemoteClient::Next::kNothing;
     if (next == RemoteClient::Next::kMore) scheduled_.push_back(key);
     if (next == RemoteClient::Next::kNeedsRoom) next_turn.push_back(key);
-    if (client.cut_off()) end(clients_.find(key));
+    if (next == RemoteClient::Next::kCutOff) end(clients_.find(key));
   }
   scheduled_ = std::move(next_turn);
 }
