@@ -91,7 +91,7 @@ class Row(NamedTuple):
 def documented(source: Path) -> Iterator[Row]:
     page = next(text for text in map(Path.read_text, source.glob("docs/**/configuration.md")))
     section = ""
-    for line in page.split("<!-- options: begin")[1].splitlines():
+    for line in page.split("<!-- options: begin")[1].split("<!-- options: end")[0].splitlines():
         if heading := re.match(r"#+ \[(\w+)\]", line):
             section = heading[1]
         elif line.startswith("| `"):
