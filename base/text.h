@@ -109,6 +109,26 @@ template <std::integral Integer>
   return value;
 }
 
+// The whole text as lower-case hexadecimal, or nothing. `Value` is an unsigned integer, or a
+// std::array of bytes, which takes exactly two digits for each.
+template <typename Value>
+[[nodiscard]] std::optional<Value> parse_hex(std::string_view text) {
+  Value value{};
+  if constexpr (std::unsigned_integral<Value>) {
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
+    if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+    if (text.find_first_of("ABCDEF") != std::string_view::npos) return std::nullopt;
+  } else {
+    if (text.size() != 2 * value.size()) return std::nullopt;
+    for (size_t i = 0; i < value.size(); ++i) {
+      const std::optional<uint8_t> byte = parse_hex<uint8_t>(text.substr(2 * i, 2));
+      if (!byte.has_value()) return std::nullopt;
+      value[i] = static_cast<Value::value_type>(*byte);
+    }
+  }
+  return value;
+}
+
 // Lets absl containers with std::string keys be searched by std::string_view.
 struct TextHash {
   using is_transparent = void;

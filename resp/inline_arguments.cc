@@ -1,5 +1,8 @@
 #include "resp/inline_arguments.h"
 
+#include <charconv>
+#include <cstdint>
+
 namespace kvorum::resp {
 namespace {
 
@@ -9,13 +12,6 @@ bool is_blank(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 // What ends an unquoted argument; vertical tab and form feed do not, they only count as blanks
 // between arguments. So in Redis.
 bool ends_argument(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
 
 char resolve_escape(char c) {
   switch (c) {
@@ -75,8 +71,9 @@ class LineSplitter {
   // After a backslash that is not the last byte of the line.
   char read_escape() {
     const char c = *read_++;
-    if (c == 'x' && end_ - read_ >= 2 && hex_digit(read_[0]) >= 0 && hex_digit(read_[1]) >= 0) {
-      const int byte = hex_digit(read_[0]) * 16 + hex_digit(read_[1]);
+    uint8_t byte = 0;
+    if (c == 'x' && end_ - read_ >= 2 &&
+        std::from_chars(read_, read_ + 2, byte, 16).ptr == read_ + 2) {
       read_ += 2;
       return static_cast<char>(byte);
     }

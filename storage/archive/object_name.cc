@@ -32,9 +32,7 @@ std::string mark_fields(const RecordMark& mark, size_t lsn_digits = 1) {
 
 // Lenient, as every caller compares the name that it would write with the one that it was given.
 uint64_t hex_value(std::string_view digits) {
-  uint64_t number = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
-  return number;
+  return base::parse_hex<uint64_t>(digits).value_or(0);
 }
 
 RecordMark mark_at(const std::vector<std::string_view>& fields, size_t at) {
@@ -43,11 +41,7 @@ RecordMark mark_at(const std::vector<std::string_view>& fields, size_t at) {
 }
 
 Incarnation incarnation_of(std::string_view digits) {
-  Incarnation incarnation{};
-  for (size_t i = 0; i < incarnation.size() && 2 * i < digits.size(); ++i) {
-    incarnation[i] = static_cast<uint8_t>(hex_value(digits.substr(2 * i, 2)));
-  }
-  return incarnation;
+  return base::parse_hex<Incarnation>(digits).value_or(Incarnation{});
 }
 
 bool is_possible(const ArchiveObject& object) {

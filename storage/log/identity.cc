@@ -1,7 +1,6 @@
 #include "storage/log/identity.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <optional>
 #include <string_view>
@@ -63,31 +62,15 @@ bool take_line(std::string_view& text, std::string_view name, std::string_view& 
   return true;
 }
 
-template <typename Integer>
-bool parse_number(std::string_view text, int base, Integer& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
-template <size_t size>
-bool parse_hex(std::string_view text, std::array<uint8_t, size>& bytes) {
-  if (text.size() != 2 * size) return false;
-  for (size_t i = 0; i < size; ++i) {
-    if (!parse_number(text.substr(2 * i, 2), 16, bytes[i])) return false;
-  }
-  return true;
-}
-
 absl::StatusOr<Identity> parse_identity(const std::string& path, std::string_view text,
                                         uint32_t newest) {
   const absl::Status damaged = absl::DataLossError(base::concat(
       path, ": damaged; restore it from a copy: without it the log beside it cannot be read"));
   const size_t title_end = text.find('\n');
-  uint32_t version = 0;
-  if (title_end == std::string_view::npos || !text.starts_with(kTitle) ||
-      !parse_number(text.substr(kTitle.size(), title_end - kTitle.size()), 10, version)) {
-    return damaged;
-  }
+  if (title_end == std::string_view::npos || !text.starts_with(kTitle)) return damaged;
+  const uint32_t version =
+      base::parse_integer<uint32_t>(text.substr(kTitle.size(), title_end - kTitle.size()))
+          .value_or(0);
   if (version > newest) {
     return absl::FailedPreconditionError(base::concat(path, ": written by a newer version (format ",
                                                       version, ", this program knows up to ",
@@ -96,22 +79,22 @@ absl::StatusOr<Identity> parse_identity(const std::string& path, std::string_vie
   std::string_view rest = text.substr(title_end + 1);
   Identity identity;
   identity.version = version;
-  uint16_t node = 0;
   std::string_view value;
-  const bool parsed =
-      take_line(rest, "node", value) && parse_number(value, 10, node) &&
-      take_line(rest, "incarnation", value) && parse_hex(value, identity.incarnation) &&
-      take_line(rest, "instance", value) && parse_hex(value, identity.instance) &&
-      take_line(rest, "hash-seed", value) && parse_number(value, 16, identity.hash_seed) &&
-      take_line(rest, "partitions", value) && parse_number(value, 10, identity.partition_count) &&
-      take_line(rest, "boot", value) && parse_number(value, 10, identity.boot);
+  const auto next = [&](std::string_view name) {
+    return take_line(rest, name, value) ? value : std::string_view();
+  };
+  identity.node = NodeId{base::parse_integer<uint16_t>(next("node")).value_or(0)};
+  identity.incarnation = base::parse_hex<Incarnation>(next("incarnation")).value_or(Incarnation{});
+  identity.instance = base::parse_hex<InstanceId>(next("instance")).value_or(InstanceId{});
+  identity.hash_seed = base::parse_hex<uint64_t>(next("hash-seed")).value_or(0);
+  identity.partition_count = base::parse_integer<uint32_t>(next("partitions")).value_or(0);
+  identity.boot = base::parse_integer<uint64_t>(next("boot")).value_or(0);
   if (take_line(rest, "log", value)) identity.has_log = value == "1";
   if (take_line(rest, "restored", value)) identity.restored = value == "1";
   if (take_line(rest, "copied", value)) identity.copied = value == "1";
   if (take_line(rest, "birthmark", value)) identity.birthmark = value;
-  identity.node = NodeId{node};
   // An identity has exactly one text: if it prints differently from the file, the file is damaged.
-  if (!parsed || version < kOldestReadVersion || print_identity(identity) != text) return damaged;
+  if (version < kOldestReadVersion || print_identity(identity) != text) return damaged;
   return identity;
 }
 

@@ -33,12 +33,9 @@ std::string file_path(const std::string& directory, std::string_view prefix, Lsn
 bool parse_name(std::string_view name, std::string_view prefix, std::string_view suffix, Lsn& lsn) {
   if (name.size() != prefix.size() + kLsnDigits + suffix.size()) return false;
   if (!name.starts_with(prefix) || !name.ends_with(suffix)) return false;
-  const std::string_view digits = name.substr(prefix.size(), kLsnDigits);
-  if (digits.find_first_not_of("0123456789abcdef") != std::string_view::npos) return false;
-  uint64_t value = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-  lsn = Lsn{value};
-  return true;
+  const auto value = base::parse_hex<uint64_t>(name.substr(prefix.size(), kLsnDigits));
+  if (value.has_value()) lsn = Lsn{*value};
+  return value.has_value();
 }
 
 }  // namespace

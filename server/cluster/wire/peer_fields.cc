@@ -1,8 +1,10 @@
 #include "server/cluster/wire/peer_fields.h"
 
+#include <optional>
 #include <span>
 
 #include "base/long_work.h"
+#include "base/text.h"
 #include "server/engine/options/redaction.h"
 
 namespace kvorum::server::peer {
@@ -10,12 +12,6 @@ namespace {
 
 constexpr size_t kQuotedBytes = 64;
 constexpr char kDigits[] = "0123456789abcdef";
-
-// A digit's value, or -1. Only lower case: there is one way to write an id.
-int digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
 
 constexpr size_t kMostDigits = 20;  // of a 64-bit number, with its sign
 
@@ -65,24 +61,15 @@ std::string hex(uint64_t number) {
 }
 
 bool parse_hex(std::string_view text, Id& id) {
-  if (text.size() != 2 * id.size()) return false;
-  for (size_t i = 0; i < id.size(); ++i) {
-    const int high = digit(text[2 * i]), low = digit(text[2 * i + 1]);
-    if (high < 0 || low < 0) return false;
-    id[i] = static_cast<uint8_t>(high << 4 | low);
-  }
-  return true;
+  const std::optional<Id> parsed = base::parse_hex<Id>(text);
+  id = parsed.value_or(id);
+  return parsed.has_value();
 }
 
 bool parse_hex(std::string_view text, uint64_t& number) {
-  if (text.size() != 16) return false;
-  number = 0;
-  for (const char c : text) {
-    const int value = digit(c);
-    if (value < 0) return false;
-    number = number << 4 | static_cast<uint64_t>(value);
-  }
-  return true;
+  const std::optional<uint64_t> parsed = base::parse_hex<uint64_t>(text);
+  number = parsed.value_or(number);
+  return parsed.has_value() && text.size() == 16;
 }
 
 std::string quoted(std::string_view bytes) {

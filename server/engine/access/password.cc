@@ -2,7 +2,6 @@
 
 #include <nettle/sha2.h>
 
-#include <charconv>
 #include <cstdint>
 
 #include "absl/strings/escaping.h"
@@ -32,17 +31,7 @@ std::string hex_of_password(const PasswordHash& hash) {
 }
 
 std::optional<PasswordHash> password_of_hex(std::string_view hex) {
-  PasswordHash hash{};
-  if (hex.size() != 2 * hash.size() ||
-      hex.find_first_not_of("0123456789abcdef") != std::string_view::npos) {
-    return std::nullopt;
-  }
-  for (size_t i = 0; i < hash.size(); ++i) {
-    uint8_t byte = 0;
-    std::from_chars(&hex[2 * i], &hex[2 * i] + 2, byte, 16);
-    hash[i] = static_cast<char>(byte);
-  }
-  return hash;
+  return base::parse_hex<PasswordHash>(hex);
 }
 
 bool same_password(const PasswordHash& one, const PasswordHash& other) {

@@ -1,7 +1,6 @@
 #include "server/engine/options/client_ids.h"
 
-#include <charconv>
-
+#include "base/text.h"
 #include "server/engine/options/options.h"
 
 namespace kvorum::server {
@@ -18,9 +17,7 @@ bool client_ids_name_node(const Options& options) { return !options.cluster_id.e
 
 uint64_t first_client_id(const Options& options, std::string_view run_id) {
   if (!client_ids_name_node(options)) return 1;
-  const std::string_view digits = run_id.substr(0, 7);
-  uint64_t counter = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), counter, 16);
+  const uint64_t counter = base::parse_hex<uint64_t>(run_id.substr(0, 7)).value_or(0);
   return (counter + 1) * kClientIdStep + static_cast<uint64_t>(options.id);
 }
 

@@ -1,7 +1,6 @@
 #include "server/engine/session/session_token.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 
 #include "absl/status/status.h"
@@ -19,13 +18,6 @@ std::string session_token_text(uint64_t cluster, storage::Position position) {
   const std::string text =
       absl::StrFormat("k1-%x-%x-%x", cluster, position.term.value(), position.lsn.value());
   return absl::StrFormat("%s-%x", text, storage::crc32c(text));
-}
-
-// 0 if the text does not begin with a number.
-uint64_t read_hexadecimal(std::string_view text) {
-  uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number, 16);
-  return number;
 }
 
 }  // namespace
@@ -51,9 +43,9 @@ absl::StatusOr<storage::Position> decode_token(const storage::Incarnation& incar
   constexpr size_t kMaxTokenBytes = 128, kTokenFields = 5;
   const auto fields = base::split(token.substr(0, kMaxTokenBytes), "-");
   if (fields.size() != kTokenFields) return no_token;
-  const uint64_t cluster = read_hexadecimal(fields[1]);
-  const storage::Position position{storage::Term{read_hexadecimal(fields[2])},
-                                   storage::Lsn{read_hexadecimal(fields[3])}};
+  const auto number = [&](size_t at) { return base::parse_hex<uint64_t>(fields[at]).value_or(0); };
+  const uint64_t cluster = number(1);
+  const storage::Position position{storage::Term{number(2)}, storage::Lsn{number(3)}};
   // Checks the prefix, the checksum and the spelling: a position has exactly one token.
   if (token != session_token_text(cluster, position)) return no_token;
   if (cluster != cluster_number(incarnation)) {

@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <fstream>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "server/shell/logging/logging.h"
 #include "server/shell/process/jemalloc.h"
 
@@ -53,16 +53,12 @@ uint64_t SystemHost::random() {
 }
 
 std::array<uint8_t, 16> SystemHost::kernel_boot() {
-  std::array<uint8_t, 16> id{};
+  using Id = std::array<uint8_t, 16>;
   std::ifstream file("/proc/sys/kernel/random/boot_id");
   std::string text;
   file >> text;
   std::erase(text, '-');
-  if (text.size() != 2 * id.size()) return {};
-  for (size_t i = 0; i < id.size(); ++i) {
-    std::from_chars(text.data() + 2 * i, text.data() + 2 * i + 2, id[i], 16);
-  }
-  return id;
+  return base::parse_hex<Id>(text).value_or(Id{});
 }
 
 uint64_t (*SystemHost::lane_clock_us())() {
