@@ -81,6 +81,14 @@ TEST_F(TlsFiles, ChainMayBeInAnyOrder) {
   EXPECT_EQ(error_with(unended + "\xc2\xa0\n" + middle.certificate, leaf.key), "");
 }
 
+TEST_F(TlsFiles, NoCertificateOfAJoinedFileIsSkipped) {
+  const Certificate middle = test_certificates::make_authority("middle", &root_);
+  const Certificate leaf = test_certificates::issue({}, &middle);
+  for (const char* between : {"\r\n\xef\xbb\xbf", "text\n\xef\xbb\xbf", "text", "  "}) {
+    EXPECT_EQ(error_with(leaf.certificate + between + middle.certificate, leaf.key), "") << between;
+  }
+}
+
 TEST_F(TlsFiles, EncryptedKeyNeedsItsPassword) {
   const std::string pem = test_certificates::encrypted_key(own_, "right");
   for (const std::string& key : {pem, test_certificates::der_of(pem)}) {

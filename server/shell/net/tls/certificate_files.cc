@@ -53,8 +53,8 @@ absl::StatusOr<std::string> read_pem_or_der(const std::string& path) {
   // Byte order marks and no-break spaces: OpenSSL ignores them at a line's end on x86-64, but not
   // on arm64.
   std::erase_if(*text, [](unsigned char byte) { return byte >= 0x80; });
-  // OpenSSL skips a block whose first line has anything before it, such as the end of a file
-  // without a last line break that `cat` has put in front.
+  // OpenSSL silently skips a block whose first line has anything before it, and refuses one that
+  // `cat` has joined to a file without a last line break.
   return absl::StrReplaceAll(*text, {{"-----BEGIN ", "\n-----BEGIN "}});
 }
 
