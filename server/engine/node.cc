@@ -93,7 +93,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       expiry_piles_(std::make_unique<ExpiryPiles>(*tasks_, keys_.expiry())),
       reclaimer_(std::make_unique<Reclaimer>(*tasks_)),
       indexes_(std::make_unique<IndexUpkeep>(*tasks_)),
-      defragmenter_(std::make_unique<Defragmenter>(*tasks_, *indexes_, latency_)),
+      defragmenter_(std::make_unique<Defragmenter>(*tasks_, indexes_->indexes(), latency_)),
       commands_(parts.find_command),
       dispatch_(*this),
       client_eviction_(std::make_unique<ClientEviction>(host, options.values(), sessions_,
@@ -102,7 +102,8 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
           *tasks_,
           Access::Parts{keys_, sessions_, *pubsub_, *monitors_, *tracking_, parts.find_command,
                         [this] { return storage::hex(persistence_->incarnation()); }})),
-      eviction_(std::make_unique<Eviction>(*tasks_, keys_, *document_indexes_, *indexes_)),
+      eviction_(std::make_unique<Eviction>(*tasks_, keys_, *document_indexes_, indexes_->indexes(),
+                                           [this] { indexes_->refresh(); })),
       persistence_(std::make_unique<Persistence>(
           *tasks_, Persistence::Events{[this] { refresh_clock(); },
                                        [this] { return shut_down_->in_progress(); }})),

@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/long_work.h"
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/options/memory_limit.h"
+#include "storage/search/indexes.h"
 
 namespace kvorum::server {
 
@@ -78,7 +78,7 @@ void Defragmenter::run_slice(Allocator& allocator, int64_t length_us) {
   allocator.bypass_cache(true);
   for (base::LongLoop loop; more && spent_us < length_us; loop.step(32)) {
     more = pass_->walk.step(task_.keyspace(), committed, relocation) ||
-           indexes_.indexes().relocate_some(relocation);
+           indexes_.relocate_some(relocation);
     spent_us = task_.host.stopwatch_us() - begin_us;
   }
   allocator.bypass_cache(false);

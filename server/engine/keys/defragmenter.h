@@ -13,13 +13,15 @@
 #include "server/engine/stats/latency.h"
 #include "storage/keyspace/relocation_pass.h"
 
-namespace kvorum::server {
+namespace kvorum::search {
+class Indexes;
+}
 
-class IndexUpkeep;
+namespace kvorum::server {
 
 class Defragmenter final : public LoopParticipant {
  public:
-  Defragmenter(TaskContext& task, IndexUpkeep& indexes, LatencyMonitor& latency)
+  Defragmenter(TaskContext& task, search::Indexes& indexes, LatencyMonitor& latency)
       : task_(task), indexes_(indexes), latency_(latency) {}
 
   bool tick() override;
@@ -49,7 +51,7 @@ class Defragmenter final : public LoopParticipant {
   void end_pass();
 
   TaskContext& task_;
-  IndexUpkeep& indexes_;
+  search::Indexes& indexes_;
   LatencyMonitor& latency_;
   std::optional<Pass> pass_;
   int64_t next_look_us_ = 0, next_slice_us_ = 0;  // monotonic

@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "base/check.h"
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/keys/request_id_usage.h"
 #include "storage/disk/hlc.h"
 #include "storage/keyspace/table.h"
 #include "storage/regions/region_state.h"
 #include "storage/regions/resolve.h"
+#include "storage/search/indexes.h"
 #include "storage/types/document/document_indexes.h"
 
 namespace kvorum::server {
@@ -63,11 +63,12 @@ size_t bytes_of_ids_and_conflicts(const storage::Keyspace& keyspace) {
 }  // namespace
 
 Eviction::Eviction(TaskContext& task, KeyAccess& keys, storage::DocumentIndexes& document_indexes,
-                   IndexUpkeep& indexes)
+                   const search::Indexes& indexes, std::function<void()> refresh_indexes)
     : task_(task),
       keys_(keys),
       document_indexes_(document_indexes),
       indexes_(indexes),
+      refresh_indexes_(std::move(refresh_indexes)),
       random_(static_cast<uint64_t>(task_.options.id)),
       usage_(random_, task_.options),
       sampler_(random_) {}
@@ -121,7 +122,7 @@ size_t Eviction::used_bytes() const {
   const bool has_foreign = keys_.changes().foreign_databases() != 0;
   if (has_foreign && task_.features.migration.follows_source())
     return bytes - keyspace.live_bytes();
-  bytes -= std::min(keyspace.index_bytes(), indexes_.indexes().reclaimable_bytes());
+  bytes -= std::min(keyspace.index_bytes(), indexes_.reclaimable_bytes());
   if (!has_foreign) return bytes + document_indexes_.memory_bytes();
   for (const int database : keyspace.databases()) {
     if (keys_.changes().is_foreign(database)) bytes -= keyspace.table(database)->memory_bytes();
@@ -226,7 +227,7 @@ bool Eviction::evict_batch() {
   CHECK(!task_.log.record_open());
   const size_t bytes_before = used_bytes();
   const bool more_expired = keys_.expiry().expire_some();  // what has expired goes first
-  indexes_.refresh();
+  refresh_indexes_();
   if (more_expired) return true;
   // The ceiling follows the used memory down, so headroom below it would add up.
   const size_t goal = goal_bytes();
@@ -243,8 +244,8 @@ bool Eviction::evict_batch() {
     // A key may have been drawn twice. Its entry is still readable then, in the record's inverse.
     const auto [database, entry] = victims[next++];
     if (keys_.keyspace().find(database, entry->key()) == entry) evict(database, *entry);
-    if (indexes_.indexes().backlog() != 0)
-      indexes_.refresh();  // or the memory of its rows would cost further keys
+    if (indexes_.backlog() != 0)
+      refresh_indexes_();  // or the memory of its rows would cost further keys
   }
   keys_.changes().seal();
   return used_bytes() < bytes_before;

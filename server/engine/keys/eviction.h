@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -19,14 +20,16 @@ namespace kvorum::storage {
 class DocumentIndexes;
 }
 
-namespace kvorum::server {
+namespace kvorum::search {
+class Indexes;
+}
 
-class IndexUpkeep;
+namespace kvorum::server {
 
 class Eviction {
  public:
   Eviction(TaskContext& task, KeyAccess& keys, storage::DocumentIndexes& document_indexes,
-           IndexUpkeep& indexes);
+           const search::Indexes& indexes, std::function<void()> refresh_indexes);
 
   void options_changed();
   KeyUsage& usage() { return usage_; }
@@ -110,7 +113,8 @@ class Eviction {
   TaskContext& task_;
   KeyAccess& keys_;
   storage::DocumentIndexes& document_indexes_;
-  IndexUpkeep& indexes_;
+  const search::Indexes& indexes_;
+  const std::function<void()> refresh_indexes_;
   base::RandomNumbers random_;
   KeyUsage usage_;
   storage::KeySampler sampler_;
