@@ -1,8 +1,8 @@
 #include "tests/simulation/index_checker.h"
 
 #include "base/text.h"
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
+#include "server/engine/search/index_upkeep.h"
 #include "storage/keyspace/indexes_key.h"
 
 namespace kvorum::simulation {

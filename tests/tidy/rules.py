@@ -24,7 +24,9 @@ FEATURES = ["server/shards/", "server/migration/", "server/archive/"]
 NODE = BELOW_MIGRATION + FEATURES + ["lua/", "server/commands/"]
 BELOW_LOOP = [f"server/shell/{room}/" for room in "net logging process http".split()]
 # Each room may use those before it. The files of the folder itself may use all.
-ENGINE_ROOMS = "options host session command interfaces log stats replies keys access persistence"
+ENGINE_ROOMS = (
+    "options host session command interfaces log stats replies keys search access persistence"
+)
 CLUSTER_ROOMS = (
     "wire links view members leadership shipping merge pubsub requests settings core forwarding "
     "commands"

@@ -14,9 +14,9 @@
 #include "server/engine/command/named_keys.h"
 #include "server/engine/dispatch/request_ids.h"
 #include "server/engine/interfaces/script_interface.h"
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/node.h"
+#include "server/engine/search/index_upkeep.h"
 #include "server/engine/shared_options.h"
 #include "storage/log/wal.h"
 

@@ -3,8 +3,8 @@
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
 #include "server/commands/system_keys.h"
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
+#include "server/engine/search/index_upkeep.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/limits.h"
 

@@ -6,8 +6,8 @@
 
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
+#include "server/engine/search/index_upkeep.h"
 #include "storage/search/limits.h"
 
 namespace kvorum::server {

@@ -1,7 +1,7 @@
 #include "server/commands/search/info_section.h"
 
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
+#include "server/engine/search/index_upkeep.h"
 
 namespace kvorum::server {
 

@@ -6,8 +6,8 @@
 #include "base/long_work.h"
 #include "server/engine/dispatch/call_accounting.h"
 #include "server/engine/dispatch/late_read.h"
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
+#include "server/engine/search/index_upkeep.h"
 
 namespace kvorum::server {
 

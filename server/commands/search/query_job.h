@@ -7,7 +7,7 @@
 #include <string>
 
 #include "server/engine/command/command.h"
-#include "server/engine/keys/sliced_query.h"
+#include "server/engine/search/sliced_query.h"
 
 namespace kvorum::server {
 

@@ -8,8 +8,8 @@
 #include "server/commands/search/contents.h"
 #include "server/commands/search/handlers.h"
 #include "server/commands/search/query_job.h"
-#include "server/engine/keys/index_upkeep.h"
 #include "server/engine/node.h"
+#include "server/engine/search/index_upkeep.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/numbers.h"
 

@@ -1,5 +1,5 @@
 // Searches at any node see every acknowledged write.
-#include "server/engine/keys/index_upkeep.h"
+#include "server/engine/search/index_upkeep.h"
 #include "tests/unit/node/scripted_fixture.h"
 #include "tests/unit/node/three_nodes.h"
 

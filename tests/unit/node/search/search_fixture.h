@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/keys/index_upkeep.h"
+#include "server/engine/search/index_upkeep.h"
 #include "tests/unit/node/scripted_fixture.h"
 
 namespace kvorum::server {

@@ -1,4 +1,4 @@
-#include "server/engine/keys/sliced_query.h"
+#include "server/engine/search/sliced_query.h"
 
 #include <string>
 

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/engine/keys/sliced_query.h"
+#include "server/engine/search/sliced_query.h"
 
 namespace kvorum::server {
 

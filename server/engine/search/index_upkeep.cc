@@ -1,4 +1,4 @@
-#include "server/engine/keys/index_upkeep.h"
+#include "server/engine/search/index_upkeep.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "server/engine/keys/long_searches.h"
+#include "server/engine/search/long_searches.h"
 
 #include <algorithm>
 #include <utility>

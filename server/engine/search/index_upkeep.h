@@ -10,8 +10,8 @@
 #include "resp/parser.h"
 #include "server/engine/command/command.h"
 #include "server/engine/keys/key_access.h"
-#include "server/engine/keys/long_searches.h"
 #include "server/engine/keys/task_context.h"
+#include "server/engine/search/long_searches.h"
 #include "storage/search/indexes.h"
 
 namespace kvorum::server {
