@@ -26,7 +26,9 @@ void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
     all_.clear();
     if (backlog_ != nullptr) backlog_->close();
     const auto warn = [this](const storage::Entry& entry) {
-      for_each_index_of(entry.key(), [&](NamedIndex& named) { named.index->value_changes(entry); });
+      by_prefix_.for_each_index_of(entry.key(), [&](NamedIndex& named) {
+        if (named.index != nullptr) named.index->value_changes(entry);
+      });
     };
     backlog_ = definitions == nullptr ? nullptr : std::make_shared<storage::KeysToIndex>(warn);
     keyspace.set_backlog(kIndexedDatabase, backlog_);
@@ -35,7 +37,7 @@ void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
   if (definitions != nullptr) load_definitions(keyspace, now_us);
   definitions_digest_ = digest;
   rebuild_lookup_tables();
-  keyspace.set_index_bytes(memory_bytes_);
+  keyspace.set_index_bytes(memory_.bytes());
 }
 
 void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
@@ -69,21 +71,18 @@ void Indexes::begin_build(NamedIndex& named, const Keyspace& keyspace, int64_t n
   named.index = std::make_unique<Index>(*named.definition, keyspace.hash_seed());
   named.stage = Stage::kWaiting;
   named.begun_us = now_us;
-  memory_bytes_ += named.index->memory_bytes();
+  memory_.add(*named.index);
 }
 
 void Indexes::drop_index(NamedIndex& named) {
   named.stage = Stage::kGivenUp;
   if (named.index == nullptr) return;
-  memory_bytes_ -= named.index->memory_bytes();
-  named.index->end_readers();
   if (std::ranges::count(named.index->vector_columns(), linking_) != 0) linking_ = nullptr;
-  dropped_.push_back(std::move(named.index));
+  memory_.drop(std::move(named.index));
 }
 
 void Indexes::rebuild_lookup_tables() {
-  by_prefix_.clear();
-  prefix_sizes_.clear();
+  by_prefix_ = IndexesByPrefix();
   building_.clear();
   with_graphs_.clear();
   for (auto& [name, named] : all_) {
@@ -92,60 +91,27 @@ void Indexes::rebuild_lookup_tables() {
     for (VectorColumn* column : named.index->vector_columns()) {
       if (column->store().field().has_graph) with_graphs_.emplace_back(&named, column);
     }
-    const std::vector<std::string>& own = named.definition->prefixes;
-    std::vector<std::string_view> prefixes(own.begin(), own.end());
-    std::ranges::sort(prefixes);
-    std::optional<std::string_view> last;
-    for (const std::string_view prefix : prefixes) {
-      if (last.has_value() && prefix.starts_with(*last)) continue;
-      last = prefix;
-      by_prefix_[prefix].push_back(&named);
-      prefix_sizes_.push_back(prefix.size());
-    }
+    by_prefix_.add(named, named.definition->prefixes);
   }
-  std::ranges::sort(prefix_sizes_);
-  prefix_sizes_.erase(std::unique(prefix_sizes_.begin(), prefix_sizes_.end()), prefix_sizes_.end());
-}
-
-void Indexes::begin_changes(const Keyspace& keyspace) {
-  most_bytes_ = SIZE_MAX;
-  if (data_limit_bytes_ == SIZE_MAX) return;
-  size_t others = keyspace.kept_bytes() - keyspace.index_bytes();
-  for (const auto& index : dropped_) others += index->memory_bytes();
-  most_bytes_ = data_limit_bytes_ - std::min(data_limit_bytes_, others);
 }
 
 void Indexes::end_changes(Keyspace& keyspace) {
-  most_bytes_ = SIZE_MAX;
+  memory_.end_changes();
   if (gave_up_) rebuild_lookup_tables();
-  keyspace.set_index_bytes(memory_bytes_);
+  keyspace.set_index_bytes(memory_.bytes());
 }
 
 void Indexes::change_index(NamedIndex& named, Change change) {
   if (named.index == nullptr) return;
   const size_t before = named.index->memory_bytes();
-  const bool fits = change(named, most_bytes_ - std::min(most_bytes_, memory_bytes_));
-  const size_t after = named.index->memory_bytes();
-  memory_bytes_ += after - before;
-  if (fits && (after <= before || memory_bytes_ <= most_bytes_)) return;
+  const bool fits = change(named, memory_.room_bytes());
+  if (memory_.resize(before, named.index->memory_bytes()) && fits) return;
   drop_index(named);
-  most_bytes_ -= std::min(most_bytes_, after);  // it is freed only later
   gave_up_ = true;
 }
 
 void Indexes::change_indexes_of(std::string_view key, Change change) {
-  for_each_index_of(key, [&](NamedIndex& named) { change_index(named, change); });
-}
-
-void Indexes::for_each_index_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> visit) {
-  for (const size_t size : prefix_sizes_) {
-    if (size > key.size()) return;
-    const auto found = by_prefix_.find(key.substr(0, size));
-    if (found == by_prefix_.end()) continue;
-    for (NamedIndex* named : found->second) {
-      if (named->index != nullptr) visit(*named);
-    }
-  }
+  by_prefix_.for_each_index_of(key, [&](NamedIndex& named) { change_index(named, change); });
 }
 
 void Indexes::refresh_some(Keyspace& keyspace) {
@@ -154,7 +120,7 @@ void Indexes::refresh_some(Keyspace& keyspace) {
   if (keys.empty()) return;
   for (std::string_view& key : keys) key = backlog_->take();
   keyspace.prefetch(kIndexedDatabase, keys);
-  begin_changes(keyspace);
+  memory_.begin_changes(keyspace);
   for (const std::string_view key : keys) {
     change_indexes_of(key, [&](NamedIndex& named, size_t room_bytes) {
       return named.index->update(key, keyspace.find(kIndexedDatabase, key), maker_, room_bytes);
@@ -175,7 +141,7 @@ void Indexes::build_some(Keyspace& keyspace) {
   const auto is_in = [](Stage stage) {
     return [stage](const NamedIndex* named) { return named->stage == stage; };
   };
-  begin_changes(keyspace);
+  memory_.begin_changes(keyspace);
   if (!std::ranges::all_of(building_, is_in(Stage::kReading))) {
     // One walk serves all indexes that are waiting when it begins.
     if (std::ranges::none_of(building_, is_in(Stage::kListing))) cursor_ = 0;
@@ -221,7 +187,7 @@ LinkJob Indexes::next_link_job(Keyspace& keyspace) {
   if (linking_ != nullptr) std::exchange(linking_, nullptr)->end_job();
   if (with_graphs_.empty()) return nullptr;
   LinkJob job;
-  begin_changes(keyspace);
+  memory_.begin_changes(keyspace);
   for (size_t tried = 0; tried < with_graphs_.size() && job == nullptr; ++tried) {
     const auto& each = with_graphs_[++next_with_graph_ % with_graphs_.size()];
     if (each.first->stage != Stage::kReady) continue;
@@ -247,11 +213,6 @@ void Indexes::restart_given_up_builds(const Keyspace& keyspace, int64_t now_us) 
     if (named.stage == Stage::kGivenUp) begin_build(named, keyspace, now_us);
   }
   rebuild_lookup_tables();
-}
-
-bool Indexes::release_some() {
-  if (!dropped_.empty() && !dropped_.back()->release()) dropped_.pop_back();
-  return !dropped_.empty();
 }
 
 bool Indexes::relocate_some(storage::Relocation& relocation) {

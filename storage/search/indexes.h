@@ -12,13 +12,14 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "base/text.h"
 #include "storage/keyspace/keys_to_index.h"
 #include "storage/keyspace/keyspace.h"
 #include "storage/search/index.h"
+#include "storage/search/index_memory.h"
+#include "storage/search/indexes_by_prefix.h"
 
 namespace kvorum::search {
 
@@ -67,17 +68,13 @@ class Indexes {
   // Work for the linker's thread; null if there is none now. REQUIRES: the last job has run.
   [[nodiscard]] LinkJob next_link_job(storage::Keyspace& keyspace);
 
-  // An index that would take the keyspace's kept_bytes() above this is given up. Its definition is
-  // in the log, so otherwise one command could kill every node, at every start.
-  void set_data_limit(size_t bytes) { data_limit_bytes_ = bytes; }
-  // True if that has happened since the last call.
+  [[nodiscard]] IndexMemory& memory() { return memory_; }
+  [[nodiscard]] const IndexMemory& memory() const { return memory_; }
+  // True if an index was given up for lack of memory since the last call.
   bool take_gave_up() { return std::exchange(gave_up_, false); }
   [[nodiscard]] bool has_given_up() const;
   void restart_given_up_builds(const storage::Keyspace& keyspace, int64_t now_us);
 
-  // Frees a little of the dropped indexes. True: there is more.
-  bool release_some();
-  [[nodiscard]] bool has_dropped() const { return !dropped_.empty(); }
   // A step of defragmenting. False: the pass is over, and the next call begins another.
   bool relocate_some(storage::Relocation& relocation);
 
@@ -86,7 +83,7 @@ class Indexes {
   [[nodiscard]] const ByName& all() const { return all_; }
   // From each alias to the name of its index.
   [[nodiscard]] const Aliases& aliases() const { return aliases_; }
-  [[nodiscard]] size_t memory_bytes() const { return memory_bytes_; }
+  [[nodiscard]] size_t memory_bytes() const { return memory_.bytes(); }
   // The part of it that the linker will free, but that removing keys does not.
   [[nodiscard]] size_t reclaimable_bytes() const {
     size_t bytes = 0;
@@ -103,32 +100,24 @@ class Indexes {
   void list_some(const storage::Keyspace& keyspace);
   // `change` gets the bytes that it may take, and returns false if they are too few.
   using Change = absl::FunctionRef<bool(NamedIndex&, size_t room_bytes)>;
-  // These two call it for each index that has a prefix of the key.
-  void for_each_index_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> visit);
   void change_indexes_of(std::string_view key, Change change);
   void change_index(NamedIndex& named, Change change);
-  // Call these before and after some changes.
-  void begin_changes(const storage::Keyspace& keyspace);
+  // Call it after some changes, and IndexMemory::begin_changes() before them.
   void end_changes(storage::Keyspace& keyspace);
 
   ByName all_;
   Aliases aliases_;
   uint64_t definitions_digest_ = 0;
   std::shared_ptr<storage::KeysToIndex> backlog_;  // null if there is no index
-  // No prefix of an index begins with another one of the same index.
-  absl::flat_hash_map<std::string_view, std::vector<NamedIndex*>> by_prefix_;
-  std::vector<size_t> prefix_sizes_;  // rising
+  IndexesByPrefix by_prefix_;
   std::vector<NamedIndex*> building_;
   std::vector<std::pair<NamedIndex*, VectorColumn*>> with_graphs_;
   size_t next_with_graph_ = 0;
   VectorColumn* linking_ = nullptr;  // has given the last job
   uint64_t cursor_ = 0;              // of the walk, while an index is kListing
   ExtractMaker maker_;
-  size_t memory_bytes_ = 0;
-  size_t data_limit_bytes_ = SIZE_MAX;
-  size_t most_bytes_ = SIZE_MAX;  // for memory_bytes_, during changes
+  IndexMemory memory_;
   bool gave_up_ = false;
-  std::vector<std::unique_ptr<Index>> dropped_;
   std::string relocated_name_;
   uint64_t relocation_cursor_ = 0;
 };

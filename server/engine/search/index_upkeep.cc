@@ -25,7 +25,7 @@ void IndexUpkeep::options_changed() {
   if (task_.options.memory_limit == 0) return;
   const HeapMarks marks = heap_marks(task_.options);
   const uint64_t margin = (marks.full_bytes - marks.tight_bytes) / 2;
-  indexes_.set_data_limit(std::max(marks.tight_bytes, task_.options.maxmemory) + margin);
+  indexes_.memory().set_data_limit(std::max(marks.tight_bytes, task_.options.maxmemory) + margin);
 }
 
 bool IndexUpkeep::follow() {
@@ -62,9 +62,9 @@ void IndexUpkeep::end_turn() {
 
 bool IndexUpkeep::tick() {
   if (!follow()) return false;
-  if (indexes_.has_dropped()) {
+  if (indexes_.memory().has_dropped()) {
     for (TimeSlice slice(task_.budget, kIndexingSliceUs);
-         indexes_.release_some() && !slice.over_now();) {
+         indexes_.memory().release_some() && !slice.over_now();) {
     }
   }
   if (gave_up_for_memory()) retry_builds_if_data_shrank();
@@ -91,7 +91,7 @@ void IndexUpkeep::build_slice() {
   TimeSlice slice(task_.budget, kIndexingSliceUs);
   do {
     // The build may need the room of a dropped index.
-    if (!indexes_.release_some()) indexes_.build_some(task_.keyspace());
+    if (!indexes_.memory().release_some()) indexes_.build_some(task_.keyspace());
   } while (indexes_.building() && !slice.over_now());
   report_giving_up();
 }

@@ -24,7 +24,7 @@ class IndexUpkeep {
   // See Node::tick() and Node::tick_wanted().
   bool tick();
   [[nodiscard]] bool tick_wanted() const {
-    return indexes_.backlog() != 0 || indexes_.building() || indexes_.has_dropped() ||
+    return indexes_.backlog() != 0 || indexes_.building() || indexes_.memory().has_dropped() ||
            long_searches_.tick_wanted();
   }
   void end_turn();

@@ -1,0 +1,48 @@
+// Counts the memory of a node's search indexes, says how much more they may take, and frees dropped
+// ones a little at a time. Belongs to the node's loop.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "storage/keyspace/keyspace.h"
+#include "storage/search/index.h"
+
+namespace kvorum::search {
+
+class IndexMemory {
+ public:
+  // Of the indexes in use.
+  [[nodiscard]] size_t bytes() const { return bytes_; }
+  // An index that would take the keyspace's kept_bytes() above this is given up. Its definition is
+  // in the log, so otherwise one command could kill every node, at every start.
+  void set_data_limit(size_t bytes) { data_limit_bytes_ = bytes; }
+
+  // The limit applies only between these two calls.
+  void begin_changes(const storage::Keyspace& keyspace);
+  void end_changes() { most_bytes_ = SIZE_MAX; }
+  [[nodiscard]] size_t room_bytes() const { return most_bytes_ - std::min(most_bytes_, bytes_); }
+
+  void add(const Index& index) { bytes_ += index.memory_bytes(); }
+  // Counts a change of one index. False: it has grown beyond the limit.
+  [[nodiscard]] bool resize(size_t before, size_t after) {
+    bytes_ += after - before;
+    return after <= before || bytes_ <= most_bytes_;
+  }
+  void drop(std::unique_ptr<Index> index);
+
+  [[nodiscard]] bool has_dropped() const { return !dropped_.empty(); }
+  // Frees a little of the dropped indexes. True: there is more.
+  bool release_some();
+
+ private:
+  size_t bytes_ = 0;
+  size_t data_limit_bytes_ = SIZE_MAX;
+  size_t most_bytes_ = SIZE_MAX;  // for bytes_, during changes
+  std::vector<std::unique_ptr<Index>> dropped_;
+};
+
+}  // namespace kvorum::search
