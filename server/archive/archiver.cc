@@ -128,8 +128,8 @@ void Archiver::follow_leadership() {
 void Archiver::note_upload_files() {
   constexpr int64_t kLongestEndUs = 3 * kSecondUs;
   if (now_us() - bulk_.interrupted_us.value_or(now_us()) >= kLongestEndUs)
-    return persistence_.note_upload({});
-  persistence_.note_upload({bulk_.snapshot, bulk_.jobs->copy_bytes() != 0});
+    return persistence_.room().note_upload({});
+  persistence_.room().note_upload({bulk_.snapshot, bulk_.jobs->copy_bytes() != 0});
 }
 
 // Log is given up when the room for others is gone, so the copy has to go before that.
@@ -137,7 +137,8 @@ void Archiver::release_snapshot_copy() {
   const uint64_t bytes = bulk_.jobs->copy_bytes();
   if (bytes == 0) return;
   const bool is_due = lead_.has_value() && lead_->due_snapshot.has_value();
-  const bool disk_is_short = persistence_.room_for_others() < bytes || persistence_.writes_wait();
+  const bool disk_is_short =
+      persistence_.room().room_for_others() < bytes || persistence_.room().writes_wait();
   if (!disk_is_short && (bulk_.busy || (is_due && !stopping()))) return;
   if (disk_is_short && is_due) lead_->due_snapshot->may_compress = false;
   if (bulk_.busy) return bulk_.interrupt(now_us());  // an open file keeps its space
@@ -151,14 +152,15 @@ void Archiver::release_snapshot_copy() {
 void Archiver::release_retired_snapshot() {
   const PublishedSnapshot* newest = persistence_.newest_snapshot();
   if (!bulk_.snapshot.has_value() || newest == nullptr || newest->lsn <= *bulk_.snapshot) return;
-  if (persistence_.room_for_others() < newest->bytes / 8 || persistence_.writes_wait())
+  if (persistence_.room().room_for_others() < newest->bytes / 8 ||
+      persistence_.room().writes_wait())
     bulk_.interrupt(now_us());
 }
 
 void Archiver::start_log_job() {
   // A small disk cannot keep the log of a whole interval.
   const bool is_pressed = archive().takes_log() && !lead_->lacks_log_since_us.has_value() &&
-                          persistence_.crowds_disk(archive().covered());
+                          persistence_.room().crowds_disk(archive().covered());
   if ((stopping() || is_pressed) && log_.outcome.ok()) log_.next_us = 0;
   if (!is_free(log_)) return;
   if (archive().is(Phase::kSurveying)) survey();
@@ -374,7 +376,7 @@ void Archiver::upload_log() {
                    .plan = task_.log.wal().plan(tip.next()),
                    .truncations = task_.log.truncations(),
                    .writer = writer(),
-                   .room = persistence_.room_for_others(),
+                   .room = persistence_.room().room_for_others(),
                    .flush = flush,
                    .now_us = now_us(),
                    .flat = lacks_snapshot_for_hours()};
@@ -469,7 +471,7 @@ void Archiver::upload_snapshot() {
                               file->bytes,
                               archive().tip(),
                               writer(),
-                              persistence_.room_for_others(),
+                              persistence_.room().room_for_others(),
                               archive().chain().write_ms,
                               lead_->due_snapshot->may_compress};
   bulk_.snapshot = file->lsn;

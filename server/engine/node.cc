@@ -412,7 +412,7 @@ bool Node::tick() {
   waits_->check();
   waits_->wake_all();
   if (log_.disk().waits_for_room() && clock_.monotonic_us() - last_probe_us_ >= kProbeIntervalUs &&
-      !persistence_->snapshot_may_free_room()) {
+      !persistence_->room().snapshot_may_free_room()) {
     last_probe_us_ = clock_.monotonic_us();
     log_.disk().probe();
   }
@@ -453,10 +453,10 @@ bool Node::may_write(WriteNeed need) {
 bool Node::use_spare_time() {
   const uint64_t commands = std::exchange(seen_commands_, statistics_.commands_processed);
   const Lsn applied = std::exchange(seen_applied_, log_.applied().lsn);
-  spare_time_->begin_tick(clock_.monotonic_us(),
-                          commands != seen_commands_ || applied != seen_applied_,
-                          persistence_->writes_wait() || persistence_->writes_wait_for_memory() ||
-                              cluster_interface_->storage().keyspace_dropped());
+  spare_time_->begin_tick(
+      clock_.monotonic_us(), commands != seen_commands_ || applied != seen_applied_,
+      persistence_->room().writes_wait() || persistence_->writes_wait_for_memory() ||
+          cluster_interface_->storage().keyspace_dropped());
   // The first of the two may need the whole slice. So they take turns at being the first.
   const bool frees_first = spare_time_->slices() % 2 == 0;
   work_waits_ = frees_first && reclaimer_->step(*spare_time_);

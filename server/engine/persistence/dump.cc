@@ -61,10 +61,11 @@ void Dump::write_file() {
   if (snapshot_ == nullptr) return finish(absl::UnavailableError("its snapshot has failed"));
   stage_ = Stage::kWriting;
   pace_ = std::make_shared<std::atomic<uint64_t>>(task_.log.disk().next_background_piece_bytes());
-  writer_.emplace(task_.host,
-                  [place = place(), path = snapshot_->path, room = persistence_.room_for_others(),
-                   numbers = std::string(script_numbers(task_)),
-                   pace = pace_] { return open_dump_writer(place, path, numbers, room, pace); });
+  writer_.emplace(task_.host, [place = place(), path = snapshot_->path,
+                               room = persistence_.room().room_for_others(),
+                               numbers = std::string(script_numbers(task_)), pace = pace_] {
+    return open_dump_writer(place, path, numbers, room, pace);
+  });
 }
 
 bool Dump::cancel() {

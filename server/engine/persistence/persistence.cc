@@ -24,7 +24,6 @@ namespace kvorum::server {
 
 namespace {
 constexpr int64_t kCheckIntervalUs = 1'000'000;  // for a snapshot that is due
-constexpr int64_t kWaitLogIntervalUs = 10'000'000;
 
 // A fresh identity, for a directory that has none yet. A cluster of several is born when all of
 // them are there (birth.h); a lone node is born at once.
@@ -72,7 +71,10 @@ Persistence::Persistence(const TaskContext& task, Events events)
       budget_(task),
       backup_(task.host, task.log),
       retention_(task),
-      room_(task, retention_, taker_),
+      room_(task, retention_, taker_,
+            {.begins_soon =
+                 [this] { return snapshot_requested_ && (awaits_disk_ || backup_.writing()); },
+             .may_begin = [this] { return may_try_snapshot(); }}),
       schedule_(task, retention_, room_),
       fetch_(task, retention_, room_, schedule_),
       dump_(std::make_unique<Dump>(task, *this)) {}
@@ -195,14 +197,12 @@ bool Persistence::step(SpareTime& time) {
   if (!task_.cluster.status.started) return false;
   retention_.tick();
   schedule_.tick();
-  if (retention_.snapshot_is_futile()) writes_need_snapshot_ = false;
   const bool another_plan = room_.tick();
-  if (room_.files_are_deleted()) report_deleted_files();
   dump_->step();
   if (writes_snapshot()) {
     SnapshotTaker& taker = busy_taker();
     budget_.watch(taker, [this] { return restart_snapshot_later(); });
-    taker.set_urgent(writes_wait() || writes_wait_for_memory() ||
+    taker.set_urgent(room_.writes_wait() || writes_wait_for_memory() ||
                      retention_.bytes_to_free() > room_.plan().snapshot_at / 2);
   } else {
     budget_.end_watch(/*begins_again=*/snapshot_requested_ || backup_.waiting());
@@ -210,7 +210,7 @@ bool Persistence::step(SpareTime& time) {
   if (taker_.in_progress()) return taker_.step(time);
   if (backup_.writing() || backup_.waiting()) return step_backup(time);
   if (snapshot_requested_) return start_snapshot().ok() && !snapshot_requested_;
-  if (!another_plan && !writes_need_snapshot_ && !fetch_.short_of_room() && !awaits_turn_ &&
+  if (!another_plan && !room_.needs_snapshot() && !awaits_turn_ &&
       task_.clock.monotonic_us() - last_check_us_ < kCheckIntervalUs)
     return false;
   last_check_us_ = task_.clock.monotonic_us();
@@ -234,52 +234,6 @@ bool Persistence::begin_what_is_due() {
 
 bool Persistence::writes_large_file() const { return writes_snapshot() || dump_->in_progress(); }
 
-bool Persistence::crowds_disk(storage::Lsn after) const {
-  return task_.log.wal().bytes_since(after) > room_.plan().snapshot_at / 4;
-}
-
-bool Persistence::must_wait_for_room(uint64_t bytes) {
-  if (writes_wait_for_memory()) return true;
-  // A follower that catches up could fill a small disk before its room is first measured, and would
-  // then have none for a snapshot.
-  constexpr uint64_t kUnplannedBytes = 64 << 10;
-  const bool unplanned = room_.plan().snapshot_at == UINT64_MAX && !task_.log.leading();
-  if (unplanned && task_.log.wal().appended_bytes() + bytes > kUnplannedBytes) return true;
-  if (room_.has_room(bytes) || retention_.snapshot_is_futile()) return false;
-  if (task_.options.witness) {
-    const bool waits = fetch_.must_wait_for_room(bytes);
-    if (waits && fetch_.short_of_room()) tell_of_waiting();
-    return waits;
-  }
-  // If the last plan has room, wait only until the disk is looked at again.
-  if (!room_.plan_has_room(bytes)) {
-    if (!freeing_room() && !(room_.plan().snapshot_helps && may_try_snapshot())) return false;
-    writes_need_snapshot_ = true;
-    tell_of_waiting();
-  }
-  return true;
-}
-
-void Persistence::tell_of_waiting() {
-  if (task_.clock.monotonic_us() < next_wait_log_us_) return;
-  next_wait_log_us_ = task_.clock.monotonic_us() + kWaitLogIntervalUs;
-  task_.host.log(LogLevel::kWarning,
-                 "little room is left on the disk: writes wait until a snapshot has been taken and "
-                 "old log removed");
-}
-
-// Writes to a deleted file succeed, and are lost with the process. The node keeps running, as its
-// memory may be the only copy.
-void Persistence::report_deleted_files() {
-  if (task_.clock.monotonic_us() < next_deleted_log_us_) return;
-  next_deleted_log_us_ = task_.clock.monotonic_us() + kWaitLogIntervalUs;
-  task_.host.log(LogLevel::kError,
-                 base::concat("ALARM: the files of ", directory_.path,
-                              " were deleted or moved: stop the writers, send BACKUP, and restart "
-                              "on that backup. If this is a cluster member and the others still "
-                              "have their files, restart it with an empty directory instead"));
-}
-
 bool Persistence::may_try_snapshot() const {
   return !schedule_.rests_after_failure() && !snapshot_requested_ && !taker_.in_progress();
 }
@@ -288,17 +242,9 @@ Persistence::Due Persistence::snapshot_due() const {
   if (changes_since_snapshot() == 0 || !may_try_snapshot() || room_.plan_is_outdated())
     return Due::kNo;
   // The archiver ends such an upload, which frees its room.
-  if (upload_takes_room() && writes_wait()) return Due::kNo;
-  if (writes_need_snapshot_) return Due::kNow;
-  return schedule_.due(changes_since_snapshot(), snapshot_may_free_room());
-}
-
-bool Persistence::snapshot_may_free_room() const {
-  if (freeing_room()) return true;
-  // A witness may wait long for a snapshot, and has to be able to vote meanwhile.
-  if (retention_.snapshot_is_futile() || task_.options.witness) return false;
-  return !room_.plan_has_room(0) && room_.plan().snapshot_fits && changes_since_snapshot() > 0 &&
-         may_try_snapshot();
+  if (room_.upload_takes_room() && room_.writes_wait()) return Due::kNo;
+  if (room_.needs_snapshot()) return Due::kNow;
+  return schedule_.due(changes_since_snapshot(), room_.snapshot_may_free_room());
 }
 
 absl::Status Persistence::may_copy_keyspace() const {
@@ -323,7 +269,7 @@ absl::Status Persistence::start_snapshot() {
   const absl::Status status = check_membership_wait(task_, started_us_);
   snapshot_requested_ = !info.has_value() && status.ok();
   if (snapshot_requested_) return absl::OkStatus();
-  writes_need_snapshot_ = false;
+  room_.end_need_for_snapshot();
   if (!info.has_value()) {
     SnapshotTaker::Outcome outcome;
     outcome.status = status;
@@ -510,7 +456,7 @@ PersistenceFigures Persistence::figures() const {
   figures.wal_last_error = figures.wal_last_write_ok ? "" : "No space left on device";
   figures.disk_free_bytes = room_.free_bytes();
   figures.wal_room_bytes = room_.log_left();
-  figures.wal_waits = writes_wait();
+  figures.wal_waits = room_.writes_wait();
   figures.wal_current_bytes = wal.current_bytes;
   figures.wal_base_bytes = wal.base_bytes;
   figures.wal_pending_bytes = wal.pending_bytes;

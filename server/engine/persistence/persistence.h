@@ -75,6 +75,8 @@ class Persistence {
 
   // Locks and opens the data directory, begins to load it.
   absl::Status open();
+  RoomKeeper& room() { return room_; }
+
   // --- For the cluster.
   // The newest finished snapshot; nullptr: there is none, or it does not have the cluster's
   // members.
@@ -148,32 +150,14 @@ class Persistence {
   absl::StatusOr<bool> has_writes_until(int64_t time_us);
   // True while the keyspace has only a part of the copy that a followed Redis sends.
   bool loads_source() const;
-  // Bytes on the log's disk that the log can spare.
-  uint64_t room_for_others() const { return room_.room_for_others(); }
-  // True if the log after this record is so long that the disk may soon have no room for it.
-  bool crowds_disk(storage::Lsn after) const;
-  // What an upload keeps on this disk, and gives up as soon as writes_wait().
-  struct UploadFiles {
-    std::optional<storage::Lsn> snapshot = {};
-    bool has_copy = false;
-  };
-  void note_upload(UploadFiles files) { upload_ = files; }
-  // True if the disk has little room left for a record of `bytes`, and a snapshot will free some:
-  // writes have to wait for that. If none is being taken, one is due now. Also true while a
-  // snapshot keeps more alive than memory-limit has room for.
-  bool must_wait_for_room(uint64_t bytes);
-  // True while writes wait for a new snapshot, or would have to.
-  bool writes_wait() const {
-    return writes_need_snapshot_ || fetch_.short_of_room() ||
-           (freeing_room() && !room_.plan_has_room(0) && !retention_.snapshot_is_futile());
+  // True if a record of `bytes` has to wait for a snapshot to free memory or disk space.
+  bool must_wait_for_room(uint64_t bytes) {
+    return writes_wait_for_memory() || room_.must_wait(bytes);
   }
   // True while writes wait because a snapshot keeps too much in memory.
   bool writes_wait_for_memory() {
     return writes_snapshot() && (budget_.writes_wait() || budget_.is_spent(busy_taker()));
   }
-  // On a full disk: true if a snapshot may free some room. Then it gets what little room there is,
-  // before the log.
-  bool snapshot_may_free_room() const;
   // Writes `directory`, which must not exist or be empty, in the background, so that a server can
   // be started on it (backup.h). `done` is called on the loop. kUnavailable while one is in
   // progress or loading, kFailedPrecondition if this keyspace is known to be wrong.
@@ -187,11 +171,6 @@ class Persistence {
   // The one in force: a region always syncs.
   storage::FsyncPolicy fsync_policy() const {
     return syncs_for_region_ ? storage::FsyncPolicy::kAlways : task_.options.fsync;
-  }
-  // How much the log can still grow; UINT64_MAX until the disk has been measured. The room for a
-  // snapshot is set aside.
-  uint64_t log_room_bytes() const {
-    return room_.plan().snapshot_at == UINT64_MAX ? UINT64_MAX : room_.log_left();
   }
 
   PersistenceFigures figures() const;
@@ -214,25 +193,11 @@ class Persistence {
   // is for a backup.
   std::optional<storage::SnapshotInfo> cut(bool another_node) const;
   bool step_backup(SpareTime& time);
-  void tell_of_waiting();
-  void report_deleted_files();
   bool may_try_snapshot() const;
   void snapshot_taken(const SnapshotTaker::Outcome& outcome);
-  // True while a snapshot is being written, or old log and snapshots are being removed. A snapshot
-  // that waits for the log does not count: if writes waited for it, the log would not go on.
-  bool freeing_room() const {
-    const bool writing = taker_.in_progress() && !taker_.waits_for_log();
-    const bool begins_soon = snapshot_requested_ && (awaits_disk_ || backup_.writing());
-    return writing || begins_soon || retention_.retiring() || upload_takes_room();
-  }
-  // An open file keeps its room after it is removed.
-  bool upload_takes_room() const {
-    return upload_.has_copy || (upload_.snapshot && *upload_.snapshot < retention_.newest_lsn());
-  }
   uint64_t changes_since_snapshot() const;
 
   const TaskContext& task_;
-  UploadFiles upload_;
   const Events events_;
   storage::DataDirectory directory_;
   uint64_t sector_bytes_ = 0;
@@ -246,17 +211,14 @@ class Persistence {
   SnapshotSchedule schedule_;
   SnapshotFetch fetch_;
   const std::unique_ptr<Dump> dump_;
-  bool snapshot_requested_ = false;    // a snapshot was asked for, and has not begun yet
-  bool awaits_disk_ = false;           // that snapshot begins when its room is ready
-  bool writes_need_snapshot_ = false;  // writes wait for the next snapshot
-  bool awaits_turn_ = false;           // a snapshot or dump is due, but another member has one
+  bool snapshot_requested_ = false;  // a snapshot was asked for, and has not begun yet
+  bool awaits_disk_ = false;         // that snapshot begins when its room is ready
+  bool awaits_turn_ = false;         // a snapshot or dump is due, but another member has one
   bool syncs_for_region_ = false;
   bool cancelled_ = false;  // the newest snapshot that was asked for
   int64_t last_seconds_ = -1;
   uint64_t taken_ = 0;
   int64_t started_us_ = 0, last_check_us_ = 0;  // monotonic
-  int64_t next_wait_log_us_ = 0;                // the next log line that says that writes wait
-  int64_t next_deleted_log_us_ = 0;
 };
 
 }  // namespace kvorum::server

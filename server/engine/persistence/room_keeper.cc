@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/text.h"
 #include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/cluster_storage.h"
@@ -20,6 +21,7 @@ constexpr int64_t kCopiesIntervalUs = 10'000'000;
 // After this time it is tried whether there really is a quota: perhaps others had filled the disk,
 // and have made room since.
 constexpr int64_t kForbiddenUs = 60'000'000;
+constexpr int64_t kWaitLogIntervalUs = 10'000'000;
 // The free space if the file system does not tell it: more than any disk has.
 constexpr uint64_t kPlenty = uint64_t{1} << 60;
 constexpr uint64_t kMinSegmentSectors = 8;
@@ -33,6 +35,9 @@ uint64_t growth_of_segments(uint64_t segment_bytes) {
 }
 
 bool RoomKeeper::tick() {
+  // SnapshotFetch ends the need of a witness.
+  if (needs_snapshot_ && !task_.options.witness && retention_.snapshot_is_futile())
+    needs_snapshot_ = false;
   if (!looking_ && (task_.clock.monotonic_us() >= next_look_us_ || outdated_ || !has_room(0))) {
     looking_ = true;
     next_look_us_ = task_.clock.monotonic_us() + kLookIntervalUs;
@@ -56,7 +61,70 @@ bool RoomKeeper::tick() {
           if (was_outdated || !outdated_) looked(*free);
         });
   }
+  if (files_are_deleted_) report_deleted_files();
   return std::exchange(changed_, false);
+}
+
+bool RoomKeeper::must_wait(uint64_t bytes) {
+  // A follower that catches up could fill a small disk before its room is first measured, and would
+  // then have none for a snapshot.
+  constexpr uint64_t kUnplannedBytes = 64 << 10;
+  const bool unplanned = plan_.snapshot_at == UINT64_MAX && !task_.log.leading();
+  if (unplanned && log_bytes() + bytes > kUnplannedBytes) return true;
+  if (has_room(bytes) || retention_.snapshot_is_futile()) return false;
+  if (task_.options.witness) return must_wait_at_witness(bytes);
+  // If the last plan has room, wait only until the disk is looked at again.
+  if (plan_has_room(bytes)) return true;
+  if (!freeing_room() && !(plan_.snapshot_helps && next_snapshot_.may_begin())) return false;
+  needs_snapshot_ = true;
+  tell_of_waiting();
+  return true;
+}
+
+// The leader's snapshot may have to wait for this record's commit, so a witness goes on for as long
+// as it can. But if its disk ran full, its log could keep everybody from being elected.
+bool RoomKeeper::must_wait_at_witness(uint64_t bytes) {
+  needs_snapshot_ |= !plan_has_room(bytes);
+  const bool waits = !leaves_room_for_elections(bytes);
+  if (waits && needs_snapshot_) tell_of_waiting();
+  return waits;
+}
+
+bool RoomKeeper::freeing_room() const {
+  const bool writing = taker_.in_progress() && !taker_.waits_for_log();
+  return writing || next_snapshot_.begins_soon() || retention_.retiring() || upload_takes_room();
+}
+
+bool RoomKeeper::snapshot_may_free_room() const {
+  if (freeing_room()) return true;
+  // A witness may wait long for a snapshot, and has to be able to vote meanwhile.
+  if (retention_.snapshot_is_futile() || task_.options.witness) return false;
+  return !plan_has_room(0) && plan_.snapshot_fits &&
+         task_.log.applied().lsn > retention_.newest_lsn() && next_snapshot_.may_begin();
+}
+
+bool RoomKeeper::crowds_disk(storage::Lsn after) const {
+  return task_.log.wal().bytes_since(after) > plan_.snapshot_at / 4;
+}
+
+void RoomKeeper::tell_of_waiting() {
+  if (task_.clock.monotonic_us() < next_wait_log_us_) return;
+  next_wait_log_us_ = task_.clock.monotonic_us() + kWaitLogIntervalUs;
+  task_.host.log(LogLevel::kWarning,
+                 "little room is left on the disk: writes wait until a snapshot has been taken and "
+                 "old log removed");
+}
+
+// Writes to a deleted file succeed, and are lost with the process. The node keeps running, as its
+// memory may be the only copy.
+void RoomKeeper::report_deleted_files() {
+  if (task_.clock.monotonic_us() < next_deleted_log_us_) return;
+  next_deleted_log_us_ = task_.clock.monotonic_us() + kWaitLogIntervalUs;
+  task_.host.log(LogLevel::kError,
+                 base::concat("ALARM: the files of ", task_.log.disk().directory(),
+                              " were deleted or moved: stop the writers, send BACKUP, and restart "
+                              "on that backup. If this is a cluster member and the others still "
+                              "have their files, restart it with an empty directory instead"));
 }
 
 uint64_t RoomKeeper::log_bytes() const { return task_.log.wal().appended_bytes(); }

@@ -30,22 +30,15 @@ void SnapshotFetch::fetch_what_is_due(uint64_t changes) {
   check_files_if_due();
   const bool disk_is_full = task_.log.disk().waits_for_room();
   if (retention_.snapshot_is_futile() || (!disk_is_full && room_.plan_has_room(0)))
-    short_of_room_ = false;
+    room_.end_need_for_snapshot();
   if (changes == 0) return;
-  const bool urgent = short_of_room_ || disk_is_full;
+  const bool urgent = room_.needs_snapshot() || disk_is_full;
   if (!urgent && (schedule_.rests_after_failure() ||
                   schedule_.due(changes, /*frees_room=*/false) == SnapshotSchedule::Due::kNo))
     return;
   if (room_.plan().spare_to_give > 0 && room_.plan().snapshot_fits)
     retention_.release_spares(room_.plan().spare_to_give);
   want(urgent);
-}
-
-// The leader's snapshot may have to wait for this record's commit, so a witness goes on for as long
-// as it can. But if its disk ran full, its log could keep everybody from being elected.
-bool SnapshotFetch::must_wait_for_room(uint64_t bytes) {
-  short_of_room_ |= !room_.plan_has_room(bytes);
-  return !room_.leaves_room_for_elections(bytes);
 }
 
 // A cut in the newer half of the log frees enough to be worth the transfer, and often spares the
@@ -63,7 +56,7 @@ void SnapshotFetch::want(bool urgent) {
 Lsn SnapshotFetch::wanted() const { return damaged() ? repair_from_ : wanted_; }
 
 void SnapshotFetch::arrived() {
-  short_of_room_ = false;
+  room_.end_need_for_snapshot();
   wanted_ = Lsn{0};
   if (retention_.newest_lsn() >= repair_from_) repair_from_ = Lsn{0};
   verified_us_ = task_.clock.monotonic_us();

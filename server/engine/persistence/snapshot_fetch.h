@@ -1,6 +1,6 @@
-// A witness cannot write snapshots. This decides when it asks the leader for one instead, and
-// whether records wait for that. It also reads the stored snapshot and the log once a day, as
-// nothing else does before an emergency. SnapshotTransfer asks and receives. Belongs to the loop.
+// A witness cannot write snapshots. This decides when it asks the leader for one instead. It
+// also reads the stored snapshot and the log once a day, as nothing else does before an emergency.
+// SnapshotTransfer asks and receives. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +16,13 @@ class SnapshotFetch {
  public:
   static constexpr int64_t kCheckIntervalUs = int64_t{24} * 3600 * 1'000'000;
 
-  SnapshotFetch(const TaskContext& task, Retention& retention, const RoomKeeper& room,
+  SnapshotFetch(const TaskContext& task, Retention& retention, RoomKeeper& room,
                 const SnapshotSchedule& schedule)
       : task_(task), retention_(retention), room_(room), schedule_(schedule) {}
 
   // Asks for a snapshot, and checks the files, if that is due. `changes` counts the records since
   // the newest snapshot.
   void fetch_what_is_due(uint64_t changes);
-  // For a record of `bytes` that the log has no room for by RoomKeeper::has_room().
-  bool must_wait_for_room(uint64_t bytes);
-  // True from when the disk's plan has no room for a record until it has, or a snapshot arrives.
-  bool short_of_room() const { return short_of_room_; }
   // The lowest cut to ask for; 0: no snapshot is wanted.
   storage::Lsn wanted() const;
   // A verified snapshot has become the newest.
@@ -44,13 +40,13 @@ class SnapshotFetch {
 
   const TaskContext& task_;
   Retention& retention_;
-  const RoomKeeper& room_;
+  RoomKeeper& room_;
   const SnapshotSchedule& schedule_;
   storage::Lsn wanted_{0};
   int64_t verified_us_ = 0;  // monotonic; 0: the start has verified it
   uint64_t arrivals_ = 0;
   storage::Lsn repair_from_{0};  // a snapshot of this lsn replaces what is damaged
-  bool suspects_ = false, checking_ = false, short_of_room_ = false;
+  bool suspects_ = false, checking_ = false;
 };
 
 }  // namespace kvorum::server

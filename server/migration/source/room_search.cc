@@ -13,7 +13,8 @@ bool RoomSearch::found() {
     trial_.reset();
     next_trial_us_ = task_.clock.monotonic_us() + kPauseUs;
   }
-  if (task_.clock.monotonic_us() >= next_trial_us_ && persistence_.log_room_bytes() > bytes_) {
+  if (task_.clock.monotonic_us() >= next_trial_us_ &&
+      persistence_.room().log_room_bytes() > bytes_) {
     trial_.emplace(task_.host, path_, /*memory_bytes=*/0);
     trial_->add(std::string(kTrialBytes, 'x'));
   }

@@ -135,7 +135,7 @@ void SourceLink::change_address(const std::string& address) {
 bool SourceLink::is_full() const {
   const size_t held = input_.memory_bytes() + (copy_.has_value() ? copy_->memory_bytes() : 0);
   return held > (spills_ ? 4 : 2) * kSourceInputBytes ||
-         input_.file_bytes() > node_.persistence().log_room_bytes();
+         input_.file_bytes() > node_.persistence().room().log_room_bytes();
 }
 
 bool SourceLink::has_unlogged() const {

@@ -53,10 +53,10 @@ void BacklogRoom::tick() {
   plan_waiting();
 
   const uint64_t used = backlog_bytes(task_);
-  room_bytes_ = persistence_.log_room_bytes();
+  room_bytes_ = persistence_.room().log_room_bytes();
   room_bytes_ -= std::min(room_bytes_, bytes_kept_free(room_bytes_, used));
   // A fast writer can fill the disk before the backlog counts as stalled.
-  const bool frees_room = persistence_.writes_wait() || persistence_.snapshot_in_progress();
+  const bool frees_room = persistence_.room().writes_wait() || persistence_.snapshot_in_progress();
   fills_disk_ = any_silent() && (reserve_.in_use() || (room_bytes_ == 0 && !frees_room));
   if (const uint64_t limit = options.region_backlog_limit; limit != 0) {
     room_bytes_ = std::min(room_bytes_, limit - std::min(limit, used));
@@ -72,8 +72,8 @@ void BacklogRoom::tick() {
 
 void BacklogRoom::plan_waiting() {
   const storage::Wal& wal = task_.log.wal();
-  low_bytes_ =
-      bytes_kept_free(persistence_.log_room_bytes(), wal.bytes_since(wal.oldest_lsn().previous()));
+  low_bytes_ = bytes_kept_free(persistence_.room().log_room_bytes(),
+                               wal.bytes_since(wal.oldest_lsn().previous()));
   const bool has_shrunk = std::exchange(oldest_, wal.oldest_lsn()) != oldest_;
   if (has_shrunk || !disk_is_low() || persistence_.snapshot_in_progress()) {
     waits_until_us_ = task_.clock.patience_us() + kLongestWaitForRoomUs;
@@ -81,7 +81,7 @@ void BacklogRoom::plan_waiting() {
 }
 
 bool BacklogRoom::disk_is_low() const {
-  return persistence_.log_room_bytes() < low_bytes_ || reserve_.in_use();
+  return persistence_.room().log_room_bytes() < low_bytes_ || reserve_.in_use();
 }
 
 bool BacklogRoom::writes_wait() const {

@@ -86,7 +86,7 @@ void DiskReserve::release() {
 bool DiskReserve::in_use() const {
   constexpr uint64_t kMuchMore = 4;
   return releasing_ || (released_for_ == task_.regions().backlog_from &&
-                        persistence_.log_room_bytes() < kMuchMore * released_bytes_);
+                        persistence_.room().log_room_bytes() < kMuchMore * released_bytes_);
 }
 
 }  // namespace kvorum::server

@@ -112,13 +112,13 @@ TEST_F(BacklogTest, OnASmallDiskItTakesAllRoomWithoutSnapshotsOrWaiting) {
   TestClient& client = connect(*leads);
   const std::string value(kValueBytes, 'x');
   size_t written = 0;
-  for (; persistence.log_room_bytes() > 4 * kValueBytes; written += value.size()) {
+  for (; persistence.room().log_room_bytes() > 4 * kValueBytes; written += value.size()) {
     ASSERT_EQ(ask(client, {"SET", "k", value}, 200), kOk) << written;
   }
   EXPECT_GT(written, 512u << 10) << "the rest is for frames and the next snapshot";
   run_ms(1200);
   EXPECT_LE(persistence.figures().snapshots_taken, 2u);
-  EXPECT_FALSE(persistence.writes_wait());
+  EXPECT_FALSE(persistence.room().writes_wait());
   expect_backlog_at(*leads);
 
   // The other regions are back, and the backlog moves on with each second.
@@ -126,7 +126,7 @@ TEST_F(BacklogTest, OnASmallDiskItTakesAllRoomWithoutSnapshotsOrWaiting) {
     move_backlog();
     run_ms(300);
   }
-  EXPECT_GT(persistence.log_room_bytes(), 600u << 10);
+  EXPECT_GT(persistence.room().log_room_bytes(), 600u << 10);
 }
 
 TEST_F(BacklogTest, AnEmptyFollowerGetsAllOfItEvenFromALeaderThatHasRestarted) {

@@ -486,7 +486,7 @@ TEST_F(ClusterArchive, AShortageOfDiskEndsTheUploadOfACompressedCopy) {
   storage::SimulatedDisk& disk = leads->host.disk;
   disk.set_capacity(disk.used_bytes());
   run_ms(300);
-  ASSERT_LT(leads->node->persistence().room_for_others(), noise.size());
+  ASSERT_LT(leads->node->persistence().room().room_for_others(), noise.size());
   leads->bulk_stuck = false;
   ASSERT_TRUE(leads->host.run_one(Lane::kArchiveBulk));
   EXPECT_FALSE(has_copy(*leads));
@@ -515,7 +515,7 @@ class ClusterArchiveWithHangingUpload : public ClusterArchive {
 TEST_F(ClusterArchiveWithHangingUpload, AShortageOfDiskEndsTheUploadOfARetiredSnapshot) {
   storage::SimulatedDisk& disk = leads->host.disk;
   disk.set_capacity(disk.used_bytes());
-  ASSERT_TRUE(wait_for([&] { return leads->node->persistence().room_for_others() == 0; }));
+  ASSERT_TRUE(wait_for([&] { return leads->node->persistence().room().room_for_others() == 0; }));
   run_ms(100);
   disk.set_capacity(UINT64_MAX);
   leads->bulk_stuck = false;
