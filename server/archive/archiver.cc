@@ -451,7 +451,7 @@ void Archiver::seek_snapshot() {
   if (is_empty() || task_.cluster->storage().keyspace_differs()) return;
   if (!lead.due_snapshot.has_value()) lead.due_snapshot = DueSnapshot{task_.log.commit().lsn};
   DueSnapshot& due = *lead.due_snapshot;
-  if (due.file == nullptr) due.file = persistence_.lend_snapshot(due.cut);
+  if (due.file == nullptr) due.file = persistence_.retention().lend_snapshot(due.cut);
   if (due.file == nullptr) {
     if (urgent) persistence_.want_snapshot();
   } else if (due.file->lsn <= (archive().takes_log() ? archive().tip().lsn : uploadable().lsn)) {

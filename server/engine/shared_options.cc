@@ -292,7 +292,7 @@ std::string SharedOptions::set_own(const OptionValues& changes) {
     if (node_.options().values().keep_moments_for_s == 0)
       return config_set_failure(
           "keep-lsn", "keep-moments-for is 0, so this node keeps no earlier data for recovery");
-    if (!node_.cluster_status().started || !node_.persistence().keep_moment(lsn))
+    if (!node_.cluster_status().started || !node_.persistence().retention().keep_moment(lsn))
       return base::concat("NOLSN This node does not have the data of lsn ", lsn.value());
   }
   if (std::string error = apply_to_host(node_, lasting); !error.empty()) return error;

@@ -52,7 +52,7 @@ void SnapshotTransfer::serve() {
       const bool unreadable = progress.next >= log_.wal().oldest_lsn() &&
                               progress.next > cluster_.replica().log().base().lsn;
       if (options_.witness && unreadable && !orders_.contains(follower))
-        persistence_.suspect_damage();
+        persistence_.fetch().suspect_damage();
       // A witness that fell behind during a fetch now has to install a snapshot: start over.
       if (Order& order = orders_[follower]; is_fetch(follower, order)) order = {};
     }
@@ -145,7 +145,7 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
                          snapshot->lsn.value(), ", ", snapshot->bytes, " bytes"));
   order.sender = std::make_unique<SnapshotSender>(host_, std::move(source), cluster_.term(),
                                                   order.keyspace_only, std::move(events));
-  order.pin = persistence_.pin(*snapshot);
+  order.pin = persistence_.retention().pin(*snapshot);
   if (!order.keyspace_only) {
     ++statistics_.failed_partial_syncs;
     const auto transfer_us = static_cast<int64_t>(snapshot->bytes / kSlowTransferBytesPerUs);
@@ -164,7 +164,7 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
     // The follower waits in the same state, for another try.
     host_.log(LogLevel::kWarning, base::concat("the snapshot for node ", follower.value(),
                                                " did not arrive: ", status.message()));
-    if (options_.witness && found->second.failures == 0) persistence_.suspect_damage();
+    if (options_.witness && found->second.failures == 0) persistence_.fetch().suspect_damage();
     found->second.sender = nullptr;
     found->second.pin = nullptr;
     needed_log_.erase(follower);
@@ -241,7 +241,9 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
       installed(std::move(keyspace), info, path, bytes);
     };
     events.failed = [this](const absl::Status& status) { receive_failed(status); };
-    events.take_spare = [this] { return persistence_.take_spare(); };
+    events.take_spare = [&retention = persistence_.retention()] {
+      return retention.reserving() ? std::nullopt : std::optional(retention.take_spare());
+    };
     events.access_clock = [this] { return keys_.keyspace().access_clock(); };
     receiver_ = std::make_unique<SnapshotReceiver>(host_, cluster_.identity(), options_.data_dir,
                                                    std::move(events), options_.witness);
@@ -270,7 +272,7 @@ void SnapshotTransfer::receive_failed(const absl::Status& status) {
   }
   host_.log(LogLevel::kWarning,
             base::concat("a snapshot could not be received: ", status.message()));
-  if (fetches()) persistence_.fetch_failed(status);
+  if (fetches()) persistence_.fetch().failed(status);
   over_ = true;
 }
 
@@ -330,13 +332,13 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
       host_.log(LogLevel::kWarning,
                 base::concat("the snapshot at lsn ", cut.value(),
                              " is already outdated: asking the leader for a newer one"));
-      return persistence_.snapshot_refused(path);
+      return persistence_.retention().drop(path);
     }
     wanted_ = Lsn{0};
   } else if (!loaded && cut <= log_.last().lsn) {
     const PublishedSnapshot* const stored = persistence_.newest_snapshot();
     if (!options_.witness || (stored != nullptr && cut < stored->lsn))
-      return persistence_.snapshot_refused(path);
+      return persistence_.retention().drop(path);
     host_.log(LogLevel::kInfo, base::concat("stored the snapshot at lsn ", cut.value(), ": ",
                                             info.client_keys(), " keys, ", bytes, " bytes"));
     return persistence_.snapshot_installed({path, cut, info.wall_ms, bytes});
@@ -353,7 +355,7 @@ void SnapshotTransfer::want_keyspace(Lsn at_least) {
 }
 
 Lsn SnapshotTransfer::wanted() const {
-  if (options_.witness) return persistence_.snapshot_to_fetch();
+  if (options_.witness) return persistence_.fetch().wanted();
   return wanted_ == Lsn{0} ? wanted_ : std::max(wanted_, log_.recent().base().lsn);
 }
 

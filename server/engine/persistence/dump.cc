@@ -9,6 +9,7 @@
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/save_rules.h"
 #include "storage/keyspace/indexes_key.h"
+#include "storage/keyspace/source_key.h"
 
 namespace kvorum::server {
 
@@ -44,7 +45,7 @@ void Dump::step() {
     stage_ = Stage::kAwaitsSnapshot;
   }
   if (stage_ == Stage::kAwaitsSnapshot) {
-    if (persistence_.loads_source()) {
+    if (storage::loads_source(task_.keyspace())) {
       outcome_.Update(
           absl::UnavailableError("the copy from the migration's source is not complete yet"));
     }
@@ -57,7 +58,8 @@ void Dump::step() {
 
 void Dump::write_file() {
   if (!outcome_.ok()) return finish(outcome_);
-  if (persistence_.last_snapshot_written()) snapshot_ = persistence_.lend_snapshot(cut_);
+  if (persistence_.last_snapshot_written())
+    snapshot_ = persistence_.retention().lend_snapshot(cut_);
   if (snapshot_ == nullptr) return finish(absl::UnavailableError("its snapshot has failed"));
   stage_ = Stage::kWriting;
   pace_ = std::make_shared<std::atomic<uint64_t>>(task_.log.disk().next_background_piece_bytes());

@@ -17,7 +17,6 @@
 #include "server/engine/persistence/start_checks.h"
 #include "server/engine/persistence/wal_start.h"
 #include "server/engine/session/session_token.h"
-#include "storage/keyspace/source_key.h"
 #include "storage/log/wal.h"
 
 namespace kvorum::server {
@@ -163,19 +162,10 @@ absl::Status Persistence::start_log(LoadedLog result) {
   return absl::OkStatus();
 }
 
-std::shared_ptr<const PublishedSnapshot> Persistence::lend_snapshot(storage::Lsn at_least) {
-  const PublishedSnapshot* newest = retention_.newest();
-  return newest == nullptr || newest->lsn < at_least ? nullptr : retention_.pin(*newest);
-}
-
 void Persistence::snapshot_installed(PublishedSnapshot snapshot) {
   retention_.add(std::move(snapshot));
   retention_.retire();
-  if (!task_.options.witness) return;
-  fetch_.arrived();
-  schedule_.snapshot_ended(absl::OkStatus());
-  schedule_.draw_limit();
-  room_.look_again();
+  if (task_.options.witness) fetch_.arrived();
 }
 
 bool Persistence::restart_snapshot_later() {
@@ -349,8 +339,6 @@ absl::StatusOr<bool> Persistence::has_writes_until(int64_t time_us) {
       "this node may lack acknowledged writes, as it has no leader or is still catching up: "
       "try again, or back up another node");
 }
-
-bool Persistence::loads_source() const { return storage::loads_source(task_.keyspace()); }
 
 bool Persistence::step_backup(SpareTime& time) {
   if (backup_.writing()) return backup_.step(time);

@@ -76,6 +76,9 @@ class Persistence {
   // Locks and opens the data directory, begins to load it.
   absl::Status open();
   RoomKeeper& room() { return room_; }
+  Retention& retention() { return retention_; }
+  SnapshotFetch& fetch() { return fetch_; }
+  Dump& dump() { return *dump_; }
 
   // --- For the cluster.
   // The newest finished snapshot; nullptr: there is none, or it does not have the cluster's
@@ -89,26 +92,8 @@ class Persistence {
     const PublishedSnapshot* snapshot = retention_.before_backlog();
     return snapshot != nullptr && snapshot->names_members ? snapshot : nullptr;
   }
-  // The newest finished snapshot; null if its cut is before `at_least`. Open its file in a job that
-  // is queued at once. It can then be read for as long as the result lives.
-  std::shared_ptr<const PublishedSnapshot> lend_snapshot(storage::Lsn at_least);
-  // See Retention::pin().
-  auto pin(const PublishedSnapshot& snapshot) { return retention_.pin(snapshot); }
-  // See Retention::keep_moment().
-  [[nodiscard]] bool keep_moment(storage::Lsn lsn) { return retention_.keep_moment(lsn); }
   // A snapshot was received from the leader.
   void snapshot_installed(PublishedSnapshot snapshot);
-  // At a witness: the lowest cut of the snapshot to ask the leader for; 0: none is due.
-  storage::Lsn snapshot_to_fetch() const { return fetch_.wanted(); }
-  void fetch_failed(const absl::Status& status) { schedule_.snapshot_ended(status); }
-  void suspect_damage() { fetch_.suspect_damage(); }
-  // A received snapshot is of no use: its file is removed with the next old one.
-  void snapshot_refused(const std::string& path) { retention_.drop(path); }
-  // The reserved file, for a snapshot that is going to be received. nullopt: the background thread
-  // has it.
-  std::optional<storage::SpareSnapshot> take_spare() {
-    return retention_.reserving() ? std::nullopt : std::optional(retention_.take_spare());
-  }
   // Makes a snapshot or backup in progress let go of its keys, and begin again as soon as it can.
   // False: it is already being published.
   bool restart_snapshot_later();
@@ -144,12 +129,9 @@ class Persistence {
   absl::Status start_save();
   // True until what start_save() has begun is over.
   bool save_in_progress() const;
-  Dump& dump() { return *dump_; }
   // For backups and dumps. True: the keyspace has every write that was acknowledged before that
   // monotonic time. False: ask again. An error: it is wrong, or still old after write-timeout-ms.
   absl::StatusOr<bool> has_writes_until(int64_t time_us);
-  // True while the keyspace has only a part of the copy that a followed Redis sends.
-  bool loads_source() const;
   // True if a record of `bytes` has to wait for a snapshot to free memory or disk space.
   bool must_wait_for_room(uint64_t bytes) {
     return writes_wait_for_memory() || room_.must_wait(bytes);

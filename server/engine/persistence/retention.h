@@ -46,6 +46,11 @@ class Retention {
   std::shared_ptr<const PublishedSnapshot> pin(const PublishedSnapshot& snapshot) {
     return pinned_.add(snapshot);
   }
+  // Pins the newest one; null if its cut is before `at_least`. Open its file in a job that is
+  // queued at once.
+  std::shared_ptr<const PublishedSnapshot> lend_snapshot(storage::Lsn at_least) {
+    return newest() == nullptr || newest()->lsn < at_least ? nullptr : pin(*newest());
+  }
   // The age of the newest one, counted from the start of this process at the earliest.
   int64_t newest_age_ms() const { return monotonic_ms() - saved_ms_; }
   // When it was taken, as Unix time; without one, when this process began.

@@ -61,6 +61,9 @@ void SnapshotFetch::arrived() {
   if (retention_.newest_lsn() >= repair_from_) repair_from_ = Lsn{0};
   verified_us_ = task_.clock.monotonic_us();
   ++arrivals_;
+  schedule_.snapshot_ended(absl::OkStatus());
+  schedule_.draw_limit();
+  room_.look_again();
 }
 
 void SnapshotFetch::check_files_if_due() {

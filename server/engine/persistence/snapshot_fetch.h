@@ -17,7 +17,7 @@ class SnapshotFetch {
   static constexpr int64_t kCheckIntervalUs = int64_t{24} * 3600 * 1'000'000;
 
   SnapshotFetch(const TaskContext& task, Retention& retention, RoomKeeper& room,
-                const SnapshotSchedule& schedule)
+                SnapshotSchedule& schedule)
       : task_(task), retention_(retention), room_(room), schedule_(schedule) {}
 
   // Asks for a snapshot, and checks the files, if that is due. `changes` counts the records since
@@ -27,6 +27,7 @@ class SnapshotFetch {
   storage::Lsn wanted() const;
   // A verified snapshot has become the newest.
   void arrived();
+  void failed(const absl::Status& status) { schedule_.snapshot_ended(status); }
   // The files have failed their check, and no snapshot has replaced them yet.
   bool damaged() const { return repair_from_ != storage::Lsn{0}; }
   // Something could not be sent to a data node: the files are checked soon.
@@ -41,7 +42,7 @@ class SnapshotFetch {
   const TaskContext& task_;
   Retention& retention_;
   RoomKeeper& room_;
-  const SnapshotSchedule& schedule_;
+  SnapshotSchedule& schedule_;
   storage::Lsn wanted_{0};
   int64_t verified_us_ = 0;  // monotonic; 0: the start has verified it
   uint64_t arrivals_ = 0;

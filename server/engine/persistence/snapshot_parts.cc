@@ -29,7 +29,7 @@ bool SnapshotParts::waits_for_commit() const {
 }
 
 void SnapshotParts::find_snapshot() {
-  snapshot_ = persistence_.lend_snapshot(cut_);
+  snapshot_ = persistence_.retention().lend_snapshot(cut_);
   if (snapshot_ != nullptr) {
     cut_ = snapshot_->lsn;
     if (pin_ != nullptr) *pin_ = cut_;
