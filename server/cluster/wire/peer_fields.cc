@@ -62,13 +62,13 @@ std::string hex(uint64_t number) {
 
 bool parse_hex(std::string_view text, Id& id) {
   const std::optional<Id> parsed = base::parse_hex<Id>(text);
-  id = parsed.value_or(id);
+  if (parsed.has_value()) id = *parsed;
   return parsed.has_value();
 }
 
 bool parse_hex(std::string_view text, uint64_t& number) {
   const std::optional<uint64_t> parsed = base::parse_hex<uint64_t>(text);
-  number = parsed.value_or(number);
+  if (parsed.has_value()) number = *parsed;
   return parsed.has_value() && text.size() == 16;
 }
 
