@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "storage/keyspace/keyspace.h"
@@ -22,7 +23,13 @@ class IndexMemory {
   void set_data_limit(size_t bytes) { data_limit_bytes_ = bytes; }
 
   // The limit applies only between these two calls.
-  void begin_changes(const storage::Keyspace& keyspace);
+  void begin_changes(const storage::Keyspace& keyspace) {
+    most_bytes_ = SIZE_MAX;
+    if (data_limit_bytes_ == SIZE_MAX) return;
+    size_t others = keyspace.kept_bytes() - keyspace.index_bytes();
+    for (const auto& index : dropped_) others += index->memory_bytes();
+    most_bytes_ = data_limit_bytes_ - std::min(data_limit_bytes_, others);
+  }
   void end_changes() { most_bytes_ = SIZE_MAX; }
   [[nodiscard]] size_t room_bytes() const { return most_bytes_ - std::min(most_bytes_, bytes_); }
 
@@ -32,11 +39,20 @@ class IndexMemory {
     bytes_ += after - before;
     return after <= before || bytes_ <= most_bytes_;
   }
-  void drop(std::unique_ptr<Index> index);
+  void drop(std::unique_ptr<Index> index) {
+    const size_t bytes = index->memory_bytes();
+    bytes_ -= bytes;
+    most_bytes_ -= std::min(most_bytes_, bytes);  // it is freed only later
+    index->end_readers();
+    dropped_.push_back(std::move(index));
+  }
 
   [[nodiscard]] bool has_dropped() const { return !dropped_.empty(); }
   // Frees a little of the dropped indexes. True: there is more.
-  bool release_some();
+  bool release_some() {
+    if (!dropped_.empty() && !dropped_.back()->release()) dropped_.pop_back();
+    return !dropped_.empty();
+  }
 
  private:
   size_t bytes_ = 0;

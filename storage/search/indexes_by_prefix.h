@@ -1,14 +1,15 @@
 // Finds the search indexes that cover a key, by their prefixes. Belongs to the node's loop.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/functional/function_ref.h"
 
 namespace kvorum::search {
 
@@ -17,9 +18,27 @@ struct NamedIndex;
 class IndexesByPrefix {
  public:
   // Both arguments have to live for as long as this is searched.
-  void add(NamedIndex& named, std::span<const std::string> prefixes);
+  void add(NamedIndex& named, std::span<const std::string> prefixes) {
+    std::vector<std::string_view> sorted(prefixes.begin(), prefixes.end());
+    std::ranges::sort(sorted);
+    std::optional<std::string_view> last;
+    for (const std::string_view prefix : sorted) {
+      if (last.has_value() && prefix.starts_with(*last)) continue;
+      last = prefix;
+      indexes_[prefix].push_back(&named);
+      const auto place = std::ranges::lower_bound(sizes_, prefix.size());
+      if (place == sizes_.end() || *place != prefix.size()) sizes_.insert(place, prefix.size());
+    }
+  }
   // Visits each index once, also if several of its prefixes match.
-  void for_each_index_of(std::string_view key, absl::FunctionRef<void(NamedIndex&)> visit) const;
+  void for_each_index_of(std::string_view key, const auto& visit) const {
+    for (const size_t size : sizes_) {
+      if (size > key.size()) return;
+      const auto found = indexes_.find(key.substr(0, size));
+      if (found == indexes_.end()) continue;
+      for (NamedIndex* named : found->second) visit(*named);
+    }
+  }
 
  private:
   // No prefix of an index begins with another one of the same index.
