@@ -1,1 +1,2 @@
 kvorum_library(kvorum_archive kvorum_snapshot)
+target_link_libraries(kvorum_archive PRIVATE simdjson::simdjson)

@@ -1,5 +1,7 @@
 #include "storage/archive/rclone_messages.h"
 
+#include <simdjson.h>
+
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -12,7 +14,8 @@ namespace {
 
 constexpr std::string_view kNoAnswer = "the store does not answer";
 
-// The first row that is found, in lower case, gives the reason.
+// rclone exits with 1 for a refusal, an outage and a typing error alike, so only its text tells
+// them apart. The first row that is found, in lower case, gives the reason.
 constexpr std::pair<std::string_view, std::string_view> kRcloneReasons[] = {
     {"expiredtoken", "the credentials have expired"},
     {"token has expired", "the credentials have expired"},
@@ -98,10 +101,15 @@ RcloneFailure read_rclone_failure(std::string_view errors, std::string_view secr
 }
 
 std::optional<RcloneCounts> read_rclone_counts(std::string_view line) {
-  if (line.find(R"("stats":{)") == line.npos) return std::nullopt;
-  return RcloneCounts{number_after(line, R"("bytes":)"), number_after(line, R"("checks":)") +
-                                                             number_after(line, R"("deletes":)") +
-                                                             number_after(line, R"("transfers":)")};
+  simdjson::dom::parser parser;
+  simdjson::dom::element stats;
+  if (parser.parse(line.data(), line.size())["stats"].get(stats) != simdjson::SUCCESS)
+    return std::nullopt;
+  const auto count = [&stats](const char* name) -> uint64_t {
+    uint64_t number = 0;
+    return stats[name].get(number) == simdjson::SUCCESS ? number : 0;
+  };
+  return RcloneCounts{count("bytes"), count("checks") + count("deletes") + count("transfers")};
 }
 
 }  // namespace kvorum::storage

@@ -195,7 +195,7 @@ PACKAGES = [
     (r"tools/client/server_flags\.h$", CLI11_SOURCES),
     (r"nlohmann/", ["tools/json.", "server/shell/http/", "tests/unit/json/",
                     "tests/simulation/model_module_types.cc"]),
-    (r"simdjson", ["storage/json/text.cc"]),
+    (r"simdjson", ["storage/archive/rclone_messages.cc", "storage/json/text.cc"]),
     (r"cbor\.h$", ["storage/json/cbor.cc"]),
     (r"re2/", ["storage/json/patterns.cc"]),
     (r"hnswlib/", ["storage/search/vectors/vector_graph.cc", "tests/benchmarks/"]),
