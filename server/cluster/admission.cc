@@ -35,7 +35,7 @@ replication::Membership lone_membership(const Options& options, const storage::I
 absl::Status Admission::admit(storage::DataDirectory& directory, std::function<void()> load) {
   directory_ = &directory;
   load_ = std::move(load);
-  if (options_.witness && directory_->identity.restored) {
+  if (!options_.role().holds_data && directory_->identity.restored) {
     return absl::FailedPreconditionError(base::concat(
         directory_->path,
         ": a restored data directory founds a cluster, which a witness cannot do; restore it at a "

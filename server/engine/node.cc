@@ -177,7 +177,7 @@ std::unique_ptr<RecordApplier> Node::make_applier() {
             access_->refresh();
           },
       .options_changed = [this] { shared_options_->refresh(); }};
-  return std::make_unique<RecordApplier>(std::move(events), *transactions_, is_witness());
+  return std::make_unique<RecordApplier>(std::move(events), *transactions_, !role().holds_data);
 }
 
 RecordLog::Events Node::log_events() {

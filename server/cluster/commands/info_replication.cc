@@ -58,7 +58,7 @@ void write_leader_link(Node& node, InfoLines& lines) {
   }
   // No Sentinel is to promote a node that has lost its data, or whose cluster follows a source.
   const bool promotable =
-      cluster.started() && !node.is_witness() && !node.migration_status().follows_source();
+      cluster.started() && node.role().holds_data && !node.migration_status().follows_source();
   lines.add("slave_priority", promotable ? node.options().values().replica_priority : 0);
   lines.add("slave_read_only", node.options().values().follower_writes == "readonly" ? 1 : 0);
   lines.add("replica_announced", node.options().values().replica_announced ? 1 : 0);

@@ -354,7 +354,7 @@ void Cluster::log_tail_lost(Position kept) {
 
 void Cluster::leadership_ended() {
   snapshots_.stop_sending();
-  if (is_witness()) return;  // a caretaker has executed nothing
+  if (!node_.role().serves_keys) return;  // a caretaker has executed nothing
   read_index_.stop_leading();
   orphan_merge_.stop_leading();
   node_.leadership_lost();

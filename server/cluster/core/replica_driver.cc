@@ -128,7 +128,8 @@ void ReplicaDriver::receive(const Session& from, Message& message) {
   for (const storage::RecordView& record : message.records) bytes += record.bytes.size();
   node_.statistics().replication_input_bytes += bytes;
   // A witness takes the part of a batch that fits: on a small disk the whole might never fit.
-  while (cluster_.is_witness() && message.records.size() > 1 && !has_room_for_records(bytes)) {
+  while (!node_.role().takes_snapshots && message.records.size() > 1 &&
+         !has_room_for_records(bytes)) {
     bytes -= message.records.back().bytes.size();
     message.records.pop_back();
   }
@@ -253,7 +254,7 @@ void ReplicaDriver::begin_leading() {
   log_.builder().set_tells_time(replica_->version() >= storage::kTimeOfDayVersion);
   led_term_ = replica_->term();
   // A caretaker's log goes on following, so nothing that only a leader may do can begin.
-  if (cluster_.is_witness()) {
+  if (!node_.role().serves_keys) {
     log_.accept_own_noop(led_term_, cluster_.time_to_write_ms());
   } else {
     log_.lead(led_term_, cluster_.time_to_write_ms());

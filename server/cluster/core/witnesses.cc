@@ -62,7 +62,7 @@ void Witnesses::store_list() {
 
 // With a margin, so that few changes have to be announced.
 void Witnesses::announce_data_bytes() {
-  if (node_.is_witness() || !cluster_.replica().has_witness()) return;
+  if (!node_.role().holds_data || !cluster_.replica().has_witness()) return;
   const uint64_t bytes = node_.keyspace().snapshot_limit_bytes();
   const uint64_t announced = standings_.data_bytes();
   if (bytes > announced || bytes < announced / 4 * 3) standings_.set_data_bytes(bytes + bytes / 8);

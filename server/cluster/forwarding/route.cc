@@ -140,7 +140,7 @@ Route route_of_read(Node& node, Session& session, const Command& command,
                     resp::Arguments arguments) {
   const Cluster& cluster = cluster_of(node);
   // Of all that can be read, a witness has only scripts and functions.
-  if (node.is_witness() && (!(command.flags & kOfScripts) || has_keys(command)))
+  if (!node.role().serves_keys && (!(command.flags & kOfScripts) || has_keys(command)))
     return Route::kLeader;
   // The only voter has just started. Its reads wait until it leads again, or, with a full disk,
   // until it has applied its log. If damage has taken records that nobody else has, it will never

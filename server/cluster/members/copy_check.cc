@@ -137,7 +137,7 @@ bool CopyCheck::runs_the_search() const {
 }
 
 void CopyCheck::tick() {
-  if (!node_.loaded() || cluster_.is_witness()) return;
+  if (!node_.loaded() || !node_.role().holds_data) return;
   reload_from_log();
   refresh_addresses();
   const std::vector<std::string>& known =

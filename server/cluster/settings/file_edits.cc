@@ -154,7 +154,7 @@ void FileEdits::follow_memory_limits() {
 // Sorts the edits into those that are due and those that are held.
 void FileEdits::review(SettingKind kind) {
   // Removing maxmemory at a witness is no edit: the keys may not fit the data nodes' own values.
-  if (kind == kOptionSettings && node_.is_witness() && !settings_[kind].contains("maxmemory"))
+  if (kind == kOptionSettings && !node_.role().holds_data && !settings_[kind].contains("maxmemory"))
     unsaved_ |= read_[kind].settings.erase("maxmemory") != 0;
   due_[kind] = edited_names(kind, read_[kind].settings, settings_[kind]);
   const Names held =

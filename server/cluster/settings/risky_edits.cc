@@ -165,7 +165,7 @@ Risk risk_of_option(Node& node, const ClusterView& cluster, const FilesOfNodes& 
   if (confirmed) return Risk::kNone;
   const std::string& value = line->second.value;
   // A witness knows neither how much memory the keys take, nor how much they may take.
-  if (name == "maxmemory" && node.is_witness()) return Risk::kNeedsMajority;
+  if (name == "maxmemory" && !node.role().holds_data) return Risk::kNeedsMajority;
   if (name == "maxmemory" && outgrows_a_node(node.options().values(), cluster, files, value))
     return Risk::kMustWait;
   if (name == "maxmemory" && shrinks_data_for_own_limit(node, files, value))

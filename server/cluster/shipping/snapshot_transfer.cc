@@ -51,7 +51,7 @@ void SnapshotTransfer::serve() {
       // The follower needs a snapshot although the log has its records: reading them failed.
       const bool unreadable = progress.next >= log_.wal().oldest_lsn() &&
                               progress.next > cluster_.replica().log().base().lsn;
-      if (options_.witness && unreadable && !orders_.contains(follower))
+      if (!options_.role().takes_snapshots && unreadable && !orders_.contains(follower))
         persistence_.fetch().suspect_damage();
       // A witness that fell behind during a fetch now has to install a snapshot: start over.
       if (Order& order = orders_[follower]; is_fetch(follower, order)) order = {};
@@ -112,7 +112,7 @@ void SnapshotTransfer::start_sending(NodeId follower, Order& order) {
   const bool useful =
       snapshot != nullptr && snapshot->lsn.next() >= oldest && snapshot->lsn >= order.at_least;
   if (!useful) {
-    if (persistence_.takes_snapshots() && !persistence_.snapshot_in_progress()) {
+    if (options_.role().takes_snapshots && !persistence_.snapshot_in_progress()) {
       // It fails only while another one is in progress: the next tick looks again.
       persistence_.start_snapshot().IgnoreError();
     }
@@ -164,7 +164,8 @@ void SnapshotTransfer::finished(NodeId follower, const absl::Status& status) {
     // The follower waits in the same state, for another try.
     host_.log(LogLevel::kWarning, base::concat("the snapshot for node ", follower.value(),
                                                " did not arrive: ", status.message()));
-    if (options_.witness && found->second.failures == 0) persistence_.fetch().suspect_damage();
+    if (!options_.role().takes_snapshots && found->second.failures == 0)
+      persistence_.fetch().suspect_damage();
     found->second.sender = nullptr;
     found->second.pin = nullptr;
     needed_log_.erase(follower);
@@ -246,7 +247,7 @@ void SnapshotTransfer::handle(NodeId from, peer::SnapshotChunk&& chunk) {
     };
     events.access_clock = [this] { return keys_.keyspace().access_clock(); };
     receiver_ = std::make_unique<SnapshotReceiver>(host_, cluster_.identity(), options_.data_dir,
-                                                   std::move(events), options_.witness);
+                                                   std::move(events), !options_.role().holds_data);
     host_.log(LogLevel::kInfo,
               base::concat("receiving the snapshot at lsn ", chunk.cut.lsn.value(), " from node ",
                            from.value(), ", ", chunk.total_bytes, " bytes"));
@@ -279,7 +280,8 @@ void SnapshotTransfer::receive_failed(const absl::Status& status) {
 bool SnapshotTransfer::received_replaces_keyspace() const {
   const Lsn cut = receiver_->cut().lsn;
   // A witness gets to the cut by its own log, if that has it.
-  if (options_.witness && cluster_.replica().log().contains(receiver_->cut())) return false;
+  if (!options_.role().takes_snapshots && cluster_.replica().log().contains(receiver_->cut()))
+    return false;
   if (!repairs()) return cut > log_.applied().lsn;
   // The log goes on from the snapshot's cut: the records after it have to be in memory, and the
   // cut has to be committed.
@@ -337,7 +339,7 @@ void SnapshotTransfer::installed(std::unique_ptr<storage::Keyspace>&& keyspace,
     wanted_ = Lsn{0};
   } else if (!loaded && cut <= log_.last().lsn) {
     const PublishedSnapshot* const stored = persistence_.newest_snapshot();
-    if (!options_.witness || (stored != nullptr && cut < stored->lsn))
+    if (options_.role().takes_snapshots || (stored != nullptr && cut < stored->lsn))
       return persistence_.retention().drop(path);
     host_.log(LogLevel::kInfo, base::concat("stored the snapshot at lsn ", cut.value(), ": ",
                                             info.client_keys(), " keys, ", bytes, " bytes"));
@@ -355,7 +357,7 @@ void SnapshotTransfer::want_keyspace(Lsn at_least) {
 }
 
 Lsn SnapshotTransfer::wanted() const {
-  if (options_.witness) return persistence_.fetch().wanted();
+  if (!options_.role().takes_snapshots) return persistence_.fetch().wanted();
   return wanted_ == Lsn{0} ? wanted_ : std::max(wanted_, log_.recent().base().lsn);
 }
 
@@ -378,8 +380,8 @@ void SnapshotTransfer::tick() {
   if (receiver_ != nullptr && !dropped_) {
     const bool is_cut_short = receiver_->lacks_chunks() && receiver_->term() < cluster_.term();
     // A witness keeps a complete file even if its sender is gone, as its cut is committed.
-    const bool is_silent =
-        now_us - heard_us_ > kSilenceUs && (!options_.witness || receiver_->lacks_chunks());
+    const bool is_silent = now_us - heard_us_ > kSilenceUs &&
+                           (options_.role().takes_snapshots || receiver_->lacks_chunks());
     if (cluster_.leads() || is_cut_short || is_silent) receiver_ = nullptr;
   }
   if (receiver_ != nullptr && receiver_->verified()) make_room_and_load();

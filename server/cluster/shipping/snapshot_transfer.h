@@ -114,8 +114,8 @@ class SnapshotTransfer {
   bool received_replaces_keyspace() const;
   // The receiver has a snapshot that this node has asked for: as a witness, or to replace a
   // keyspace that differs.
-  bool fetches() const { return options_.witness && receiver_->keyspace_only(); }
-  bool repairs() const { return !options_.witness && receiver_->keyspace_only(); }
+  bool fetches() const { return !options_.role().takes_snapshots && receiver_->keyspace_only(); }
+  bool repairs() const { return options_.role().takes_snapshots && receiver_->keyspace_only(); }
   // The lowest cut to ask for; 0: none.
   storage::Lsn wanted() const;
   bool is_fetch(storage::NodeId follower, const Order& order) const {

@@ -171,7 +171,7 @@ void client_tracking_command(CommandContext& context) {
     return context.reply.ok();
   }
   if (!is_word(context.arguments[2], "on")) return context.reply.error(kSyntaxError);
-  if (context.node.is_witness()) return context.reply.error(kWitnessHasNoKeys);
+  if (!context.node.role().serves_keys) return context.reply.error(kWitnessHasNoKeys);
   if (!wanted.broadcast && !prefixes.empty()) {
     return context.reply.error("ERR PREFIX option requires BCAST mode to be enabled");
   }

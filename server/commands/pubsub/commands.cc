@@ -53,7 +53,7 @@ bool is_of_keyspace_events(std::string_view name) {
 
 void subscribe(CommandContext& context, Subscription kind) {
   // A node makes those events from its own keys.
-  if (context.node.is_witness() &&
+  if (!context.node.role().serves_keys &&
       std::ranges::any_of(context.arguments.subspan(1), is_of_keyspace_events)) {
     return context.reply.error(kWitnessHasNoKeys);
   }

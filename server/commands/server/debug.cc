@@ -62,7 +62,7 @@ void debug_command(CommandContext& context) {
   } else if (is_word(arguments[1], "sleep") && arguments.size() == 3) {
     debug_sleep(context);
   } else if (is_word(arguments[1], "digest") && arguments.size() == 2) {
-    if (context.node.is_witness()) return context.reply.error(kWitnessHasNoKeys);
+    if (!context.node.role().holds_data) return context.reply.error(kWitnessHasNoKeys);
     context.reply.simple_string(absl::StrFormat("%040x", context.node.keyspace().digest()));
   } else if (is_word(arguments[1], "help") && arguments.size() == 2) {
     reply_help(context, "debug", kSubcommands);

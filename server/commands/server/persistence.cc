@@ -80,7 +80,7 @@ void bgsave_command(CommandContext& context) {
 
 // BGREWRITEAOF
 void bgrewriteaof_command(CommandContext& context) {
-  if (context.node.is_witness()) return context.reply.error(kWitnessHasNoKeys);
+  if (!context.node.role().holds_data) return context.reply.error(kWitnessHasNoKeys);
   if (context.node.persistence().snapshot_in_progress()) {
     context.reply.error("ERR Background append only file rewriting already in progress");
     return;

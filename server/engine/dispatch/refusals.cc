@@ -157,7 +157,7 @@ constexpr RefusalRule kRefusals[] = {
      {},
      [](const Attempt& a) { return a.node.cluster_interface().why_not_serving(); }},
 
-    {[](const Attempt& a) { return a.is(kCopiesAllData) && a.options().witness; },
+    {[](const Attempt& a) { return a.is(kCopiesAllData) && !a.options().role().holds_data; },
      {.reason = kWitnessHasNoKeys}},
 
     // Most clients of Redis Cluster look for another node only after -MOVED.

@@ -48,7 +48,8 @@ constexpr MemoryShare kMemoryShares[] = {
 };
 
 int64_t fixed_memory_bytes(const Options& options) {
-  if (options.archive.empty() || options.witness) return kProcessBytes;  // it uploads nothing
+  if (options.archive.empty() || !options.role().holds_data)
+    return kProcessBytes;  // it uploads nothing
   const bool remote = storage::parse_archive_location(options.archive)->remote;
   return kProcessBytes + kArchiveBytes + (remote ? kRcloneBytes : 0);
 }
@@ -94,7 +95,7 @@ absl::Status apply_memory_limit(OptionTable& options) {
         base::concat(options.origin(*OptionTable::find("memory-limit")), ": ", status.message()));
   }
   const uint64_t usable = usable_memory(values);
-  if (!values.witness) {
+  if (values.role().holds_data) {
     set_memory_default(options, *OptionTable::find("maxmemory"),
                        std::to_string(fitting_maxmemory(usable)));
   }
@@ -103,7 +104,7 @@ absl::Status apply_memory_limit(OptionTable& options) {
     // A witness has no keys, and its clients' buffers must hold the longest value that it allows.
     const bool is_buffer = option.name == "maxmemory-clients" || option.name == "max-reply-bytes";
     const std::string value =
-        default_for_memory(option, values.witness && is_buffer ? 3 * usable : usable);
+        default_for_memory(option, !values.role().holds_data && is_buffer ? 3 * usable : usable);
     if (value != OptionTable::default_value(option)) set_memory_default(options, option, value);
   }
   return absl::OkStatus();
@@ -115,7 +116,8 @@ uint64_t usable_memory(const Options& options) {
 }
 
 bool exceeds_own_limit(const Options& options, uint64_t maxmemory) {
-  return options.memory_limit != 0 && !options.witness && maxmemory > usable_memory(options);
+  return options.memory_limit != 0 && options.role().holds_data &&
+         maxmemory > usable_memory(options);
 }
 
 uint64_t maxmemory_fitting_twice(uint64_t usable_bytes) {

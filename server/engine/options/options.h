@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "server/engine/options/command_names.h"
+#include "server/engine/options/role.h"
 #include "storage/disk/types.h"
 
 namespace kvorum::server {
@@ -119,6 +120,7 @@ struct Options {
   std::vector<std::string> peers;  // "1=127.0.0.1:7000"; see parse_peers()
   bool members_follow_peers = false;
   bool witness = false;
+  [[nodiscard]] NodeRole role() const { return witness ? kWitnessRole : kDataNodeRole; }
   std::string write_quorum = "majority";
   int64_t min_replicas_to_write = 0;
   int64_t write_timeout_ms = 5000;

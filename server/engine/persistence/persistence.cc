@@ -99,7 +99,7 @@ void Persistence::load() {
   settings.identity = directory_.identity;
   settings.directory = directory_.path;
   settings.member = cluster().has_peers();
-  settings.witness = task_.options.witness;
+  settings.witness = !task_.options.role().holds_data;
   settings.sector_bytes = sector_bytes_;
   settings.kernel_boot = task_.host.kernel_boot();
   settings.reset = [this]() -> storage::Keyspace& {
@@ -165,7 +165,7 @@ absl::Status Persistence::start_log(LoadedLog result) {
 void Persistence::snapshot_installed(PublishedSnapshot snapshot) {
   retention_.add(std::move(snapshot));
   retention_.retire();
-  if (task_.options.witness) fetch_.arrived();
+  if (!task_.options.role().takes_snapshots) fetch_.arrived();
 }
 
 bool Persistence::restart_snapshot_later() {
@@ -205,7 +205,7 @@ bool Persistence::step(SpareTime& time) {
     return false;
   last_check_us_ = task_.clock.monotonic_us();
   if (events_.stopping()) return false;
-  if (!task_.options.witness) return begin_what_is_due();
+  if (task_.options.role().takes_snapshots) return begin_what_is_due();
   fetch_.fetch_what_is_due(changes_since_snapshot());
   return false;
 }
@@ -238,7 +238,8 @@ Persistence::Due Persistence::snapshot_due() const {
 }
 
 absl::Status Persistence::may_copy_keyspace() const {
-  if (task_.options.witness) return absl::FailedPreconditionError("this node is a witness");
+  if (!task_.options.role().takes_snapshots)
+    return absl::FailedPreconditionError("this node is a witness");
   if (!task_.cluster.status.started) return absl::UnavailableError("the data is being loaded");
   return absl::OkStatus();
 }
@@ -287,7 +288,8 @@ bool Persistence::save_in_progress() const {
 }
 
 std::optional<storage::SnapshotInfo> Persistence::cut(bool another_node) const {
-  CHECK(!task_.options.witness) << "its snapshot would be empty, and erase a follower's keys";
+  CHECK(task_.options.role().takes_snapshots)
+      << "its snapshot would be empty, and erase a follower's keys";
   // Inside a transaction the cut has to wait for the end of its record.
   if (task_.log.record_open()) return std::nullopt;
   if (cluster().keyspace_dropped()) return std::nullopt;

@@ -36,7 +36,7 @@ uint64_t growth_of_segments(uint64_t segment_bytes) {
 
 bool RoomKeeper::tick() {
   // SnapshotFetch ends the need of a witness.
-  if (needs_snapshot_ && !task_.options.witness && retention_.snapshot_is_futile())
+  if (needs_snapshot_ && task_.options.role().takes_snapshots && retention_.snapshot_is_futile())
     needs_snapshot_ = false;
   if (!looking_ && (task_.clock.monotonic_us() >= next_look_us_ || outdated_ || !has_room(0))) {
     looking_ = true;
@@ -72,7 +72,7 @@ bool RoomKeeper::must_wait(uint64_t bytes) {
   const bool unplanned = plan_.snapshot_at == UINT64_MAX && !task_.log.leading();
   if (unplanned && log_bytes() + bytes > kUnplannedBytes) return true;
   if (has_room(bytes) || retention_.snapshot_is_futile()) return false;
-  if (task_.options.witness) return must_wait_at_witness(bytes);
+  if (!task_.options.role().takes_snapshots) return must_wait_at_witness(bytes);
   // If the last plan has room, wait only until the disk is looked at again.
   if (plan_has_room(bytes)) return true;
   if (!freeing_room() && !(plan_.snapshot_helps && next_snapshot_.may_begin())) return false;
@@ -98,7 +98,7 @@ bool RoomKeeper::freeing_room() const {
 bool RoomKeeper::snapshot_may_free_room() const {
   if (freeing_room()) return true;
   // A witness may wait long for a snapshot, and has to be able to vote meanwhile.
-  if (retention_.snapshot_is_futile() || task_.options.witness) return false;
+  if (retention_.snapshot_is_futile() || !task_.options.role().takes_snapshots) return false;
   return !plan_has_room(0) && plan_.snapshot_fits &&
          task_.log.applied().lsn > retention_.newest_lsn() && next_snapshot_.may_begin();
 }
@@ -144,8 +144,9 @@ bool RoomKeeper::leaves_room_for_elections(uint64_t bytes) const {
 
 uint64_t RoomKeeper::snapshot_bytes() const {
   const uint64_t keyspace_bytes =
-      task_.options.witness ? task_.cluster->storage().announced_data_bytes().value_or(UINT64_MAX)
-                            : task_.keyspace().snapshot_limit_bytes();
+      !task_.options.role().takes_snapshots
+          ? task_.cluster->storage().announced_data_bytes().value_or(UINT64_MAX)
+          : task_.keyspace().snapshot_limit_bytes();
   const storage::Lsn lsn = retention_.newest_lsn();
   // Longer than the last one by as much as the keyspace has grown since; where that is not known,
   // by no more than was written since.

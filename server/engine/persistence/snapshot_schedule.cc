@@ -46,7 +46,7 @@ SnapshotSchedule::Due SnapshotSchedule::due(uint64_t changes, bool frees_room) c
     // The next start replays the log, so it may only double while the snapshot waits.
     if (exceeds(log_bytes, limit)) return exceeds(log_bytes / 2, limit) ? Due::kNow : Due::kInTurn;
     // The other rules would cost a witness a transfer of all data, for a few records.
-    if (task_.options.witness) return Due::kNo;
+    if (!task_.options.role().takes_snapshots) return Due::kNo;
   }
   if (has_shrunk_to_maxmemory()) return Due::kInTurn;
   return save_rule_applies(task_.options, retention_.newest_age_ms(), changes) ? Due::kInTurn

@@ -30,7 +30,7 @@ void IndexUpkeep::options_changed() {
 
 bool IndexUpkeep::follow() {
   // An import replays its commands before the start.
-  if (!(task_.cluster.status.started || task_.clock.replays()) || task_.options.witness)
+  if (!(task_.cluster.status.started || task_.clock.replays()) || !task_.options.role().holds_data)
     return false;
   indexes_.follow(task_.keyspace(), task_.clock.monotonic_us());
   if (std::exchange(keyspace_, &task_.keyspace()) != keyspace_) was_ready_ = false;

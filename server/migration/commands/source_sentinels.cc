@@ -32,7 +32,7 @@ bool is_order_from_outside(Node& node, const std::string& address) {
   if (!cluster_of(node).started()) return false;
   if (node.migration_status().follows_source()) return true;
   const bool had_source = migration_of(node).source().state().has_value();
-  const bool is_empty = !node.is_witness() && node.keyspace().keys_of_clients() == 0 &&
+  const bool is_empty = node.role().holds_data && node.keyspace().keys_of_clients() == 0 &&
                         !cluster_of(node).snapshots().keyspace_dropped();
   return (had_source || is_empty) && !may_be_member(node, address_of(address));
 }

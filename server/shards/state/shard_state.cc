@@ -106,7 +106,7 @@ std::string_view ShardState::key_refusal() const {
     // It may be a wiped shard, and would take writes for every slot.
     // A witness cannot tell, and leaves that to the leader.
     const bool waits =
-        has_secret && !task.options.witness && task.keyspace().keys_of_clients() == 0 &&
+        has_secret && task.options.role().holds_data && task.keyspace().keys_of_clients() == 0 &&
         !task.cluster->storage().keyspace_dropped() && !task.features.migration.follows_source();
     return waits ? "CLUSTERDOWN This cluster has shard-secret, and is not a shard yet: see SHARD "
                    "CREATE and SHARD ADD"

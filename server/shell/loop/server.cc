@@ -99,7 +99,8 @@ int Server::run(absl::Status& status) {
   if (status.ok()) status = check_archive_is_outside(options());
   if (status.ok()) status = import_before_start(*this, options_, listeners_);
   if (status.ok()) status = restore_before_start(*this, options_, settings_.founder);
-  const bool needs_all = !options().archive.empty() || options().witness;  // see SnapshotFetch
+  const bool needs_all =
+      !options().archive.empty() || !options().role().takes_snapshots;  // see SnapshotFetch
   const size_t lanes = needs_all ? kLanes : static_cast<size_t>(Lane::kArchiveLog);
   for (const char* name : std::span(kLaneNames).first(lanes))
     lanes_.push_back(std::make_unique<LaneThread>(&loop_, name));
