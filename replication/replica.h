@@ -9,6 +9,7 @@
 // enter: the replica knows where terms begin (TermIndex), the driver has the bytes.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -233,6 +234,9 @@ class Replica {
   void allow_counting(storage::Lsn through);
   // The newest record that was countable in this term; 0: none.
   storage::Lsn countable() const { return counting_.through; }
+  // Leader: the newest record whose client may have its answer. That can be ahead of the commit, so
+  // whatever has to cover all answered writes asks this.
+  storage::Lsn newest_answered() const { return std::max(commit_.lsn, counting_.through); }
   // Follower: an upper bound on what this node has counted in that term, also before a restart.
   // nullopt: it does not know.
   std::optional<storage::Lsn> counted(storage::Term term) const;

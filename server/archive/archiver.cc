@@ -202,14 +202,12 @@ bool Archiver::may_stop(StopStage stage) {
 
 void Archiver::close() {
   if (!uploader_.has_value()) return;
-  const Lsn answered =
-      lead_.has_value() ? std::max(goal(), task_.cluster->quorum().countable()) : Lsn{0};
+  const Lsn answered = lead_.has_value() ? task_.cluster->quorum().newest_answered() : Lsn{0};
   if (lead_.has_value() && archive().covered() < answered && !is_empty()) {
     task_.host.log(
         LogLevel::kWarning,
         base::concat("stopping before the archive is complete: it may lack records up to lsn ",
-                     std::max(answered, task_.log.commit().lsn).value(),
-                     ". Keep this data directory"));
+                     answered.value(), ". Keep this data directory"));
   }
   log_.jobs->cancel();
   bulk_.jobs->cancel();

@@ -131,7 +131,7 @@ class ClusterAdapter final : public ClusterOwner {
   bool lease_covers(int64_t read_us) const override {
     return cluster_.replica().lease_covers(read_us);
   }
-  storage::Lsn countable() const override { return cluster_.replica().countable(); }
+  storage::Lsn newest_answered() const override { return cluster_.replica().newest_answered(); }
   int64_t confirm_leadership(int64_t read_us) override {
     return cluster_.driver().confirm_leadership(read_us);
   }

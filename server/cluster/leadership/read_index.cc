@@ -213,8 +213,7 @@ void ReadIndex::update_current() {
     const int64_t leads_us = std::min(now_us, cluster_.replica().reads_until_us());
     // Users are trusted by the clock anyway, and reads are confirmed without it.
     users_us_ = std::max(users_us_, std::min(now_us, cluster_.replica().leads_until_us()));
-    // Followers may have answered countable records whose commit this node does not know yet.
-    if (!answer_.has_value()) answer_ = Answer{leads_us, cluster_.replica().countable()};
+    if (!answer_.has_value()) answer_ = Answer{leads_us, cluster_.replica().newest_answered()};
   }
   const Lsn reached = cluster_.leads() ? log_.commit().lsn : log_.applied().lsn;
   if (answer_.has_value() && answer_->index <= reached) {

@@ -157,8 +157,8 @@ class ClusterQuorum {
   // reaches the time that this returns.
   virtual int64_t confirm_leadership(int64_t read_us) = 0;
   virtual GateView gate_view() const = 0;
-  // Followers may have answered the writes up to here, even if this leader's commit is lower.
-  virtual storage::Lsn countable() const { return storage::Lsn{0}; }
+  // See Replica::newest_answered().
+  virtual storage::Lsn newest_answered() const = 0;
   // Whether a record that was cut off this node's log is committed; nullopt: not known yet.
   virtual std::optional<bool> committed(storage::Position record) const = 0;
   // True if records that were cut off are offered to the next leader, to be merged.

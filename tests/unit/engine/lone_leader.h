@@ -52,6 +52,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage, privat
   int64_t confirm_leadership(int64_t) override { return INT64_MIN; }
   GateView gate_view() const override { return {.commit = node_.log().commit().lsn}; }
   std::optional<bool> committed(storage::Position) const override { return false; }
+  storage::Lsn newest_answered() const override { return node_.log().commit().lsn; }
   bool offers_cut_records() const override { return false; }
   std::optional<storage::Term> term_at(storage::Lsn) const override { return std::nullopt; }
 
