@@ -310,5 +310,33 @@ TEST_F(ClusterPlacesTest, ASilentNodeIsLeftOutOfTheListAndFailsAKill) {
   EXPECT_EQ(say(*asked, {"CLIENT", "KILL", "ID", std::to_string(gone)}), ":0\r\n") << "its own";
 }
 
+TEST_F(ClusterPlacesTest, AThousandKillsAreKeptForANodeThatIsAway) {
+  start_three({{"client-scope", "cluster"}});
+  TestClient& last_kept = send(*third, {{"CLIENT", "SETNAME", "worker-1000"}});
+  TestClient& not_kept = send(*third, {{"CLIENT", "SETNAME", "worker-1001"}});
+  TestClient& supervisor = connect(*leads);
+  // A kill is kept only if it matches a client.
+  const auto kill_new_worker = [&](int number) {
+    const std::string name = base::concat("worker-", number);
+    send(*leads, {{"CLIENT", "SETNAME", name}});
+    return ask(supervisor, {"CLIENT", "KILL", "NAME", name});
+  };
+  isolate(*third);
+  run_ms(2000);
+  for (int number = 1; number <= 1000; ++number) ASSERT_EQ(kill_new_worker(number), ":1\r\n");
+  EXPECT_THAT(kill_new_worker(1001),
+              testing::StartsWith(
+                  base::concat("-TIMEOUT The command was passed on to node ", third->id.value())));
+  EXPECT_EQ(kill_new_worker(1), ":1\r\n") << "a repeat needs no room";
+
+  heal();
+  ASSERT_TRUE(wait_for([&] { return settled() && last_kept.closed(); }));
+  run_ms(2000);
+  EXPECT_FALSE(not_kept.closed());
+  isolate(*third);
+  run_ms(100);
+  EXPECT_EQ(kill_new_worker(1002), ":1\r\n");
+}
+
 }  // namespace
 }  // namespace kvorum::server
