@@ -13,11 +13,12 @@ class Replacing(ShardsTest):
     def back_up(self, shard):
         shard.leader().ask("BACKUP", str(self.directory / f"backup-{shard.name}"))
 
-    def restored(self, original):
-        shard = self.candidate()
-        (node,) = shard.nodes
-        node.kill()
-        shutil.rmtree(self.directory / node.name)
+    def restored(self, original, size=1):
+        shard = self.candidate(size)
+        for node in shard.nodes:
+            node.kill()
+            shutil.rmtree(self.directory / node.name)
+        node = shard.nodes[0]
         subprocess.run([os.environ["KVORUM_WAL"], "restore", "--to", self.directory / node.name,
                         "--from", self.directory / f"backup-{original.name}"],
                        check=True, capture_output=True)
@@ -52,6 +53,38 @@ class Replacing(ShardsTest):
 
     def test_the_new_shard_is_replaced_from_a_backup_of_the_whole(self):
         self.check_replaced_from_first_backup(1)
+
+    def check_serves_no_keys(self, shard):
+        for node in shard.nodes:
+            wait_for(lambda: node.ask("CLUSTER", "COUNTKEYSINSLOT", 0) == 0, "it has loaded")
+            for command in (("GET", 1), ("SET", 1, "lost")):
+                with self.assertRaisesRegex(Refused, "^CLUSTERDOWN .* restored from a backup"):
+                    node.ask(*command)
+
+    def test_an_early_backup_serves_no_key_until_it_replaces_a_shard_and_then_only_its_own(self):
+        survivor, lost = self.grown(2)
+        kept, restored = (shard.ask("KEYS", "*") for shard in (survivor, lost))
+        self.assertEqual(len(kept) + len(restored), 100)
+        survivor.leader().ask_all(*[("SET", key, "new") for key in kept])
+        lost.nodes[0].kill()
+        replacement = self.restored(survivor, 3)
+        self.check_serves_no_keys(replacement)
+        for node in replacement.nodes:  # only the first start knows of the restore
+            node.stop()
+        replacement.start()
+        listed = [survivor, replacement]
+        self.assertIn(f"delete: {len(kept)}.", self.ctl("replace", listed, code=1))
+        self.check_serves_no_keys(replacement)
+
+        self.ctl("replace", listed, "--drop-keys")
+        leader = replacement.leader()
+        self.assertCountEqual(leader.ask("KEYS", "*"), restored)
+        for owner, other, values in ((leader, survivor, {key: key for key in restored}),
+                                     (survivor, leader, dict.fromkeys(kept, b"new"))):
+            for key, value in values.items():
+                self.assertEqual(owner.ask("GET", key), value)
+                with self.assertRaisesRegex(Refused, "^MOVED"):
+                    other.ask("GET", key)
 
     def test_slots_that_moved_since_come_from_the_backup_of_their_former_owner(self):
         survivor, lost, removed = self.grown(3)
