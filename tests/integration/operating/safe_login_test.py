@@ -9,7 +9,7 @@ import tarfile
 import unittest
 from pathlib import Path
 
-from integration.persistence.lost_records_test import Region, Servers, wait_for
+from integration.persistence.lost_records_test import Region, Servers, wait_for, wal_tool
 
 from harness.regions import Refused  # isort: skip
 from harness.servers import free_port  # isort: skip
@@ -89,6 +89,41 @@ class MissingSecret(Logins):
         node.command += ["--requirepass", "pw"]
         self.expect_no_start(node, NEEDS_SECRET)
 
+    def restored_without_secret(self, *login):
+        """Three nodes that are not started. The first has 50 keys, and the login in its data."""
+        original = Region("original", [self.node(name) for name in "xyz"])
+        original.add_flags("--election-timeout-ms", "1000")
+        original.start()
+        leader = original.leader()
+        self.write(leader)
+        leader.ask_all(login, ("BACKUP", str(self.root / "backup")))
+        for node in original.nodes:
+            node.kill()
+        restored = wal_tool("restore", "--from", self.root / "backup", "--to", self.root / "a")
+        self.assertEqual(restored.returncode, 0, restored.stdout)
+        self.cluster = Region("restored", [self.node(name) for name in "abc"], secret="")
+        return self.cluster.nodes
+
+    def test_a_restored_founder_with_users_in_its_data_does_not_start(self):
+        nodes = self.restored_without_secret("ACL", "SETUSER", "app", "on", ">pw")
+        self.expect_no_start(nodes[0], NEEDS_SECRET)
+        for node in nodes:
+            node.command += ["--cluster-secret", "secret"]
+            node.start()
+        for node in nodes:
+            self.assertEqual(self.keys(node), 50)
+            self.assertEqual(node.ask("AUTH", "app", "pw"), b"OK")
+
+    def test_a_restored_founder_has_only_the_password_of_its_flags(self):
+        nodes = self.restored_without_secret("CONFIG", "SET", "requirepass", "pw")
+        nodes[0].command += ["--requirepass", "pw"]
+        self.expect_no_start(nodes[0], NEEDS_SECRET)
+        del nodes[0].command[-2:]
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            self.assertEqual(self.keys(node), 50)
+
     def test_a_first_login_is_refused_until_there_is_a_secret(self):
         users = self.root / "users"
         users.touch()
@@ -123,6 +158,37 @@ class MissingSecret(Logins):
             self.expect_refusal(node, NEEDS_SECRET, *self.member_add())
         self.set_everywhere("cluster-secret", "secret")
         nodes[0].ask(*self.member_add())
+
+    def test_members_follow_a_longer_list_only_with_a_secret(self):
+        nodes = self.without_secret("--members-follow-peers", "yes")
+        self.restart_in_turn("--requirepass", "pw", password="pw")
+        ports = [node.port for node in nodes] + [free_port()]
+        self.set_everywhere("peers", ",".join(f"{i}=127.0.0.1:{port}"
+                                              for i, port in enumerate(ports, 1)))
+        leader = self.cluster.leader
+        wait_for(lambda: NEEDS_SECRET in leader().info("quorum").get("members_wait_reason", ""),
+                 "the leader says why it waits")
+        self.assertEqual(len(leader().ask("MEMBER", "LIST")), 3)
+        self.set_everywhere("cluster-secret", "secret")
+        wait_for(lambda: len(leader().ask("MEMBER", "LIST")) == 4, "the node is added")
+
+    def test_another_shard_brings_a_first_login_only_with_a_secret(self):
+        self.without_secret()
+        self.restart_in_turn("--shard-secret", "secret")
+        other = self.node("other")
+        other.command += ["--shard-secret", "secret", "--cluster-id", "other",
+                          "--peers", f"1=127.0.0.1:{other.port}"]
+        other.start()
+        wait_for(lambda: other.info("quorum").get("node_role") == "leader", "it leads")
+        leader = self.cluster.leader()
+        leader.ask("FLUSHALL")
+        other.ask("SHARD", "CREATE", f"127.0.0.1:{other.port}", f"127.0.0.1:{leader.port}")
+        other.ask("ACL", "SETUSER", "app", "on", ">pw")
+        self.expect_refusal(other, f"it keeps its users: .*{NEEDS_SECRET}", "SHARD", "ALIGN")
+        self.assertEqual(leader.ask("ACL", "USERS"), [b"default"])
+        self.set_everywhere("cluster-secret", "secret")
+        self.assertEqual(other.ask("SHARD", "ALIGN"), b"OK")
+        self.assertEqual(leader.ask("AUTH", "app", "pw"), b"OK")
 
     def test_a_process_in_a_members_place_gets_nothing(self):
         *members, stranger = self.without_secret()
