@@ -195,6 +195,56 @@ TEST_F(ClusterArchive, LogBeforeTheSnapshotThatBeginsAChainIsNotHeld) {
   expect_whole();
 }
 
+// The leader passes for release 0.7.0 without the option archive.
+class ClusterArchiveWithoutAnnouncedHold : public ClusterArchive {
+ protected:
+  // Before each tick, `asked` hears the leader's standing without its fields for the archive.
+  void idle_without_hold(int64_t seconds) {
+    Standings& standings = cluster_of(*asked->node).standings();
+    for (int64_t ms = 0; ms < 1000 * seconds; ms += 50) {
+      peer::Standing standing = standings.others().at(leads->id);
+      standing.archive_hold = standing.archives_from = storage::Lsn{0};
+      standings.receive(leads->id, standing);
+      run_ms(50, /*step_ms=*/50);
+    }
+  }
+  // Returns the commit of `asked` afterwards.
+  uint64_t write_and_idle(int64_t seconds) {
+    TestClient& client = send(*leads, {{"SET", "k", "v"}});
+    idle_without_hold(seconds);
+    EXPECT_EQ(client.take(), "+OK\r\n");
+    return asked->node->log().commit().lsn.value();
+  }
+  uint64_t first_held_record() {
+    storage::Lsn lowest = storage::Lsn::max();
+    asked->node->log().pins().for_each([&](storage::Lsn pin) { lowest = std::min(lowest, pin); });
+    return lowest.value() + 1;
+  }
+};
+
+TEST_F(ClusterArchiveWithoutAnnouncedHold, AFollowerHoldsTheLogForTenToTwentyMinutes) {
+  begin();
+  write();
+  wait_until_current();
+  bucket.draw_fault = [] { return Fault::kRefused; };
+  write();
+  idle_seconds(10);
+  const uint64_t announced = first_held_record();
+  const uint64_t at_start = asked->node->log().commit().lsn.value();
+  ASSERT_LT(announced, at_start);
+  idle_without_hold(1);
+
+  const uint64_t after_ten_minutes = write_and_idle(590);
+  EXPECT_EQ(first_held_record(), announced);
+  idle_without_hold(20);
+  EXPECT_EQ(first_held_record(), at_start);
+
+  write_and_idle(580);
+  EXPECT_EQ(first_held_record(), at_start);
+  idle_without_hold(20);
+  EXPECT_EQ(first_held_record(), after_ten_minutes);
+}
+
 // Replaces the object by the one that a node of format version 14 would have uploaded.
 void rewrite_as_version_14(storage::FaultyBucket& bucket, const storage::ArchiveObject& object) {
   const std::string path = "bucket/" + object.folder() + "/" + object.name();
