@@ -3,6 +3,8 @@
 #include "server/cluster/members/birth_file.h"
 #include "server/engine/options/cluster_options.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/disk/hlc.h"
+#include "storage/disk/old_formats.h"
 #include "storage/log/identity.h"
 #include "tests/unit/node/cluster_fixture.h"
 
@@ -12,6 +14,7 @@ namespace {
 using storage::kOldestRunningVersion;
 using testing::AllOf;
 using testing::Contains;
+using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::StartsWith;
 
@@ -156,6 +159,61 @@ TEST_F(OldFormatTest, BesideTheLastReleaseANodeNeitherLeadsNorBeginsTheRaise) {
   EXPECT_THAT(reply_of(upgraded, {"GET", "k"}), HasSubstr("Send MEMBER UPGRADE, or install"));
   EXPECT_EQ(reply_of(upgraded, {"MEMBER", "UPGRADE"}), kOk);
   expect_serving();
+}
+
+class OldFormatTimeOfDayTest : public OldFormatTest {
+ protected:
+  static constexpr uint64_t kHourMs = 3'600'000;
+
+  uint64_t wall_ms() { return static_cast<uint64_t>(members[0]->host.wall_now_us / 1000); }
+  // Restarts the leader. The stamps are then ahead, as after the clocks were set back.
+  void elect_with_stamps_at(uint64_t stamp_ms) {
+    Member& old = *leader();
+    kill(old);
+    open(old);
+    for (Member* member : alive())
+      member->node->log().builder().observe(storage::Hlc{stamp_ms << storage::kHlcLogicBits});
+    ASSERT_TRUE(wait_for([&] { return settled(); }));
+    run_ms(1000);
+  }
+  storage::Lsn last_lsn() { return leader()->node->log().last().lsn; }
+  // The field for the time of day in each record of this kind; 0: the record has none.
+  std::vector<uint64_t> times_after(storage::Lsn after, storage::RecordKind kind) {
+    std::vector<uint64_t> times;
+    leader()->node->log().recent().for_each(
+        after, last_lsn(), [&](const storage::RecordView& record) {
+          EXPECT_GT(storage::HybridLogicalClock::wall_ms(record.header.stamp.hlc), wall_ms());
+          if (record.header.kind == kind) times.push_back(record.header.time_ms);
+          return true;
+        });
+    return times;
+  }
+};
+
+TEST_F(OldFormatTimeOfDayTest, RecordsHaveItOnlyAfterTheRaise) {
+  using storage::RecordKind;
+  ASSERT_NO_FATAL_FAILURE(start_without_node_3(storage::kTimeOfDayVersion - 1));
+  const uint64_t began_ms = wall_ms(), ahead_ms = began_ms + kHourMs;
+  storage::Lsn before = last_lsn();
+  ASSERT_NO_FATAL_FAILURE(elect_with_stamps_at(ahead_ms));
+  EXPECT_THAT(times_after(before, RecordKind::kNoop), ElementsAre(0u));
+
+  before = last_lsn();
+  ASSERT_EQ(reply_of(*leader(), {"MEMBER", "REMOVE", "3"}), kOk);
+  ASSERT_NO_FATAL_FAILURE(expect_serving());
+  const std::vector<uint64_t> times = times_after(before, RecordKind::kMembership);
+  ASSERT_GE(times.size(), 2u);
+  EXPECT_EQ(times[0], 0u) << "the removal";
+  EXPECT_EQ(times[1], 0u) << "the raise";
+
+  const auto is_time_of_day = [&] { return AllOf(testing::Gt(began_ms), testing::Le(wall_ms())); };
+  before = last_lsn();
+  ASSERT_EQ(reply_of(*leader(), {"MEMBER", "UPGRADE"}), kOk);
+  run_ms(1000);
+  EXPECT_THAT(times_after(before, RecordKind::kMembership), ElementsAre(is_time_of_day()));
+  before = last_lsn();
+  ASSERT_NO_FATAL_FAILURE(elect_with_stamps_at(ahead_ms));
+  EXPECT_THAT(times_after(before, RecordKind::kNoop), ElementsAre(is_time_of_day()));
 }
 
 class OldFormatPowerLossTest : public OldFormatTest, public testing::WithParamInterface<int> {};
