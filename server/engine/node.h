@@ -202,9 +202,8 @@ class Node {
   // True if this node is one of several and not their leader, also while it loads or the cluster
   // forms.
   bool follows() const { return loaded() ? !log_.leading() : lists_others(options_.values()); }
-  // It has no keys in memory, and never executes commands on them (docs/internals/witness.md).
   NodeRole role() const { return options_.values().role(); }
-  // For what reports the role. A decision asks role().
+  // For what reports the role.
   bool is_witness() const { return options_.values().witness; }
   // What INFO replication, ROLE and HELLO tell the clients of a data node.
   bool appears_as_replica() const { return follows() && !options_.values().appear_as_master; }

@@ -43,9 +43,8 @@ std::string why_no_challenge(const LinkSetting& setting, const resp::Reply& repl
   // A build with such links lets this command pass without a login, and under its own name.
   if (text == "OK" || text.starts_with("NOAUTH") || text.starts_with("NOPERM") ||
       text.starts_with("ERR unknown command") || text.starts_with("ERR Unrecognized")) {
-    return base::concat(
-        setting.with_noun("it is an older build without $0s, or not kvorum: it answers "),
-        shown_answer(text), ". If it is kvorum, ", kUpgradeOldPartner);
+    return base::concat(setting.with_noun("it takes no links of $0s: it answers "),
+                        shown_answer(text), ". If it is kvorum, ", how_to_upgrade_partner());
   }
   return base::concat("it refuses: ", shown_answer(text));
 }

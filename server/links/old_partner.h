@@ -3,19 +3,20 @@
 
 #include <cstdint>
 #include <string>
-#include <string_view>
 
 #include "base/text.h"
+#include "storage/disk/cluster_version.h"
 
 namespace kvorum::server {
 
-// Names the first release that has storage::kOldestRunningVersion.
-inline constexpr std::string_view kUpgradeOldPartner =
-    "upgrade it to 0.7.0 or later, and send it MEMBER UPGRADE";
+[[nodiscard]] inline std::string how_to_upgrade_partner() {
+  return base::concat("upgrade it to ", storage::kOldestRunningRelease,
+                      " or later, and send it MEMBER UPGRADE");
+}
 
 // Goes on after the partner's name.
 [[nodiscard]] inline std::string has_old_format(uint32_t version) {
-  return base::concat("has format version ", version, ": ", kUpgradeOldPartner);
+  return base::concat("has format version ", version, ": ", how_to_upgrade_partner());
 }
 
 }  // namespace kvorum::server

@@ -61,6 +61,7 @@ inline constexpr uint32_t kOldestReadVersion = 1;
 // That of the last release. Below it a node serves no clients, and no program that knows less is a
 // peer, so code may take everything up to here for granted. Each release moves it up.
 inline constexpr uint32_t kOldestRunningVersion = 16;
+inline constexpr const char* kOldestRunningRelease = "0.7.0";
 
 // Since when the log holds requirepass, and a login in any member's files reaches it.
 inline constexpr uint32_t kClusterPasswordVersion = 17;

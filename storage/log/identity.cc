@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "storage/disk/crc32c.h"
+#include "storage/disk/old_formats.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/restored_membership.h"
@@ -45,7 +46,7 @@ std::string print_identity(const Identity& identity) {
                    "\nboot ", identity.boot, "\n");
   if (identity.has_log) text += "log 1\n";
   if (identity.restored) text += "restored 1\n";
-  if (identity.copied && identity.version >= 2) text += "copied 1\n";
+  if (identity.copied && identity.version >= kBirthmarkVersion) text += "copied 1\n";
   if (!identity.birthmark.empty()) text += base::concat("birthmark ", identity.birthmark, "\n");
   text += base::concat("checksum ", hex_number(crc32c(text)), "\n");
   return text;
@@ -106,7 +107,9 @@ absl::StatusOr<Identity> read_file(FileSystem& files, const std::string& path, u
 }
 
 // Version 1 cannot store it, and a restored directory may be copied freely before its first start.
-bool has_birthmark(const Identity& identity) { return identity.version >= 2 && !identity.restored; }
+bool has_birthmark(const Identity& identity) {
+  return identity.version >= kBirthmarkVersion && !identity.restored;
+}
 
 // True if the identity file is a copy of the one that was written.
 absl::StatusOr<bool> is_copy(FileSystem& files, const std::string& path, const Identity& identity) {

@@ -356,7 +356,6 @@ TYPE_USERS = {
     "Filter": ["server/commands/bloom/"],
     "Stream": [
         "server/commands/stream/",
-        "server/commands/generic/dump.cc",  # RESTORE in a cluster before version 9
         "server/engine/session/key_waiters.cc",  # readers wait for IDs and groups
         "server/engine/session/transactions.cc",  # WATCH ignores groups
     ],
@@ -404,8 +403,9 @@ def version_gates(files):
                     yield Violation(file.path, line, "only readers of old data may ask for it")
         # The log's frames, snapshots and Redis's dumps have numbers of their own.
         gates = r"uint32_t k(?!Oldest|\w*(?:Format|Redis)Version)\w*(?:Version|Since) = (\d+);"
+        gates += r"|[.>]version(?:\(\))? [<>]=? (\d+)"
         for gate in re.finditer(gates, file.code) if file.path != OLD_FORMATS else []:
-            if int(gate[1]) <= int(running[1]):
+            if int(gate[1] or gate[2]) <= int(running[1]):
                 line = source.line_of(file.code, gate.start())
                 yield Violation(file.path, line, "every serving node has this version")
 

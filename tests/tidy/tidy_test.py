@@ -129,7 +129,8 @@ class Tidy(unittest.TestCase):
             "storage/log/b.cc": f'#include "{rules.OLD_FORMATS}"\n',
             "server/shell/b.cc": "constexpr uint32_t kSince = 17;\n",
         }
-        for text in ("constexpr uint32_t kSince = 16;\n", f'#include "{rules.OLD_FORMATS}"\n'):
+        for text in ("constexpr uint32_t kSince = 16;\n", "bool old = status.version < 9;\n",
+                     f'#include "{rules.OLD_FORMATS}"\n'):
             path = "server/shell/a.cc"
             self.expect_found({**formats, path: text}, path, 1, "version_gates")
 

@@ -98,20 +98,22 @@ uint32_t next_version(Node& node) {
                                         : storage::kOldestRunningVersion;
 }
 
-// True: the command is answered. `begun`: the version of the raise that it has begun, which goes on
-// even under another leader; 0: none.
-bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, uint32_t& begun) {
+// True: the command is answered. `raising_to`: the version of the raise that it has begun, which
+// goes on even under another leader; 0: none.
+bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, uint32_t& raising_to) {
   Cluster& cluster = cluster_of(node);
   const uint32_t wanted = next_version(node);
   const std::string held_back_by = cluster.versions().held_back_by(wanted);
-  const bool got_what_all_know = begun != 0 && begun < wanted && !held_back_by.empty();
-  if (cluster.version() >= wanted || got_what_all_know) {
+  // The raise of older data is done, and members of the last release hold back the next one.
+  const bool stops_at_last_release =
+      raising_to != 0 && raising_to < wanted && !held_back_by.empty();
+  if (cluster.version() >= wanted || stops_at_last_release) {
     reply.ok();
     return true;
   }
   // A new leader may not know yet that the version was raised.
-  if (cluster.leads() && (begun == wanted || !cluster.replica().settled())) return false;
-  if (begun != wanted && !held_back_by.empty()) {
+  if (cluster.leads() && (raising_to == wanted || !cluster.replica().settled())) return false;
+  if (raising_to != wanted && !held_back_by.empty()) {
     reply.error(base::concat("ERR version ", wanted, " is held back by ", held_back_by));
     return true;
   }
@@ -120,7 +122,7 @@ bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, uint32_t& begun) {
     return true;
   }
   if (!node.cluster_status().serves()) {
-    begun = wanted;
+    raising_to = wanted;
     cluster.versions().ask_for_running_version();
     return false;
   }
@@ -132,7 +134,7 @@ bool go_on_with_upgrade(Node& node, resp::ReplyWriter& reply, uint32_t& begun) {
     reply.error(base::concat("ERR ", why));
     return true;
   }
-  begun = wanted;
+  raising_to = wanted;
   cluster.versions().raise(wanted);
   return false;
 }
@@ -212,15 +214,15 @@ void member_remove_command(CommandContext& context) {
 // build answers.
 void member_upgrade_command(CommandContext& context) {
   Node& node = context.node;
-  uint32_t begun = 0;
-  if (go_on_with_upgrade(node, context.reply, begun)) return;
+  uint32_t raising_to = 0;
+  if (go_on_with_upgrade(node, context.reply, raising_to)) return;
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
   blocked->deadline_us =
       node.clock().monotonic_us() + int64_t{1000} * node.options().values().write_timeout_ms;
-  blocked->try_finish = [&node, begun](Session& session) mutable {
+  blocked->try_finish = [&node, raising_to](Session& session) mutable {
     resp::ReplyWriter reply = session.writer();
-    return go_on_with_upgrade(node, reply, begun);
+    return go_on_with_upgrade(node, reply, raising_to);
   };
   blocked->on_timeout = [&node](Session& session) {
     session.writer().error(base::concat(

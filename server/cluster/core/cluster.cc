@@ -191,7 +191,7 @@ absl::StatusOr<replication::Membership> Cluster::with_member(const PeerAddress& 
     return absl::FailedPreconditionError(std::string(kShardCannotMerge));
   auto changed = add_member(replica(), *first, added.id, added.address, stays_learner);
   if (!changed.ok() || present.members.size() > 1) return changed;
-  // A lone member raises itself, and only then can it share its options.
+  // The only member can share its options only after it has raised its format.
   if (!node_.cluster_status().serves()) return absl::UnavailableError(versions_.why_not_serving());
   absl::Status status = check_next_start(node_.host(), grows);
   if (status.ok() && grows) status = found_alone(*first);

@@ -25,7 +25,7 @@ void KeyspaceCheck::find_own_binding() {
 }
 
 void KeyspaceCheck::digest_reached(Lsn lsn, storage::Digest digest) {
-  if (cluster_.is_witness()) return;
+  if (cluster_.is_witness()) return;  // it holds no data
   digests_.report(cluster_.identity().node, {lsn, digest});
   cluster_.send_to(cluster_.leader(), peer::DigestReport{lsn, digest});
 }

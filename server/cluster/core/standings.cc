@@ -20,9 +20,11 @@ void Standings::receive(NodeId from, const peer::Standing& standing) {
 }
 
 void Standings::link_ready(NodeId peer) const {
+  PeerLink* const link = cluster_.ready_link(peer);
+  if (link == nullptr) return;
   peer::Standing told = own_;
-  if (cluster_.link_since(peer, peer::Standing::kRenamedSince) == nullptr) told.renamed.clear();
-  cluster_.send_to(peer, told);
+  if (link->version() < peer::Standing::kRenamedSince) told.renamed.clear();
+  link->send(told);
 }
 
 void Standings::tick() {

@@ -93,7 +93,8 @@ void ForwardedClient::end_unblocked() {
   if (queue.sent() > 0 && std::exchange(queue.front().to_recall, false)) recall();
 }
 
-// A former leader that is stopping waits for that. An idle stream to this node itself ends, too.
+// Closes a finished stream at once, as a former leader that is stopping waits for that. An idle
+// stream to this node itself ends, too.
 [[gnu::always_inline]] inline void ForwardedClient::close_finished_stream() {
   const bool over =
       closed_ || term_ != cluster_.term() ||

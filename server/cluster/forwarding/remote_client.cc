@@ -122,7 +122,7 @@ void RemoteClient::repeat_refusal() {
 
 // --- Executing.
 
-// Those that are recalled, and all that this node may no longer execute.
+// Gives back recalled commands, and all commands if this node may no longer execute them.
 [[gnu::always_inline]] inline void RemoteClient::give_back_commands(bool allowed) {
   if (session.closing() || !allowed) refuse_unexecuted();
   if (!allowed && session.awaits_key_here()) recalled_ = executed_;

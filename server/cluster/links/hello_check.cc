@@ -58,10 +58,10 @@ absl::Status check_release(resp::Arguments hello) {
 }
 
 std::string release_too_old(storage::NodeId node, std::string_view evidence) {
-  static_assert(storage::kOldestRunningVersion == 16, "the text names the release of this version");
-  return base::concat("node ", node.value(), " runs a release before 0.7.0 (", evidence,
-                      "): upgrade the cluster to 0.7.0 and send MEMBER UPGRADE, or stop all nodes "
-                      "and start this release");
+  return base::concat("node ", node.value(), " runs a release before ",
+                      storage::kOldestRunningRelease, " (", evidence, "): upgrade the cluster to ",
+                      storage::kOldestRunningRelease,
+                      " and send MEMBER UPGRADE, or stop all nodes and start this release");
 }
 
 absl::Status check_hello(const Hello& ours, const Hello& theirs,

@@ -77,7 +77,7 @@ class CopyCheck {
   std::string read_text_;                  // logged_text() when it was last read or written
   std::optional<Stored> logged_;           // what read_text_ says
   std::optional<Stored> stored_;           // may be ahead of the log; nullopt: go by the members
-  std::optional<AddressSources> sources_;  // of these two:
+  std::optional<AddressSources> sources_;  // what the two lists below were made from
   std::vector<std::string> member_addresses_, own_addresses_;
   std::optional<OriginalSearch> search_;
   bool may_be_copy_ = true;

@@ -111,8 +111,7 @@ std::string VersionKeeper::why_not_serving() const {
   if (!earlier.empty() && wanted_ < kOldestRunningVersion)
     return base::concat(state, ". Send MEMBER UPGRADE, or install this release at ", earlier);
   return base::concat(state,
-                      ". It is raised as soon as there is a leader, and every member has "
-                      "room on its disk to note that");
+                      ". It is raised as soon as there is a leader, and no member's disk is full");
 }
 
 // Ignores a version that this build does not know: the cluster cannot get it while this node is a

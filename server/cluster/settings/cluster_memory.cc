@@ -151,7 +151,7 @@ uint64_t ClusterMemory::memory_for_writes() const {
     // The default may come from a member that has been down since this node started.
     const NodeFiles* const told = files_.last_of(member.id);
     const uint64_t usable =
-        told == nullptr ? usable_memory_from_old_default(default_bytes_) : told->usable_memory;
+        told == nullptr ? least_usable_memory_for(default_bytes_) : told->usable_memory;
     if (usable == 0 || fitting_maxmemory(usable) < default_bytes_) continue;
     if (smallest == 0 || usable < smallest) smallest = usable;
   }

@@ -81,7 +81,8 @@ bool change_users(Node& node, const WithdrawnLogins& withdrawn, Names names,
   return true;
 }
 
-// Such an edit counts as applied earlier, so change_password() does not get it.
+// An edit back to a withdrawn password counts as already applied, so change_password() never gets
+// it.
 bool is_withdrawn_password(const WithdrawnLogins& withdrawn, std::string_view option,
                            const SettingValues& values) {
   if (option != kPasswordOption) return false;

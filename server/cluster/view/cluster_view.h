@@ -71,11 +71,6 @@ class ClusterView {
     PeerLink* link = links_.find(peer);
     return link != nullptr && link->ready() ? link : nullptr;
   }
-  // Like ready_link(), but also null unless both nodes support protocol `version`.
-  PeerLink* link_since(storage::NodeId peer, uint32_t version) const {
-    PeerLink* link = ready_link(peer);
-    return link != nullptr && link->version() >= version ? link : nullptr;
-  }
   // Sends a short message, or drops it if the link is down.
   void send_to(storage::NodeId to, const peer::Message& message) const {
     if (PeerLink* link = ready_link(to)) link->send(message);

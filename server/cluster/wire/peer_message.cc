@@ -155,7 +155,7 @@ Message decode_files(FieldReader& fields, const storage::Incarnation&) {
   files.options = fields.bytes("options");
   files.own_options = fields.bytes("own options");
   files.has_requirepass = fields.flag("has requirepass");
-  files.fitting_maxmemory = fields.number<uint64_t>("fitting maxmemory");
+  (void)fields.number<uint64_t>("unused");  // release 0.7.0 has a field here
   if (fields.left() > 0) files.usable_memory = fields.number<uint64_t>("usable memory");
   if (fields.left() > 0) files.lacks_shard_secret = fields.flag("lacks shard secret");
   if (fields.left() > 0) files.password_mark = fields.number<uint32_t>("password mark");

@@ -117,7 +117,6 @@ struct Files {
   uint64_t start = 0;                       // as in Hello
   std::string users, options, own_options;  // see pack_settings
   bool has_requirepass = false;
-  uint64_t fitting_maxmemory = 0;
   uint64_t usable_memory = 0;       // not sent if 0
   bool lacks_shard_secret = false;  // likewise
   uint32_t password_mark = 0;       // likewise

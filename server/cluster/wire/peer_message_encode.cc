@@ -182,7 +182,7 @@ struct Encode {
   std::string operator()(const Files& files) const {
     const auto with = [&](auto... more) {
       return encode_fields(kFiles, files.start, files.users, files.options, files.own_options,
-                           files.has_requirepass, files.fitting_maxmemory, more...);
+                           files.has_requirepass, /*unused*/ uint64_t{0}, more...);
     };
     if (!files.password.empty() || files.has_users) {
       return with(files.usable_memory, files.lacks_shard_secret, files.password_mark,

@@ -23,6 +23,7 @@ void check_growth(CommandContext& context, uint64_t before, uint64_t more) {
   constexpr uint64_t kUncheckedBytes = uint64_t{512} << 20;
   if (more == 0 || before + more <= kUncheckedBytes) return;
   // A region that is too old to link with this one may get the layer from a third, and ignore it.
+  static_assert(storage::kOldestRunningVersion == 16, "no such region is left: delete this check");
   const RegionStatus& regions = context.node.region_status();
   if (regions.members > 1 && regions.common_version < storage::kOldestRunningVersion) {
     context.keys.refuse(

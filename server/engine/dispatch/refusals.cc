@@ -102,8 +102,7 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
   }
   if (a.is(kAtOldFormat)) return false;
   // An EXEC deletes the expired keys that its client has watched since the node was loading.
-  return !a.is(kLoading) || a.does(kWrite | kMayReplicate | kSetsUsers | kWatches) ||
-         (a.does(kPubSub) && !a.command.name.ends_with("unsubscribe")) ||
+  return !a.is(kLoading) || a.does(kWrite | kMayReplicate | kSetsUsers | kWatches | kPubSub) ||
          (a.is(kExec) && !a.session.watches.empty());
 }
 

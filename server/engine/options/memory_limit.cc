@@ -134,7 +134,7 @@ uint64_t fitting_maxmemory(uint64_t usable_bytes) {
                                           fits_twice, share_of(usable, kMostDataPerMille)));
 }
 
-uint64_t usable_memory_from_old_default(uint64_t fitting_bytes) {
+uint64_t least_usable_memory_for(uint64_t fitting_bytes) {
   return (fitting_bytes + kFitsTwicePerMille - 1) / kFitsTwicePerMille * 1000;
 }
 

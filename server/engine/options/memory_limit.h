@@ -21,7 +21,7 @@ namespace kvorum::server {
 // A smaller one, with room for the data twice. Regions prefer it.
 [[nodiscard]] uint64_t maxmemory_fitting_twice(uint64_t usable_bytes);
 // The least usable memory for which maxmemory_fitting_twice() gives so much.
-[[nodiscard]] uint64_t usable_memory_from_old_default(uint64_t fitting_bytes);
+[[nodiscard]] uint64_t least_usable_memory_for(uint64_t fitting_bytes);
 
 // Whether this node, and every member that it knows, could start with this maxmemory. The start,
 // CONFIG SET and edits of files all go by this.

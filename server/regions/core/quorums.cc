@@ -169,6 +169,7 @@ bool Quorums::follow_links() {
   // A reader waits for the merge of its keys, unless its read quorum is 1. A region that is too old
   // to link with this one may not wait, and can still read at a third one. So for those a write has
   // to be shown, and for the others logged.
+  static_assert(storage::kOldestRunningVersion == 16, "no such region is left: all readers wait");
   const bool readers_wait = node_.region_status().common_version >= storage::kOldestRunningVersion;
   confirmed_.fill(storage::Lsn{0});
   size_t count = 0;

@@ -37,7 +37,7 @@ RegionLeader::RegionLeader(Node& node, storage::RegionTable table, RegionAlarms&
       quorums_(node, ledger_, merger_, links_, round),
       room_(node.tasks(), node.persistence(), ledger_, reserve) {}
 
-// A new one begins when the format has been raised. Otherwise the wait for that would count as the
+// The RegionLeader is replaced after the raise. Otherwise the wait for that would count as the
 // other regions' absence, and region-auto-remove might remove them before they could link.
 bool RegionLeader::is_current() const {
   return fence_.holds() && began_serving_ == node_.cluster_status().serves() &&

@@ -34,7 +34,8 @@ std::string_view describe_outsider(const shard_link::Status& status) {
 
 // Links do not tell the format version, but older programs end some messages early.
 std::string why_malformed() {
-  return base::concat("it sends malformed messages. If its release is older, ", kUpgradeOldPartner);
+  return base::concat("it sends malformed messages. If its release is older, ",
+                      how_to_upgrade_partner());
 }
 
 bool is_removed(const storage::ShardId& id, const storage::ShardMap* map) {

@@ -90,7 +90,7 @@ struct StreamConsumer {
   std::string_view group = {};
   std::string_view name = {};
   uint64_t seen_ms = 0;          // when it last asked for entries
-  uint64_t active_ms = seen_ms;  // when it last got one; another value needs version 9
+  uint64_t active_ms = seen_ms;  // when it last got one; another value since version 9
 };
 
 // An entry that was delivered and is not acknowledged.

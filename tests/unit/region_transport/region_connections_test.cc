@@ -224,8 +224,8 @@ TEST_F(RegionLinkTest, ItsOwnRegionAndNoRegionAreTroubles) {
 
 TEST_F(RegionLinkTest, OtherServersAreNamedAndFillNoLog) {
   const std::pair<std::string, std::string> cases[] = {
-      {"+OK\r\n", "it is an older build"},
-      {"-NOAUTH Authentication required.\r\n", "it is an older build"},
+      {"+OK\r\n", "it takes no links of"},
+      {"-NOAUTH Authentication required.\r\n", "it takes no links of"},
       {"-ERR max number of clients reached\r\n", "it refuses: ERR max number"},
       {"HTTP/1.1 400 Bad Request\r\n", "its answer is not RESP"},
       {":1\r\n", "it is not kvorum"},

@@ -132,7 +132,7 @@ TEST(ReplicaDoubtTest, AHeartbeatTellsAFollowerThatLagsTheWholeCommit) {
 TEST(ReplicaDoubtTest, TheCommitOfARejectedAppendHasToBeReachedToo) {
   LoneReplica follower = doubtful({}, true);
   follower.step(2, LoneReplica::append(1, at(1, 3), {}, 3));
-  follower.step(2, LoneReplica::append(1, at(1, 1), {}, 1));  // as an older build sends it
+  follower.step(2, LoneReplica::append(1, at(1, 1), {}, 1));  // with an outdated commit
   EXPECT_TRUE(follower->doubtful());
   follower.step(2, LoneReplica::append(1, at(1, 1), {1, 1}, 3));
   follower.persist();

@@ -142,7 +142,7 @@ TEST_F(OldFormatTest, TheRaiseWaitsForAFullDisk) {
   });
   open(*members[2]);
   run_ms(5000);
-  EXPECT_THAT(reply_of(*leader(), {"GET", "k"}), HasSubstr("room on its disk"));
+  EXPECT_THAT(reply_of(*leader(), {"GET", "k"}), HasSubstr("no member's disk is full"));
   full.host.disk.set_fault(nullptr);
   expect_serving();
 }

@@ -62,8 +62,8 @@ TEST(AgreedMaxmemory, TheSmallerShareTellsTheLeastMemoryBehindIt) {
   EXPECT_EQ(maxmemory_fitting_twice(992 << 20), 396u << 20);
   for (uint64_t usable = 0; usable < uint64_t{1} << 40; usable = usable * 9 / 8 + (64 << 20)) {
     const uint64_t told = maxmemory_fitting_twice(usable);
-    EXPECT_EQ(maxmemory_fitting_twice(usable_memory_from_old_default(told)), told);
-    EXPECT_LE(usable_memory_from_old_default(told), usable);
+    EXPECT_EQ(maxmemory_fitting_twice(least_usable_memory_for(told)), told);
+    EXPECT_LE(least_usable_memory_for(told), usable);
   }
 }
 
