@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "server/cluster/settings/edit_history.h"
 #include "server/cluster/settings/risky_edits.h"
@@ -119,6 +120,11 @@ void FileEdits::take_edits_of(const FilesOfNodes& started) {
       if (std::ranges::none_of(started, agrees)) continue;
       copy_setting(now[kind], name, settings_[kind]);
       use_own_value(kind, name, /*held=*/false);
+      // This node may be the first to report a new requirepass, and reports its overlap with it.
+      if (kind == kOptionSettings && name == kOverlapOption) {
+        const std::string seconds = now[kind].contains(name) ? now[kind].at(name).value : "0";
+        CHECK(node_.options().set(*OptionTable::find(name), seconds).ok());
+      }
     }
     review(kind);
   }
