@@ -214,6 +214,7 @@ void FileEdits::tick() {
   const storage::Entry* history = node_.keyspace().find(storage::kSystemDatabase, kEditsKey);
   if (history != nullptr && std::exchange(history_stamp_, history->stamp()) != history->stamp()) {
     history_outdated_ = true;
+    review_us_ = 0;  // a removed value may bring back one of this node's that has to be held
     read_files_again();
   }
   if (told_ != own_login()) tell_own_files();
