@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import signal
 import struct
 import subprocess
 import time
@@ -49,7 +48,6 @@ class Node:
         self.command_line = [str(server), "--bind", "127.0.0.1", "--port", str(self.port),
                              "--data-dir", directory.name, *flags]
         self.password = ""
-        self.was_killed = False  # by a fail point
         self._environment = environment
         self._log = directory.with_suffix(".log")
         self._process: Optional["subprocess.Popen[bytes]"] = None
@@ -62,10 +60,13 @@ class Node:
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         wait_until(self._is_loaded, f"{self.directory.name} is loaded")
 
-    def _is_loaded(self) -> bool:
+    def expect_running(self) -> None:
         assert self._process is not None
         if self._process.poll() is not None:
             raise Broken(f"exit code {self._process.returncode}: {self.log_tail()}")
+
+    def _is_loaded(self) -> bool:
+        self.expect_running()
         if self._connection is None:
             try:
                 self._connection = Connection("127.0.0.1", self.port)
@@ -90,7 +91,6 @@ class Node:
 
     def kill(self) -> None:
         if self._process is not None:
-            self.was_killed = self._process.poll() == -signal.SIGKILL
             self._process.kill()
             self._process.wait()
         if self._connection is not None:
@@ -138,6 +138,8 @@ def settle(nodes: Sequence[Node]) -> Node:
     leaders: List[Node] = []
 
     def settled() -> bool:
+        for node in nodes:
+            node.expect_running()
         # Data with users is loaded before INFO is answered.
         if any(text(node.ask("PING")).startswith(("LOADING", "CLUSTERDOWN")) for node in nodes):
             return False

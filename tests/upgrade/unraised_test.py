@@ -89,6 +89,17 @@ class Unraised(unittest.TestCase):
         settle(nodes)
         self.assertEqual(served(third, "GET", "k299"), "v" * 1000)
 
+    def test_a_withdrawn_password_admits_nobody_at_an_upgraded_node_that_lags(self):
+        first, second, third = self.start_cluster(12)
+        served(first, "ACL", "SETUSER", "operator", "on", ">old", "+@all")
+        settle([first, second, third])
+        third.stop()
+        served(first, "ACL", "SETUSER", "operator", "resetpass", ">new")
+        third.command_line[0] = CURRENT
+        third.start()
+        self.assertTrue(third.ask("AUTH", "operator", "old").is_error)
+        self.assertEqual(served(third, "AUTH", "operator", "new"), "OK")
+
     def test_shards_finish_a_move_that_was_under_way(self):
         work, clock = self.unpack(14, samples.SHARDS)
         first, second = nodes = shard_sample.shards_on(EARLIER, 14, work, clock)

@@ -51,8 +51,10 @@ absl::StatusOr<NodeClient> NodeClient::open(client::ServerOptions login,
   NodeClient node(address);
   absl::Status status = node.connect(login);
   if (status.ok()) status = node.ask(login.login_command()).status();
-  // A node that is forming its cluster refuses PING, but answers INFO.
-  if (!status.ok() && error_word(status) != "CLUSTERDOWN") return status;
+  // A node that is forming its cluster refuses PING, but answers INFO. So does one that waits for
+  // the raise of an old format, whose members may have to be changed first.
+  const bool awaits_raise = error_word(status) == "LOADING" && node.ask({"MEMBER", "LIST"}).ok();
+  if (!status.ok() && error_word(status) != "CLUSTERDOWN" && !awaits_raise) return status;
   return node;
 }
 

@@ -310,9 +310,8 @@ void Cluster::update_may_campaign() {
   // The only voter has to lead even when it is stopping: no other node can commit the end of its
   // log.
   const bool leaves = node_.shut_down().in_progress() && voters_ > 1;
-  // In an outage this node's log may be the only one that can win. It then hands leadership over,
-  // by its priority.
-  const bool defers = versions_.defers_to_last_release() && !outage() && !replica().leading();
+  // In an outage this node's log may be the only one that can win. It then hands leadership over.
+  const bool defers = !versions_.serving_voters().empty() && !outage() && !replica().leading();
   driver_.replica().set_may_campaign(
       !log_.disk().full() && !keyspace_differs() && !snapshots_.installs() && !leaves && !defers &&
       !handshake_.hears_other_cluster() && own_membership_.may_campaign());
@@ -323,6 +322,7 @@ void Cluster::tick_as_leader() {
   member_watch_.disconnect_silent_followers();
   succession_.hand_over_if_disk_is_bad();
   succession_.hand_over_if_log_lacks(node_.region_status().backlog_from);
+  succession_.hand_over_to_serving(versions_.serving_voters());
   succession_.hand_over_if_another_is_preferred();
   if (replica().settled() && !replica().transferring()) {
     if (versions_.running_version_is_due()) raise_to_running_version();

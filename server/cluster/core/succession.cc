@@ -151,6 +151,15 @@ void Succession::hand_over_if_log_lacks(Lsn backlog_from) {
       now_us + (kFirstIntervalUs << std::min(tries_for_backlog_++, kMaxDoublings));
 }
 
+void Succession::hand_over_to_serving(const std::vector<NodeId>& voters) {
+  if (voters.empty() || !cluster_.replica().settled()) return;
+  if (handing_over() || cluster_.replica().transferring()) return;
+  if (const std::optional<NodeId> to = hand_over_to_one_of(voters)) {
+    host_.log(LogLevel::kInfo, base::concat("handing leadership over to node ", to->value(),
+                                            ", whose release serves at this format version"));
+  }
+}
+
 bool Succession::hand_over_for_archive(Lsn record) {
   std::vector<NodeId> able = cluster_.membership().voters();
   std::erase_if(able, [&](NodeId id) {

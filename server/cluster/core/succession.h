@@ -47,6 +47,8 @@ class Succession {
   // as records that wait for it take memory. Another node's disk may be fine. REQUIRES: this node
   // leads.
   void hand_over_if_disk_is_bad();
+  // To one of these, if there are any: see VersionKeeper::serving_voters().
+  void hand_over_to_serving(const std::vector<storage::NodeId>& voters);
   // Hands leadership over if this log begins after `backlog_from`, so that other regions could not
   // catch up. It is unknown which voter has that record, so each is tried in turn, at growing
   // intervals. REQUIRES: this node leads.

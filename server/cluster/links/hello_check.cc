@@ -51,7 +51,9 @@ std::string list(std::span<const storage::NodeId> nodes) {
 absl::Status check_release(resp::Arguments hello) {
   const auto field = [&](size_t at) { return at < hello.size() ? hello[at] : std::string_view(); };
   const auto version = base::parse_integer<uint32_t>(field(kHelloVersionAt));
-  if (!version.has_value() || *version >= storage::kOldestRunningVersion) return absl::OkStatus();
+  const bool is_hello = base::equal_ignoring_case(field(1), "hello");
+  if (!is_hello || !version.has_value() || *version >= storage::kOldestRunningVersion)
+    return absl::OkStatus();
   const storage::NodeId node{base::parse_integer<uint16_t>(field(kHelloNodeAt)).value_or(0)};
   return absl::FailedPreconditionError(
       release_too_old(node, base::concat("it knows format version ", *version)));

@@ -40,11 +40,14 @@ bool VersionKeeper::running_version_is_due() const {
          held_back_by(running_version_asked_ ? kOldestRunningVersion : kAfterLastRelease).empty();
 }
 
-bool VersionKeeper::defers_to_last_release() const {
-  if (cluster_.membership().version >= kOldestRunningVersion) return false;
-  return std::ranges::any_of(cluster_.membership().voters(), [this](NodeId voter) {
-    return cluster_.ready_link(voter) != nullptr && peers_.at(voter).newest < kAfterLastRelease;
+std::vector<NodeId> VersionKeeper::serving_voters() const {
+  if (cluster_.membership().version >= kOldestRunningVersion) return {};
+  std::vector<NodeId> voters = cluster_.membership().voters();
+  std::erase_if(voters, [this](NodeId voter) {
+    const PeerLink* link = cluster_.ready_link(voter);
+    return link == nullptr || link->version() >= host_.newest_version();
   });
+  return voters;
 }
 
 void VersionKeeper::met(const peer::Hello& theirs) {
@@ -105,7 +108,8 @@ std::string VersionKeeper::why_not_serving() const {
                                          ", and this release needs ", kOldestRunningVersion);
   if (const std::string away = held_back_by(kOldestRunningVersion); !away.empty()) {
     return base::concat(state, ". The raise waits for ", away,
-                        ": start each with this release, or send MEMBER REMOVE");
+                        ": start each with this release, or remove it by MEMBER REMOVE (with "
+                        "members-follow-peers, from the option peers)");
   }
   const std::string earlier = held_back_by(kAfterLastRelease);
   if (!earlier.empty() && wanted_ < kOldestRunningVersion)

@@ -11,6 +11,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "replication/membership.h"
 #include "server/cluster/view/cluster_view.h"
@@ -44,9 +45,9 @@ class VersionKeeper {
   void ask_for_running_version() { running_version_asked_ = true; }
   // The leader has to raise the cluster to kOldestRunningVersion now.
   bool running_version_is_due() const;
-  // The cluster is below that version, and a connected voter runs the last release, which serves
-  // there. That one should lead.
-  bool defers_to_last_release() const;
+  // While the cluster is below that version: the connected voters that run the last release. They
+  // still serve there, so one of them should lead.
+  std::vector<storage::NodeId> serving_voters() const;
   // A peer has said HELLO, or has answered it.
   void met(const peer::Hello& theirs);
   // Our link to it is up.

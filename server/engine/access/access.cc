@@ -45,7 +45,7 @@ void Access::update_trust() {
   const int64_t sure_until_us = logins_.update_sure_until();
   const ClusterStatus& status = task_.cluster.status;
   const bool may_be_stale =
-      status.serves() && !(status.only_voter && task_.log.leading()) && has_users();
+      status.started && !(status.only_voter && task_.log.leading()) && has_users();
   trusted_until_us_ = may_be_stale && !task_.options.trust_stale_users ? sure_until_us : INT64_MAX;
   if (!logins_.knows_cluster_login()) trusted_until_us_ = INT64_MIN;
   monitors_.show_until(trusted_until_us_);

@@ -41,8 +41,8 @@ class Access {
   void cluster_login_is_known();
 
   // False: a right may have been revoked before this time (monotonic) without this node knowing.
-  // Never true unless Logins::knows_cluster_login(). Otherwise always true without users, until
-  // the node serves, for the only voter once it leads, and with the option trust-stale-users.
+  // Never true unless Logins::knows_cluster_login(). Otherwise always true without users, while
+  // the node loads, for the only voter once it leads, and with the option trust-stale-users.
   [[nodiscard]] bool trusts_users_at(int64_t time_us) const { return time_us <= trusted_until_us_; }
   // Recomputes the limit of trusts_users_at() from the cluster's state.
   void update_trust();

@@ -76,7 +76,7 @@ bool needs_newest_users(Node& node, const Session& session, const Command& comma
 
 Placement place_by_newest_users(Node& node, Session& session) {
   using Kind = Placement::Kind;
-  if (!node.cluster_status().serves()) return {Kind::kHere};
+  if (!node.loaded()) return {Kind::kHere};
   const Users& users = node.access().users();
   const bool has_to_know =
       (users.in_log() || users.in_files()) && !trusts_stale_users(node, session);

@@ -131,8 +131,11 @@ absl::Status Persistence::start_log(LoadedLog result) {
     if (absl::Status status = storage::note_log(task_.host.file_system(), directory_); !status.ok())
       return status;
   } else {
-    task_.host.log(LogLevel::kError,
-                   "the disk is full: writes are refused until there is room, reads are answered");
+    task_.host.log(
+        LogLevel::kError,
+        directory_.identity.version < storage::kOldestRunningVersion
+            ? "the disk is full: this old format cannot be raised until there is room"
+            : "the disk is full: writes are refused until there is room, reads are answered");
   }
   storage::Identity identity = directory_.identity;
   // note_log() has cleared this. A region has to know: it may lack records that it has sent.

@@ -26,6 +26,7 @@ class OldFormatTest : public ClusterFixture {
     std::optional<peer::Birth> birth;
     prepare = [&](Member& member) {
       const Options& options = member.options.values();
+      member.host.disk.set_contents("users.acl", "user admin on >word ~* +@all\n");
       if (!birth.has_value()) {
         replication::Membership founding = configured_membership(options);
         founding.version = version;
@@ -145,6 +146,32 @@ TEST_F(OldFormatTest, TheRaiseWaitsForAFullDisk) {
   EXPECT_THAT(reply_of(*leader(), {"GET", "k"}), HasSubstr("no member's disk is full"));
   full.host.disk.set_fault(nullptr);
   expect_serving();
+}
+
+// Another member may have changed the users meanwhile, under the last release.
+TEST_F(OldFormatTest, WithoutALeaderNoUserIsTrusted) {
+  builds = {{3, kOldestRunningVersion}};
+  start_at(12, 3, {{"aclfile", "users.acl"}});
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  TestClient& client = connect(*members[0]);
+  ASSERT_EQ(ask(client, {"AUTH", "admin", "word"}), kOk);
+  EXPECT_THAT(ask(client, {"ACL", "USERS"}), HasSubstr("admin"));
+  kill(*members[1]);
+  kill(*members[2]);
+  run_ms(7000);
+  EXPECT_THAT(ask(client, {"ACL", "USERS"}), StartsWith("-CLUSTERDOWN "));
+}
+
+TEST_F(OldFormatTest, ALeaderHandsOverToAVoterOfTheLastReleaseWhateverItsPriority) {
+  ASSERT_NO_FATAL_FAILURE(start_without_node_3(13));
+  Member& earlier = *members[2];
+  earlier.host.newest = kOldestRunningVersion;
+  set(earlier, "replica-priority", "0");
+  open(earlier);
+  EXPECT_TRUE(wait_for([&] { return leader() == &earlier; }));
+  run_ms(5000);
+  EXPECT_EQ(leader(), &earlier);
+  EXPECT_TRUE(all_run_at(13));
 }
 
 TEST_F(OldFormatTest, BesideTheLastReleaseANodeNeitherLeadsNorBeginsTheRaise) {
