@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/engine/log/disk_writer.h"
 #include "server/engine/persistence/persistence.h"
 #include "storage/log/wal.h"
 
@@ -106,14 +107,17 @@ void VersionKeeper::log_advice() {
 std::string VersionKeeper::why_not_serving() const {
   const std::string state = base::concat("the cluster has format version ", cluster_.version(),
                                          ", and this release needs ", kOldestRunningVersion);
+  if (log_.disk().full()) return base::concat(state, ". The raise needs room on this node's disk");
   if (const std::string away = held_back_by(kOldestRunningVersion); !away.empty()) {
     return base::concat(state, ". The raise waits for ", away,
                         ": start each with this release, or remove it by MEMBER REMOVE (with "
                         "members-follow-peers, from the option peers)");
   }
   const std::string earlier = held_back_by(kAfterLastRelease);
-  if (!earlier.empty() && wanted_ < kOldestRunningVersion)
-    return base::concat(state, ". Send MEMBER UPGRADE, or install this release at ", earlier);
+  if (!earlier.empty() && wanted_ < kOldestRunningVersion) {
+    return base::concat(state, ". Send MEMBER UPGRADE, or install this release at ", earlier,
+                        ". No member's disk may be full");
+  }
   return base::concat(state,
                       ". It is raised as soon as there is a leader, and no member's disk is full");
 }
