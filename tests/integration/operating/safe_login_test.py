@@ -212,17 +212,19 @@ class MissingSecret(Logins):
         log_in(stranger, "pw")
         self.assertEqual(self.keys(stranger), 100)
 
-    def test_the_format_version_is_not_raised(self):
+    def test_older_data_is_served_but_not_raised_to_the_newest_version(self):
         with tarfile.open(ROOT / "tests/promises/samples/version-15-cluster.tar.xz") as sample:
             sample.extractall(self.root)
         nodes = [self.node(f"node-{number}") for number in (1, 2, 3)]
         self.cluster = Region("promises", nodes, secret="")
         self.cluster.start()
+        wait_for(lambda: self.cluster.leader().info("quorum")["cluster_version"] == "16",
+                 "the cluster has raised itself")
         wait_for(lambda: self.cluster.leader().info("quorum")["version_held_back_by"] == "none",
                  "all members are connected")
         self.write(self.cluster.leader())
         self.expect_refusal(self.cluster.leader(), NEEDS_SECRET, "MEMBER", "UPGRADE")
-        self.assertEqual(self.cluster.leader().info("quorum")["cluster_version"], "15")
+        self.assertEqual(self.cluster.leader().info("quorum")["cluster_version"], "16")
         self.set_everywhere("cluster-secret", "secret")
         self.cluster.leader().ask("MEMBER", "UPGRADE")
 
