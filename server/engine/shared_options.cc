@@ -272,7 +272,6 @@ void SharedOptions::change(const OptionValues& changes) {
 }
 
 void SharedOptions::share_own_values() {
-  if (!node_.cluster_status().serves()) return;
   OptionValues values;
   for (const auto& [name, value] : own_values()) {
     const Option& option = *OptionTable::find(name);

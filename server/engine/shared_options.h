@@ -33,7 +33,7 @@ class SharedOptions {
   // For the handler of CONFIG SET. REQUIRES: the command runs as a write (see row_for()).
   void change(const OptionValues& changes);
   // Logs this node's own values that are not defaults, so that they hold when another node leads.
-  // Does nothing before the node serves. REQUIRES: leading, and no record is open.
+  // REQUIRES: leading and serving, and no record is open.
   void share_own_values();
   // Sets options of this node alone. Returns the error of CONFIG SET if a port or a certificate
   // cannot be used; then nothing has changed.

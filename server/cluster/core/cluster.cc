@@ -422,7 +422,6 @@ void Cluster::link_ready(NodeId peer, const peer::Hello& hello) {
   standings_.link_ready(peer);
   orphan_offer_.link_ready(peer);
   file_edits_.peer_files().link_ready(peer);
-  // First, as it needs to know whether the peer had subscribers, which the next call may forget.
   message_sender_.link_ready(peer);
   subscriber_reports_->link_ready(peer);
   message_receiver_.link_ready(peer, hello.start);

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/long_work.h"
 #include "base/text.h"
+#include "server/cluster/wire/peer_message.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/monitor.h"

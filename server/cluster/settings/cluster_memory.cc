@@ -117,7 +117,7 @@ ClusterMemory::ClusterMemory(Node& node, const ClusterView& cluster, const PeerF
     : node_(node),
       cluster_(cluster),
       files_(files),
-      usable_bytes_(!node.role().holds_data ? 0 : usable_memory(node.options().values())),
+      usable_bytes_(node.role().holds_data ? usable_memory(node.options().values()) : 0),
       fitting_bytes_(fitting_maxmemory(usable_bytes_)),
       default_bytes_(fitting_bytes_) {}
 

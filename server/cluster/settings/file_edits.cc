@@ -120,11 +120,6 @@ void FileEdits::take_edits_of(const FilesOfNodes& started) {
       if (std::ranges::none_of(started, agrees)) continue;
       copy_setting(now[kind], name, settings_[kind]);
       use_own_value(kind, name, /*held=*/false);
-      // This node may be the first to report a new requirepass, and reports its overlap with it.
-      if (kind == kOptionSettings && name == kOverlapOption) {
-        const std::string seconds = now[kind].contains(name) ? now[kind].at(name).value : "0";
-        CHECK(node_.options().set(*OptionTable::find(name), seconds).ok());
-      }
     }
     review(kind);
   }
@@ -138,10 +133,12 @@ void FileEdits::use_own_value(SettingKind kind, const std::string& name, bool he
   }
   const Option& option = *OptionTable::find(name);
   const auto line = settings_[kind].find(name);
-  if (!is_shared(option)) return;
-  node_.shared_options().set_own_value(option, held || line == settings_[kind].end()
-                                                   ? node_.options().own_default(option)
-                                                   : line->second.value);
+  const std::string value = held || line == settings_[kind].end()
+                                ? node_.options().own_default(option)
+                                : line->second.value;
+  if (is_shared(option)) node_.shared_options().set_own_value(option, value);
+  // This node may be the first to report a new requirepass, and reports its overlap with it.
+  if (name == kOverlapOption) CHECK(node_.options().set(option, value).ok());
 }
 
 void FileEdits::take_login_edit(const std::string& name) {

@@ -129,7 +129,7 @@ uint64_t fitting_maxmemory(uint64_t usable_bytes) {
   // Buffers fill as fast on a small node as on a large one, so their room has a fixed minimum.
   constexpr int64_t kLeastSlackBytes = 160 * kMiB;
   const auto usable = static_cast<int64_t>(std::min<uint64_t>(usable_bytes, INT64_MAX));
-  const int64_t fits_twice = share_of(usable, kFitsTwicePerMille);
+  const auto fits_twice = static_cast<int64_t>(maxmemory_fitting_twice(usable_bytes));
   return static_cast<uint64_t>(std::clamp(share_of(usable, kTightPerMille) - kLeastSlackBytes,
                                           fits_twice, share_of(usable, kMostDataPerMille)));
 }

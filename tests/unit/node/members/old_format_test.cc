@@ -30,7 +30,11 @@ class OldFormatTest : public ClusterFixture {
       if (!birth.has_value()) {
         replication::Membership founding = configured_membership(options);
         founding.version = version;
-        for (replication::Member& each : founding.members) each.instance = instance_of(each.id);
+        for (replication::Member& each : founding.members) {
+          each.instance = instance_of(each.id);
+          each.stays_learner = each.id == learner;
+          each.voter = !each.stays_learner;
+        }
         birth = found_cluster(member.host, member.id, founding);
       }
       storage::Identity identity;
@@ -74,6 +78,8 @@ class OldFormatTest : public ClusterFixture {
     ASSERT_TRUE(wait_for([&] { return all_run_at(kOldestRunningVersion); }, 30'000));
     for (Member* member : alive()) EXPECT_EQ(reply_of(*member, {"SET", "k", "v"}), kOk);
   }
+  NodeId learner{0};  // among the founders; 0: none
+
   void expect_spelling(std::string_view text) {
     for (Member* member : alive()) {
       EXPECT_THAT(reply_of(*member, {"EVAL", "return redis.call('echo', 19.99)", "0"}),
@@ -172,6 +178,41 @@ TEST_F(OldFormatTest, ALeaderHandsOverToAVoterOfTheLastReleaseWhateverItsPriorit
   EXPECT_TRUE(std::ranges::any_of(alive(), [](Member* member) {
     return testing::Value(member->host.log_lines, Contains(HasSubstr("whose release serves")));
   }));
+}
+
+TEST_F(OldFormatTest, BesideALearnerOfTheLastReleaseMemberUpgradeRaisesToWhatThatKnows) {
+  builds = {{3, kOldestRunningVersion}};
+  learner = NodeId{3};
+  start_at(12);
+  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  run_ms(5000);
+  ASSERT_TRUE(all_run_at(12));
+  ASSERT_NE(leader()->id, learner);
+  EXPECT_EQ(reply_of(*leader(), {"MEMBER", "UPGRADE"}), kOk);
+  ASSERT_NO_FATAL_FAILURE(expect_serving());
+  EXPECT_THAT(reply_of(*leader(), {"MEMBER", "UPGRADE"}),
+              StartsWith("-ERR version 17 is held back by node 3"));
+}
+
+TEST_F(OldFormatTest, AStandaloneNodeNamesItsFullDisk) {
+  start_at(14, 1);
+  Member& alone = *members[0];
+  // The first start gives the directory a log, and cannot note the raise.
+  alone.host.disk.set_fault([&](storage::DiskOperation operation, const std::string&) {
+    const bool full = operation == storage::DiskOperation::kRename && alone.node->loaded();
+    return full ? absl::ResourceExhaustedError("full") : absl::OkStatus();
+  });
+  ASSERT_TRUE(wait_for([&] { return all_run_at(14); }));
+  kill(alone);
+  alone.host.disk.set_fault([](storage::DiskOperation operation, const std::string&) {
+    return operation == storage::DiskOperation::kWrite ? absl::ResourceExhaustedError("full")
+                                                       : absl::OkStatus();
+  });
+  open(alone);
+  run_ms(3000);
+  EXPECT_THAT(reply_of(alone, {"GET", "k"}), HasSubstr("needs room on this node's disk"));
+  alone.host.disk.set_fault(nullptr);
+  expect_serving();
 }
 
 TEST_F(OldFormatTest, BesideTheLastReleaseANodeNeitherLeadsNorBeginsTheRaise) {
