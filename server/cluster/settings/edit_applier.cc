@@ -32,20 +32,32 @@ std::optional<std::string_view> setting_in(const SettingValues& settings, std::s
 
 bool is_member(Node& node) { return node.cluster_interface().storage().has_peers(); }
 
-// A line that has only withdrawn logins changes the user's rights, and can switch it off. It brings
-// no deleted user back. nullopt: there is no such user.
+// Such a user accepts a withdrawn password too, so an edit that asks for one lets nobody new in.
+bool takes_any_password(Users& users, std::string_view name) {
+  const std::shared_ptr<Account> account = users.find(name);
+  return account != nullptr && !account->user().needs_password(users.password().current());
+}
+
+// A line that has only withdrawn logins gives a user with a password its rights, and an open user
+// its password. It can switch the user off, but not on, and brings no deleted user back. nullopt:
+// there is no such user.
 std::optional<std::string> rules_after_edit(Users& users, const WithdrawnLogins& withdrawn,
                                             std::string_view name, std::string_view line) {
   std::string rest = withdrawn.without_passwords(name, line);
   if (!withdrawn.would_return(name, rest)) return rest;
   const std::shared_ptr<Account> account = users.find(name);
   if (account == nullptr) return std::nullopt;
-  const User edited = User::from_stored(line);
+  const User edited = User::from_stored(rest);
   User user = account->user();
-  // The line's rights may be meant only for clients with a password.
-  if (user.needs_password(users.password().current())) user.set_selectors(edited.selectors());
+  if (!takes_any_password(users, name)) {
+    user.set_selectors(edited.selectors());
+  } else if (edited.needs_password(users.password().current())) {
+    user = edited;
+    user.set_selectors(account->user().selectors());  // a withdrawn password gains no right
+  }
   constexpr std::string_view kOff[] = {"off"};
-  if (!edited.enabled()) CHECK(!user.apply(kOff, users.rule_context(), {}).has_value());
+  if (!edited.enabled() || !account->user().enabled())
+    CHECK(!user.apply(kOff, users.rule_context(), {}).has_value());
   return user.stored_text();
 }
 
@@ -85,7 +97,9 @@ bool change_users(Node& node, const WithdrawnLogins& withdrawn, Names names,
 // it.
 bool is_withdrawn_password(const WithdrawnLogins& withdrawn, std::string_view option,
                            const SettingValues& values) {
-  if (option != kPasswordOption) return false;
+  if (option != kPasswordOption ||
+      takes_any_password(withdrawn.node.access().users(), kDefaultUser))
+    return false;
   const Requirepass wanted = password_of_hex(setting_in(values, option).value_or(""));
   return wanted.has_value() && withdrawn.has_requirepass(*wanted);
 }
@@ -119,7 +133,8 @@ void replace_default_passwords(Node& node, const WithdrawnLogins& withdrawn,
   if (!user.enabled() && user.passwords().empty()) return;  // `default off` has none to replace
   user.follow_requirepass();
   const std::string fixed = user.with_own_password(wanted).stored_text();
-  if (withdrawn.would_return(kDefaultUser, fixed)) return;
+  if (!takes_any_password(users, kDefaultUser) && withdrawn.would_return(kDefaultUser, fixed))
+    return;
   // Other regions, and members without a password in the log, have a requirepass of their own.
   const bool holds_everywhere =
       !node.region_status().active && (users.password().in_log() || !is_member(node));

@@ -73,6 +73,19 @@ bool EditHistory::was_reported(SettingKind kind, std::string_view name,
   });
 }
 
+SettingValues EditHistory::reported_by(SettingKind kind, storage::NodeId node,
+                                       uint64_t serial) const {
+  SettingValues digests;
+  for (const auto& [name, edits] : edits_[kind]) {
+    if (name == kWithdrawnLogins) continue;
+    for (const Edit& edit : edits) {
+      const auto had = edit.nodes.find(node.value());
+      if (had != edit.nodes.end() && had->second == serial) digests.emplace(name, edit.digest);
+    }
+  }
+  return digests;
+}
+
 size_t EditHistory::find_repeated(const std::deque<Edit>& edits, std::string_view digest,
                                   storage::NodeId node, uint64_t serial) {
   for (size_t i = 0; i < edits.size(); ++i) {

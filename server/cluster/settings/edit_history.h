@@ -32,6 +32,9 @@ class EditHistory {
   // True if a node has reported this value as an edit.
   [[nodiscard]] bool was_reported(SettingKind kind, std::string_view name,
                                   std::string_view digest) const;
+  // By name: the digest of the last value that `node` has reported with this serial.
+  [[nodiscard]] SettingValues reported_by(SettingKind kind, storage::NodeId node,
+                                          uint64_t serial) const;
   // False if this value was brought earlier, after the last one that the node's files are known to
   // have had.
   [[nodiscard]] bool is_new(SettingKind kind, std::string_view name, std::string_view digest,

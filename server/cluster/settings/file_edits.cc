@@ -17,6 +17,7 @@
 #include "server/engine/options/memory_limit.h"
 #include "server/engine/shared_options.h"
 #include "storage/disk/whole_file.h"
+#include "storage/keyspace/system_string.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 
@@ -67,6 +68,7 @@ void FileEdits::start() {
   on_disk_ = settings_;
   tell_own_files();
   for (const SettingKind kind : kSettingKinds) {
+    recall_unnoted_edits(kind);
     // Lines that only read differently are noted anew. The serial stays: it may be in the log.
     read_[kind].settings =
         settings_without(kind, edited_names(kind, read_[kind].settings, settings_[kind]));
@@ -106,6 +108,23 @@ const ByKind<FileSettings>& FileEdits::read_files_again() {
   }
   tell_own_files();
   return on_disk_;
+}
+
+// A node can stop after the log has taken its report and before settings-read says so. The next
+// edit starts from the reported value, or putting the old file back would be no edit. True if the
+// edits have to be reviewed.
+bool FileEdits::recall_unnoted_edits(SettingKind kind) {
+  const EditHistory history(storage::system_string(node_.keyspace(), kEditsKey));
+  SettingValues reported = history.reported_by(kind, cluster_.identity().node, read_[kind].serial);
+  // A value that the files still have is simply reported again.
+  std::erase_if(reported, [&](const auto& each) {
+    return each.second == digest_in(settings_[kind], each.first);
+  });
+  for (const auto& [name, digest] : reported) {
+    read_[kind].settings.erase(name);
+    if (digest != kNoSetting) read_[kind].settings[name].digest = digest;
+  }
+  return !reported.empty();
 }
 
 // The node that starts may see no edit itself: a line was added and removed since its last start.
@@ -213,6 +232,9 @@ void FileEdits::tick() {
     history_outdated_ = true;
     review_us_ = 0;  // a removed value may bring back one of this node's that has to be held
     read_files_again();
+    for (const SettingKind kind : kSettingKinds) {
+      if (recall_unnoted_edits(kind)) review(kind);
+    }
   }
   if (told_ != own_login()) tell_own_files();
   peer_files_.tell_peers();

@@ -71,6 +71,7 @@ class FileEdits {
   };
 
   const ByKind<FileSettings>& read_files_again();
+  bool recall_unnoted_edits(SettingKind kind);
   void take_edits_of(const FilesOfNodes& started);
   void use_own_value(SettingKind kind, const std::string& name, bool held);
   void follow_memory_limits();

@@ -52,13 +52,23 @@ class Files(Servers):
                  f"{node.name} serves")
 
     def restart(self, node, **files):
-        node.stop()
+        if node.process:
+            node.stop()
         self.edit(node, **files)
         settled = node.log().count("files were edited") + len(files)
         node.start()
         wait_for(lambda: node.log().count("files were edited") >= settled, "the edit is settled")
         for each in self.nodes:
             self.serves(each)
+
+    def restart_and_lose_note(self, node, **files):
+        """As if the node stopped when the log had taken the edit, and settings-read had not."""
+        note = self.root / node.name / "settings-read"
+        node.stop()
+        older = note.read_bytes()
+        self.restart(node, **files)
+        node.stop()
+        note.write_bytes(older)
 
     def wait_for_notes(self, node, count):
         wait_for(lambda: wal_tool("dump", self.root / node.name).stdout.count('"edits"') >= count,
@@ -263,6 +273,41 @@ class Users(Files):
         for node in self.nodes:
             self.assertEqual([accepts(node), accepts(node, "d")], [False, True])
 
+    def test_removing_a_stale_default_line_closes_an_open_cluster(self):
+        first, second, third = self.begin(3, "requirepass d\n")
+        self.restart(first, acl=USERS + "user default on >old ~* &* +@all\n")
+        opened = USERS + "user default on nopass ~* &* +@all\n"
+        self.edit(third, acl=opened)
+        self.restart(second, acl=opened)
+        self.assertTrue(accepts(first))
+        self.restart(first, acl=USERS)
+        for node in self.nodes:
+            self.assertFalse(accepts(node))
+            self.assertTrue(accepts(node, "d"))
+
+    def test_a_withdrawn_password_closes_an_open_user_and_gains_no_right(self):
+        node, = self.begin(1)
+        admin(node, "ACL", "SETUSER", "app", "nopass", "resetkeys")
+        self.restart(node, acl=USERS.replace(">old ~*", ">old ~app:*"))
+        self.assertEqual([accepts(node, "app", each) for each in ("any", "old")], [False, True])
+        self.assertNotIn(b"~app:*", admin(node, "ACL", "GETUSER", "app"))
+
+    def test_a_withdrawn_requirepass_closes_an_open_cluster(self):
+        first, second, _ = self.begin(3)
+        admin(first, "ACL", "SETUSER", "default", ">d")
+        admin(first, "ACL", "SETUSER", "default", "nopass")
+        self.restart(first, conf="requirepass d\n")
+        self.assertFalse(accepts(second))
+        self.assertTrue(accepts(second, "d"))
+
+    def test_an_edit_can_be_undone_though_the_node_has_not_noted_it(self):
+        first, second, _ = self.begin(3)
+        edited = USERS.replace(">old", ">new").replace("gone", "guest")
+        self.restart_and_lose_note(first, acl=edited)
+        self.restart(first, acl=USERS)
+        logins = [("app", "old"), ("app", "new"), ("gone", "pw"), ("guest", "pw")]
+        self.assertEqual([accepts(second, *each) for each in logins], [True, False, True, False])
+
     def test_a_typing_error_opens_no_node_and_its_correction_undoes_nothing(self):
         first, second, _ = self.begin(3)
         for node in self.nodes:
@@ -394,6 +439,12 @@ class Options(Files):
         self.wait_for_notes(second, 2)
         self.restart(second, conf="maxmemory 50000000\n")
         self.expect_option("maxmemory", "50000000")
+
+    def test_an_edit_can_be_undone_though_the_node_has_not_noted_it(self):
+        first, _, _ = self.begin(3)
+        self.restart_and_lose_note(first, conf="maxmemory 50000000\n")
+        self.restart(first, conf="")
+        self.expect_option("maxmemory", "0")
 
     def test_a_deleted_limit_is_no_limit(self):
         first, second, _ = self.begin(3, "maxmemory 3mb\nmaxmemory-policy allkeys-lru\n")

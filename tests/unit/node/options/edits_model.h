@@ -76,6 +76,10 @@ struct EditsModel {
       if (!now.empty()) withdrawn_by_edits.insert(login_in(now));
       return user;
     }
+    if (now.starts_with("nopass")) {
+      withdrawn_by_edits.insert("nopass");
+      return login + now.substr(login_in(now).size());
+    }
     return now.starts_with('>') ? login_in(now) + user.substr(login.size()) : now;
   }
   void apply(Machine& node, const std::string& name) {
