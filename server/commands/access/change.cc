@@ -179,7 +179,11 @@ void acl_load_command(CommandContext& context) {
   std::vector<std::string> names;
   for (const auto& [name, rules] : context.node.access().users().all()) names.push_back(name);
   const LoginsOfUsers before = logins_of_users(context.node, names);
-  context.node.access().users().replace_all(*users);
+  Users& logged = context.node.access().users();
+  logged.replace_all(*users);
+  // The client's node takes its file as loaded when it sees a change of the users, so there has to
+  // be one even if all are equal. See Users::file_is_loading().
+  if (!users->empty()) logged.put(users->begin()->first, users->begin()->second);
   finish_login_change(context, before);
   context.reply.ok();
 }

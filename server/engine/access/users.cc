@@ -230,10 +230,13 @@ void Users::end_logins(std::string_view name) {
 }
 
 void Users::replace_all(const UserRules& users) {
-  for (const auto& [name, rules] : users) put(name, rules);
-  for (const auto& [name, rules] : all()) {
-    if (!users.contains(name)) remove(name);
+  seed();
+  UserRules others = all();
+  for (const auto& [name, rules] : users) {
+    const auto present = others.extract(name);
+    if (present.empty() || present.mapped() != rules) put(name, rules);
   }
+  for (const auto& [name, rules] : others) remove(name);
 }
 
 }  // namespace kvorum::server

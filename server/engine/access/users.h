@@ -83,8 +83,8 @@ class Users {
   void seed() { seed(of_files_.rules); }
   void seed(const UserRules& users);
   void put(std::string_view name, std::string_view stored_rules);
-  bool remove(std::string_view name);  // false: there is no such user
-  void replace_all(const UserRules& users);
+  bool remove(std::string_view name);        // false: there is no such user
+  void replace_all(const UserRules& users);  // logs only the users that differ
   // Closes its connections at all nodes, as if it were removed and added. REQUIRES: it is in the
   // log.
   void end_logins(std::string_view name);

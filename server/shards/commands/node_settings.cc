@@ -43,17 +43,6 @@ std::string digest_of_all(const SettingValues& values) {
   return digest_of_setting(pack_settings(values)).substr(0, kDigits);
 }
 
-// Users::replace_all() logs every user, so taking n changes one by one would cost n * n rows.
-void put_differing_users(Users& users, const UserRules& wanted) {
-  if (!users.in_log()) return users.replace_all(wanted);
-  UserRules others = users.all();
-  for (const auto& [name, rules] : wanted) {
-    const auto present = others.extract(name);
-    if (present.empty() || present.mapped() != rules) users.put(name, rules);
-  }
-  for (const auto& [name, rules] : others) users.remove(name);
-}
-
 class NodeSettings final : public OwnSettings {
  public:
   explicit NodeSettings(Node& node) : node_(node) {}
@@ -259,7 +248,7 @@ void NodeSettings::take_users(SettingValues wanted, OldLogins logins) {
   for (const auto& [name, old_rules] : before) names.push_back(name);
   const LoginsOfUsers old_logins = logins_of_users(node_, names);
   Users& own = node_.access().users();
-  put_differing_users(own, wanted);
+  own.replace_all(wanted);
   for (const auto& [name, old_rules] : before) {
     const auto now = given.find(name);
     if (now == given.end() || now->second == old_rules) continue;
