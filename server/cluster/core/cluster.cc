@@ -233,6 +233,7 @@ void Cluster::region_changed() {
 
 void Cluster::options_changed() {
   secret_check_.options_changed();
+  copy_check_.options_changed();
   if (!started()) return;
   update_keep_recent();
   driver_.replica().set_lease_based_reads(node_.options().values().lease_based_reads);

@@ -98,20 +98,9 @@ void CopyCheck::save() {
 // --- Addresses.
 
 void CopyCheck::refresh_addresses() {
-  const Options& options = node_.options().values();
-  const replication::Membership& membership = cluster_.membership();
-  const DeclaredList peers = member_links_.configured();
-  const bool distrusts_members = member_links_.may_be_copy();
-  if (sources_.has_value() && sources_->membership == membership &&
-      std::ranges::equal(sources_->peers, peers) &&
-      sources_->distrusts_members == distrusts_members && sources_->bind == options.bind &&
-      sources_->port == port_for_peers(options)) {
-    return;
-  }
-  sources_ = AddressSources{membership, std::vector<PeerAddress>(peers.begin(), peers.end()),
-                            distrusts_members, options.bind, port_for_peers(options)};
+  if (std::exchange(listed_at_review_, member_links_.reviews()) == member_links_.reviews()) return;
   member_addresses_.clear();
-  for (const replication::Member& member : membership.members) {
+  for (const replication::Member& member : cluster_.membership().members) {
     if (!member.address.empty()) member_addresses_.push_back(member.address);
   }
   own_addresses_ = find_own_addresses();

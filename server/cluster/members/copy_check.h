@@ -32,6 +32,7 @@ class CopyCheck {
 
   // REQUIRES: the cluster has started.
   void tick();
+  void options_changed() { listed_at_review_.reset(); }
   // True while the leader has yet to log what it knows. The members' addresses must stay until
   // then, as they may be all that says where the original runs.
   [[nodiscard]] bool must_save() const;
@@ -47,14 +48,6 @@ class CopyCheck {
     std::vector<std::string> addresses;
     std::set<std::string, std::less<>> marks = {};
     bool operator==(const Stored&) const = default;
-  };
-  // What the lists of addresses are made from.
-  struct AddressSources {
-    replication::Membership membership;
-    std::vector<PeerAddress> peers;
-    bool distrusts_members = false;  // MemberLinks::may_be_copy()
-    std::vector<std::string> bind;
-    int64_t port = 0;
   };
 
   [[nodiscard]] std::string_view logged_text() const;
@@ -74,10 +67,11 @@ class CopyCheck {
   const MemberLinks& member_links_;
   StartProbe& probe_;
   const Whereabouts& whereabouts_;
-  std::string read_text_;                  // logged_text() when it was last read or written
-  std::optional<Stored> logged_;           // what read_text_ says
-  std::optional<Stored> stored_;           // may be ahead of the log; nullopt: go by the members
-  std::optional<AddressSources> sources_;  // what the two lists below were made from
+  std::string read_text_;         // logged_text() when it was last read or written
+  std::optional<Stored> logged_;  // what read_text_ says
+  std::optional<Stored> stored_;  // may be ahead of the log; nullopt: go by the members
+  // MemberLinks::reviews() when the two lists below were made; nullopt: they are outdated.
+  std::optional<uint64_t> listed_at_review_;
   std::vector<std::string> member_addresses_, own_addresses_;
   std::optional<OriginalSearch> search_;
   bool may_be_copy_ = true;

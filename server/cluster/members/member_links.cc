@@ -91,6 +91,7 @@ std::map<NodeId, std::vector<std::string>> MemberLinks::known_addresses() const 
 }
 
 void MemberLinks::review() {
+  ++reviews_;
   reviewed_peers_ = options_.peers;
   auto parsed = parse_peers(reviewed_peers_);
   CHECK(parsed.ok());  // checked at start and by CONFIG SET

@@ -62,6 +62,8 @@ class MemberLinks {
 
   // Updates the links. Call when the membership or newest_members() has changed.
   void review();
+  // Rises with each change of the membership, configured() or may_be_copy().
+  uint64_t reviews() const { return reviews_; }
   // Closes incoming connections of non-members, which were admitted while there was no leader or
   // have been removed since. Such a node learns that it is not a member when it reconnects.
   void drop_nonmembers();
@@ -86,6 +88,7 @@ class MemberLinks {
   // Links to nodes that were removed, and when to close them; 0: the removal is not committed yet.
   std::map<storage::NodeId, int64_t> closing_links_;
   std::optional<peer::Members> newest_members_;
+  uint64_t reviews_ = 0;
   storage::Lsn reviewed_{0};   // committed membership that the links match
   storage::Lsn announced_{0};  // as leader: the newest membership sent to all peers
 };
