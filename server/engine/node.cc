@@ -107,7 +107,7 @@ Node::Node(OptionTable& options, Host& host, NodeParts parts)
       persistence_(std::make_unique<Persistence>(
           *tasks_, Persistence::Events{[this] { refresh_clock(); },
                                        [this] { return shut_down_->in_progress(); }})),
-      shut_down_(std::make_unique<ShutDown>(host, clock_, log_, *persistence_,
+      shut_down_(std::make_unique<ShutDown>(host, tasks_->options, clock_, log_, *persistence_,
                                             [this](StopStage stage) {
                                               // They are asked first, as the cluster hands
                                               // leadership over.

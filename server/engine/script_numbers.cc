@@ -9,10 +9,6 @@
 
 namespace kvorum::server {
 
-bool may_adopt_script_numbers(const TaskContext& task) {
-  return task.keyspace().keys_of_clients() == 0;
-}
-
 bool keep_script_numbers(Node& node, uint32_t wanted_version) {
   constexpr uint32_t kFirst = storage::kShortestNumbersVersion;
   const uint32_t version = node.cluster_status().version;

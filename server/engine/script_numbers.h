@@ -15,11 +15,7 @@ struct RdbFacts;
 namespace kvorum::server {
 
 class Node;
-struct TaskContext;
 
-// Whether the spelling may change without the operator's word: no key can have been written with
-// it.
-[[nodiscard]] bool may_adopt_script_numbers(const TaskContext& task);
 // For a leader that wants to raise the version. False: it cannot write the key now.
 [[nodiscard]] bool keep_script_numbers(Node& node, uint32_t wanted_version);
 // The spelling of a dump's data: the one that it names, or else that of the server that wrote it.

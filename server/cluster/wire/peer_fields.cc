@@ -60,18 +60,6 @@ std::string hex(uint64_t number) {
   return text;
 }
 
-bool parse_hex(std::string_view text, Id& id) {
-  const std::optional<Id> parsed = base::parse_hex<Id>(text);
-  if (parsed.has_value()) id = *parsed;
-  return parsed.has_value();
-}
-
-bool parse_hex(std::string_view text, uint64_t& number) {
-  const std::optional<uint64_t> parsed = base::parse_hex<uint64_t>(text);
-  if (parsed.has_value()) number = *parsed;
-  return parsed.has_value() && text.size() == 16;
-}
-
 std::string quoted(std::string_view bytes) {
   std::string text;
   append_quoted(text, bytes.substr(0, kQuotedBytes));
@@ -129,17 +117,18 @@ bool FieldReader::flag(std::string_view name) {
 }
 
 Id FieldReader::id(std::string_view name) {
-  Id id{};
   const std::string_view text = bytes(name);
-  if (!failed() && !parse_hex(text, id)) fail_bytes(name, "32 hexadecimal digits", text);
-  return id;
+  const std::optional<Id> id = base::parse_hex<Id>(text);
+  if (!failed() && !id.has_value()) fail_bytes(name, "32 hexadecimal digits", text);
+  return id.value_or(Id{});
 }
 
 uint64_t FieldReader::digest(std::string_view name) {
-  uint64_t digest = 0;
   const std::string_view text = bytes(name);
-  if (!failed() && !parse_hex(text, digest)) fail_bytes(name, "16 hexadecimal digits", text);
-  return digest;
+  const std::optional<uint64_t> digest = base::parse_hex<uint64_t>(text);
+  if (!failed() && (!digest.has_value() || text.size() != 16))
+    fail_bytes(name, "16 hexadecimal digits", text);
+  return digest.value_or(0);
 }
 
 void FieldReader::fail(std::string_view name, std::string_view expected, std::string_view got) {

@@ -25,8 +25,6 @@ using Id = std::array<uint8_t, 16>;  // of an instance, of an incarnation
 
 [[nodiscard]] std::string hex(const Id& id);
 [[nodiscard]] std::string hex(uint64_t number);  // 16 digits
-[[nodiscard]] bool parse_hex(std::string_view text, Id& id);
-[[nodiscard]] bool parse_hex(std::string_view text, uint64_t& number);
 
 // What came from a peer, for a log line or an error: in quotes, escaped where it is not printable,
 // cut where it is long.

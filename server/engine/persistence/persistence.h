@@ -115,7 +115,6 @@ class Persistence {
     if (may_try_snapshot() && !events_.stopping()) start_snapshot().IgnoreError();
   }
   bool snapshot_in_progress() const;
-  bool takes_snapshots() const { return task_.options.role().takes_snapshots; }
   // True if a snapshot is written, and waits for the commit or the sync of its cut.
   bool snapshot_waits_for_log() const { return taker_.waits_for_log(); }
   // Gives up the snapshot or dump in progress, which does not count as a failure. If the node needs

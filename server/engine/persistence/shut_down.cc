@@ -12,7 +12,7 @@ void ShutDown::begin(bool snapshot, bool force) {
   begun_us_ = clock_.monotonic_us();
   force_ = force;
   skips_long_waits_ = false;
-  snapshot = snapshot && persistence_.takes_snapshots();
+  snapshot = snapshot && options_.role().takes_snapshots;
   snapshot_ = snapshot;
   if (snapshot) persistence_.dump().cancel();  // one that is under way lacks the last writes
   if (snapshot && !persistence_.save_in_progress()) {

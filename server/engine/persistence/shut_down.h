@@ -10,6 +10,7 @@
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/interfaces/loop_participant.h"
 #include "server/engine/log/record_log.h"
+#include "server/engine/options/options.h"
 
 namespace kvorum::server {
 
@@ -20,9 +21,10 @@ class ShutDown {
   // Called at each tick until it returns true: the cluster does not need this node any more.
   using MayStop = std::function<bool(StopStage)>;
 
-  ShutDown(Host& host, const TurnClock& clock, RecordLog& log, Persistence& persistence,
-           MayStop may_stop)
+  ShutDown(Host& host, const Options& options, const TurnClock& clock, RecordLog& log,
+           Persistence& persistence, MayStop may_stop)
       : host_(host),
+        options_(options),
         clock_(clock),
         log_(log),
         persistence_(persistence),
@@ -40,6 +42,7 @@ class ShutDown {
 
  private:
   Host& host_;
+  const Options& options_;
   const TurnClock& clock_;
   RecordLog& log_;
   Persistence& persistence_;

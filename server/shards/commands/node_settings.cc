@@ -315,7 +315,7 @@ absl::Status NodeSettings::take_options(const SettingValues& wanted) {
       if (!node_.options().is_default(option))
         shared.change({{name, node_.options().own_default(option)}});
     } else if (name == kScriptNumbers && *ours != *theirs &&
-               !may_adopt_script_numbers(node_.tasks())) {
+               node_.keyspace().keys_of_clients() != 0) {
       status.Update(absl::InvalidArgumentError(
           "its data has other script-numbers, which only CONFIG SET changes"));
     } else if (name == kScriptNumbers && node_.options().is_default(option)) {

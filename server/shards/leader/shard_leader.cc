@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "server/cluster/wire/peer_fields.h"
 #include "server/links/old_partner.h"
 
 namespace kvorum::server {
@@ -268,14 +267,14 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
 
 // A command has to find out who answers at its addresses now.
 bool ShardLeader::wanted(std::string_view name) const {
-  storage::ShardId id;
-  return enrols() || !peer::parse_hex(name, id) || links_.to_cluster(id) == nullptr;
+  const std::optional<storage::ShardId> id = base::parse_hex<storage::ShardId>(name);
+  return enrols() || !id.has_value() || links_.to_cluster(*id) == nullptr;
 }
 
 void ShardLeader::node_answered(const std::string& address, std::string_view name,
                                 std::string_view leader) {
-  storage::ShardId id;
-  if (enrols() && peer::parse_hex(name, id)) enrolment_->node_answered(address, id, leader);
+  const std::optional<storage::ShardId> id = base::parse_hex<storage::ShardId>(name);
+  if (enrols() && id.has_value()) enrolment_->node_answered(address, *id, leader);
 }
 
 std::string ShardLeader::why_no_link(const storage::Shard& shard) const {

@@ -89,7 +89,8 @@ std::optional<storage::MoveFailure> find_unmet_need(const ShardContext& context,
 
 std::optional<storage::MoveFailure> adopt_script_numbers(TaskContext& task,
                                                          const shard_link::Needs& needs) {
-  if (script_numbers(task) == spelling_in(needs) || !may_adopt_script_numbers(task))
+  // A key may have been written with the present spelling.
+  if (script_numbers(task) == spelling_in(needs) || task.keyspace().keys_of_clients() != 0)
     return std::nullopt;
   if (!task.may_write({.of_arriving_slots = true}) || task.log.record_open())
     return storage::MoveFailure{"the receiver cannot write its log"};

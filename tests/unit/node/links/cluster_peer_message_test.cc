@@ -511,16 +511,24 @@ TEST(PeerMessageTest, PeerWordsAreNotThoseOfRedis) {
 }
 
 TEST(PeerFieldsTest, HexIsLowerCaseAndOfOneLength) {
-  Id id{};
-  uint64_t number = 0;
-  EXPECT_TRUE(parse_hex("ab0102030405060708090a0b0c0d0e0f", id));
-  EXPECT_EQ(id, kIncarnation);
-  EXPECT_FALSE(parse_hex("AB0102030405060708090a0b0c0d0e0f", id));
-  EXPECT_FALSE(parse_hex("ab", id));
-  EXPECT_TRUE(parse_hex("00000000deadbeef", number));
-  EXPECT_EQ(number, 0xdeadbeefu);
-  EXPECT_FALSE(parse_hex("deadbeef", number));
-  EXPECT_FALSE(parse_hex("-000000deadbeef0", number));
+  const auto id_in = [](std::string_view text) {
+    const std::string_view words[] = {"REPLCONF", "HELLO", text};
+    FieldReader fields(words);
+    const Id id = fields.id("id");
+    return fields.failed() ? std::nullopt : std::optional(id);
+  };
+  const auto digest_in = [](std::string_view text) {
+    const std::string_view words[] = {"REPLCONF", "HELLO", text};
+    FieldReader fields(words);
+    const uint64_t digest = fields.digest("digest");
+    return fields.failed() ? std::nullopt : std::optional(digest);
+  };
+  EXPECT_EQ(id_in("ab0102030405060708090a0b0c0d0e0f"), kIncarnation);
+  EXPECT_FALSE(id_in("AB0102030405060708090a0b0c0d0e0f").has_value());
+  EXPECT_FALSE(id_in("ab").has_value());
+  EXPECT_EQ(digest_in("00000000deadbeef"), uint64_t{0xdeadbeef});
+  EXPECT_FALSE(digest_in("deadbeef").has_value());
+  EXPECT_FALSE(digest_in("-000000deadbeef0").has_value());
 }
 
 }  // namespace
