@@ -23,8 +23,7 @@ struct StreamStep {
 };
 
 // Each appends one step. The head cannot be taken. Of the indexes only a range of kOwned can, which
-// takes those pending entries. That needs format version 16, and so does a range of entries
-// behind one that stays.
+// takes those pending entries.
 template <typename Part>
 void append_put_step(const Part& part, std::string& change) {
   change += static_cast<char>(StreamStep::Kind::kPut);

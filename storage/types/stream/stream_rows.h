@@ -90,7 +90,7 @@ struct StreamConsumer {
   std::string_view group = {};
   std::string_view name = {};
   uint64_t seen_ms = 0;          // when it last asked for entries
-  uint64_t active_ms = seen_ms;  // when it last got one; another value since version 9
+  uint64_t active_ms = seen_ms;  // when it last got one
 };
 
 // An entry that was delivered and is not acknowledged.
@@ -101,13 +101,13 @@ struct StreamPending {
   uint64_t delivered_ms = 0;
   uint64_t deliveries = 0;
   // Not 0: XNACK has released it, and this is its place among the group's released entries. It has
-  // no consumer and no time then. Needs version 9.
+  // no consumer and no time then.
   uint64_t released = 0;
 };
 inline constexpr uint64_t kMaxStreamTimeMs = INT64_MAX;  // also the highest place of a released one
 
-// How the stream recognises a repeated XADD. Only a stream that was asked to has this part, which
-// needs version 9. The defaults are those of Redis.
+// How the stream recognises a repeated XADD. Only a stream that was asked to has this part.
+// The defaults are those of Redis.
 struct StreamIdempotence {
   uint64_t duration_s = 100;
   uint64_t max_tokens = 100;  // of each producer
@@ -118,7 +118,7 @@ struct StreamIdempotence {
 inline constexpr int64_t kMaxIdempotenceSeconds = 86'400;
 inline constexpr int64_t kMaxIdempotenceTokens = 10'000;
 
-// What a producer has called an entry; Redis's "idempotent ID". Needs version 9.
+// What a producer has called an entry; Redis's "idempotent ID".
 struct StreamToken {
   std::string_view producer = {};
   std::string_view token = {};
