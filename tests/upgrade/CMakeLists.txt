@@ -55,6 +55,7 @@ if(NOT KVORUM_SANITIZE)
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/unraised_test.py)
   set(programs KVORUM_SERVER=$<TARGET_FILE:kvorum-server>
                KVORUM_EARLIER_SERVER=${directory}/kvorum-server
+               KVORUM_CTL=$<TARGET_FILE:kvorum-ctl>
                KVORUM_CLOCK_LIBRARY=$<TARGET_FILE:kvorum_shifted_clock>)
   set_tests_properties(
     upgrade_test.from_${commit}.unraised PROPERTIES LABELS upgrade TIMEOUT 600 ENVIRONMENT

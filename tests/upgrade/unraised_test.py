@@ -3,6 +3,7 @@ tests/promises as they are, and this build joins it."""
 
 import contextlib
 import os
+import subprocess
 import sys
 import tarfile
 import tempfile
@@ -90,6 +91,24 @@ class Unraised(unittest.TestCase):
         third.start()
         settle(nodes)
         self.assertEqual(served(third, "GET", "k299"), "v" * 1000)
+
+    def test_ctl_removes_a_dead_member_that_holds_the_raise_back(self):
+        first, second, third = self.start_cluster(12)
+        served(first, "SET", "k", "old")
+        settle([first, second, third])
+        staying = ",".join(f"{node.info()['node_id']}=127.0.0.1:{node.port}"
+                           for node in (first, second))
+        third.stop()
+        for node in first, second:
+            replace(node, CURRENT)
+        wait_until(lambda: "The raise waits for node" in text(first.ask("GET", "k")),
+                   "it names the dead member")
+        done = subprocess.run([os.environ["KVORUM_CTL"], "members", staying], text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn("MEMBER REMOVE", done.stdout)
+        self.assertEqual(served(first, "GET", "k"), "old")
+        self.assertEqual(first.version(), 16)
 
     def test_a_withdrawn_password_shows_no_users_at_an_upgraded_node_that_lags(self):
         first, second, third = self.start_cluster(12)

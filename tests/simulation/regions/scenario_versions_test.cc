@@ -7,6 +7,7 @@
 
 #include "server/regions/core/regions.h"
 #include "storage/disk/cluster_version.h"
+#include "storage/regions/region_state.h"
 #include "tests/simulation/regions/recorded_channel.h"
 #include "tests/simulation/regions/region_scenario.h"
 
@@ -47,6 +48,34 @@ TEST(RegionVersionTest, ARegionBelowTheRunningFormatsIsRefusedUntilItIsRaised) {
 
   story.expect_agreement();
   EXPECT_EQ(story.ask(kB, "GET key"), "kept");
+}
+
+TEST(RegionVersionTest, ALargeBloomFilterIsRefusedUntilThePrimaryKnowsEveryRegionsFormat) {
+  constexpr std::string_view kReserve = "BF.RESERVE large 0.001 300000000";
+  constexpr int kHomeOfA = 3;
+  RegionScenario story({1, 1});
+  story.form();
+  // Keeps the filter from being allocated once it is allowed.
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 100mb"), "OK");
+  story.isolate(kB);
+  // The primary has not heard the other region, and its data is from before they were raised.
+  story.node(kA).crash();
+  story.node(kA).start();
+  ASSERT_EQ(story.await(kA, "SET key 1", "OK", kHomeOfA), "OK");
+  story.node(kA).post([&] {
+    server::KeyChanges& changes = story.node(kA).node()->keys().changes();
+    changes.set_system_key(storage::kRegionVersionKey, "15");
+    changes.seal();
+  });
+  story.run_ms(100);
+  EXPECT_THAT(story.ask(kA, kReserve, kHomeOfA),
+              testing::StartsWith("-ERR a Bloom filter of more than 512 MiB needs every region"));
+  EXPECT_EQ(story.ask(kA, "EXISTS large", kHomeOfA), "0");
+  EXPECT_EQ(story.ask(kA, "BF.RESERVE small 0.001 100", kHomeOfA), "OK");
+
+  story.reconnect();
+  EXPECT_THAT(story.await(kA, kReserve, "-OOM", kHomeOfA),
+              testing::StartsWith("-OOM the Bloom filter would not fit"));
 }
 
 TEST(RegionVersionTest, TheLastReleasesFormatJoinsANewerPrimary) {
