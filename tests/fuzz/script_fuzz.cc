@@ -151,7 +151,8 @@ class ScriptedNode {
   void settle() {
     do {
       node_.end_turn();
-    } while (host_.run_one(server::Lane::kWal) || host_.run_one(server::Lane::kBackground));
+    } while (host_.run_one(server::Lane::kWal) || host_.run_one(server::Lane::kBackground) ||
+             host_.run_one(server::Lane::kReader));
   }
 
   server::TestHost host_;

@@ -124,6 +124,7 @@ class Follower {
       node_->end_turn();
       busy = host_.run_one(server::Lane::kWal);
       busy |= host_.run_one(server::Lane::kBackground);
+      busy |= host_.run_one(server::Lane::kReader);
     }
     CHECK(host_.exit_code < 0) << "the node has stopped";
   }

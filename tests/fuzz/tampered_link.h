@@ -56,7 +56,7 @@ struct FuzzedNode final : TestHost {
   void run_jobs() {
     do {
       node->end_turn();
-    } while (run_one(Lane::kWal) || run_one(Lane::kBackground));
+    } while (run_one(Lane::kWal) || run_one(Lane::kBackground) || run_one(Lane::kReader));
     ready.clear();
   }
 

@@ -31,8 +31,8 @@ struct LoadingProgress;
 enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
 
 // The background threads. Each runs its jobs one at a time, in order.
-enum class Lane : uint8_t { kWal, kBackground, kSync, kLinker, kArchiveLog, kArchiveBulk };
-inline constexpr size_t kLanes = 6;
+enum class Lane : uint8_t { kWal, kBackground, kSync, kLinker, kReader, kArchiveLog, kArchiveBulk };
+inline constexpr size_t kLanes = 7;
 
 // Since the start, of clients and peers.
 struct NetworkBytes {

@@ -1,5 +1,7 @@
-// Reads records that are no longer in memory from the log's files, one slice at a time, on the
-// background thread. Belongs to the loop, and may be destroyed while a read is under way.
+// Reads records that are no longer in memory from the log's files, one slice at a time. That has a
+// background thread of its own: on the snapshots' thread, each slice would wait for a write and
+// sync of up to eight times its size. Belongs to the loop, and may be destroyed while a read is
+// under way.
 #pragma once
 
 #include <functional>
@@ -22,7 +24,7 @@ class SegmentReader {
   ~SegmentReader() {
     if (job_->busy || job_->reader != nullptr)
       host_.run(
-          Lane::kBackground, [job = job_] { job->reader = nullptr; }, [] {});
+          Lane::kReader, [job = job_] { job->reader = nullptr; }, [] {});
   }
 
   // Reads about `bytes` from the record `first` on, then calls `done`. REQUIRES: !busy().
@@ -36,7 +38,7 @@ class SegmentReader {
     }
     job_->busy = true;
     host_.run(
-        Lane::kBackground,
+        Lane::kReader,
         [job = job_, bytes] {
           job->replaced = nullptr;
           job->found = job->reader->read_some(bytes, job->slice);

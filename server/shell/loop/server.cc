@@ -31,9 +31,9 @@ namespace kvorum::server {
 
 namespace {
 
-constexpr std::array<const char*, kLanes> kLaneNames = {"kvorum-wal",     "kvorum-snapshot",
-                                                        "kvorum-sync",    "kvorum-linker",
-                                                        "kvorum-archive", "kvorum-upload"};
+constexpr std::array<const char*, kLanes> kLaneNames = {
+    "kvorum-wal",    "kvorum-snapshot", "kvorum-sync",  "kvorum-linker",
+    "kvorum-reader", "kvorum-archive",  "kvorum-upload"};
 constexpr uint64_t kTickMs = 10;
 constexpr uint64_t kSoonMs = 1;
 // How long a stopping server waits for clients to read more of their last replies, and in all.

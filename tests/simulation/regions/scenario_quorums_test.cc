@@ -467,7 +467,7 @@ void return_for_a_long_merge(RegionScenario& story) {
     ASSERT_EQ(writer.ask(Words{"SET", "key", std::string(100'000, 'x')}), "OK");
   }
   story.run_ms(500);
-  story.node(kB).slow_disk(600, story.federation().world().now_us() + 20'000'000);
+  story.node(kB).slow_disk(2000, story.federation().world().now_us() + 20'000'000);
   story.reconnect();
   ASSERT_EQ(story.await(kC, "GET unsent", "1000"), "1000");
   ASSERT_TRUE(story.eventually([&] { return !story.figures(kA).merging; }));

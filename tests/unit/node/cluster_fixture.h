@@ -295,6 +295,7 @@ class ClusterFixture : public testing::Test {
       for (const auto& client : member->clients) moved |= client->pump();
       member->node->end_turn();
       if (!member->background_stuck) moved |= member->host.run_one(Lane::kBackground);
+      if (!member->background_stuck) moved |= member->host.run_one(Lane::kReader);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kWal);
       if (!member->disk_stuck) moved |= member->host.run_one(Lane::kSync);
       moved |= member->host.run_one(Lane::kLinker);

@@ -74,7 +74,8 @@ class NodeFixture : public testing::Test {
   bool pump() {
     node->end_turn();
     const bool wal = host.run_one(Lane::kSync) || host.run_one(Lane::kWal);
-    const bool background = host.run_one(Lane::kBackground) || host.run_one(Lane::kLinker);
+    const bool background = host.run_one(Lane::kBackground) || host.run_one(Lane::kReader) ||
+                            host.run_one(Lane::kLinker);
     const bool archive = host.run_one(Lane::kArchiveLog) || host.run_one(Lane::kArchiveBulk);
     return wal || background || archive;
   }

@@ -67,7 +67,8 @@ const Command* find_with_test_transport(std::string_view name) {
 void run_jobs(LinkNode& host) {
   do {
     host.node->end_turn();
-  } while (host.run_one(Lane::kWal) || host.run_one(Lane::kBackground));
+  } while (host.run_one(Lane::kWal) || host.run_one(Lane::kBackground) ||
+           host.run_one(Lane::kReader));
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ class SegmentReaderTest : public ThreeNodes {
     reader_->begin(leads->node->log().wal(), storage::Lsn{1}, 1, [] {});
   }
   void run_jobs() {
-    while (leads->host.run_one(Lane::kBackground)) {
+    while (leads->host.run_one(Lane::kReader)) {
     }
   }
   int open_segments() const { return leads->host.disk.open_files() - files_before_; }
