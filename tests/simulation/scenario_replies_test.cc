@@ -127,7 +127,7 @@ TEST_F(ScenarioRepliesTest, LostRightsAllowAndDenyNothing) {
   bob.send({"PUBLISH", "c", "m"});
   replace_leader();
   EXPECT_THAT(bob.answer(), StartsWith("-NOPERM"));
-  EXPECT_THAT(bob.answer(), StartsWith("-TRYAGAIN"));
+  EXPECT_EQ(bob.answer(), "nil");
   EXPECT_THAT(bob.answer(), StartsWith("-NOPERM"));
   EXPECT_EQ(subscriber.answer(), "silence");
 }

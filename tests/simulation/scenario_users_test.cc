@@ -187,6 +187,26 @@ TEST_F(ScenarioUsersTest, CutOffNodeDeniesNoGrant) {
   story.expect_recovery();
 }
 
+// The leader's clock has stood still, so it believes that its followers have just answered it.
+TEST(ScenarioSuspendedUsersTest, ADeposedLeaderDeniesNoGrant) {
+  Scenario story(3, [](Parameters& parameters) { parameters.lease_based_reads = false; });
+  story.elect();
+  const Endpoint leader = story.leader();
+  ScenarioClient admin = story.client(story.follower()), bob = story.client(leader);
+  EXPECT_EQ(admin.ask({"ACL", "SETUSER", "bob", "on", ">old", "~k", "+@all"}), "OK");
+  story.run_ms(200);
+  EXPECT_EQ(bob.ask({"AUTH", "bob", "old"}), "OK");
+  story.node(leader).suspend(5 * kSecondUs);
+  story.cut_off(leader);
+  story.run_ms(2000);
+  EXPECT_EQ(admin.ask({"ACL", "SETUSER", "bob", "~more"}), "OK");
+  ASSERT_TRUE(step_until(
+      story, [&] { return !story.node(leader).paused(); }, 5 * kSecondUs));
+  EXPECT_TRUE(story.node(leader).leads()) << "it cannot know better yet";
+  EXPECT_THAT(bob.ask({"GET", "more"}), AnyOf(StartsWith("-CLUSTERDOWN"), StartsWith("-TRYAGAIN")));
+  story.expect_recovery();
+}
+
 TEST_F(ScenarioUsersTest, LoginAtACutOffNodeIsCheckedAgain) {
   story.cut_off(follower);
   change({"ACL", "SETUSER", "bob", "resetpass", ">new"});

@@ -445,7 +445,7 @@ Route route_to_catch_up(Node& node, Session& session) {
                                        : index.ready(session);
   if (indexed && (cluster.leads() || session.reads.seen <= node.log().applied()))
     return Route::kHere;
-  if (index.users_current_us() > node.clock().monotonic_us() - waited_us) return Route::kHere;
+  if (index.users_confirmed_us() > node.clock().monotonic_us() - waited_us) return Route::kHere;
   if (!index.started()) return Route::kBehind;
   if (node.log().disk().full() || index.behind() || too_long) return lagging;
   // Only once: each answer wakes the session, so further rounds would multiply.

@@ -212,7 +212,8 @@ void ReadIndex::update_current() {
   } else if (cluster_.leads()) {
     const int64_t leads_us = std::min(now_us, cluster_.replica().reads_until_us());
     // Users are trusted by the clock anyway, and reads are confirmed without it.
-    users_us_ = std::max(users_us_, std::min(now_us, cluster_.replica().leads_until_us()));
+    led_by_clock_us_ =
+        std::max(led_by_clock_us_, std::min(now_us, cluster_.replica().leads_until_us()));
     if (!answer_.has_value()) answer_ = Answer{leads_us, cluster_.replica().newest_answered()};
   }
   const Lsn reached = cluster_.leads() ? log_.commit().lsn : log_.applied().lsn;

@@ -79,7 +79,10 @@ class ReadIndex {
   // heartbeat to learn it.
   int64_t current_us() const { return current_us_; }
   // This node has every change of users that was answered before this time, even if it lags.
-  int64_t users_current_us() const { return std::max(applied_us_, users_us_); }
+  int64_t users_confirmed_us() const { return std::max(applied_us_, users_us_); }
+  // Also counts the time for which this node has led by its own clock. That is wrong after the
+  // machine was suspended, so no denial may rest on it.
+  int64_t users_current_us() const { return std::max(users_confirmed_us(), led_by_clock_us_); }
   void keep_current(bool keep) { keeps_current_ = keep; }
   // For backups: the keyspace has every write that was answered before this time. If not, a
   // follower asks for an index.
@@ -162,7 +165,7 @@ class ReadIndex {
   int64_t sent_us_ = 0;   // of the newest request
   bool refused_ = false;  // asked again with the next tick, or when somebody else leads
   uint64_t requests_ = 0;
-  int64_t users_us_ = 0;
+  int64_t users_us_ = 0, led_by_clock_us_ = 0;
   storage::Lsn behind_until_{0};
   bool keeps_current_ = false;
   bool probe_due_ = false;  // a request is to be sent though no read waits
