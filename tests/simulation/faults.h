@@ -74,7 +74,6 @@ enum class Fault : uint8_t {
   kOtherBuild,     // a node is stopped and comes back as an older or a newer build
   kVersionRaised,
   kOldBuildRefused,  // by a directory of a newer version
-  kVersionMissing,   // a command was refused that needs a newer one
   kWaiterServed,     // at a follower, after half of its time or more
   kScriptAnswered,
   kRolledBack,
@@ -170,7 +169,6 @@ inline constexpr std::array<std::string_view, kFaultCount> kFaultNames = {
     "other build",
     "version raised",
     "old build refused",
-    "command refused that needs a newer version",
     "waiter served at a follower",
     "script answered",
     "rolled back",

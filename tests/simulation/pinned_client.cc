@@ -64,11 +64,8 @@ void PinnedClient::received(const std::string& bytes) {
 }
 
 void PinnedClient::judge_error(const std::string& error) {
-  const bool too_old =
-      world_.parameters.begins_old() && error.find(" needs version ") != std::string::npos;
-  const bool explained = deliveries_.calm
-                             ? is_refusal(error) && deliveries_.removed == node_
-                             : is_refusal(error) || error.starts_with("TIMEOUT") || too_old;
+  const bool explained = deliveries_.calm ? is_refusal(error) && deliveries_.removed == node_
+                                          : is_refusal(error) || error.starts_with("TIMEOUT");
   if (!explained) report(base::concat("no fault explains the error ", error));
 }
 

@@ -4,6 +4,7 @@
 
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/persistence/shut_down.h"
 #include "storage/log/wal.h"
 #include "tests/simulation/simulation.h"
 
@@ -84,7 +85,9 @@ void ProgressChecker::keep_minority_down(Random& random) {
 // False if there is no majority to judge.
 bool ProgressChecker::wait_for_majority() {
   const auto all_run = [this] {
-    return std::ranges::all_of(up_, [](SimulatedNode* machine) { return machine->loaded(); });
+    return std::ranges::all_of(up_, [](SimulatedNode* machine) {
+      return machine->loaded() && !machine->node()->shut_down().in_progress();
+    });
   };
   // A node that was stopping ends first, and an empty one may have nobody to join.
   simulation_.run_for(100'000);

@@ -128,9 +128,7 @@ void RequestClient::arrived(std::string_view bytes) {
 
 bool RequestClient::is_outcome(const Reply& reply) {
   if (reply.type != Reply::Type::kError || is_failed_step(reply)) return true;
-  const bool too_old =
-      world_.parameters.begins_old() && reply.text.find(" needs version ") != std::string::npos;
-  if (!too_old && !is_refusal(reply.text) && !reply.text.starts_with("TIMEOUT")) {
+  if (!is_refusal(reply.text) && !reply.text.starts_with("TIMEOUT")) {
     world_.fail("client ", endpoint_, " is told what nobody should be: ", reply.text);
   }
   return false;

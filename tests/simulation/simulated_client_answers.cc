@@ -30,10 +30,6 @@ Outcome SimulatedClient::outcome_of(const Reply& reply) {
     world_.faults.count(Fault::kUnknownOutcome);
     return Outcome::kUnknown;
   }
-  if (text.find(" needs version ") != std::string_view::npos && world_.parameters.begins_old()) {
-    world_.faults.count(Fault::kVersionMissing);
-    return Outcome::kRefused;
-  }
   if (!is_refusal(text)) {
     world_.fail("client ", endpoint_, " is told what nobody should be: ", text);
   }
