@@ -118,14 +118,13 @@ class ClusterAdapter final : public ClusterOwner {
     if (!cluster_.leads() || cluster_.only_voter()) return false;
     return !cluster_.replica().settled() || !cluster_.replica().hears_majority();
   }
-  bool receives_messages() const override {
-    if (!cluster_.started()) return cluster_.forming() || !admission_.has_peers();
-    if (cluster_.outage() || cluster_.only_voter()) return true;
-    // A new leader delivers the messages in its predecessor's records when these are committed.
-    if (cluster_.leads() && !cluster_.replica().settled()) return false;
-    return cluster_.leader_watch().has_had_leader();
+  bool has_other_nodes() const override {
+    return admission_.has_peers() || !node_.options().values().shard_secret.empty();
   }
-  void order_subscriptions(Session& session) override;
+  void order_subscriptions(Session& session, bool added) override;
+  void messages_missed(int64_t age_us) override {
+    cluster_.left_behind().announce({storage::kNobody, age_us});
+  }
 
   size_t reachable_voters() const override { return cluster_.replica().reachable_voters(); }
   bool lease_covers(int64_t read_us) const override {
@@ -301,21 +300,24 @@ bool ClusterAdapter::fan_out(Session& publisher, std::string_view channel, std::
     const Position place = number != 0        ? record
                            : cluster_.leads() ? node_.log().last()
                                               : Position();
-    if (cluster_.leads()) wait_for_earlier_pushes(publisher, record.lsn);
+    if (cluster_.leads()) {
+      wait_for_earlier_pushes(publisher, record.lsn);
+      if (node_.pubsub().anyone()) cluster_.message_receiver().note_own_message(record);
+    }
     const uint64_t awaited =
         cluster_.message_sender().add({channel, message, place, number, id}, record.lsn);
-    if (awaited != 0) node_.gates().wait_for_message(publisher, awaited);
+    if (awaited != 0) publisher.publisher.awaited_message = awaited;
   }
-  return cluster_.message_receiver().is_new(cluster_.identity().node, id);
+  return cluster_.message_receiver().is_new(id);
 }
 
-void ClusterAdapter::order_subscriptions(Session& session) {
+void ClusterAdapter::order_subscriptions(Session& session, bool added) {
   node_.pubsub().report_now();
   if (!cluster_.started() || cluster_.links().empty()) return;
   // The leader has chosen the receivers for its uncommitted records already.
   if (cluster_.leads() && node_.log().last() > node_.log().commit())
     node_.gates().wait_for(session, last_record_gate(node_));
-  if (const uint64_t marker = cluster_.message_sender().add_marker(); marker != 0)
+  if (const uint64_t marker = added ? cluster_.message_sender().add_marker() : 0; marker != 0)
     node_.gates().wait_for_message(session, marker);
 }
 
@@ -358,11 +360,10 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
               other_refusal(redirection(cluster_.leader_address(), session, command, arguments))};
     case Route::kUnreadable:
       if (!cluster_.why_cannot_elect().empty()) break;
-      return {
-          Kind::kRefused,
-          other_refusal(
-              "LOADING This node's keyspace is being replaced by the leader's, and no leader is "
-              "known")};
+      return {Kind::kRefused,
+              {RefusalKind::kUnavailable,
+               "LOADING This node's keyspace is being replaced by the leader's, and no leader is "
+               "known"}};
     case Route::kBehind:
       return {Kind::kRefused,
               {RefusalKind::kTryAgain,
@@ -370,7 +371,7 @@ Placement ClusterAdapter::place(Session& session, const Command& command,
     case Route::kLeaderless:
       break;
   }
-  return {Kind::kRefused, other_refusal(why_not_sent(cluster_))};
+  return {Kind::kRefused, {RefusalKind::kUnavailable, why_not_sent(cluster_)}};
 }
 
 std::string ClusterAdapter::redirection(const std::string& address, const Session& session,

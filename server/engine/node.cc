@@ -293,6 +293,12 @@ void Node::open_gates() {
     for (Session* session : gates_->open(view)) cluster_interface_->forwarded().repeat(*session);
   }
   tracking_->broadcast();
+  check_waits();
+}
+
+void Node::check_waits() {
+  if (waits_->any_to_confirm() && cluster_status().started)
+    waits_->confirm(cluster_interface_->quorum().gate_view(), log_.last().lsn);
   waits_->check();
   waits_->wake_all();
 }
@@ -409,8 +415,7 @@ bool Node::tick() {
     dispatch_.blocked().serve();
     dispatch_.blocked().end_expired();
   }
-  waits_->check();
-  waits_->wake_all();
+  check_waits();
   if (log_.disk().waits_for_room() && clock_.monotonic_us() - last_probe_us_ >= kProbeIntervalUs &&
       !persistence_->room().snapshot_may_free_room()) {
     last_probe_us_ = clock_.monotonic_us();
@@ -431,12 +436,12 @@ size_t Node::used_bytes() const { return eviction_->used_bytes(); }
 bool Node::may_write(WriteNeed need) {
   const ClusterStatus& cluster = cluster_status();
   if (!cluster.serves() && !need.before_serving) return false;
-  if (!log_.leading() || log_.disk().full() || log_.disk().closing() || cluster.being_removed ||
-      cluster.time_unknown) {
+  if (!log_.leading() || log_.disk().full() || log_.disk().closing() || cluster.time_unknown)
     return false;
-  }
+  if (cluster.being_removed && !need.despite_leaving) return false;
   const bool leaving = shut_down_->in_progress() || cluster.transferring;
-  if (leaving && !(need.of_migrate && migration_status().delays_leaving)) return false;
+  if (leaving && !need.despite_leaving && !(need.of_migrate && migration_status().delays_leaving))
+    return false;
   const bool awaits_commit =
       cluster.changes_write_rules || log_.waiting_bytes() > options_.values().max_uncommitted_bytes;
   const bool paused = (migration_status().holds_writes && !need.of_migrate) ||

@@ -225,6 +225,7 @@ class Node {
   std::unique_ptr<RecordApplier> make_applier();
   RecordLog::Events log_events();
   void apply_options();
+  void check_waits();
   void on_tail_lost(storage::Position kept, const absl::Status& reason);
   void on_fatal(const absl::Status& reason);
   bool may_write(WriteNeed need);

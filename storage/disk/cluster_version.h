@@ -47,9 +47,12 @@
 // |    | nodes tell each other which commands they have renamed or disabled |
 // |    | the log says where a cluster last ran, and that a future region has been in use |
 // |    | a shard's map names its earlier deployments; shards tell each other of changed users |
+// |    | a shard's leader logs its unconfirmed messages; shards tell each other of lost ones |
 // |    | the copy for a joining region has the primary's quorums |
 // |    | a joining region says whether it has a password |
 // |    | the log notes a backup from before REGION CREATE or SHARD CREATE |
+// |    | the leader says when a forwarded command waits for a key |
+// |    | a follower confirms that it has received the page of a cursor |
 #pragma once
 
 #include <cstdint>
@@ -67,12 +70,16 @@ inline constexpr const char* kOldestRunningRelease = "0.7.0";
 inline constexpr uint32_t kClusterPasswordVersion = 17;
 // Since when a shard's map names its earlier deployments, and changes of users spread among shards.
 inline constexpr uint32_t kShardHistoryVersion = 17;
+// Since when every leader of a shard logs its unconfirmed messages before it leaves.
+inline constexpr uint32_t kMessageHandOverVersion = 17;
 // Since when the log says where a cluster last ran, and whether it is a copy.
 inline constexpr uint32_t kAddressesVersion = 17;
 // Since when a joining region takes the primary's quorums.
 inline constexpr uint32_t kCopiedQuorumsVersion = 17;
 // Since when a new cluster with a region's name and secret waits for REGION CREATE.
 inline constexpr uint32_t kRegionInUseVersion = 17;
+// Since when a leader's call reports have notes, and a follower sends RECEIVED.
+inline constexpr uint32_t kCallNotesVersion = 17;
 
 // The newest version that this build knows.
 [[nodiscard]] uint32_t newest_version();

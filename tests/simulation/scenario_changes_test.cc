@@ -41,7 +41,7 @@ TEST(ScenarioChangesTest, WritesOfACutOffLeaderAreNeverShown) {
   story.cut_off(old);
   ASSERT_EQ(writer.ask({"SET", "k", "lost"}), "OK");
   ASSERT_TRUE(story.node(old).leads());
-  EXPECT_EQ(consumer.ask({"CHANGES", position}), "[" + position + " []]");
+  EXPECT_EQ(consumer.ask({"CHANGES", position, "BLOCK", "1"}), "[" + position + " []]");
 
   ASSERT_TRUE(step_until(
       story, [&] { return story.leader() != 0 && story.leader() != old; }, 5 * kSecondUs));

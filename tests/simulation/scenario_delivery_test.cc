@@ -211,15 +211,15 @@ TEST_F(ScenarioMessagesTest, WhatANodeMissesForTooLongIsCounted) {
   story_.expect_recovery();
 }
 
-TEST_F(ScenarioMessagesTest, InAnOutageANodeSendsItsOwnMessages) {
+TEST_F(ScenarioMessagesTest, InAnOutageNoNodeSendsMessages) {
   subscribe(far_, heard_far_);
   story_.crash(leader_);
   story_.node(far_).stick_disk(story_.simulation().world().now_us() + 20 * kSecondUs);  // no vote
   ScenarioClient publisher = story_.client(near_);
-  EXPECT_EQ(publisher.ask({"PUBLISH", "c", "m"}), "1");
+  EXPECT_THAT(publisher.ask({"PUBLISH", "c", "m"}), testing::StartsWith("-CLUSTERDOWN"));
   story_.run_ms(50);
   EXPECT_EQ(story_.leader(), 0u);
-  EXPECT_THAT(heard_far_, testing::ElementsAre("[message c m]"));
+  EXPECT_THAT(heard_far_, testing::IsEmpty());
   story_.expect_well();
 }
 

@@ -22,7 +22,8 @@ TEST(ScenarioSubscribersTest, OnlyReachableNodesAreCounted) {
   story.cut_off(other);
   story.run_ms(kNoticedMs);
   EXPECT_EQ(client.ask({"PUBSUB", "NUMSUB", "c"}), "[c 2]");
-  EXPECT_EQ(story.client(other).ask({"PUBSUB", "NUMSUB", "c"}), "[c 1]");
+  EXPECT_EQ(story.client(other).ask({"PUBSUB", "NUMSUB", "c"}),
+            "-CLUSTERDOWN The cluster has no leader");
   story.reconnect();
   story.run_ms(kNoticedMs);
   EXPECT_EQ(client.ask({"PUBSUB", "NUMSUB", "c"}), "[c 3]");

@@ -1,5 +1,6 @@
 // The parts of CLIENT KILL, LIST, PAUSE and UNBLOCK that concern other nodes.
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "server/cluster/commands/late_reply.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarding.h"
+#include "server/cluster/forwarding/unsent_commands.h"
 #include "server/engine/node.h"
 #include "server/engine/options/client_ids.h"
 #include "server/engine/replies/waiting_sessions.h"
@@ -28,6 +30,21 @@ int64_t election_timeout_ms(Node& node) {
 }
 
 void write_ok(const Calls&, Session& session) { session.writer().ok(); }
+
+void write_unconfirmed(Session& session) {
+  session.writer().error("TIMEOUT The other nodes did not confirm the pause: outcome unknown.");
+}
+
+void write_partial_kill(Node& node, int64_t killed_here, Session& session) {
+  const Cluster& cluster = cluster_of(node);
+  const std::string why = !cluster.started() ? node.cluster_interface().why_not_serving()
+                          : cluster.outage() || cluster.removed()
+                              ? why_not_sent(cluster)
+                              : "TIMEOUT The leader did not confirm the command";
+  session.writer().error(base::concat(why, "; ", killed_here,
+                                      " clients were killed at this node, but those of other "
+                                      "nodes may still be connected"));
+}
 
 // Adds the clients that the other nodes have killed. False: one of them has failed, and the client
 // has got the error.
@@ -51,9 +68,10 @@ bool count_killed(const Calls& calls, Session& session, int64_t& killed) {
 
 void pause_all_nodes(CommandContext& context, ClientPause::Mode mode, int64_t for_us) {
   ClusterPause& pause = cluster_of(context.node).pause();
-  reply_late(context,
-             {pause.pause(mode, for_us), election_timeout_ms(context.node), /*fenced=*/true,
-              write_ok, [&pause](Calls& calls) { return pause.has_reached_majority(calls); }});
+  reply_late(
+      context,
+      {pause.pause(mode, for_us), election_timeout_ms(context.node), /*fenced=*/true, write_ok,
+       [&pause](Calls& calls) { return pause.has_reached_majority(calls); }, write_unconfirmed});
 }
 
 void unpause_all_nodes(CommandContext& context) {
@@ -88,8 +106,11 @@ void finish_kill(CommandContext& context, int64_t killed_here, KillReach reach) 
   Cluster& cluster = cluster_of(context.node);
   // The old form names an address, and answers OK or an error instead of a number.
   const bool old_form = context.arguments.size() == 3;
-  // That error says that nobody was killed, so it needs no fence.
-  LateReply late{.fenced = killed_here > 0 || !old_form, .write_reply = {}};
+  // That error says that nobody was killed, so at one node it needs no fence.
+  LateReply late{.fenced = killed_here > 0 || !old_form || reach != KillReach::kThisNode,
+                 .write_reply = {}};
+  if (reach != KillReach::kThisNode && (reach != KillReach::kOneAddress || killed_here == 0))
+    late.write_failure = std::bind_front(write_partial_kill, std::ref(context.node), killed_here);
   std::vector<NodeId> unreached;
   if (reach != KillReach::kThisNode) {
     for (const auto& [peer, link] : cluster.links()) {

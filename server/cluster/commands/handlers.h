@@ -60,7 +60,7 @@ void reply_after_fence(CommandContext& context, int64_t number);
 [[nodiscard]] bool covers_all_nodes(const CommandContext& context);
 // False, after an error reply, if the command is too long for that.
 [[nodiscard]] bool fits_other_nodes(CommandContext& context);
-enum class KillReach : uint8_t { kThisNode, kConnectedNodes, kAlsoNodesThatReturn };
+enum class KillReach : uint8_t { kThisNode, kOneAddress, kConnectedNodes, kAlsoNodesThatReturn };
 // Answers CLIENT KILL when no write of the killed clients can appear any more.
 void finish_kill(CommandContext& context, int64_t killed_here, KillReach reach);
 void list_clients_of_all_nodes(CommandContext& context, std::string lines_here);

@@ -17,6 +17,8 @@ struct LateReply {
   std::function<void(const NodeRequests::Calls&, Session&)> write_reply;
   // If set, the fence begins when this returns true. It may add calls.
   std::function<bool(NodeRequests::Calls&)> has_enough_answers = {};
+  // If set, it answers in place of write_reply when the fence cannot be passed.
+  std::function<void(Session&)> write_failure = {};
 };
 
 // Answers at once in a transaction, which cannot wait, and to a client that has killed itself.

@@ -123,8 +123,8 @@ void SentinelWatch::note_master(NodeId member, const std::string& address, bool 
     if (was_down) publish_about_master("-sdown");
     return;
   }
-  // Subscriptions wait for a node's first leader, unless there is an outage or a source. Those made
-  // then may remember any master.
+  // A node's first leader is no news, unless there was an outage or a source: clients that have
+  // subscribed meanwhile may remember any master.
   if (first && !had_outage_ && (master_is_source_ || !followed_source_)) return;
   // After a failure, clients are waiting for an answer, and get that first: ioredis closes for
   // good if the event reaches it while it asks for the master.

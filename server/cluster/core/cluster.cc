@@ -74,18 +74,20 @@ Cluster::Cluster(Node& node)
       orphan_offer_(*this, node.host(), clock_, log_, orphan_merge_),
       subscriber_reports_(
           std::make_unique<SubscriberReports>(*this, node.host(), clock_, node.pubsub())),
-      message_sender_(*this, *subscriber_reports_, node.host(), node.options().values(), clock_,
-                      log_, node.waits(), node.statistics(), handshake_.start_number(),
-                      [&node] { node.open_gates(); }),
+      message_sender_(*this, *subscriber_reports_, sessions_, node.gates(), node.host(),
+                      node.options().values(), clock_, log_, node.waits(), node.statistics(),
+                      handshake_.start_number(), [&node] { node.open_gates(); }),
       message_receiver_(*this, read_index_, clock_, log_, node.pubsub(), node.publications(),
                         node.tracking(), node.access(), node.waits(), node.host()),
+      left_behind_(*this, node.tasks(), message_sender_, message_receiver_),
       busy_nodes_(*this, node.host(), read_index_),
       requests_(node, *this, busy_nodes_, handshake_.start_number()),
       secret_check_(*this, sessions_, requests_, node.host(), node.options().values(), clock_),
       silence_watch_(*this, requests_, clock_),
       pause_(*this, requests_, clock_, node.client_pause()),
       missed_kills_(*this, requests_, clock_),
-      driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, *this),
+      driver_(node, *this, member_links_, leader_watch_, shipper_, message_sender_, left_behind_,
+              *this),
       write_path_(
           node, *this,
           {driver_, snapshots_, read_index_, orphan_merge_, orphan_offer_, *subscriber_reports_,
@@ -319,6 +321,7 @@ void Cluster::update_may_campaign() {
 }
 
 void Cluster::tick_as_leader() {
+  left_behind_.tick();
   member_watch_.log_wrong_clocks();
   member_watch_.disconnect_silent_followers();
   succession_.hand_over_if_disk_is_bad();
@@ -380,6 +383,7 @@ void Cluster::role_changed() {
     CHECK(!snapshots_.keyspace_dropped()) << "a node without its keys was elected";
     driver_.begin_leading();
     keyspace_check_.began_leading();
+    if (leads()) left_behind_.began_leading();
   }
   if (leader() != NodeId{0}) {
     own_membership_.leader_found();
@@ -493,6 +497,7 @@ void Cluster::session_closed(Session& session) {
   handshake_.session_closed(session);
   driver_.forget_members(session);
   read_index_.session_closed(session);
+  subscriber_reports_->restore(session);
   if (session.peer == NodeId{0}) return;
   if (started()) driver_.replica().connection_ended(session.peer);
   listener_->peer_session_closed(session);

@@ -33,6 +33,7 @@
 #include "server/cluster/members/version_keeper.h"
 #include "server/cluster/merge/orphan_merge.h"
 #include "server/cluster/merge/orphan_offer.h"
+#include "server/cluster/pubsub/left_behind.h"
 #include "server/cluster/pubsub/message_receiver.h"
 #include "server/cluster/pubsub/message_sender.h"
 #include "server/cluster/requests/busy_nodes.h"
@@ -129,6 +130,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   MessageSender& message_sender() { return message_sender_; }
   const MessageSender& message_sender() const { return message_sender_; }
   MessageReceiver& message_receiver() { return message_receiver_; }
+  LeftBehind& left_behind() { return left_behind_; }
+  SubscriberReports& subscriber_reports() { return *subscriber_reports_; }
   BusyNodes& busy_nodes() { return busy_nodes_; }
   NodeRequests& requests() { return requests_; }
   ClusterPause& pause() { return pause_; }
@@ -189,6 +192,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   const std::unique_ptr<SubscriberReports> subscriber_reports_;
   MessageSender message_sender_;
   MessageReceiver message_receiver_;
+  LeftBehind left_behind_;
   BusyNodes busy_nodes_;
   NodeRequests requests_;
   SecretCheck secret_check_;

@@ -9,7 +9,7 @@ namespace kvorum::server {
 
 class ClusterListener {
  public:
-  // Commands, Forward, Replies, Relay, Gone or Recall; its contents may be moved away. `from` is
+  // Commands, Replies, Relay, Gone, Recall or Received; its contents may be moved away. `from` is
   // the session of the peer that sent it.
   virtual void receive(Session& from, peer::Message& message) = 0;
 

@@ -136,6 +136,7 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
       [&](const peer::Relay&) { listener_->receive(session, message); },
       [&](const peer::Gone&) { listener_->receive(session, message); },
       [&](const peer::Recall&) { listener_->receive(session, message); },
+      [&](const peer::Received&) { listener_->receive(session, message); },
       [&](const peer::Alive&) { receive_alive(session); },
   };
   std::visit(handlers, message);

@@ -30,7 +30,8 @@ constexpr int64_t kUsualTurnUs = 50'000;
 
 ReplicaDriver::ReplicaDriver(Node& node, ClusterView& cluster, MemberLinks& member_links,
                              LeaderWatch& leader_watch, Shipper& shipper,
-                             MessageSender& message_sender, Listener& listener)
+                             MessageSender& message_sender, const LeftBehind& left_behind,
+                             Listener& listener)
     : node_(node),
       host_(node.host()),
       clock_(node.clock()),
@@ -40,6 +41,7 @@ ReplicaDriver::ReplicaDriver(Node& node, ClusterView& cluster, MemberLinks& memb
       leader_watch_(leader_watch),
       shipper_(shipper),
       message_sender_(message_sender),
+      left_behind_(left_behind),
       listener_(listener) {}
 
 void ReplicaDriver::start(ClusterStart start) {
@@ -103,8 +105,9 @@ void ReplicaDriver::propose_sealed() {
     replica_->propose(proposed_);
   }
   // The next leader's messages would overtake those that are still on their way from here.
-  const bool sends_messages = message_sender_.owes_messages();
-  replica_->hold_transfer(sends_messages || node_.migration_status().delays_leaving);
+  const bool sends_messages = message_sender_.owes_messages() || left_behind_.is_changing();
+  replica_->hold_transfer(sends_messages || node_.migration_status().delays_leaving ||
+                          node_.shard_status().delays_leaving);
 }
 
 bool ReplicaDriver::has_room_for_records(uint64_t bytes) {

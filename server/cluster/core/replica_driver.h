@@ -13,6 +13,7 @@
 #include "replication/replica.h"
 #include "server/cluster/leadership/leader_watch.h"
 #include "server/cluster/members/member_links.h"
+#include "server/cluster/pubsub/left_behind.h"
 #include "server/cluster/pubsub/message_sender.h"
 #include "server/cluster/shipping/shipper.h"
 #include "server/cluster/view/cluster_view.h"
@@ -54,7 +55,7 @@ class ReplicaDriver {
 
   ReplicaDriver(Node& node, ClusterView& cluster, MemberLinks& member_links,
                 LeaderWatch& leader_watch, Shipper& shipper, MessageSender& message_sender,
-                Listener& listener);
+                const LeftBehind& left_behind, Listener& listener);
 
   // Creates the replica, as a follower.
   void start(ClusterStart start);
@@ -135,6 +136,7 @@ class ReplicaDriver {
   LeaderWatch& leader_watch_;
   Shipper& shipper_;
   MessageSender& message_sender_;
+  const LeftBehind& left_behind_;
   Listener& listener_;
   std::unique_ptr<replication::Replica> replica_;
   std::map<uint64_t, peer::Members> members_before_vote_;  // by session

@@ -136,6 +136,11 @@ void CommandQueue::set_state(ForwardedCommand& command, State state) {
   sent_ += state == State::kSent;
 }
 
+void CommandQueue::confirm_wait(ForwardedCommand& command) {
+  command.extras->wait_confirmed = true;
+  show_oldest();
+}
+
 void CommandQueue::answer(ForwardedCommand& command, std::string_view reply) {
   set_state(command, State::kAnswered);
   base::append_long(command.answer, reply);
@@ -207,7 +212,7 @@ void CommandQueue::deliver_answers(size_t count) {
 }
 
 void CommandQueue::write_reply(ForwardedCommand& command) {
-  if (command.is_publish()) finish_publish(command);
+  if (command.is_publish()) count_own_receivers(command);
   const bool completes = command.extras != nullptr && !command.extras->kept.empty() &&
                          command.exec_has_run() && command.answer.starts_with('*');
   if (!completes) return base::append_long(session_.output.buffer(), command.answer);
@@ -217,26 +222,15 @@ void CommandQueue::write_reply(ForwardedCommand& command) {
   node_.keys().command_ended();
 }
 
-// Messages need no leader: without one this node sends them itself. And in a Redis Cluster, PUBLISH
-// counts the subscribers of the client's node alone.
-void CommandQueue::finish_publish(ForwardedCommand& command) {
-  const bool sends = command.answer.empty();
-  const bool counts_own = node_.appears_as_redis_cluster();
-  if (!sends && !(counts_own && command.answer.starts_with(':'))) return;
+// In a Redis Cluster, PUBLISH counts the subscribers of the client's node alone.
+void CommandQueue::count_own_receivers(ForwardedCommand& command) {
+  if (!node_.appears_as_redis_cluster() || !command.answer.starts_with(':')) return;
   std::string_view words = command.words;
   std::vector<std::string_view> arguments;
   CHECK(peer::take_words(words, arguments));
   const Subscription kind =
       has_keys(*command.command) ? Subscription::kShardChannel : Subscription::kChannel;
-  PubSub& pubsub = node_.pubsub();
-  const size_t receivers = pubsub.receivers(kind, arguments[1]) +
-                           (counts_own ? 0 : pubsub.remote().receivers(kind, arguments[1]));
-  command.answer = base::concat(":", receivers, "\r\n");
-  if (!sends) return;
-  session_.publisher.message_id = command.message_id;  // a leader may have sent it to some nodes
-  pubsub.publish(session_, kind, arguments[1], arguments[2], {});
-  session_.publisher.message_id = {};
-  count(command);
+  command.answer = base::concat(":", node_.pubsub().receivers(kind, arguments[1]), "\r\n");
 }
 
 void CommandQueue::pass_database_on(const ForwardedCommand& command) {
@@ -277,6 +271,7 @@ void CommandQueue::show_oldest() {
   if (commands_.empty() || !front().waits()) return;
   const ForwardedCommand& oldest = front();
   session_.forwarding.leader_wait.kind = oldest.waits_for_key() ? Kind::kKey : Kind::kFollowers;
+  session_.forwarding.leader_wait.confirmed = oldest.extras->wait_confirmed;
   show(oldest.command);
 }
 

@@ -73,6 +73,9 @@ class CommandQueue {
   void database_selected() { database_pending_ = false; }
 
   void set_state(ForwardedCommand& command, State state);
+  // From now on the client is listed as blocked while this is its oldest command. REQUIRES: it
+  // waits_for_key().
+  void confirm_wait(ForwardedCommand& command);
   void answer(ForwardedCommand& command, std::string_view reply);
   // Adds the command to the statistics. For replies that come without the leader's CallReport.
   void count(const ForwardedCommand& command);
@@ -87,7 +90,7 @@ class CommandQueue {
  private:
   void count_added(ForwardedCommand& command);
   void write_reply(ForwardedCommand& command);
-  void finish_publish(ForwardedCommand& command);
+  void count_own_receivers(ForwardedCommand& command);
   void pass_database_on(const ForwardedCommand& command);
   void pop();
   void oldest_changed();

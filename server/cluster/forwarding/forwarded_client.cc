@@ -1,6 +1,7 @@
 #include "server/cluster/forwarding/forwarded_client.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/buffers.h"
@@ -156,8 +157,8 @@ bool ForwardedClient::begin_stream() {
   stream_ = ++shared_.newest_id;
   leader_ = leader;
   term_ = cluster_.term();
-  sequence_ = applied_sequence_ = 0;
-  closed_ = false;
+  sequence_ = applied_sequence_ = receipt_due_ = 0;
+  closed_ = replaced_reply_ = false;
   trace_ = StreamTrace(term_);
   watches_.stream_begins();
   writer_.begin_stream(leader_, term_);
@@ -253,6 +254,9 @@ void ForwardedClient::send(size_t index) {
   if (command.at_most_once() && !unanswered_.shows_in_log(command)) trace_.doubt_through(sequence_);
   if (command.watch != Watch::kNone) watches_.sending(command);
   queue.set_state(command, State::kSent);
+  // An older leader never says that the command waits.
+  if (command.waits_for_key() && !command.needs_last_ids && !shared_.links.has_call_notes(leader_))
+    queue.confirm_wait(command);
   unsent_.move_deadline(command);
   writer_.add(command, /*oldest=*/index == 0, trace_.oldest_unanswered());
 }
@@ -331,11 +335,32 @@ void ForwardedClient::take(const peer::Replies& replies, bool timed_out) {
       if (command != nullptr && command->tracked() != nullptr)
         command->tracked()->keys_of_scripts = std::move(keys);
     };
-    calls_part_.erase(0, replay_call_report(node_, session, calls_part_, before_line, have_read));
+    const auto noted = [&](CallReport::Note note, uint64_t sequence) { take_note(note, sequence); };
+    calls_part_.erase(
+        0, replay_call_report(node_, session, calls_part_, before_line, have_read, noted));
     // The rest of the report comes after these replies.
     if (replies.calls.size() == peer::Replies::kMaxBytes) node_.tracking().leader_has_read(session);
   }
   take_replies(replies.bytes, replies.sequence, replies.reflects, timed_out);
+  // The end of the stream tells the leader that a cursor's page among these replies is lost.
+  if (timed_out) closed_ = replaced_reply_ = true;
+  if (receipt_due_ != 0 && replies.sequence >= receipt_due_ && stream_ != 0 && !replaced_reply_)
+    shared_.links.send_to_leader(leader_, peer::Received{stream_, std::exchange(receipt_due_, 0)});
+}
+
+void ForwardedClient::take_note(CallReport::Note note, uint64_t sequence) {
+  switch (note) {
+    case CallReport::Note::kWantsReceipt:
+      receipt_due_ = sequence;
+      return;
+    case CallReport::Note::kWaits:
+      for (ForwardedCommand& command : queue) {
+        if (command.state != State::kSent || command.sequence < sequence) continue;
+        if (command.sequence == sequence && command.waits_for_key()) queue.confirm_wait(command);
+        return;
+      }
+      return;
+  }
 }
 
 // `bytes` answer the commands up to `through`, and may end with the first part of the next reply.
@@ -447,10 +472,7 @@ bool ForwardedClient::tick() {
 void ForwardedClient::refuse_overdue() {
   if (queue.waiting() == 0 || cluster_.leads()) return;
   const bool behind_own = queue.sent() > 0 && same_leader() && !unanswered_.waits_for_log();
-  unsent_.give_up_overdue(behind_own, [&](ForwardedCommand& command, std::string_view error) {
-    if (error.empty()) return queue.answer(command, {});
-    answer_error(command, error);
-  });
+  unsent_.give_up_overdue(behind_own, std::bind_front(&ForwardedClient::answer_error, this));
 }
 
 void ForwardedClient::refuse_disabled() {

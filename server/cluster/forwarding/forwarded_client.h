@@ -24,6 +24,7 @@
 #include "server/cluster/forwarding/unsent_commands.h"
 #include "server/cluster/leadership/read_index.h"
 #include "server/cluster/view/cluster_view.h"
+#include "server/engine/stats/call_report.h"
 
 namespace kvorum::server {
 
@@ -109,6 +110,7 @@ class ForwardedClient {
   bool may_take(const peer::Replies& replies) const;
   void take_held_replies();
   void take(const peer::Replies& replies, bool timed_out);
+  void take_note(CallReport::Note note, uint64_t sequence);
   void take_replies(std::string_view bytes, uint64_t through, storage::Position reflects,
                     bool timed_out);
   void take_reply(ForwardedCommand& command, std::string_view reply);
@@ -143,8 +145,10 @@ class ForwardedClient {
   storage::Term term_{0};
   uint64_t sequence_ = 0;
   uint64_t applied_sequence_ = 0;
-  bool closed_ = true;    // nothing more is sent in this stream
-  bool refused_ = false;  // the leader refused: send nothing until the next tick or leader
+  bool closed_ = true;           // nothing more is sent in this stream
+  bool refused_ = false;         // the leader refused: send nothing until the next tick or leader
+  uint64_t receipt_due_ = 0;     // the leader is to be told when this reply has come; 0: none
+  bool replaced_reply_ = false;  // an error has replaced a reply, so no receipt would be true
   StreamTrace trace_;
   UnansweredCommands unanswered_;
   StreamWriter writer_;

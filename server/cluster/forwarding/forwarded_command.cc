@@ -170,6 +170,7 @@ void fill_from_wait(ForwardedCommand& forwarded, Node& node, Session& session, B
     extras.timeout_index = arguments.size() - 1;
   }
   extras.before_forwarding = std::move(wait.before_forwarding);
+  extras.wait_confirmed = wait.number != 0 && !wait.read_gate.has_value();
   extras.waits_since_us = wait.since_us;
   forwarded.taken_us = extras.came_us = wait.came_us;
 }

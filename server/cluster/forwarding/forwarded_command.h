@@ -60,6 +60,8 @@ struct ForwardedCommand {
     size_t timeout_index = 0;    // which argument says how long
     int64_t waits_since_us = 0;  // the timeout in `words` counts from then
     int64_t came_us = 0;         // when the commands before it were done
+    // See LeaderWait::confirmed. It stays set while the command goes to the next leader.
+    bool wait_confirmed = false;
     // See Blocked.
     std::function<bool(std::vector<std::string>&)> before_forwarding;
   };
@@ -90,10 +92,10 @@ struct ForwardedCommand {
   int losses = 0;                  // how often it was sent and neither answered nor refused
   uint64_t stream = 0, sequence = 0;
   int64_t taken_us = 0, sent_us = 0;
-  int64_t deadline_us = 0;     // for sending, in TurnClock::patience_us(); kNever while at a leader
-  int64_t left_us = 0;         // while at a leader: the time left to wait for the next one
-  size_t bytes = 0;            // of memory, without the replies
-  std::string answer;          // empty for a PUBLISH that has found no leader
+  int64_t deadline_us = 0;  // for sending, in TurnClock::patience_us(); kNever while at a leader
+  int64_t left_us = 0;      // while at a leader: the time left to wait for the next one
+  size_t bytes = 0;         // of memory, without the replies
+  std::string answer;
   storage::Position reflects;  // the log position that the answer reflects
   std::string following;       // replies of later commands that have run locally
 

@@ -39,6 +39,8 @@ void Forwarding::dispatch(CommandOrigin origin, peer::Message& message) {
     remote_sessions_.receive(sender, *gone);
   } else if (const auto* recall = std::get_if<peer::Recall>(&message)) {
     remote_sessions_.receive(sender, *recall);
+  } else if (const auto* received = std::get_if<peer::Received>(&message)) {
+    remote_sessions_.receive(sender, *received);
   } else {
     forwarder_.receive(sender, std::get<peer::Relay>(message));
   }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "storage/disk/cluster_version.h"
+
 namespace kvorum::server {
 
 using storage::NodeId;
@@ -10,6 +12,11 @@ bool ForwardingLinks::is_self(NodeId node) const { return node == cluster_.ident
 
 bool ForwardingLinks::up(NodeId node) const {
   return is_self(node) || cluster_.ready_link(node) != nullptr;
+}
+
+bool ForwardingLinks::has_call_notes(NodeId node) const {
+  const PeerLink* link = cluster_.ready_link(node);
+  return link == nullptr || link->version() >= storage::kCallNotesVersion;
 }
 
 bool ForwardingLinks::takes_commands(NodeId leader) const {

@@ -17,6 +17,8 @@ class ForwardingLinks {
 
   bool is_self(storage::NodeId node) const;
   bool up(storage::NodeId node) const;
+  // False if the node is known to run a build without CallReport::Note.
+  bool has_call_notes(storage::NodeId node) const;
 
   // True if the link is up and its send queue has room.
   bool takes_commands(storage::NodeId leader) const;

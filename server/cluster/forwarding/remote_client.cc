@@ -8,6 +8,7 @@
 #include "base/long_work.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/reply_span.h"
+#include "server/cluster/forwarding/sent_scripts.h"
 #include "server/cluster/forwarding/split_transaction.h"
 #include "server/engine/access/access.h"
 #include "server/engine/client_memory.h"
@@ -57,6 +58,7 @@ RemoteClient::RemoteClient(Node& node, const ClusterView& cluster, ForwardingLin
   if (!links.is_self(follower)) session.proxy.command_names = &command_names_;
   session.proxy.reply_recorder = &reply_recorder_;
   if (!links.is_self(follower)) session.proxy.call_report = &report_;
+  session.proxy.sends_receipts = !links.is_self(follower) && links.has_call_notes(follower);
   node.access().logins().log_in_remote(session, {});
   // The strictest level, whatever the client has asked for.
   session.settings.consistency = Consistency::kLinearizable;
@@ -80,6 +82,7 @@ void RemoteClient::receive(const CommandOrigin& origin, peer::Commands commands)
   const bool has_room = received_ - executed_ + commands.count <= peer::Commands::kMaxUnderWay;
   if (!follows || commands.term != term_ || !has_room) return refuse_unexecuted();
   received_ += commands.count;
+  ++session.connection.inputs;
   session.forwarding.bytes += commands.bytes.size();
   waiting_.push_back(std::move(commands));
 }
@@ -142,6 +145,7 @@ RemoteClient::Next RemoteClient::serve() {
   if (allowed) execute_some();
   if (session.state() == SessionState::kClosed) return cut_off();
   give_back_commands(allowed);
+  if (session.awaits_key_here()) report_wait();
   if (allowed && session.output.gated()) open_ahead();
   if (has_news() && links_.takes_replies(follower)) relay();
   return work_left();
@@ -228,8 +232,8 @@ Execution RemoteClient::execute(const peer::PackedCommand& command, uint64_t old
   report_.command_begins(sequence, command.counted,
                          command.reports_keys && session.proxy.call_report != nullptr);
 
-  if (settings.transaction) return execute_transaction(command.words);
-  if (!command.script.empty())
+  if (settings.transaction) return execute_transaction(command.words, command.attachment);
+  if (!command.script.empty() && !bodies_are_flushed(node_.scripts(), command.attachment))
     node_.scripts().prepare(*node_.commands().find("eval"), command.script);
   std::string_view words = command.words;
   CHECK(peer::take_words(words, arguments_));
@@ -255,7 +259,7 @@ void RemoteClient::describe(std::string_view bytes) {
   report_.want(description.wanted);
 }
 
-Execution RemoteClient::execute_transaction(std::string_view words) {
+Execution RemoteClient::execute_transaction(std::string_view words, std::string_view attachment) {
   session.multi.open = true;
   base::LongLoop loop;
   while (peer::take_words(words, arguments_)) {
@@ -270,6 +274,8 @@ Execution RemoteClient::execute_transaction(std::string_view words) {
       loop.step_over(argument.size());
     }
   }
+  if (!attachment.empty())
+    remove_flushed_bodies(node_.commands(), node_.scripts(), attachment, session.multi.queued);
   static constexpr std::string_view kExecWords[] = {"EXEC"};
   const Execution execution = node_.execute(session, kExecWords);
   if (execution == Execution::kComeAgain) {
@@ -280,6 +286,12 @@ Execution RemoteClient::execute_transaction(std::string_view words) {
 }
 
 // --- Relaying.
+
+// Only after this does the follower list its client as blocked.
+void RemoteClient::report_wait() {
+  if (!session.wait_is_unconfirmed() && std::exchange(reported_wait_, executed_) != executed_)
+    report_.add_note(CallReport::Note::kWaits);
+}
 
 // In the order of the table in docs/internals/replication.md, Answering ahead.
 bool RemoteClient::may_answer_ahead() {

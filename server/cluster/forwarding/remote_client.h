@@ -74,12 +74,13 @@ class RemoteClient {
   size_t prefetch_keys();
   Execution execute(const peer::PackedCommand& command, uint64_t oldest_unanswered);
   void describe(std::string_view bytes);
-  Execution execute_transaction(std::string_view words);
+  Execution execute_transaction(std::string_view words, std::string_view attachment);
   Next cut_off();
   Next work_left();
   void give_back_commands(bool allowed);
   void give_back_recalled();
   void refuse_unexecuted();
+  void report_wait();
   bool may_answer_ahead();
   void open_ahead();
   bool has_news();
@@ -101,10 +102,11 @@ class RemoteClient {
   uint64_t publisher_ = 0;
   // The highest sequence number received, executed, and completely answered.
   uint64_t received_ = 0, executed_ = 0, answered_ = 0;
-  uint64_t refused_ = 0;   // the first refused sequence number; 0: none
-  uint64_t recalled_ = 0;  // to be given back once it has been tried; 0: none
-  size_t reply_rest_ = 0;  // bytes left of a partly relayed reply
-  std::string calls_;      // taken from report_, and relayed up to calls_sent_
+  uint64_t refused_ = 0;        // the first refused sequence number; 0: none
+  uint64_t recalled_ = 0;       // to be given back once it has been tried; 0: none
+  uint64_t reported_wait_ = 0;  // the newest command that was reported as waiting
+  size_t reply_rest_ = 0;       // bytes left of a partly relayed reply
+  std::string calls_;           // taken from report_, and relayed up to calls_sent_
   size_t calls_sent_ = 0;
   storage::Position ahead_;  // the follower holds the sendable replies for it; zeros: none
 };

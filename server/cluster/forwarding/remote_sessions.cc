@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/engine/node.h"
+#include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
 
@@ -44,7 +45,15 @@ void RemoteSessions::receive(NodeId from, const peer::Recall& recall) {
                           peer::Relay{recall.client, peer::Relay::kEnded, node_.log().last()});
 }
 
+void RemoteSessions::receive(NodeId from, const peer::Received& received) {
+  const auto row = clients_.find({from, received.stream});
+  if (row == clients_.end()) return;
+  row->second->session.proxy.receipts.received_through(received.sequence);
+  node_.waits().wake_all();  // the cursor's next reader may wait for this
+}
+
 RemoteSessions::Clients::iterator RemoteSessions::end(Clients::iterator row) {
+  row->second->session.proxy.receipts.stream_ended();
   node_.disconnect(row->second->session);
   return clients_.erase(row);
 }

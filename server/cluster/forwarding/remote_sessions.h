@@ -21,6 +21,7 @@ class RemoteSessions final : public SessionOwner {
   void receive(const CommandOrigin& origin, peer::Commands commands);
   void receive(storage::NodeId from, const peer::Gone& gone);
   void receive(storage::NodeId from, const peer::Recall& recall);
+  void receive(storage::NodeId from, const peer::Received& received);
   void link_ready(storage::NodeId follower);
   // Ends the follower's streams (remote_client.h), as replies in flight are lost.
   void link_lost(storage::NodeId follower);

@@ -7,11 +7,14 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_of.h"
 #include "server/cluster/forwarding/forwarder.h"
+#include "server/cluster/forwarding/route_among_nodes.h"
 #include "server/cluster/forwarding/split_transaction.h"
 #include "server/cluster/links/peer_link.h"
 #include "server/engine/access/access.h"
 #include "server/engine/command/command_traits.h"
 #include "server/engine/command/named_keys.h"
+#include "server/engine/dispatch/newest_changes.h"
+#include "server/engine/dispatch/other_nodes.h"
 #include "server/engine/dispatch/request_ids.h"
 #include "server/engine/interfaces/script_interface.h"
 #include "server/engine/log/disk_writer.h"
@@ -26,13 +29,6 @@ namespace {
 
 using namespace command_flag;
 using namespace std::string_view_literals;
-
-// For how long the session's next command has waited; the first call begins the wait.
-int64_t read_waited_us(Node& node, Session& session) {
-  const int64_t now_us = node.clock().patience_us();
-  if (!session.reads.wait.has_value()) session.reads.wait = ReadWait{.since_us = now_us};
-  return now_us - session.reads.wait->since_us;
-}
 
 // For a read at a follower: if need be it waits until this node can show what the session's
 // consistency level promises.
@@ -165,12 +161,25 @@ Route route_of_read(Node& node, Session& session, const Command& command,
   return lacks_index && cluster.leader() != storage::NodeId{0} ? Route::kLeader : Route::kHere;
 }
 
-// Messages go through the leader, so that all nodes get them in one order. Without a leader each
-// node sends its own.
-bool publishes_at_leader(Node& node, const Session& session, const Command& command) {
-  if (!publishes(session, command)) return false;
-  if (cluster_of(node).outage() || node.cluster_status().only_voter) return false;
-  return obstacle_to_forwarding(session) == nullptr;
+// CHANGES waits as a read does, but only this node's log can answer it. In an outage it shows what
+// that log has, and then an error.
+Route route_of_changes(Node& node, Session& session) {
+  if (session.forwarding.commands != 0) return Route::kLater;
+  if (cluster_of(node).leads_alone() && !node.log().disk().full()) return Route::kLater;
+  const Route route = route_of_local_read(node, session);
+  if (route == Route::kLeaderless) return Route::kHere;
+  if (route != Route::kLeader) return route;
+  return has_waited_too_long(node, session) ? Route::kBehind : Route::kLater;
+}
+
+// Messages and counts go through the leader: it gives all messages one order, and every confirmed
+// subscriber is known there.
+bool needs_leaders_subscribers(Node& node, const Session& session, const Command& command) {
+  if (node.cluster_status().only_voter) return false;
+  // A transaction that subscribes cannot be forwarded. If it publishes, it is refused. If it only
+  // counts, it runs here, after the leader's answer.
+  return publishes(session, command) || (counts_at_other_nodes(node, session, command) &&
+                                         obstacle_to_forwarding(session) == nullptr);
 }
 
 bool runs_transaction(const Session& session, const Command& command) {
@@ -191,17 +200,17 @@ Route route_here(const Session& session, const Command& command) {
 Route route_of_exec(Node& node, Session& session, const Command& command,
                     resp::Arguments arguments) {
   if (session.forwarding.watches || !session.watches.empty() ||
-      publishes_at_leader(node, session, command)) {
+      needs_leaders_subscribers(node, session, command)) {
     return Route::kLeader;
   }
   const auto any_queued = [&](bool (*is)(const Command&)) {
     return std::any_of(session.multi.queued.begin(), session.multi.queued.end(),
                        [&](const QueuedCommand& queued) { return is(*queued.command); });
   };
-  if (session.forwarding.commands != 0 &&
-      (any_queued(belongs_to_own_node) || any_queued(publishes))) {
-    return Route::kLater;
-  }
+  const auto stays_here = [](const Command& each) {
+    return belongs_to_own_node(each) || (each.flags & kPubSub) != 0;
+  };
+  if (session.forwarding.commands != 0 && any_queued(stays_here)) return Route::kLater;
   if (any_queued(reads)) return route_of_read(node, session, command, arguments);
   return session.forwarding.commands == 0 ? Route::kHere : Route::kLeader;
 }
@@ -248,7 +257,7 @@ Route route_of_write(Node& node, Session& session, const Command& command,
 
 // INFO should show what this node's clients have just written, and a client that begins to listen
 // should not be told of that. But these commands have to work at a node that lags, so they do not
-// wait long. This also covers connections that are not linearizable, unlike waits_to_catch_up().
+// wait long. This also covers connections that are not linearizable.
 bool waits_for_answered_writes(Node& node, Forwarder& forwarder, Session& session) {
   Cluster& cluster = cluster_of(node);
   const storage::Position applied = node.log().applied();
@@ -290,42 +299,26 @@ bool waits_for_current_options(Node& node, Session& session) {
   return true;
 }
 
-bool can_catch_up(Node& node, bool needs_records) {
+bool can_ask_leader(Node& node) {
   Cluster& cluster = cluster_of(node);
   return !cluster.only_voter() && !cluster.outage() && !cluster.removed() &&
-         !cluster.busy_nodes().leader_is_busy() && cluster.read_index().started() &&
-         !(needs_records && node.log().disk().full());
+         !cluster.busy_nodes().leader_is_busy() && cluster.read_index().started();
 }
 
-// SUBSCRIBE, TIME and their like take their place as a read does: after every write that was
-// answered before. They also follow the messages that were published before. Unlike a read, they
-// run even if this node cannot catch up.
-bool waits_to_catch_up(Node& node, Session& session, const Command& command) {
+// TIME takes its place as a read does, and the leader's answer brings its time. Unlike a read, it
+// runs even without that answer.
+bool waits_for_time(Node& node, Session& session, const Command& command) {
   if (session.multi.open && !runs_inside_multi(command)) return false;  // only queued
   if (session.forwarding.commands != 0) {
-    session.reads.indexed_inputs = 0;  // they may publish after that index
+    session.reads.indexed_inputs = 0;  // they may run after that index
     return false;
   }
-  Cluster& cluster = cluster_of(node);
-  ReadIndex& index = cluster.read_index();
-  const bool subscribes = has_flag(session, command, kWhileSubscribed);
-  // Only keyspace events need the records. For the rest the leader's answer is enough.
-  const bool needs_records = subscribes && node.publications().wants_events();
-  if (node.consistency_of(session) != Consistency::kLinearizable ||
-      !can_catch_up(node, needs_records)) {
+  ReadIndex& index = cluster_of(node).read_index();
+  if (node.consistency_of(session) != Consistency::kLinearizable || !can_ask_leader(node) ||
+      index.has_answer(session) || has_waited_too_long(node, session)) {
     return false;
   }
-  const ReadState& reads = session.reads;
-  const bool answered = reads.wait.has_value() && reads.wait->index == ReadWait::Index::kConfirmed;
-  const bool indexed = index.ready(session) || (answered && !needs_records);
-  if (indexed &&
-      (!subscribes || reads.indexed_term != cluster.term() ||
-       cluster.message_receiver().has_delivered(cluster.leader(), reads.indexed_message))) {
-    return false;
-  }
-  if (read_waited_us(node, session) >= int64_t{1000} * node.options().values().write_timeout_ms)
-    return false;
-  if (!indexed) index.ask(session);
+  index.ask(session);
   return true;
 }
 
@@ -333,8 +326,7 @@ bool waits_to_catch_up(Node& node, Session& session, const Command& command) {
 bool tells_time_at_leader(Node& node, const Session& session) {
   const Cluster& cluster = cluster_of(node);
   return !session.multi.open && node.consistency_of(session) == Consistency::kLinearizable &&
-         can_catch_up(node, /*needs_records=*/false) &&
-         cluster.ready_link(cluster.leader()) != nullptr;
+         can_ask_leader(node) && cluster.ready_link(cluster.leader()) != nullptr;
 }
 
 // The leader's build is older than this one: it would answer that there is no newer version. Until
@@ -366,7 +358,7 @@ Route route_at_follower(Node& node, Forwarder& forwarder, Session& session, cons
     case Kind::kTransaction:
       if (waits_to_show_options(node, forwarder, session, command)) return Route::kLater;
       if (writes(session, command)) return route_of_write(node, session, command, arguments);
-      if (is_placed_like_read(session, command) && waits_to_catch_up(node, session, command))
+      if (has_kind(session, command, Kind::kTime) && waits_for_time(node, session, command))
         return Route::kLater;
       if (!runs_transaction(session, command)) break;
       return route_of_exec(node, session, command, arguments);
@@ -377,17 +369,13 @@ Route route_at_follower(Node& node, Forwarder& forwarder, Session& session, cons
       if (!session.multi.open && waits_for_followers(command)) return Route::kLeader;
       break;
     case Kind::kMessage:
-      if (!session.multi.open && publishes_at_leader(node, session, command)) return Route::kLeader;
+    case Kind::kCount:
+      if (!session.multi.open && needs_leaders_subscribers(node, session, command))
+        return Route::kLeader;
       break;
-    case Kind::kSubscription:
-      if (!changes_subscriptions(command) && !session.subscriptions.any()) break;  // RESET
-      if (changes_subscriptions(command) && waits_for_answered_writes(node, forwarder, session))
-        return Route::kLater;
-      return waits_to_catch_up(node, session, command) ? Route::kLater
-                                                       : route_here(session, command);
     case Kind::kTime:
       if (tells_time_at_leader(node, session)) return Route::kLeader;
-      if (waits_to_catch_up(node, session, command)) return Route::kLater;
+      if (waits_for_time(node, session, command)) return Route::kLater;
       // It has to follow the commands before it, but need not wait for their replies.
       if (!session.multi.open && session.forwarding.commands != 0) return Route::kLeader;
       break;
@@ -405,9 +393,11 @@ Route route_at_follower(Node& node, Forwarder& forwarder, Session& session, cons
       if ((command.flags & kTracksKeys) && waits_for_answered_writes(node, forwarder, session))
         return Route::kLater;
       break;
-    case Kind::kFence:  // its reply waits, in CommitFences
-    case Kind::kCount:
     case Kind::kCopy:
+      if (reads_newest_changes(command, arguments)) return route_of_changes(node, session);
+      break;
+    case Kind::kSubscription:  // it has waited in route_among_nodes()
+    case Kind::kFence:         // the same, and its reply waits in CommitFences
     case Kind::kFixed:
     case Kind::kNone:
       break;
@@ -416,6 +406,16 @@ Route route_at_follower(Node& node, Forwarder& forwarder, Session& session, cons
 }
 
 }  // namespace
+
+int64_t read_waited_us(Node& node, Session& session) {
+  const int64_t now_us = node.clock().patience_us();
+  if (!session.reads.wait.has_value()) session.reads.wait = ReadWait{.since_us = now_us};
+  return now_us - session.reads.wait->since_us;
+}
+
+bool has_waited_too_long(Node& node, Session& session) {
+  return read_waited_us(node, session) >= int64_t{1000} * node.options().values().write_timeout_ms;
+}
 
 bool names_a_key(Node& node, const Session& session, const Invocation& call) {
   const Invocation inner = without_request_id(node.commands(), session, call);
@@ -458,12 +458,19 @@ Route route_to_catch_up(Node& node, Session& session) {
 
 bool read_needs_leader(Node& node, int database, const Command& command,
                        resp::Arguments arguments) {
-  return (waits_for_followers(command) || names_due_key(node, database, command, arguments)) &&
+  if (command.kind == Kind::kCount && !node.appears_as_redis_cluster())
+    return !node.cluster_status().only_voter;
+  return (waits_for_followers(command) || names_due_key(node, database, command, arguments) ||
+          node.index_upkeep().needs_leader_for_cursor(command, arguments)) &&
          route_of_due_key(node) != Route::kHere;
 }
 
 Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command& command,
                resp::Arguments arguments) {
+  if (command.flags & (kMayConcernOtherNodes | kWhileSubscribed)) {
+    const Route route = route_among_nodes(node, session, command, arguments);
+    if (route != Route::kHere) return route;
+  }
   if (!cluster_of(node).leads())
     return route_at_follower(node, forwarder, session, command, arguments);
   // This node has just become the leader. The forwarder has to end a WATCH that it has sent.

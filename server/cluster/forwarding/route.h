@@ -30,6 +30,11 @@ enum class Route : uint8_t {
 Route route_of(Node& node, Forwarder& forwarder, Session& session, const Command& command,
                resp::Arguments arguments);
 
+// For how long the session's next command has waited; the first call begins the wait.
+int64_t read_waited_us(Node& node, Session& session);
+// True if that is write-timeout-ms or more.
+bool has_waited_too_long(Node& node, Session& session);
+
 // Also inside ONCE.
 bool names_a_key(Node& node, const Session& session, const Invocation& call);
 

@@ -8,6 +8,7 @@
 #include "server/engine/command/command_lookup.h"
 #include "server/engine/dispatch/request_ids.h"
 #include "server/engine/interfaces/script_interface.h"
+#include "storage/disk/sized_bytes.h"
 
 namespace kvorum::server {
 
@@ -29,26 +30,50 @@ void SentScripts::forget_if_many() {
   if (serials_.size() > kMaxRemembered) forget();
 }
 
-std::string_view SentScripts::body_for(std::string_view words) {
+std::string_view SentScripts::body_for(std::string_view words, std::string& attachment) {
   forget_if_many();
   std::vector<std::string_view> all;
   if (!peer::take_words(words, all)) return {};
   const auto arguments = evalsha_in(commands_, std::span(all), /*transaction=*/false);
   if (arguments.empty()) return {};
   const auto script = scripts_.find_unlogged(arguments[1]);
-  return script && serials_.insert(script->serial).second ? script->body : std::string_view();
+  if (!script || !serials_.insert(script->serial).second) return {};
+  storage::append_varint(script->flushes, attachment);
+  return script->body;
 }
 
-void SentScripts::add_bodies(peer::Words& commands) {
+void SentScripts::add_bodies(peer::Words& commands, std::string& attachment) {
   absl::flat_hash_set<uint64_t> sent;
-  for (std::vector<std::string>& all : commands) {
-    const auto arguments = evalsha_in(commands_, std::span(all), /*transaction=*/true);
+  for (size_t index = 0; index < commands.size(); ++index) {
+    const auto arguments = evalsha_in(commands_, std::span(commands[index]), /*transaction=*/true);
     if (arguments.empty()) continue;
     const auto script = scripts_.find_unlogged(arguments[1]);
     if (!script || !sent.insert(script->serial).second) continue;
     const bool writes = commands_.find(arguments[0])->flags & command_flag::kWrite;
     arguments[0] = writes ? "eval" : "eval_ro";
     arguments[1] = base::copy_of_long(script->body);
+    if (attachment.empty()) storage::append_varint(script->flushes, attachment);
+    storage::append_varint(index, attachment);
+  }
+}
+
+bool bodies_are_flushed(const ScriptInterface& scripts, std::string_view attachment) {
+  uint64_t flushes = 0;
+  return storage::take_varint(attachment, flushes) && flushes < scripts.logged_flushes();
+}
+
+void remove_flushed_bodies(const CommandLookup& commands, const ScriptInterface& scripts,
+                           std::string_view attachment, std::span<QueuedCommand> transaction) {
+  using namespace command_flag;
+  uint64_t flushes = 0, index = 0;
+  if (!bodies_are_flushed(scripts, attachment) || !storage::take_varint(attachment, flushes))
+    return;
+  while (storage::take_varint(attachment, index) && index < transaction.size()) {
+    QueuedCommand& each = transaction[index];
+    if ((each.command->flags & (kScript | kScriptBySha | kScriptByName)) != kScript) continue;
+    each.arguments[0] = (each.command->flags & kWrite) != 0 ? "evalsha" : "evalsha_ro";
+    each.arguments[1] = scripts.sha_of(each.arguments[1]);
+    each.command = commands.find(each.arguments[0]);
   }
 }
 

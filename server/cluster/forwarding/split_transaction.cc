@@ -15,7 +15,8 @@ namespace kvorum::server {
 using namespace command_flag;
 
 bool belongs_to_own_node(const Command& command) {
-  return !(command.flags & (kWrite | kReadOnly | kKeyspaceWide | kMayReplicate | kScript |
+  return command.kind != Kind::kCount &&
+         !(command.flags & (kWrite | kReadOnly | kKeyspaceWide | kMayReplicate | kScript |
                             kSelects | kWatches | kWaitsForFollowers | kNoEffect));
 }
 

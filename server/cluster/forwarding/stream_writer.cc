@@ -34,7 +34,7 @@ void StreamWriter::begin_stream(storage::NodeId leader, storage::Term term) {
 
 void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t oldest_unanswered) {
   peer::PackedCommand packed = command.packed(oldest);
-  std::string description, words;
+  std::string description, words, attachment;
   if (batch_.count++ == 0) {
     batch_.stream = command.stream;
     batch_.sequence = command.sequence;
@@ -47,12 +47,13 @@ void StreamWriter::add(const ForwardedCommand& command, bool oldest, uint64_t ol
   }
   if (command.sets_options || (command.runs_scripts && command.settings.transaction)) {
     peer::Words commands = peer::unpack_words(command.words);
-    if (command.runs_scripts) scripts_.add_bodies(commands);
+    if (command.runs_scripts) scripts_.add_bodies(commands, attachment);
     if (command.sets_options) remove_secrets_of_options(command, cluster_.version, commands);
     packed.words = words = peer::pack_words(commands);
   } else if (command.runs_scripts) {
-    packed.script = scripts_.body_for(command.words);
+    packed.script = scripts_.body_for(command.words, attachment);
   }
+  if (!attachment.empty()) packed.attachment = attachment;
   peer::append_command(packed, batch_.bytes);
 }
 

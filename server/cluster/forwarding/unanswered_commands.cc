@@ -140,7 +140,7 @@ UnansweredCommands::Outcome UnansweredCommands::outcome_of(const ForwardedComman
   if (const auto* recorded = trace_.committed_answer(cluster_.replica(), command.sequence)) {
     return {.recorded = recorded};
   }
-  if (command.sequence <= executed && !command.is_publish()) {
+  if (command.sequence <= executed && !may_publish_late(command, executed)) {
     // A read that is executed only now might see what the client wrote after it.
     return {.error = command.repeat == Repeat::kHarmless ? kAskAgain : kLeaderLost};
   }
@@ -149,6 +149,17 @@ UnansweredCommands::Outcome UnansweredCommands::outcome_of(const ForwardedComman
   }
   if (may_have_been_busy(command)) return {.error = kLostWhileBusy};
   return {};
+}
+
+// True if a PUBLISH may be sent again. It may not if a later script, transaction or ONCE of its
+// client was executed: that record's messages would arrive first.
+bool UnansweredCommands::may_publish_late(const ForwardedCommand& command,
+                                          uint64_t executed) const {
+  return command.is_publish() && !queue_.any_from(0, [&](const ForwardedCommand& later) {
+    return later.sequence > command.sequence && later.sequence <= executed &&
+           (later.runs_scripts || later.settings.transaction ||
+            (later.command != nullptr && (later.command->flags & command_flag::kGivesRequestId)));
+  });
 }
 
 // A script that ran for so long is not sent again: it may never end, or a client may have killed it

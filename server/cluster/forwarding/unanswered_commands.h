@@ -61,6 +61,7 @@ class UnansweredCommands {
   bool settles_without_errors() const;
   uint64_t newest_executed(uint64_t last_sequence) const;
   Outcome outcome_of(const ForwardedCommand& command, uint64_t executed) const;
+  bool may_publish_late(const ForwardedCommand& command, uint64_t executed) const;
   bool may_have_been_busy(const ForwardedCommand& command) const;
 
   Node& node_;

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "server/cluster/forwarding/unanswered_commands.h"
-#include "server/engine/access/access.h"
 #include "server/engine/arguments.h"
 #include "server/engine/command/command_lookup.h"
 #include "server/engine/dispatch/refusals.h"
@@ -93,12 +92,7 @@ void UnsentCommands::give_up_overdue(bool behind_own, GiveUp give_up) {
     if (command.state != State::kWaiting) continue;
     if (behind_own && !outage) command.deadline_us = renewed_us;
     if (!outage && now_us < command.deadline_us) continue;
-    // The messages of a removed node reach nobody. And only a leader can tell whether the user may
-    // still publish.
-    if (command.is_publish() && !cluster_.removed() &&
-        node_.access().trusts_users_at(node_.clock().monotonic_us())) {
-      give_up(command, {});
-    } else if (command.may_have_published()) {
+    if (command.may_have_published()) {
       give_up(command, kLeaderLost);
     } else {
       const std::string moved = redirection_of_unsent(node_, session_, command);

@@ -22,7 +22,6 @@ std::string why_not_sent(const ClusterView& cluster);
 
 class UnsentCommands {
  public:
-  // An empty error stands for a PUBLISH whose message this node sends itself.
   using GiveUp = absl::FunctionRef<void(ForwardedCommand&, std::string_view error)>;
 
   UnsentCommands(Node& node, const ClusterView& cluster, CommandQueue& queue,

@@ -31,6 +31,11 @@ bool ReadIndex::ready(Session& session) {
          session.reads.indexed_inputs == session.connection.inputs;
 }
 
+bool ReadIndex::has_answer(Session& session) {
+  const std::optional<ReadWait>& wait = session.reads.wait;
+  return ready(session) || (wait.has_value() && wait->index == ReadWait::Index::kConfirmed);
+}
+
 void ReadIndex::ask(Session& session) {
   CHECK(session.reads.wait.has_value());
   ReadWait& wait = *session.reads.wait;

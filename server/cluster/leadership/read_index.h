@@ -58,6 +58,8 @@ class ReadIndex {
   // The session's next command, a read, may be executed here now: this node has applied every write
   // that was answered before the read came.
   bool ready(Session& session);
+  // The leader has answered since the command came. Its records may not be applied yet.
+  bool has_answer(Session& session);
   // It is not ready: the session is woken when it is, when this node leads, or when it has waited
   // for write-timeout-ms. REQUIRES: session.reads.wait.
   void ask(Session& session);

@@ -19,7 +19,7 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
   // A client that has subscribed since they were published may have had them at another node.
   const int64_t subscribed_by_us =
       messages.waited_us == 0 ? PubSub::kAnyTime : time_before(messages.waited_us);
-  if (held_.empty()) rest = deliver(from.peer, rest, may_wait(), now_us, subscribed_by_us);
+  if (held_.empty()) rest = deliver(rest, may_wait(), now_us, subscribed_by_us);
   if (held_.empty() && rest.empty()) {
     note_delivered(from.peer, from.id, messages);
     return confirm();
@@ -66,8 +66,20 @@ void MessageReceiver::records_skipped() {
   disconnect_subscribers(PubSub::kAnyTime, "keyspace events, as this node has loaded a snapshot");
 }
 
-void MessageReceiver::disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed) {
-  const size_t closed = pubsub_.disconnect(subscribed_by_us);
+void MessageReceiver::note_gap(const peer::Gap& gap, storage::Term term, int64_t subscribed_by_us) {
+  if (gap.node == storage::kNobody) {
+    const int64_t sent_us = std::min(subscribed_by_us, clock_.monotonic_us());
+    disconnect_subscribers(sent_us - (gap.age_us - gap.age_us / 100), "messages of another shard",
+                           /*spares_shard_channels=*/true);
+  } else if (gap.node == cluster_.identity().node) {
+    disconnect_subscribers(subscribed_by_us, "messages that a former leader could not send");
+    gap_term_ = std::max(gap_term_, term);
+  }
+}
+
+void MessageReceiver::disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed,
+                                             bool spares_shard_channels) {
+  const size_t closed = pubsub_.disconnect(subscribed_by_us, spares_shard_channels);
   if (closed == 0) return;
   host_.log(LogLevel::kWarning,
             base::concat(closed, " subscribers are disconnected: they may have missed ", missed));
@@ -94,14 +106,26 @@ bool MessageReceiver::doubts_users(int64_t came_us) const {
   return access_.logins().knows_cluster_login() && !access_.trusts_users_at(came_us);
 }
 
+// Messages are dropped with the record that they wait for. If their command is repeated, or the
+// record is committed after all, this node would take them for duplicates.
+void MessageReceiver::check_own_messages() {
+  if (own_gate_ == storage::Position()) return;
+  const replication::TermIndex& terms = cluster_.replica().log();
+  const bool is_cut =
+      !log_.leading() && own_gate_.lsn >= terms.base().lsn && !terms.contains(own_gate_);
+  if (is_cut) disconnect_subscribers(PubSub::kAnyTime, "messages of writes that were undone here");
+  if (is_cut || own_gate_ <= log_.commit()) own_gate_ = {};
+}
+
 bool MessageReceiver::may_wait() const {
   const bool observed = publications_.wants_events() || tracking_.anyone();
   if (!observed || !cluster_.started()) return false;
   return !log_.leading() && !log_.disk().full() && !read_index_.behind();
 }
 
-std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_view bytes,
-                                          bool patient, int64_t came_us, int64_t subscribed_by_us) {
+std::string_view MessageReceiver::deliver(std::string_view bytes, bool patient, int64_t came_us,
+                                          int64_t subscribed_by_us) {
+  check_own_messages();
   std::string_view rest = bytes;
   bool dropped = false;
   for (peer::PackedMessage message; peer::take_message(rest, message); bytes = rest) {
@@ -111,7 +135,12 @@ std::string_view MessageReceiver::deliver(storage::NodeId sender, std::string_vi
       if (!cluster_.outage() && !cluster_.removed()) break;
       if (!std::exchange(dropped, true)) access_.drop_subscribers();
     }
-    if (is_new(sender, message.id) && !recorded_.receive(message, subscribed_by_us)) {
+    if (const std::optional<peer::Gap> gap = peer::gap_in(message)) {
+      note_gap(*gap, message.record.term, subscribed_by_us);
+      continue;
+    }
+    if (message.record != storage::Position() && message.record.term < gap_term_) continue;
+    if (is_new(message.id) && !recorded_.receive(message, subscribed_by_us)) {
       disconnect_subscribers(subscribed_by_us, "messages of a former leader, which came too late");
     }
   }
@@ -125,8 +154,8 @@ storage::Lsn MessageReceiver::deliver_due() {
     const bool patient =
         may_wait() && oldest.term == cluster_.term() && clock_.patience_us() < oldest.until_us;
     const std::string_view all = oldest.messages.bytes;
-    const size_t left = deliver(oldest.sender, all.substr(oldest.delivered_bytes), patient,
-                                oldest.came_us, oldest.subscribed_by_us)
+    const size_t left = deliver(all.substr(oldest.delivered_bytes), patient, oldest.came_us,
+                                oldest.subscribed_by_us)
                             .size();
     oldest.delivered_bytes = all.size() - left;
     std::string_view rest = all.substr(oldest.delivered_bytes);
@@ -137,6 +166,7 @@ storage::Lsn MessageReceiver::deliver_due() {
 }
 
 void MessageReceiver::end_turn() {
+  if (own_gate_ != storage::Position()) check_own_messages();
   deliver_due();
   confirm();
   recorded_.end_turn();
@@ -151,33 +181,18 @@ void MessageReceiver::confirm() {
   }
 }
 
-bool MessageReceiver::is_new(storage::NodeId sender, const MessageId& id) {
+bool MessageReceiver::is_new(const MessageId& id) {
   // Far more clients than can publish between the loss of a leader and the second attempt.
   constexpr size_t kPublishersPerTable = 50'000;
-  constexpr size_t kMaxRuns = 8;
   if (id.publisher == 0) return true;
   if (newer_.size() >= kPublishersPerTable) older_ = std::exchange(newer_, {});
   const auto [row, added] = newer_.try_emplace(id.publisher);
   if (const auto old = added ? older_.find(id.publisher) : older_.end(); old != older_.end()) {
     row->second = old->second;
   }
-  auto& runs = row->second;
-  const Run::Place place(id.serial, id.index);
-  const auto has = [&](const Run& run) { return run.first <= place && place <= run.last; };
-  if (std::any_of(runs.begin(), runs.end(), has)) return false;
-  const auto continued = std::find_if(runs.begin(), runs.end(), [&](const Run& run) {
-    return run.sender == sender && run.last < place && id.serial <= run.last.first + 1;
-  });
-  if (continued != runs.end()) {
-    continued->last = place;
-    return true;
-  }
-  if (runs.size() == kMaxRuns) {  // what lies between the two oldest will not come any more
-    runs[1].first = std::min(runs[0].first, runs[1].first);
-    runs[1].last = std::max(runs[0].last, runs[1].last);
-    runs.erase(runs.begin());
-  }
-  runs.push_back({sender, place, place});
+  const std::pair place(id.serial, id.index);
+  if (place <= row->second) return false;
+  row->second = place;
   return true;
 }
 

@@ -2,6 +2,7 @@
 // subscribers. See docs/internals/replication.md, Published messages. Belongs to the loop.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -9,7 +10,6 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/inlined_vector.h"
 #include "server/cluster/leadership/read_index.h"
 #include "server/cluster/pubsub/recorded_messages.h"
 #include "server/cluster/view/cluster_view.h"
@@ -17,6 +17,7 @@
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/log/record_log.h"
 #include "server/engine/replies/publications.h"
+#include "server/engine/replies/pubsub.h"
 #include "server/engine/session/message_id.h"
 
 namespace kvorum::server {
@@ -51,13 +52,22 @@ class MessageReceiver {
   // Delivers those that need not be held any more. Returns the record that the next one waits for,
   // which is not applied yet; Lsn::max(): none does.
   storage::Lsn deliver_due();
-  // Records the id. Returns false for a duplicate.
-  bool is_new(storage::NodeId sender, const MessageId& id);
+  // This node, as the leader, has queued a message for its subscribers behind this record.
+  void note_own_message(storage::Position record) {
+    if (record > log_.commit()) own_gate_ = std::max(own_gate_, record);
+  }
+  // Records the id. Returns false for a duplicate, and for a message that a later one of its
+  // publisher has overtaken: its PUBLISH has failed, or this node was left behind.
+  bool is_new(const MessageId& id);
   // True if the sender's messages up to this number were delivered. If not, the postponed sessions
   // are woken at the next delivery.
   bool has_delivered(storage::NodeId sender, uint64_t number);
   // Call when a snapshot replaces records whose keyspace events this node has not sent.
   void records_skipped();
+  // Disconnects the subscribers that it concerns, if they had subscribed by then. `term`: of
+  // the leader that reports it.
+  void note_gap(const peer::Gap& gap, storage::Term term,
+                int64_t subscribed_by_us = PubSub::kAnyTime);
   RecordedMessages& recorded() { return recorded_; }
 
   // Resends the last acknowledgement, which may have been lost with the previous link.
@@ -85,26 +95,22 @@ class MessageReceiver {
     int64_t came_us = 0;    // monotonic
     int64_t subscribed_by_us = 0;
   };
-  // Messages of one publisher that one node has sent without a gap. Those of a former leader may
-  // still come after the first ones of the next.
-  struct Run {
-    using Place = std::pair<uint64_t, uint32_t>;  // serial, index
-    storage::NodeId sender{0};
-    Place first, last;
-  };
-  using Runs = absl::flat_hash_map<uint64_t, absl::InlinedVector<Run, 1>>;  // by publisher
+  // By publisher: the serial and index of its newest message.
+  using Newest = absl::flat_hash_map<uint64_t, std::pair<uint64_t, uint32_t>>;
 
   bool doubts_users(int64_t came_us) const;
   bool may_wait() const;
+  void check_own_messages();
   // Returns the undelivered rest. Stops at a message whose record is not applied yet if `patient`,
   // or if that record may revoke a subscriber's permission (unless there is no leader to ask).
-  std::string_view deliver(storage::NodeId sender, std::string_view bytes, bool patient,
-                           int64_t came_us, int64_t subscribed_by_us);
+  std::string_view deliver(std::string_view bytes, bool patient, int64_t came_us,
+                           int64_t subscribed_by_us);
   // Returns the messages that this node has not had yet, and deals with a gap before them.
   std::string_view resume(storage::NodeId sender, const peer::Messages& messages);
   Progress& progress_of(storage::NodeId sender, uint64_t start);
   int64_t time_before(int64_t age_us) const;
-  void disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed);
+  void disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed,
+                              bool spares_shard_channels = false);
   void note_delivered(storage::NodeId sender, uint64_t session, const peer::Messages& messages);
   void confirm();
 
@@ -121,10 +127,13 @@ class MessageReceiver {
   RecordedMessages recorded_;
   std::map<storage::NodeId, Received> received_;
   std::map<storage::NodeId, Progress> progress_;
+  // Earlier leaders' messages are dropped: those who had subscribed to them are disconnected.
+  storage::Term gap_term_{0};
+  storage::Position own_gate_;  // of the newest note_own_message(); zero once its fate is known
   bool sessions_wait_ = false;  // for has_delivered()
   std::deque<Held> held_;       // unconfirmed, so the senders' windows limit them
   // Two generations bound the memory: when `newer_` is full, it replaces `older_`.
-  Runs newer_, older_;
+  Newest newer_, older_;
 };
 
 }  // namespace kvorum::server

@@ -7,7 +7,9 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/cluster/links/peer_link.h"
+#include "server/cluster/links/peer_sessions.h"
 #include "server/cluster/pubsub/subscriber_reports.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/waiting_sessions.h"
 
 namespace kvorum::server {
@@ -28,11 +30,15 @@ uint64_t MessageSender::add_marker() {
   return enqueue({storage::Lsn{0}, clock_.patience_us(), {}});
 }
 
+MessageSender::Receiver& MessageSender::receiver_of(NodeId peer) {
+  const auto [row, added] = receivers_.try_emplace(peer);
+  if (added)
+    row->second = {.sent = newest(), .confirmed = newest(), .progress_us = clock_.patience_us()};
+  return row->second;
+}
+
 uint64_t MessageSender::enqueue(Queued queued) {
-  for (const auto& [peer, link] : cluster_.links()) {
-    if (receivers_.contains(peer)) continue;
-    receivers_[peer] = {.sent = newest(), .confirmed = newest(), .progress_us = queued.added_us};
-  }
+  for (const auto& [peer, link] : cluster_.links()) receiver_of(peer);
   bytes_ += sizeof(Queued) + queued.bytes.size();
   queue_.push_back(std::move(queued));
   const bool waits = std::any_of(receivers_.begin(), receivers_.end(),
@@ -49,41 +55,90 @@ void MessageSender::forget_above(storage::Lsn kept) {
   }
 }
 
+// The silence does not count while this node is the one that is cut off.
+int64_t MessageSender::silent_us(const Receiver& receiver) const {
+  if (receiver.skipped_after == 0 && receiver.confirmed == newest()) return 0;
+  const int64_t since_us =
+      receiver.skipped_after != 0 ? receiver.progress_us : queued(receiver.confirmed + 1).added_us;
+  return clock_.patience_us() - std::max({receiver.confirmed_us, since_us, cut_off_until_us_});
+}
+
 // A node that hangs, or whose link stays down, is not waited for. Otherwise each PUBLISH would take
-// an election timeout. Its silence does not count while this node is the one that is cut off.
+// an election timeout.
 bool MessageSender::is_confirming(const Receiver& receiver) const {
-  if (!receiver.ever_linked || receiver.skipped_after != 0 || receiver.confirmed == newest()) {
+  return receiver.ever_linked && receiver.skipped_after == 0 && receiver.confirmed < newest() &&
+         silent_us(receiver) < cluster_.election_timeout_us();
+}
+
+// True if a publisher's reply has to wait for the peer. One that has not been heard lately may have
+// subscribers of which it could not tell.
+bool MessageSender::owes_message(NodeId peer, const Receiver& receiver) const {
+  if (first_missing(receiver) > newest_message_) return false;
+  if (subscribers_.has_subscribers(peer)) {
+    if (is_confirming(receiver)) return true;
+  } else if (clock_.monotonic_us() - sessions_.heard_us(peer) < cluster_.election_timeout_us()) {
     return false;
   }
-  const int64_t silent_us =
-      clock_.patience_us() -
-      std::max({receiver.confirmed_us, queued(receiver.confirmed + 1).added_us, cut_off_until_us_});
-  return silent_us < cluster_.election_timeout_us();
+  const std::optional<storage::Position>& record = receiver.left_behind;
+  // The log may have been compacted beyond the record.
+  return !record || *record > log_.commit() ||
+         !cluster_.replica().committed(*record).value_or(true);
+}
+
+uint64_t MessageSender::first_missing(const Receiver& receiver) const {
+  const uint64_t confirmed = receiver.skipped_after != 0 ? 0 : receiver.confirmed;
+  return std::max(confirmed, failed_through_) + 1;
 }
 
 bool MessageSender::awaited(NodeId peer, const Receiver& receiver) const {
-  if (!is_confirming(receiver)) return false;
   // The leader counts the receivers of every PUBLISH, so it is awaited even without a link.
   const bool needs_marker = receiver.linked || peer == cluster_.leader();
-  if (needs_marker && receiver.confirmed < newest_marker_) return true;
-  return receiver.confirmed < newest_message_ && subscribers_.has_subscribers(peer);
+  return owes_message(peer, receiver) ||
+         (needs_marker && receiver.confirmed < newest_marker_ && is_confirming(receiver));
 }
 
 uint64_t MessageSender::confirmed() const {
   uint64_t everywhere = UINT64_MAX;
-  if (queue_.empty()) return everywhere;
+  if (!replies_wait_) return everywhere;
   for (const auto& [peer, receiver] : receivers_) {
-    if (awaited(peer, receiver)) everywhere = std::min(everywhere, receiver.confirmed);
+    if (awaited(peer, receiver)) everywhere = std::min(everywhere, first_missing(receiver) - 1);
   }
   return everywhere;
 }
 
+bool MessageSender::is_confirmed_by(NodeId peer, uint64_t number) const {
+  const auto row = receivers_.find(peer);
+  return row != receivers_.end() && row->second.confirmed >= number;
+}
+
 bool MessageSender::owes_messages() const {
+  if (queue_.empty() && !replies_wait_) return false;
   return std::ranges::any_of(receivers_, [&](const auto& row) {
     const auto& [peer, receiver] = row;
-    return receiver.confirmed < newest_message_ && is_confirming(receiver) &&
-           (receiver.linked || subscribers_.has_subscribers(peer));
+    return (replies_wait_ && owes_message(peer, receiver)) ||
+           (receiver.linked && receiver.confirmed < newest_message_ && is_confirming(receiver));
   });
+}
+
+bool MessageSender::keeps_up(NodeId peer) const {
+  const auto row = receivers_.find(peer);
+  return row != receivers_.end() && row->second.linked && row->second.skipped_after == 0 &&
+         silent_us(row->second) < cluster_.election_timeout_us() / 2;
+}
+
+bool MessageSender::falls_behind(NodeId peer) const {
+  const auto row = receivers_.find(peer);
+  if (row == receivers_.end()) return false;
+  const Receiver& receiver = row->second;
+  if (receiver.skipped_after != 0) return true;
+  if (receiver.confirmed >= std::min(newest_message_, released_)) return false;
+  // No reply would wait for the link of a node without subscribers.
+  return silent_us(receiver) >= cluster_.election_timeout_us() / 2 ||
+         (!receiver.linked && !subscribers_.has_subscribers(peer));
+}
+
+void MessageSender::leave_behind(NodeId peer, std::optional<storage::Position> record) {
+  receiver_of(peer).left_behind = record;
 }
 
 uint64_t MessageSender::last_unconfirmed_by(NodeId peer) const {
@@ -94,12 +149,10 @@ uint64_t MessageSender::last_unconfirmed_by(NodeId peer) const {
 
 // --- Links.
 
-// Even a new process gets what the last one has not confirmed: it may have subscribers, from a time
-// when it was cut off, and knows which messages are theirs.
+// A new process gets what the last one has not confirmed too: it knows which messages are for its
+// subscribers.
 void MessageSender::link_ready(NodeId peer) {
-  const auto [row, added] = receivers_.try_emplace(peer);
-  Receiver& receiver = row->second;
-  if (added) receiver.confirmed = newest();
+  Receiver& receiver = receiver_of(peer);
   log_end_of_loss(peer);
   receiver.linked = receiver.ever_linked = true;
   receiver.linked_after = newest();
@@ -242,8 +295,22 @@ void MessageSender::tick() {
   }
   // Replies may have waited for long enough, or for a link that is gone.
   if (!replies_wait_) return;
+  fail_unconfirmed();
   replies_wait_ = confirmed() != UINT64_MAX;
   open_gates_();
+}
+
+// Only a leader can leave a node behind, and only if it can commit that.
+void MessageSender::fail_unconfirmed() {
+  const int64_t limit_us =
+      cluster_.election_timeout_us() + (cluster_.leads() ? 1000 * options_.write_timeout_ms : 0);
+  const bool is_hopeless = std::ranges::any_of(receivers_, [&](const auto& row) {
+    const auto& [peer, receiver] = row;
+    return owes_message(peer, receiver) && (cluster_.outage() || silent_us(receiver) >= limit_us);
+  });
+  if (!is_hopeless) return;
+  gates_.fail_messages_above(confirmed());
+  failed_through_ = newest_message_;
 }
 
 void MessageSender::skip(NodeId peer, Receiver& receiver) {

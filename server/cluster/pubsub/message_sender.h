@@ -1,7 +1,8 @@
 // Sends Pub/Sub messages to all other nodes, in order. A slow link blocks publishers. What a broken
 // link has lost is sent again; messages are dropped only if it stays down or stalled, and then the
 // node is told. A publisher's reply waits until the nodes with subscribers have confirmed the
-// message, so whatever is published after that reply, at any node, arrives later. See
+// message, or are left behind (left_behind.h). So whatever is published after that reply, at any
+// node, arrives later. See
 // docs/internals/replication.md, Published messages. Belongs to the loop.
 #pragma once
 
@@ -10,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -23,6 +25,8 @@
 
 namespace kvorum::server {
 
+class PeerSessions;
+class ReplyGates;
 class SubscriberReports;
 class WaitingSessions;
 
@@ -37,12 +41,14 @@ class MessageSender {
 
   // `start`: this process's Hello::start.
   // `open_gates` releases waiting replies. It is called when confirmed() may have risen.
-  MessageSender(const ClusterView& cluster, const SubscriberReports& subscribers, Host& host,
-                const Options& options, const TurnClock& clock, const RecordLog& log,
-                WaitingSessions& waits, Statistics& statistics, uint64_t start,
-                std::function<void()> open_gates)
+  MessageSender(const ClusterView& cluster, const SubscriberReports& subscribers,
+                const PeerSessions& sessions, ReplyGates& gates, Host& host, const Options& options,
+                const TurnClock& clock, const RecordLog& log, WaitingSessions& waits,
+                Statistics& statistics, uint64_t start, std::function<void()> open_gates)
       : cluster_(cluster),
         subscribers_(subscribers),
+        sessions_(sessions),
+        gates_(gates),
         host_(host),
         options_(options),
         clock_(clock),
@@ -59,19 +65,27 @@ class MessageSender {
   // They have then read all that this node has sent before. Returns its number, or 0 if none is
   // awaited.
   uint64_t add_marker();
+  uint64_t newest_marker() const { return newest_marker_; }
+  bool is_confirmed_by(storage::NodeId peer, uint64_t number) const;
   // Drops the messages that wait for records above `kept`, which are gone or may never commit.
   void forget_above(storage::Lsn kept);
-  // The highest message number confirmed by all nodes with subscribers, except those silent for an
-  // election timeout. UINT64_MAX: nothing is awaited. For GateView::messages_confirmed.
+  // The highest message number confirmed by all nodes with subscribers, except those that are left
+  // behind and silent for an election timeout. UINT64_MAX: nothing is awaited. For
+  // GateView::messages_confirmed.
   uint64_t confirmed() const;
-  // True if a responsive node has yet to confirm a message, markers aside. A node with neither a
-  // link nor subscribers does not count.
+  // True if a responsive or awaited node has yet to confirm a message, markers aside.
   bool owes_messages() const;
   // The number of the last message, markers aside, if the peer has not confirmed it; else 0.
   uint64_t last_unconfirmed_by(storage::NodeId peer) const;
   // Some message has not been handed to the links yet.
   bool holds_messages() const { return released_ < newest(); }
   bool backed_up() const { return bytes_ > kBacklogBytes; }
+  // The peer has a link, and has not kept a message waiting for half an election timeout.
+  bool keeps_up(storage::NodeId peer) const;
+  // Replies may soon have to leave without the peer's confirmation.
+  bool falls_behind(storage::NodeId peer) const;
+  // Once this record is committed, replies do not wait for a silent peer. nullopt: they wait again.
+  void leave_behind(storage::NodeId peer, std::optional<storage::Position> record);
   // For shutdown: counts all unconfirmed messages as lost.
   void give_up();
 
@@ -107,6 +121,7 @@ class MessageSender {
     uint64_t newest_lost = 0;  // the newest message that was given up, or is in doubt
     int64_t lost_added_us = 0;
     bool must_tell_loss = false;  // send a batch, even an empty one, that names `newest_lost`
+    std::optional<storage::Position> left_behind = {};  // see leave_behind()
   };
 
   uint64_t newest() const { return before_queue_ + queue_.size(); }
@@ -116,7 +131,12 @@ class MessageSender {
   uint64_t count_messages(uint64_t after, uint64_t through) const;
   void note_whether_cut_off();
   bool must_give_up(storage::NodeId peer, const Receiver& receiver) const;
+  Receiver& receiver_of(storage::NodeId peer);
+  int64_t silent_us(const Receiver& receiver) const;
   bool is_confirming(const Receiver& receiver) const;
+  uint64_t first_missing(const Receiver& receiver) const;
+  bool owes_message(storage::NodeId peer, const Receiver& receiver) const;
+  void fail_unconfirmed();
   bool awaited(storage::NodeId peer, const Receiver& receiver) const;
   void send(storage::NodeId peer, Receiver& receiver);
   peer::Messages next_batch(Receiver& receiver);
@@ -127,6 +147,8 @@ class MessageSender {
 
   const ClusterView& cluster_;
   const SubscriberReports& subscribers_;
+  const PeerSessions& sessions_;
+  ReplyGates& gates_;
   Host& host_;
   const Options& options_;
   const TurnClock& clock_;
@@ -139,6 +161,7 @@ class MessageSender {
   uint64_t before_queue_ = 0;
   uint64_t released_ = 0;                            // messages up to this number may be sent
   uint64_t newest_message_ = 0, newest_marker_ = 0;  // newest() is the greater of the two
+  uint64_t failed_through_ = 0;                      // no reply waits for these messages any more
   size_t bytes_ = 0;
   bool replies_wait_ = false;
   // As a leader, this node has lost its majority, and it has found no other leader yet.

@@ -6,6 +6,15 @@
 
 namespace kvorum::server {
 
+namespace {
+
+// A session that closes loses its subscriptions a moment before its withdrawals.
+size_t minus(size_t subscribers, size_t withdrawn) {
+  return subscribers - std::min(subscribers, withdrawn);
+}
+
+}  // namespace
+
 SubscriberReports::SubscriberReports(const ClusterView& cluster, Host& host, const TurnClock& clock,
                                      PubSub& pubsub)
     : cluster_(cluster), host_(host), clock_(clock), pubsub_(pubsub) {
@@ -45,7 +54,7 @@ void SubscriberReports::link_ready(storage::NodeId peer) {
   for (const Subscription kind : kSubscriptionKinds) {
     for (const std::string_view name : pubsub_.names(kind)) {
       loop.step_over(name.size());
-      outgoing.note(kind, name, 0, pubsub_.subscribers(kind, name));
+      outgoing.note(kind, name, 0, minus(pubsub_.subscribers(kind, name), withdrawn(kind, name)));
     }
   }
   update_reachable();
@@ -58,7 +67,51 @@ void SubscriberReports::link_lost(storage::NodeId peer) {
 
 void SubscriberReports::changed(Subscription kind, std::string_view name, size_t before,
                                 size_t now) {
-  for (auto& [peer, outgoing] : outgoing_) outgoing.note(kind, name, before, now);
+  const size_t hidden = withdrawn(kind, name);
+  for (auto& [peer, outgoing] : outgoing_)
+    outgoing.note(kind, name, minus(before, hidden), minus(now, hidden));
+}
+
+void SubscriberReports::withdraw(const Session& session, Names names) {
+  restore(session);
+  count_withdrawn(names, 1);
+  withdrawals_.try_emplace(session.id, &session, std::move(names));
+  report_now();
+}
+
+void SubscriberReports::restore(const Session& session) {
+  if (const auto row = withdrawals_.extract(session.id)) count_withdrawn(row.mapped().second, -1);
+}
+
+size_t SubscriberReports::withdrawn(Subscription kind, std::string_view name) const {
+  if (withdrawn_.empty()) return 0;
+  const auto row = withdrawn_.find({kind, std::string(name)});
+  return row == withdrawn_.end() ? 0 : row->second;
+}
+
+void SubscriberReports::count_withdrawn(const Names& names, int change) {
+  base::LongLoop loop;
+  for (const auto& key : names) {
+    const auto& [kind, name] = key;
+    loop.step_over(name.size());
+    const size_t all = pubsub_.subscribers(kind, name);
+    const auto row = withdrawn_.try_emplace(key).first;
+    const size_t before = minus(all, row->second);
+    row->second += static_cast<size_t>(change);
+    for (auto& [peer, outgoing] : outgoing_)
+      outgoing.note(kind, name, before, minus(all, row->second));
+    if (row->second == 0) withdrawn_.erase(row);
+  }
+}
+
+void SubscriberReports::tick() {
+  for (auto row = withdrawals_.begin(); row != withdrawals_.end();) {
+    const Session& session = *(row++)->second.first;
+    // Its command was refused after all.
+    if (!session.reads.wait.has_value() || session.reads.wait->withdrawal_marker == 0)
+      restore(session);
+  }
+  update_reachable();
 }
 
 void SubscriberReports::report_now() {

@@ -39,7 +39,13 @@ class SubscriberReports final : private PubSub::Reporter {
   // As far as the peer has told. That outlasts its connection, until it is back.
   bool has_subscribers(storage::NodeId peer) const { return with_subscribers_.contains(peer); }
 
-  void tick() { update_reachable(); }
+  // These subscriptions of the session are about to end, so the other nodes stop counting them.
+  // That lasts while the session's ReadWait::withdrawal_marker is set, or until restore().
+  using Names = std::set<std::pair<Subscription, std::string>>;
+  void withdraw(const Session& session, Names names);
+  void restore(const Session& session);
+
+  void tick();
   void end_turn() { send(); }
 
  private:
@@ -64,6 +70,8 @@ class SubscriberReports final : private PubSub::Reporter {
 
   void changed(Subscription kind, std::string_view name, size_t before, size_t now) override;
   void report_now() override;
+  size_t withdrawn(Subscription kind, std::string_view name) const;
+  void count_withdrawn(const Names& names, int change);
   bool send();  // false: nothing was sent
   void update_reachable();
 
@@ -74,6 +82,8 @@ class SubscriberReports final : private PubSub::Reporter {
   std::map<storage::NodeId, Outgoing> outgoing_;  // links that are up
   std::map<uint64_t, Incoming> incoming_;         // by session
   std::set<storage::NodeId> with_subscribers_;
+  std::map<uint64_t, std::pair<const Session*, Names>> withdrawals_;  // by session
+  std::map<std::pair<Subscription, std::string>, size_t> withdrawn_;
 };
 
 }  // namespace kvorum::server

@@ -54,7 +54,7 @@ struct PackedCommand {
   uint64_t serial = 0;           // MessageId::serial; 0: its messages have no id
   std::string_view description;  // empty: unchanged
   std::string_view script;       // a body to cache first, for EVALSHA
-  std::string_view attachment;   // see ProxyState
+  std::string_view attachment;   // see ProxyState and SentScripts
   std::string_view words;        // one command, or any number in a transaction
 };
 void append_command(const PackedCommand& command, std::string& out);

@@ -4,6 +4,25 @@
 
 namespace kvorum::server::peer {
 
+std::string text_of(const Gap& gap) {
+  std::string text;
+  storage::append_varint(gap.node.value(), text);
+  storage::append_varint(static_cast<uint64_t>(gap.age_us), text);
+  return text;
+}
+
+std::optional<Gap> gap_in(const PackedMessage& message) {
+  std::string_view rest = message.text;
+  uint64_t node = 0, age_us = 0;
+  if (message.channel != Gap::kChannel || !storage::take_varint(rest, node) ||
+      !storage::take_varint(rest, age_us) || node > storage::NodeId::max().value() ||
+      age_us > INT64_MAX / 8) {
+    return std::nullopt;
+  }
+  return Gap{storage::NodeId{static_cast<storage::NodeId::rep>(node)},
+             static_cast<int64_t>(age_us)};
+}
+
 void append_message(const PackedMessage& message, std::string& out) {
   for (const uint64_t number :
        {message.record.term.value(), message.record.lsn.value(), uint64_t{message.number},

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,6 +21,19 @@ struct PackedMessage {
   uint32_t number = 0;
   MessageId id;
 };
+
+// Takes the place of a message, and says that earlier ones may be missing. Release 0.7.0 skips it,
+// as it knows no such kind of channel.
+struct Gap {
+  static constexpr std::string_view kChannel = "g";
+
+  // The node whose subscribers have missed messages. kNobody: all have missed another shard's.
+  storage::NodeId node = storage::kNobody;
+  int64_t age_us = 0;  // of the newest missed message
+};
+std::string text_of(const Gap& gap);
+// Nothing if it is no gap.
+std::optional<Gap> gap_in(const PackedMessage& message);
 
 void append_message(const PackedMessage& message, std::string& out);
 // Decodes and removes one message from the front of `bytes`. False: none is left, or malformed.

@@ -332,6 +332,10 @@ Message decode_recall(FieldReader& fields, const storage::Incarnation&) {
   return Recall{fields.number<uint64_t>("client"), fields.number<uint64_t>("sequence")};
 }
 
+Message decode_received(FieldReader& fields, const storage::Incarnation&) {
+  return Received{fields.number<uint64_t>("stream"), fields.number<uint64_t>("sequence")};
+}
+
 ReadIndex take_request(FieldReader& fields) {
   ReadIndex request;
   request.term = fields.named<Term>("term");
@@ -504,6 +508,7 @@ constexpr Word kWords[] = {
     {kCount, decode_count},
     {kCounted, decode_counted},
     {kRecall, decode_recall},
+    {kReceived, decode_received},
     {kSubscribers, decode_subscribers},
     {kUsed, decode_used},
     {kVote, decode_vote},

@@ -229,6 +229,13 @@ struct Recall {
   uint64_t sequence = 0;
 };
 
+// The follower has the stream's replies up to this one, and passes them on to its client. Sent only
+// to a leader that has asked for it (CallReport::Note::kWantsReceipt).
+struct Received {
+  uint64_t stream = 0;
+  uint64_t sequence = 0;
+};
+
 // Published messages, in order. The sender numbers them from its start.
 struct Messages {
   uint64_t last = 0;  // number of the last of them
@@ -342,7 +349,7 @@ using Message =
                  SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Relay, Gone,
                  Alive, Recall, ReadIndex, ReadIndexAck, Count, Counted, Subscribers, Used,
                  DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync,
-                 Standing, Leaderless, Files, Edits, Edited, Part>;
+                 Standing, Leaderless, Files, Edits, Edited, Part, Received>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

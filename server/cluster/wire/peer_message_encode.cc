@@ -226,6 +226,9 @@ struct Encode {
   std::string operator()(const Recall& recall) const {
     return encode_fields(kRecall, recall.client, recall.sequence);
   }
+  std::string operator()(const Received& received) const {
+    return encode_fields(kReceived, received.stream, received.sequence);
+  }
   std::string operator()(const ReadIndex& request) const {
     return encode_fields(kReadIndex, request.term, request.sequence,
                          field_if(request.vouches, request.vouches));

@@ -34,6 +34,7 @@ inline constexpr std::string_view kMessagesAck = "MESSAGES-ACK";
 inline constexpr std::string_view kRelay = "RELAY";
 inline constexpr std::string_view kGone = "GONE";
 inline constexpr std::string_view kRecall = "RECALL";
+inline constexpr std::string_view kReceived = "RECEIVED";
 inline constexpr std::string_view kReadIndex = "READ-INDEX";
 inline constexpr std::string_view kReadIndexAck = "READ-INDEX-ACK";
 inline constexpr std::string_view kCount = "COUNT";

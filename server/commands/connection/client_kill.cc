@@ -47,7 +47,8 @@ Killed kill_matching(CommandContext& context, const ClientFilter& filter) {
 
 // An address names one client, and ages and idle times would name other clients later.
 KillReach reach_of(const ClientFilter& filter) {
-  for (const char* name : {"addr", "maxage", "idle"}) {
+  if (filter.conditions.contains("addr")) return KillReach::kOneAddress;
+  for (const char* name : {"maxage", "idle"}) {
     if (filter.conditions.contains(name)) return KillReach::kConnectedNodes;
   }
   return KillReach::kAlsoNodesThatReturn;

@@ -1,5 +1,6 @@
 // What a client tells about itself and its connection, and CLIENT PAUSE and UNBLOCK.
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/text.h"
@@ -23,25 +24,51 @@ void set_switch(CommandContext& context, bool& setting) {
   context.reply.ok();
 }
 
-// The leader may serve the other client at this very moment. So the reply waits until it is known
-// which came first; inside MULTI, where nothing waits, it says that the leader was asked.
-void unblock_forwarded(CommandContext& context, Session& other, bool with_error) {
+// A CLIENT UNBLOCK that cannot be answered at once. Its 1 shows that the other client was blocked,
+// so it first waits until that is confirmed. And the leader may serve a forwarded command at this
+// very moment, so it waits until it is known which came first.
+struct LateUnblock {
+  // Whether it has ended a wait; nullopt: not known yet.
+  std::optional<bool> proceed(Node& node) {
+    const auto row = node.sessions().find(id);
+    if (row == node.sessions().end()) return false;
+    Session& other = *row->second;
+    const LeaderWait& at_leader = other.forwarding.leader_wait;
+    if (unblocked_before.has_value()) {
+      if (at_leader.unblock != LeaderWait::Unblock::kNo) return std::nullopt;
+      return at_leader.unblocked != *unblocked_before;
+    }
+    if (other.wait_is_unconfirmed() && node.clock().monotonic_us() < confirm_until_us)
+      return std::nullopt;
+    if (at_leader.kind != LeaderWait::Kind::kNone) {
+      unblocked_before = at_leader.unblocked;
+      node.cluster_interface().forwarded().unblock(other, with_error);
+      return std::nullopt;
+    }
+    if (!other.awaits_key_here() || other.closing()) return false;
+    node.waits().unblock(other, with_error);
+    return true;
+  }
+
+  uint64_t id = 0;
+  bool with_error = false;
+  int64_t confirm_until_us = 0;                   // monotonic; it has to work without a leader too
+  std::optional<uint32_t> unblocked_before = {};  // set once the leader is asked
+};
+
+void unblock_late(CommandContext& context, uint64_t id, bool with_error) {
   Node& node = context.node;
-  node.cluster_interface().forwarded().unblock(other, with_error);
-  const bool asked = other.forwarding.leader_wait.unblock != LeaderWait::Unblock::kNo;
-  if (!asked || context.session.inside.any()) return context.reply.integer(asked ? 1 : 0);
+  const int64_t patience_us = int64_t{1000} * node.options().values().election_timeout_ms;
+  LateUnblock unblock{id, with_error, node.clock().monotonic_us() + patience_us};
   auto blocked = std::make_unique<Blocked>();
   blocked->unblockable = false;
-  blocked->try_finish = [&node, id = other.id,
-                         before = other.forwarding.leader_wait.unblocked](Session& self) {
-    const auto row = node.sessions().find(id);
-    const LeaderWait* wait =
-        row == node.sessions().end() ? nullptr : &row->second->forwarding.leader_wait;
-    if (wait != nullptr && wait->unblock != LeaderWait::Unblock::kNo) return false;
-    self.writer().integer(wait != nullptr && wait->unblocked != before ? 1 : 0);
-    return true;
+  blocked->try_finish = [&node, unblock](Session& self) mutable {
+    const std::optional<bool> ended = unblock.proceed(node);
+    if (ended.has_value()) self.writer().integer(*ended ? 1 : 0);
+    return ended.has_value();
   };
-  node.waits().block(context.session, std::move(blocked));
+  if (!blocked->try_finish(context.session))
+    node.waits().block(context.session, std::move(blocked));
 }
 
 }  // namespace
@@ -201,15 +228,20 @@ void client_unblock_command(CommandContext& context) {
   if (pass_on_to_clients_node(context, static_cast<uint64_t>(id))) return;
   const auto& sessions = context.node.sessions();
   const auto row = sessions.find(static_cast<uint64_t>(id));
-  if (row != sessions.end() && row->second->waits_for == nullptr &&
-      row->second->blocked_anywhere()) {
-    return unblock_forwarded(context, *row->second, with_error);
-  }
-  const bool waits = row != sessions.end() && row->second->state() == SessionState::kBlocked &&
-                     row->second->waits_for->unblockable;
+  if (row == sessions.end()) return reply_after_fence(context, 0);
+  Session& other = *row->second;
+  const bool forwarded = other.waits_for == nullptr && other.blocked_anywhere();
+  const bool waits_here = other.state() == SessionState::kBlocked && other.waits_for->unblockable;
   // The write that has ended its wait may not be committed yet.
-  if (!waits) return reply_after_fence(context, 0);
-  context.node.waits().unblock(*row->second, with_error);
+  if (!forwarded && !waits_here) return reply_after_fence(context, 0);
+  // Inside MULTI nothing waits, so there the reply only says that the leader was asked.
+  if ((forwarded || other.wait_is_unconfirmed()) && !context.session.inside.any())
+    return unblock_late(context, other.id, with_error);
+  if (forwarded) {
+    context.node.cluster_interface().forwarded().unblock(other, with_error);
+  } else {
+    context.node.waits().unblock(other, with_error);
+  }
   context.reply.integer(1);
 }
 

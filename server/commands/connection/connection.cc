@@ -208,7 +208,7 @@ void reset_command(CommandContext& context) {
   context.node.cluster_interface().forwarded().unwatch(session);
   if (session.subscriptions.any()) {
     context.node.pubsub().forget(session);
-    context.node.cluster_interface().messages().order_subscriptions(session);
+    context.node.cluster_interface().messages().order_subscriptions(session, /*added=*/false);
   }
   session.database = 0;
   session.protocol = resp::Protocol::kResp2;

@@ -89,7 +89,7 @@ constexpr Command kClientSubcommands[] = {
     {"client|unblock", -3, Kind::kFence | kAdmin | kAnyTime, kNoKeys, client_unblock_command,
      "connection", "5.0.0", "client-id<integer> timeout_error(TIMEOUT|ERROR)?",
      "Wake a client that waits in a blocking command"},
-    {"client|unpause", 2, Kind::kNode | kAdmin | kAnyTime, kNoKeys, client_unpause_command,
+    {"client|unpause", 2, Kind::kFence | kAdmin | kAnyTime, kNoKeys, client_unpause_command,
      "connection", "6.2.0", "", "End CLIENT PAUSE early"},
 };
 

@@ -1,4 +1,5 @@
 // SUBSCRIBE and the like, and PUBLISH.
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -6,9 +7,11 @@
 #include "base/long_work.h"
 #include "server/commands/pubsub/handlers.h"
 #include "server/engine/client_memory.h"
+#include "server/engine/command/command_traits.h"
 #include "server/engine/node.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/sentinel_channels.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
@@ -42,7 +45,11 @@ void confirm(CommandContext& context, Subscription kind, std::optional<std::stri
 // A reply without room becomes an error, although the subscriptions have changed. So the client
 // is closed.
 void finish_change(CommandContext& context) {
-  context.node.cluster_interface().messages().order_subscriptions(context.session);
+  const auto names = context.arguments.subspan(1);
+  if (names.empty() || !std::ranges::all_of(names, is_sentinel_channel)) {
+    context.node.cluster_interface().messages().order_subscriptions(
+        context.session, adds_subscriptions(context.command));
+  }
   if (!context.reply.has_room(0)) context.session.close_when_sent();
 }
 

@@ -84,7 +84,11 @@ void evalsha_command(CommandContext& context) {
     context.keys.depend_on_system_key(storage::kScriptsKey);
   if (script != nullptr) return run_cached_script(context, *script, keys);
   const std::optional<std::string_view> body = cache.find_logged(sha);
-  if (!body) return context.reply.error(kNoSuchScript);
+  if (!body) {
+    // A SCRIPT FLUSH does not change kScriptsKey if there are only scripts of EVAL.
+    context.keys.depend_on_system_key(storage::kScriptFlushesKey);
+    return context.reply.error(kNoSuchScript);
+  }
   run_script_body(context, *body, keys, ScriptCache::Source::kLoad);
 }
 

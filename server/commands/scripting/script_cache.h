@@ -63,6 +63,9 @@ class ScriptCache {
   // Empties the cache if such a record has arrived, and drops the scripts whose loading was undone.
   // add() and find() do that themselves.
   void follow_log();
+  // How many SCRIPT FLUSHes the cache reflects, and how many the keyspace does.
+  uint64_t flushes() const { return flushes_; }
+  uint64_t logged_flushes() const;
 
   // Null until the first script is added.
   ScriptMachine* machine() const { return machine_.get(); }
@@ -82,7 +85,6 @@ class ScriptCache {
   absl::StatusOr<LuaReference> compile(const std::string& sha, std::string_view body);
   void remove(Order::iterator script);
   CachedScript* use(const Index& index, std::string_view key);
-  uint64_t logged_flushes() const;
   void clear();
 
   Host& host_;
@@ -99,8 +101,8 @@ class ScriptCache {
   std::map<std::string, Failure> failures_;  // of compiling, by SHA-1
   uint64_t newest_serial_ = 0;
   uint64_t undone_records_ = 0;  // how many the cache reflects
-  uint64_t flushes_ = 0;         // how many SCRIPT FLUSHes the cache reflects
-  int64_t ahead_until_us_ = 0;   // a forwarded flush that is not in the log by then has failed
+  uint64_t flushes_ = 0;
+  int64_t ahead_until_us_ = 0;  // a forwarded flush that is not in the log by then has failed
 };
 
 }  // namespace kvorum::server

@@ -52,7 +52,7 @@ bool Scripts::delays_waiters() const {
 std::optional<Scripts::Cached> Scripts::find_unlogged(std::string_view sha) {
   const CachedScript* script = cache_.find(sha);
   if (script == nullptr || cache_.find_logged(sha).has_value()) return std::nullopt;
-  return Cached{script->body, script->serial};
+  return Cached{script->body, script->serial, cache_.flushes()};
 }
 
 FixedRefusal Scripts::busy_error() const {

@@ -35,6 +35,7 @@ class Scripts final : public ScriptInterface {
   bool delays_scripts() const override { return pace_.tick_due() || delays_waiters(); }
   bool delays_waiters() const override;
   std::optional<Cached> find_unlogged(std::string_view sha) override;
+  uint64_t logged_flushes() const override { return cache_.logged_flushes(); }
   void flush_forwarded() override { cache_.flush_ahead(); }
   FixedRefusal busy_error() const override;
   void kill() override;

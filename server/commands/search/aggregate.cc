@@ -8,6 +8,7 @@
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
+#include "server/engine/stats/call_report.h"
 #include "storage/search/aggregate/pipeline.h"
 #include "storage/search/errors.h"
 #include "storage/search/search.h"
@@ -22,6 +23,14 @@ void reply_aggregated(resp::ReplyWriter& reply, const search::Value& value) {
   if (value.kind() == Kind::kNumber) return reply.bulk(text_of(value));
   reply.array(value.list().size());
   for (const search::Value& item : value.list()) reply_aggregated(reply, item);
+}
+
+// Asks the client's node to confirm the reply that is being written. Null if that node is this one,
+// or runs a build that cannot.
+std::shared_ptr<const ReplyFate> follow_relayed_page(ProxyState& proxy) {
+  if (!proxy.sends_receipts) return nullptr;
+  proxy.call_report->add_note(CallReport::Note::kWantsReceipt);
+  return proxy.receipts.follow(proxy.call_report->sequence());
 }
 
 class AggregateJob final : public QueryJob, public std::enable_shared_from_this<AggregateJob> {
@@ -116,6 +125,8 @@ void AggregateJob::reply(CommandContext& context) {
   if (!is_idle_) return;
   cursor->second.job = shared_from_this();
   cursor->second.lost_reply = context.session.output.watch_for_lost_reply();
+  cursor->second.page_fate = follow_relayed_page(context.session.proxy);
+  cursor->second.idle_since_us = task_.clock.monotonic_us();
   cursor->second.idle_until_us =
       task_.clock.monotonic_us() + 1000 * static_cast<int64_t>(plan_.cursor_idle_ms);
 }
@@ -174,7 +185,8 @@ void ft_cursor_read_command(CommandContext& context) {
   const std::optional<uint64_t> number = find_cursor(context, missing);
   if (!number.has_value()) return;
   LongSearches::Cursor& cursor = context.node.index_upkeep().long_searches().cursors().at(*number);
-  if (cursor.job == nullptr) return context.reply.error(missing);  // another client reads it
+  if (cursor.job == nullptr || cursor.awaits_receipt(context.session.proxy.receipts))
+    return context.reply.error(missing);  // another client reads it
   const auto job = std::static_pointer_cast<AggregateJob>(std::move(cursor.job));
   job->want_rows(*count);
   QueryJob::run(context, job);

@@ -71,6 +71,9 @@ bool is_placed_like_read(const Session& session, const Command& command);
 inline bool changes_subscriptions(const Command& command) {
   return command.kind == CommandKind::kSubscription && (command.flags & command_flag::kPubSub);
 }
+inline bool adds_subscriptions(const Command& command) {
+  return changes_subscriptions(command) && !command.name.ends_with("unsubscribe");
+}
 // WAIT, WAITAOF.
 bool waits_for_followers(const Command& command);
 // Where a command that waits says how long: 0, for ever.

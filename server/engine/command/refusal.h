@@ -11,7 +11,8 @@ namespace kvorum::server {
 
 // A refusal needs a kind of its own only if some code treats it specially.
 enum class RefusalKind : uint8_t {
-  kOther,  // its reason begins with the error code
+  kOther,        // its reason begins with the error code
+  kUnavailable,  // the same; this node is loading or joining, or cannot reach a leader
   kTryAgain,
   kBusy,
   kOutOfMemory,
@@ -25,6 +26,7 @@ enum class RefusalKind : uint8_t {
 constexpr std::string_view error_code(RefusalKind kind) {
   switch (kind) {
     case RefusalKind::kOther:
+    case RefusalKind::kUnavailable:
       break;
     case RefusalKind::kTryAgain:
       return "TRYAGAIN ";
@@ -43,7 +45,7 @@ constexpr std::string_view error_code(RefusalKind kind) {
   return {};
 }
 
-// For an encoded reply, as another node sends it. REQUIRES: the kind is not kOther.
+// For an encoded reply, as another node sends it. REQUIRES: the kind has an error_code().
 constexpr bool has_error_code(std::string_view reply, RefusalKind kind) {
   return reply.starts_with('-') && reply.substr(1).starts_with(error_code(kind));
 }
@@ -52,6 +54,11 @@ struct Refusal {
   // False: the command is not refused.
   explicit operator bool() const { return !reason.empty(); }
   [[nodiscard]] std::string text() const { return base::concat(error_code(kind), reason); }
+  // It holds only until this node has caught up with a leader.
+  [[nodiscard]] bool is_temporary() const {
+    return kind == RefusalKind::kUnavailable || kind == RefusalKind::kNoLeader ||
+           kind == RefusalKind::kTryAgain;
+  }
 
   RefusalKind kind = RefusalKind::kOther;
   std::string reason = {};

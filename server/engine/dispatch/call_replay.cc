@@ -84,6 +84,11 @@ void replay_keys(std::string_view entry, ScriptsHaveRead have_read) {
   have_read(sequence, std::move(keys));
 }
 
+void replay_note(CallReport::Note note, std::string_view entry, TakeNote take_note) {
+  uint64_t sequence = 0;
+  if (take_varint(entry, sequence)) take_note(note, sequence);
+}
+
 void replay_monitored(Node& node, const Session& session, std::string_view entry,
                       BeforeMonitorLine before_line) {
   uint64_t sequence = 0;
@@ -109,7 +114,8 @@ CallReport::Wanted calls_wanted(const Options& options, const Monitors& monitors
 }
 
 size_t replay_call_report(Node& node, Session& session, std::string_view bytes,
-                          BeforeMonitorLine before_line, ScriptsHaveRead have_read) {
+                          BeforeMonitorLine before_line, ScriptsHaveRead have_read,
+                          TakeNote take_note) {
   size_t used = 0;
   std::string_view rest = bytes;
   for (std::string_view entry; take_sized(rest, entry); used = bytes.size() - rest.size()) {
@@ -122,6 +128,9 @@ size_t replay_call_report(Node& node, Session& session, std::string_view bytes,
     if (entry[0] == CallReport::kDeniedEntry) replay_denied(node, session, fields);
     if (entry[0] == CallReport::kKeysEntry) replay_keys(fields, have_read);
     if (entry[0] == CallReport::kMonitorEntry) replay_monitored(node, session, fields, before_line);
+    const CallReport::Note note{entry[0]};
+    if (note == CallReport::Note::kWaits || note == CallReport::Note::kWantsReceipt)
+      replay_note(note, fields, take_note);
   }
   node.monitors().send();
   return used;

@@ -26,7 +26,9 @@ CallReport::Wanted calls_wanted(const Options& options, const Monitors& monitors
 // command that MONITOR is about to show. `have_read` gets the keys that a command's scripts read.
 using BeforeMonitorLine = absl::FunctionRef<void(uint64_t sequence, std::string& words)>;
 using ScriptsHaveRead = absl::FunctionRef<void(uint64_t sequence, std::vector<std::string> keys)>;
+using TakeNote = absl::FunctionRef<void(CallReport::Note note, uint64_t sequence)>;
 size_t replay_call_report(Node& node, Session& session, std::string_view bytes,
-                          BeforeMonitorLine before_line, ScriptsHaveRead have_read);
+                          BeforeMonitorLine before_line, ScriptsHaveRead have_read,
+                          TakeNote take_note);
 
 }  // namespace kvorum::server

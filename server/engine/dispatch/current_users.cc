@@ -36,16 +36,15 @@ Placement place_without_cluster_login(Node& node, Session& session, const Comman
   // CONFIG GET hides the secrets meanwhile.
   if (runs_with_stale_users(session, command) || command.name == "config|get") return {};
   if (!node.cluster_status().started) {
-    // Libraries do not repeat a refused SUBSCRIBE.
-    if (has_flag(session, command, command_flag::kPubSub)) return {Kind::kRetryLater};
-    if (!has_flag(session, command, command_flag::kAdmin)) return {};  // no data can be reached yet
-    return {Kind::kRefused, other_refusal(why_users_unknown(node))};
+    // No data can be reached yet.
+    if (!has_flag(session, command, command_flag::kAdmin | command_flag::kPubSub)) return {};
+    return {Kind::kRefused, {RefusalKind::kUnavailable, why_users_unknown(node)}};
   }
   if (session.forwarding.commands != 0) return {Kind::kRetryLater};
   Placement placement = node.cluster_interface().routing().catch_up(session);
   if (placement.refusal.kind == RefusalKind::kNoLeader) {
     const std::string never = node.cluster_interface().why_cannot_elect();
-    if (!never.empty()) return {Kind::kRefused, other_refusal(never)};
+    if (!never.empty()) return {Kind::kRefused, {RefusalKind::kUnavailable, never}};
   }
   if (placement.kind != Kind::kHere) return placement;
   const int64_t now_us = node.clock().patience_us();

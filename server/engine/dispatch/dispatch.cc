@@ -1,6 +1,7 @@
 #include "server/engine/dispatch/dispatch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/long_work.h"
 #include "base/text.h"
@@ -13,6 +14,8 @@
 #include "server/engine/dispatch/gate_choice.h"
 #include "server/engine/dispatch/growing_reply.h"
 #include "server/engine/dispatch/holds.h"
+#include "server/engine/dispatch/newest_changes.h"
+#include "server/engine/dispatch/other_nodes.h"
 #include "server/engine/dispatch/oversized_keys.h"
 #include "server/engine/dispatch/refusals.h"
 #include "server/engine/dispatch/renamed_commands.h"
@@ -66,6 +69,7 @@ bool evict_before(Node& node, const Session& session, const Command& command) {
 bool waits_for_background_work(Node& node, const Session& session, const Invocation& invocation) {
   const Invocation inner = without_request_id(node.commands(), session, invocation);
   return node.index_upkeep().must_wait_for_build(session, inner.command, inner.arguments) ||
+         node.index_upkeep().must_wait_for_receipt(session, inner.command, inner.arguments) ||
          node.expiry_piles().delay(session, inner.command, inner.arguments);
 }
 
@@ -140,6 +144,43 @@ void take_back(CommandContext& context, size_t reply_begin) {
     return log.seal();
   }
   return std::max(session.last_write, position_shown(node));
+}
+
+bool is_placed_among_nodes(const Session& session, const Command& command) {
+  const auto is = [](const Command& each) {
+    using enum CommandKind;
+    return each.kind == kSubscription || each.kind == kCount || each.kind == kFence;
+  };
+  return is(command) || ((command.flags & command_flag::kExec) &&
+                         std::ranges::any_of(session.multi.queued, [&](const QueuedCommand& each) {
+                           return is(*each.command);
+                         }));
+}
+
+[[gnu::noinline]] bool only_listens_to_sentinel(const Session& session, const Command& command,
+                                                resp::Arguments arguments) {
+  return adds_subscriptions(command) && !subscribes_to_other_nodes(session, command, arguments);
+}
+
+// `record`: the command's; zero if it has made none.
+[[gnu::noinline]] void publish_collected(Node& node, Session& session, Position record,
+                                         const std::optional<Gate>& gate, OutputKind& kind) {
+  Publications& publications = node.publications();
+  if (kind == OutputKind::kRead && publications.any_message()) kind = OutputKind::kPublishingRead;
+  if (record == Position()) record = record_behind_messages(node, session, gate);
+  publications.publish(record, &session);
+}
+
+// A write's messages are in its record too, so its reply only waits for their confirmation. Any
+// other reply fails without it.
+void wait_for_published(ReplyGates& gates, Session& session, std::optional<Gate>& gate,
+                        OutputKind& kind) {
+  const uint64_t message = std::exchange(session.publisher.awaited_message, 0);
+  if (kind == OutputKind::kWrite || !session.output.has_unsealed())
+    return gates.wait_for_message(session, message);
+  if (!gate.has_value()) gate.emplace();
+  gate->message = message;
+  kind = OutputKind::kPublishingRead;
 }
 
 // MONITOR shows a command after it ran, as in Redis: SELECT with its new database, EXEC after the
@@ -258,7 +299,8 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
       return waits;
   }
   if (session.output.kept_are_in_doubt()) return come_again(session);
-  if (!node_.log().leading() || session.forwarding.commands != 0 || session.forwarding.watches) {
+  if (!node_.log().leading() || session.forwarding.commands != 0 || session.forwarding.watches ||
+      ((command.flags & kMayConcernOtherNodes) && is_placed_among_nodes(session, command))) {
     if (const auto elsewhere = send_elsewhere(session, command, arguments)) return elsewhere;
   }
   if (session.multi.open && !runs_inside_multi(command)) {
@@ -266,7 +308,8 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
     return Execution::kDone;
   }
   // It runs at this node, or not at all.
-  if (!node_.access().trusts_users_at(node_.clock().monotonic_us())) {
+  if (!node_.access().trusts_users_at(node_.clock().monotonic_us()) &&
+      !only_listens_to_sentinel(session, command, arguments)) {
     if (const auto waits = wait_until_users_are_trusted(session, command)) return waits;
   }
   if (node_.region_status().active || expects_regions(session)) [[unlikely]] {
@@ -275,12 +318,15 @@ Execution Dispatch::execute(Session& session, resp::Arguments arguments) {
   if (node_.shard_status().alone_or_stopped) [[unlikely]] {
     if (const auto refused = place_in_shard(session, command, arguments)) return refused;
   }
-  if ((command.flags & (ExpiryPiles::kMayMeetPile | command_flag::kWatches)) &&
-      (waits_for_background_work(node_, session, {command, arguments}) ||
-       waits_for_turn_to_watch(node_, session, command, arguments))) {
+  constexpr uint64_t kMayWait = ExpiryPiles::kMayMeetPile | command_flag::kWatches |
+                                command_flag::kOfCursor | command_flag::kCopiesAllData;
+  if (!(command.flags & kMayWait)) return std::nullopt;
+  if (waits_for_background_work(node_, session, {command, arguments}) ||
+      waits_for_turn_to_watch(node_, session, command, arguments)) {
     return come_again(session);
   }
-  return std::nullopt;
+  if (!(command.flags & command_flag::kCopiesAllData)) return std::nullopt;
+  return follow(place_by_answered_writes(node_, session, command, arguments), session, command);
 }
 
 Execution Dispatch::execute_now(Session& session, resp::Arguments arguments) {
@@ -341,17 +387,13 @@ void Dispatch::run(Session& session, const Command& command, resp::Arguments arg
   if (basis.expired_unlogged && !recorded) answer_unlogged(session);
   OutputKind kind = written.lsn != Lsn{0} ? OutputKind::kWrite : OutputKind::kRead;
   if (pops && gate && kind == OutputKind::kWrite) gate->pop = Gate::Pop::kYes;
-  if (node_.publications().any()) {
-    if (kind == OutputKind::kRead && node_.publications().any_message())
-      kind = OutputKind::kPublishingRead;
-    node_.publications().publish(recorded ? record : record_behind_messages(node_, session, gate),
-                                 &session);
-  }
+  if (node_.publications().any()) publish_collected(node_, session, record, gate, kind);
   if (session.waits_for == nullptr) {
     session.apply_reply_mode();
   } else {
     session.waits_for->read_gate = gate;
   }
+  if (session.publisher.awaited_message != 0) wait_for_published(gates_, session, gate, kind);
   const bool answered = session.output.has_unsealed();
   const bool failed = undo != nullptr && session.output.unsealed().starts_with('-');
   seal(session, gate, kind);
@@ -489,6 +531,8 @@ Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
       session.postpone();
       return Execution::kComeAgain;
     case Placement::Kind::kRefused:
+      if (placement.refusal.is_temporary() && subscribes(session, command))
+        return keep_unconfirmed(session);
       refuse(session, &command, placement.refusal);
       break;
   }
@@ -520,8 +564,11 @@ Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
     if (const auto waits = follow(place_by_newest_users(node_, session), session, command))
       return waits;
   }
-  if (denial.reason == Denial::Reason::kNoLogin)
+  if (denial.reason == Denial::Reason::kNoLogin) {
+    if (!node_.access().users().known() && subscribes(session, command))
+      return keep_unconfirmed(session);
     dismiss_sentinel(node_.migration_status(), session, arguments);
+  }
   refuse(session, &command, other_refusal(deny(node_, session, command, denial)));
   return Execution::kDone;
 }
@@ -535,7 +582,25 @@ Dispatch::Verdict Dispatch::follow(const Placement& placement, Session& session,
 Execution Dispatch::refuse_after_forwarded(Session& session, const Command& command,
                                            const Refusal& refusal) {
   if (session.forwarding.commands != 0) return come_again(session);
+  if (refusal.is_temporary() && subscribes(session, command)) return keep_unconfirmed(session);
   return refuse_when_there_is_room(session, &command, refusal);
+}
+
+// Libraries do not repeat a refused subscription, so it waits for as long as an outage lasts. The
+// input is not read meanwhile, and clients that give up and reconnect would use up maxclients.
+Execution Dispatch::keep_unconfirmed(Session& session) {
+  constexpr int64_t kHangUpCheckUs = 1'000'000;
+  const int64_t now_us = node_.clock().monotonic_us();
+  int64_t& check_us = session.reads.hang_up_check_us;
+  if (now_us >= check_us) {
+    const bool has_waited = std::exchange(check_us, now_us + kHangUpCheckUs) != 0;
+    if (has_waited && session.has_hung_up()) {
+      session.close_now();
+      return Execution::kDone;
+    }
+  }
+  session.reads.wait.reset();  // the next attempt has a timeout of its own
+  return come_again(session);
 }
 
 Execution Dispatch::refuse_when_there_is_room(Session& session, const Command* command,

@@ -100,6 +100,7 @@ class Dispatch {
   Execution refuse_after_forwarded(Session& session, const Command& command,
                                    const Refusal& refusal);
   Execution come_again(Session& session);
+  Execution keep_unconfirmed(Session& session);
   // On a node that is not the leader, or for a session that waits for answers of the leader:
   // forwards, postpones or refuses the command. nullopt: it runs here.
   Verdict send_elsewhere(Session& session, const Command& command, resp::Arguments arguments);

@@ -23,16 +23,15 @@ bool paused(const Attempt& a, ClientPause::Mode mode) {
 }
 
 // A slow link holds publishers up. A script or ONCE counts as one if its client has published
-// before. And a subscription is not confirmed while messages would pass this node by.
+// before.
 [[gnu::noinline]] bool waits_for_messages(Node& node, const Session& session,
                                           const Command& command) {
   const ClusterMessages& cluster = node.cluster_interface().messages();
-  if (changes_subscriptions(command)) return !cluster.receives_messages();
   const bool may_publish =
       publishes(session, command) ||
       (session.publisher.has_published &&
        has_flag(session, command, command_flag::kScript | command_flag::kGivesRequestId));
-  return may_publish && cluster.messages_backed_up();
+  return may_publish && (cluster.messages_backed_up() || node.shard_status().holds_publishers);
 }
 
 [[gnu::always_inline]] inline bool log_lacks_room(Node& node, const Session& session,

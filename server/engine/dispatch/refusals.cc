@@ -5,6 +5,7 @@
 #include "server/engine/access/access.h"
 #include "server/engine/client_memory.h"
 #include "server/engine/dispatch/gate_choice.h"
+#include "server/engine/dispatch/other_nodes.h"
 #include "server/engine/dispatch/request_ids.h"
 #include "server/engine/dispatch/rule_table.h"
 #include "server/engine/keys/eviction.h"
@@ -94,22 +95,32 @@ constexpr std::string_view kNoReplicas = "NOREPLICAS Not enough good replicas to
   return limit != 0 && a.session.multi.bytes > limit;
 }
 
-// While it loads, a node takes what Redis takes. Until an old format is raised, it writes only
-// memberships and passes on no messages, but operators can replace the members that hold it back.
+bool needs_other_nodes(Attempt a) {
+  if (!a.is(kMayConcernOtherNodes) || !a.node.cluster_interface().messages().has_other_nodes())
+    return false;
+  if (a.session.multi.open && changes_subscriptions(a.command)) return false;  // only queued
+  return publishes(a.session, a.command) || counts_at_other_nodes(a.node, a.session, a.command) ||
+         subscribes_to_other_nodes(a.session, a.command, a.arguments) ||
+         acts_at_other_nodes(a.node, a.session, a.command, a.arguments);
+}
+
+// While it loads, a standalone node takes what Redis takes. Until an old format is raised, a node
+// writes only memberships, but operators can replace the members that hold it back.
 [[gnu::noinline]] bool needs_serving_node(Attempt a) {
+  if (needs_other_nodes(a)) return true;
   if (!a.cluster().started) {
     return !a.is(kLoading) || a.is(kSetsUsers) || (a.is(kWatches) && lists_others(a.options()));
   }
   if (a.is(kAtOldFormat)) return false;
   // An EXEC deletes the expired keys that its client has watched since the node was loading.
-  return !a.is(kLoading) || a.does(kWrite | kMayReplicate | kSetsUsers | kWatches | kPubSub) ||
+  return !a.is(kLoading) || a.does(kWrite | kMayReplicate | kSetsUsers | kWatches) ||
          (a.is(kExec) && !a.session.watches.empty());
 }
 
 struct RefusalRule {
   bool (*applies)(const Attempt&);
   FixedRefusal refusal;
-  std::string (*make_error)(const Attempt&) = nullptr;  // in place of `refusal`
+  std::string (*make_error)(const Attempt&) = nullptr;  // in place of its reason
 };
 
 constexpr RefusalRule kRefusals[] = {
@@ -153,7 +164,7 @@ constexpr RefusalRule kRefusals[] = {
      }},
 
     {[](const Attempt& a) { return !a.cluster().serves() && needs_serving_node(a); },
-     {},
+     {.kind = RefusalKind::kUnavailable},
      [](const Attempt& a) { return a.node.cluster_interface().why_not_serving(); }},
 
     {[](const Attempt& a) { return a.is(kCopiesAllData) && !a.options().role().holds_data; },
@@ -221,7 +232,8 @@ constexpr RefusalRule kRefusals[] = {
 };
 
 [[gnu::noinline]] void apply_rule(const RefusalRule& rule, Attempt attempt, Refusal& refusal) {
-  refusal = rule.make_error == nullptr ? rule.refusal : other_refusal(rule.make_error(attempt));
+  refusal = rule.refusal;
+  if (rule.make_error != nullptr) refusal.reason = rule.make_error(attempt);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "server/engine/dispatch/request_ids.h"
 #include "server/engine/interfaces/script_interface.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/sentinel_channels.h"
 #include "server/engine/stats/call_report.h"
 
 namespace kvorum::server {
@@ -81,20 +82,8 @@ bool is_sentinel_query(const Command& command, resp::Arguments arguments) {
                                            "sentinel|replicas",
                                            "sentinel|slaves",
                                            "sentinel|sentinels"};
-  constexpr std::string_view kEvents[] = {"+switch-master",
-                                          "switch-master",
-                                          "+sdown",
-                                          "-sdown",
-                                          "+odown",
-                                          "-odown",
-                                          "+slave",
-                                          "+sentinel",
-                                          "+slave-reconf-done",
-                                          "+replica-reconf-done"};
   if (command.name != "subscribe") return std::ranges::count(kQueries, command.name) != 0;
-  return std::ranges::all_of(arguments.subspan(1), [&](std::string_view channel) {
-    return std::ranges::count(kEvents, channel) != 0;
-  });
+  return std::ranges::all_of(arguments.subspan(1), is_sentinel_event);
 }
 
 // A rule such as `+@all -acl` must keep its user from replacing other shards' users, too.

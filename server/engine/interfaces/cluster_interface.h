@@ -47,8 +47,8 @@ struct ClusterStatus {
   bool changes_write_rules = false;  // a change of the write quorum or of merging is uncommitted
   size_t awaited_voters = 0;         // not heard from yet, as this node has just begun to lead
 
-  // False while the log is loaded, and until an older format has been raised. The node then refuses
-  // commands with ClusterInterface::why_not_serving(), and writes nothing but memberships.
+  // False until the node has loaded its log, and raised an older format. Meanwhile it refuses
+  // commands with ClusterInterface::why_not_serving(), and logs only what the raise needs.
   [[nodiscard]] bool serves() const { return version >= storage::kOldestRunningVersion; }
 
   bool operator==(const ClusterStatus&) const = default;
@@ -76,11 +76,12 @@ inline Placement here_unless(Refusal refusal) {
 class ClusterRouting {
  public:
   virtual ~ClusterRouting() = default;
-  // REQUIRES: it has started; this node is not the leader, or the session has forwarded
-  // commands, or watches at the leader. With forwarded commands, kHere means that it runs ahead.
+  // A leader needs this only for commands about other nodes, and for sessions that have forwarded
+  // commands or watches. With forwarded commands, kHere means that it runs ahead.
+  // REQUIRES: it has started.
   virtual Placement place(Session& session, const Command& command, resp::Arguments arguments) = 0;
   // For a command inside a script at a follower: true if only the leader can answer, as it is WAIT
-  // or names a key that may have expired.
+  // or PUBSUB, uses a search cursor, or names a key that may have expired.
   virtual bool needs_leader(int database, const Command& command, resp::Arguments arguments) = 0;
   // The session's command waited for something that only the new leader can tell: sends it there.
   // `silent`: its reply is dropped.
@@ -138,11 +139,15 @@ class ClusterMessages {
                        storage::Position record, uint32_t number) = 0;
   // Publishers have to wait: for a slow link, or until a new leader has delivered earlier messages.
   virtual bool messages_backed_up() const = 0;
-  // False: this node has just started, and would miss what is published at the others.
-  virtual bool receives_messages() const = 0;
+  // False for a standalone node that is no shard. Also known while the log is loaded.
+  virtual bool has_other_nodes() const = 0;
   // The running command has changed the session's subscriptions. Its reply waits until every node
-  // shows what came before that, and counts the subscribers anew.
-  virtual void order_subscriptions(Session& /*session*/) {}
+  // shows what came before that, and counts the subscriptions that it has `added`.
+  virtual void order_subscriptions(Session& /*session*/, bool /*added*/) {}
+  // Messages from another shard are lost; the newest was published `age_us` ago, or 0 if that is
+  // unknown. Disconnects, at all nodes and in order with the messages, the subscribers of channels
+  // and patterns that had subscribed by then. REQUIRES: this node leads.
+  virtual void messages_missed(int64_t /*age_us*/) {}
 };
 
 // What a majority confirms. REQUIRES: the cluster has started.

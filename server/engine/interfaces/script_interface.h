@@ -39,11 +39,14 @@ class ScriptInterface {
   // --- For forwarding.
   struct Cached {
     std::string_view body;
-    uint64_t serial;  // new each time that a script enters the cache
+    uint64_t serial;   // new each time that a script enters the cache
+    uint64_t flushes;  // how many SCRIPT FLUSHes came before it
   };
   // A script that EVAL has cached only here, so the leader may lack it. Logged scripts are left
   // out: sending one again would undo a SCRIPT FLUSH.
   virtual std::optional<Cached> find_unlogged(std::string_view sha) = 0;
+  // How many SCRIPT FLUSHes this node has applied.
+  virtual uint64_t logged_flushes() const = 0;
   // Called when this node forwards a SCRIPT FLUSH to the leader.
   virtual void flush_forwarded() = 0;
 

@@ -25,6 +25,10 @@ struct ShardStatus {
   bool paused = false;            // the leader is about to release slots, so no key may change
   bool awaits_slots = false;      // commands for arriving slots wait for the sender's decision
   bool spreads_move = false;      // redirections wait until the other shards know of a release
+  // The leader has yet to log its unconfirmed messages, so it must not hand over or stop.
+  bool delays_leaving = false;
+  // The log says that this leader has published its last message, and a failover would believe it.
+  bool holds_publishers = false;
   const std::bitset<storage::kHashSlots>* visible = nullptr;  // null: no key is hidden
   uint64_t changes = 0;                                       // rises with each change of the map
 };

@@ -17,6 +17,7 @@ struct WriteNeed {
   uint64_t bytes = 0;                // must fit on the disk; if not, a snapshot becomes due
   bool despite_pause = false;        // also while clients' writes are paused or held back
   bool despite_uncommitted = false;  // ignores only the pauses that end with a commit
+  bool despite_leaving = false;      // a hand-over, stop or removal of the leader waits for it
   bool of_migrate = false;           // MIGRATE's own deletion, which its hold must not block
   bool of_arriving_slots = false;    // or two shards that send to each other would block each other
   bool before_serving = false;       // the record migrates data of an old format, in that format

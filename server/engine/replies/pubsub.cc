@@ -8,6 +8,7 @@
 #include "resp/reply_writer.h"
 #include "server/engine/options/glob.h"
 #include "server/engine/replies/reply_gates.h"
+#include "server/engine/replies/sentinel_channels.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
@@ -141,12 +142,14 @@ void PubSub::deliver(std::string_view fanned_out, std::string_view message,
 
 // In the order of their ids, so that what happens does not depend on the addresses that the tables
 // hash with.
-size_t PubSub::disconnect(int64_t subscribed_by_us) {
+size_t PubSub::disconnect(int64_t subscribed_by_us, bool spares_shard_channels) {
   Listeners chosen;
   base::LongLoop loop;
   for (const Subscription kind : kSubscriptionKinds) {
+    if (spares_shard_channels && kind == Subscription::kShardChannel) continue;
     with_table(*this, kind, [&](const auto& table) {
       for (const auto& [name, listeners] : table) {
+        if (is_sentinel_event(name)) continue;
         for (const auto& [id, listener] : listeners) {
           loop.step();
           if (listener.since_us <= subscribed_by_us) chosen.emplace(id, listener);

@@ -71,7 +71,8 @@ class PubSub {
   void deliver(std::string_view fanned_out, std::string_view message,
                int64_t subscribed_by_us = kAnyTime);
   // Closes the sessions that had subscribed by then, so that they notice a gap. Returns how many.
-  size_t disconnect(int64_t subscribed_by_us);
+  // Sentinel's channels have no gaps.
+  size_t disconnect(int64_t subscribed_by_us, bool spares_shard_channels = false);
 
   // The subscribers of the other nodes. Everything below is about this node alone.
   RemoteSubscribers& remote() { return remote_; }

@@ -202,6 +202,10 @@ void ReplyGates::fail_all(bool for_good) {
   }
 }
 
+void ReplyGates::fail_messages_above(uint64_t confirmed) {
+  for (Session* session : waiting_) session->output.fail_messages_above(confirmed);
+}
+
 bool ReplyGates::expire() {
   bool expired = false;
   for (Session* session : waiting_) {

@@ -90,6 +90,8 @@ class ReplyGates {
   // This node will not learn soon what becomes of the records: all replies that wait become errors.
   // Blocking pops go on waiting, unless it never will (`for_good`).
   void fail_all(bool for_good);
+  // See OutputQueue::fail_messages_above.
+  void fail_messages_above(uint64_t confirmed);
   // Replies whose deadline has passed become errors. True: there were some.
   bool expire();
   // In place of -TIMEOUT for a blocking pop. A worker would take that error for an empty queue.

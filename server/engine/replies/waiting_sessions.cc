@@ -1,5 +1,7 @@
 #include "server/engine/replies/waiting_sessions.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -17,6 +19,7 @@ void WaitingSessions::block(Session& session, std::unique_ptr<Blocked> blocked) 
     Blocked& wait = *session.waits_for;
     wait.number = ++newest_number_;
     on_keys_.add(session);
+    to_confirm_.add(session);
     key_waiters_.add(session);
     if (wait.deadline_us != 0) deadlines_[{wait.deadline_us, wait.number}] = &session;
   } else {
@@ -26,8 +29,23 @@ void WaitingSessions::block(Session& session, std::unique_ptr<Blocked> blocked) 
 
 void WaitingSessions::forget_on_keys(Session& session, const Blocked& wait) {
   if (!on_keys_.remove(session)) return;
+  to_confirm_.remove(session);
   key_waiters_.forget(wait);
   deadlines_.erase({wait.deadline_us, wait.number});
+}
+
+// The commit is enough for all nodes, whatever the client's write quorum. Records that a full disk
+// has undone are not waited for.
+void WaitingSessions::confirm(const GateView& view, storage::Lsn last) {
+  for (Session* session : to_confirm_.copy()) {
+    if (session == trying_) continue;
+    if (std::optional<Gate>& gate = session->waits_for->read_gate; gate.has_value()) {
+      if (!view.opens({.lsn = std::min(gate->lsn, last), .read_us = gate->read_us})) continue;
+      gate.reset();
+      session->make_ready();  // the node of a forwarded command has to be told
+    }
+    to_confirm_.remove(*session);
+  }
 }
 
 void WaitingSessions::backdate(Session& session, int64_t waited_us) {
@@ -163,7 +181,7 @@ void WaitingSessions::postpone(Session& session) {
 }
 
 bool WaitingSessions::counts_as_blocked(const Session& session) const {
-  return session.blocked_anywhere() ||
+  return (session.blocked_anywhere() && !session.wait_is_unconfirmed()) ||
          (session.state() == SessionState::kPostponed && !session.reads.wait.has_value() &&
           pause_.mode(clock_.monotonic_us()) != ClientPause::Mode::kNone);
 }

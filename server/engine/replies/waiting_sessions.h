@@ -49,6 +49,10 @@ class WaitingSessions {
 
   // --- Those that wait for keys.
   KeyWaiters& key_waiters() { return key_waiters_; }
+  // Confirms the waits whose reads are certain by now, and makes their sessions ready. `last`: the
+  // end of the log.
+  void confirm(const GateView& view, storage::Lsn last);
+  [[nodiscard]] bool any_to_confirm() const { return !to_confirm_.empty(); }
   // If the session has just begun to wait: it goes before those that have waited for less than
   // that.
   void backdate(Session& session, int64_t waited_us);
@@ -72,7 +76,8 @@ class WaitingSessions {
 
   // The session's next command was not executed. It is tried again when the session is woken.
   void postpone(Session& session);
-  // For CLIENT LIST and INFO: its command waits, or CLIENT PAUSE holds it back.
+  // For CLIENT LIST and INFO: its command waits, or CLIENT PAUSE holds it back. A wait for a key
+  // counts once it is confirmed.
   bool counts_as_blocked(const Session& session) const;
   void wake(Session& session);
   // All of them, unless CLIENT PAUSE holds them.
@@ -91,6 +96,7 @@ class WaitingSessions {
   const Elsewhere elsewhere_;
   SessionList blocked_;
   SessionList on_keys_;
+  SessionList to_confirm_;  // those of on_keys_ that may still have a Blocked::read_gate
   // Those of on_keys_ that have a deadline, by that and Blocked::number.
   std::map<std::pair<int64_t, uint64_t>, Session*> deadlines_;
   uint64_t newest_number_ = 0;

@@ -165,6 +165,27 @@ bool IndexUpkeep::needs_leader_for_cursor(const Session& session, const Command&
   });
 }
 
+bool IndexUpkeep::needs_leader_for_cursor(const Command& command, resp::Arguments arguments) {
+  return lacks_cursor(command, arguments);
+}
+
+bool IndexUpkeep::must_wait_for_receipt(const Session& session, const Command& command,
+                                        resp::Arguments arguments) {
+  const auto& cursors = long_searches_.cursors();
+  if (cursors.empty()) return false;
+  const auto must_wait = [&](const Command& each, const auto& words) {
+    if (!(each.flags & command_flag::kOfCursor)) return false;
+    const auto row = cursors.find(base::parse_integer<uint64_t>(words[3]).value_or(0));
+    return row != cursors.end() && row->second.awaits_receipt(session.proxy.receipts) &&
+           task_.clock.monotonic_us() - row->second.idle_since_us <
+               task_.options.write_timeout_ms * 1000;
+  };
+  if (!(command.flags & command_flag::kExec)) return must_wait(command, arguments);
+  return std::ranges::any_of(session.multi.queued, [&](const QueuedCommand& queued) {
+    return must_wait(*queued.command, queued.arguments);
+  });
+}
+
 bool IndexUpkeep::must_wait_for_build(const Session& session, const Command& command,
                                       resp::Arguments arguments) {
   const NamedIndex* const named = first_unready_index(session, command, arguments);

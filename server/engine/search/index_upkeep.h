@@ -57,6 +57,12 @@ class IndexUpkeep {
   // so that a client finds them through any node.
   [[nodiscard]] bool needs_leader_for_cursor(const Session& session, const Command& command,
                                              resp::Arguments arguments);
+  // The same for one command, as inside a script.
+  [[nodiscard]] bool needs_leader_for_cursor(const Command& command, resp::Arguments arguments);
+  // True if the command, or one of its transaction, names a cursor whose last page another node has
+  // yet to confirm. False once that page is older than write-timeout-ms.
+  [[nodiscard]] bool must_wait_for_receipt(const Session& session, const Command& command,
+                                           resp::Arguments arguments);
   // For /ready, once the node has caught up with the log: true until the indexes that were there at
   // its start, or came with a snapshot, are built. A later one takes no node out of service.
   [[nodiscard]] bool delays_readiness();

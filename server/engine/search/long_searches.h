@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "server/engine/search/sliced_query.h"
+#include "server/engine/session/reply_receipts.h"
 
 namespace kvorum::server {
 
@@ -21,12 +22,21 @@ class LongSearches {
     // While it was idle: its index has gone, the keys that it keeps do not fit, or its reader has
     // got an error that may stand for its last rows, which a further read would skip.
     [[nodiscard]] bool has_failed() const {
-      return job != nullptr && (!job->status().ok() || *lost_reply);
+      return job != nullptr && (!job->status().ok() || *lost_reply || page_is(ReplyFate::kLost));
+    }
+    // Its last page is on its way to another reader, and may still be lost.
+    [[nodiscard]] bool awaits_receipt(const ReplyReceipts& of_reader) const {
+      return page_is(ReplyFate::kOnItsWay) && !of_reader.follows(*page_fate);
+    }
+    [[nodiscard]] bool page_is(ReplyFate fate) const {
+      return page_fate != nullptr && *page_fate == fate;
     }
 
-    std::shared_ptr<SlicedQuery> job;        // null while it is being read
-    std::shared_ptr<const bool> lost_reply;  // set with `job`
+    std::shared_ptr<SlicedQuery> job;            // null while it is being read
+    std::shared_ptr<const bool> lost_reply;      // set with `job`
+    std::shared_ptr<const ReplyFate> page_fate;  // set if its last page went to another node
     std::string index;
+    int64_t idle_since_us = 0;  // monotonic
     int64_t idle_until_us = 0;  // monotonic
   };
 

@@ -31,7 +31,8 @@ struct Blocked {
   std::vector<std::string> elsewhere;
   // Set by try_finish if its reply is that of a write, and has to wait further.
   std::optional<Gate> gate;
-  // The gate that a reply would have got at once (late_read.h).
+  // The gate that a reply would have got at once (late_read.h). A wait for keys has it
+  // only until WaitingSessions::confirm() finds it open.
   std::optional<Gate> read_gate;
   // Writes the reply of a wait that timed out.
   std::function<void(Session&)> on_timeout;

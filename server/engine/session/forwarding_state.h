@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "server/engine/options/command_names.h"
+#include "server/engine/session/reply_receipts.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
@@ -22,6 +23,7 @@ struct LeaderWait {
   enum class Unblock : uint8_t { kNo, kAsTimeout, kWithError };
 
   Kind kind = Kind::kNone;
+  bool confirmed = false;          // for kKey: a leader has said that it waits there
   Unblock unblock = Unblock::kNo;  // what CLIENT UNBLOCK wants, until the command is back or done
   uint32_t unblocked = 0;          // how many commands CLIENT UNBLOCK has ended
 };
@@ -49,6 +51,8 @@ struct ProxyState {
   std::string_view attachment;                  // of the command that runs (users_to_load.h)
   bool watch_returns_lsn = false;               // WATCH answers with an lsn instead of OK
   bool returns_last_ids = false;                // XREAD answers with its IDs instead of waiting
+  bool sends_receipts = false;                  // its node answers CallReport::Note::kWantsReceipt
+  ReplyReceipts receipts;
   // While Session::last_write equals this, the client's last write was lost with an earlier leader.
   std::optional<storage::Position> write_lost_at;
 };

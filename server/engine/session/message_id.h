@@ -13,8 +13,9 @@ struct MessageId {
 };
 
 struct PublisherState {
-  bool has_published = false;  // to other nodes, ever
-  MessageId message_id;        // of the next message that the running command publishes
+  bool has_published = false;    // to other nodes, ever
+  MessageId message_id;          // of the next message that the running command publishes
+  uint64_t awaited_message = 0;  // the Gate::message of the running command's reply
 };
 
 }  // namespace kvorum::server

@@ -16,7 +16,7 @@ constexpr size_t kKeptMarks = 64;
 // Sent bytes are cut off the front once they are this many and the larger half.
 constexpr size_t kCompactBytes = 64 * 1024;
 constexpr std::string_view kPublishedError =
-    "-TIMEOUT What was read could not be confirmed. The command's messages may have been "
+    "-TIMEOUT The other nodes did not confirm the command. Its messages may have been "
     "delivered.\r\n";
 }  // namespace
 
@@ -193,6 +193,13 @@ bool OutputQueue::expire(int64_t patience_us, const Errors& errors) {
   forget_commands();  // they may build on what fails now
   replace_if(errors, /*revokes=*/false, fails);
   return drops_push;
+}
+
+void OutputQueue::fail_messages_above(uint64_t confirmed) {
+  const auto fails = [&](const Gate& gate, OutputKind kind) {
+    return kind == OutputKind::kPublishingRead && gate.message > confirmed;
+  };
+  replace_if({}, /*revokes=*/false, fails);
 }
 
 void OutputQueue::extend_pops(int64_t due_us, int64_t until_us) {

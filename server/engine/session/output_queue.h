@@ -118,6 +118,8 @@ class OutputQueue {
   // Gates whose deadline has passed become errors: the outcome of a write is then unknown. True: a
   // push was dropped, although its record may still be committed.
   bool expire(int64_t patience_us, const Errors& errors);
+  // Replies of kind kPublishingRead that wait for a later Gate::message become errors.
+  void fail_messages_above(uint64_t confirmed);
 
   // --- Blocking pops (Gate::pop). expire() leaves them alone.
   // Those whose deadline is `due_us` or earlier become overdue: they wait only for their commit,

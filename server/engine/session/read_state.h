@@ -17,6 +17,9 @@ struct ReadWait {
   int64_t since_us = 0;  // TurnClock::patience_us()
   // For INFO and the like: the newest write that was answered when the wait began.
   storage::Lsn answered_lsn{0};
+  // For CHANGES at a leader (newest_changes.h): its term when the wait began, and a Gate::read_us.
+  storage::Term leader_term{0};
+  int64_t leader_read_us = INT64_MIN;
   // At a leader: the command waits for the commit of users or options (uncommitted_settings.h).
   bool for_settings = false;
   // For a linearizable read at a follower (read_index.h). `round`: the round of requests that it
@@ -25,6 +28,8 @@ struct ReadWait {
   Index index = Index::kNotAsked;
   uint64_t round = 0, inputs = 0;
   storage::Lsn index_lsn{0};
+  // For unsubscribing at a follower: the marker behind the report that withdraws the counts.
+  uint64_t withdrawal_marker = 0;
 };
 
 struct ReadState {
@@ -37,9 +42,12 @@ struct ReadState {
   std::optional<ReadWait> wait;
   // Reads that arrived up to this ConnectionFacts::inputs need no new read index.
   uint64_t indexed_inputs = 0;
+  // At a leader: a majority has answered since the commands up to this one arrived.
+  uint64_t confirmed_inputs = 0;
   // The newest message that the leader had published at that index, and that leader's term.
   uint64_t indexed_message = 0;
   storage::Term indexed_term{0};
+  int64_t hang_up_check_us = 0;  // while a subscription waits for the end of an outage; monotonic
 };
 
 }  // namespace kvorum::server

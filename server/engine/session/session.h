@@ -144,6 +144,12 @@ class Session {
     return forwarding.leader_wait.kind == LeaderWait::Kind::kKey || awaits_key_here();
   }
   bool awaits_key_here() const { return waits_for && !waits_for->keys.empty(); }
+  // Its wait for a key does not hold for all nodes yet: the command is on its way to the leader, or
+  // what it has read there is not certain. No reply may show such a client as blocked.
+  bool wait_is_unconfirmed() const {
+    if (awaits_key_here()) return waits_for->read_gate.has_value();
+    return awaits_key() && !forwarding.leader_wait.confirmed;
+  }
   bool blocked_anywhere() const {
     return state_ == SessionState::kBlocked ||
            forwarding.leader_wait.kind != LeaderWait::Kind::kNone;

@@ -86,6 +86,12 @@ void CallReport::add_monitored(int database, bool from_script, std::string_view 
   add_detail(std::move(entry));
 }
 
+void CallReport::add_note(Note note) {
+  std::string entry(1, std::to_underlying(note));
+  append_varint(sequence_, entry);
+  append_sized(entry, notes_);
+}
+
 void CallReport::add_key_of_script(std::string_view key) {
   if (key_bytes_ > kMaxKeyBytes || keys_.contains(key)) return;
   key_bytes_ += storage::varint_size(key.size()) + key.size();
@@ -111,6 +117,7 @@ void CallReport::add_detail(std::string entry) {
 
 void CallReport::take(uint64_t through, std::string& out) {
   if (reports_keys_ && sequence_ <= through) end_keys();
+  if (!notes_.empty()) out += std::exchange(notes_, {});
   std::string entry;
   for (const Calls& row : calls_) {
     entry = kCallsEntry;

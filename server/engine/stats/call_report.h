@@ -32,6 +32,11 @@ class CallReport {
   // The first byte of an entry. docs/internals/replication.md has what follows it.
   static constexpr char kCallsEntry = 'c', kErrorEntry = 'e', kMonitorEntry = 'm', kKeysEntry = 'k';
   static constexpr char kDeniedEntry = 'd';
+  // Entries that only name a command, and tell its node where it stands.
+  enum class Note : char {
+    kWaits = 'w',         // it waits for a key, and what it has read is certain
+    kWantsReceipt = 'p',  // its reply has the page of a cursor (reply_receipts.h)
+  };
   static constexpr std::string_view kMeasureEntries = "sqr";  // in the order of Measure
   // The limit on the key names reported for one command's scripts. More would not fit into the
   // message that carries the reply, and so would arrive too late.
@@ -41,6 +46,7 @@ class CallReport {
   // `counted`: the command has begun elsewhere, and was counted and shown there. `reports_keys`:
   // the client may cache what the command's scripts answer.
   void command_begins(uint64_t sequence, bool counted, bool reports_keys);
+  uint64_t sequence() const { return sequence_; }
   bool reports_keys() const { return reports_keys_; }
   bool monitored() const { return wanted_.monitored && !counted_; }
   bool wants(Measure measure, uint64_t value) const {
@@ -57,6 +63,8 @@ class CallReport {
   void add_measured(Measure measure, const Command& command, resp::Arguments arguments,
                     uint64_t value);
   void add_monitored(int database, bool from_script, std::string_view quoted_arguments);
+  // About the command that has begun last. Unlike other details, a note is never dropped.
+  void add_note(Note note);
   // REQUIRES: reports_keys().
   void add_key_of_script(std::string_view key);
 
@@ -91,6 +99,7 @@ class CallReport {
   bool reports_keys_ = false;
   std::set<std::string, std::less<>> keys_;
   size_t key_bytes_ = 0;
+  std::string notes_;  // whole entries
   std::vector<Calls> calls_;
   std::vector<Error> errors_;
   std::deque<Detail> details_;

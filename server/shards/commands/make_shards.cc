@@ -2,6 +2,7 @@
 #include "server/cluster/core/cluster_of.h"
 #include "server/engine/access/access.h"
 #include "server/engine/persistence/persistence.h"
+#include "server/engine/persistence/shut_down.h"
 #include "server/engine/replies/pubsub.h"
 #include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
@@ -57,17 +58,23 @@ void tell_clients_of_loss(Node& node) {
   if (node.log().leading()) node.dispatch().blocked().refuse_if_keys_moved();
 }
 
+// The other nodes also get a message that this one has had: the last leader may not have reached
+// them all.
+uint64_t deliver_from_shard(Node& node, std::string_view channel, std::string_view message,
+                            const MessageId& id) {
+  Cluster& cluster = cluster_of(node);
+  const uint64_t awaited = cluster.links().empty()
+                               ? 0
+                               : cluster.message_sender().add(
+                                     {channel, message, node.log().last(), 0, id}, storage::Lsn{0});
+  if (cluster.message_receiver().is_new(id)) node.pubsub().deliver(channel, message);
+  return awaited;
+}
+
 }  // namespace
 
 std::unique_ptr<ShardInterface> make_shards(Node& node) {
   Cluster& cluster = cluster_of(node);
-  const auto deliver = [&](std::string_view channel, std::string_view message,
-                           const MessageId& id) {
-    if (!cluster.message_receiver().is_new(cluster.identity().node, id)) return;
-    if (!cluster.links().empty())
-      cluster.message_sender().add({channel, message, node.log().last(), 0, id}, storage::Lsn{0});
-    node.pubsub().deliver(channel, message);
-  };
   return std::make_unique<Shards>(ShardContext{
       .task = node.tasks(),
       .cluster = cluster,
@@ -92,7 +99,16 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
             return node.persistence().start_backup(directory, std::move(done));
           },
       .wake_commands = [&] { node.waits().wake_all(); },
-      .deliver = deliver});
+      .is_stopping = [&] { return node.shut_down().in_progress(); },
+      .deliver =
+          [&](std::string_view channel, std::string_view message, const MessageId& id) {
+            return deliver_from_shard(node, channel, message, id);
+          },
+      .announce_gap = [&](int64_t age_us) -> uint64_t {
+        node.cluster_interface().messages().messages_missed(age_us);
+        return cluster.links().empty() ? 0 : cluster.message_sender().add_marker();
+      },
+      .confirmed_messages = [&] { return cluster.message_sender().confirmed(); }});
 }
 
 Shards& shards_of(Node& node) { return static_cast<Shards&>(node.shards()); }

@@ -67,10 +67,12 @@ LeaderConnections::Events Shards::connection_events() {
 ShardLeader* Shards::leader() {
   if (leader_ != nullptr && !leader_->is_current()) {
     if (leader_->incoming() != nullptr) leader_->incoming()->leadership_ends();
+    leader_->hand_over().relay_ends();
     former_ = std::move(leader_);
   }
   if (leader_ == nullptr && context_.cluster.leads())
-    leader_ = std::make_unique<ShardLeader>(context_, state_, *connections_, counters_);
+    leader_ =
+        std::make_unique<ShardLeader>(context_, state_, *connections_, counters_, kept_messages_);
   return leader_.get();
 }
 
@@ -205,6 +207,12 @@ void Shards::report_alarms() {
                                                         error.substr(error.find(' ') + 1)));
 }
 
+void Shards::update_holds() {
+  context_.status.delays_leaving = leader_ != nullptr && leader_->hand_over().delays_leaving();
+  const bool holds = leader_ != nullptr && leader_->hand_over().holds_publishers();
+  if (std::exchange(context_.status.holds_publishers, holds) && !holds) context_.wake_commands();
+}
+
 // Most turns send nothing, and must not cost more with more shards.
 void Shards::end_turn() {
   dismiss_former_leader();
@@ -214,7 +222,9 @@ void Shards::end_turn() {
     has_unsent_messages_ = true;
   }
   tell_clients();
-  if (!leads || (!leader_->relay().end_turn() && !has_unsent_messages_)) return;
+  const bool has_sent = leads && leader_->end_turn();
+  update_holds();
+  if (!leads || (!has_sent && !has_unsent_messages_)) return;
   connections_->end_turn();
   has_unsent_messages_ = std::ranges::any_of(leader_->links().all(), [](const ShardLink& each) {
     return each.channel->queued_bytes() > 0;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "server/shards/leader/shard_leader.h"
@@ -33,6 +34,9 @@ class Shards final : public ShardInterface {
   bool tick() override;
   bool tick_wanted() const override;
   void end_turn() override;
+  bool may_stop(StopStage stage) override {
+    return !context_.status.delays_leaving || stage == StopStage::kNow;
+  }
   void session_closed(Session& session) override { connections_->session_closed(session); }
 
  private:
@@ -42,10 +46,12 @@ class Shards final : public ShardInterface {
   void report_alarms();
   void tell_clients();
   void dismiss_former_leader();
+  void update_holds();
 
   const ShardContext context_;
   ShardState state_{context_};
   ShardCounters counters_;
+  std::optional<UnconfirmedMessages> kept_messages_;  // from one ShardLeader for the next
   const std::unique_ptr<LeaderConnections> connections_;
   std::unique_ptr<ShardLeader> leader_;
   std::unique_ptr<ShardLeader> former_;  // until the end of this turn

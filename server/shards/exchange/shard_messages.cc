@@ -80,6 +80,10 @@ void append(const Published& published, std::string& out) {
   append_varint(published.id.index, out);
 }
 
+void append(const Missed& missed, std::string& out) {
+  append_varint(static_cast<uint64_t>(missed.age_us), out);
+}
+
 void append(const Question& question, std::string& out) { append_varint(question.number, out); }
 
 void append_needs(const Needs& needs, std::string& out) {
@@ -205,6 +209,8 @@ Message read_message(FieldReader& fields) {
       return read_order(fields);
     case 13:
       return ChangedUsers{read_user_histories(fields), read_settings(fields)};
+    case 14:
+      return Missed{fields.number<int64_t>(INT64_MAX / 4)};
     default:
       return Unknown();
   }

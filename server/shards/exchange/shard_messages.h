@@ -2,6 +2,7 @@
 // Pure, any thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -50,7 +51,8 @@ struct Offer {
   bool drops_keys = false;  // see storage::ListedCluster
 };
 
-// Gets its Answer once the receiver's last Status has all changes that it has made so far.
+// Gets its Answer once the receiver's last Status has all changes that it has made so far, and its
+// nodes have the published messages that came before.
 struct Question {
   uint64_t number = 0;
 };
@@ -65,6 +67,14 @@ struct Published {
   std::string channel, text;
   MessageId id;
 };
+
+// Takes the place of published messages that the receiver may never get.
+struct Missed {
+  int64_t age_us = 0;  // the newest was published at least so long ago
+};
+
+// Of each queue of published messages: at the sender, on a link, and at the receiver.
+inline constexpr size_t kMessageQueueBytes = size_t{32} << 20;
 
 // --- One attempt at a move. All its messages take one link. `attempt`: see storage::ShardMap.
 
@@ -147,7 +157,7 @@ struct ChangedUsers {
 // The index is the first byte of the encoding.
 using Message =
     std::variant<Unknown, Status, Figures, Offer, Answer, Published, Question, MoveBegin, MovePart,
-                 MoveEnd, MoveProgress, MoveRefusal, Order, ChangedUsers>;
+                 MoveEnd, MoveProgress, MoveRefusal, Order, ChangedUsers, Missed>;
 
 [[nodiscard]] std::string encode(const Message& message);
 // nullopt: malformed. Bytes after the known fields are ignored.

@@ -53,13 +53,16 @@ shard_link::Figures shard_figures_of(const KeyChanges& changes, const OutgoingCo
 }
 
 ShardLeader::ShardLeader(const ShardContext& context, ShardState& state,
-                         const LeaderConnections& connections, ShardCounters& counters)
+                         const LeaderConnections& connections, ShardCounters& counters,
+                         std::optional<UnconfirmedMessages>& kept_messages)
     : context_(context),
       state_(state),
       connections_(connections),
       fence_(context.task.log),
       keeper_(context, state, counters.revision),
-      relay_(context, state, links_, counters.dropped_messages) {}
+      inbox_(context, state, links_, counters.dropped_messages),
+      relay_(context, state, links_, counters.dropped_messages),
+      hand_over_(context, relay_, kept_messages) {}
 
 void ShardLeader::enrol(EnrolmentRequest request) {
   const auto welcome = [this](const storage::ShardId& id, std::shared_ptr<ShardOutcome> outcome) {
@@ -171,6 +174,12 @@ bool ShardLeader::tick() {
   return sweeps || has_work();
 }
 
+bool ShardLeader::end_turn() {
+  inbox_.end_turn();
+  const bool has_sent = relay_.end_turn();
+  return hand_over_.end_turn() || has_sent;
+}
+
 void ShardLeader::handle_status_and_offer(ShardLink& from) {
   if (!std::exchange(from.merged, true)) keeper_.merge_status(from.status, move_has_spread_);
   const std::optional<shard_link::Offer> offer = std::exchange(from.offer, std::nullopt);
@@ -239,7 +248,7 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
   } else if (auto* const offer = std::get_if<shard_link::Offer>(&*message)) {
     from->offer = std::move(*offer);
   } else if (const auto* const question = std::get_if<shard_link::Question>(&*message)) {
-    from->question = *question;
+    inbox_.receive(*from, *question);
   } else if (const auto* const answer = std::get_if<shard_link::Answer>(&*message)) {
     if (from->known()) pass_answer(from->status, *answer);
   } else if (auto* const order = std::get_if<shard_link::Order>(&*message)) {
@@ -255,7 +264,9 @@ void ShardLeader::received(LinkChannel& channel, std::string_view bytes) {
   } else if (auto* const changed = std::get_if<shard_link::ChangedUsers>(&*message)) {
     user_exchange_.receive(*from, std::move(*changed));
   } else if (auto* const published = std::get_if<shard_link::Published>(&*message)) {
-    relay_.receive(*from, std::move(*published));
+    inbox_.receive(*from, std::move(*published));
+  } else if (const auto* const missed = std::get_if<shard_link::Missed>(&*message)) {
+    inbox_.receive(*from, *missed);
   } else if (const auto* const begin = std::get_if<shard_link::MoveBegin>(&*message)) {
     receiver_.receive(*from, *begin);
     has_heard_ = true;

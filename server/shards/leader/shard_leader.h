@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,6 +13,8 @@
 #include "server/engine/log/log_fence.h"
 #include "server/shards/leader/deployment_command.h"
 #include "server/shards/leader/enrolment.h"
+#include "server/shards/leader/message_hand_over.h"
+#include "server/shards/leader/message_inbox.h"
 #include "server/shards/leader/message_relay.h"
 #include "server/shards/leader/shard_copy_check.h"
 #include "server/shards/leader/user_exchange.h"
@@ -35,7 +38,7 @@ struct ShardCounters {
 class ShardLeader {
  public:
   ShardLeader(const ShardContext& context, ShardState& state, const LeaderConnections& connections,
-              ShardCounters& counters);
+              ShardCounters& counters, std::optional<UnconfirmedMessages>& kept_messages);
 
   [[nodiscard]] bool is_current() const { return fence_.holds(); }
   // True: it has more to do at once.
@@ -62,6 +65,9 @@ class ShardLeader {
   [[nodiscard]] std::string differences_of(const ShardLink& other) const;
   ShardLinks& links() { return links_; }
   MessageRelay& relay() { return relay_; }
+  MessageHandOver& hand_over() { return hand_over_; }
+  // Moves published messages on. True if it may have given something to a link.
+  bool end_turn();
 
   // --- See LeaderConnections::Events. They make no record, as they may run inside REPLCONF.
   void received(LinkChannel& channel, std::string_view bytes);
@@ -84,7 +90,9 @@ class ShardLeader {
   const LogFence fence_;
   MapKeeper keeper_;
   ShardLinks links_;
+  MessageInbox inbox_;
   MessageRelay relay_;
+  MessageHandOver hand_over_;
   const LeaderParts parts_{context_, state_, keeper_, links_};
   ShardCopyCheck copy_check_{parts_};
   MoveSender sender_{parts_};

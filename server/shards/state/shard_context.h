@@ -1,6 +1,7 @@
 // The parts of the node that shards use. Belongs to the loop.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string_view>
@@ -42,9 +43,14 @@ struct ShardContext {
       start_backup;
   // Lets the commands that were held try again.
   std::function<void()> wake_commands;
-  // Gives another shard's message to the subscribers at all nodes, unless they have had it.
-  std::function<void(std::string_view channel, std::string_view message, const MessageId& id)>
+  std::function<bool()> is_stopping;
+  // Gives another shard's message to the subscribers at all nodes, unless they have had it. The
+  // nodes have it once confirmed_messages() reaches the result.
+  std::function<uint64_t(std::string_view channel, std::string_view message, const MessageId& id)>
       deliver;
+  // See ClusterMessages::messages_missed. The result is like that of deliver().
+  std::function<uint64_t(int64_t age_us)> announce_gap;
+  std::function<uint64_t()> confirmed_messages;
 };
 
 }  // namespace kvorum::server

@@ -169,7 +169,8 @@ TEST(ShardCommandTest, ALoadingNodeAppearsAsOneOfACluster) {
   RegionClient client(story.federation(), story.node(kA).id());
   EXPECT_EQ(client.ask("READONLY"), "OK");
   EXPECT_THAT(client.ask("INFO cluster"), HasSubstr("cluster_enabled:1"));
-  EXPECT_THAT(client.ask("SSUBSCRIBE foo"), StartsWith("-LOADING"));
+  EXPECT_THAT(client.ask("PUBLISH c m"), StartsWith("-LOADING"));
+  EXPECT_THAT(client.ask("SSUBSCRIBE foo"), StartsWith("-MOVED"));  // once it has loaded
 }
 
 TEST(ShardCommandTest, ARedirectingFollowerForwardsWritesWithoutAKey) {
@@ -181,7 +182,8 @@ TEST(ShardCommandTest, ARedirectingFollowerForwardsWritesWithoutAKey) {
 }
 
 TEST(ShardCommandTest, AMessageThatTwoLeadersPassOnArrivesOnce) {
-  ShardScenario story({3, 1});
+  ShardScenario story({3, 1},
+                      [](size_t, server::Options& options) { options.shard_timeout_ms = 5000; });
   story.create();
   RegionClient publisher = story.client(kA), subscriber = story.client(kB);
   subscriber.ask("HELLO 3");
@@ -192,12 +194,20 @@ TEST(ShardCommandTest, AMessageThatTwoLeadersPassOnArrivesOnce) {
     story.federation().cut(leader, node->id(), Federation::kForEver);
   publisher.send({"PUBLISH", "news", "x"});
   story.run_ms(50);
+  // This client takes a push for the next reply.
+  EXPECT_EQ(subscriber.ask("PING"), "[message news x]");
+  story.cut(kA, kB);
   story.site(kA).leader()->crash();
   EXPECT_EQ(publisher.answer(), "0");
-  story.run_ms(500);
-  // This client takes a push for the next reply.
-  EXPECT_NE(subscriber.ask("PING"), "PONG");
-  EXPECT_EQ(subscriber.ask("PING"), "PONG");
+  story.run_ms(200);
+  // The crash disconnects earlier subscribers, so only a later one could see the second copy.
+  RegionClient later = story.client(kB);
+  later.ask("HELLO 3");
+  later.ask("SUBSCRIBE news");
+  story.reconnect();
+  story.run_ms(6000);
+  EXPECT_EQ(subscriber.ask("PING"), "closed");
+  EXPECT_EQ(later.ask("PING"), "PONG");
 }
 
 TEST(ShardCommandTest, AMessageOfAnUncommittedWriteReachesNoOtherShard) {

@@ -45,7 +45,7 @@ class LoneLeader final : public ClusterInterface, private ClusterStorage, privat
     return true;
   }
   bool messages_backed_up() const override { return false; }
-  bool receives_messages() const override { return true; }
+  bool has_other_nodes() const override { return false; }
 
   size_t reachable_voters() const override { return 1; }
   bool lease_covers(int64_t) const override { return true; }

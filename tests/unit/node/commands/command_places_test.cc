@@ -1,14 +1,13 @@
 // Every command has a kind, which gives it a place in the log's order (docs/internals/ordering.md).
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <cstdlib>
 #include <string>
 #include <vector>
 
 #include "base/text.h"
 #include "server/engine/command/command.h"
 #include "server/engine/command/command_traits.h"
+#include "tests/unit/node/commands/runnable_commands.h"
 #include "tests/unit/node/three_nodes.h"
 
 namespace kvorum::server {
@@ -16,25 +15,7 @@ namespace {
 
 using namespace command_flag;
 
-class CommandPlacesTest : public ThreeNodes {
- protected:
-  static std::vector<const Command*> runnable_commands() {
-    std::vector<const Command*> commands;
-    for (const Command* command : all_commands()) {
-      if (command->handler != nullptr) commands.push_back(command);
-      for (const Command& each : command->subcommands) commands.push_back(&each);
-    }
-    return commands;
-  }
-
-  // With the fewest arguments that it takes.
-  static Words call_of(const Command& command) {
-    Words words;
-    for (const std::string_view word : base::split(command.name, "|")) words.emplace_back(word);
-    words.resize(std::max(words.size(), static_cast<size_t>(std::abs(command.arity))), "1");
-    return words;
-  }
-};
+using CommandPlacesTest = ThreeNodes;
 
 TEST_F(CommandPlacesTest, TheKindOfACommandAgreesWithItsFlags) {
   for (const Command* command : runnable_commands()) {
@@ -73,9 +54,9 @@ TEST_F(CommandPlacesTest, AFollowerAsksTheLeaderBeforeItAnswersWhatDependsOnOthe
                            "SUBSCRIBE c",
                            "PSUBSCRIBE c",
                            "SSUBSCRIBE c",
-                           "UNSUBSCRIBE",
-                           "PUNSUBSCRIBE",
-                           "SUNSUBSCRIBE",
+                           "PUBSUB NUMPAT",
+                           "CLIENT PAUSE 1",
+                           "CLIENT UNPAUSE",
                            "TIME",
                            "CONFIG GET port",
                            "CONFIG SET maxmemory 1gb",

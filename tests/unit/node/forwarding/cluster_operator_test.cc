@@ -155,8 +155,8 @@ TEST_F(OperatorTest, PauseAtANodeThatMissedAnEarlierUnpauseCounts) {
   isolate(*third_);
   ASSERT_EQ(say(*asked_, {"CLIENT", "UNPAUSE"}), kOk);
   run_ms(100);
-  ASSERT_EQ(say(*third_, {"CLIENT", "PAUSE", "600000", "WRITE"}), kOk);
   heal();
+  ASSERT_EQ(say(*third_, {"CLIENT", "PAUSE", "600000", "WRITE"}), kOk);
   settle();
   expect_pause(Mode::kWrite);
 }

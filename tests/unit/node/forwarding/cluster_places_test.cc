@@ -99,13 +99,12 @@ TEST_F(ClusterPlacesTest, ASubscriptionIsConfirmedWhenEveryNodeCountsIt) {
   EXPECT_EQ(client.take(), "");
   held.clear();
   EXPECT_EQ(all_replies(client), confirmation("subscribe", "c", 1));
-  EXPECT_EQ(send(*third, {{"PUBSUB", "NUMSUB", "c"}}).take(), "*2\r\n$1\r\nc\r\n:1\r\n");
+  EXPECT_EQ(third->node->pubsub().remote().subscribers(Subscription::kChannel, "c"), 1u);
 }
 
 TEST_F(ClusterPlacesTest, ASubscriptionWaitsForTheLeaderEvenWithoutALink) {
   start_three();
   TestClient& client = connect(*asked);
-  ask(client, {"CLIENT", "CONSISTENCY", "prefix"});  // so that it waits for no read index
   separate(asked->id, leads->id);
   client.send({"SUBSCRIBE", "c"});
   run_ms(100);
@@ -118,13 +117,13 @@ TEST_F(ClusterPlacesTest, ANodeThatHangsDelaysOnlyOneSubscription) {
   start_three();
   held = {{leads->id, third->id}};
   EXPECT_EQ(ask(connect(*leads), {"SUBSCRIBE", "c"}, 400), confirmation("subscribe", "c", 1));
-  EXPECT_EQ(ask(connect(*leads), {"SUBSCRIBE", "c"}, 10), confirmation("subscribe", "c", 1));
+  EXPECT_EQ(ask(connect(*leads), {"SUBSCRIBE", "c"}, 100), confirmation("subscribe", "c", 1));
 }
 
-TEST_F(ClusterPlacesTest, ANodeThatIsCutOffStillSubscribesKillsAndTellsTheTime) {
+TEST_F(ClusterPlacesTest, ANodeThatIsCutOffStillKillsAndTellsTheTime) {
   start_three();
   isolate(*third);
-  EXPECT_EQ(say(*third, {"SUBSCRIBE", "c"}), confirmation("subscribe", "c", 1));
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*third->node).outage(); }));
   EXPECT_THAT(say(*third, {"TIME"}), testing::StartsWith("*2\r\n"));
   EXPECT_EQ(say(*third, kill_by_id(connect(*third))), ":1\r\n");
 }

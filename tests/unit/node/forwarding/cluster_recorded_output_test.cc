@@ -160,33 +160,21 @@ TEST_F(ClusterRecordedOutputTest, ALateCopyOfAMessageIsDropped) {
 TEST_F(ClusterRecordedOutputTest, AClientThatSubscribesLaterGetsNoMessageFromTheLog) {
   TestClient &late = connect(*asked_), &early = subscriber(*asked_);
   send_unheard(publishing_);
-  ask(late, {"SUBSCRIBE", "c"});
+  late.send({"SUBSCRIBE", "c"});
   replies_after_failover({});
   EXPECT_EQ(early.take(), message("a") + message("b"));
-  EXPECT_EQ(late.take(), "");
+  EXPECT_EQ(late.take(), "*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n");
 }
 
-TEST_F(ClusterRecordedOutputTest, ANodeThatCatchesUpDeliversWhatALostLeaderWouldHaveSentAgain) {
+TEST_F(ClusterRecordedOutputTest, ANodeThatALostLeaderHasLeftBehindDisconnectsItsSubscribers) {
   TestClient& listener = subscriber(*asked_);
   isolate(*asked_);
-  publish_in_a_record("a");
-  run_ms(10'000, 10);
-  publish_in_a_record("b");
-  kill(*old_);  // or it would send both again
+  for (int i = 0; i < 20; ++i) publish_in_a_record(std::string(1'000'000, 'm'));
+  kill(*old_);  // or it would send them again
   heal();
   run_ms(3000);
-  EXPECT_EQ(listener.take(), message("a") + message("b"));
-}
-
-TEST_F(ClusterRecordedOutputTest, ANodeThatCatchesUpKeepsAbout16MiBOfMessages) {
-  TestClient& listener = subscriber(*asked_);
-  isolate(*asked_);
-  constexpr size_t kBytes = 1'000'000;
-  for (int i = 0; i < 20; ++i) publish_in_a_record(std::string(kBytes, 'm'));
-  kill(*old_);
-  heal();
-  run_ms(3000);
-  EXPECT_EQ(listener.take().size() / kBytes, 17u);
+  EXPECT_TRUE(listener.closed());
+  EXPECT_EQ(listener.take(), "");
 }
 
 TEST_F(ClusterRecordedOutputTest, AMessageOfMoreThanOneMiBIsSentButNotRecorded) {

@@ -72,7 +72,8 @@ TEST_F(ClusterRelayTest, ARefusalWaitsForTheLeadersConnection) {
   separated = {down_};
   cut(leads_->id, asked_->id);
   TestClient& worker = begin(*asked_, {{"BLPOP", "q", "0"}});
-  begin(*asked_, {{"CLIENT", "UNBLOCK", std::to_string(worker.session().id)}});
+  // In a transaction it does not wait until the leader has confirmed the wait.
+  begin(*asked_, {{"MULTI"}, {"CLIENT", "UNBLOCK", std::to_string(worker.session().id)}, {"EXEC"}});
   heal();
   run_ms(500);
   EXPECT_EQ(worker.take(), "*-1\r\n");

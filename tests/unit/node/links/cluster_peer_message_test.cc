@@ -174,6 +174,7 @@ std::vector<Golden> other_messages() {
       {Gone{8}, "REPLCONF GONE 8"},
       {Alive{}, "REPLCONF GONE 0"},
       {Recall{8, 2}, "REPLCONF RECALL 8 2"},
+      {Received{8, 2}, "REPLCONF RECEIVED 8 2"},
       {ReadIndex{Term{7}, 12}, "REPLCONF READ-INDEX 7 12"},
       {ReadIndexAck{Term{7}, 12, Lsn{43}, false}, "REPLCONF READ-INDEX-ACK 7 12 43 0"},
       {ReadIndexAck{Term{7}, 12, Lsn{43}, false, 0, 0, 0, Lsn{45}, {NodeId{1}, NodeId{3}}},

@@ -109,7 +109,6 @@ TEST_F(OldFormatTest, AnAbsentMemberIsNamedAndNoClientIsServed) {
                                                {"SET", "k", "v"},
                                                {"PING"},
                                                {"PUBLISH", "c", "m"},
-                                               {"SUBSCRIBE", "c"},
                                                {"CONFIG", "SET", "maxmemory", "1gb"},
                                                {"ACL", "SETUSER", "app"},
                                                {"SAVE"}};
@@ -123,8 +122,13 @@ TEST_F(OldFormatTest, AnAbsentMemberIsNamedAndNoClientIsServed) {
     EXPECT_EQ(reply_of(*member, {"MEMBER", "UPGRADE"}),
               "-ERR version 16 is held back by node 3 (not connected)\r\n");
   }
+  TestClient& subscriber = connect(*members[0]);
+  subscriber.send({"SUBSCRIBE", "c"});
+  run_ms(100);
+  EXPECT_EQ(subscriber.take(), "");
   open(*members[2]);
   expect_serving();
+  EXPECT_TRUE(wait_for([&] { return subscriber.output().ends_with(":1\r\n"); }));
 }
 
 TEST_F(OldFormatTest, ADeadMemberIsRemovedThroughAFollower) {

@@ -149,9 +149,9 @@ TEST_F(ClusterMessagesTest, WhatALinkHasLostIsSentAgainAndArrivesOnce) {
   run_ms(10);
   separate(leads->id, third->id);
   say(*leads, {"PUBLISH", "c", "later"});
-  TestClient& newcomer = subscriber(*third);
+  TestClient& newcomer = send(*third, {{"SUBSCRIBE", "c"}});
   heal();
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
+  EXPECT_THAT(all_replies(newcomer), testing::EndsWith(":1\r\n"));
   say(*leads, {"PUBLISH", "c", "last"});
   EXPECT_EQ(listener.take(),
             message("unconfirmed") + message("under way") + message("later") + message("last"));
@@ -169,7 +169,7 @@ TEST_F(ClusterMessagesTest, MessagesThatTheNextLeadersHaveOvertakenAreNotSentOut
   say(*asked, {"PUBLISH", "c", "second"});
   heal();
   ASSERT_TRUE(wait_for([&] { return listener.closed(); }));
-  EXPECT_EQ(listener.take(), message("second"));
+  EXPECT_EQ(listener.take(), "");
 }
 
 TEST_F(ClusterMessagesTest, SubscribersAreDisconnectedIfTheirNodeWasAwayForTooLong) {
@@ -179,10 +179,11 @@ TEST_F(ClusterMessagesTest, SubscribersAreDisconnectedIfTheirNodeWasAwayForTooLo
   say(*leads, {"PUBLISH", "c", "given up"});
   run_ms(MessageSender::kKeptUs / 1000, 50);
   EXPECT_EQ(lost(), 1u);
-  TestClient& newcomer = subscriber(*third);
+  TestClient& newcomer = send(*third, {{"SUBSCRIBE", "c"}});
   heal();
   ASSERT_TRUE(wait_for([&] { return listener.closed(); }));
   EXPECT_EQ(listener.take(), "");
+  EXPECT_THAT(all_replies(newcomer), testing::EndsWith(":1\r\n"));
   EXPECT_FALSE(newcomer.closed());
 }
 
@@ -215,20 +216,18 @@ TEST_F(ClusterMessagesTest, APublishWhoseLeaderDiesArrivesOnceEverywhere) {
   EXPECT_EQ(there.take(), "");
 }
 
-TEST_F(ClusterMessagesTest, ThoseOfAFormerLeaderAreNoDuplicatesOfLaterOnes) {
+TEST_F(ClusterMessagesTest, LateOnesOfAFormerLeaderReachNoNewSubscriber) {
   start_three();
   TestClient& listener = subscriber(*third);
   held = {{leads->id, third->id}};
-  TestClient& publisher = connect(*asked);
-  ask(publisher, {"PUBLISH", "c", "1"});
+  say(*leads, {"PUBLISH", "c", "1"});
   ASSERT_TRUE(cluster_of(*leads->node).transfer(asked->id));
-  ASSERT_TRUE(wait_for([&] { return leader() == asked; }));
-  ASSERT_TRUE(cluster_of(*asked->node).transfer(third->id));
-  ask(publisher, {"PUBLISH", "c", "2"});
+  ASSERT_TRUE(wait_for([&] { return listener.closed(); }));
+  TestClient& again = subscriber(*third);
   held.clear();
   run_ms(20);
-  EXPECT_THAT(listener.take(),
-              testing::AllOf(testing::HasSubstr(message("1")), testing::HasSubstr(message("2"))));
+  say(*asked, {"PUBLISH", "c", "2"});
+  EXPECT_EQ(again.take(), message("2"));
 }
 
 TEST_F(ClusterMessagesTest, AClientOfAFormerLeaderDoesNotOvertakeItself) {
@@ -388,32 +387,15 @@ TEST_F(ClusterMessagesTest, NobodyMissesUnnoticedWhatIsCommittedAfterAnOutage) {
   }
 }
 
-TEST_F(ClusterMessagesTest, ANodeThatHasRestartedWhileCutOffGetsWhatItsSubscribersMissed) {
-  start_three();
-  isolate(*third);
-  kill(*third);
-  say(*leads, {"PUBLISH", "c", "before"});
-  open(*third);
-  TestClient& listener = send(*third, {{"SUBSCRIBE", "c"}});
-  ASSERT_TRUE(wait_for([&] { return !listener.take().empty(); }));
-  run_ms(10);
-  say(*leads, {"PUBLISH", "c", "one"});
-  heal();
-  ASSERT_TRUE(wait_for([&] { return settled(); }));
-  say(*leads, {"PUBLISH", "c", "two"});
-  run_ms(50);
-  EXPECT_EQ(listener.take(), message("one") + message("two"));
-}
-
-TEST_F(ClusterMessagesTest, WithoutALeaderANodeSendsItsOwn) {
+TEST_F(ClusterMessagesTest, WithoutALeaderNothingIsPublished) {
   start_three();
   TestClient& listener = subscriber(*asked);
   kill(*leads);
   kill(*third);
   TestClient& publisher = connect(*asked);
-  EXPECT_EQ(ask(publisher, {"PUBLISH", "c", "1"}), ":1\r\n");
-  EXPECT_EQ(ask(publisher, {"PUBLISH", "c", "2"}, 10), ":1\r\n");
-  EXPECT_EQ(listener.take(), message("1") + message("2"));
+  EXPECT_THAT(ask(publisher, {"PUBLISH", "c", "1"}), testing::StartsWith("-CLUSTERDOWN"));
+  EXPECT_THAT(ask(publisher, {"PUBLISH", "c", "2"}, 10), testing::StartsWith("-CLUSTERDOWN"));
+  EXPECT_EQ(listener.take(), "");
 }
 
 TEST_F(ClusterMessagesTest, AStartingNodeConfirmsASubscriptionWhenMessagesCanReachIt) {

@@ -30,9 +30,11 @@ class ClusterSubscribersTest : public ClusterFixture {
     client.pump();
     return client.take();
   }
-  int count(Member& member, const std::string& channel = "c") {
-    const std::string reply = at_once(connect(member), {"PUBSUB", "NUMSUB", channel});
-    return std::stoi(reply.substr(reply.rfind(':') + 1));
+  // What the node would answer as the leader.
+  static int count(Member& member, const std::string& channel = "c") {
+    PubSub& pubsub = member.node->pubsub();
+    return static_cast<int>(pubsub.subscribers(Subscription::kChannel, channel) +
+                            pubsub.remote().subscribers(Subscription::kChannel, channel));
   }
   PeerLink& link_to_here() { return *cluster_of(*there_->node).ready_link(here_->id); }
 
@@ -51,7 +53,7 @@ TEST_F(ClusterSubscribersTest, EveryNodeGivesTheAnswersOfOneServer) {
   subscribe(*there_, {"SSUBSCRIBE", "c"});
   for (Member* member : alive()) {
     TestClient& client = connect(*member);
-    EXPECT_EQ(count(*member), 3);
+    EXPECT_EQ(ask(client, {"PUBSUB", "NUMSUB", "c"}), "*2\r\n$1\r\nc\r\n:3\r\n");
     EXPECT_EQ(ask(client, {"PUBSUB", "CHANNELS"}), "*2\r\n$1\r\nb\r\n$1\r\nc\r\n");
     EXPECT_EQ(ask(client, {"PUBSUB", "CHANNELS", "b*"}), "*1\r\n$1\r\nb\r\n");
     EXPECT_EQ(ask(client, {"PUBSUB", "CHANNELS", ""}), "*0\r\n");
@@ -78,7 +80,7 @@ TEST_F(ClusterSubscribersTest, AnEmulatedRedisClusterCountsPerNode) {
   subscribe(*there_, {"PSUBSCRIBE", "*"});
   set(*here_, "emulate-redis-cluster", "yes");
   TestClient& client = connect(*here_);
-  EXPECT_EQ(count(*here_), 1);
+  EXPECT_EQ(ask(client, {"PUBSUB", "NUMSUB", "c"}), "*2\r\n$1\r\nc\r\n:1\r\n");
   EXPECT_EQ(ask(client, {"PUBSUB", "CHANNELS"}), "*1\r\n$1\r\nc\r\n");
   EXPECT_EQ(ask(client, {"PUBSUB", "NUMPAT"}), ":0\r\n");
   EXPECT_EQ(ask(client, {"PUBLISH", "c", "m"}), ":1\r\n");
@@ -89,14 +91,15 @@ TEST_F(ClusterSubscribersTest, TheReportArrivesBeforeTheReply) {
   TestClient& client = connect(*there_);
   for (const char* end : {"UNSUBSCRIBE", "RESET"}) {
     for (const bool subscribes : {true, false}) {
-      held.push_back({there_->id, here_->id});
+      Member& awaited = subscribes ? *here_ : *leader();
+      held.push_back({there_->id, awaited.id});
       client.send(subscribes ? std::vector<std::string>{"SUBSCRIBE", "c"}
                              : std::vector<std::string>{end});
       run_ms(20);
       EXPECT_EQ(client.take(), "") << end;
       heal();
       ASSERT_TRUE(wait_for([&] { return !client.take().empty(); }));
-      EXPECT_EQ(count(*here_), subscribes ? 1 : 0) << end;
+      EXPECT_EQ(count(awaited), subscribes ? 1 : 0) << end;
     }
   }
 }
@@ -135,7 +138,7 @@ TEST_F(ClusterSubscribersTest, ASilentNodeIsNotCountedUntilItIsHeardAgain) {
   held.push_back({there_->id, here_->id});
   run_ms(kSilenceMs + 100);
   EXPECT_EQ(count(*here_), 0);
-  EXPECT_EQ(ask(connect(*here_), {"PUBSUB", "CHANNELS"}), "*0\r\n");
+  EXPECT_THAT(here_->node->pubsub().remote().names(Subscription::kChannel), testing::IsEmpty());
   heal();
   run_ms(5);
   EXPECT_EQ(count(*here_), 1);
@@ -185,7 +188,7 @@ TEST_F(ClusterSubscribersTest, ManyChannelsLeaveRoomForMessages) {
   heal();
   run_ms(5);
   EXPECT_THAT(listener.take(), testing::HasSubstr("hello"));
-  EXPECT_EQ(ask(connect(*here_), {"PUBSUB", "CHANNELS"}).substr(0, 7), "*2200\r\n");
+  EXPECT_EQ(here_->node->pubsub().remote().names(Subscription::kChannel).size(), 2200u);
 }
 
 TEST_F(ClusterSubscribersTest, AFullLinkIsToldOnlyTheOutcomeOfChanges) {
