@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,14 +26,18 @@ class Application {
 
   // Returns the connection's index. `place` describes the node to the reader of a failure.
   size_t connect(Endpoint node, std::string place);
-  // Every connection is set up, every step is over, and no reply is awaited.
+  // Every connection is set up or has ended, every step is over, and no reply is awaited.
   bool idle() const;
   // REQUIRES for both: idle().
   void start(std::vector<Step> steps);
   void send(const Request& request) { send_step(request, std::nullopt); }
 
-  // The node is about to be killed, which explains the end of its connections.
+  // The node is about to end, which explains the end of its connections until it starts again.
   void expect_loss_of(Endpoint node);
+  void expect_start_of(Endpoint node);
+  // The node is loading or cut off now. Unless that `begins`, it has been so since the last call.
+  void note_absence(Endpoint node, bool begins);
+  void note(std::string text);
 
   const Episode& episode() const { return episode_; }
 
@@ -44,28 +49,36 @@ class Application {
   };
   struct Connection {
     SimulatedNetwork::ConnectionId id = 0;
-    Endpoint node = 0;
     resp::ReplyReader reader;
+    bool speaks_resp3 = false;
+    size_t setup_replies = 0;          // still to come
     std::optional<int64_t> client_id;  // the last part of the setup
     std::deque<Pending> pending;
     bool doomed = false;
+    std::string position = "NOW";  // in the change stream
+    size_t changes = 0;            // that it has read
   };
 
   bool is_open(size_t connection) const {
     return episode_.connections[connection].end == ConnectionHistory::End::kOpen;
   }
+  void send_setup(size_t index);
+  void received_setup(size_t index, const resp::Reply& reply);
   void trigger(std::optional<size_t> step, bool pipelined);
   void send_step(const Request& request, std::optional<size_t> step);
   void finish_step(std::optional<size_t> step);
   std::string encode(const Request& request) const;
   void received(size_t index, const resp::Reply& reply);
   void answered(size_t index, const resp::Reply& reply);
+  bool reads_more_changes(Call& call, const resp::Reply& reply);
+  bool asks_again(const Call& call, std::optional<size_t> step);
   void end_connection(size_t index, ConnectionHistory::End end);
 
   World& world_;
   std::deque<Connection> connections_;
   std::vector<Step> steps_;
   size_t steps_over_ = 0;
+  std::set<Endpoint> ending_nodes_, restarted_nodes_;
   Episode episode_;
 };
 

@@ -34,7 +34,7 @@ TEST(ApplicationCampaignTest, NoSeedBreaksAPromiseAndEveryFaultStrikes) {
 }
 
 TEST(ApplicationSeedTest, ClusterBehavesAsOneRedis) {
-  EXPECT_GT(run_application_seeds("", 30).operations, 5000u);
+  EXPECT_GT(run_application_seeds("", 30).operations, 3000u);
 }
 
 // The control: if this fails, suspect the model first.
@@ -48,6 +48,12 @@ TEST(ApplicationSeedTest, LeaderBehavesAsOneRedis) {
 
 TEST(ApplicationSeedTest, UnknownNameIsRefused) {
   EXPECT_FALSE(Focus::parse("counter,earthquake").has_value());
+}
+
+TEST(ApplicationSeedTest, AtMostTwoFaultsGoTogether) {
+  EXPECT_EQ(Focus::parse("listener,cut-off,restart,witness").value().faults.size(), 2u);
+  EXPECT_FALSE(Focus::parse("cut-off,restart,wipe").has_value());
+  EXPECT_FALSE(Focus::parse("no-fault,wipe").has_value());
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "tests/simulation/simulation.h"
 
@@ -13,9 +14,11 @@ namespace kvorum::simulation::applications {
 
 // What all seeds of a run have in common. Each seed draws what is empty here.
 struct Focus {
-  std::string pattern = {}, fault = {}, placement = {};
+  std::string pattern = {}, placement = {}, members = {};
+  std::vector<std::string_view> faults = {};  // two of them strike together
 
-  // From names with commas between them, such as "counter,no-fault". Nothing if one is unknown.
+  // From names with commas between them, such as "counter,no-fault". Nothing if one is unknown,
+  // or if they name faults that cannot go together.
   static std::optional<Focus> parse(std::string_view names);
   // All names, for a usage message.
   static std::string choices();

@@ -9,6 +9,8 @@ namespace kvorum::simulation::applications {
 
 namespace {
 
+using At = Seat::Node;
+
 class Planner {
  public:
   Planner(const std::string& suffix, int64_t commit_us, Random& random)
@@ -17,6 +19,7 @@ class Planner {
         key_("a" + suffix),
         other_key_("b" + suffix),
         list_("list" + suffix),
+        stream_("stream" + suffix),
         channel_("channel" + suffix) {}
 
   // Two clients update a key under WATCH, and read it on a second connection.
@@ -98,6 +101,107 @@ class Planner {
     }
   }
 
+  // A client publishes at the node that the fault strikes, for a subscriber at another one.
+  void newcomer() {
+    const size_t subscribed = send(connect(At::kSpared), {"SUBSCRIBE", channel_}, {});
+    publish_slowly({connect(At::kStruck)}, subscribed, 8);
+  }
+
+  // A client publishes one message after the other, and changes its node in between.
+  void roaming() {
+    const size_t subscribed = send(connect(At::kSpared), {"SUBSCRIBE", channel_}, {});
+    publish_slowly({connect(At::kStruck), connect(At::kSpared), connect()}, subscribed, 9);
+  }
+
+  // Clients subscribe at the node that the fault strikes, while another node's client publishes.
+  void listener() {
+    const size_t subscribed = send(connect(At::kStruck), {"SUBSCRIBE", channel_}, {});
+    publish_slowly({connect(At::kSpared)}, subscribed, 10);
+    const size_t guest = connect(At::kStruck);
+    const size_t came = send(guest, {"SUBSCRIBE", channel_}, timing_.one_in(2) ? soon() : slowly());
+    send(guest, {"UNSUBSCRIBE", channel_}, slowly(came));
+  }
+
+  // Supervisors at the node that the fault strikes count, pause and kill the clients of all nodes.
+  void control() {
+    const size_t subscribed = send(connect(At::kSpared), {"SUBSCRIBE", channel_}, {});
+    send(connect(At::kStruck), {"PUBSUB", "NUMSUB", channel_}, later(subscribed));
+    const size_t victim = connect(random_.one_in(3) ? At::kStruck : At::kSpared);
+    send(connect(At::kStruck), kill_command(victim), soon());
+    send(connect(At::kStruck), {"UNSUBSCRIBE", channel_}, soon());
+    const size_t supervisor = connect(At::kStruck), writer = connect(At::kSpared);
+    const size_t paused = send(supervisor, pause_command(), soon());
+    send(writer, {"INCR", key_}, after(paused));
+    const size_t read = read_twice(connect(At::kSpared), paused);
+    send(supervisor, {"CLIENT", "UNPAUSE"}, after(read));
+  }
+
+  // A script writes and publishes, while a subscriber comes and goes.
+  void announce() {
+    const size_t publisher = connect(mostly(At::kLeader));
+    const size_t subscriber = connect(mostly(At::kFollower));
+    Trigger next = soon();
+    for (int round = 0; round < 12; ++round) {
+      const Words script = {"EVAL", kAnnounceScript, "1", key_, channel_, message()};
+      next = behind(send(publisher, script, next));
+    }
+    next = soon();
+    for (int round = 0; round < 3; ++round) {
+      const size_t came = send(subscriber, {"SUBSCRIBE", channel_}, next);
+      next = after(send(subscriber, {"UNSUBSCRIBE", channel_}, later(came)));
+    }
+  }
+
+  // A reader waits for new entries while one is being added. Once it is blocked, the application
+  // reads the older ones.
+  void tail() {
+    const size_t added = send(connect(), add_entry(), soon());
+    const Trigger meanwhile = {added, true, timing_.between(0, commit_us_)};
+    const size_t listed = block_and_list(mostly(At::kLeader), blocking_read(), meanwhile);
+    const size_t read = send(connect(), {"XRANGE", stream_, "-", "+"}, after(listed));
+    if (random_.one_in(2)) send(connect(), add_entry(), after(read));
+  }
+
+  // An entry is added as soon as its reader is blocked.
+  void follow() {
+    const size_t listed = block_and_list(mostly(At::kFollower), blocking_read(), soon());
+    const size_t writer = connect(mostly(At::kLeader));
+    const size_t added = send(writer, add_entry(), after(listed));
+    if (random_.one_in(2)) send(writer, add_entry(), later(added));
+  }
+
+  // A second worker comes as soon as the first is blocked. The first job is for the first worker.
+  void queue() {
+    const Words pop = {"BLPOP", list_, "0.4"};
+    const size_t first = block_and_list(mostly(At::kFollower), pop, soon());
+    const size_t second = block_and_list(mostly(At::kLeader), pop, after(first));
+    const size_t producer = connect();
+    const size_t pushed = send(producer, push(), later(second));
+    if (random_.one_in(2)) send(producer, push(), behind(pushed));
+  }
+
+  // A client caches a script with EVAL, and asks for it again as soon as another has flushed it.
+  void flush() {
+    const size_t user = connect(mostly(At::kFollower)), flusher = connect(mostly(At::kLeader));
+    Trigger next = soon();
+    for (int round = 0; round < 3; ++round) {
+      size_t last = send(user, {"EVAL", kIncrementScript, "1", key_}, next);
+      last = send(flusher, {"SCRIPT", "FLUSH"}, after(last));
+      last = send(user, {"EVALSHA", kIncrementSha, "1", key_}, after(last));
+      next = after(send(flusher, {"SCRIPT", "EXISTS", kIncrementSha}, after(last)));
+    }
+  }
+
+  // A consumer reads the change stream as soon as a write is answered.
+  void changes() {
+    const size_t consumer = connect(mostly(At::kFollower)), writer = connect();
+    size_t last = send(consumer, {"CHANGES", "NOW", "MATCH", key_}, soon());
+    for (int round = 0; round < 4; ++round) {
+      last = send(writer, {"INCR", key_}, after(last));
+      last = send(consumer, {"CHANGES", "NEXT", "MATCH", key_}, after(last));
+    }
+  }
+
   // A supervisor kills a writer, and expects the key to stay as it is.
   void kill() {
     const size_t writer = connect(), supervisor = connect();
@@ -147,9 +251,9 @@ class Planner {
   void mixed() {
     for (int64_t connections = random_.between(3, 5); connections > 0; --connections) connect();
     const auto steps = static_cast<size_t>(random_.between(10, 26));
-    while (plan_.steps.size() < steps) send_anything(random_.below(plan_.connections));
+    while (plan_.steps.size() < steps) send_anything(random_.below(plan_.connections.size()));
     if (random_.one_in(4)) {
-      const size_t victim = random_.below(plan_.connections);
+      const size_t victim = random_.below(plan_.connections.size());
       send(connect(), kill_command(victim), after(random_.below(steps)));
     }
     if (random_.one_in(4)) {
@@ -170,8 +274,17 @@ class Planner {
   }
 
  private:
-  size_t connect() { return plan_.connections++; }
+  size_t connect(At node = At::kAny) {
+    plan_.connections.push_back({.node = node});
+    return plan_.connections.size() - 1;
+  }
+  At mostly(At node) { return random_.one_in(4) ? At::kAny : node; }
   size_t send(size_t connection, Words words, Trigger trigger) {
+    if (words[0] == "CHANGES" ||
+        (words[0].ends_with("SUBSCRIBE") && words[1].starts_with(kEventPrefix))) {
+      plan_.connections[connection].needs_data = true;
+    }
+    if (words[0] == "SCRIPT") plan_.uses_script_cache = true;
     plan_.steps.push_back({{connection, {std::move(words)}, false}, trigger});
     return plan_.steps.size() - 1;
   }
@@ -185,6 +298,10 @@ class Planner {
   Trigger soon() { return {{}, false, timing_.between(0, 2 * commit_us_)}; }
   // Within two commits of the step's reply.
   Trigger later(size_t step) { return {step, false, timing_.between(0, 2 * commit_us_)}; }
+  // Within the time that a long fault lasts.
+  Trigger slowly(std::optional<size_t> step = {}) {
+    return {step, false, timing_.between(0, 1'500'000)};
+  }
   // Mostly as soon as the step is answered.
   Trigger after(size_t step) {
     return {step, false, timing_.one_in(5) ? timing_.between(0, commit_us_) : 0};
@@ -195,7 +312,12 @@ class Planner {
   // --- Commands. Each value is new, so a reply shows which write it has seen.
   Words set(const std::string& key) { return {"SET", key, std::to_string(100 * ++values_)}; }
   Words push() { return {"RPUSH", list_, base::concat("job", ++values_)}; }
-  Words publish() { return {"PUBLISH", channel_, base::concat("message", ++values_)}; }
+  std::string message() { return base::concat("message", ++values_); }
+  Words publish() { return {"PUBLISH", channel_, message()}; }
+  Words add_entry() { return {"XADD", stream_, "*", "field", base::concat("entry", ++values_)}; }
+  Words blocking_read() const {
+    return {"XREAD", "COUNT", "1", "BLOCK", "400", "STREAMS", stream_, "$"};
+  }
   Words blocking_pop() { return {"BLPOP", list_, random_.one_in(3) ? "0.02" : "0.2"}; }
   static Words kill_command(size_t victim) {
     return {"CLIENT", "KILL", "ID", std::to_string(victim)};
@@ -230,6 +352,21 @@ class Planner {
       next = behind(random_.one_in(3) ? transact(publisher, {set(key_), publish()}, next)
                                       : send(publisher, publish(), next));
     }
+  }
+  // Each message after the reply to the last one. Half of the plans outlast a long fault.
+  void publish_slowly(const std::vector<size_t>& publishers, size_t step, size_t messages) {
+    const int64_t longest_gap_us = random_.one_in(2) ? commit_us_ : 400'000;
+    for (size_t i = 0; i < messages; ++i) {
+      const Trigger next = {step, false, timing_.between(0, longest_gap_us)};
+      step = send(publishers[i % publishers.size()], publish(), next);
+    }
+  }
+  // Sends a blocking command on a connection of its own. Returns the step that lists it as blocked.
+  size_t block_and_list(At node, Words words, Trigger trigger) {
+    const size_t waiter = connect(node);
+    const size_t lister = connect(mostly(At::kPrevious));
+    const size_t blocks = send(waiter, std::move(words), trigger);
+    return send(lister, {"CLIENT", "LIST", "ID", std::to_string(waiter)}, {blocks, true, 0});
   }
   void increment_several(size_t writer) {
     Trigger next = soon();
@@ -277,7 +414,7 @@ class Planner {
   // evaluates the arguments of send().
   Random timing_{random_.next()};
   const int64_t commit_us_;
-  const std::string key_, other_key_, list_, channel_;
+  const std::string key_, other_key_, list_, stream_, channel_;
   int values_ = 0;
   Plan plan_;
 };
@@ -289,6 +426,11 @@ constexpr std::pair<std::string_view, void (Planner::*)()> kPatterns[] = {
     {"broadcast", &Planner::broadcast}, {"kill", &Planner::kill},
     {"pause", &Planner::pause},         {"workers", &Planner::workers},
     {"time", &Planner::time},           {"scripts", &Planner::scripts},
+    {"newcomer", &Planner::newcomer},   {"roaming", &Planner::roaming},
+    {"listener", &Planner::listener},   {"control", &Planner::control},
+    {"announce", &Planner::announce},   {"tail", &Planner::tail},
+    {"follow", &Planner::follow},       {"queue", &Planner::queue},
+    {"flush", &Planner::flush},         {"changes", &Planner::changes},
     {"mixed", &Planner::mixed},
 };
 

@@ -28,8 +28,24 @@ struct Step {
   Trigger trigger;
 };
 
+// Where a connection goes.
+struct Seat {
+  enum class Node : uint8_t {
+    kAny,
+    kLeader,
+    kFollower,
+    kStruck,    // by the episode's first fault
+    kSpared,    // any other
+    kPrevious,  // that of the connection before it
+  };
+
+  Node node = Node::kAny;
+  bool needs_data = false;  // a witness has no keyspace events and no change stream
+};
+
 struct Plan {
-  size_t connections = 0;
+  std::vector<Seat> connections;
+  bool uses_script_cache = false;
   std::vector<Step> steps;
   std::vector<Words> final_reads;  // of all keys, for the time when all steps are over
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -37,16 +38,27 @@ std::string array_of(const std::vector<std::string>& elements) {
 
 }  // namespace
 
-RedisModel::RedisModel(const Episode& episode, const Rules& ignored)
-    : episode_(&episode), ignored_(&ignored), clients_(episode.connections.size()) {
+RedisModel::RedisModel(const Episode& episode, const Rules& ignored,
+                       std::optional<size_t> subscriber)
+    : episode_(&episode),
+      ignored_(&ignored),
+      subscriber_(subscriber),
+      clients_(episode.connections.size()) {
+  std::set<std::string> uncertain;
+  for (const Call& call : episode.calls) {
+    if (has_uncertain_message(call)) uncertain.insert(message_of(call.request).value().text);
+  }
   for (size_t i = 0; i < clients_.size(); ++i) {
-    for (const Push& push : episode.connections[i].pushes)
-      clients_[i].explained.push_back(!checks_channel(push.channel));
+    for (const Push& push : episode.connections[i].pushes) {
+      clients_[i].explained.push_back(!checks_channel(i, push.channel) ||
+                                      uncertain.contains(push.text));
+    }
   }
 }
 
 bool RedisModel::execute(const Call& call) {
-  require(Rule::kKill, !clients_[call.request.connection].killed);
+  require(call.answered() ? Rule::kKill : Rule::kKillFence,
+          !clients_[call.request.connection].killed);
   if (call.request.transaction) {
     execute_transaction(call);
   } else if (!agrees(call, run(call, call.request.commands.front()))) {
@@ -59,8 +71,10 @@ void RedisModel::skip(const Call& call) {
   Client& client = clients_[call.request.connection];
   if (call.request.transaction) {
     client.unwatch();
-  } else if (call.request.commands.front()[0] == "WATCH") {
+  } else if (call.words()[0] == "WATCH") {
     client.watch_failed = true;
+  } else if (call.words()[0] == "EVAL" && call.words()[1] == kIncrementScript) {
+    script_ = std::max(script_, Cached::kPerhaps);  // by the node that was asked
   }
 }
 
@@ -85,9 +99,16 @@ std::string RedisModel::run(const Call& call, const Words& words) {
   Client& client = clients_[call.request.connection];
   if (name == "GET" || name == "EXISTS" || name == "LRANGE") return read(words);
   if (name == "SUBSCRIBE" || name == "UNSUBSCRIBE") return change_subscription(call, words);
-  if (name == "PUBLISH") return publish(call, words);
+  if (name == "PUBLISH") return publish(call);
+  if (name == "PUBSUB") return array_of({words[2], count_subscribers(call, words[2])});
+  if (name == "XADD" || name == "XREAD" || name == "XRANGE") return run_stream_command(call, words);
+  if (name == "CHANGES") {
+    // Only INCR changes the key, so its value is the number of its changes.
+    if (ignored_->contains(Rule::kChanges) || words[1] == "NOW") return "*";
+    return numbers_.contains(words[3]) ? std::to_string(numbers_[words[3]]) : "0";
+  }
   if (name == "TIME" || (name == "EVAL" && words[1] == kTimeScript)) return tell_time(call);
-  if (name == "SCRIPT" || name == "EVALSHA") return run_script_command(call, words);
+  if (name == "SCRIPT" || name.starts_with("EVAL")) return run_script_command(call, words);
   if (name == "CLIENT") return run_client_command(call, words);
   if (name == "WATCH") {
     client.watched.insert(words.begin() + 1, words.end());
@@ -151,6 +172,27 @@ std::string RedisModel::pop(const Words& words) {
   return element;
 }
 
+// XADD stream * field value; XRANGE stream - +; XREAD COUNT 1 BLOCK ms STREAMS stream $
+std::string RedisModel::run_stream_command(const Call& call, const Words& words) {
+  if (words[0] == "XRANGE") return array_of(entries_);
+  if (words[0] == "XREAD") {
+    if (call.answered()) clients_[call.request.connection].reads_stream = &call;
+    return call.reply;
+  }
+  require_no_pause(call);
+  entries_.push_back(array_of({"*", array_of({words[3], words[4]})}));
+  for (Client& client : clients_) {
+    const Call* reader = std::exchange(client.reads_stream, nullptr);
+    if (reader == nullptr) continue;
+    // A reader that times out has waited for half of its time at least.
+    const bool too_late = reader->reply == "nil" &&
+                          call.answered_us >= reader->sent_us + number_in(reader->words()[4]) * 500;
+    const std::string served = array_of({words[1], array_of({entries_.back()})});
+    fits_ = fits_ && (too_late || reply_matches(served, reader->reply));
+  }
+  return "*";
+}
+
 void RedisModel::changed(const std::string& key, const std::string& event) {
   for (Client& client : clients_) client.touched = client.touched || client.watched.contains(key);
   deliver(kEventPrefix + key, event);
@@ -159,14 +201,22 @@ void RedisModel::changed(const std::string& key, const std::string& event) {
 // --- Scripts, time and clients.
 
 std::string RedisModel::run_script_command(const Call& call, const Words& words) {
-  const bool checked = !ignored_->contains(Rule::kScriptCache);
+  if (words[0] == "EVAL" && words[1] == kAnnounceScript) {
+    write(call, {"INCR", words[3]});
+    return publish(call);
+  }
+  if (words[0] == "EVAL") {
+    script_ = std::max(script_, Cached::kPerhaps);
+    return write(call, {"INCR", words[3]});
+  }
+  const bool known = !ignored_->contains(Rule::kScriptCache) && script_ != Cached::kPerhaps;
   if (words[0] == "EVALSHA") {
-    const bool found = checked ? script_cached_ : call.reply != "-NOSCRIPT";
+    const bool found = known ? script_ == Cached::kYes : call.reply != "-NOSCRIPT";
     return found ? write(call, {"INCR", words[3]}) : "-NOSCRIPT";
   }
-  if (words[1] == "EXISTS") return !checked ? "[*]" : script_cached_ ? "[1]" : "[0]";
-  script_cached_ = words[1] == "LOAD";
-  return script_cached_ ? kIncrementSha : "OK";
+  if (words[1] == "EXISTS") return !known ? "[*]" : script_ == Cached::kYes ? "[1]" : "[0]";
+  script_ = words[1] == "LOAD" ? Cached::kYes : Cached::kNo;
+  return script_ == Cached::kYes ? kIncrementSha : "OK";
 }
 
 std::string RedisModel::tell_time(const Call& call) {
@@ -182,20 +232,37 @@ std::string RedisModel::tell_time(const Call& call) {
   return "[* *]";
 }
 
+std::string RedisModel::kill(const Call& call, size_t connection) {
+  Client& victim = clients_[connection];
+  const bool was_alive = !victim.killed;
+  const ConnectionHistory::End end = episode_->connections[connection].end;
+  const bool may_be_gone =
+      end == ConnectionHistory::End::kLost ||
+      (end == ConnectionHistory::End::kClosedByServer && may_be_disconnected(connection));
+  // A lost connection is not found, and its last write may still be on its way.
+  if (may_be_gone && call.reply == "0") return "0";
+  victim.killed = true;
+  require(Rule::kKill, end != ConnectionHistory::End::kOpen);
+  if (ignored_->contains(Rule::kKill)) return "*";
+  victim.channels.clear();
+  return may_be_gone ? "*" : was_alive ? "1" : "0";
+}
+
+// A fault may close a subscriber that could miss something, and a blocked client whose outcome is
+// unknown. A node that has just started also closes a client whose MULTI it has to refuse.
+bool RedisModel::may_be_disconnected(size_t connection) const {
+  const bool restarted = episode_->connections[connection].node_restarted;
+  if (!restarted && !ignored_->contains(Rule::kStaysConnected)) return false;
+  return std::ranges::any_of(episode_->calls, [&](const Call& call) {
+    return call.request.connection == connection &&
+           (call.words()[0] == "SUBSCRIBE" || call.words()[0] == "BLPOP" ||
+            (restarted && call.request.transaction && !call.answered()));
+  });
+}
+
 std::string RedisModel::run_client_command(const Call& call, const Words& words) {
-  if (words[1] == "KILL") {
-    const auto index = static_cast<size_t>(number_in(words[3]));
-    Client& victim = clients_[index];
-    const bool was_alive = !victim.killed;
-    const ConnectionHistory::End end = episode_->connections[index].end;
-    // A lost connection is not found, and its last write may still be on its way.
-    if (end == ConnectionHistory::End::kLost && call.reply == "0") return "0";
-    victim.killed = true;
-    require(Rule::kKill, end != ConnectionHistory::End::kOpen);
-    if (ignored_->contains(Rule::kKill)) return "*";
-    victim.channels.clear();
-    return end == ConnectionHistory::End::kLost ? "*" : was_alive ? "1" : "0";
-  }
+  if (const auto victim = connection_named(words, "KILL")) return kill(call, *victim);
+  if (words[1] == "LIST") return "*";
   // The nodes' clocks drift, so a pause may end a little early.
   constexpr int64_t kLeastUsPerMs = 990;
   paused_until_us_ =
@@ -213,71 +280,108 @@ void RedisModel::require_no_pause(const Call& call) {
 
 std::string RedisModel::change_subscription(const Call& call, const Words& words) {
   const std::string& channel = words[1];
-  Client& client = clients_[call.request.connection];
+  const size_t connection = call.request.connection;
+  Client& client = clients_[connection];
   const bool subscribes = words[0] == "SUBSCRIBE";
-  const bool changes =
-      subscribes ? client.channels.insert(channel).second : client.channels.erase(channel) != 0;
-  if (changes && call.outcome == Call::Outcome::kAnswered && checks_channel(channel)) {
+  const bool changes = subscribes ? client.channels.emplace(channel, &call).second
+                                  : client.channels.erase(channel) != 0;
+  if (changes && call.answered() && checks_channel(connection, channel)) {
     // The confirmation separates the channel's earlier pushes from its later ones.
-    const std::vector<Push>& pushes = episode_->connections[call.request.connection].pushes;
+    const std::vector<Push>& pushes = episode_->connections[connection].pushes;
     for (size_t i = 0; i < pushes.size(); ++i) {
-      if (pushes[i].channel == channel)
-        fits_ = fits_ && client.explained[i] == (i < call.pushes_before);
+      if (pushes[i].channel != channel || client.explained[i] == (i < call.pushes_before)) continue;
+      // An uncertain message counts as explained from the beginning.
+      fits_ = fits_ && std::ranges::any_of(episode_->calls, [&](const Call& other) {
+                return has_uncertain_message(other) &&
+                       message_of(other.request).value().text == pushes[i].text;
+              });
     }
   }
   return array_of(
       {subscribes ? "subscribe" : "unsubscribe", channel, std::to_string(client.channels.size())});
 }
 
-std::string RedisModel::publish(const Call& call, const Words& words) {
+std::string RedisModel::publish(const Call& call) {
+  if (has_uncertain_message(call)) return "*";
   require_no_pause(call);
-  const size_t receivers = deliver(words[1], words[2]);
-  return count_is_certain(call, words[1]) ? std::to_string(receivers) : "*";
+  const Message message = message_of(call.request).value();
+  deliver(message.channel, message.text);
+  return count_subscribers(call, message.channel);
 }
 
 // Nodes learn of each other's subscribers outside the log, so the count is exact only while the
 // subscribers stay the same.
-bool RedisModel::count_is_certain(const Call& publish, const std::string& channel) const {
-  if (ignored_->contains(Rule::kPublishCount)) return false;
-  return std::ranges::none_of(episode_->calls, [&](const Call& other) {
-    const Words& words = other.request.commands.front();
-    const bool changes_count = (words[0].ends_with("SUBSCRIBE") && words[1] == channel) ||
-                               (words[0] == "CLIENT" && words[1] == "KILL");
-    return changes_count && other.sent_us <= publish.answered_us &&
-           publish.sent_us <= other.answered_us;
-  });
-}
-
-size_t RedisModel::deliver(const std::string& channel, const std::string& text) {
-  size_t receivers = 0;
-  for (size_t i = 0; i < clients_.size(); ++i) {
-    if (!clients_[i].channels.contains(channel)) continue;
-    ++receivers;
-    if (checks_channel(channel)) fits_ = fits_ && explain_push(i, channel, text);
+std::string RedisModel::count_subscribers(const Call& call, const std::string& channel) const {
+  const auto changes_count = [&](const Call& other) {
+    const Words& words = other.words();
+    const bool concerns_channel = (words[0].ends_with("SUBSCRIBE") && words[1] == channel) ||
+                                  connection_named(words, "KILL").has_value();
+    return concerns_channel && other.sent_us <= call.answered_us &&
+           call.sent_us <= other.answered_us;
+  };
+  if (ignored_->contains(Rule::kPublishCount) ||
+      std::ranges::any_of(episode_->calls, changes_count)) {
+    return "*";
   }
-  return receivers;
+  return std::to_string(std::ranges::count_if(
+      clients_, [&](const Client& client) { return client.channels.contains(channel); }));
 }
 
-bool RedisModel::checks_channel(const std::string& channel) const {
-  return !ignored_->contains(channel.starts_with(kEventPrefix) ? Rule::kEvents : Rule::kMessages);
+void RedisModel::deliver(const std::string& channel, const std::string& text) {
+  for (size_t i = 0; i < clients_.size(); ++i) {
+    if (clients_[i].channels.contains(channel) && checks_channel(i, channel))
+      fits_ = fits_ && explain_push(i, channel, text);
+  }
+}
+
+bool RedisModel::checks_channel(size_t connection, const std::string& channel) const {
+  if (channel.starts_with(kEventPrefix)) return !ignored_->contains(Rule::kEvents);
+  return !ignored_->contains(Rule::kMessages) && subscriber_.value_or(connection) == connection;
+}
+
+// Whether pushes on these two channels have to arrive in the order in which they were caused.
+bool RedisModel::keeps_order(const std::string& channel, const std::string& other) const {
+  const bool is_event = channel.starts_with(kEventPrefix);
+  const bool same_kind = is_event == other.starts_with(kEventPrefix);
+  if (is_event && same_kind) return true;
+  return !ignored_->contains(Rule::kMessageOrder) &&
+         (same_kind || !ignored_->contains(Rule::kMixedOrder));
 }
 
 // It has to be the next push, or the next that has its place in the order.
 bool RedisModel::explain_push(size_t connection, const std::string& channel,
                               const std::string& text) {
-  const auto has_place = [&](const std::string& each) {
-    return each.starts_with(kEventPrefix) || !ignored_->contains(Rule::kMessageOrder);
-  };
+  if (ignored_->contains(Rule::kLastMessages) && unsubscribes_first(connection, channel))
+    return true;
   const ConnectionHistory& history = episode_->connections[connection];
   std::vector<bool>& explained = clients_[connection].explained;
   for (size_t i = 0; i < explained.size(); ++i) {
     if (explained[i]) continue;
     const Push& push = history.pushes[i];
     if (push.channel == channel && push.text == text) return explained[i] = true;
-    if (has_place(push.channel) && has_place(channel)) return false;
+    if (keeps_order(push.channel, channel)) return false;
   }
   // A connection that ends loses what was still on its way.
   return history.end != ConnectionHistory::End::kOpen;
+}
+
+// Whether the subscription ends with an UNSUBSCRIBE, and has no further push before that.
+bool RedisModel::unsubscribes_first(size_t connection, const std::string& channel) const {
+  const Client& client = clients_[connection];
+  const Call* subscribe = client.channels.at(channel);
+  const std::vector<Push>& pushes = episode_->connections[connection].pushes;
+  for (const Call& call : episode_->calls) {
+    if (&call < subscribe || call.request.connection != connection ||
+        call.words()[0] != "UNSUBSCRIBE" || call.words()[1] != channel) {
+      continue;
+    }
+    const size_t end = call.answered() ? call.pushes_before : pushes.size();
+    for (size_t i = 0; i < end; ++i) {
+      if (pushes[i].channel == channel && !client.explained[i]) return false;
+    }
+    return true;
+  }
+  return false;
 }
 
 // --- For the search.
@@ -296,21 +400,25 @@ int64_t RedisModel::next_push_us() const {
 bool RedisModel::explains_the_rest() const {
   for (size_t i = 0; i < clients_.size(); ++i) {
     const bool closed = episode_->connections[i].end == ConnectionHistory::End::kClosedByServer;
-    if (closed && !clients_[i].killed && !ignored_->contains(Rule::kKill)) return false;
+    const bool has_reason =
+        clients_[i].killed || may_be_disconnected(i) || ignored_->contains(Rule::kKill);
+    const Call* reader = clients_[i].reads_stream;
+    if ((closed && !has_reason) || (reader != nullptr && reader->reply != "nil")) return false;
   }
   return next_push_us() == kNeverUs;
 }
 
 std::string RedisModel::fingerprint() const {
-  std::string text = base::concat(script_cached_ ? "s" : "", paused_until_us_, " ", time_us_);
+  std::string text = base::concat(static_cast<int>(script_), " ", paused_until_us_, " ", time_us_,
+                                  array_of(entries_));
   for (const auto& [key, number] : numbers_) text += base::concat(" ", key, "=", number);
   for (const auto& [key, list] : lists_) text += base::concat(" ", key, array_of(list));
   for (const Client& client : clients_) {
     for (const bool each : client.explained) text += each ? '1' : '0';
     text += base::concat("|", client.touched ? "t" : "", client.watch_failed ? "f" : "",
-                         client.killed ? "k" : "");
+                         client.killed ? "k" : "", client.reads_stream != nullptr ? "r" : "");
     for (const std::string& key : client.watched) text += base::concat(" w", key);
-    for (const std::string& channel : client.channels) text += base::concat(" c", channel);
+    for (const auto& [channel, call] : client.channels) text += base::concat(" c", channel);
   }
   return text;
 }
