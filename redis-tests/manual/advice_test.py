@@ -20,6 +20,7 @@ JOBS = {
     "ioredis's recipe": "node ioredis_once.mjs",
 }
 SUBSCRIBERS = {"ioredis": "node ioredis_subscriber.mjs"}
+BEYOND_TIMEOUTS_S = 3  # of the manual's client, from which the subscriber is made
 
 
 def further_rights(queue: str) -> str:
@@ -50,17 +51,16 @@ def subscribe_through_an_outage(server_command: str, name: str, command: str) ->
         wait_for_subscribers(cluster, "news", 1)
         for each in others:
             cluster.kill(each)
-        for when in ("at the start", "after the node has dropped it", "after a refusal"):
+        for when in ("at the start", "after the node has dropped it"):
             expect(when, client.result(), "ready")
+        expect("output while the subscription waits", client.has_result(BEYOND_TIMEOUTS_S), False)
         for each in others:
             cluster.start(each)
         for each in (*others, node):
             cluster.wait_until_in_order(each)
         wait_for_subscribers(cluster, "news", 1)
         call(cluster, others[0], "PUBLISH", "news", "back")
-        while (line := client.result()) == "ready":
-            pass
-        expect("the message", line, "back")
+        expect("the message", client.result(), "back")
 
 
 def run(report: Report, server_command: str, versions: Versions) -> None:

@@ -35,6 +35,7 @@ class Program:
         ports: Sequence[int],
         folder: Path,
         cleanup: contextlib.ExitStack,
+        *arguments: str,
     ) -> None:
         self.name = name
         *interpreter, file = command.split()
@@ -42,7 +43,7 @@ class Program:
         source.write_text(pages.on_loopback(pages.filled_in(PROGRAMS / file), *ports))
         self._log = source.with_suffix(".log")
         self._process = spawn(
-            [build_go(source)] if interpreter == ["go"] else [*interpreter, source],
+            [build_go(source)] if interpreter == ["go"] else [*interpreter, source, *arguments],
             cwd=folder,
             env={**os.environ, "PASSWORD": production.password_of("shop")},
             stdin=subprocess.PIPE,
@@ -57,13 +58,24 @@ class Program:
         return f"shop:{self.name}:{counter}"
 
     def increment(self, counter: str) -> None:
-        self._process.stdin.write(f"{self.key(counter)}\n".encode())
+        self.send(self.key(counter))
+
+    def send(self, line: str) -> None:
+        self.check_alive()
+        self._process.stdin.write(f"{line}\n".encode())
+
+    def check_alive(self) -> None:
+        if (code := self._process.poll()) is not None:
+            raise Wrong(f"{self.name} exited with code {code}\n{self.log_tail()}")
 
     def wait_for_exit(self) -> int:
         return self._process.wait(PATIENCE_S)
 
+    def log(self) -> str:
+        return self._log.read_text()
+
     def log_tail(self) -> str:
-        return self._log.read_text()[-1500:]
+        return self.log()[-1500:]
 
     def has_result(self, timeout_s: float = 0) -> bool:
         return bool(select.select([self._process.stdout], [], [], timeout_s)[0])

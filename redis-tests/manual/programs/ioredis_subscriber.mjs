@@ -5,7 +5,8 @@ import Redis from '#ioredis';
 
 const password = process.env.PASSWORD;
 // From develop/applications.md: the block with "new Redis("
-// From develop/applications.md: the block with "autoResubscribe"
+// From develop/applications.md: the block with "client.duplicate"
 
 subscriber.on('ready', () => console.log('ready'));
 subscriber.on('message', (channel, message) => console.log(message));
+await subscriber.subscribe('news');
