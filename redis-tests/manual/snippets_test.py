@@ -124,7 +124,7 @@ def every_block_has_a_program() -> Optional[str]:
     groups = [LIBRARIES, GO, JOBS, SUBSCRIBERS, *(setup.commands for setup in SETUPS.values())]
     commands = [each for group in groups for each in group.values()]
     files = [PROGRAMS / each.split()[-1] for each in commands]
-    files.append(PROGRAMS.parents[1] / "shards/programs/once.py")
+    files += [PROGRAMS / "socket_io_news.mjs", PROGRAMS.parents[1] / "shards/programs/once.py"]
     sources = "".join(map(pages.filled_in, files))
     for page in ("develop/applications.md", "develop/retries.md", "develop/sentinel.md"):
         for block in pages.blocks(page, r"(?!toml|conf|console|text|sh)\w+"):

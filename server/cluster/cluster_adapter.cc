@@ -302,7 +302,9 @@ bool ClusterAdapter::fan_out(Session& publisher, std::string_view channel, std::
                                               : Position();
     if (cluster_.leads()) {
       wait_for_earlier_pushes(publisher, record.lsn);
-      if (node_.pubsub().anyone()) cluster_.message_receiver().note_own_message(record);
+      const bool may_come_again = id.publisher != 0 || number != 0;
+      if (may_come_again && node_.pubsub().anyone())
+        cluster_.message_receiver().note_own_message(record);
     }
     const uint64_t awaited =
         cluster_.message_sender().add({channel, message, place, number, id}, record.lsn);

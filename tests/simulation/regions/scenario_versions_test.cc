@@ -55,13 +55,13 @@ TEST(RegionVersionTest, ALargeBloomFilterIsRefusedUntilThePrimaryKnowsEveryRegio
   constexpr int kHomeOfA = 3;
   RegionScenario story({1, 1});
   story.form();
-  // Keeps the filter from being allocated once it is allowed.
-  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 100mb"), "OK");
   story.isolate(kB);
   // The primary has not heard the other region, and its data is from before they were raised.
   story.node(kA).crash();
   story.node(kA).start();
   ASSERT_EQ(story.await(kA, "SET key 1", "OK", kHomeOfA), "OK");
+  // Keeps the filter from being allocated once it is allowed.
+  EXPECT_EQ(story.ask(kA, "CONFIG SET maxmemory 100mb"), "OK");
   story.node(kA).post([&] {
     server::KeyChanges& changes = story.node(kA).node()->keys().changes();
     changes.set_system_key(storage::kRegionVersionKey, "15");

@@ -279,6 +279,8 @@ TEST_F(SentinelOfThree, TheFirstLeaderAfterAnOutageAtTheStartIsPublished) {
   isolate(*asked);
   open(*asked);
   TestClient& client = listener(*asked, {"SUBSCRIBE", "+switch-master"});
+  ASSERT_TRUE(wait_for([&] { return cluster_of(*asked->node).outage(); }));
+  run_ms(20);
   heal();
   settle();
   EXPECT_EQ(client.take(), "*3\r\n" + bulk_strings({"message"}) + switched(*leads, *leads));
