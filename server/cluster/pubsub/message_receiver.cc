@@ -17,8 +17,7 @@ void MessageReceiver::receive(const Session& from, const peer::Messages& message
   std::string_view rest = resume(from.peer, messages);
   const int64_t now_us = clock_.monotonic_us();
   // A client that has subscribed since they were published may have had them at another node.
-  const int64_t subscribed_by_us =
-      messages.waited_us == 0 ? PubSub::kAnyTime : time_before(messages.waited_us);
+  const int64_t subscribed_by_us = subscribed_by(messages.waited_us);
   if (held_.empty()) rest = deliver(rest, may_wait(), now_us, subscribed_by_us);
   if (held_.empty() && rest.empty()) {
     note_delivered(from.peer, from.id, messages);

@@ -68,6 +68,10 @@ class MessageReceiver {
   // the leader that reports it.
   void note_gap(const peer::Gap& gap, storage::Term term,
                 int64_t subscribed_by_us = PubSub::kAnyTime);
+  // For PubSub::deliver, of a message that was delayed for so long; 0: it was not.
+  int64_t subscribed_by(int64_t delay_us) const {
+    return delay_us == 0 ? PubSub::kAnyTime : time_before(delay_us);
+  }
   RecordedMessages& recorded() { return recorded_; }
 
   // Resends the last acknowledgement, which may have been lost with the previous link.

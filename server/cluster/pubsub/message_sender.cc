@@ -16,9 +16,11 @@ namespace kvorum::server {
 
 using storage::NodeId;
 
-uint64_t MessageSender::add(const peer::PackedMessage& message, storage::Lsn gate) {
+uint64_t MessageSender::add(const peer::PackedMessage& message, storage::Lsn gate,
+                            int64_t delay_us) {
   Queued added{gate > log_.commit().lsn ? gate : storage::Lsn{0}, clock_.patience_us(), {}};
   peer::append_message(message, added.bytes);
+  added.delay_us = delay_us;
   newest_message_ = newest() + 1;
   return enqueue(std::move(added));
 }
@@ -219,12 +221,13 @@ void MessageSender::send(NodeId peer, Receiver& receiver) {
   }
 }
 
-// The messages of a batch have consecutive numbers. If they have waited for the link, they are also
-// of about the same age, by which the peer picks their receivers.
+// The messages of a batch have consecutive numbers. If they were delayed, here or between shards,
+// they are also of about the same age. The peer picks their receivers by the lowest.
 peer::Messages MessageSender::next_batch(Receiver& receiver) {
   constexpr int64_t kSameAgeUs = 1000;
   const int64_t now_us = clock_.patience_us();
   peer::Messages batch;
+  int64_t first_waited_us = 0;
   batch.start = start_;
   batch.lost = receiver.newest_lost;
   if (batch.lost != 0) batch.lost_age_us = now_us - receiver.lost_added_us;
@@ -232,15 +235,17 @@ peer::Messages MessageSender::next_batch(Receiver& receiver) {
     const uint64_t number = receiver.sent + 1;
     const Queued& each = queued(number);
     if (each.bytes.empty()) continue;
+    const bool is_delayed = number <= receiver.linked_after || each.delay_us != 0;
+    const int64_t waited_us = is_delayed ? now_us - each.added_us + each.delay_us : 0;
     if (next == 0) {
       batch.first = number;
+      batch.waited_us = first_waited_us = waited_us;
     } else if (number != next || batch.bytes.size() + each.bytes.size() > peer::kPartBytes ||
-               (batch.first <= receiver.linked_after &&
-                std::abs(each.added_us - queued(batch.first).added_us) > kSameAgeUs)) {
+               std::abs(waited_us - first_waited_us) > kSameAgeUs) {
       break;
     }
     next = number + 1;
-    batch.waited_us = number <= receiver.linked_after ? now_us - each.added_us : 0;
+    batch.waited_us = std::min(batch.waited_us, waited_us);
     base::append_long(batch.bytes, each.bytes);
   }
   batch.last = receiver.sent;

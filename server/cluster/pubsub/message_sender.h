@@ -59,8 +59,9 @@ class MessageSender {
         open_gates_(std::move(open_gates)) {}
 
   // Queues the message, to be sent in order once the log record `gate` is committed. Returns its
-  // number if the publisher's reply has to wait for it (Gate::message), else 0.
-  uint64_t add(const peer::PackedMessage& message, storage::Lsn gate);
+  // number if the publisher's reply has to wait for it (Gate::message), else 0. `delay_us`: for how
+  // long it was held up on its way from another shard.
+  uint64_t add(const peer::PackedMessage& message, storage::Lsn gate, int64_t delay_us = 0);
   // Queues an empty message that the leader and all linked nodes confirm, also without subscribers.
   // They have then read all that this node has sent before. Returns its number, or 0 if none is
   // awaited.
@@ -103,6 +104,7 @@ class MessageSender {
     storage::Lsn gate{0};
     int64_t added_us = 0;  // TurnClock::patience_us()
     std::string bytes;     // packed; empty: a marker, or dropped by forget_above()
+    int64_t delay_us = 0;  // see add()
   };
   // A peer. Messages are numbered 1, 2, 3 … from the start of this process.
   struct Receiver {

@@ -61,13 +61,16 @@ void tell_clients_of_loss(Node& node) {
 // The other nodes also get a message that this one has had: the last leader may not have reached
 // them all.
 uint64_t deliver_from_shard(Node& node, std::string_view channel, std::string_view message,
-                            const MessageId& id) {
+                            const MessageId& id, int64_t delay_us) {
   Cluster& cluster = cluster_of(node);
-  const uint64_t awaited = cluster.links().empty()
-                               ? 0
-                               : cluster.message_sender().add(
-                                     {channel, message, node.log().last(), 0, id}, storage::Lsn{0});
-  if (cluster.message_receiver().is_new(id)) node.pubsub().deliver(channel, message);
+  const uint64_t awaited =
+      cluster.links().empty()
+          ? 0
+          : cluster.message_sender().add({channel, message, node.log().last(), 0, id},
+                                         storage::Lsn{0}, delay_us);
+  MessageReceiver& receiver = cluster.message_receiver();
+  if (receiver.is_new(id))
+    node.pubsub().deliver(channel, message, receiver.subscribed_by(delay_us));
   return awaited;
 }
 
@@ -101,8 +104,9 @@ std::unique_ptr<ShardInterface> make_shards(Node& node) {
       .wake_commands = [&] { node.waits().wake_all(); },
       .is_stopping = [&] { return node.shut_down().in_progress(); },
       .deliver =
-          [&](std::string_view channel, std::string_view message, const MessageId& id) {
-            return deliver_from_shard(node, channel, message, id);
+          [&](std::string_view channel, std::string_view message, const MessageId& id,
+              int64_t delay_us) {
+            return deliver_from_shard(node, channel, message, id, delay_us);
           },
       .announce_gap = [&](int64_t age_us) -> uint64_t {
         node.cluster_interface().messages().messages_missed(age_us);

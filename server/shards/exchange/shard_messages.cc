@@ -78,6 +78,7 @@ void append(const Published& published, std::string& out) {
   append_varint(published.id.publisher, out);
   append_varint(published.id.serial, out);
   append_varint(published.id.index, out);
+  append_delay(published.delay_us, out);
 }
 
 void append(const Missed& missed, std::string& out) {
@@ -191,7 +192,8 @@ Message read_message(FieldReader& fields) {
     case 5:
       return Published{std::string(fields.text()),
                        std::string(fields.text()),
-                       {fields.number(), fields.number(), fields.number<uint32_t>()}};
+                       {fields.number(), fields.number(), fields.number<uint32_t>()},
+                       fields.rest().empty() ? 0 : fields.number<int64_t>(INT64_MAX / 16)};
     case 6:
       return Question{fields.number()};
     case 7:
@@ -217,6 +219,10 @@ Message read_message(FieldReader& fields) {
 }
 
 }  // namespace
+
+void append_delay(int64_t delay_us, std::string& published) {
+  if (delay_us > 0) storage::append_varint(static_cast<uint64_t>(delay_us), published);
+}
 
 std::string encode(const Message& message) {
   std::string out(1, static_cast<char>(message.index()));

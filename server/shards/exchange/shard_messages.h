@@ -66,7 +66,11 @@ struct Answer {
 struct Published {
   std::string channel, text;
   MessageId id;
+  // Not 0: it was held up, and is only for clients that have been subscribed for at least so long.
+  int64_t delay_us = 0;
 };
+// Adds Published::delay_us to an encoded message that has none.
+void append_delay(int64_t delay_us, std::string& published);
 
 // Takes the place of published messages that the receiver may never get.
 struct Missed {

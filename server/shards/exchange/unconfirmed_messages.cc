@@ -18,6 +18,8 @@ std::string encode_unconfirmed(const UnconfirmedMessages& unconfirmed) {
     storage::append_varint(receiver.lacks_earlier ? 1 : 0, out);
     storage::append_varint(receiver.confirmed, out);
   }
+  for (const int64_t age_us : unconfirmed.ages_us)
+    storage::append_varint(static_cast<uint64_t>(age_us), out);
   return out;
 }
 
@@ -31,6 +33,8 @@ std::optional<UnconfirmedMessages> decode_unconfirmed(std::string_view bytes) {
     unconfirmed.receivers.push_back(
         {fields.id(), fields.flag(), fields.number<uint64_t>(unconfirmed.messages.size())});
   }
+  while (!fields.rest().empty() && unconfirmed.ages_us.size() < unconfirmed.messages.size())
+    unconfirmed.ages_us.push_back(fields.number<int64_t>(INT64_MAX / 32));
   if (!fields.ok()) return std::nullopt;
   return unconfirmed;
 }

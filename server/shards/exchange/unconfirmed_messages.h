@@ -27,6 +27,7 @@ struct UnconfirmedMessages {
   int64_t unix_ms = 0;
   std::vector<Receiver> receivers = {};
   std::vector<std::string> messages = {};  // encoded shard_link::Published; empty: it is lost
+  std::vector<int64_t> ages_us = {};       // of `messages`; a missing one is 0
 };
 
 [[nodiscard]] std::string encode_unconfirmed(const UnconfirmedMessages& unconfirmed);

@@ -8,8 +8,9 @@
 namespace kvorum::server {
 
 size_t MessageInbox::size_of(const Item& item) {
-  const auto* const message = std::get_if<shard_link::Published>(&item);
-  return sizeof(Item) + (message != nullptr ? message->channel.size() + message->text.size() : 0);
+  const auto* const arrived = std::get_if<Arrived>(&item);
+  if (arrived == nullptr) return sizeof(Item);
+  return sizeof(Item) + arrived->message.channel.size() + arrived->message.text.size();
 }
 
 void MessageInbox::enqueue(Item item) {
@@ -31,7 +32,7 @@ void MessageInbox::receive(const ShardLink& from, shard_link::Published message)
   const storage::ShardMap* const map = state_.map();
   if (map == nullptr || is_overtaken(from.status.sender)) return;
   if (!map->serves_with_others() || !from.status.serves_in(map->deployment)) return note_gap(0);
-  if (!is_full()) return enqueue(std::move(message));
+  if (!is_full()) return enqueue(Arrived{std::move(message), context_.task.clock.patience_us()});
   ++dropped_;
   note_gap(0);
 }
@@ -71,9 +72,16 @@ void MessageInbox::deliver() {
       continue;
     }
     // A hand-over waits until the nodes have all messages, so new ones are left to the next leader.
-    if (task.cluster.status.transferring || task.cluster->messages().messages_backed_up()) return;
-    if (const auto* const message = std::get_if<shard_link::Published>(&item)) {
-      awaited_ = std::max(awaited_, context_.deliver(message->channel, message->text, message->id));
+    if (task.cluster.status.transferring || task.cluster->messages().messages_backed_up()) {
+      held_up_us_ = task.clock.patience_us();
+      return;
+    }
+    if (const auto* const arrived = std::get_if<Arrived>(&item)) {
+      const shard_link::Published& message = arrived->message;
+      int64_t delay_us = message.delay_us;
+      if (arrived->came_us <= held_up_us_) delay_us += task.clock.patience_us() - arrived->came_us;
+      awaited_ =
+          std::max(awaited_, context_.deliver(message.channel, message.text, message.id, delay_us));
     } else {
       const int64_t age_us = task.clock.patience_us() - std::get<Gap>(item).published_us;
       awaited_ = std::max(awaited_, context_.announce_gap(std::max<int64_t>(age_us, 0)));

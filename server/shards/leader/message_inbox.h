@@ -30,6 +30,10 @@ class MessageInbox {
   void end_turn();
 
  private:
+  struct Arrived {
+    shard_link::Published message;
+    int64_t came_us = 0;  // TurnClock::patience_us()
+  };
   struct Gap {
     int64_t published_us = 0;  // of the newest lost message; TurnClock::patience_us()
   };
@@ -38,7 +42,7 @@ class MessageInbox {
     shard_link::Question question;
     uint64_t awaited = 0;  // see ShardContext::confirmed_messages
   };
-  using Item = std::variant<shard_link::Published, Gap, Asked>;
+  using Item = std::variant<Arrived, Gap, Asked>;
 
   [[nodiscard]] static size_t size_of(const Item& item);
   [[nodiscard]] bool is_full() const { return bytes_ > shard_link::kMessageQueueBytes; }
@@ -55,6 +59,7 @@ class MessageInbox {
   std::deque<Asked> asked_;  // all before them is delivered, but perhaps not confirmed by the nodes
   size_t bytes_ = 0;         // of both queues
   uint64_t awaited_ = 0;     // for the next question
+  int64_t held_up_us_ = INT64_MIN;  // when deliver() last had to leave messages in the queue
   std::map<storage::ShardId, storage::Term> terms_;  // of each shard's newest messages
 };
 

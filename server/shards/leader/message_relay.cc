@@ -133,16 +133,18 @@ void MessageRelay::send_to(const ShardLink& link, Receiver& to) {
     to.ask_us = 0;
   }
   const uint64_t oldest = std::max(first_, to.not_repeated);
+  const int64_t now_us = context_.task.clock.patience_us();
   base::LongLoop loop;
   while (to.sent < committed_ && to.channel->queued_bytes() <= kMessageQueueBytes) {
     const uint64_t number = std::max(to.sent, oldest - 1);
     const bool is_lost = number < oldest || outgoing_[number - first_].bytes.empty();
     std::string bytes = is_lost ? notice_of_loss(number) : outgoing_[number - first_].bytes;
+    if (!is_lost && number < std::max(served_, inherited_))
+      shard_link::append_delay(now_us - outgoing_[number - first_].published_us, bytes);
     loop.step_over(bytes.size());
     to.channel->send(std::move(bytes));
     to.sent = number + 1;
   }
-  const int64_t now_us = context_.task.clock.patience_us();
   if (to.confirmed == to.sent || now_us < to.ask_us) return;
   to.ask_us = now_us + kAskIntervalUs;
   to.asked = to.sent;
@@ -187,6 +189,8 @@ UnconfirmedMessages MessageRelay::unconfirmed(bool with_uncommitted) const {
   for (uint64_t number = oldest; number < next_number(); ++number) {
     const bool stays = with_uncommitted || number < committed_;
     all.messages.push_back(stays ? outgoing_[number - first_].bytes : std::string());
+    all.ages_us.push_back(context_.task.clock.patience_us() -
+                          outgoing_[number - first_].published_us);
   }
   for (const auto& [shard, to] : receivers_) {
     const uint64_t kept = std::max(oldest, to.not_repeated);
@@ -195,17 +199,21 @@ UnconfirmedMessages MessageRelay::unconfirmed(bool with_uncommitted) const {
   return all;
 }
 
-// The messages count as published now, which can only disconnect more subscribers if they are lost.
+// The time since the messages were saved does not count towards their age: two leaders' clocks may
+// differ, and too high an age would leave subscribers out.
 void MessageRelay::resume(UnconfirmedMessages earlier) {
   CHECK(outgoing_.empty() && receivers_.empty());
   assume_loss();
   const TaskContext& task = context_.task;
   const bool expired = task.clock.now_ms() - earlier.unix_ms > task.options.shard_timeout_ms;
-  for (std::string& bytes : earlier.messages) {
+  earlier.ages_us.resize(earlier.messages.size());
+  for (size_t i = 0; i < earlier.messages.size(); ++i) {
+    std::string& bytes = earlier.messages[i];
     outgoing_bytes_ += sizeof(Outgoing) + (expired ? 0 : bytes.size());
-    outgoing_.push_back({task.log.last().lsn, task.clock.patience_us(),
+    outgoing_.push_back({task.log.last().lsn, task.clock.patience_us() - earlier.ages_us[i],
                          expired ? std::string() : std::move(bytes)});
   }
+  inherited_ = next_number();
   for (const UnconfirmedMessages::Receiver& each : earlier.receivers) {
     const uint64_t next = first_ + each.confirmed, start = each.lacks_earlier ? first_ - 1 : next;
     receivers_[each.shard] = {.sent = start, .confirmed = start, .not_repeated = next};

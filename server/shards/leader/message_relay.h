@@ -84,6 +84,7 @@ class MessageRelay {
   uint64_t first_ = publisher_ / 2 + 1;  // of outgoing_
   uint64_t committed_ = first_;          // the first uncommitted message
   uint64_t served_ = first_;             // the first that was not offered to the links
+  uint64_t inherited_ = first_;          // the first that is not from an earlier leader
   // When the last message before first_ was published, at the latest; nullopt: there was none.
   std::optional<int64_t> forgotten_us_;
   // ShardState::changes() when all shards last had confirmed everything.

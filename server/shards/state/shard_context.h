@@ -45,8 +45,10 @@ struct ShardContext {
   std::function<void()> wake_commands;
   std::function<bool()> is_stopping;
   // Gives another shard's message to the subscribers at all nodes, unless they have had it. The
-  // nodes have it once confirmed_messages() reaches the result.
-  std::function<uint64_t(std::string_view channel, std::string_view message, const MessageId& id)>
+  // nodes have it once confirmed_messages() reaches the result. `delay_us`: as in
+  // shard_link::Published.
+  std::function<uint64_t(std::string_view channel, std::string_view message, const MessageId& id,
+                         int64_t delay_us)>
       deliver;
   // See ClusterMessages::messages_missed. The result is like that of deliver().
   std::function<uint64_t(int64_t age_us)> announce_gap;

@@ -127,6 +127,28 @@ TEST(ShardMessageTest, AShortCutLosesNothing) {
   story.expect_no_gap();
 }
 
+TEST(ShardMessageTest, ADelayedMessageIsOnlyForThoseWhoHadSubscribedWhenItWasPublished) {
+  for (const bool hands_over : {false, true}) {
+    MessageScenario story({3, 3});
+    story.cut(kA, kB);
+    story.publish(5);
+    story.run_ms(200);
+    std::deque<ReturningSubscriber> late;
+    for (const auto& each : story.site(kB).nodes())
+      late.emplace_back(story.federation().world(), each->id(), Words{"SUBSCRIBE", "news"});
+    story.run_ms(100);
+    story.publish(2);
+    if (hands_over) story.hand_over(kA);
+    story.run_ms(400);
+    story.reconnect();
+    story.expect_no_gap();
+    for (const ReturningSubscriber& each : late) {
+      EXPECT_EQ(each.disconnections, 0) << each.node();
+      EXPECT_THAT(each.messages, testing::ElementsAre("5", "6")) << each.node();
+    }
+  }
+}
+
 TEST(ShardMessageTest, ALongCutWithoutMessagesDisconnectsNobody) {
   MessageScenario story({1, 3});
   story.publish(10);
