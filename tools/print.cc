@@ -237,6 +237,7 @@ namespace {
 std::pair<std::string_view, std::string_view> published_by(
     const storage::RecordedMessage& message) {
   const std::string_view name = message.channel;
+  if (name == storage::RecordedMessage::kOmitted) return {"omitted", "messages"};
   return {name.starts_with('s') ? "spublish" : "publish", name.substr(name.empty() ? 0 : 1)};
 }
 

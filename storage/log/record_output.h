@@ -16,7 +16,14 @@ struct RecordedReply {
   std::string_view bytes;
 };
 
+// Since when a record counts the messages that did not fit into it (cluster_version.h).
+inline constexpr uint32_t kOmittedMessagesVersion = 17;
+
 struct RecordedMessage {
+  // The channel of a last entry that stands for the messages which did not fit. Its text is their
+  // count, in decimal.
+  static constexpr std::string_view kOmitted = "g";
+
   std::string_view channel;  // with the prefix `c`, or `s` for a shard channel
   std::string_view text;
 };

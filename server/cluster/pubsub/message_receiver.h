@@ -43,7 +43,9 @@ class MessageReceiver {
         access_(access),
         waits_(waits),
         host_(host),
-        recorded_(cluster, clock, log, pubsub) {}
+        recorded_(cluster, clock, log, pubsub, [this](int64_t subscribed_by_us) {
+          disconnect_subscribers(subscribed_by_us, "messages that a lost leader did not send");
+        }) {}
 
   void receive(const Session& from, const peer::Messages& messages);
   // Delivers and acknowledges held messages. A message is held so that it does not overtake the

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text.h"
 #include "server/cluster/pubsub/message_sender.h"
 #include "server/engine/replies/pubsub.h"
 #include "storage/log/record_output.h"
@@ -16,6 +17,19 @@ constexpr size_t kRememberedMessages = 65'536;
 constexpr size_t kMaxAwaitedBytes = size_t{16} << 20;
 
 }  // namespace
+
+RecordedMessages::RecordedMessages(const ClusterView& cluster, const TurnClock& clock,
+                                   const RecordLog& log, PubSub& pubsub,
+                                   std::function<void(int64_t)> disconnect)
+    : cluster_(cluster),
+      clock_(clock),
+      log_(log),
+      pubsub_(pubsub),
+      disconnect_(std::move(disconnect)) {
+  pubsub.may_record_omissions = [this] {
+    return cluster_.version() >= storage::kOmittedMessagesVersion;
+  };
+}
 
 bool RecordedMessages::receive(const peer::PackedMessage& message, int64_t subscribed_by_us) {
   const Place place(message.record, message.number == 0 ? UINT32_MAX : message.number);
@@ -50,7 +64,9 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
 
   uint32_t number = 0;
   while (const auto message = storage::take_message(messages)) {
-    const Place place({header.term, header.lsn}, ++number);
+    const bool is_omitted = message->channel == storage::RecordedMessage::kOmitted;
+    number += is_omitted ? base::parse_integer<uint32_t>(message->text).value_or(1) : 1;
+    const Place place({header.term, header.lsn}, number);
     if (delivered(place)) continue;
     int64_t published_us = clock_.monotonic_us() - 1000 * age_ms;
     if (place < first_leader_.first_message) {
@@ -61,11 +77,26 @@ void RecordedMessages::command_applied(const storage::RecordView& record) {
       missed_us_ = std::max(missed_us_.value_or(published_us), published_us);
       return;
     }
-    if (awaited_bytes_ > kMaxAwaitedBytes) return;
-    awaited_.push_back({place, std::string(message->channel), std::string(message->text),
-                        published_us, clock_.patience_us()});
-    awaited_bytes_ += awaited_.back().bytes();
+    const bool has_text = !is_omitted && awaited_bytes_ <= kMaxAwaitedBytes;
+    const storage::RecordedMessage kept = has_text ? *message : storage::RecordedMessage();
+    await({place, std::string(kept.channel), std::string(kept.text), published_us,
+           clock_.patience_us()});
   }
+}
+
+// One entry stands for consecutive gaps, so that a full queue stops growing. Their records must
+// share their fate, and their copies one sender.
+void RecordedMessages::await(Awaited message) {
+  if (message.is_gap() && !awaited_.empty() && awaited_.back().is_gap()) {
+    const storage::Position earlier = awaited_.back().place.first, record = message.place.first;
+    if (earlier == record ||
+        (earlier.term == record.term && cluster_.replica().committed(record).value_or(false))) {
+      awaited_.back() = std::move(message);
+      return;
+    }
+  }
+  awaited_bytes_ += message.bytes();
+  awaited_.push_back(std::move(message));
 }
 
 void RecordedMessages::connection_closed() {
@@ -88,9 +119,11 @@ void RecordedMessages::end_turn() {
     // While earlier messages keep coming, it is only behind them on a slow link.
     const int64_t due_us =
         std::max(oldest.applied_us, received_us_) + cluster_.election_timeout_us();
+    // A gap waits as long as its leader leads, which sends the messages again or reports their
+    // loss.
     const bool may_come = !delivered(oldest.place) &&
                           oldest.place.first.term >= log_.commit().term &&
-                          clock_.patience_us() < due_us;
+                          (oldest.is_gap() || clock_.patience_us() < due_us);
     if (may_come || !settle_oldest()) return;
   }
 }
@@ -101,7 +134,11 @@ bool RecordedMessages::settle_oldest() {
   if (record > log_.commit()) return false;
   if (cluster_.replica().committed(record).value_or(false) && note_delivery(oldest.place)) {
     // A client that has subscribed since may have had the message at another node.
-    pubsub_.deliver(oldest.channel, oldest.text, oldest.published_us);
+    if (oldest.is_gap()) {
+      disconnect_(oldest.published_us);
+    } else {
+      pubsub_.deliver(oldest.channel, oldest.text, oldest.published_us);
+    }
   }
   awaited_bytes_ -= oldest.bytes();
   awaited_.pop_front();

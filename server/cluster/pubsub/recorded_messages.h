@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -22,9 +23,10 @@ class PubSub;
 
 class RecordedMessages {
  public:
+  // `disconnect` ends the subscribers that had subscribed by that time. They lack a message of
+  // which this node has no text.
   RecordedMessages(const ClusterView& cluster, const TurnClock& clock, const RecordLog& log,
-                   PubSub& pubsub)
-      : cluster_(cluster), clock_(clock), log_(log), pubsub_(pubsub) {}
+                   PubSub& pubsub, std::function<void(int64_t subscribed_by_us)> disconnect);
 
   // Delivers a message from another node, unless it was already delivered from the log. See
   // PubSub::deliver. False: it is dropped, as it has waited for a link and a later leader's
@@ -46,6 +48,8 @@ class RecordedMessages {
     std::string channel, text;
     int64_t published_us = 0;  // monotonic
     int64_t applied_us = 0;    // TurnClock::patience_us()
+    // It stands for messages without a text here, and has the place and time of the last.
+    bool is_gap() const { return channel.empty(); }
     size_t bytes() const { return sizeof(Awaited) + channel.size() + text.size(); }
   };
   // The first leader after startup sends this node all messages from first contact on. So logged
@@ -58,6 +62,7 @@ class RecordedMessages {
     Place first_message;
   };
 
+  void await(Awaited message);
   bool delivered(const Place& place) const;
   // Returns false if the message was delivered before.
   bool note_delivery(const Place& place);
@@ -68,6 +73,7 @@ class RecordedMessages {
   const TurnClock& clock_;
   const RecordLog& log_;
   PubSub& pubsub_;
+  const std::function<void(int64_t)> disconnect_;
   FirstLeader first_leader_;
   std::deque<Awaited> awaited_;  // in the order in which they were applied
   size_t awaited_bytes_ = 0;

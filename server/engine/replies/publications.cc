@@ -78,14 +78,22 @@ bool Publications::any_message() const {
 std::string Publications::record_messages() {
   constexpr size_t kMaxBytes = size_t{1} << 20;
   std::string bytes;
-  uint32_t number = 0;
+  uint32_t number = 0, omitted = 0;
   for (Publication& each : pending_) {
     if (!each.everywhere) continue;
-    if (bytes.size() + each.channel.size() + each.message.size() > kMaxBytes) break;
-    storage::append_message({PubSub::fanned_out_name(each.kind, each.channel), each.message},
-                            bytes);
+    if (omitted == 0 && bytes.size() + each.channel.size() + each.message.size() <= kMaxBytes) {
+      storage::append_message({PubSub::fanned_out_name(each.kind, each.channel), each.message},
+                              bytes);
+    } else if (omitted != 0 || pubsub_.may_record_omissions()) {
+      ++omitted;
+    } else {
+      break;
+    }
+    // An omitted message has a number too, by which a node knows that the last one has come.
     each.number = ++number;
   }
+  if (omitted != 0)
+    storage::append_message({storage::RecordedMessage::kOmitted, std::to_string(omitted)}, bytes);
   return bytes;
 }
 

@@ -185,6 +185,50 @@ TEST_F(ClusterRecordedOutputTest, AMessageOfMoreThanOneMiBIsSentButNotRecorded) 
   EXPECT_EQ(listener.take().size() >> 20, 1u);
 }
 
+TEST_F(ClusterRecordedOutputTest, OnlyThoseWhoLackAnOmittedMessageAreDisconnected) {
+  const std::string script =
+      "redis.call('PUBLISH', 'c', 'a') redis.call('PUBLISH', 'c', 'b' .. string.rep('m', 1048576)) "
+      "return redis.call('INCR', 'n')";
+  TestClient &missing = subscriber(*asked_), &late = connect(*asked_);
+  TestClient* complete = nullptr;
+  for (Member* member : alive()) {
+    if (member != old_ && member != asked_) complete = &subscriber(*member);
+  }
+  ASSERT_NE(complete, nullptr);
+  send_unheard({{"EVAL", script, "0"}});
+  late.send({"SUBSCRIBE", "c"});
+  EXPECT_EQ(replies_after_failover({}), ":1\r\n");
+  EXPECT_TRUE(missing.closed());
+  EXPECT_FALSE(late.closed());
+  EXPECT_FALSE(complete->closed());
+  EXPECT_EQ(complete->take().size() >> 20, 1u);
+}
+
+TEST_F(ClusterRecordedOutputTest, OmittedMessagesOfALivingLeaderDisconnectNobody) {
+  TestClient& listener = subscriber(*asked_);
+  const std::string script =
+      "for i = 1, 5 do redis.call('PUBLISH', 'c', string.rep('m', 700000)) end "
+      "return redis.call('INCR', 'n')";
+  client_->send({"EVAL", script, "0"});
+  run_ms(2000);
+  publish_in_a_record("z");
+  run_ms(20);
+  EXPECT_FALSE(listener.closed());
+  EXPECT_EQ(listener.take().size() / 700'000, 5u);
+}
+
+TEST_F(ClusterRecordedOutputTest, MessagesThatANodeCannotKeepAreNotLostSilently) {
+  const std::string script =
+      "redis.call('PUBLISH', 'c', string.rep('m', 1000000)) return redis.call('INCR', 'n')";
+  TestClient& listener = subscriber(*asked_);
+  held.push_back({old_->id, asked_->id});
+  for (int i = 0; i < 20; ++i) connect(*old_).send({"EVAL", script, "0"});
+  replies_after_failover({});
+  ASSERT_EQ(ask(*client_, {"GET", "n"}), "$2\r\n20\r\n");
+  const size_t received = listener.take().size() / 1'000'000;
+  EXPECT_TRUE(listener.closed() || received == 20) << received;
+}
+
 TEST_F(ClusterRecordedOutputTest, ATransactionThatOnlyPublishesIsNotSentAgain) {
   TestClient& listener = subscriber(*asked_);
   EXPECT_THAT(replies_after_failover({{"MULTI"}, {"PUBLISH", "c", "a"}, {"DEL", "none"}, {"EXEC"}}),
