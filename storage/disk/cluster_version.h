@@ -72,6 +72,8 @@ inline constexpr uint32_t kClusterPasswordVersion = 17;
 inline constexpr uint32_t kShardHistoryVersion = 17;
 // Since when every leader of a shard logs its unconfirmed messages before it leaves.
 inline constexpr uint32_t kMessageHandOverVersion = 17;
+// Since when a record counts the messages that did not fit into it.
+inline constexpr uint32_t kOmittedMessagesVersion = 17;
 // Since when the log says where a cluster last ran, and whether it is a copy.
 inline constexpr uint32_t kAddressesVersion = 17;
 // Since when a joining region takes the primary's quorums.

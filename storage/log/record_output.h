@@ -16,9 +16,6 @@ struct RecordedReply {
   std::string_view bytes;
 };
 
-// Since when a record counts the messages that did not fit into it (cluster_version.h).
-inline constexpr uint32_t kOmittedMessagesVersion = 17;
-
 struct RecordedMessage {
   // The channel of a last entry that stands for the messages which did not fit. Its text is their
   // count, in decimal.

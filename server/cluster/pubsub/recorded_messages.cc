@@ -18,19 +18,6 @@ constexpr size_t kMaxAwaitedBytes = size_t{16} << 20;
 
 }  // namespace
 
-RecordedMessages::RecordedMessages(const ClusterView& cluster, const TurnClock& clock,
-                                   const RecordLog& log, PubSub& pubsub,
-                                   std::function<void(int64_t)> disconnect)
-    : cluster_(cluster),
-      clock_(clock),
-      log_(log),
-      pubsub_(pubsub),
-      disconnect_(std::move(disconnect)) {
-  pubsub.may_record_omissions = [this] {
-    return cluster_.version() >= storage::kOmittedMessagesVersion;
-  };
-}
-
 bool RecordedMessages::receive(const peer::PackedMessage& message, int64_t subscribed_by_us) {
   const Place place(message.record, message.number == 0 ? UINT32_MAX : message.number);
   if (message.record != storage::Position()) {

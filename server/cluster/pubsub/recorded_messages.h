@@ -26,7 +26,12 @@ class RecordedMessages {
   // `disconnect` ends the subscribers that had subscribed by that time. They lack a message of
   // which this node has no text.
   RecordedMessages(const ClusterView& cluster, const TurnClock& clock, const RecordLog& log,
-                   PubSub& pubsub, std::function<void(int64_t subscribed_by_us)> disconnect);
+                   PubSub& pubsub, std::function<void(int64_t subscribed_by_us)> disconnect)
+      : cluster_(cluster),
+        clock_(clock),
+        log_(log),
+        pubsub_(pubsub),
+        disconnect_(std::move(disconnect)) {}
 
   // Delivers a message from another node, unless it was already delivered from the log. See
   // PubSub::deliver. False: it is dropped, as it has waited for a link and a later leader's

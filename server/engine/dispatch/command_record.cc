@@ -45,7 +45,8 @@ bool commit_proves(replication::WriteQuorum quorum, size_t voters) {
       replies.clear();
   }
   if (has_room && cluster.voters > 1) {
-    messages = node.publications().record_messages();
+    messages =
+        node.publications().record_messages(cluster.version >= storage::kOmittedMessagesVersion);
   }
   const storage::RecordOutput output{replies, messages};
   return log.seal(named ? session.proxy.source : storage::RecordSource(), &output);

@@ -75,7 +75,7 @@ bool Publications::any_message() const {
                      [](const Publication& each) { return each.everywhere; });
 }
 
-std::string Publications::record_messages() {
+std::string Publications::record_messages(bool counts_omitted) {
   constexpr size_t kMaxBytes = size_t{1} << 20;
   std::string bytes;
   uint32_t number = 0, omitted = 0;
@@ -84,7 +84,7 @@ std::string Publications::record_messages() {
     if (omitted == 0 && bytes.size() + each.channel.size() + each.message.size() <= kMaxBytes) {
       storage::append_message({PubSub::fanned_out_name(each.kind, each.channel), each.message},
                               bytes);
-    } else if (omitted != 0 || pubsub_.may_record_omissions()) {
+    } else if (counts_omitted) {
       ++omitted;
     } else {
       break;

@@ -44,8 +44,8 @@ class Publications {
   // Like any(), but keyspace notifications do not count.
   bool any_message() const;
   // The messages for the command's record (docs/internals/wal-format.md), as many as fit into 1
-  // MiB.
-  std::string record_messages();
+  // MiB. `counts_omitted`: a last entry says how many did not.
+  std::string record_messages(bool counts_omitted);
   // Sends what was collected; each copy leaves when `record` is committed. `publisher` is needed
   // if any_message().
   void publish(storage::Position record, Session* publisher = nullptr);

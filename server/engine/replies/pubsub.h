@@ -85,9 +85,6 @@ class PubSub {
   size_t pattern_count() const { return patterns_.size(); }
   size_t shard_channel_count() const { return shard_channels_.size(); }
 
-  // Whether the cluster's version lets a record count the messages that it omits.
-  std::function<bool()> may_record_omissions = [] { return false; };
-
  private:
   struct Listener {
     Session* session;
