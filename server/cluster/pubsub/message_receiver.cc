@@ -61,8 +61,13 @@ int64_t MessageReceiver::time_before(int64_t age_us) const {
 }
 
 void MessageReceiver::records_skipped() {
-  if (!publications_.wants_events()) return;
-  disconnect_subscribers(PubSub::kAnyTime, "keyspace events, as this node has loaded a snapshot");
+  if (publications_.wants_events()) {
+    disconnect_subscribers(PubSub::kAnyTime, "keyspace events, as this node has loaded a snapshot");
+  } else if (lacks_earlier_terms()) {
+    // The records may have had the only copies of a former leader's messages.
+    disconnect_subscribers(seen_term_ == cluster_.term() ? term_seen_us_ - 1 : PubSub::kAnyTime,
+                           "messages of a former leader, as this node has loaded a snapshot");
+  }
 }
 
 void MessageReceiver::note_gap(const peer::Gap& gap, storage::Term term, int64_t subscribed_by_us) {
@@ -117,9 +122,10 @@ void MessageReceiver::check_own_messages() {
 }
 
 bool MessageReceiver::may_wait() const {
-  const bool observed = publications_.wants_events() || tracking_.anyone();
-  if (!observed || !cluster_.started()) return false;
-  return !log_.leading() && !log_.disk().full() && !read_index_.behind();
+  if (!cluster_.started()) return false;
+  const bool observed = publications_.wants_events() || tracking_.anyone() ||
+                        (lacks_earlier_terms() && pubsub_.anyone());
+  return observed && !log_.leading() && !log_.disk().full() && !read_index_.behind();
 }
 
 std::string_view MessageReceiver::deliver(std::string_view bytes, bool patient, int64_t came_us,
@@ -128,15 +134,15 @@ std::string_view MessageReceiver::deliver(std::string_view bytes, bool patient, 
   std::string_view rest = bytes;
   bool dropped = false;
   for (peer::PackedMessage message; peer::take_message(rest, message); bytes = rest) {
+    if (const std::optional<peer::Gap> gap = peer::gap_in(message)) {
+      note_gap(*gap, message.record.term, subscribed_by_us);
+      continue;
+    }
     const bool early = message.record.lsn > log_.applied().lsn;
     if (early && patient) break;
     if (early && doubts_users(came_us)) {
       if (!cluster_.outage() && !cluster_.removed()) break;
       if (!std::exchange(dropped, true)) access_.drop_subscribers();
-    }
-    if (const std::optional<peer::Gap> gap = peer::gap_in(message)) {
-      note_gap(*gap, message.record.term, subscribed_by_us);
-      continue;
     }
     if (message.record != storage::Position() && message.record.term < gap_term_) continue;
     if (is_new(message.id) && !recorded_.receive(message, subscribed_by_us)) {
@@ -165,6 +171,8 @@ storage::Lsn MessageReceiver::deliver_due() {
 }
 
 void MessageReceiver::end_turn() {
+  if (std::exchange(seen_term_, cluster_.term()) != cluster_.term())
+    term_seen_us_ = clock_.monotonic_us();
   if (own_gate_ != storage::Position()) check_own_messages();
   deliver_due();
   confirm();

@@ -105,6 +105,8 @@ class MessageReceiver {
   using Newest = absl::flat_hash_map<uint64_t, std::pair<uint64_t, uint32_t>>;
 
   bool doubts_users(int64_t came_us) const;
+  // Records of former leaders may still come, and messages with them.
+  bool lacks_earlier_terms() const { return log_.applied().term < cluster_.term(); }
   bool may_wait() const;
   void check_own_messages();
   // Returns the undelivered rest. Stops at a message whose record is not applied yet if `patient`,
@@ -136,6 +138,8 @@ class MessageReceiver {
   // Earlier leaders' messages are dropped: those who had subscribed to them are disconnected.
   storage::Term gap_term_{0};
   storage::Position own_gate_;  // of the newest note_own_message(); zero once its fate is known
+  storage::Term seen_term_{0};
+  int64_t term_seen_us_ = 0;    // monotonic
   bool sessions_wait_ = false;  // for has_delivered()
   std::deque<Held> held_;       // unconfirmed, so the senders' windows limit them
   // Two generations bound the memory: when `newer_` is full, it replaces `older_`.

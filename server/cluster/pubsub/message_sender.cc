@@ -158,6 +158,9 @@ void MessageSender::link_ready(NodeId peer) {
   log_end_of_loss(peer);
   receiver.linked = receiver.ever_linked = true;
   receiver.linked_after = newest();
+  // Their publishers have got an error, and they would come behind the next leader's messages.
+  if (!cluster_.leads())
+    receiver.confirmed = std::max(receiver.confirmed, std::min(failed_through_, released_));
   receiver.sent = receiver.confirmed;
   receiver.unconfirmed_bytes = receiver.skipped_after = 0;
   receiver.confirmed_us = receiver.progress_us = clock_.patience_us();

@@ -120,8 +120,9 @@ bool RecordedMessages::settle_oldest() {
   const storage::Position record = oldest.place.first;
   if (record > log_.commit()) return false;
   if (cluster_.replica().committed(record).value_or(false) && note_delivery(oldest.place)) {
-    // A client that has subscribed since may have had the message at another node.
-    if (oldest.is_gap()) {
+    // A client that has subscribed since may have had the message at another node. One that has got
+    // a later leader's messages would get it out of order.
+    if (oldest.is_gap() || record.term < newest_term_) {
       disconnect_(oldest.published_us);
     } else {
       pubsub_.deliver(oldest.channel, oldest.text, oldest.published_us);

@@ -23,8 +23,8 @@ class PubSub;
 
 class RecordedMessages {
  public:
-  // `disconnect` ends the subscribers that had subscribed by that time. They lack a message of
-  // which this node has no text.
+  // `disconnect` ends the subscribers that had subscribed by that time. They lack a message that
+  // this node cannot deliver in its place.
   RecordedMessages(const ClusterView& cluster, const TurnClock& clock, const RecordLog& log,
                    PubSub& pubsub, std::function<void(int64_t subscribed_by_us)> disconnect)
       : cluster_(cluster),

@@ -268,7 +268,43 @@ TEST_F(ClusterRecordedOutputTest, PingDoesNotPutATransactionInDoubt) {
 class FiveNodesRecordedOutputTest : public ClusterRecordedOutputTest {
  protected:
   FiveNodesRecordedOutputTest() { nodes_ = 5; }
+
+  // Its node is cut off, and the leader dies before it has left that node behind.
+  TestClient& subscriber_that_misses_a_record() {
+    std::vector<Member*> others = alive();
+    std::erase_if(others, [&](Member* each) { return each == old_ || each == asked_; });
+    TestClient& listener = subscriber(*others.front());
+    isolate(*others.front());
+    EXPECT_THAT(replies_after_failover(publishing_), EndsWith(":1\r\n"));
+    return listener;
+  }
 };
+
+TEST_F(FiveNodesRecordedOutputTest, ARecordedMessageNeverFollowsThoseOfTheNextLeader) {
+  TestClient& listener = subscriber_that_misses_a_record();
+  ask(*client_, {"PUBLISH", "c", "z"});
+  heal();
+  run_ms(3000);
+  const std::string heard = listener.take();
+  if (listener.closed()) {
+    EXPECT_THAT(heard, Not(HasSubstr(message("a"))));
+  } else {
+    EXPECT_EQ(heard, message("a") + message("b") + message("z"));
+  }
+}
+
+TEST_F(FiveNodesRecordedOutputTest, ASnapshotInPlaceOfALostLeadersRecordDisconnects) {
+  for (Member* member : alive()) kill(*member);
+  members.clear();
+  start(nodes_, {{"snapshot-wal-size", "1mb"}, {"segment-size", "64kb"}, {"backlog-size", "1mb"}});
+  find_roles();
+  TestClient& listener = subscriber_that_misses_a_record();
+  for (int i = 0; i < 400; ++i) ask(*client_, {"SET", "k", std::string(16'000, 'v')});
+  heal();
+  run_ms(3000);
+  EXPECT_TRUE(listener.closed());
+  EXPECT_EQ(listener.take(), "");
+}
 
 TEST_F(FiveNodesRecordedOutputTest, APopIsAnsweredThoughItsQuorumHasOutgrownTheMajority) {
   ask(*client_, {"CLIENT", "QUORUM", "3"});

@@ -114,6 +114,17 @@ TEST_F(MessageGapsTest, ADeposedLeaderDoesNotConfirmAMessageThatOthersLack) {
   EXPECT_THAT(say(*leads, {"PUBLISH", "c", "m"}), StartsWith("-TIMEOUT"));
 }
 
+TEST_F(MessageGapsTest, AFailedMessageOfADeposedLeaderDisconnectsNobodyLater) {
+  start_three();
+  TestClient& listener = subscriber(*third);
+  isolate(*leads);
+  ASSERT_THAT(say(*leads, {"PUBLISH", "c", "failed"}), StartsWith("-TIMEOUT"));
+  say(*asked, {"PUBLISH", "c", "later"});
+  heal_and_settle();
+  EXPECT_FALSE(listener.closed());
+  EXPECT_EQ(listener.take(), message("later"));
+}
+
 TEST_F(MessageGapsTest, APublishIsNotRepeatedBehindTheRecordedMessageOfALaterCommand) {
   start_three();
   TestClient& listener = subscriber(*asked);
