@@ -60,12 +60,17 @@ int64_t MessageReceiver::time_before(int64_t age_us) const {
   return clock_.monotonic_us() - (age_us - age_us / 100);
 }
 
+// No subscription is made under a leader before this node has seen its term.
+int64_t MessageReceiver::before_this_term_us() const {
+  return seen_term_ == cluster_.term() ? term_seen_us_ - 1 : PubSub::kAnyTime;
+}
+
 void MessageReceiver::records_skipped() {
   if (publications_.wants_events()) {
     disconnect_subscribers(PubSub::kAnyTime, "keyspace events, as this node has loaded a snapshot");
   } else if (lacks_earlier_terms()) {
     // The records may have had the only copies of a former leader's messages.
-    disconnect_subscribers(seen_term_ == cluster_.term() ? term_seen_us_ - 1 : PubSub::kAnyTime,
+    disconnect_subscribers(before_this_term_us(),
                            "messages of a former leader, as this node has loaded a snapshot");
   }
 }
@@ -144,10 +149,13 @@ std::string_view MessageReceiver::deliver(std::string_view bytes, bool patient, 
       if (!cluster_.outage() && !cluster_.removed()) break;
       if (!std::exchange(dropped, true)) access_.drop_subscribers();
     }
-    if (message.record != storage::Position() && message.record.term < gap_term_) continue;
-    if (is_new(message.id) && !recorded_.receive(message, subscribed_by_us)) {
-      disconnect_subscribers(subscribed_by_us, "messages of a former leader, which came too late");
-    }
+    // A former leader's message may have been stuck on its link since before a subscription.
+    const bool is_late = message.record != storage::Position() && cluster_.started() &&
+                         message.record.term < cluster_.term();
+    if (is_late && message.record.term < gap_term_) continue;
+    const int64_t by_us = std::min(subscribed_by_us, is_late ? before_this_term_us() : INT64_MAX);
+    if (is_new(message.id) && !recorded_.receive(message, by_us))
+      disconnect_subscribers(by_us, "messages of a former leader, which came too late");
   }
   return bytes;
 }

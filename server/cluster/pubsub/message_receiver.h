@@ -117,6 +117,7 @@ class MessageReceiver {
   std::string_view resume(storage::NodeId sender, const peer::Messages& messages);
   Progress& progress_of(storage::NodeId sender, uint64_t start);
   int64_t time_before(int64_t age_us) const;
+  int64_t before_this_term_us() const;
   void disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed,
                               bool spares_shard_channels = false);
   void note_delivered(storage::NodeId sender, uint64_t session, const peer::Messages& messages);

@@ -34,7 +34,7 @@ class RecordedMessages {
         disconnect_(std::move(disconnect)) {}
 
   // Delivers a message from another node, unless it was already delivered from the log. See
-  // PubSub::deliver. False: it is dropped, as it has waited for a link and a later leader's
+  // PubSub::deliver. False: it is dropped, as it was delayed and a later leader's
   // messages have overtaken it.
   [[nodiscard]] bool receive(const peer::PackedMessage& message, int64_t subscribed_by_us);
   // Starts waiting for the leader's copies of the record's messages. The record may be uncommitted.

@@ -131,6 +131,9 @@ TEST(ShardMessageTest, ADelayedMessageIsOnlyForThoseWhoHadSubscribedWhenItWasPub
   for (const bool hands_over : {false, true}) {
     MessageScenario story({3, 3});
     story.cut(kA, kB);
+    story.federation().world().network.break_between(story.site(kA).leader()->id(),
+                                                     story.site(kB).leader()->id());
+    story.run_ms(50);
     story.publish(5);
     story.run_ms(200);
     std::deque<ReturningSubscriber> late;

@@ -298,8 +298,9 @@ TEST_F(ClusterMessagesTest, ALeaderThatIsCutOffAnswersNoPublishUntilItIsBack) {
   }
 }
 
-TEST_F(ClusterMessagesTest, AMessageThatHasWaitedForItsRecordReachesLaterSubscribers) {
+TEST_F(ClusterMessagesTest, AFormerLeadersMessageReachesOnlyThoseWhoSubscribedBeforeTheNext) {
   start_three();
+  TestClient& earlier = subscriber(*third);
   held = {{asked->id, leads->id}, {third->id, leads->id}};
   TestClient& publisher = send(*leads, {{"SET", "k", "1"}, {"PUBLISH", "c", "m"}});
   run_ms(5);
@@ -309,7 +310,23 @@ TEST_F(ClusterMessagesTest, AMessageThatHasWaitedForItsRecordReachesLaterSubscri
   heal();
   EXPECT_THAT(all_replies(publisher), testing::StartsWith("+OK\r\n:"));
   run_ms(100);
-  EXPECT_EQ(listener.take(), message("m"));
+  EXPECT_EQ(earlier.take(), message("m"));
+  EXPECT_EQ(listener.take(), "");
+}
+
+TEST_F(ClusterMessagesTest, AnAnsweredMessageThatWasStuckOnALinkReachesNoLaterSubscriber) {
+  start_three();
+  for (Member* other : {asked, third}) {
+    held.push_back({leads->id, other->id});
+    held.push_back({other->id, leads->id});
+  }
+  ASSERT_EQ(send(*leads, {{"PUBLISH", "c", "m"}}).take(), ":0\r\n");
+  ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
+  TestClient& listener = subscriber(*leader());
+  heal();
+  run_ms(100);
+  EXPECT_EQ(listener.take(), "");
+  EXPECT_FALSE(listener.closed());
 }
 
 TEST_F(ClusterMessagesTest, ALeaderThatIsCutOffHoldsAPublishEvenIfItKnowsNoSubscriber) {
