@@ -20,15 +20,20 @@ constexpr WriteNeed kNeed = {
 
 }  // namespace
 
+std::vector<NodeId> nodes_left_behind(const storage::Keyspace& keyspace) {
+  std::vector<NodeId> nodes;
+  for (const auto word : std::views::split(storage::system_string(keyspace, kLeftBehindKey), ' ')) {
+    const auto id = base::parse_integer<NodeId::rep>(std::string_view(word));
+    if (id.has_value() && *id != 0) nodes.emplace_back(*id);
+  }
+  return nodes;
+}
+
 // A new leader has applied its whole log, so it reads the newest list that any reply relied on.
 void LeftBehind::began_leading() {
   listed_.clear();
   for (const auto& [peer, link] : cluster_.links()) sender_.leave_behind(peer, std::nullopt);
-  const std::string text(storage::system_string(task_.keyspace(), kLeftBehindKey));
-  for (const auto word : std::views::split(text, ' ')) {
-    const auto id = base::parse_integer<NodeId::rep>(std::string_view(word));
-    if (!id.has_value() || *id == 0) continue;
-    const NodeId node{*id};
+  for (const NodeId node : nodes_left_behind(task_.keyspace())) {
     listed_[node] = 0;
     if (cluster_.links().contains(node)) sender_.leave_behind(node, task_.log.last());
     announce({node});

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "server/cluster/pubsub/message_receiver.h"
 #include "server/cluster/pubsub/message_sender.h"
@@ -14,6 +15,9 @@
 #include "server/engine/keys/task_context.h"
 
 namespace kvorum::server {
+
+// The nodes in the list, as far as this keyspace knows.
+std::vector<storage::NodeId> nodes_left_behind(const storage::Keyspace& keyspace);
 
 class LeftBehind {
  public:

@@ -30,20 +30,19 @@ class WaitingSessions;
 
 class MessageReceiver {
  public:
-  MessageReceiver(const ClusterView& cluster, const ReadIndex& read_index, const TurnClock& clock,
-                  const RecordLog& log, PubSub& pubsub, const Publications& publications,
-                  const Tracking& tracking, Access& access, WaitingSessions& waits, Host& host)
+  MessageReceiver(const ClusterView& cluster, const ReadIndex& read_index, const TaskContext& task,
+                  PubSub& pubsub, const Tracking& tracking, Access& access, WaitingSessions& waits)
       : cluster_(cluster),
         read_index_(read_index),
-        clock_(clock),
-        log_(log),
+        clock_(task.clock),
+        log_(task.log),
         pubsub_(pubsub),
-        publications_(publications),
+        publications_(task.publications),
         tracking_(tracking),
         access_(access),
         waits_(waits),
-        host_(host),
-        recorded_(cluster, clock, log, pubsub, [this](int64_t subscribed_by_us) {
+        host_(task.host),
+        recorded_(cluster, task, pubsub, [this](int64_t subscribed_by_us) {
           disconnect_subscribers(subscribed_by_us, "messages that a lost leader did not send");
         }) {}
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "server/cluster/pubsub/left_behind.h"
 #include "server/cluster/pubsub/message_sender.h"
 #include "server/engine/replies/pubsub.h"
 #include "storage/log/record_output.h"
@@ -106,13 +107,18 @@ void RecordedMessages::end_turn() {
     // While earlier messages keep coming, it is only behind them on a slow link.
     const int64_t due_us =
         std::max(oldest.applied_us, received_us_) + cluster_.election_timeout_us();
-    // A gap waits as long as its leader leads, which sends the messages again or reports their
-    // loss.
+    // As long as its leader leads, that sends the message again or reports its loss.
     const bool may_come = !delivered(oldest.place) &&
                           oldest.place.first.term >= log_.commit().term &&
-                          (oldest.is_gap() || clock_.patience_us() < due_us);
+                          (clock_.patience_us() < due_us || needs_leaders_copy(oldest));
     if (may_come || !settle_oldest()) return;
   }
+}
+
+// A node that was left behind may lack earlier messages, which no record has.
+bool RecordedMessages::needs_leaders_copy(const Awaited& message) const {
+  return message.is_gap() ||
+         std::ranges::contains(nodes_left_behind(task_.keyspace()), cluster_.identity().node);
 }
 
 bool RecordedMessages::settle_oldest() {
@@ -122,7 +128,7 @@ bool RecordedMessages::settle_oldest() {
   if (cluster_.replica().committed(record).value_or(false) && note_delivery(oldest.place)) {
     // A client that has subscribed since may have had the message at another node. One that has got
     // a later leader's messages would get it out of order.
-    if (oldest.is_gap() || record.term < newest_term_) {
+    if (needs_leaders_copy(oldest) || record.term < newest_term_) {
       disconnect_(oldest.published_us);
     } else {
       pubsub_.deliver(oldest.channel, oldest.text, oldest.published_us);

@@ -14,6 +14,7 @@
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_messages.h"
 #include "server/engine/host/turn_clock.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/log/record_log.h"
 #include "storage/log/record.h"
 
@@ -25,11 +26,12 @@ class RecordedMessages {
  public:
   // `disconnect` ends the subscribers that had subscribed by that time. They lack a message that
   // this node cannot deliver in its place.
-  RecordedMessages(const ClusterView& cluster, const TurnClock& clock, const RecordLog& log,
-                   PubSub& pubsub, std::function<void(int64_t subscribed_by_us)> disconnect)
+  RecordedMessages(const ClusterView& cluster, const TaskContext& task, PubSub& pubsub,
+                   std::function<void(int64_t subscribed_by_us)> disconnect)
       : cluster_(cluster),
-        clock_(clock),
-        log_(log),
+        task_(task),
+        clock_(task.clock),
+        log_(task.log),
         pubsub_(pubsub),
         disconnect_(std::move(disconnect)) {}
 
@@ -68,6 +70,7 @@ class RecordedMessages {
   };
 
   void await(Awaited message);
+  bool needs_leaders_copy(const Awaited& message) const;
   bool delivered(const Place& place) const;
   // Returns false if the message was delivered before.
   bool note_delivery(const Place& place);
@@ -75,6 +78,7 @@ class RecordedMessages {
   bool settle_oldest();
 
   const ClusterView& cluster_;
+  const TaskContext& task_;
   const TurnClock& clock_;
   const RecordLog& log_;
   PubSub& pubsub_;
