@@ -31,4 +31,10 @@ const member = io(`http://localhost:${http.address().port}`, { transports: ['web
 member.on(event, (message) => console.log(message));
 await once(member, 'connect');
 
-for await (const line of createInterface(process.stdin)) server.except(member.id).emit(event, line);
+for await (const line of createInterface(process.stdin)) {
+  // During its handshake, ioredis 5 sends a PUBLISH ahead of those that it has queued.
+  if (event.endsWith('ioredis') && pubClient.status !== 'ready') {
+    await new Promise((resolve) => pubClient.once('ready', resolve));
+  }
+  server.except(member.id).emit(event, line);
+}
