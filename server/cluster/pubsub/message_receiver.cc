@@ -60,7 +60,7 @@ int64_t MessageReceiver::time_before(int64_t age_us) const {
   return clock_.monotonic_us() - (age_us - age_us / 100);
 }
 
-// No subscription is made under a leader before this node has seen its term.
+// The latest time at which a client can have subscribed under a former leader.
 int64_t MessageReceiver::before_this_term_us() const {
   return seen_term_ == cluster_.term() ? term_seen_us_ - 1 : PubSub::kAnyTime;
 }

@@ -158,7 +158,8 @@ void MessageSender::link_ready(NodeId peer) {
   log_end_of_loss(peer);
   receiver.linked = receiver.ever_linked = true;
   receiver.linked_after = newest();
-  // Their publishers have got an error, and they would come behind the next leader's messages.
+  // A former leader skips the messages whose PUBLISH has failed: they would come behind those of
+  // the next leader.
   if (!cluster_.leads())
     receiver.confirmed = std::max(receiver.confirmed, std::min(failed_through_, released_));
   receiver.sent = receiver.confirmed;

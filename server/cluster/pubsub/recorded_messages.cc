@@ -35,8 +35,7 @@ bool RecordedMessages::receive(const peer::PackedMessage& message, int64_t subsc
   }
   if (message.number != 0 && !note_delivery(place)) return true;
   const storage::Term term = message.record.term;
-  if (subscribed_by_us != PubSub::kAnyTime && term != storage::Term{0} && term < newest_term_)
-    return false;
+  if (term != storage::Term{0} && term < newest_term_) return false;
   newest_term_ = std::max(newest_term_, term);
   pubsub_.deliver(message.channel, message.text, subscribed_by_us);
   return true;
@@ -107,7 +106,7 @@ void RecordedMessages::end_turn() {
     // While earlier messages keep coming, it is only behind them on a slow link.
     const int64_t due_us =
         std::max(oldest.applied_us, received_us_) + cluster_.election_timeout_us();
-    // As long as its leader leads, that sends the message again or reports its loss.
+    // A leader that still leads sends its copy again, or reports the loss.
     const bool may_come = !delivered(oldest.place) &&
                           oldest.place.first.term >= log_.commit().term &&
                           (clock_.patience_us() < due_us || needs_leaders_copy(oldest));

@@ -17,6 +17,7 @@
 #include "server/engine/dispatch/newest_changes.h"
 #include "server/engine/dispatch/other_nodes.h"
 #include "server/engine/dispatch/oversized_keys.h"
+#include "server/engine/dispatch/published_messages.h"
 #include "server/engine/dispatch/refusals.h"
 #include "server/engine/dispatch/renamed_commands.h"
 #include "server/engine/dispatch/replayed_command.h"
@@ -40,7 +41,6 @@
 #include "server/engine/search/index_upkeep.h"
 #include "server/engine/session/key_waiters.h"
 #include "server/engine/session/transactions.h"
-#include "storage/keyspace/script_keys.h"
 
 namespace kvorum::server {
 
@@ -126,61 +126,6 @@ void take_back(CommandContext& context, size_t reply_begin) {
   context.session.output.drop_from(reply_begin);
   if (context.command.flags & command_flag::kExec) return reply_discarded(context.session, error);
   context.reply.error(error);
-}
-
-// What the messages and events of a command wait for, if it has made no record: what it has read,
-// and its client's earlier writes.
-[[gnu::noinline]] Position record_behind_messages(Node& node, const Session& session,
-                                                  const std::optional<Gate>& gate) {
-  RecordLog& log = node.log();
-  if (!log.leading()) return session.last_write;
-  // Without a lease another leader may have changed what was read. A message can only wait for a
-  // record, and the commit of a new one proves that there was no such change.
-  if (gate.has_value() && gate->read_us != INT64_MIN && node.publications().any_message() &&
-      !log.disk().full()) {
-    node.keys().change({.kind = storage::EffectKind::kSet,
-                        .database = storage::kSystemDatabase,
-                        .key = storage::kScriptRanKey});
-    return log.seal();
-  }
-  return std::max(session.last_write, position_shown(node));
-}
-
-bool is_placed_among_nodes(const Session& session, const Command& command) {
-  const auto is = [](const Command& each) {
-    using enum CommandKind;
-    return each.kind == kSubscription || each.kind == kCount || each.kind == kFence;
-  };
-  return is(command) || ((command.flags & command_flag::kExec) &&
-                         std::ranges::any_of(session.multi.queued, [&](const QueuedCommand& each) {
-                           return is(*each.command);
-                         }));
-}
-
-[[gnu::noinline]] bool only_listens_to_sentinel(const Session& session, const Command& command,
-                                                resp::Arguments arguments) {
-  return adds_subscriptions(command) && !subscribes_to_other_nodes(session, command, arguments);
-}
-
-// `record`: the command's; zero if it has made none.
-[[gnu::noinline]] void publish_collected(Node& node, Session& session, Position record,
-                                         const std::optional<Gate>& gate, OutputKind& kind) {
-  Publications& publications = node.publications();
-  if (kind == OutputKind::kRead && publications.any_message()) kind = OutputKind::kPublishingRead;
-  if (record == Position()) record = record_behind_messages(node, session, gate);
-  publications.publish(record, &session);
-}
-
-// A write's messages are in its record too, so its reply only waits for their confirmation. Any
-// other reply fails without it.
-void wait_for_published(ReplyGates& gates, Session& session, std::optional<Gate>& gate,
-                        OutputKind& kind) {
-  const uint64_t message = std::exchange(session.publisher.awaited_message, 0);
-  if (kind == OutputKind::kWrite || !session.output.has_unsealed())
-    return gates.wait_for_message(session, message);
-  if (!gate.has_value()) gate.emplace();
-  gate->message = message;
-  kind = OutputKind::kPublishingRead;
 }
 
 // MONITOR shows a command after it ran, as in Redis: SELECT with its new database, EXEC after the

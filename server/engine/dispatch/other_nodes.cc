@@ -54,6 +54,22 @@ bool subscribes_to_other_nodes(const Session& session, const Command& command,
   });
 }
 
+bool is_placed_among_nodes(const Session& session, const Command& command) {
+  const auto is = [](const Command& each) {
+    using enum CommandKind;
+    return each.kind == kSubscription || each.kind == kCount || each.kind == kFence;
+  };
+  return is(command) || ((command.flags & command_flag::kExec) &&
+                         std::ranges::any_of(session.multi.queued, [&](const QueuedCommand& each) {
+                           return is(*each.command);
+                         }));
+}
+
+bool only_listens_to_sentinel(const Session& session, const Command& command,
+                              resp::Arguments arguments) {
+  return adds_subscriptions(command) && !subscribes_to_other_nodes(session, command, arguments);
+}
+
 bool counts_at_other_nodes(const Node& node, const Session& session, const Command& command) {
   return has_kind(session, command, CommandKind::kCount) && !node.appears_as_redis_cluster();
 }

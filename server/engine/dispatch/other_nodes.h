@@ -21,6 +21,11 @@ bool subscribes(const Session& session, const Command& command);
 // The same, unless it names only Sentinel's channels.
 bool subscribes_to_other_nodes(const Session& session, const Command& command,
                                resp::Arguments arguments);
+// Its kind is subscription, count or fence, so even a leader may have to wait before it runs.
+bool is_placed_among_nodes(const Session& session, const Command& command);
+// A subscription, outside a transaction, that names only Sentinel's channels.
+bool only_listens_to_sentinel(const Session& session, const Command& command,
+                              resp::Arguments arguments);
 // PUBSUB, unless each node counts only its own subscribers, as in a Redis Cluster.
 bool counts_at_other_nodes(const Node& node, const Session& session, const Command& command);
 // A pause, the end of one, or a CLIENT KILL or UNBLOCK with the id of another node's client.
