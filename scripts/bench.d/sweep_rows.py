@@ -171,6 +171,11 @@ def other_families() -> Iterator[DataSet]:
     yield DataSet("pub/sub", 1, [], [
         read("PUBLISH channel {value}", f"PUBLISH to {count}", subscribers=count)
         for count in (10, 500)])
+    # Fewer publishers of long messages, or the peers would disconnect the subscribers.
+    for size, clients in ((1, 50), (100, 4)):
+        yield DataSet(f"messages of {size} kB", 1, [], [
+            read("PUBLISH channel {value}", "PUBLISH to 500", subscribers=500, clients=count)
+            for count in (1, clients)], value_bytes=1000 * size)
 
 
 DATA_SETS = [*strings(), *collections(), *sets_of_other_members(), *mixed_lengths(),

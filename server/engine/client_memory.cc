@@ -1,22 +1,31 @@
 #include "server/engine/client_memory.h"
 
 #include <algorithm>
+#include <functional>
 #include <vector>
 
 #include "server/engine/host/memory_budget.h"
+#include "server/engine/keys/task_context.h"
 #include "server/engine/options/memory_limit.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/session/session_kind.h"
 
 namespace kvorum::server {
 namespace {
 
-size_t bytes_without_input(const Session& session) {
+size_t own_bytes_without_input(const Session& session) {
   return (session.waits_for == nullptr ? 0 : session.waits_for->bytes) + session.multi.bytes +
-         session.forwarding.bytes + session.unsent_output_bytes() + session.name.size() +
+         session.forwarding.bytes + session.forwarding.held_output_bytes +
+         session.output.own_memory() + session.connection.transport_bytes + session.name.size() +
          session.library_name.size() + session.library_version.size() +
          session.tracked_prefix_bytes +
          bytes_of_listed_names(session.watches.size() + session.subscriptions.size(),
                                session.watches.name_bytes() + session.subscriptions.name_bytes());
+}
+
+size_t own_bytes(const Session& session) {
+  return session.connection.query_buffer_bytes + session.connection.query_buffer_free_bytes +
+         own_bytes_without_input(session);
 }
 
 }  // namespace
@@ -31,14 +40,13 @@ uint64_t limit_of_client_buffers(const Options& options) {
 }
 
 size_t buffer_bytes_of(const Session& session) {
-  return session.connection.query_buffer_bytes + session.connection.query_buffer_free_bytes +
-         bytes_without_input(session);
+  return own_bytes(session) + session.output.shared_bytes();
 }
 
-SessionBuffers sum_buffers(const Sessions& sessions) {
-  SessionBuffers sums;
+SessionBuffers sum_buffers(const Sessions& sessions, const SharedOutput& shared) {
+  SessionBuffers sums = {.client_bytes = shared.bytes()};
   for (const auto& [id, session] : sessions) {
-    const size_t bytes = buffer_bytes_of(*session);
+    const size_t bytes = own_bytes(*session);
     if (session->is_replica) {
       sums.replica_bytes += bytes;
     } else if (is_client(*session)) {
@@ -51,48 +59,85 @@ SessionBuffers sum_buffers(const Sessions& sessions) {
 }
 
 void ClientEviction::evict() {
-  const uint64_t limit = limit_of_client_buffers(options_);
+  const Options& options = task_.options;
+  const uint64_t limit = limit_of_client_buffers(options);
   if (limit == 0) return;
   // The limits of data, clients and other buffers add up to more than there is.
-  if (!MemoryBudget::is_notable(evict_down_to(limit, buffer_bytes_of), options_)) return;
-  const uint64_t reserve = usable_memory(options_) - heap_marks(options_).full_bytes;
-  if (!MemoryBudget::heap_has_room(0, host_, options_, reserve))
-    evict_down_to(MemoryBudget::notable_bytes(options_), buffer_bytes_of);
+  if (!MemoryBudget::is_notable(evict_down_to(limit, own_bytes), options)) return;
+  const uint64_t reserve = usable_memory(options) - heap_marks(options).full_bytes;
+  if (!task_.heap_room.make(0, reserve))
+    evict_down_to(MemoryBudget::notable_bytes(options), own_bytes);
 }
 
 uint64_t ClientEviction::evict_for_output() {
   // Each call looks at all clients, so they must not come after every reply.
   constexpr uint64_t kLeastStepBytes = 64 << 10;
-  const uint64_t limit = limit_of_client_buffers(options_);
+  const uint64_t limit = limit_of_client_buffers(task_.options);
   if (limit == 0) return UINT64_MAX;
-  const uint64_t total = evict_down_to(limit, bytes_without_input);
-  // Copies for many subscribers come and go faster than the allocator gives back their pages.
-  if (MemoryBudget::is_notable(total, options_)) host_.release_free_memory(/*may_wait=*/false);
-  return std::max(limit - std::min(limit, total), kLeastStepBytes);
+  const uint64_t total = evict_down_to(limit, own_bytes_without_input);
+  // Long replies come and go faster than the allocator gives back their pages.
+  if (MemoryBudget::is_notable(total, task_.options))
+    task_.host.release_free_memory(/*may_wait=*/false);
+  // A buffer may take twice what it holds.
+  return std::max((limit - std::min(limit, total)) / 2, kLeastStepBytes);
+}
+
+void ClientEviction::for_each_client(absl::FunctionRef<void(Session&)> visit) {
+  for (const auto& [id, session] : sessions_) {
+    if (is_client(*session)) visit(*session);
+  }
+  task_.cluster->routing().for_each_remote_session(visit);
+}
+
+// A closed session lives until the end of the turn, and its output need not.
+void ClientEviction::free_spare_output() {
+  for_each_client([this](Session& session) {
+    if (session.output.has_unsealed()) return;
+    const bool discards = session.state() == SessionState::kClosed && !gates_.writes_to(session);
+    discards ? session.output.discard() : session.output.free_spare_room();
+  });
 }
 
 // Returns what the remaining clients take.
-uint64_t ClientEviction::evict_down_to(uint64_t limit, size_t (*bytes_of)(const Session&)) {
-  uint64_t total = 0;
-  std::vector<Session*> candidates;
-  const auto add = [&](Session& session) {
-    if (!is_client(session) || session.state() == SessionState::kClosed) return;
-    const size_t bytes = bytes_of(session);
-    total += bytes;
-    if (!session.settings.no_evict && bytes > 0) candidates.push_back(&session);
+uint64_t ClientEviction::evict_down_to(uint64_t limit, BytesOf own_bytes_of) {
+  const auto bytes_of = [&](const Session* session) {
+    return own_bytes_of(*session) + session->output.shared_bytes();
   };
-  for (const auto& [id, session] : sessions_) add(*session);
-  cluster_->routing().for_each_remote_session(add);
-  if (total <= limit) return total;
-  std::sort(candidates.begin(), candidates.end(),
-            [&](const Session* a, const Session* b) { return bytes_of(*a) > bytes_of(*b); });
+  uint64_t own = 0;
+  size_t largest = 0;
+  const auto measure = [&](Session& session) {
+    const size_t bytes = own_bytes_of(session);
+    own += bytes;
+    largest = std::max(largest, bytes + session.output.shared_bytes());
+  };
+  const auto total = [&] { return own + gates_.shared().bytes(); };
+  for_each_client(measure);
+  if (total() <= limit / 2 && largest <= limit) return total();
+
+  free_spare_output();
+  own = 0;
+  std::vector<Session*> candidates;
+  for_each_client([&](Session& session) {
+    if (session.state() == SessionState::kClosed) return;
+    measure(session);
+    if (!session.settings.no_evict && bytes_of(&session) > 0) candidates.push_back(&session);
+  });
+  if (total() <= limit && largest <= limit) return total();
+  std::ranges::sort(candidates, std::greater(), bytes_of);
+  // What a session shares while its reply is being written goes with the next call.
+  uint64_t leaving = 0;
   for (Session* session : candidates) {
-    total -= bytes_of(*session);
+    if (total() <= limit + leaving && bytes_of(session) <= limit) break;
+    own -= own_bytes_of(*session);
     session->close_now();
-    ++statistics_.evicted_clients;
-    if (total <= limit) break;
+    ++task_.statistics.evicted_clients;
+    if (gates_.writes_to(*session)) {
+      leaving += session->output.shared_bytes();
+    } else {
+      session->output.discard();
+    }
   }
-  return total;
+  return total();
 }
 
 }  // namespace kvorum::server

@@ -4,13 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "server/engine/host/host.h"
-#include "server/engine/interfaces/cluster_interface.h"
+#include "absl/functional/function_ref.h"
 #include "server/engine/options/options.h"
 #include "server/engine/session/session.h"
-#include "server/engine/stats/statistics.h"
 
 namespace kvorum::server {
+
+class ReplyGates;
+struct TaskContext;
 
 // maxmemory-clients in bytes; 0: no limit.
 uint64_t limit_of_client_buffers(const Options& options);
@@ -20,30 +21,25 @@ inline size_t bytes_of_listed_names(size_t names, size_t name_bytes) {
   return 256 * names + 2 * name_bytes;
 }
 
-// Bytes of the session's input buffer, queued transaction, forwarded commands, unsent replies,
-// watches, subscriptions, tracked prefixes and blocked command.
+// Bytes of the session's input and output buffers, queued transaction, forwarded commands, watches,
+// subscriptions, tracked prefixes and blocked command. Output that it shares counts in full.
 size_t buffer_bytes_of(const Session& session);
 
-// Sums of buffer_bytes_of(), by who is at the other end.
+// What the sessions' buffers take together, by who is at the other end.
 struct SessionBuffers {
-  size_t client_bytes = 0;
+  size_t client_bytes = 0;   // with all that is shared, once
   size_t replica_bytes = 0;  // Redis replicas
   size_t link_bytes = 0;     // other members, regions and shards
 };
-SessionBuffers sum_buffers(const Sessions& sessions);
+SessionBuffers sum_buffers(const Sessions& sessions, const SharedOutput& shared);
 
-// Closes clients, those with the largest buffers first, until the rest is within the limit. Clients
-// of other nodes count with what they hold here. Those that have said CLIENT NO-EVICT count, but
-// are never closed; other nodes do not count.
+// Keeps clients within their limit: frees the room that they do not use, and then closes them,
+// those with the largest buffers first. Clients of other nodes count with what they hold here.
+// Those that have said CLIENT NO-EVICT count, but are never closed; other nodes do not count.
 class ClientEviction {
  public:
-  ClientEviction(Host& host, const Options& options, const Sessions& sessions,
-                 const ClusterHandle& cluster, Statistics& statistics)
-      : host_(host),
-        options_(options),
-        sessions_(sessions),
-        cluster_(cluster),
-        statistics_(statistics) {}
+  ClientEviction(TaskContext& task, const Sessions& sessions, ReplyGates& gates)
+      : task_(task), sessions_(sessions), gates_(gates) {}
 
   // Counts all buffers. If the heap has used up all usable memory, clients keep less than their
   // limit. REQUIRES: the host has just updated the input figures.
@@ -51,15 +47,17 @@ class ClientEviction {
   // For use between two commands: leaves out the input buffers. Returns by how many bytes the
   // buffers may grow until the next call.
   uint64_t evict_for_output();
+  void free_spare_output();
 
  private:
-  uint64_t evict_down_to(uint64_t limit, size_t (*bytes_of)(const Session&));
+  using BytesOf = size_t (*)(const Session&);
 
-  Host& host_;
-  const Options& options_;
+  void for_each_client(absl::FunctionRef<void(Session&)> visit);
+  uint64_t evict_down_to(uint64_t limit, BytesOf own_bytes_of);
+
+  TaskContext& task_;
   const Sessions& sessions_;
-  const ClusterHandle& cluster_;
-  Statistics& statistics_;
+  ReplyGates& gates_;
 };
 
 }  // namespace kvorum::server

@@ -15,6 +15,7 @@
 #include "server/engine/command/command.h"
 #include "server/engine/command/command_lookup.h"
 #include "server/engine/dispatch/dispatch.h"
+#include "server/engine/host/heap_room.h"
 #include "server/engine/host/host.h"
 #include "server/engine/host/turn_clock.h"
 #include "server/engine/interfaces/cluster_interface.h"
@@ -167,6 +168,7 @@ class Node {
   Eviction& eviction() { return *eviction_; }
   IndexUpkeep& index_upkeep() { return *indexes_; }
   const Defragmenter& defragmenter() const { return *defragmenter_; }
+  HeapRoom& heap_room() { return heap_room_; }
   ClientEviction& client_eviction() { return *client_eviction_; }
   Persistence& persistence() { return *persistence_; }
   ShutDown& shut_down() { return *shut_down_; }
@@ -238,6 +240,7 @@ class Node {
   Host& host_;
   TurnClock clock_;
   Statistics statistics_;
+  HeapRoom heap_room_;
   Features features_;
   const std::unique_ptr<Transactions> transactions_;
   const std::unique_ptr<DiskWriter> disk_;

@@ -361,11 +361,14 @@ std::string RemoteClient::take_replies(size_t max_bytes) {
         break;
       }
       reply_rest_ = next - end;
+      relays_long_reply_ = reply_rest_ > 2 * max_bytes;
     }
     const size_t taken = std::min(reply_rest_, max_bytes - end);
     end += taken;
     reply_rest_ -= taken;
-    if (reply_rest_ == 0) ++answered_;
+    if (reply_rest_ != 0) break;
+    ++answered_;
+    if (std::exchange(relays_long_reply_, false)) break;
   }
   std::string taken(bytes.substr(0, end));
   session.output.sent(end);

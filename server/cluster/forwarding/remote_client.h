@@ -62,6 +62,8 @@ class RemoteClient {
   };
   // Executes and relays a fair share.
   Next serve();
+  // The follower has got only the first pieces of a long reply.
+  bool relays_long_reply() const { return relays_long_reply_; }
   // Exactly one command waits to be executed. For a pipeline, serve() prefetches by itself.
   bool has_lone_command() const { return !waiting_.empty() && received_ - executed_ == 1; }
   // Adds the likely keys of the next commands; returns how many commands. REQUIRES: one waits.
@@ -105,8 +107,9 @@ class RemoteClient {
   uint64_t refused_ = 0;        // the first refused sequence number; 0: none
   uint64_t recalled_ = 0;       // to be given back once it has been tried; 0: none
   uint64_t reported_wait_ = 0;  // the newest command that was reported as waiting
-  size_t reply_rest_ = 0;       // bytes left of a partly relayed reply
-  std::string calls_;           // taken from report_, and relayed up to calls_sent_
+  bool relays_long_reply_ = false;
+  size_t reply_rest_ = 0;  // bytes left of a partly relayed reply
+  std::string calls_;      // taken from report_, and relayed up to calls_sent_
   size_t calls_sent_ = 0;
   storage::Position ahead_;  // the follower holds the sendable replies for it; zeros: none
 };

@@ -116,6 +116,20 @@ size_t RemoteSessions::prefetch_keys(size_t next) {
   return next;
 }
 
+// A follower keeps the pieces of a reply until it has all. So only a few long replies take turns
+// with the other clients, and any further one is relayed to its end.
+bool RemoteSessions::may_pause_reply(const Key& key) {
+  constexpr size_t kMostPausedReplies = 4;
+  if (std::ranges::contains(paused_, key)) return true;
+  std::erase_if(paused_, [this](const Key& each) {
+    const auto row = clients_.find(each);
+    return row == clients_.end() || !row->second->relays_long_reply();
+  });
+  if (paused_.size() == kMostPausedReplies) return false;
+  paused_.push_back(key);
+  return true;
+}
+
 void RemoteSessions::end_turn() {
   // As for this node's own clients: heartbeats and the log do not wait for everybody's pipeline.
   constexpr int64_t kLongTurnUs = 10'000;
@@ -133,7 +147,9 @@ void RemoteSessions::end_turn() {
       continue;
     }
     if (i >= prefetched_end && client.has_lone_command()) prefetched_end = prefetch_keys(i);
-    const RemoteClient::Next next = client.serve();
+    RemoteClient::Next next = client.serve();
+    while (next == RemoteClient::Next::kMore && client.relays_long_reply() && !may_pause_reply(key))
+      next = client.serve();
     client.session.looked_at();  // serve() has dealt with what its own commands have caused
     client.scheduled = next != RemoteClient::Next::kNothing;
     if (next == RemoteClient::Next::kMore) scheduled_.push_back(key);

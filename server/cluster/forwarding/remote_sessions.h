@@ -52,12 +52,14 @@ class RemoteSessions final : public SessionOwner {
   void end_where(const Predicate& over);
   void schedule(RemoteClient& client);
   size_t prefetch_keys(size_t next);
+  bool may_pause_reply(const Key& key);
 
   Node& node_;
   const ClusterView& cluster_;
   ForwardingLinks& links_;
   Clients clients_;
   std::vector<Key> scheduled_;      // have something to do
+  std::vector<Key> paused_;         // see may_pause_reply()
   storage::Lsn membership_lsn_{0};  // at the last tick
 };
 

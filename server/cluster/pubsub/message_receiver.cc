@@ -88,10 +88,14 @@ void MessageReceiver::note_gap(const peer::Gap& gap, storage::Term term, int64_t
 
 void MessageReceiver::disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed,
                                              bool spares_shard_channels) {
-  const size_t closed = pubsub_.disconnect(subscribed_by_us, spares_shard_channels);
-  if (closed == 0) return;
-  host_.log(LogLevel::kWarning,
-            base::concat(closed, " subscribers are disconnected: they may have missed ", missed));
+  note_disconnected(pubsub_.disconnect(subscribed_by_us, spares_shard_channels), missed);
+}
+
+void MessageReceiver::note_disconnected(size_t subscribers, std::string_view missed) {
+  if (subscribers == 0) return;
+  host_.log(
+      LogLevel::kWarning,
+      base::concat(subscribers, " subscribers are disconnected: they may have missed ", missed));
 }
 
 void MessageReceiver::note_delivered(storage::NodeId sender, uint64_t session,
@@ -149,15 +153,28 @@ std::string_view MessageReceiver::deliver(std::string_view bytes, bool patient, 
       if (!cluster_.outage() && !cluster_.removed()) break;
       if (!std::exchange(dropped, true)) access_.drop_subscribers();
     }
-    // A former leader's message may have been stuck on its link since before a subscription.
-    const bool is_late = message.record != storage::Position() && cluster_.started() &&
-                         message.record.term < cluster_.term();
-    if (is_late && message.record.term < gap_term_) continue;
-    const int64_t by_us = std::min(subscribed_by_us, is_late ? before_this_term_us() : INT64_MAX);
-    if (is_new(message.id) && !recorded_.receive(message, by_us))
-      disconnect_subscribers(by_us, "messages of a former leader, which came too late");
+    if (message.record != storage::Position() && cluster_.started() &&
+        message.record.term < cluster_.term()) {
+      deliver_late(message, subscribed_by_us);
+    } else if (is_new(message.id)) {
+      recorded_.receive(message, subscribed_by_us);
+    }
   }
   return bytes;
+}
+
+// A former leader's message may have been stuck on its link since before a subscription of this
+// term. Or it was published after that, by a leader whose clock had stood still. Such a subscriber
+// may neither get it nor miss it. A recorded message is committed, so it is the older one.
+void MessageReceiver::deliver_late(const peer::PackedMessage& message, int64_t subscribed_by_us) {
+  const bool is_dropped = message.record.term < gap_term_;
+  if (!is_dropped && !is_new(message.id)) return;
+  const int64_t surely_by_us = std::min(subscribed_by_us, before_this_term_us());
+  if (message.number == 0) {
+    note_disconnected(pubsub_.disconnect_receivers(message.channel, surely_by_us, subscribed_by_us),
+                      "a message of a former leader");
+  }
+  if (!is_dropped) recorded_.receive(message, surely_by_us);
 }
 
 storage::Lsn MessageReceiver::deliver_due() {
@@ -185,8 +202,6 @@ void MessageReceiver::end_turn() {
   deliver_due();
   confirm();
   recorded_.end_turn();
-  if (const std::optional<int64_t> published_us = recorded_.take_missed_us())
-    disconnect_subscribers(*published_us, "messages of writes that were committed too late");
 }
 
 void MessageReceiver::confirm() {

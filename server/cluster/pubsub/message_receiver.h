@@ -42,8 +42,8 @@ class MessageReceiver {
         access_(access),
         waits_(waits),
         host_(task.host),
-        recorded_(cluster, task, pubsub, [this](int64_t subscribed_by_us) {
-          disconnect_subscribers(subscribed_by_us, "messages that a lost leader did not send");
+        recorded_(cluster, task, pubsub, [this](int64_t subscribed_by_us, std::string_view missed) {
+          disconnect_subscribers(subscribed_by_us, missed);
         }) {}
 
   void receive(const Session& from, const peer::Messages& messages);
@@ -119,6 +119,8 @@ class MessageReceiver {
   int64_t before_this_term_us() const;
   void disconnect_subscribers(int64_t subscribed_by_us, std::string_view missed,
                               bool spares_shard_channels = false);
+  void note_disconnected(size_t subscribers, std::string_view missed);
+  void deliver_late(const peer::PackedMessage& message, int64_t subscribed_by_us);
   void note_delivered(storage::NodeId sender, uint64_t session, const peer::Messages& messages);
   void confirm();
 

@@ -8,14 +8,13 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/container/btree_set.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/cluster/wire/packed_messages.h"
-#include "server/engine/host/turn_clock.h"
 #include "server/engine/keys/task_context.h"
-#include "server/engine/log/record_log.h"
 #include "storage/log/record.h"
 
 namespace kvorum::server {
@@ -24,27 +23,21 @@ class PubSub;
 
 class RecordedMessages {
  public:
-  // `disconnect` ends the subscribers that had subscribed by that time. They lack a message that
-  // this node cannot deliver in its place.
+  // Ends the subscribers that had subscribed by that time. They lack a message that this node
+  // cannot deliver in its place; `missed` says which, for the log.
+  using Disconnect = std::function<void(int64_t subscribed_by_us, std::string_view missed)>;
+
   RecordedMessages(const ClusterView& cluster, const TaskContext& task, PubSub& pubsub,
-                   std::function<void(int64_t subscribed_by_us)> disconnect)
-      : cluster_(cluster),
-        task_(task),
-        clock_(task.clock),
-        log_(task.log),
-        pubsub_(pubsub),
-        disconnect_(std::move(disconnect)) {}
+                   Disconnect disconnect)
+      : cluster_(cluster), task_(task), pubsub_(pubsub), disconnect_(std::move(disconnect)) {}
 
   // Delivers a message from another node, unless it was already delivered from the log. See
-  // PubSub::deliver. False: it is dropped, as it was delayed and a later leader's
-  // messages have overtaken it.
-  [[nodiscard]] bool receive(const peer::PackedMessage& message, int64_t subscribed_by_us);
+  // PubSub::deliver.
+  void receive(const peer::PackedMessage& message, int64_t subscribed_by_us);
   // Starts waiting for the leader's copies of the record's messages. The record may be uncommitted.
   void command_applied(const storage::RecordView& record);
   // Delivers the messages whose leader has been replaced, or is overdue with them.
   void end_turn();
-  // When the newest message was published that was too old to be delivered, since the last call.
-  std::optional<int64_t> take_missed_us() { return std::exchange(missed_us_, std::nullopt); }
   // Call when an incoming peer connection closes: messages may have been lost.
   void connection_closed();
 
@@ -56,7 +49,7 @@ class RecordedMessages {
     int64_t published_us = 0;  // monotonic
     int64_t applied_us = 0;    // TurnClock::patience_us()
     // It stands for messages without a text here, and has the place and time of the last.
-    bool is_gap() const { return channel.empty(); }
+    bool lacks_text() const { return channel.empty(); }
     size_t bytes() const { return sizeof(Awaited) + channel.size() + text.size(); }
   };
   // The first leader after startup sends this node all messages from first contact on. So logged
@@ -79,16 +72,16 @@ class RecordedMessages {
 
   const ClusterView& cluster_;
   const TaskContext& task_;
-  const TurnClock& clock_;
-  const RecordLog& log_;
   PubSub& pubsub_;
-  const std::function<void(int64_t)> disconnect_;
+  const Disconnect disconnect_;
   FirstLeader first_leader_;
   std::deque<Awaited> awaited_;  // in the order in which they were applied
   size_t awaited_bytes_ = 0;
-  std::optional<int64_t> missed_us_;  // monotonic
-  storage::Term newest_term_{0};      // of the messages that have come
-  int64_t received_us_ = 0;           // when a leader's message last came; TurnClock::patience_us()
+  // When the newest message was published that was too old to deliver; monotonic. Disconnecting
+  // looks at all subscribers, so it is done once for a turn.
+  std::optional<int64_t> missed_us_;
+  storage::Term newest_term_{0};  // of the messages that have come
+  int64_t received_us_ = 0;       // when a leader's message last came; TurnClock::patience_us()
   // The newest messages that were delivered. There are gaps: after a broken connection,
   // later messages may come before this node has applied the records of the lost ones.
   absl::btree_set<Place> delivered_;

@@ -6,6 +6,7 @@
 #include "server/commands/long_reply.h"
 #include "server/engine/dispatch/replayed_command.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
 #include "storage/json/layout.h"
 #include "storage/json/quoting.h"
 
@@ -19,15 +20,13 @@ struct NamedPath {
 
 // A JSONPath gets the document inside an array.
 void reply_whole_document(CommandContext& context, const storage::Entry& entry, bool legacy) {
-  constexpr size_t kLeastSharedBytes = size_t{16} << 10;
-  static_assert(kLeastSharedBytes > storage::kMaxInlineValueBytes);
   const std::string_view text = entry.string();
   if (!context.reply.has_room(text.size())) return context.keys.refuse(kReplyTooLong);
   OutputQueue& output = context.session.output;
   context.reply.begin_bulk(text.size() + (legacy ? 0 : 2));
   if (!legacy) output.buffer() += '[';
-  if (text.size() >= kLeastSharedBytes && context.session.may_share_reply()) {
-    output.append_shared(text, entry.share_string());
+  if (text.size() >= SharedOutput::kLeastReplyBytes && context.session.may_share_reply()) {
+    output.append_shared(context.node.gates().shared().share(text, entry.share_string()));
   } else {
     base::append_long(output.buffer(), text);
   }

@@ -28,6 +28,7 @@ void write_search_section(Node& node, InfoLines& lines) {
   lines.add("search_docs_to_index", unread_keys + indexes.backlog());
   lines.add("search_vectors_to_link", to_link);
   lines.add("search_global_total_user", node.index_upkeep().long_searches().cursors().size());
+  lines.add("search_evicted_cursors", node.statistics().evicted_cursors);
   lines.add("search_errors_indexing_failures", failures);
   lines.add_bytes("search_used_memory_indexes", indexes.memory_bytes());
 }

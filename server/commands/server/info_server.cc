@@ -12,6 +12,7 @@
 #include "server/engine/options/tls_options.h"
 #include "server/engine/options/version.h"
 #include "server/engine/persistence/persistence.h"
+#include "server/engine/replies/reply_gates.h"
 #include "server/engine/replies/tracking.h"
 #include "server/engine/replies/waiting_sessions.h"
 #include "server/engine/session/key_waiters.h"
@@ -155,7 +156,7 @@ void write_memory_section(Node& node, InfoLines& lines) {
   const uint64_t used = used_memory(node, process);
   const uint64_t dataset = std::min<uint64_t>(node.keyspace().memory_bytes(), used);
   const uint64_t peak = std::max(process.peak_resident_bytes, used);
-  const SessionBuffers buffers = sum_buffers(node.sessions());
+  const SessionBuffers buffers = sum_buffers(node.sessions(), node.gates().shared());
   lines.add_bytes("used_memory", used);
   lines.add_bytes("used_memory_rss", process.resident_bytes);
   lines.add_bytes("used_memory_peak", peak);

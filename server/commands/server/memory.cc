@@ -6,6 +6,7 @@
 #include "server/engine/client_memory.h"
 #include "server/engine/host/host.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
 #include "storage/types/document/document_indexes.h"
 
 namespace kvorum::server {
@@ -65,7 +66,7 @@ void memory_stats_command(CommandContext& context) {
   const auto resident = static_cast<double>(process.allocator_resident_bytes);
   const auto process_resident = static_cast<double>(process.resident_bytes);
   const auto keys = static_cast<double>(node.keyspace().keys_of_clients());
-  const SessionBuffers buffers = sum_buffers(node.sessions());
+  const SessionBuffers buffers = sum_buffers(node.sessions(), node.gates().shared());
   const Figure figures[] = {
       {"peak.allocated", peak},
       {"total.allocated", total},

@@ -9,6 +9,7 @@
 #include "server/engine/expiry_time.h"
 #include "server/engine/keys/key_prefetch.h"
 #include "server/engine/node.h"
+#include "server/engine/replies/reply_gates.h"
 
 namespace kvorum::server {
 
@@ -19,14 +20,14 @@ using storage::ValueType;
 namespace {
 
 void reply_value(CommandContext& context, const Entry& entry) {
-  constexpr size_t kLeastSharedBytes = size_t{16} << 10;
-  static_assert(kLeastSharedBytes > storage::kMaxInlineValueBytes);
+  static_assert(SharedOutput::kLeastReplyBytes > storage::kMaxInlineValueBytes);
   const std::string_view value = entry.string();
-  if (value.size() < kLeastSharedBytes || !context.session.may_share_reply()) {
+  if (value.size() < SharedOutput::kLeastReplyBytes || !context.session.may_share_reply()) {
     return context.reply.bulk(value);
   }
   context.reply.begin_bulk(value.size());
-  context.session.output.append_shared(value, entry.share_string());
+  context.session.output.append_shared(
+      context.node.gates().shared().share(value, entry.share_string()));
   context.reply.end_bulk();
 }
 

@@ -16,15 +16,6 @@ MemoryBudget::MemoryBudget(Host& host, const Options& options)
   to_bytes_ = std::max(marks.full_bytes, from_bytes_ + marks.full_bytes / 50);
 }
 
-bool MemoryBudget::heap_has_room(uint64_t bytes, Host& host, const Options& options,
-                                 uint64_t extra_bytes) {
-  if (host.allocator() == nullptr) return true;
-  // The pages that an earlier command has just freed still count against the limit.
-  host.release_free_memory(/*may_wait=*/false);
-  return host.allocator()->use().active_bytes + bytes <=
-         heap_marks(options).full_bytes + extra_bytes;
-}
-
 double MemoryBudget::used() const {
   if (allocator_ == nullptr) return 0;
   const uint64_t bytes = std::max(allocator_->use().active_bytes, from_bytes_);

@@ -28,10 +28,6 @@ class MemoryBudget {
   // For how long the job should hold the loop in this turn, to be finished before the budget is
   // spent. This slows the clients down by as much as is needed. `done`: from 0 to 1.
   [[nodiscard]] int64_t catch_up_us(double done) const;
-  // Whether the heap may grow by so much, up to `extra_bytes` above HeapMarks::full_bytes. Takes a
-  // while. REQUIRES: there is a memory-limit.
-  [[nodiscard]] static bool heap_has_room(uint64_t bytes, Host& host, const Options& options,
-                                          uint64_t extra_bytes = 0);
 
  private:
   Allocator* allocator_;  // null: there is no budget

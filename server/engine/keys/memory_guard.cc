@@ -49,7 +49,7 @@ bool MemoryGuard::has_room(uint64_t bytes, bool to_remove) {
   const uint64_t extra_bytes = (to_remove || changes() != 0) && only_removes()
                                    ? usable_memory(options_) * kReservePercent / 100
                                    : 0;
-  if (!MemoryBudget::heap_has_room(bytes, host_, options_, extra_bytes)) return false;
+  if (!heap_room_.make(bytes, extra_bytes)) return false;
   running_.room_until = wanted + step;
   return true;
 }

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "server/engine/host/heap_room.h"
 #include "server/engine/host/host.h"
 #include "server/engine/options/options.h"
 #include "storage/keyspace/effect.h"
@@ -16,7 +17,8 @@ namespace kvorum::server {
 
 class MemoryGuard {
  public:
-  MemoryGuard(Host& host, const Options& options) : host_(host), options_(options) {}
+  MemoryGuard(Host& host, const Options& options, HeapRoom& heap_room)
+      : host_(host), options_(options), heap_room_(heap_room) {}
 
   // What a source or a file has run must have the same effect here, so a replay is not judged.
   void command_begins(bool replays) {
@@ -66,6 +68,7 @@ class MemoryGuard {
 
   Host& host_;
   const Options& options_;
+  HeapRoom& heap_room_;
   bool active_ = false;
   Running running_;
   // Adding up all tables would cost each write too much. So the data is measured again only when

@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "server/engine/host/heap_room.h"
 #include "server/engine/host/time_slice.h"
 #include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/interfaces/features.h"
@@ -36,6 +37,7 @@ struct TaskContext {
   Publications& publications;
   Statistics& statistics;
   const ClusterHandle& cluster;
+  HeapRoom& heap_room;
   TurnBudget budget;
   // True if this node leads, and may make a record now.
   const std::function<bool(WriteNeed)> may_write;

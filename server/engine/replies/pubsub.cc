@@ -66,38 +66,65 @@ void PubSub::report_now() {
   if (reporter_ != nullptr) reporter_->report_now();
 }
 
-size_t PubSub::send(const Listeners& listeners, std::initializer_list<std::string_view> parts,
-                    storage::Position gate, int64_t subscribed_by_us) {
-  std::array<std::string, 2> encoded;  // once for each protocol
+// The end of what each subscriber gets. It is encoded once, and only if there is a subscriber.
+class PubSub::Payload {
+ public:
+  Payload(ReplyGates& gates, std::string_view message) : gates_(gates), message_(message) {}
+
+  const SharedBytes& encoded() {
+    if (!encoded_.bytes.empty()) return encoded_;
+    constexpr size_t kFrameBytes = 32;
+    const bool shares = message_.size() >= SharedOutput::kLeastMessageBytes;
+    if (shares) text_.reserve(message_.size() + kFrameBytes);
+    resp::ReplyWriter(text_, resp::Protocol::kResp2).bulk(message_);
+    encoded_ = shares ? gates_.shared().share(std::move(text_)) : SharedBytes{text_, nullptr};
+    return encoded_;
+  }
+
+ private:
+  ReplyGates& gates_;
+  const std::string_view message_;
+  std::string text_;
+  SharedBytes encoded_;
+};
+
+size_t PubSub::send(const Listeners& listeners, std::initializer_list<std::string_view> first_parts,
+                    Payload& payload, storage::Position gate, int64_t subscribed_by_us) {
+  std::array<std::string, 2> heads;  // once for each protocol
   for (const auto& [id, listener] : listeners) {
     if (listener.since_us > subscribed_by_us) continue;
     Session& session = *listener.session;
-    std::string& bytes = encoded[session.protocol == resp::Protocol::kResp3];
-    if (bytes.empty()) {
-      resp::ReplyWriter writer(bytes, session.protocol);
-      writer.push(parts.size());
-      for (const std::string_view part : parts) writer.bulk(part);
+    std::string& head = heads[session.protocol == resp::Protocol::kResp3];
+    if (head.empty()) {
+      resp::ReplyWriter writer(head, session.protocol);
+      writer.push(first_parts.size() + 1);
+      for (const std::string_view part : first_parts) writer.bulk(part);
     }
-    gates_.push(session, bytes, gate);
+    gates_.push(session, head, gate, payload.encoded());
   }
   return listeners.size();
 }
 
-size_t PubSub::send(const Channels& channels, std::string_view kind, std::string_view channel,
-                    std::string_view message, storage::Position gate, int64_t subscribed_by_us) {
-  const auto row = channels.find(channel);
-  if (row == channels.end()) return 0;
-  return send(row->second, {kind, channel, message}, gate, subscribed_by_us);
+size_t PubSub::send_to_shard_channel(std::string_view channel, std::string_view message,
+                                     storage::Position gate, int64_t subscribed_by_us) {
+  const auto row = shard_channels_.find(channel);
+  if (row == shard_channels_.end()) return 0;
+  Payload payload(gates_, message);
+  return send(row->second, {"smessage", channel}, payload, gate, subscribed_by_us);
 }
 
 size_t PubSub::send_here(std::string_view channel, std::string_view message, storage::Position gate,
                          int64_t subscribed_by_us) {
-  size_t receivers = send(channels_, "message", channel, message, gate, subscribed_by_us);
+  Payload payload(gates_, message);
+  size_t receivers = 0;
+  if (const auto row = channels_.find(channel); row != channels_.end()) {
+    receivers = send(row->second, {"message", channel}, payload, gate, subscribed_by_us);
+  }
   base::LongLoop loop;
   for (const auto& [pattern, listeners] : patterns_) {
     loop.step_over(pattern.size() * channel.size());
     if (!glob_matches(pattern, channel)) continue;
-    receivers += send(listeners, {"pmessage", pattern, channel, message}, gate, subscribed_by_us);
+    receivers += send(listeners, {"pmessage", pattern, channel}, payload, gate, subscribed_by_us);
   }
   return receivers;
 }
@@ -116,7 +143,7 @@ size_t PubSub::publish(Session& publisher, Subscription kind, std::string_view c
     return receivers(kind, channel);
   }
   if (kind == Subscription::kShardChannel) {
-    return send(shard_channels_, "smessage", channel, message, gate, kAnyTime);
+    return send_to_shard_channel(channel, message, gate, kAnyTime);
   }
   return send_here(channel, message, gate);
 }
@@ -137,7 +164,7 @@ void PubSub::deliver(std::string_view fanned_out, std::string_view message,
   if (fanned_out.empty()) return;
   const std::string_view kind = fanned_out.substr(0, 1), channel = fanned_out.substr(1);
   if (kind == kPlain) send_here(channel, message, {}, subscribed_by_us);
-  if (kind == kShard) send(shard_channels_, "smessage", channel, message, {}, subscribed_by_us);
+  if (kind == kShard) send_to_shard_channel(channel, message, {}, subscribed_by_us);
 }
 
 // In the order of their ids, so that what happens does not depend on the addresses that the tables
@@ -157,8 +184,33 @@ size_t PubSub::disconnect(int64_t subscribed_by_us, bool spares_shard_channels) 
       }
     });
   }
+  return close(chosen);
+}
+
+size_t PubSub::disconnect_receivers(std::string_view fanned_out, int64_t after_us, int64_t by_us) {
+  if (fanned_out.empty() || after_us >= by_us) return 0;
+  const std::string_view channel = fanned_out.substr(1);
+  Listeners chosen;
+  base::LongLoop loop;
+  const auto choose = [&](const Listeners& listeners) {
+    for (const auto& [id, listener] : listeners) {
+      loop.step();
+      if (listener.since_us > after_us && listener.since_us <= by_us) chosen.emplace(id, listener);
+    }
+  };
+  const Channels& channels = is_shard_channel(fanned_out) ? shard_channels_ : channels_;
+  if (const auto row = channels.find(channel); row != channels.end()) choose(row->second);
+  for (const auto& [pattern, listeners] : patterns_) {
+    loop.step_over(pattern.size() * channel.size());
+    if (!is_shard_channel(fanned_out) && glob_matches(pattern, channel)) choose(listeners);
+  }
+  return close(chosen);
+}
+
+size_t PubSub::close(const Listeners& listeners) {
   size_t closed = 0;
-  for (const auto& [id, listener] : chosen) {
+  base::LongLoop loop;
+  for (const auto& [id, listener] : listeners) {
     loop.step();
     closed += listener.session->state() != SessionState::kClosed ? 1 : 0;
     listener.session->close_now();

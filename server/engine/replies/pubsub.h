@@ -73,6 +73,8 @@ class PubSub {
   // Closes the sessions that had subscribed by then, so that they notice a gap. Returns how many.
   // Sentinel's channels have no gaps.
   size_t disconnect(int64_t subscribed_by_us, bool spares_shard_channels = false);
+  // The same for those that deliver() would send to, if they subscribed between these times.
+  size_t disconnect_receivers(std::string_view fanned_out, int64_t after_us, int64_t by_us);
 
   // The subscribers of the other nodes. Everything below is about this node alone.
   RemoteSubscribers& remote() { return remote_; }
@@ -102,10 +104,12 @@ class PubSub {
   void remove(const Session& session, Subscription kind, std::string_view name);
   // Pushes `parts` to listeners that subscribed by `subscribed_by_us`. The result counts the others
   // too.
-  size_t send(const Listeners& listeners, std::initializer_list<std::string_view> parts,
-              storage::Position gate, int64_t subscribed_by_us);
-  size_t send(const Channels& channels, std::string_view kind, std::string_view channel,
-              std::string_view message, storage::Position gate, int64_t subscribed_by_us);
+  class Payload;
+  static size_t close(const Listeners& listeners);
+  size_t send(const Listeners& listeners, std::initializer_list<std::string_view> first_parts,
+              Payload& payload, storage::Position gate, int64_t subscribed_by_us);
+  size_t send_to_shard_channel(std::string_view channel, std::string_view message,
+                               storage::Position gate, int64_t subscribed_by_us);
 
   ReplyGates& gates_;
   const FanOut fan_out_;

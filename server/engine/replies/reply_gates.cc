@@ -45,10 +45,25 @@ void ReplyGates::seal(Session& session, const std::optional<Gate>& gate, OutputK
   const std::string_view bytes = session.output.unsealed();
   if (session.proxy.reply_recorder != nullptr) session.proxy.reply_recorder->keep(bytes);
   const size_t size = bytes.size() + session.output.unsealed_shared_bytes();
+  if (bytes.size() >= SharedOutput::kLeastMessageBytes) share_if_repeated(session, kind);
   session.output.seal(gate, kind);
   list_if_gated(session);
   output_grew(session, size);
   if (!session.output.sendable().empty() || session.closing()) session.make_ready();
+}
+
+// One write may give the same to many clients: those that wait at a stream or track a key.
+void ReplyGates::share_if_repeated(Session& session, OutputKind kind) {
+  OutputQueue& output = session.output;
+  const std::string_view bytes = output.unsealed();
+  if (kind != OutputKind::kPush && bytes.size() < SharedOutput::kLeastReplyBytes) return;
+  if (!session.takes_shared_output() || output.unsealed_shared_bytes() != 0) return;
+  SharedBytes shared = shared_.share_if_repeated(bytes, &session);
+  if (shared.owner == nullptr) return;
+  const bool is_long = bytes.size() >= SharedOutput::kLeastReplyBytes;
+  output.drop_unsealed();
+  output.append_shared(std::move(shared));
+  if (is_long) output.free_spare_room();
 }
 
 void ReplyGates::list_if_gated(Session& session) {
@@ -74,14 +89,20 @@ void ReplyGates::seal_until(Session& session, Position record, OutputKind kind) 
   seal(session, gate, kind);
 }
 
-void ReplyGates::push(Session& session, std::string_view bytes, Position record) {
+void ReplyGates::push(Session& session, std::string_view bytes, Position record,
+                      const SharedBytes& rest) {
   if (session.state() == SessionState::kClosed) return;
   // Never into the middle of the reply that is being written, or among those that a script reads.
   if (&session == replying_ && (session.inside.any() || session.output.has_unsealed())) {
-    deferred_pushes_.emplace_back(bytes, record);
+    deferred_pushes_.emplace_back(base::concat(bytes, rest.bytes), record);
     return;
   }
   session.output.buffer().append(bytes);
+  if (rest.owner != nullptr && session.takes_shared_output()) {
+    session.output.append_shared(rest);
+  } else {
+    session.output.buffer().append(rest.bytes);
+  }
   seal_until(session, record, OutputKind::kPush);
 }
 

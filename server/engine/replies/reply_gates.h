@@ -50,7 +50,8 @@ class ReplyGates {
   // It waits for nothing.
   void seal_now(Session& session) { seal(session, std::nullopt, OutputKind::kRead); }
   // One whole message to a session that has not asked for it (pub/sub, MONITOR).
-  void push(Session& session, std::string_view bytes, storage::Position record);
+  void push(Session& session, std::string_view bytes, storage::Position record,
+            const SharedBytes& rest = {});
   // The same without a gate, so that it is never dropped. If the session's command is running, it
   // follows the reply, even if that has not begun.
   void push_after_reply(Session& session, std::string_view bytes);
@@ -61,9 +62,16 @@ class ReplyGates {
   // While a command writes its reply, pushes to its session wait for the end of that.
   void reply_begins(Session& session) { replying_ = &session; }
   void reply_ended(Session& session);
+  // Whether a command may still use its offsets into the session's output.
+  bool writes_to(const Session& session) const {
+    return &session == replying_ || session.inside.any() || session.output.has_unsealed();
+  }
   // The deadline of a reply that begins to wait for a record now, on the clock of
   // TurnClock::patience_us().
   int64_t deadline_us() const;
+
+  // Sealing finds long output that repeats by itself. This is for bytes that are known to.
+  SharedOutput& shared() { return shared_; }
 
   // --- Limits. Sealing checks them by itself.
   // The session holds so many more bytes of output: closes it, or others, if that passes a limit.
@@ -105,6 +113,7 @@ class ReplyGates {
   void forget(Session& session) { std::erase(waiting_, &session); }
 
  private:
+  [[gnu::noinline]] void share_if_repeated(Session& session, OutputKind kind);
   void list_if_gated(Session& session);
   // Ends the waits whose deadline is this time or earlier.
   void give_up(Session& session, int64_t due_us);
@@ -116,6 +125,7 @@ class ReplyGates {
   const RecordLog& log_;
   Statistics& statistics_;
   const LimitClients limit_clients_;
+  SharedOutput shared_;
   uint64_t growth_allowed_ = 0;    // until limit_clients_ is called again
   std::vector<Session*> waiting_;  // have gated output
   bool any_cut_ = false;           // some of it for records that were cut off the log

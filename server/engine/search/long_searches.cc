@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/long_work.h"
+
 namespace kvorum::server {
 namespace {
 
@@ -43,6 +45,24 @@ void LongSearches::tick() {
     if (!discarded_->back()->release()) discarded_->pop_back();
     if (slice.over_now()) break;
   }
+}
+
+bool LongSearches::free_one(int64_t least_idle_us) {
+  if (discarded_->empty()) {
+    const auto idle_since = [](const auto& each) {
+      return each.second.job == nullptr ? INT64_MAX : each.second.idle_since_us;
+    };
+    const auto oldest = std::ranges::min_element(cursors_, {}, idle_since);
+    if (oldest == cursors_.end() ||
+        idle_since(*oldest) > task_.clock.monotonic_us() - least_idle_us)
+      return false;
+    cursors_.erase(oldest);
+    ++task_.statistics.evicted_cursors;
+  }
+  if (discarded_->empty()) return true;
+  while (discarded_->back()->release()) base::keep_alive();
+  discarded_->pop_back();
+  return true;
 }
 
 size_t LongSearches::count_cursors(std::string_view index) const {

@@ -55,6 +55,10 @@ class LongSearches {
   [[nodiscard]] bool tick_wanted() const { return !running_.empty() || !discarded_->empty(); }
   [[nodiscard]] bool holds_memory() const { return tick_wanted() || !cursors_.empty(); }
 
+  // Frees a search that has ended, or else the cursor that has been idle longest, if that is at
+  // least so long. False: there is neither.
+  bool free_one(int64_t least_idle_us);
+
   // By their numbers, which are random, so that no other node has the same.
   [[nodiscard]] std::map<uint64_t, Cursor>& cursors() { return cursors_; }
   [[nodiscard]] size_t count_cursors(std::string_view index) const;

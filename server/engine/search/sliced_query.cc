@@ -47,7 +47,9 @@ bool SlicedQuery::has_room(size_t bytes) {
   const int64_t wanted = allocator->taken_bytes() + static_cast<int64_t>(bytes);
   if (room_until_ != 0 && wanted <= room_until_) return true;
   room_until_ = wanted + step;
-  return MemoryBudget::heap_has_room(bytes, task_.host, task_.options);
+  // A write that makes it judge a key is going through the searches, so none of them may end now.
+  if (!is_working_ && has_begun_) return task_.heap_room.has(bytes);
+  return task_.heap_room.make_for_search(bytes);
 }
 
 }  // namespace kvorum::server

@@ -25,6 +25,7 @@ struct ConnectionFacts {
   uint64_t inputs = 0;
   // For CLIENT LIST.
   size_t query_buffer_bytes = 0, query_buffer_free_bytes = 0, argument_bytes = 0;
+  size_t transport_bytes = 0;  // output that has left the queue, and is not in the socket yet
   uint64_t received_bytes = 0, sent_bytes = 0;
 };
 

@@ -18,6 +18,10 @@ constexpr size_t kCompactBytes = 64 * 1024;
 constexpr std::string_view kPublishedError =
     "-TIMEOUT The other nodes did not confirm the command. Its messages may have been "
     "delivered.\r\n";
+
+// More than growing by doubling leaves.
+bool has_spare_room(const std::string& text) { return text.size() < text.capacity() / 2; }
+
 }  // namespace
 
 bool GateView::opens(const Gate& gate) const {
@@ -38,17 +42,18 @@ bool GateView::opens(const Gate& gate) const {
 
 void OutputQueue::drop_from(size_t offset) {
   buffer_.resize(offset);
-  for (; has_shared_values() && shared_.back().at > offset; shared_.pop_back()) {
-    shared_bytes_ -= shared_.back().unsent.size();
-    unsealed_shared_bytes_ -= shared_.back().unsent.size();
+  for (; has_shared_values() && shared_.back().at >= offset; shared_.pop_back()) {
+    shared_bytes_ -= shared_.back().unsent.size() - 1;
+    unsealed_shared_bytes_ -= shared_.back().unsent.size() - 1;
   }
 }
 
-void OutputQueue::append_shared(std::string_view bytes, storage::LargeValue::Reference owner) {
-  CHECK(sealed_ < buffer_.size() && !bytes.empty());
-  shared_.emplace_back(buffer_.size(), bytes, std::move(owner));
-  shared_bytes_ += bytes.size();
-  unsealed_shared_bytes_ += bytes.size();
+void OutputQueue::append_shared(SharedBytes shared) {
+  CHECK(shared.bytes.size() > 1);
+  shared_.emplace_back(buffer_.size(), shared.bytes, std::move(shared.owner));
+  buffer_ += shared.bytes.front();
+  shared_bytes_ += shared.bytes.size() - 1;
+  unsealed_shared_bytes_ += shared.bytes.size() - 1;
 }
 
 void OutputQueue::seal(const std::optional<Gate>& gate, OutputKind kind) {
@@ -109,7 +114,7 @@ void OutputQueue::replace_if(const Errors& errors, bool revokes, const Predicate
       keep_shared(mark.end);
     } else {
       for (; !shared.empty() && shared.front().at < mark.end; shared.pop_front()) {
-        shared_bytes_ -= shared.front().unsent.size();
+        shared_bytes_ -= shared.front().unsent.size() - 1;
       }
       // A pop gets here only if it is undone, and its record is never merged.
       const bool in_doubt = mark.kind == OutputKind::kWrite && !errors.write_in_doubt.empty() &&
@@ -279,16 +284,29 @@ bool OutputQueue::may_pass_undone(const GateView& view) {
   return false;
 }
 
+// That part of buffer_, with its shared values. `next_shared` moves on to the first one behind it.
+std::string OutputQueue::copy_of(size_t begin, size_t end, size_t& next_shared) const {
+  std::string copy;
+  for (; next_shared < shared_.size() && shared_[next_shared].at < end; ++next_shared) {
+    const Shared& shared = shared_[next_shared];
+    if (shared.at < begin) continue;
+    copy.append(buffer_, begin, shared.at - begin).append(shared.unsent);
+    begin = shared.at + 1;
+  }
+  copy.append(buffer_, begin, end - begin);
+  return copy;
+}
+
 std::vector<OutputQueue::Repeated> OutputQueue::take_repeated() {
   CHECK(must_repeat_ && sealed_ == buffer_.size());
   must_repeat_ = false;
   std::vector<Repeated> repeated;
-  for (size_t begin = open_; !marks_.empty(); marks_.pop_front()) {
+  for (size_t begin = open_, next_shared = 0; !marks_.empty(); marks_.pop_front()) {
     const Mark& mark = marks_.front();
     Repeated& each = repeated.emplace_back();
     each.command = commands_.substr(kept_end_ - kept_bytes_, mark.command_bytes);
     each.is_push = mark.kind == OutputKind::kPush;
-    if (each.command.empty()) each.output = buffer_.substr(begin, mark.end - begin);
+    if (each.command.empty()) each.output = copy_of(begin, mark.end, next_shared);
     kept_bytes_ -= mark.command_bytes;
     if (!kept_watches_.empty() && kept_watches_.front().end == kept_total_ - kept_bytes_) {
       each.watches = std::move(kept_watches_.front().span);
@@ -333,7 +351,7 @@ std::span<std::string_view> OutputQueue::sendable_pieces(std::span<std::string_v
     if (count == room.size() || most_bytes == 0) break;
     add(open.substr(begin, shared_[i].at - begin));
     add(shared_[i].unsent);
-    begin = shared_[i].at;
+    begin = shared_[i].at + 1;
   }
   add(open.substr(begin));
   return room.first(count);
@@ -342,7 +360,7 @@ std::span<std::string_view> OutputQueue::sendable_pieces(std::span<std::string_v
 size_t OutputQueue::sendable_bytes() const {
   size_t bytes = open_ - sent_;
   for (size_t i = 0; i < shared_.size() && shared_[i].at < open_; ++i) {
-    bytes += shared_[i].unsent.size();
+    bytes += shared_[i].unsent.size() - 1;
   }
   return bytes;
 }
@@ -353,26 +371,31 @@ size_t OutputQueue::pass_shared(size_t bytes) {
     Shared& first = shared_.front();
     CHECK(first.at < open_);
     bytes -= first.at - std::exchange(sent_, first.at);
-    const size_t passed = std::min(bytes, first.unsent.size());
-    first.unsent.remove_prefix(passed);
-    shared_bytes_ -= passed;
-    bytes -= passed;
-    if (first.unsent.empty()) shared_.pop_front();
+    if (bytes < first.unsent.size()) {
+      first.unsent.remove_prefix(bytes);
+      shared_bytes_ -= bytes;
+      return 0;
+    }
+    bytes -= first.unsent.size();
+    shared_bytes_ -= first.unsent.size() - 1;
+    ++sent_;
+    shared_.pop_front();
   }
   shared_.release_above(kKeptMarks);
   return bytes;
+}
+
+inline void OutputQueue::restart_buffer() {
+  sent_ = open_ = sealed_ = 0;
+  for (size_t i = 0; i < marks_.size(); ++i) marks_[i].end = 0;  // empty ones
+  base::clear_for_reuse(buffer_, kKeptBytes);
 }
 
 void OutputQueue::sent(size_t bytes) {
   if (has_shared_values()) bytes = pass_shared(bytes);
   CHECK(bytes <= open_ - sent_);
   sent_ += bytes;
-  if (sent_ == buffer_.size()) {
-    sent_ = open_ = sealed_ = 0;
-    for (size_t i = 0; i < marks_.size(); ++i) marks_[i].end = 0;  // empty ones
-    base::clear_for_reuse(buffer_, kKeptBytes);
-    return;
-  }
+  if (sent_ == buffer_.size()) return restart_buffer();
   if (sent_ < kCompactBytes || sent_ < buffer_.size() / 2) return;
   buffer_.erase(0, sent_);
   open_ -= sent_;
@@ -380,6 +403,34 @@ void OutputQueue::sent(size_t bytes) {
   for (size_t i = 0; i < marks_.size(); ++i) marks_[i].end -= sent_;
   for (size_t i = 0; i < shared_.size(); ++i) shared_[i].at -= sent_;
   sent_ = 0;
+}
+
+// --- Memory.
+
+size_t OutputQueue::own_memory() const {
+  const auto memory_of = [](const std::string& text) {
+    // The pages that a long text has not grown into yet take no memory.
+    if (text.capacity() > kKeptBytes && !has_spare_room(text)) return text.size();
+    return text.capacity() - std::string().capacity();
+  };
+  return memory_of(buffer_) + memory_of(commands_) + marks_.capacity() * sizeof(Mark) +
+         shared_.capacity() * sizeof(Shared);
+}
+
+void OutputQueue::free_spare_room() {
+  if (has_spare_room(buffer_)) buffer_.shrink_to_fit();
+  if (commands_.empty()) commands_.shrink_to_fit();
+  marks_.release_above(0);
+  shared_.release_above(0);
+}
+
+void OutputQueue::discard() {
+  CHECK(!has_unsealed());
+  forget_commands();
+  shared_ = {};
+  shared_bytes_ = 0;
+  restart_buffer();
+  free_spare_room();
 }
 
 }  // namespace kvorum::server

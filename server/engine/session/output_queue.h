@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "base/ring.h"
+#include "server/engine/session/shared_output.h"
 #include "server/engine/session/watch_set.h"
 #include "storage/disk/types.h"
-#include "storage/values/large_value.h"
 
 namespace kvorum::server {
 
@@ -80,9 +80,10 @@ class OutputQueue {
   // REQUIRES: nothing from this offset of buffer() on is sealed.
   void drop_from(size_t offset);
 
-  // Appends a stored value without copying it; `owner` keeps the bytes as they are. They are not
-  // part of buffer() or unsealed(). REQUIRES: the same reply has bytes before and after them.
-  void append_shared(std::string_view bytes, storage::LargeValue::Reference owner);
+  // Appends bytes without copying them. In buffer() and unsealed(), one byte stands for them.
+  // REQUIRES: there are at least two.
+  void append_shared(SharedBytes shared);
+  // The unsealed output has so many bytes more than unsealed() shows.
   size_t unsealed_shared_bytes() const { return unsealed_shared_bytes_; }
   bool has_shared_values() const { return !shared_.empty(); }
 
@@ -176,9 +177,10 @@ class OutputQueue {
   }
   // What may leave; if has_shared_values(), only the first piece of it.
   std::string_view sendable() const {
-    if (has_shared_values() && shared_.front().at == sent_) return shared_.front().unsent;
-    const size_t end = has_shared_values() ? std::min(open_, shared_.front().at) : open_;
-    return std::string_view(buffer_).substr(sent_, end - sent_);
+    const std::string_view open(buffer_.data() + sent_, open_ - sent_);
+    if (!has_shared_values() || open.empty()) return open;
+    const Shared& first = shared_.front();
+    return first.at == sent_ ? first.unsent : open.substr(0, first.at - sent_);
   }
   // The first `most_bytes` of what may leave, in as many pieces as fit into `room`. None is empty.
   std::span<std::string_view> sendable_pieces(std::span<std::string_view> room,
@@ -186,8 +188,19 @@ class OutputQueue {
   size_t sendable_bytes() const;
   // REQUIRES: bytes <= sendable_bytes().
   void sent(size_t bytes);
-  // Held in memory, gated or not.
+  // What has not been sent, gated or not.
   size_t size() const { return buffer_.size() - sent_ + shared_bytes_; }
+
+  // --- Memory.
+  // The part of size() that SharedOutput counts.
+  size_t shared_bytes() const { return shared_bytes_; }
+  // What the queue takes itself, used or not.
+  size_t own_memory() const;
+  // Frees the room that is not in use. Offsets into buffer() stay valid, but views do not.
+  void free_spare_room();
+  // For a session that will send nothing more: frees all output. The gates stay.
+  // REQUIRES: no reply is being written.
+  void discard();
 
  private:
   struct Mark {
@@ -200,9 +213,9 @@ class OutputQueue {
     uint32_t command_bytes = 0;
   };
   struct Shared {
-    size_t at;  // it comes before this byte of buffer_, and may leave when that may
+    size_t at;  // the byte of buffer_ that stands for it
     std::string_view unsent;
-    storage::LargeValue::Reference owner;
+    std::shared_ptr<const void> owner;
   };
   struct KeptWatches {
     uint64_t end;  // of their command, counted like kept_total_
@@ -210,7 +223,9 @@ class OutputQueue {
   };
   bool may_pass_undone(const GateView& view);
   void drop_passed_commands();
+  std::string copy_of(size_t begin, size_t end, size_t& next_shared) const;
   size_t pass_shared(size_t bytes);
+  void restart_buffer();
   template <class Predicate>
   void replace_if(const Errors& errors, bool revokes, const Predicate& hopeless);
 
@@ -220,10 +235,10 @@ class OutputQueue {
   size_t sealed_ = 0;
   base::Ring<Mark> marks_;
   base::Ring<Shared> shared_;
-  size_t shared_bytes_ = 0, unsealed_shared_bytes_ = 0;
-  std::string commands_;     // ends with those of marks_
-  size_t kept_bytes_ = 0;    // the sum of Mark::command_bytes
-  size_t kept_end_ = 0;      // in commands_
+  size_t shared_bytes_ = 0, unsealed_shared_bytes_ = 0;  // less the bytes that stand for them
+  std::string commands_;                                 // ends with those of marks_
+  size_t kept_bytes_ = 0;                                // the sum of Mark::command_bytes
+  size_t kept_end_ = 0;                                  // in commands_
   uint64_t kept_total_ = 0;  // bytes of all commands that were ever kept
   base::Ring<KeptWatches> kept_watches_;
   std::shared_ptr<bool> lost_reply_;

@@ -128,6 +128,10 @@ class Session {
   // The end of the log after its last write that got no reply, or may get one before the commit.
   storage::Position unguarded_write;
   resp::ReplyWriter writer() { return {output.buffer(), protocol}; }
+  // What reads its output can take it in pieces.
+  bool takes_shared_output() const {
+    return (connection.gathers_writes && link == nullptr && !is_replica) || proxy.client != nullptr;
+  }
   // The running command's reply goes to a socket that takes pieces, and nothing reads it before.
   bool may_share_reply() const {
     return connection.gathers_writes && !inside.any() && !has_request_id &&

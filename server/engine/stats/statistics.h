@@ -60,6 +60,7 @@ struct Statistics {
   uint64_t connections_received = 0;
   uint64_t connections_rejected = 0;
   uint64_t evicted_clients = 0;
+  uint64_t evicted_cursors = 0;
   uint64_t commands_processed = 0;
   uint64_t commands_forwarded = 0;  // of these, executed by another node
   uint64_t replies_from_log = 0;    // of these, answered from their record: the leader was lost

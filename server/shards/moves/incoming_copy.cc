@@ -30,8 +30,7 @@ bool leaves_room(uint64_t bytes, uint64_t limit) {
 // A cache evicts only after a part has arrived, so the heap has to hold both for a moment.
 std::optional<MoveFailure> lack_of_heap(const ShardContext& context, uint64_t bytes) {
   const TaskContext& task = context.task;
-  if (!MemoryBudget::is_notable(bytes, task.options) ||
-      MemoryBudget::heap_has_room(bytes, task.host, task.options)) {
+  if (!MemoryBudget::is_notable(bytes, task.options) || task.heap_room.make(bytes)) {
     return std::nullopt;
   }
   // Waiting frees what a snapshot or a reply holds, but no data.

@@ -43,6 +43,12 @@ void look_at_idle_clients(Node& node, int64_t now_us) {
 
 }  // namespace
 
+void ClientUpkeep::end_turn(Node& node) {
+  if (!node.heap_room().has_grown_tight()) return;
+  limit_client_memory(node);
+  node.heap_room().make(0);
+}
+
 bool ClientUpkeep::tick(Node& node, int64_t now_us) {
   if (node.options().values().maxmemory_clients != 0 &&
       now_us - last_memory_check_us_ >= kClientMemoryIntervalUs) {

@@ -65,8 +65,7 @@ bool Connection::open_session(SocketKind kind) {
   session_->connection.loopback = addresses.loopback;
   session_->connection.unix_socket = kind == SocketKind::kUnix;
   session_->connection.tls = tls_ != nullptr;
-  // With TLS a copy is a small part of the work.
-  session_->connection.gathers_writes = tls_ == nullptr;
+  session_->connection.gathers_writes = true;
   if (tls_ != nullptr && tls_->certificate() != nullptr &&
       server_.options().tls_auth_clients_user == "cn") {
     session_->connection.certificate_user = common_name(*tls_->certificate());
@@ -554,6 +553,8 @@ bool Connection::idle_since(int64_t monotonic_us) const {
 
 void Connection::release_memory() {
   if (parser_.buffered_bytes() == 0 && !command_waits_) parser_.release_memory();
+  if (session_->output.size() == 0) session_->output.free_spare_room();
+  session_->connection.transport_bytes = transport_->held_bytes();
 }
 
 size_t Connection::undelivered_bytes() const {

@@ -8,7 +8,7 @@
 namespace kvorum::server {
 namespace {
 
-// Evicted clients' buffers already count as free, so close them before serving the next client.
+// Evicted clients' input already counts as free, so close them before serving the next client.
 void close_evicted(Node& node) {
   std::vector<Connection*> evicted;
   for (const auto& [id, session] : node.sessions()) {

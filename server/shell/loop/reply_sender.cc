@@ -1,6 +1,8 @@
 #include "server/shell/loop/reply_sender.h"
 
+#include <algorithm>
 #include <array>
+#include <string>
 
 #include "server/shell/loop/server.h"
 
@@ -8,8 +10,9 @@ namespace kvorum::server {
 
 namespace {
 
-// At most this much is copied into one write request when the socket is full.
-constexpr size_t kWriteBytes = 1 << 20;
+// So much is copied into a write request when the socket is full. It is only there to learn when
+// there is room again: the rest may be shared with many clients.
+constexpr size_t kWriteBytes = 4096;
 // After so much for one client, the loop turns.
 constexpr size_t kBytesAtOnce = 4 << 20;
 // This many bytes of replies are worth a system call of their own.
@@ -17,7 +20,7 @@ constexpr size_t kMaxDeferredBytes = 16 * 1024;
 
 Transfer write_sendable(const OutputQueue& output, Transport& transport) {
   if (!output.has_shared_values()) return transport.write_now(output.sendable());
-  std::array<std::string_view, 128> room;
+  std::array<std::string_view, Transport::kMaxPieces> room;
   // One system call goes on for as long as the client keeps up.
   return transport.write_now(output.sendable_pieces(room, kBytesAtOnce));
 }
@@ -70,9 +73,12 @@ bool ReplySender::send(Transport& transport) {
   return true;
 }
 
-// Only the first piece: send() continues when it is written.
+// send() continues when it is written.
 bool ReplySender::queue_write(Transport& transport) {
-  const std::string_view bytes = session_->output.sendable().substr(0, kWriteBytes);
+  std::array<std::string_view, Transport::kMaxPieces> room;
+  const size_t most = std::max(transport.owed_bytes(), kWriteBytes);
+  std::string bytes;
+  for (const std::string_view piece : session_->output.sendable_pieces(room, most)) bytes += piece;
   if (!transport.write_later(bytes)) return false;
   writing_bytes_ = bytes.size();
   session_->output.sent(writing_bytes_);

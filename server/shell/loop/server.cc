@@ -269,6 +269,7 @@ void Server::flush_replies_and_records() {
 }
 
 void Server::end_turn() {
+  ClientUpkeep::end_turn(*node_);
   flush_replies_and_records();
   node_->next_turn();
   if (const int64_t begin_us = node_->clock().end_turn(); begin_us != 0) {

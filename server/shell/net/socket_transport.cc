@@ -1,6 +1,7 @@
 #include "server/shell/net/socket_transport.h"
 
 #include <fcntl.h>
+#include <linux/sock_diag.h>
 #include <linux/sockios.h>
 #include <poll.h>
 #include <sys/ioctl.h>
@@ -64,6 +65,7 @@ class SocketTransport final : public Transport {
   Transfer write_now(std::span<const std::string_view> pieces) override;
   bool write_later(std::string_view bytes) override;
   void wait_for_room() override;
+  size_t held_bytes() const override { return write_under_way_ ? writing_.size() : 0; }
   size_t unconfirmed_bytes() const override;
 
   SocketAddresses addresses() const override;
@@ -262,7 +264,7 @@ void SocketTransport::wait_for_room() {
 }
 
 size_t SocketTransport::unconfirmed_bytes() const {
-  return (write_under_way_ ? writing_.size() : 0) + unconfirmed_in_socket(descriptor_, kind_);
+  return held_bytes() + unconfirmed_in_socket(descriptor_, kind_);
 }
 
 SocketAddresses SocketTransport::addresses() const {
@@ -273,6 +275,14 @@ SocketAddresses SocketTransport::addresses() const {
 
 Transport& make_socket_transport(uv_loop_t* loop, SocketKind kind, TransportEvents& events) {
   return *new SocketTransport(loop, kind, events);
+}
+
+size_t room_in_socket(int descriptor) {
+  std::array<uint32_t, SK_MEMINFO_VARS> memory{};
+  socklen_t size = sizeof(memory);
+  ::getsockopt(descriptor, SOL_SOCKET, SO_MEMINFO, memory.data(), &size);
+  return memory[SK_MEMINFO_SNDBUF] -
+         std::min(memory[SK_MEMINFO_SNDBUF], memory[SK_MEMINFO_WMEM_QUEUED]);
 }
 
 size_t unconfirmed_in_socket(int descriptor, SocketKind kind) {

@@ -17,5 +17,7 @@ Transport& make_socket_transport(uv_loop_t* loop, SocketKind kind, TransportEven
 
 // The part of Transport::unconfirmed_bytes() that the system has. Any thread.
 size_t unconfirmed_in_socket(int descriptor, SocketKind kind);
+// About how many bytes a write to this TCP socket would take now. 0 if the system does not tell.
+size_t room_in_socket(int descriptor);
 
 }  // namespace kvorum::server

@@ -126,6 +126,10 @@ class Transport {
   // has_room() follows once. The caller keeps its bytes and may go on with write_now() at any time,
   // without a turn of the loop. REQUIRES: opened by connect(), or !all_sent().
   virtual void wait_for_room() = 0;
+  // The next write has to begin with at least so many bytes, which are encrypted already.
+  virtual size_t owed_bytes() const { return 0; }
+  // Copies of output that are not in the socket yet.
+  virtual size_t held_bytes() const = 0;
   // True if close() would lose none of the bytes that write_now() has accepted.
   virtual bool all_sent() const { return true; }
   // Bytes that were written, and would be lost if the connection were reset now.

@@ -64,6 +64,8 @@ class IoThreads {
   void call_later(ThreadTransport& transport);
   void forget_due(ThreadTransport& transport);
   void count_write() { ++figures_.writes; }
+  // Of long writes that were handed to the threads, and are not known to be in the sockets.
+  size_t& long_output_bytes() { return long_output_bytes_; }
 
  private:
   absl::Status open();
@@ -77,6 +79,7 @@ class IoThreads {
   std::vector<std::unique_ptr<Worker>> workers_;
   size_t in_use_ = 0;  // the first in_use_ workers get new connections
   size_t connections_ = 0, closing_ = 0;
+  size_t long_output_bytes_ = 0;
   // Members, as an event may run a script whose collect_now() must resume at the same report.
   Mail<Report> taken_;
   size_t next_report_ = 0, next_byte_ = 0, next_mark_ = 0;

@@ -38,6 +38,7 @@ void ThreadTransport::close() {
   closing_ = true;
   reading_ = false;
   if (due_) threads_.forget_due(*this);
+  count_long_output(0);
   descriptor_ = -1;
   threads_.connection_closes(worker_);
   order(Order::Kind::kClose);
@@ -84,6 +85,7 @@ void ThreadTransport::take_report(Report::Kind kind, bool at_once) {
   if (kind == Report::Kind::kInputEnded) input_end_ = served_->input_end();
   if (kind == Report::Kind::kSent) asked_if_sent_ = false;
   if (kind == Report::Kind::kWriteFailed) write_failed_ = true;
+  if (long_output_bytes_ != 0) count_long_output(held_bytes());
   at_once ? call_events() : call_events_later();
 }
 
@@ -167,13 +169,17 @@ Transfer ThreadTransport::write_now(std::span<const std::string_view> pieces) {
   if (write_failed_) return {Transfer::Outcome::kFailed, 0, "an earlier write has failed"};
   size_t bytes = 0;
   for (const std::string_view piece : pieces) bytes += piece.size();
+  const bool is_crowded = bytes > kCrowdedUnsentBytes &&
+                          threads_.long_output_bytes() - long_output_bytes_ > kCrowdedBytes;
+  const size_t most = is_crowded ? kCrowdedUnsentBytes : kMaxUnsentBytes;
   // The thread keeps writing its count, so a look at it costs a miss in the cache.
-  if (handed_bytes_ - known_sent_bytes_ + bytes > kMaxUnsentBytes) {
+  if (handed_bytes_ - known_sent_bytes_ + bytes > most) {
     known_sent_bytes_ = served_->sent_bytes();
   }
   const uint64_t unsent = handed_bytes_ - known_sent_bytes_;
-  if (writes_later_ || unsent >= kMaxUnsentBytes) return {Transfer::Outcome::kNotNow, 0, ""};
-  const size_t taken = hand_over(pieces, kMaxUnsentBytes - unsent);
+  if (writes_later_ || unsent >= most) return {Transfer::Outcome::kNotNow, 0, ""};
+  const size_t taken = hand_over(pieces, most - unsent);
+  if (taken > kCrowdedUnsentBytes) count_long_output(long_output_bytes_ + taken);
   return {Transfer::Outcome::kDone, static_cast<uint32_t>(taken), ""};
 }
 
@@ -191,13 +197,22 @@ void ThreadTransport::wait_for_room() {
   write_failed_ ? call_events_later() : ask_if_sent();
 }
 
+void ThreadTransport::count_long_output(size_t bytes) {
+  threads_.long_output_bytes() += bytes - std::exchange(long_output_bytes_, bytes);
+  if (bytes != 0) ask_if_sent();
+}
+
 void ThreadTransport::ask_if_sent() {
   if (!std::exchange(asked_if_sent_, true)) order(Order::Kind::kTellIfSent);
 }
 
+size_t ThreadTransport::held_bytes() const {
+  return write_failed_ ? 0 : handed_bytes_ - served_->sent_bytes();
+}
+
 size_t ThreadTransport::unconfirmed_bytes() const {
   // In this order: bytes that enter the socket in between must not be missed.
-  const size_t at_thread = write_failed_ ? 0 : handed_bytes_ - served_->sent_bytes();
+  const size_t at_thread = held_bytes();
   return at_thread + unconfirmed_in_socket(descriptor_, kind_);
 }
 

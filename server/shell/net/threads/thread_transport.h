@@ -23,6 +23,9 @@ class ThreadTransport final : public Transport {
  public:
   // write_now() takes nothing while this much is with the thread and not yet in the socket.
   static constexpr size_t kMaxUnsentBytes = size_t{256} * 1024;
+  // The same once the threads have kCrowdedBytes together, as when many clients get one message.
+  static constexpr size_t kCrowdedUnsentBytes = size_t{16} * 1024;
+  static constexpr size_t kCrowdedBytes = size_t{8} << 20;
 
   // Chooses a thread. accept() comes next, with what Transport::release() has returned.
   ThreadTransport(IoThreads& threads, SocketKind kind, std::shared_ptr<TlsStream> tls,
@@ -45,6 +48,7 @@ class ThreadTransport final : public Transport {
   bool write_later(std::string_view bytes) override;
   // has_room() follows when all_sent().
   void wait_for_room() override;
+  size_t held_bytes() const override;
   size_t unconfirmed_bytes() const override;
 
   SocketAddresses addresses() const override { return addresses_; }
@@ -71,6 +75,7 @@ class ThreadTransport final : public Transport {
 
   void order(Order::Kind kind, size_t number = 0);
   size_t hand_over(std::span<const std::string_view> pieces, size_t most);
+  void count_long_output(size_t bytes);
   void ask_if_sent();
   bool has_input() const { return !unread_.empty() || !input_end_.done(); }
   void count_used(size_t bytes);
@@ -90,6 +95,7 @@ class ThreadTransport final : public Transport {
   size_t used_bytes_ = 0;  // of the input, since the thread was last told
   uint64_t handed_bytes_ = 0;
   uint64_t known_sent_bytes_ = 0;  // served_->sent_bytes() when it was last looked at
+  size_t long_output_bytes_ = 0;   // its part of IoThreads::long_output_bytes()
   resp::FoundCommands found_;
   std::string unread_;  // input that could not be delivered when it came
   Transfer input_end_;  // kDone until the thread reports the end of the input

@@ -80,6 +80,8 @@ class TlsTransport final : public Transport, private TransportEvents {
   Transfer write_now(std::span<const std::string_view> pieces) override;
   bool write_later(std::string_view bytes) override;
   void wait_for_room() override { socket_.wait_for_room(); }
+  size_t owed_bytes() const override { return owed_bytes_; }
+  size_t held_bytes() const override { return unsent_.size() + socket_.held_bytes(); }
   size_t unconfirmed_bytes() const override { return unsent_.size() + socket_.unconfirmed_bytes(); }
 
   SocketAddresses addresses() const override { return socket_.addresses(); }
@@ -316,7 +318,12 @@ Transfer TlsTransport::write_now(std::span<const std::string_view> pieces) {
   size_t taken = std::exchange(owed_bytes_, 0);
   std::string& sending = tls_buffers().sending;
   while (taken < std::min(offered, kTlsWriteBytes)) {
-    const size_t batch = std::min(offered - taken, kTlsBatchBytes);
+    size_t batch = std::min(offered - taken, kTlsBatchBytes);
+    // What the socket does not take stays here, for each of many clients that get the same.
+    if (batch > TlsStream::kRecordBytes) {
+      const size_t room = room_in_socket(descriptor()) & ~(TlsStream::kRecordBytes - 1);
+      batch = std::clamp(room, TlsStream::kRecordBytes, batch);
+    }
     sending.clear();
     if (!encrypt_pieces(*stream_, pieces, taken, batch, sending)) {
       last = {Transfer::Outcome::kFailed, 0, stream_->error()};

@@ -323,10 +323,13 @@ TEST_F(ClusterMessagesTest, AnAnsweredMessageThatWasStuckOnALinkReachesNoLaterSu
   ASSERT_EQ(send(*leads, {{"PUBLISH", "c", "m"}}).take(), ":0\r\n");
   ASSERT_TRUE(wait_for([&] { return leader() != nullptr && leader() != leads; }));
   TestClient& listener = subscriber(*leader());
+  TestClient& of_other_channel = connect(*leader());
+  ask(of_other_channel, {"SUBSCRIBE", "other"});
   heal();
   run_ms(100);
   EXPECT_EQ(listener.take(), "");
-  EXPECT_FALSE(listener.closed());
+  EXPECT_TRUE(listener.closed()) << "a suspended leader may have published it only now";
+  EXPECT_FALSE(of_other_channel.closed());
 }
 
 TEST_F(ClusterMessagesTest, ALeaderThatIsCutOffHoldsAPublishEvenIfItKnowsNoSubscriber) {
@@ -354,7 +357,7 @@ TEST_F(ClusterMessagesTest, AnAnsweredMessageBehindAWaitingOneReachesNoLaterSubs
   ASSERT_EQ(say(*leads, {"GET", "k"}), "$1\r\n1\r\n");
   run_ms(100);
   EXPECT_EQ(listener.take(), "");
-  EXPECT_FALSE(listener.closed());
+  EXPECT_TRUE(listener.closed());
 }
 
 TEST_F(ClusterMessagesTest, ANewLeaderPublishesAfterTheMessagesOfEarlierRecords) {

@@ -69,6 +69,18 @@ TEST_F(MessageGapsTest, ANodeThatWasLeftBehindDisconnectsItsOwnWhenItLeads) {
   EXPECT_EQ(again.take(), message("later"));
 }
 
+TEST_F(MessageGapsTest, ANodeThatWasLeftBehindDeliversNoLaterMessageFromARecord) {
+  start_three();
+  TestClient& missing = subscriber(*third);
+  isolate(*third);
+  EXPECT_THAT(say(*leads, {"PUBLISH", "c", "first"}), StartsWith(":"));
+  all_replies(send(*leads, {{"MULTI"}, {"INCR", "n"}, {"PUBLISH", "c", "second"}, {"EXEC"}}));
+  kill(*leads);
+  heal();
+  EXPECT_TRUE(wait_for([&] { return missing.closed(); }));
+  EXPECT_EQ(missing.take(), "");
+}
+
 TEST_F(MessageGapsTest, ALeaderThatHasNeverHeardOfTheSubscribersLeavesTheirNodeBehindToo) {
   start_three();
   TestClient& missing = subscriber(*third);

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "base/text.h"
-#include "storage/values/large_string.h"
 
 namespace kvorum::server {
 namespace {
@@ -236,6 +235,7 @@ TEST(OutputQueueDeathTest, MoreThanSendableCannotHaveBeenSent) {
 
 TEST(OutputQueueTest, SharedValuesLeaveAsCopiedOnesDo) {
   std::mt19937 random(1);
+  SharedOutput shared;
   OutputQueue sharing, copying;
   const auto both = [&](const auto& act) {
     act(sharing);
@@ -244,18 +244,19 @@ TEST(OutputQueueTest, SharedValuesLeaveAsCopiedOnesDo) {
   uint64_t lsn = 0;
   for (int step = 0; step < 20'000; ++step) {
     const uint64_t recent = lsn - std::min<uint64_t>(lsn, random() % 6);
-    const std::string head(random() % 50 == 0 ? 70'000 : 1, '$');
+    const std::string head(random() % 50 == 0 ? 70'000 : random() % 2, '$');
     both([&](OutputQueue& queue) { queue.buffer() += head; });
     if (random() % 3 != 0) {
-      const auto value = storage::LargeString::create(std::to_string(step));
-      sharing.append_shared(value->view(), value->share());
-      copying.buffer() += value->view();
+      sharing.append_shared(shared.share(std::to_string(10 + step)));
+      copying.buffer() += std::to_string(10 + step);
     }
     if (random() % 10 == 0) both([](OutputQueue& queue) { queue.drop_unsealed(); });
     ASSERT_EQ(sharing.unsealed().size() + sharing.unsealed_shared_bytes(),
               copying.unsealed().size());
     const uint64_t gate = random() % 2 == 0 ? ++lsn : 0;
-    both([&](OutputQueue& queue) { add(queue, "\r\n", gate, OutputKind::kRead); });
+    const std::string_view tail = random() % 2 == 0 ? "\r\n" : "";
+    both([&](OutputQueue& queue) { add(queue, tail, gate, OutputKind::kRead); });
+    if (random() % 4 == 0) sharing.free_spare_room();
     if (random() % 8 == 0)
       both([&](OutputQueue& queue) { queue.drop_above(Lsn{recent}, kErrors); });
     if (random() % 3 == 0) both([&](OutputQueue& queue) { open(queue, recent); });
@@ -268,12 +269,15 @@ TEST(OutputQueueTest, SharedValuesLeaveAsCopiedOnesDo) {
     for (const std::string_view piece : pieces) gathered += piece;
     ASSERT_TRUE(pieces.size() < room.size() ? expected.substr(0, most) == gathered
                                             : expected.substr(0, most).starts_with(gathered));
-    ASSERT_EQ(sharing.sendable().substr(0, most), room[0]);
+    ASSERT_EQ(sharing.sendable().substr(0, most), pieces.empty() ? "" : room[0]);
     ASSERT_EQ(sharing.sendable_bytes(), expected.size());
     ASSERT_EQ(sharing.size(), copying.size());
     const size_t sent = expected.size() - std::min<size_t>(expected.size(), random() % 40);
     both([&](OutputQueue& queue) { queue.sent(sent); });
   }
+  sharing.discard();
+  EXPECT_EQ(sharing.size(), 0u);
+  EXPECT_EQ(shared.bytes(), 0u);
 }
 
 }  // namespace
