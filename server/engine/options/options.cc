@@ -297,8 +297,8 @@ std::vector<Row> wal_rows() {
         "Bytes of extra log to keep, with the snapshot before it."},
        &Options::keep_bytes},
       {{"wal", "keep-moments-for", "", kSeconds, true, false, 0, kNoLimit, "",
-        "Seconds for which a node without an archive keeps the snapshot and log that can undo the "
-        "newest FLUSHALL or FLUSHDB, while the disk has room."},
+        "Seconds for which a node without an archive keeps the snapshot and log that can undo a "
+        "FLUSHALL or FLUSHDB, while the disk has room."},
        &Options::keep_moments_for_s},
       {{"wal", "keep-lsn", "", kInteger, true, false, 0, kNoLimit, "",
         "Setting this makes the node keep the snapshot and log that restore that lsn, for "

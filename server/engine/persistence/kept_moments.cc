@@ -11,16 +11,11 @@
 namespace kvorum::server {
 namespace {
 
-struct MomentKind {
-  std::string_view word;
-  std::optional<KeptMoment> KeptMoments::*moment;
+constexpr std::string_view kFlushKind = "flush", kAskedKind = "asked";
 
-  [[nodiscard]] std::string prefix() const {
-    return base::concat(storage::kKeptMomentPrefix, word, "-");
-  }
-};
-constexpr MomentKind kMomentKinds[] = {{"flush", &KeptMoments::flush},
-                                       {"asked", &KeptMoments::asked}};
+std::string prefix_of_kind(std::string_view kind) {
+  return base::concat(storage::kKeptMomentPrefix, kind, "-");
+}
 
 std::optional<KeptMoment> parse_moment_name(std::string_view name, const std::string& prefix) {
   if (!name.starts_with(prefix)) return std::nullopt;
@@ -32,11 +27,63 @@ std::optional<KeptMoment> parse_moment_name(std::string_view name, const std::st
   return KeptMoment{storage::Lsn{*lsn}, *since_ms};
 }
 
+std::vector<KeptMoment> moments_of_kind(const std::vector<std::string>& names,
+                                        std::string_view kind) {
+  std::vector<KeptMoment> moments;
+  for (const std::string& name : names) {
+    if (const auto found = parse_moment_name(name, prefix_of_kind(kind))) moments.push_back(*found);
+  }
+  return moments;
+}
+
+// The old files go last, so that a crash or a full disk loses no moment.
+absl::Status write_moments_of_kind(storage::FileSystem& files, const std::string& directory,
+                                   const std::vector<std::string>& names, std::string_view kind,
+                                   const std::vector<KeptMoment>& wanted) {
+  const std::string prefix = prefix_of_kind(kind);
+  absl::Status status;
+  for (const KeptMoment& each : wanted) {
+    status.Update(storage::put_empty_file(
+        files, directory, base::concat(prefix, each.lsn.value(), "-", each.since_unix_ms)));
+  }
+  for (const std::string& name : names) {
+    const std::optional<KeptMoment> old = parse_moment_name(name, prefix);
+    if (status.ok() && old.has_value() && !std::ranges::contains(wanted, *old))
+      status.Update(files.remove(storage::join_path(directory, name)));
+  }
+  return status;
+}
+
 }  // namespace
 
+// Each moment keeps a snapshot, so a test suite that flushes all day gets only two. The second one
+// stands for all later flushes, until the first is over.
+void KeptMoments::add_flush(KeptMoment before, storage::Lsn newest_snapshot) {
+  constexpr size_t kMostFlushMoments = 2;
+  if (flushes.empty() ||
+      (flushes.size() < kMostFlushMoments && flushes.back().lsn < newest_snapshot)) {
+    flushes.push_back(before);
+  } else {
+    flushes.back() = {std::min(flushes.back().lsn, before.lsn), before.since_unix_ms};
+  }
+}
+
+void KeptMoments::erase_if(absl::FunctionRef<bool(const KeptMoment&)> is_over) {
+  std::erase_if(flushes, is_over);
+  if (asked.has_value() && is_over(*asked)) asked.reset();
+}
+
+std::vector<storage::Lsn> KeptMoments::lsns() const {
+  std::vector<storage::Lsn> all;
+  for (const KeptMoment& each : flushes) all.push_back(each.lsn);
+  if (asked.has_value()) all.push_back(asked->lsn);
+  return all;
+}
+
 storage::Lsn KeptMoments::oldest() const {
-  const KeptMoment none = {.lsn = storage::Lsn::max()};
-  return std::min(flush.value_or(none).lsn, asked.value_or(none).lsn);
+  storage::Lsn lowest = storage::Lsn::max();
+  for (const storage::Lsn lsn : lsns()) lowest = std::min(lowest, lsn);
+  return lowest;
 }
 
 absl::StatusOr<KeptMoments> read_kept_moments(storage::FileSystem& files,
@@ -44,14 +91,11 @@ absl::StatusOr<KeptMoments> read_kept_moments(storage::FileSystem& files,
   const auto names = files.list(directory);
   if (!names.ok()) return names.status();
   KeptMoments moments;
-  for (const MomentKind& kind : kMomentKinds) {
-    std::optional<KeptMoment>& newest = moments.*kind.moment;  // a crash may have left two
-    for (const std::string& name : *names) {
-      const std::optional<KeptMoment> found = parse_moment_name(name, kind.prefix());
-      if (found.has_value() && found->since_unix_ms >= newest.value_or(KeptMoment()).since_unix_ms)
-        newest = found;
-    }
-  }
+  moments.flushes = moments_of_kind(*names, kFlushKind);
+  std::ranges::sort(moments.flushes, {}, [](const KeptMoment& each) { return each.lsn.value(); });
+  const std::vector<KeptMoment> asked = moments_of_kind(*names, kAskedKind);
+  // A crash may have left two.
+  if (!asked.empty()) moments.asked = std::ranges::max(asked, {}, &KeptMoment::since_unix_ms);
   return moments;
 }
 
@@ -59,20 +103,11 @@ absl::Status write_kept_moments(storage::FileSystem& files, const std::string& d
                                 const KeptMoments& moments) {
   const auto names = files.list(directory);
   if (!names.ok()) return names.status();
-  absl::Status status;
-  for (const MomentKind& kind : kMomentKinds) {
-    const std::optional<KeptMoment>& wanted = moments.*kind.moment;
-    if (wanted.has_value()) {
-      status.Update(storage::put_empty_file(
-          files, directory,
-          base::concat(kind.prefix(), wanted->lsn.value(), "-", wanted->since_unix_ms)));
-    }
-    for (const std::string& name : *names) {
-      const std::optional<KeptMoment> old = parse_moment_name(name, kind.prefix());
-      if (status.ok() && old.has_value() && old != wanted)
-        status.Update(files.remove(storage::join_path(directory, name)));
-    }
-  }
+  std::vector<KeptMoment> asked;
+  if (moments.asked.has_value()) asked.push_back(*moments.asked);
+  absl::Status status =
+      write_moments_of_kind(files, directory, *names, kFlushKind, moments.flushes);
+  status.Update(write_moments_of_kind(files, directory, *names, kAskedKind, asked));
   return status;
 }
 

@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
@@ -19,10 +21,16 @@ struct KeptMoment {
 };
 
 struct KeptMoments {
-  std::optional<KeptMoment> flush;  // before the newest flush
+  // By lsn. Each stands for one or more flushes: it has the lsn before the first of them, and the
+  // time of the last.
+  std::vector<KeptMoment> flushes;
   std::optional<KeptMoment> asked;  // by `keep-lsn`
   bool operator==(const KeptMoments&) const = default;
 
+  // `newest_snapshot`: the cut of the node's newest snapshot.
+  void add_flush(KeptMoment before, storage::Lsn newest_snapshot);
+  void erase_if(absl::FunctionRef<bool(const KeptMoment&)> is_over);
+  [[nodiscard]] std::vector<storage::Lsn> lsns() const;
   // Lsn::max() if there is none.
   [[nodiscard]] storage::Lsn oldest() const;
 };

@@ -33,10 +33,8 @@ void Retention::start(std::vector<PublishedSnapshot> snapshots, storage::SpareSn
                       KeptMoments moments, int64_t log_time_ms) {
   snapshots_ = std::move(snapshots);
   moments_ = saved_moments_ = moments;
+  // A flush that was replayed counts as a new one, as its time may not have been saved.
   before_flush_ = newest_lsn();
-  // A flush that was replayed is no new one if it had been noted.
-  if (moments.flush.has_value() && moments.flush->lsn >= before_flush_)
-    task_.keyspace().take_flushed();
   if (task_.options.keep_lsn != 0) {
     moments_.asked =
         KeptMoment{Lsn{static_cast<uint64_t>(task_.options.keep_lsn)}, task_.clock.now_ms()};
@@ -74,7 +72,7 @@ void Retention::tick() {
   note_moments();
   // A new flush need not be saved at once: until a retirement, a start finds it in the log.
   if (saved_moments_.asked != moments_.asked ||
-      (saved_moments_.flush.has_value() && !moments_.flush.has_value()))
+      saved_moments_.flushes.size() > moments_.flushes.size())
     retire();
   if (backlog_.from() == Lsn::max() && held_from_ == Lsn::max()) return;
   const Lsn held_from = held().first_lsn;
@@ -91,15 +89,13 @@ void Retention::note_backlog() {
 
 void Retention::note_moments() {
   const int64_t now_ms = task_.clock.now_ms();
-  if (task_.keyspace().take_flushed()) moments_.flush = KeptMoment{before_flush_, now_ms};
+  if (task_.keyspace().take_flushed()) moments_.add_flush({before_flush_, now_ms}, newest_lsn());
   before_flush_ = task_.log.applied().lsn;
-  for (std::optional<KeptMoment>* moment : {&moments_.flush, &moments_.asked}) {
-    if (!moment->has_value()) continue;
-    const bool is_over =
-        (now_ms - (*moment)->since_unix_ms) / 1000 >= task_.options.keep_moments_for_s;
-    if (is_over || files_of_moment((*moment)->lsn).first_lsn == Lsn::max()) moment->reset();
-  }
-  if (!task_.options.archive.empty()) moments_.flush.reset();
+  moments_.erase_if([&](const KeptMoment& moment) {
+    return (now_ms - moment.since_unix_ms) / 1000 >= task_.options.keep_moments_for_s ||
+           files_of_moment(moment.lsn).first_lsn == Lsn::max();
+  });
+  if (!task_.options.archive.empty()) moments_.flushes.clear();
 }
 
 BacklogHold::Files Retention::files_of_moment(Lsn lsn) const {
@@ -117,14 +113,16 @@ bool Retention::keep_moment(Lsn lsn) {
   return true;
 }
 
-void Retention::give_up_moments() {
+bool Retention::give_up_oldest_moment() {
+  if (retiring_) return false;  // that may free enough
   const Lsn oldest = moments_.oldest();
-  if (files_of_moment(oldest).first_lsn > newest_lsn()) return;  // it takes no room
+  if (files_of_moment(oldest).first_lsn > newest_lsn()) return false;  // it takes no room
   task_.host.log(LogLevel::kWarning,
                  base::concat("the data of lsn ", oldest.value(),
                               " is no longer kept for recovery, as the log since then takes too "
                               "much of the disk; an archive would keep it"));
-  moments_ = {};
+  moments_.erase_if([oldest](const KeptMoment& moment) { return moment.lsn == oldest; });
+  return true;
 }
 
 const PublishedSnapshot* Retention::before_backlog() const {
@@ -229,8 +227,12 @@ void Retention::retire(uint64_t excess, bool may_reuse) {
   const BacklogHold::Files kept = held();
   held_from_ = kept.first_lsn;
   note_moments();
-  if (excess > 0) give_up_moments();
+  while (excess > 0 && give_up_oldest_moment()) {
+  }
   const BacklogHold::Files wanted = files_of_moment(moments_.oldest());
+  // Each moment keeps its own snapshot, so that the older ones can go before it.
+  std::vector<std::optional<size_t>> bases;
+  for (const Lsn lsn : moments_.lsns()) bases.push_back(files_of_moment(lsn).base);
   storage::Wal& wal = task_.log.wal();
   size_t first = 0;
   Lsn first_lsn{1};
@@ -254,7 +256,8 @@ void Retention::retire(uint64_t excess, bool may_reuse) {
   });
   size_t index = 0;
   for (PublishedSnapshot& snapshot : std::exchange(snapshots_, {})) {
-    if (index >= first || kept.keeps(index) || wanted.keeps(index)) {
+    if (index >= first || kept.keeps(index) || wanted.keeps(index) ||
+        std::ranges::contains(bases, std::optional<size_t>(index))) {
       snapshots_.push_back(std::move(snapshot));
     } else {
       job->removed.push_back(std::move(snapshot.path));

@@ -62,8 +62,8 @@ class Retention {
   void retire(uint64_t excess = 0, bool may_reuse = true);
   // Keeps the data of this lsn for `keep-moments-for` from now on. False: it is gone already.
   [[nodiscard]] bool keep_moment(storage::Lsn lsn);
-  // For a disk that has too little room for the KeptMoments.
-  void give_up_moments();
+  // For a disk that has too little room for the KeptMoments. False: that would free nothing now.
+  bool give_up_oldest_moment();
   bool retiring() const { return retiring_; }
   // Reserves disk space for a snapshot of so many bytes.
   void hold(uint64_t bytes);

@@ -229,7 +229,7 @@ void RoomKeeper::looked(const absl::StatusOr<uint64_t>& free) {
   limit_spares(stats, segment_bytes);
   if (plan_.hold > 0 && !taker_.in_progress()) retention_.hold(plan_.hold);
   // Long before the disk is short of room, as nobody has asked for that log.
-  if (use.history > plan_.snapshot_at / 2) retention_.give_up_moments();
+  if (use.history > plan_.snapshot_at / 2) retention_.give_up_oldest_moment();
   if (plan_.excess == 0 || retention_.retiring()) return;
   const bool looks_for_copies = task_.clock.monotonic_us() >= next_excess_us_;
   if (use.history == 0 && !looks_for_copies) return;

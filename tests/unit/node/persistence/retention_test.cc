@@ -2,7 +2,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
+#include <vector>
 
 #include "server/engine/persistence/kept_moments.h"
 #include "server/engine/persistence/persistence.h"
@@ -95,13 +97,64 @@ TEST_F(KeptMomentTest, AFlushCanBeUndoneForADayThroughRestartsAndSnapshots) {
   EXPECT_EQ(read_kept_moments(host.disk, options.values().data_dir).value(), KeptMoments());
 }
 
-TEST_F(KeptMomentTest, ANewerFlushTakesItsPlace) {
+TEST_F(KeptMomentTest, EachOfTwoFlushesCanBeUndoneForADay) {
   run({"FLUSHALL"});
   write_and_snapshot();
+  advance_ms(40'000'000);
+  const storage::Lsn before_second = node->log().last().lsn;
   run({"FLUSHALL"});
   write_and_snapshot();
+  restart();
+  advance_ms(46'000'000);
+  write_and_snapshot();
+  EXPECT_TRUE(can_restore());
+  EXPECT_EQ(snapshots().size(), 3u);
+
+  advance_ms(500'000);
+  tick();
+  settle();
   EXPECT_FALSE(can_restore());
+  before_ = before_second;
+  EXPECT_TRUE(can_restore());
   EXPECT_EQ(snapshots().size(), 2u);
+
+  advance_ms(40'000'000);
+  tick();
+  settle();
+  EXPECT_EQ(snapshots().size(), 1u);
+}
+
+TEST_F(KeptMomentTest, FlushesWithoutEndKeepADayInTwoSnapshots) {
+  constexpr size_t kRounds = 12, kRoundsInADay = 4;
+  std::vector<storage::Lsn> before_each;
+  for (size_t round = 0; round < kRounds; ++round) {
+    before_each.push_back(node->log().last().lsn);
+    run({"FLUSHALL"});
+    write_and_snapshot();
+    before_ = before_each[round - std::min(round, kRoundsInADay)];
+    EXPECT_TRUE(can_restore()) << round;
+    EXPECT_LE(snapshots().size(), 3u) << round;
+    advance_ms(21'000'000);
+    tick();
+    settle();
+  }
+  before_ = before_each[2];
+  EXPECT_FALSE(can_restore());
+}
+
+TEST_F(KeptMomentTest, AShortageOfDiskCostsTheOlderFlushFirst) {
+  host.disk.set_capacity(100 << 20);
+  run({"FLUSHALL"});
+  for (int round = 0; round < 3; ++round) write_and_snapshot();
+  const storage::Lsn before_second = node->log().last().lsn;
+  run({"FLUSHALL"});
+  for (int round = 0; round < 15 && can_restore(); ++round) {
+    write_and_snapshot();
+    advance_ms(2000);
+  }
+  ASSERT_FALSE(can_restore());
+  before_ = before_second;
+  EXPECT_TRUE(can_restore());
 }
 
 TEST_F(KeptMomentTest, ItIsAskedForAlone) {
@@ -149,12 +202,13 @@ TEST_F(KeptMomentTest, AnAskedMomentOutlastsRestartsAndLaterFlushes) {
 TEST(KeptMomentsTest, TheOldFileStaysIfTheNewOneCannotBeMade) {
   storage::SimulatedDisk disk;
   ASSERT_TRUE(disk.create_directory("data").ok());
-  const KeptMoments old = {.flush = KeptMoment{storage::Lsn{5}, 1}, .asked = {}};
+  const KeptMoments old = {.flushes = {KeptMoment{storage::Lsn{5}, 1}}, .asked = {}};
   ASSERT_TRUE(write_kept_moments(disk, "data", old).ok());
   disk.set_fault([](storage::DiskOperation, const std::string& path) {
     return path.ends_with("-9-2") ? absl::ResourceExhaustedError("full") : absl::OkStatus();
   });
-  EXPECT_FALSE(write_kept_moments(disk, "data", {KeptMoment{storage::Lsn{9}, 2}, {}}).ok());
+  const KeptMoments newer = {.flushes = {KeptMoment{storage::Lsn{9}, 2}}, .asked = {}};
+  EXPECT_FALSE(write_kept_moments(disk, "data", newer).ok());
   EXPECT_EQ(read_kept_moments(disk, "data").value(), old);
 }
 
