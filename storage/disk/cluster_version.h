@@ -53,6 +53,7 @@
 // |    | the log notes a backup from before REGION CREATE or SHARD CREATE |
 // |    | the leader says when a forwarded command waits for a key |
 // |    | a follower confirms that it has received the page of a cursor |
+// |    | the file kvorum-dump has the digest of the dumped keyspace |
 #pragma once
 
 #include <cstdint>
@@ -82,6 +83,8 @@ inline constexpr uint32_t kCopiedQuorumsVersion = 17;
 inline constexpr uint32_t kRegionInUseVersion = 17;
 // Since when a leader's call reports have notes, and a follower sends RECEIVED.
 inline constexpr uint32_t kCallNotesVersion = 17;
+// Since when the file kvorum-dump has a digest.
+inline constexpr uint32_t kDumpDigestVersion = 17;
 
 // The newest version that this build knows.
 [[nodiscard]] uint32_t newest_version();

@@ -5,17 +5,23 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "server/engine/interfaces/cluster_interface.h"
 #include "server/engine/keys/number_spelling.h"
 #include "server/engine/log/disk_writer.h"
+#include "server/engine/persistence/cluster_storage.h"
 #include "server/engine/persistence/save_rules.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/source_key.h"
+#include "storage/log/directory_files.h"
 
 namespace kvorum::server {
 
 void Dump::find_file() {
   remove_unfinished_dump(place());
-  if (find_dump_owner(place()) != DumpOwner::kNoFile) take_into_use();
+  const DumpOwner owner = find_dump_owner(place());
+  if (owner == DumpOwner::kThisServer) saved_digest_ = read_dump_digest(place());
+  if (owner != DumpOwner::kNoFile || was_dump_set_aside(place())) take_into_use();
 }
 
 void Dump::take_into_use() {
@@ -41,6 +47,7 @@ void Dump::step() {
   }
   if (stage_ == Stage::kAwaitsTurn && !persistence_.snapshot_in_progress()) {
     cut_ = task_.log.applied().lsn;
+    cut_digest_ = task_.keyspace().digest();
     outcome_.Update(persistence_.start_snapshot());
     stage_ = Stage::kAwaitsSnapshot;
   }
@@ -61,12 +68,19 @@ void Dump::write_file() {
   if (persistence_.last_snapshot_written())
     snapshot_ = persistence_.retention().lend_snapshot(cut_);
   if (snapshot_ == nullptr) return finish(absl::UnavailableError("its snapshot has failed"));
+  if (snapshot_->lsn == task_.log.applied().lsn) {
+    cut_digest_ = task_.keyspace().digest();
+  } else if (snapshot_->lsn != cut_) {  // it has begun later than it was asked for
+    cut_digest_.reset();
+  }
+  std::optional<storage::Digest> noted;
+  if (task_.cluster->storage().version() >= storage::kDumpDigestVersion) noted = cut_digest_;
   stage_ = Stage::kWriting;
   pace_ = std::make_shared<std::atomic<uint64_t>>(task_.log.disk().next_background_piece_bytes());
   writer_.emplace(task_.host, [place = place(), path = snapshot_->path,
                                room = persistence_.room().room_for_others(),
-                               numbers = std::string(script_numbers(task_)), pace = pace_] {
-    return open_dump_writer(place, path, numbers, room, pace);
+                               numbers = std::string(script_numbers(task_)), noted, pace = pace_] {
+    return open_dump_writer(place, path, numbers, noted, room, pace);
   });
 }
 
@@ -84,6 +98,7 @@ void Dump::finish(absl::Status status) {
   if (outcome_.ok()) {
     last_ok_ = true;
     saved_cut_ = cut_;
+    saved_digest_ = cut_digest_;
     saved_unix_s_ = task_.host.wall_us() / 1'000'000;
     task_.host.log(LogLevel::kInfo,
                    base::concat("the dump ", task_.options.dbfilename, " is written"));
@@ -91,8 +106,10 @@ void Dump::finish(absl::Status status) {
       task_.host.log(LogLevel::kInfo, "the dump has no search indexes: a backup has them");
     return;
   }
+  ++cleanups_;
   task_.host.run(
-      Lane::kBackground, [place = place()] { remove_unfinished_dump(place); }, [] {});
+      Lane::kBackground, [place = place()] { remove_unfinished_dump(place); },
+      [this] { --cleanups_; });
   if (absl::IsCancelled(outcome_)) return;
   last_ok_ = false;
   task_.host.log(LogLevel::kError, base::concat("the dump ", task_.options.dbfilename,
@@ -112,6 +129,40 @@ void Dump::show_in(SaveFigures& figures) const {
   if (!in_use_ || !task_.options.write_dump) return;
   figures.last_ok &= last_ok_;
   figures.last_unix_s = saved_unix_s_;
+}
+
+bool Dump::matches_keyspace() const {
+  return saved_digest_.has_value() && *saved_digest_ == task_.keyspace().digest();
+}
+
+bool Dump::prepare_stop(int64_t stop_us, bool may_wait) {
+  constexpr int64_t kLeaderAnswerUs = 500'000;
+  cancel();
+  has_writes_until_stop_ = false;
+  if (cleanups_ > 0) return false;  // the writer may still rename its file into place
+  if (!matches_keyspace()) return true;
+  // A follower that lags, or is cut off, has an old keyspace.
+  const absl::StatusOr<bool> current = persistence_.has_writes_until(stop_us);
+  has_writes_until_stop_ = current.value_or(false);
+  return has_writes_until_stop_ || !current.ok() || !may_wait ||
+         task_.clock.monotonic_us() - stop_us >= kLeaderAnswerUs;
+}
+
+void Dump::set_aside_unless_current() {
+  if (!storage::is_free_name(task_.options.dbfilename)) return;  // no dump can have that name
+  const DumpOwner owner = find_dump_owner(place());
+  if (owner == DumpOwner::kNoFile) return;
+  if (owner == DumpOwner::kThisServer && has_writes_until_stop_ && matches_keyspace()) return;
+  // Somebody wants to restore that dump. The next start says how: check_no_dump_was_added().
+  if (task_.log.started() && task_.options.role().holds_data &&
+      task_.keyspace().keys_of_clients() == 0 && was_dump_added_since(place(), task_.log.time_ms()))
+    return;
+  const absl::StatusOr<std::string> name = set_dump_aside(place());
+  task_.host.log(
+      name.ok() ? LogLevel::kWarning : LogLevel::kError,
+      base::concat("the dump ", task_.options.dbfilename, " may lack writes, ",
+                   name.ok() ? base::concat("and is renamed to ", *name)
+                             : base::concat("and cannot be renamed: ", name.status().message())));
 }
 
 }  // namespace kvorum::server

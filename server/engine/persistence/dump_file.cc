@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "server/engine/persistence/rdb_copy.h"
+#include "storage/disk/byte_order.h"
 #include "storage/disk/sequential_file.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/directory_files.h"
@@ -16,6 +17,8 @@
 
 namespace kvorum::server {
 namespace {
+
+constexpr std::string_view kStaleDumpSuffix = ".stale", kForeignDumpSuffix = ".original";
 
 std::string path_beside_dump(const DumpPlace& place, std::string_view name) {
   return storage::join_path(place.directory, name);
@@ -34,24 +37,19 @@ absl::StatusOr<std::string> read_dump_checksum(const DumpPlace& place, std::stri
   return bytes;
 }
 
-absl::Status note_own_dump(const DumpPlace& place) {
+// The checksum comes last, where release 0.7.0 reads it.
+absl::Status note_own_dump(const DumpPlace& place, std::optional<storage::Digest> digest) {
   const auto checksum = read_dump_checksum(place, place.name);
   if (!checksum.ok()) return checksum.status();
+  std::string note;
+  if (digest.has_value()) storage::append_little_endian(*digest, note);
   return storage::replace_file(place.files, path_beside_dump(place, storage::kDumpChecksumName),
-                               *checksum);
+                               note + *checksum);
 }
 
 absl::Status keep_foreign_dump(const DumpPlace& place) {
   if (find_dump_owner(place) != DumpOwner::kOther) return absl::OkStatus();
-  const auto names = place.files.list(place.directory);
-  if (!names.ok()) return names.status();
-  std::string kept = place.name + ".original";
-  for (int number = 2; std::ranges::binary_search(*names, kept); ++number) {
-    kept = base::concat(place.name, ".original-", number);
-  }
-  const absl::Status status =
-      place.files.rename(path_beside_dump(place, place.name), path_beside_dump(place, kept));
-  return status.ok() ? place.files.sync_directory(place.directory) : status;
+  return set_dump_aside(place).status();
 }
 
 bool has_keys(const DumpPlace& place) {
@@ -70,10 +68,11 @@ bool has_keys(const DumpPlace& place) {
 class DumpWriter final : public PartMaker {
  public:
   DumpWriter(DumpPlace place, std::unique_ptr<PartMaker> copy, std::unique_ptr<storage::File> file,
-             uint64_t max_bytes, DumpPace pace)
+             std::optional<storage::Digest> digest, uint64_t max_bytes, DumpPace pace)
       : place_(std::move(place)),
         copy_(std::move(copy)),
         file_(std::move(file)),
+        digest_(digest),
         max_bytes_(max_bytes),
         pace_(std::move(pace)) {}
 
@@ -110,12 +109,13 @@ class DumpWriter final : public PartMaker {
                                    path_beside_dump(place_, place_.name));
     }
     if (status.ok()) status = place_.files.sync_directory(place_.directory);
-    return status.ok() ? note_own_dump(place_) : status;
+    return status.ok() ? note_own_dump(place_, digest_) : status;
   }
 
   const DumpPlace place_;
   const std::unique_ptr<PartMaker> copy_;
   const std::unique_ptr<storage::File> file_;
+  const std::optional<storage::Digest> digest_;
   const uint64_t max_bytes_;
   const DumpPace pace_;
   uint64_t bytes_ = 0;
@@ -144,9 +144,42 @@ bool was_dump_added_since(const DumpPlace& place, uint64_t unix_ms) {
   return (was_moved_in || std::max(dump.created_ms, dump.written_ms) > since_ms) && has_keys(place);
 }
 
+std::optional<storage::Digest> read_dump_digest(const DumpPlace& place) {
+  const auto note =
+      storage::read_whole_file(place.files, path_beside_dump(place, storage::kDumpChecksumName));
+  if (!note.ok() || note->size() != sizeof(storage::Digest) + sizeof(uint64_t)) return std::nullopt;
+  return storage::load_little_endian<storage::Digest>(note->data());
+}
+
+absl::StatusOr<std::string> set_dump_aside(const DumpPlace& place) {
+  const auto names = place.files.list(place.directory);
+  if (!names.ok()) return names.status();
+  const bool is_own = find_dump_owner(place) == DumpOwner::kThisServer;
+  const std::string first =
+      base::concat(place.name, is_own ? kStaleDumpSuffix : kForeignDumpSuffix);
+  std::string kept = first;
+  for (int number = 2; std::ranges::binary_search(*names, kept); ++number) {
+    kept = base::concat(first, "-", number);
+  }
+  absl::Status status =
+      place.files.rename(path_beside_dump(place, place.name), path_beside_dump(place, kept));
+  if (status.ok()) status = place.files.sync_directory(place.directory);
+  if (!status.ok()) return status;
+  return kept;
+}
+
+bool was_dump_set_aside(const DumpPlace& place) {
+  const auto names = place.files.list(place.directory);
+  return names.ok() && std::ranges::any_of(*names, [&](const std::string& name) {
+           return name.starts_with(base::concat(place.name, kStaleDumpSuffix)) ||
+                  name.starts_with(base::concat(place.name, kForeignDumpSuffix));
+         });
+}
+
 absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(const DumpPlace& place,
                                                             const std::string& snapshot,
                                                             const std::string& script_numbers,
+                                                            std::optional<storage::Digest> digest,
                                                             uint64_t max_bytes, DumpPace pace) {
   if (!storage::is_free_name(place.name)) {
     return absl::InvalidArgumentError(
@@ -158,7 +191,7 @@ absl::StatusOr<std::unique_ptr<PartMaker>> open_dump_writer(const DumpPlace& pla
   auto file =
       storage::create_anew(place.files, path_beside_dump(place, storage::kUnfinishedDumpName));
   if (!file.ok()) return file.status();
-  return std::make_unique<DumpWriter>(place, *std::move(copy), *std::move(file), max_bytes,
+  return std::make_unique<DumpWriter>(place, *std::move(copy), *std::move(file), digest, max_bytes,
                                       std::move(pace));
 }
 

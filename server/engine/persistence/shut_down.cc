@@ -44,19 +44,19 @@ void ShutDown::tick() {
     in_progress_ = false;
     return;
   }
-  persistence_.dump().cancel();
+  Dump& dump = persistence_.dump();
+  if (!dump.prepare_stop(begun_us_, /*may_wait=*/!skips_long_waits_)) return;
+  has_own_dump_ = snapshot_ && options_.write_dump && log_.started() && dump.outcome().ok();
   if (!log_.started()) {  // still loading: nothing of this run is on disk
     closing_log_ = true;
-    host_.stopped(0);
-    return;
+    return end(0);
   }
   if (log_.disk().waits_for_room()) {
     // Nothing is queued: what did not fit was undone and refused, or is still in the log on disk.
     closing_log_ = true;
     host_.log(LogLevel::kWarning,
               "the disk is full: stopping, but the log is not marked as cleanly stopped");
-    host_.stopped(0);
-    return;
+    return end(0);
   }
   constexpr int64_t kPatienceUs = 2'000'000;
   StopStage stage = skips_long_waits_ ? StopStage::kNow : StopStage::kOverdue;
@@ -65,8 +65,15 @@ void ShutDown::tick() {
   closing_log_ = true;
   log_.disk().close_cleanly([this](const absl::Status& status) {
     if (!status.ok()) host_.log(LogLevel::kError, base::view(status.message()));
-    host_.stopped(status.ok() ? 0 : 1);
+    end(status.ok() ? 0 : 1);
   });
+}
+
+// The dump of SHUTDOWN SAVE has every write from before the stop. It stays even if other members
+// have gone on since.
+void ShutDown::end(int exit_code) {
+  if (!has_own_dump_) persistence_.dump().set_aside_unless_current();
+  host_.stopped(exit_code);
 }
 
 }  // namespace kvorum::server

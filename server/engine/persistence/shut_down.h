@@ -1,6 +1,6 @@
 // A clean stop, step by step: takes a snapshot if one is wanted, hands leadership over, waits for
-// commands that are under way, writes and syncs the log, and marks it as cleanly stopped. Belongs
-// to the loop.
+// commands that are under way, writes and syncs the log, marks it as cleanly stopped, and renames a
+// stale dump. Belongs to the loop.
 #pragma once
 
 #include <cstdint>
@@ -41,6 +41,8 @@ class ShutDown {
   void tick();
 
  private:
+  void end(int exit_code);
+
   Host& host_;
   const Options& options_;
   const TurnClock& clock_;
@@ -50,6 +52,7 @@ class ShutDown {
   int64_t begun_us_ = 0;
   bool in_progress_ = false, snapshot_ = false, force_ = false, closing_log_ = false;
   bool skips_long_waits_ = false;
+  bool has_own_dump_ = false;  // this stop has written one
 };
 
 }  // namespace kvorum::server

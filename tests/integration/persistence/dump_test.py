@@ -106,7 +106,7 @@ class Standalone(Dumps):
         node = self.after_redis()
         dump = self.dump_of(node)
         node.ask("FLUSHALL")
-        node.stop()
+        node.kill()  # a clean stop would rename the dump
         self.start_empty(node)  # beside the dump that it has imported
         for bring in (lambda: dump.write_bytes(DUMP_OF_REDIS), lambda: older.replace(dump)):
             time.sleep(0.02)  # the times of files are coarse
@@ -121,7 +121,7 @@ class Standalone(Dumps):
         node.ask("SAVE")
         backup = dump.read_bytes()
         node.ask("FLUSHALL")
-        node.stop()
+        node.kill()  # a clean stop would rename the dump
         self.start_empty(node)
         time.sleep(0.02)  # the times of files are coarse
         dump.write_bytes(backup)
@@ -134,6 +134,21 @@ class Standalone(Dumps):
         self.assertEqual(node.process.wait(60), 0)
         node.start()
         self.assertEqual(self.keys(node), self.keys_in_dump(node))
+
+    def test_a_clean_stop_leaves_no_dump_that_lacks_a_write(self) -> None:
+        node = self.after_redis()
+        dump = self.dump_of(node)
+        node.stop()
+        self.assertFalse(dump.exists())
+        self.assertEqual(self.kept_files(), [DUMP_OF_REDIS])
+        node.start()
+        self.keys(node)
+        node.ask("SAVE")
+        saved = dump.read_bytes()
+        self.write(node, "more")
+        node.stop()
+        self.assertFalse(dump.exists())
+        self.assertEqual(dump.with_name("dump.rdb.stale").read_bytes(), saved)
 
     def test_it_can_be_turned_off(self):
         node = self.after_redis("--write-dump", "no")
