@@ -146,6 +146,24 @@ absl::StatusOr<bool> ArchiveJobs::check_and_prune(const storage::Incarnation& in
   return true;
 }
 
+absl::StatusOr<size_t> ArchiveJobs::note_other_histories(const storage::Incarnation& incarnation,
+                                                         const OwnOrigin& origin) {
+  const auto names = store_->list_folders();
+  if (!names.ok()) return names.status();
+  size_t uploaded = 0;
+  for (const std::string& name : *names) {
+    const std::optional<storage::Incarnation> other = storage::parse_archive_folder_name(name);
+    if (!other.has_value() || *other == incarnation || noted_histories_.contains(*other)) continue;
+    if (origin.has_value() && origin->parent == *other) continue;  // it cannot replace its child
+    const std::string note = storage::beside_name(*other);
+    const absl::Status status = store_->put(storage::archive_folder_name(incarnation), note, note);
+    if (!status.ok()) return status;
+    noted_histories_.insert(*other);
+    ++uploaded;
+  }
+  return uploaded;
+}
+
 // A directory may be on the log's disk, also by mistake: its own may not be mounted.
 absl::Status ArchiveJobs::check_room(uint64_t needed, uint64_t room) {
   if (directory_.empty()) return absl::OkStatus();

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -69,6 +70,10 @@ class ArchiveJobs {
   [[nodiscard]] absl::StatusOr<bool> check_and_prune(const storage::Incarnation& incarnation,
                                                      storage::PruneRequest request,
                                                      const OwnOrigin& origin);
+  // Notes in this cluster's folder that it runs beside the other histories of the archive. Returns
+  // how many notes it has uploaded.
+  [[nodiscard]] absl::StatusOr<size_t> note_other_histories(const storage::Incarnation& incarnation,
+                                                            const OwnOrigin& origin);
   [[nodiscard]] absl::Status check_room(uint64_t needed, uint64_t room);
   [[nodiscard]] const storage::ArchiveAccess& access() const { return access_; }
   void cancel() { store_->cancel(); }
@@ -87,6 +92,7 @@ class ArchiveJobs {
   const std::string directory_;
   std::string copy_source_;  // the path of the snapshot that has a whole copy
   std::atomic<uint64_t> copy_bytes_ = 0;
+  std::set<storage::Incarnation> noted_histories_;
 };
 
 }  // namespace kvorum::server

@@ -9,6 +9,7 @@
 #include "server/engine/persistence/cluster_storage.h"
 #include "storage/archive/archive.h"
 #include "storage/archive/origin.h"
+#include "storage/disk/cluster_version.h"
 #include "storage/disk/hlc.h"
 #include "storage/disk/old_formats.h"
 #include "storage/keyspace/system_string.h"
@@ -120,6 +121,7 @@ void Archiver::follow_leadership() {
   if (lead_.has_value() || !log.leading() || !task_.cluster.status.serves()) return;
   ++leaderships_;
   lead_ = Leadership{log.term(), ArchiveState(now_us())};
+  lead_->look_us = now_us() + look_interval_us();
   for (Worker* worker : {&log_, &bulk_}) note_outcome(*worker, absl::OkStatus());
   log_.next_us = bulk_.next_us = 0;
 }
@@ -175,7 +177,8 @@ void Archiver::start_bulk_job() {
   seek_snapshot();
   if (!is_free(bulk_) || !archive().takes_log()) return;
   if (std::exchange(lead_->needs_check, false)) lead_->check_us = 0;
-  if (now_us() >= lead_->check_us) check_and_prune();
+  if (now_us() >= lead_->check_us) return check_and_prune();
+  if (now_us() >= lead_->look_us) look_for_other_histories();
 }
 
 // Starts the last upload at once, as a leader hands over meanwhile so that writes do not wait.
@@ -402,6 +405,8 @@ void Archiver::take_progress(const LogProgress& progress, Lsn wanted) {
   if (!progress.object.has_value()) return;
   lead_->idle_since_us.reset();
   archive().log_uploaded(*progress.object, progress.plain_bytes);
+  // Steady uploads show by their times that this cluster runs, and spare the billed listings.
+  if (log_.jobs->access().store.downloads()) lead_->look_us = now_us() + look_interval_us();
   ++counts_.objects;
   counts_.bytes += progress.object->bytes;
 }
@@ -519,6 +524,26 @@ void Archiver::check_and_prune(bool sets_outcome) {
                        "its mount, or the bucket's lifecycle rules");
       },
       sets_outcome);
+}
+
+// An idle cluster uploads nothing. To a later restore, a drill beside it would look like its
+// replacement.
+void Archiver::look_for_other_histories() {
+  lead_->look_us = now_us() + look_interval_us();
+  const storage::ArchiveWriter self = writer();
+  if (self.version < storage::kArchiveBesideVersion) return;
+  run(
+      bulk_,
+      [self, origin = own_origin()](ArchiveJobs& jobs) {
+        return jobs.note_other_histories(self.incarnation, origin);
+      },
+      [](const absl::StatusOr<size_t>&) {}, /*sets_outcome=*/false);
+}
+
+int64_t Archiver::look_interval_us() const {
+  constexpr int64_t kDirectoryUs = 200'000;
+  if (!log_.jobs->access().store.downloads()) return kDirectoryUs;
+  return (task_.options.archive_interval_s + 1) * kSecondUs;  // longer than between two uploads
 }
 
 storage::ArchiveWriter Archiver::writer() const {

@@ -75,6 +75,7 @@ class Archiver final : public LoopParticipant {
     std::optional<storage::Lsn> last_commit = {};
     int64_t check_us = 0;
     bool needs_check = false;  // also before `check_us`
+    int64_t look_us = 0;       // for other histories
 
     [[nodiscard]] bool has_ended() const { return last_commit.has_value(); }
   };
@@ -107,6 +108,8 @@ class Archiver final : public LoopParticipant {
   void seek_snapshot();
   void upload_snapshot();
   void check_and_prune(bool sets_outcome = true);
+  void look_for_other_histories();
+  [[nodiscard]] int64_t look_interval_us() const;
   [[nodiscard]] storage::Position uploadable() const;
   [[nodiscard]] storage::Lsn goal() const {
     return lead_->last_commit.value_or(task_.log.commit().lsn);

@@ -106,8 +106,14 @@ std::string with_server_flags(std::string_view text) {
 }
 
 absl::Status cannot_restore(const absl::Status& status) {
-  return {status.code(), base::concat("the archive cannot be restored: ",
-                                      with_server_flags(base::view(status.message())))};
+  std::string text = with_server_flags(base::view(status.message()));
+  // Without that, check_not_repeated() would refuse the choice at the next start.
+  if (text.contains(", restored from ")) {
+    text +=
+        "\nTo leave out histories that were restored from the chosen one, name them too: "
+        "CHOSEN:OTHER";
+  }
+  return {status.code(), base::concat("the archive cannot be restored: ", text)};
 }
 
 void log_restore_report(Host& host, const Options& options, const storage::RestoreReport& report) {

@@ -96,6 +96,10 @@ void ArchiveFolder::add(std::string_view path, uint64_t bytes) {
     if (!origin_.has_value() || origin->unix_ms < origin_->unix_ms) origin_ = origin;
     return;
   }
+  if (path.starts_with("beside")) {
+    if (const auto other = parse_beside_name(path)) beside_.push_back(*other);
+    return;
+  }
   const size_t slash = path.rfind('/');
   const std::string_view parent = path.substr(0, slash == path.npos ? 0 : slash);
   const std::string_view name = path.substr(slash + 1), final_name = without_upload_suffix(name);

@@ -86,6 +86,10 @@ class ArchiveFolder {
 
   [[nodiscard]] const Incarnation& incarnation() const { return incarnation_; }
   [[nodiscard]] const std::optional<ArchiveOrigin>& origin() const { return origin_; }
+  // True if its cluster was still running when the archive had a folder of `other`.
+  [[nodiscard]] bool ran_beside(const Incarnation& other) const {
+    return std::ranges::contains(beside_, other);
+  }
   // By `from`; a snapshot comes before the log that follows it.
   [[nodiscard]] const std::vector<ArchiveObject>& objects() const { return objects_; }
   [[nodiscard]] const std::vector<UnfinishedObject>& unfinished() const { return unfinished_; }
@@ -96,6 +100,7 @@ class ArchiveFolder {
  private:
   Incarnation incarnation_;
   std::optional<ArchiveOrigin> origin_;
+  std::vector<Incarnation> beside_;
   std::vector<ArchiveObject> objects_;
   std::vector<UnfinishedObject> unfinished_;
   std::map<uint64_t, ArchiveHour> hours_;

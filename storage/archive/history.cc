@@ -52,14 +52,21 @@ uint64_t quiet_since_ms(const ArchiveHistory& history) {
   return std::max({history.begun_ms(), snapshot_ms, last_logged_write_ms(history)});
 }
 
+// The time of its newest record, which need not be a write.
+uint64_t last_record_ms(const ArchiveHistory& history) {
+  uint64_t unix_ms = 0;
+  for (const ArchiveObject* object : history.chains.back()->objects) {
+    if (object->end() == history.tip()) unix_ms = std::max(unix_ms, object->max_ms);
+  }
+  return unix_ms;
+}
+
+// If `other` went on, it may be production beside a drill, or a replaced cluster that still runs.
+// Which of them was written last, or for longer, does not tell.
 bool supersedes(const ArchiveHistory& history, const ArchiveHistory& other) {
-  if (history.begun_ms() == other.begun_ms()) return false;
-  const uint64_t quiet_ms = quiet_since_ms(other);
-  if (quiet_ms <= history.begun_ms()) return true;
-  // Both were written: `other` was a test, or got stray writes after it was replaced. The margin
-  // refuses two clusters that both wrote until the end.
-  const uint64_t side_by_side_ms = quiet_ms - std::max(history.begun_ms(), other.begun_ms());
-  return last_logged_write_ms(history) > quiet_ms + side_by_side_ms;
+  return history.begun_ms() > other.begun_ms() && quiet_since_ms(other) <= history.restored_ms() &&
+         last_record_ms(other) <= history.begun_ms() &&
+         !other.folder->ran_beside(history.folder->incarnation());
 }
 
 using HistoryList = std::vector<const ArchiveHistory*>;
@@ -70,7 +77,7 @@ HistoryList candidates_at(const std::vector<ArchiveHistory>& histories, uint64_t
       std::ranges::min_element(histories, {}, &ArchiveHistory::begun_ms)->begun_ms();
   HistoryList candidates;
   for (const ArchiveHistory& each : histories) {
-    if (each.begun_ms() == oldest_ms || each.folder->origin()->restored_ms <= unix_ms) {
+    if (each.begun_ms() == oldest_ms || each.restored_ms() <= unix_ms) {
       candidates.push_back(&each);
     }
   }
@@ -87,7 +94,7 @@ const ArchiveHistory* rival_of(const ArchiveHistory& history, const HistoryList&
 
 // Since when two histories are known to exist side by side. Copies share their older objects.
 uint64_t parted_ms(const ArchiveHistory& one, const ArchiveHistory& other) {
-  if (one.folder != other.folder) return std::max(one.begun_ms(), other.begun_ms());
+  if (one.folder != other.folder) return std::max(one.restored_ms(), other.restored_ms());
   uint64_t unix_ms = one.folder->objects().front().min_ms;
   for (const ArchiveObject* object : one.chains.back()->objects) {
     if (std::ranges::binary_search(other.chains.back()->objects, object)) unix_ms = object->max_ms;

@@ -22,6 +22,10 @@ struct ArchiveHistory {
   [[nodiscard]] uint64_t begun_ms() const {
     return folder->origin().has_value() ? folder->origin()->unix_ms : 0;
   }
+  // When the restore ran, which forked it from the others. 0: it was not restored.
+  [[nodiscard]] uint64_t restored_ms() const {
+    return folder->origin().has_value() ? folder->origin()->restored_ms : 0;
+  }
   // True if the archive names records after the last span, so that objects are missing.
   [[nodiscard]] bool lacks_end() const {
     return !chains.back()->can_restore_tip() || last_named_lsn() > tip().lsn;
@@ -35,8 +39,8 @@ struct ArchiveHistory {
   return find_histories(folder).size() > 1;
 }
 
-// The history in use at that time: among those that had been restored by then, the one that has
-// replaced or outlived all others. Null: only the user knows which one is meant.
+// The history in use at that time: among those that had been restored by then, the one that began
+// after all others had ended. Null: only the user knows which one is meant.
 // docs/internals/archive-format.md has the rule.
 [[nodiscard]] const ArchiveHistory* history_in_use(const std::vector<ArchiveHistory>& histories,
                                                    uint64_t unix_ms = UINT64_MAX);
@@ -45,7 +49,7 @@ struct ArchiveHistory {
 // them.
 [[nodiscard]] const ArchiveHistory* unrelated_history(const std::vector<ArchiveHistory>& histories);
 
-// Two histories that were both written after `since_ms`.
+// Two histories that both went on after `since_ms`.
 struct RivalHistories {
   const ArchiveHistory* one = nullptr;
   const ArchiveHistory* other = nullptr;

@@ -141,6 +141,18 @@ std::optional<ArchiveOrigin> parse_origin_name(std::string_view name) {
   return origin;
 }
 
+std::string beside_name(const Incarnation& other) {
+  return base::concat("beside-", hex(other), ".kvo");
+}
+
+std::optional<Incarnation> parse_beside_name(std::string_view name) {
+  const std::vector<std::string_view> fields = base::split(name, "-.");
+  if (fields.size() != 3) return std::nullopt;
+  const Incarnation other = incarnation_of(fields[1]);
+  if (beside_name(other) != name) return std::nullopt;
+  return other;
+}
+
 // Ours end in ".<writer>.tmp", those of rclone 1.63 and later in ".<random>.partial".
 std::string_view without_upload_suffix(std::string_view name) {
   if (!name.ends_with(".tmp") && !name.ends_with(".partial")) return name;

@@ -88,6 +88,8 @@ struct ArchiveOrigin {
 };
 
 [[nodiscard]] std::string archive_folder_name(const Incarnation& incarnation);
+// In a history's folder: its cluster was running while the archive had a folder of `other`.
+[[nodiscard]] std::string beside_name(const Incarnation& other);
 // Below a history's folder: that of the runs and of the hours' folders.
 inline constexpr std::string_view kLogFolder = "log";
 // By the stamp, which never goes back along a log.
@@ -101,6 +103,7 @@ inline constexpr std::string_view kLogFolder = "log";
                                                              std::string_view name);
 [[nodiscard]] std::optional<uint64_t> parse_hour_folder_name(std::string_view path);
 [[nodiscard]] std::optional<ArchiveOrigin> parse_origin_name(std::string_view name);
+[[nodiscard]] std::optional<Incarnation> parse_beside_name(std::string_view name);
 
 // The name that a temporary file of an upload will get, or any other name unchanged.
 [[nodiscard]] std::string_view without_upload_suffix(std::string_view name);

@@ -54,6 +54,7 @@
 // |    | the leader says when a forwarded command waits for a key |
 // |    | a follower confirms that it has received the page of a cursor |
 // |    | the file kvorum-dump has the digest of the dumped keyspace |
+// |    | an archive's history notes the others that it has run beside |
 #pragma once
 
 #include <cstdint>
@@ -85,6 +86,8 @@ inline constexpr uint32_t kRegionInUseVersion = 17;
 inline constexpr uint32_t kCallNotesVersion = 17;
 // Since when the file kvorum-dump has a digest.
 inline constexpr uint32_t kDumpDigestVersion = 17;
+// Since when an archive has `beside-` objects.
+inline constexpr uint32_t kArchiveBesideVersion = 17;
 
 // The newest version that this build knows.
 [[nodiscard]] uint32_t newest_version();

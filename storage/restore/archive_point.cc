@@ -16,6 +16,10 @@ std::string list_of_histories(const ArchiveCatalog& catalog) {
   for (const ArchiveHistory& history : catalog.histories) {
     text += base::concat("\n  --history ", history.id, ": ",
                          history.spans.empty() ? "no snapshot" : span_text(*history.spans.back()));
+    if (const auto& origin = history.folder->origin()) {
+      text += base::concat(", restored from ", hex(origin->parent), " at ",
+                           time_text(origin->restored_ms));
+    }
   }
   return text;
 }
@@ -55,7 +59,7 @@ std::string why_none_is_in_use(const ArchiveCatalog& catalog, uint64_t unix_ms) 
   if (unrelated == nullptr) {
     const RivalHistories rivals = find_rivals(catalog.histories, unix_ms);
     return base::concat("histories ", rivals.one->id, " and ", rivals.other->id,
-                        " were both written after ", time_text(rivals.since_ms));
+                        " both went on after ", time_text(rivals.since_ms));
   }
   if (const auto& origin = unrelated->folder->origin()) {
     return base::concat("history ", unrelated->id, " was restored from ", hex(origin->parent),
@@ -77,7 +81,7 @@ absl::StatusOr<const ArchiveHistory*> default_history(const ArchiveAccess& acces
     return ask_for_history(access, catalog, "several histories have that lsn");
   if (catalog.histories.size() == 1 || unix_ms >= history->begun_ms()) return history;
   // The restored cluster may have served without `archive`, or the old one may still have served.
-  const uint64_t restored_ms = history->folder->origin()->restored_ms;
+  const uint64_t restored_ms = history->restored_ms();
   if (unix_ms < restored_ms) return history;  // before all histories
   return ask_for_history(
       access, catalog,

@@ -39,7 +39,7 @@ struct ArchivePoint {
     const ArchiveAccess& access, const ArchiveCatalog& catalog, std::string_view history);
 
 // A warning that names the alternative to `chosen`; empty if there is none. The archive cannot tell
-// a test restore beside an idle cluster from one that has replaced it.
+// a test restore beside a stopped cluster from one that has replaced it.
 [[nodiscard]] std::string choice_text(const ArchiveCatalog& catalog, const ArchiveHistory& chosen);
 
 // "2026-11-21T10:00:00.000Z (lsn 5) to 2026-11-21T11:00:00.000Z (lsn 90)".

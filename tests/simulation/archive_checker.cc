@@ -75,6 +75,10 @@ void ArchiveChecker::judge_put(const std::string& folder, const std::string& nam
                                std::string_view bytes) {
   world_.print("archive: put ", name);
   world_.trace.add(std::string_view(name));
+  if (storage::parse_beside_name(name).has_value() &&
+      folder == storage::archive_folder_name(incarnation_)) {
+    return;
+  }
   auto object = storage::parse_object_name(incarnation_, name);
   if (object.has_value()) object->is_flat = folder == storage::archive_folder_name(incarnation_);
   if (!object.has_value() || folder != object->folder() ||

@@ -5,6 +5,7 @@ import shutil
 import signal
 import time
 import unittest
+from pathlib import Path
 
 from integration.persistence.lost_records_test import Region, Servers, wait_for, wal_tool
 
@@ -419,9 +420,17 @@ class Histories(Archives):
         node.start()
         self.expect_keys(100)
 
-    def test_one_more_start_of_the_old_node_needs_no_choice(self):
+    def wait_until_noted(self, running: Path) -> str:
+        """Returns the id of the history that the cluster of this folder has run beside."""
+        other, = set(self.archive.iterdir()) - {running}
+        other_id = other.name.removeprefix("history-")
+        wait_for((running / f"beside-{other_id}.kvo").exists, "it notes the other history")
+        return other_id
+
+    def test_one_more_start_of_the_old_node_needs_a_choice(self) -> None:
         node, = self.begin(1)
         node.kill()
+        first, = self.archive.iterdir()
         old = (self.root / node.name).rename(self.root / "old")
         node.start()
         self.expect_keys(50)
@@ -430,11 +439,36 @@ class Histories(Archives):
         self.destroy()
         old.rename(self.root / node.name)
         node.start()
-        self.expect_keys(50)
-        self.wait_until_archived()
+        second_id = self.wait_until_noted(first)
         self.destroy()
+        self.expect_refusal(node, "both went on after")
+        self.cluster.add_flags("--restore-history", second_id)
         node.start()
         self.expect_keys(100)
+
+    def test_a_drill_beside_an_idle_cluster_does_not_become_its_backup(self) -> None:
+        node, = self.begin(1)
+        production, = self.archive.iterdir()
+        production_id = production.name.removeprefix("history-")
+        drill = self.node("drill")
+        drill.command += ["--archive", str(self.archive), "--archive-interval", "1",
+                          "--restore-from", str(self.archive)]
+        drill.start()
+        self.assertEqual(self.keys(drill), 50)
+        drill.ask("SET", "key1", "drill")
+        wait_for(lambda: drill.info("archive")["archive_state"] == "current", "the drill archives")
+        drill.stop()
+        drill_id = self.wait_until_noted(production)
+        self.destroy()
+        refused = wal_tool("restore", "--from", self.archive, "--to", self.root / "by-tool")
+        self.assertNotEqual(refused.returncode, 0)
+        for each in (production_id, drill_id):
+            self.assertIn(f"--history {each}", refused.stdout)
+            self.expect_refusal(node, f"--restore-history {each}")
+        self.cluster.add_flags("--restore-history", f"{production_id}:{drill_id}")
+        node.start()
+        self.expect_keys(50)
+        self.assertEqual(node.ask("GET", "key1"), b"1")
 
 
 if __name__ == "__main__":

@@ -270,11 +270,13 @@ TEST_F(ArchiveRestoreTest, PruningLeavesForeignFilesAndTheNewestMoments) {
 class HistoryChoiceTest : public ArchiveRestoreTest {
  protected:
   // A cluster that is restored from lsn 12 of `parent` at that second, and writes once a second.
-  void add_restored(uint8_t cluster, uint8_t parent, uint64_t second, int writes) {
+  void add_restored(uint8_t cluster, uint8_t parent, uint64_t second, int writes,
+                    uint64_t seconds_since_restore = 0) {
     ArchivedLog child(disk_, base::concat("child", int{cluster}), cluster);
     child.write(12);
     child.now_ms = *at_second(second).unix_ms;
-    ArchiveOrigin origin{{}, child.mark(12), child.now_ms, child.now_ms};
+    ArchiveOrigin origin{
+        {}, child.mark(12), child.now_ms, child.now_ms - 1000 * seconds_since_restore};
     origin.parent.fill(parent);
     ASSERT_TRUE(
         store_->put(archive_folder_name(child.writer.incarnation), origin.name(), "x").ok());
@@ -311,27 +313,42 @@ TEST_F(HistoryChoiceTest, TheLaterOfTwoRestoresReplacesTheEarlier) {
   EXPECT_EQ(report_.history_warning, "");
 }
 
-TEST_F(HistoryChoiceTest, AStartOfTheOldClusterChangesNothing) {
+TEST_F(HistoryChoiceTest, AStartOfTheOldClusterNeedsAChoice) {
   add_restored(3, 1, 100, 5);
   original_logs_at(500, /*write=*/false);
-  EXPECT_EQ(chosen(), "03");
+  EXPECT_EQ(chosen(), "refused");
 }
 
-TEST_F(HistoryChoiceTest, TheOriginalIsTakenOnceItHasOutlivedATest) {
-  add_restored(3, 1, 100, 10);
-  original_logs_at(105, /*write=*/true);
+TEST_F(HistoryChoiceTest, ADrillBesideAnIdleClusterNeedsAChoice) {
+  add_restored(3, 1, 100, 1);
+  Incarnation drill;
+  drill.fill(3);
+  const std::string note = beside_name(drill);
+  ASSERT_TRUE(store_->put(archive_folder_name(log_.writer.incarnation), note, note).ok());
   EXPECT_EQ(chosen(), "refused");
-  original_logs_at(115, /*write=*/true);
-  EXPECT_EQ(chosen(), "refused");
-  original_logs_at(121, /*write=*/true);
-  EXPECT_EQ(chosen(), "01");
-  EXPECT_EQ(chosen(at_second(106)), "01");
+  EXPECT_EQ(chosen(at_second(101)), "refused");
+  EXPECT_THAT(restore(), HasSubstr("\n  --history 0101"));
+  EXPECT_THAT(restore(), HasSubstr("(lsn 13), restored from 0101"));
+  EXPECT_EQ(chosen(at_second(20)), "01");
+  EXPECT_EQ(restore({}, "01"), "30 keys from 5");
+  add_restored(4, 1, 200, 1);
+  EXPECT_EQ(chosen(), "04");
 }
 
-TEST_F(HistoryChoiceTest, AReplacementOutlivesAStrayWriteToTheOriginal) {
+TEST_F(HistoryChoiceTest, OutlivingTheOtherDecidesNothing) {
   add_restored(3, 1, 100, 10);
-  original_logs_at(104, /*write=*/true);
+  for (const uint64_t second : {102u, 115u, 100'000u}) {
+    original_logs_at(second, /*write=*/true);
+    EXPECT_EQ(chosen(), "refused") << second;
+  }
+}
+
+TEST_F(HistoryChoiceTest, AWriteBetweenTheRestoreAndItsFirstStartNeedsAChoice) {
+  add_restored(3, 1, 100, 5, /*seconds_since_restore=*/50);
+  original_logs_at(60, /*write=*/false);
   EXPECT_EQ(chosen(), "03");
+  original_logs_at(70, /*write=*/true);
+  EXPECT_EQ(chosen(), "refused");
 }
 
 TEST_F(HistoryChoiceTest, TheUserChoosesOnlyOnceAfterTwoClustersHaveWritten) {
@@ -349,7 +366,7 @@ TEST_F(HistoryChoiceTest, ARestoreOfAnUnrelatedClusterReplacesNothing) {
 
 TEST_F(HistoryChoiceTest, TheErrorNamesItsCause) {
   add_restored(3, 1, 25, 10);
-  EXPECT_THAT(restore(), HasSubstr("0101 were both written after 2023-11-15T12:00:25.000Z"));
+  EXPECT_THAT(restore(), HasSubstr("0101 both went on after 2023-11-15T12:00:25.000Z"));
   ArchivedLog other(disk_, "other", 5);
   other.write(50);
   other.put_snapshot(*store_, 50, 0);
