@@ -166,7 +166,9 @@ void Archiver::start_log_job() {
   if ((stopping() || is_pressed) && log_.outcome.ok()) log_.next_us = 0;
   if (!is_free(log_)) return;
   if (archive().is(Phase::kSurveying)) survey();
-  if (archive().takes_log()) upload_log();
+  if (!archive().takes_log()) return;
+  if (lead_->why_log_lacks.has_value()) return borrow_log();
+  upload_log();
 }
 
 void Archiver::start_bulk_job() {
@@ -321,7 +323,7 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   constexpr std::string_view kReason = "this node's log does not go back that far";
   if (own == found.earlier.end()) {
     if (!found.earlier.empty() && !lead_->gap_logged) {
-      if (leaves_log_to_another(found.earlier.front().tip.lsn)) return;
+      if (leaves_log_to_another(found.earlier.front().tip.lsn, /*member_may_answer=*/false)) return;
       log_gap(found.earlier.front().tip.lsn, kReason);
     }
     return archive().need_chain(now_us());
@@ -332,14 +334,15 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
   if (own->tip.lsn.next() != oldest) note_gap(kReason);
 }
 
-// True while a voter that still has the log is taking over, so that the archive gets no gap.
-bool Archiver::leaves_log_to_another(Lsn after) {
+// True while a member that still has the log may send it or take over, so that the archive gets no
+// gap.
+bool Archiver::leaves_log_to_another(Lsn after, bool member_may_answer) {
   constexpr int64_t kPatienceUs = 30 * kSecondUs;  // that voter may be restarting
   hold_.note_lack_of(after.next());
   if (!lead_->lacks_log_since_us.has_value()) lead_->lacks_log_since_us = now_us();
   if (now_us() - *lead_->lacks_log_since_us >= kPatienceUs) return false;
   log_.next_us = now_us() + kSecondUs;
-  return task_.cluster->storage().hand_over_for_archive(after.next());
+  return task_.cluster->storage().hand_over_for_archive(after.next()) || member_may_answer;
 }
 
 void Archiver::log_gap(Lsn after, std::string_view reason) {
@@ -352,7 +355,26 @@ void Archiver::log_gap(Lsn after, std::string_view reason) {
 }
 
 void Archiver::note_gap(std::string_view reason) {
-  if (leaves_log_to_another(archive().tip().lsn)) return;
+  if (!lead_->lacks_log_since_us.has_value()) lead_->lacks_log_since_us = now_us();
+  lead_->why_log_lacks = std::string(reason);
+  log_.next_us = 0;
+  borrow_log();
+}
+
+void Archiver::borrow_log() {
+  const Lsn first = archive().tip().lsn.next(), oldest = task_.log.wal().oldest_lsn();
+  // This node's log begins too late, or is damaged.
+  const Lsn last = first < oldest ? oldest.previous() : std::max(first, uploadable().lsn);
+  absl::StatusOr<std::string> records = task_.cluster->storage().borrow_log(first, last);
+  if (records.ok() && records->empty()) return;
+  const std::string reason = *std::exchange(lead_->why_log_lacks, std::nullopt);
+  if (records.ok()) {
+    lead_->lacks_log_since_us.reset();
+    LogUpload upload = next_upload(/*flush=*/true);
+    upload.borrowed = *std::move(records);
+    return run_upload(std::move(upload), Lsn::max());
+  }
+  if (leaves_log_to_another(archive().tip().lsn, absl::IsUnavailable(records.status()))) return;
   log_gap(archive().tip().lsn, reason);
   archive().need_chain(now_us());
   lead_->due_snapshot.reset();
@@ -373,25 +395,34 @@ void Archiver::upload_log() {
   // A leader that stops cannot wait for the sync: it is handing over.
   if (last.lsn <= tip || (last.lsn < lead.sync_goal && !stopping())) return;
   lead.sync_goal.reset();
-  LogUpload upload{.after = archive().tip(),
-                   .plan = task_.log.wal().plan(tip.next()),
-                   .truncations = task_.log.truncations(),
-                   .writer = writer(),
-                   .room = persistence_.room().room_for_others(),
-                   .flush = flush,
-                   .now_us = now_us(),
-                   .flat = lacks_snapshot_for_hours()};
+  LogUpload upload = next_upload(flush);
   upload.plan.last = last;
+  run_upload(std::move(upload), last.lsn);
+}
+
+LogUpload Archiver::next_upload(bool flush) {
+  return {.after = archive().tip(),
+          .plan = task_.log.wal().plan(archive().tip().lsn.next()),
+          .truncations = task_.log.truncations(),
+          .writer = writer(),
+          .room = persistence_.room().room_for_others(),
+          .flush = flush,
+          .now_us = now_us(),
+          .flat = lacks_snapshot_for_hours()};
+}
+
+// The next upload follows at once, unless this one reaches the record `wanted`.
+void Archiver::run_upload(LogUpload upload, Lsn wanted) {
   log_.next_us = now_us() + task_.options.archive_interval_s * kSecondUs;
   run(
       log_,
       [&uploader = *uploader_, upload = std::move(upload)](ArchiveJobs&) {
         return uploader.upload_next(upload);
       },
-      [this, last](const absl::StatusOr<LogProgress>& progress) {
+      [this, wanted](const absl::StatusOr<LogProgress>& progress) {
         if (absl::IsOutOfRange(progress.status()))
           note_gap(base::view(progress.status().message()));
-        if (progress.ok()) take_progress(*progress, last.lsn);
+        if (progress.ok()) take_progress(*progress, wanted);
       });
 }
 

@@ -69,7 +69,8 @@ class Archiver final : public LoopParticipant {
     std::optional<int64_t> idle_since_us = {};   // while idle records wait for a write
     std::optional<DueSnapshot> due_snapshot = {};
     std::optional<NewChain> new_chain = {};
-    std::optional<int64_t> lacks_log_since_us = {};  // while another voter may take over for that
+    std::optional<int64_t> lacks_log_since_us = {};  // while another member may still have it
+    std::optional<std::string> why_log_lacks = {};   // while the other members are asked for it
     int64_t next_empty_hold_us = 0;
     // Set when the node has ceased to lead, and still uploads at least up to here.
     std::optional<storage::Lsn> last_commit = {};
@@ -100,10 +101,13 @@ class Archiver final : public LoopParticipant {
   void survey();
   void survey_again();
   void take_survey(const ArchiveSurvey& found, storage::Lsn oldest);
-  [[nodiscard]] bool leaves_log_to_another(storage::Lsn after);
+  [[nodiscard]] bool leaves_log_to_another(storage::Lsn after, bool member_may_answer);
   void log_gap(storage::Lsn after, std::string_view reason);
   void note_gap(std::string_view reason);
+  void borrow_log();
   void upload_log();
+  [[nodiscard]] LogUpload next_upload(bool flush);
+  void run_upload(LogUpload upload, storage::Lsn wanted);
   void take_progress(const LogProgress& progress, storage::Lsn wanted);
   void seek_snapshot();
   void upload_snapshot();

@@ -73,10 +73,14 @@ bool LogUploader::is_missing(const ArchiveObject& object) {
 }
 
 absl::Status LogUploader::read_records(const LogUpload& upload) {
-  if (!builder_.has_value()) {
+  if (!builder_.has_value() || !upload.borrowed.empty()) {
     builder_.emplace(upload.after, upload.writer);
     builder_->reserve(kLogObjectBytes + 2 * kLogSliceBytes);  // growing would need twice the memory
     has_writes_ = false;
+  }
+  if (!upload.borrowed.empty()) {
+    add_records(upload.borrowed);
+    return absl::OkStatus();
   }
   const storage::Lsn first = builder_->last().lsn.next();
   const bool only_grown = std::exchange(truncations_, upload.truncations) == upload.truncations;
@@ -92,16 +96,20 @@ absl::Status LogUploader::read_records(const LogUpload& upload) {
     if (!more.ok()) return more.status();
     if (!*more) break;
     largest = std::max(largest, slice.bytes.size());
-    for (std::string_view rest = slice.bytes; !rest.empty();) {
-      const storage::RecordView record = storage::take_record(rest);
-      has_writes_ = has_writes_ || !is_idle_record(record);
-      builder_->add(record);
-    }
+    add_records(slice.bytes);
   }
   if (builder_->empty()) return absl::NotFoundError("the log does not go back that far");
   // It would keep a buffer as large as the largest record.
   if (largest > kLogObjectBytes) reader_ = nullptr;
   return absl::OkStatus();
+}
+
+void LogUploader::add_records(std::string_view records) {
+  while (!records.empty()) {
+    const storage::RecordView record = storage::take_record(records);
+    has_writes_ = has_writes_ || !is_idle_record(record);
+    builder_->add(record);
+  }
 }
 
 }  // namespace kvorum::server

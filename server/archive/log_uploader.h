@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <string_view>
 
 #include "server/archive/archive_jobs.h"
 #include "storage/archive/log_object.h"
@@ -20,6 +22,8 @@ struct LogUpload {
   bool flush = false;  // upload also if all records are idle (idle_record.h)
   int64_t now_us = 0;  // monotonic
   bool flat = false;   // see ArchiveObject::is_flat
+  // The records that follow `after`, from another member. Empty: this node's log is read.
+  std::string borrowed = {};
 };
 
 struct LogProgress {
@@ -39,6 +43,7 @@ class LogUploader {
 
  private:
   absl::Status read_records(const LogUpload& upload);
+  void add_records(std::string_view records);
   [[nodiscard]] bool may_have_lost_objects(const storage::ArchiveObject& newest, int64_t now_us);
   [[nodiscard]] bool is_missing(const storage::ArchiveObject& object);
 

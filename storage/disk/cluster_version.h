@@ -55,6 +55,7 @@
 // |    | a follower confirms that it has received the page of a cursor |
 // |    | the file kvorum-dump has the digest of the dumped keyspace |
 // |    | an archive's history notes the others that it has run beside |
+// |    | a leader asks other members for the log that its archive lacks |
 #pragma once
 
 #include <cstdint>

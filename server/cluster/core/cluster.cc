@@ -108,6 +108,8 @@ Cluster::Cluster(Node& node)
           [this](const replication::Membership& changed) { driver_.change_membership(changed); }),
       witnesses_(node, *this, driver_, standings_, file_edits_.peer_files()),
       stuck_snapshot_watch_(node, *this, driver_, snapshots_),
+      log_lender_(*this, node.host(), clock_, log_),
+      log_borrower_(*this, standings_, clock_),
       dispatcher_(node, *this, {birth_,          sessions_,         versions_,
                                 member_links_,   own_membership_,   handshake_,
                                 leader_watch_,   read_index_,       snapshots_,
@@ -115,7 +117,8 @@ Cluster::Cluster(Node& node)
                                 message_sender_, message_receiver_, busy_nodes_,
                                 requests_,       silence_watch_,    pause_,
                                 driver_,         standings_,        witnesses_,
-                                keyspace_check_, file_edits_,       renames_}) {}
+                                keyspace_check_, file_edits_,       renames_,
+                                log_lender_,     log_borrower_}) {}
 
 Cluster::~Cluster() = default;
 
@@ -297,6 +300,8 @@ void Cluster::tick() {
   if (is_caretaker()) snapshots_.serve();
   if (!copy_check_.must_save()) declared_members_.tick();
   snapshots_.tick();
+  log_lender_.tick();
+  log_borrower_.tick();
   read_index_.tick();
   subscriber_reports_->tick();
   message_sender_.tick();

@@ -13,6 +13,7 @@
 #include "server/cluster/core/cluster_listener.h"
 #include "server/cluster/core/declared_members.h"
 #include "server/cluster/core/keyspace_check.h"
+#include "server/cluster/core/log_borrower.h"
 #include "server/cluster/core/member_watch.h"
 #include "server/cluster/core/peer_dispatcher.h"
 #include "server/cluster/core/peer_renames.h"
@@ -43,6 +44,7 @@
 #include "server/cluster/requests/secret_check.h"
 #include "server/cluster/requests/silence_watch.h"
 #include "server/cluster/settings/file_edits.h"
+#include "server/cluster/shipping/log_lender.h"
 #include "server/cluster/shipping/shipper.h"
 #include "server/cluster/shipping/snapshot_transfer.h"
 #include "server/cluster/view/cluster_view.h"
@@ -140,6 +142,7 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   const ReplicaDriver& driver() const { return driver_; }
   WritePath& write_path() { return write_path_; }
   DeclaredMembers& declared_members() { return declared_members_; }
+  LogBorrower& log_borrower() { return log_borrower_; }
   Succession& succession() { return succession_; }
   KeyspaceCheck& keyspace_check() { return keyspace_check_; }
   const KeyspaceCheck& keyspace_check() const { return keyspace_check_; }
@@ -211,6 +214,8 @@ class Cluster final : public ClusterView, private ReplicaDriver::Listener {
   FileEdits file_edits_;
   Witnesses witnesses_;
   StuckSnapshotWatch stuck_snapshot_watch_;
+  LogLender log_lender_;
+  LogBorrower log_borrower_;
   PeerDispatcher dispatcher_;
 };
 

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/cluster/core/cluster_listener.h"
 #include "server/cluster/core/keyspace_check.h"
+#include "server/cluster/core/log_borrower.h"
 #include "server/cluster/core/peer_renames.h"
 #include "server/cluster/core/replica_driver.h"
 #include "server/cluster/core/standings.h"
@@ -28,6 +29,7 @@
 #include "server/cluster/requests/node_requests.h"
 #include "server/cluster/requests/silence_watch.h"
 #include "server/cluster/settings/file_edits.h"
+#include "server/cluster/shipping/log_lender.h"
 #include "server/cluster/shipping/snapshot_transfer.h"
 #include "server/cluster/view/cluster_view.h"
 #include "server/engine/access/access.h"
@@ -92,6 +94,8 @@ void PeerDispatcher::dispatch(Session& session, peer::Message& message) {
       [&](const peer::SnapshotWanted& wanted) {
         if (cluster_.started()) parts_.snapshots.handle(session.peer, wanted);
       },
+      [&](const peer::LogWanted& wanted) { parts_.log_lender.receive(session.peer, wanted); },
+      [&](const peer::LogRecords& answer) { parts_.log_borrower.receive(session.peer, answer); },
       [&](const peer::Sync& sync) {
         if (cluster_.started()) parts_.driver.sync_for_leader(sync.through);
       },

@@ -18,6 +18,8 @@ class FileEdits;
 class Handshake;
 class KeyspaceCheck;
 class LeaderWatch;
+class LogBorrower;
+class LogLender;
 class MemberLinks;
 class MessageReceiver;
 class MessageSender;
@@ -65,6 +67,8 @@ class PeerDispatcher {
     KeyspaceCheck& keyspace_check;
     FileEdits& file_edits;
     PeerRenames& renames;
+    LogLender& log_lender;
+    LogBorrower& log_borrower;
   };
 
   PeerDispatcher(Node& node, const ClusterView& cluster, const Parts& parts)

@@ -94,10 +94,14 @@ bool Standings::any_member_has_archive() const {
       [this](const replication::Member& each) { return has_archive(each.id); });
 }
 
-bool Standings::can_archive(NodeId member, storage::Lsn record) const {
+bool Standings::has_log_from(NodeId member, storage::Lsn record) const {
   const auto other = others_.find(member);
-  return other != others_.end() && !other->second.witness &&
-         other->second.archives_from != storage::Lsn{0} && other->second.archives_from <= record;
+  return other != others_.end() && other->second.archives_from != storage::Lsn{0} &&
+         other->second.archives_from <= record;
+}
+
+bool Standings::can_archive(NodeId member, storage::Lsn record) const {
+  return has_log_from(member, record) && !others_.at(member).witness;
 }
 
 std::optional<storage::Lsn> Standings::leaders_archive_hold() const {

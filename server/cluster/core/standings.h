@@ -54,7 +54,9 @@ class Standings {
   // Whether the member has the option archive, as last heard. It may be this node, or a witness.
   bool has_archive(storage::NodeId member) const;
   bool any_member_has_archive() const;
-  // Whether another member has said that it could upload the log from this record on.
+  // Whether another member with that option has said that it has the log from this record on.
+  bool has_log_from(storage::NodeId member, storage::Lsn record) const;
+  // The same, and it is no witness, so it could upload that log as the leader.
   bool can_archive(storage::NodeId member, storage::Lsn record) const;
   // As last heard, also from nodes that are gone.
   const std::map<storage::NodeId, peer::Standing>& others() const { return others_; }

@@ -264,6 +264,18 @@ Message decode_snapshot_wanted(FieldReader& fields, const storage::Incarnation&)
   return SnapshotWanted{fields.named<Lsn>("at least")};
 }
 
+Message decode_log_wanted(FieldReader& fields, const storage::Incarnation&) {
+  return LogWanted{fields.named<Lsn>("first"), fields.named<Lsn>("last")};
+}
+
+Message decode_log_records(FieldReader& fields, const storage::Incarnation& incarnation) {
+  LogRecords answer;
+  answer.first = fields.named<Lsn>("first");
+  answer.records = fields.bytes("records");
+  take_records(fields, answer.records, incarnation);
+  return answer;
+}
+
 Message decode_packed_commands(FieldReader& fields, const storage::Incarnation&) {
   Commands commands;
   commands.stream = fields.number<uint64_t>("stream");
@@ -522,6 +534,8 @@ constexpr Word kWords[] = {
     {kSnapshot, decode_snapshot},
     {kSnapshotAck, decode_snapshot_ack},
     {kSnapshotWanted, decode_snapshot_wanted},
+    {kLogWanted, decode_log_wanted},
+    {kLogRecords, decode_log_records},
     {kSync, decode_sync},
     {kStanding, decode_standing},
     {kLeaderless, decode_leaderless},

@@ -84,6 +84,19 @@ struct SnapshotAck {
   bool failed = false;
 };
 
+// The archive needs these committed records, which the sender's log lacks (log_borrower.h).
+struct LogWanted {
+  static constexpr uint32_t kSince = 17;
+
+  storage::Lsn first{0}, last{0};
+};
+
+// The answer: some of them, from the first on.
+struct LogRecords {
+  storage::Lsn first{0};
+  std::string records;  // whole, as encoded; each was verified. Empty: the sender lacks the first
+};
+
 // The leader asks a follower to sync its log now, for WAITAOF.
 struct Sync {
   storage::Lsn through{0};
@@ -349,7 +362,7 @@ using Message =
                  SnapshotAck, SnapshotWanted, Commands, Replies, Messages, MessagesAck, Relay, Gone,
                  Alive, Recall, ReadIndex, ReadIndexAck, Count, Counted, Subscribers, Used,
                  DigestReport, Differs, Orphans, OrphansAck, Request, Answer, Pause, Busy, Sync,
-                 Standing, Leaderless, Files, Edits, Edited, Part, Received>;
+                 Standing, Leaderless, Files, Edits, Edited, Part, Received, LogWanted, LogRecords>;
 
 // A replication::Message is sent with the fields that its kind uses (replication/message.h) and
 // wall_us. `from` and `to` are not sent: the link knows them. An append's records are not in

@@ -144,6 +144,12 @@ struct Encode {
   std::string operator()(const SnapshotWanted& wanted) const {
     return encode_fields(kSnapshotWanted, wanted.at_least);
   }
+  std::string operator()(const LogWanted& wanted) const {
+    return encode_fields(kLogWanted, wanted.first, wanted.last);
+  }
+  std::string operator()(const LogRecords& answer) const {
+    return encode_fields(kLogRecords, answer.first, answer.records);
+  }
   std::string operator()(const Sync& sync) const { return encode_fields(kSync, sync.through); }
   std::string operator()(const Standing& standing) const {
     const bool renames = !standing.renamed.empty();

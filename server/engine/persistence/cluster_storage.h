@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "server/engine/persistence/outside_use.h"
 #include "storage/disk/file_system.h"
 #include "storage/disk/types.h"
@@ -63,8 +64,14 @@ class ClusterStorage {
   // Tells the others the oldest record that this node could upload to its archive. A leader also
   // tells them the `first` that they should keep.
   virtual void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) = 0;
-  // For a leader that lacks a record which the archive needs. True if another voter has it: then
-  // that one is asked to lead, if it can now.
+  // Fetches committed records from other members: some megabytes from `first` on, as encoded, and
+  // none after `last`. Empty: ask again at the next tick. kUnavailable: a member that may have
+  // `first` does not answer. kNotFound: none can send it.
+  virtual absl::StatusOr<std::string> borrow_log(storage::Lsn /*first*/, storage::Lsn /*last*/) {
+    return absl::NotFoundError("there is no other member");
+  }
+  // For a leader that cannot borrow a record which the archive needs, as from release 0.7.0. True
+  // if another voter has it: then that one is asked to lead, if it can now.
   virtual bool hand_over_for_archive(storage::Lsn record) = 0;
   // See CopyCheck.
   virtual OutsideUse use_of_archive() const { return OutsideUse::kAllowed; }

@@ -169,6 +169,8 @@ std::vector<Golden> other_messages() {
       {Edits{true, 9, "old", "new"}, "REPLCONF EDITS 1 9 old new 0"},
       {Edited{9, {Term{7}, Lsn{43}}, "done"}, "REPLCONF EDITED 9 7 43 done"},
       {SnapshotWanted{Lsn{41}}, "REPLCONF SNAPSHOT-WANTED 41"},
+      {LogWanted{Lsn{41}, Lsn{50}}, "REPLCONF LOG-WANTED 41 50"},
+      {LogRecords{Lsn{41}, ""}, "REPLCONF LOG-RECORDS 41 "},
       {Relay{8, 2}, "REPLCONF RELAY 8 2 0 0 1 "},
       {Relay{8, Relay::kEnded, {Term{7}, Lsn{43}}}, "REPLCONF RELAY 8 0 7 43 0 "},
       {Gone{8}, "REPLCONF GONE 8"},

@@ -215,19 +215,28 @@ class ClusterArchiveWithOneWholeLog : public ClusterArchive {
   }
   void expect_no_gap() {
     wait_until_current(30'000);
-    EXPECT_EQ(leader(), third);
     for (Member* member : {leads, asked, third})
       EXPECT_FALSE(has_logged(*member, "the archive has a gap"));
     expect_whole();
   }
 };
 
-TEST_F(ClusterArchiveWithOneWholeLog, TheLeaderHandsOverToTheVoterThatHasIt) { expect_no_gap(); }
+TEST_F(ClusterArchiveWithOneWholeLog, TheLeaderBorrowsItFromTheVoterThatHasIt) {
+  expect_no_gap();
+  EXPECT_EQ(leader(), leads);
+}
 
-TEST_F(ClusterArchiveWithOneWholeLog, ALeaderThatStopsLeavesTheArchiveToThatVoter) {
+TEST_F(ClusterArchiveWithOneWholeLog, TheLeaderHandsOverToAVoterThatDoesNotSendIt) {
+  third->background_stuck = true;
+  ASSERT_TRUE(wait_for([&] { return leader() == third; }, 30'000));
+  third->background_stuck = false;
+  expect_no_gap();
+}
+
+TEST_F(ClusterArchiveWithOneWholeLog, ALeaderThatStopsLeavesTheArchiveToTheNext) {
   send(*leads, {{"SHUTDOWN"}});
   ASSERT_TRUE(wait_for([&] { return leads->host.exit_code == 0; }, 25'000));
-  ASSERT_TRUE(wait_for([&] { return leader() == third; }, 30'000));
+  ASSERT_TRUE(wait_for([&] { return leader() == third || leader() == asked; }, 30'000));
   expect_no_gap();
 }
 
