@@ -25,16 +25,21 @@ std::string node_name(const ClusterState& cluster, int64_t id) {
   return base::concat("node ", id, member != nullptr && member->witness ? " (witness)" : "");
 }
 
+// REQUIRES: the node is not a reachable voter.
+std::string why_unfit(const ClusterState& cluster, int64_t id) {
+  const Member* member = find_member(cluster, id);
+  return base::concat(node_name(cluster, id), " is ",
+                      member == nullptr           ? "not a member"
+                      : member->state != "online" ? state_in_words(*member)
+                                                  : "not yet a voter");
+}
+
 // One phrase for each node of `wanted` that is not a reachable voter.
 std::vector<std::string> unfit_nodes(const ClusterState& cluster, const PeerList& wanted) {
   std::vector<std::string> phrases;
   for (const auto& [id, address] : wanted) {
     const Member* member = find_member(cluster, id);
-    if (member != nullptr && member->is_online_voter()) continue;
-    phrases.push_back(base::concat(node_name(cluster, id), " is ",
-                                   member == nullptr           ? "not a member"
-                                   : member->state != "online" ? state_in_words(*member)
-                                                               : "not yet a voter"));
+    if (member == nullptr || !member->is_online_voter()) phrases.push_back(why_unfit(cluster, id));
   }
   return phrases;
 }
@@ -71,11 +76,28 @@ absl::Status check_removal(const ClusterState& cluster, const PeerList& wanted) 
   const std::vector<std::string> unfit = unfit_nodes(cluster, wanted);
   const int64_t fit = std::ssize(wanted) - std::ssize(unfit);
   const int64_t needed = std::max(std::ssize(wanted) / 2 + 1, cluster.min_voters);
-  if (fit >= needed) return absl::OkStatus();
   std::string reasons;
   for (const std::string& phrase : unfit) reasons += base::concat("; ", phrase);
-  return refused("of the ", wanted.size(), " nodes that would remain, ", needed,
-                 " must be reachable and have the data", reasons);
+  const int64_t learners = std::ranges::count_if(cluster.members, [&](const Member& each) {
+    return each.role == "learner" && wanted.contains(each.id);
+  });
+  if (fit + learners < needed) {
+    return refused("of the ", wanted.size(), " nodes that would remain, ", needed,
+                   " must be reachable and have the data", reasons);
+  }
+  for (const Member& member : cluster.members) {
+    if (!member.stays_learner || !wanted.contains(member.id)) continue;
+    return refused(node_name(cluster, member.id), " stays a learner: send MEMBER PROMOTE first, ",
+                   "or use MEMBER REMOVE");
+  }
+  // A voter that is down may be restarting, so it waits for a learner too. But it may leave while
+  // another one is down, or neither of two dead nodes could be replaced.
+  const bool online_voter_leaves = std::ranges::any_of(cluster.members, [&](const Member& each) {
+    return each.is_online_voter() && !wanted.contains(each.id);
+  });
+  if (unfit.empty() || (learners == 0 && !online_voter_leaves)) return absl::OkStatus();
+  return absl::UnavailableError(
+      base::concat("no node is removed until all listed nodes are reachable voters", reasons));
 }
 
 }  // namespace
@@ -112,10 +134,29 @@ absl::StatusOr<std::vector<Command>> plan_member_commands(ClusterState cluster,
     const int64_t id = base::parse_integer<int64_t>(commands.emplace_back(*next)[2]).value_or(0);
     if (wanted.contains(id)) {
       cluster.members.push_back({id, "voter", "online"});
+      // A learner must not hold the next addition back: the nodes may be started only after it.
+      for (Member& member : cluster.members) {
+        if (member.role != "learner" || member.stays_learner || !wanted.contains(member.id))
+          continue;
+        member.role = "voter";
+        member.state = "online";
+      }
     } else {
       std::erase_if(cluster.members, [&](const Member& member) { return member.id == id; });
     }
   }
+}
+
+absl::Status check_receiver(const ClusterState& sender, const ClusterState& receiver) {
+  const auto online_voters = [](const ClusterState& cluster) {
+    return std::ranges::count_if(cluster.members, &Member::is_online_voter);
+  };
+  if (online_voters(receiver) >= online_voters(sender)) return absl::OkStatus();
+  for (const Member& member : receiver.members) {
+    if (!member.is_online_voter() && !member.stays_learner)
+      return absl::UnavailableError(why_unfit(receiver, member.id));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status check_restarts(const ClusterState& cluster) {

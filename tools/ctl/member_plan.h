@@ -19,6 +19,7 @@ struct ClusterState {
     std::string role, state;  // as in MEMBER LIST
     std::string address = {};
     bool witness = false;
+    bool stays_learner = false;  // added with LEARNER, and not promoted
 
     [[nodiscard]] bool is_online_voter() const { return role != "learner" && state == "online"; }
   };
@@ -30,14 +31,18 @@ struct ClusterState {
 };
 
 // The next command; empty if the members are those of `wanted`. kFailedPrecondition if a removal is
-// needed and not safe. Safety is checked for the final list, before the first removal, unless only
-// learners leave.
+// needed and not safe; kUnavailable if it has to wait until the listed nodes are reachable voters.
+// Safety is checked for the final list, before the first removal, unless only learners leave.
 [[nodiscard]] absl::StatusOr<Command> next_member_command(const ClusterState& cluster,
                                                           const PeerList& wanted);
 
 // All commands that are left, if each added node catches up. An error as above.
 [[nodiscard]] absl::StatusOr<std::vector<Command>> plan_member_commands(ClusterState cluster,
                                                                         const PeerList& wanted);
+
+// kUnavailable if keys would move to a shard that has fewer reachable voters than their present
+// one, because one of its members is down or has not caught up.
+[[nodiscard]] absl::Status check_receiver(const ClusterState& sender, const ClusterState& receiver);
 
 // kUnavailable if a rolling update would stop writes. Kubernetes restarts the highest id first, and
 // waits for each node that it has reached, but does not look at the lower ones. Nor does it look at

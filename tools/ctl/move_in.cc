@@ -121,6 +121,19 @@ absl::Status check_follower_can_be_shard(const Options& options, NodeClient& nod
   return check_only_database_0(node.address(), *info);
 }
 
+// After the switch the source is stopped, so the cluster must have all the voters that it is to
+// have.
+absl::Status check_learners_caught_up(NodeClient& node) {
+  const absl::StatusOr<ClusterState> cluster = node.read_cluster();
+  if (!cluster.ok()) return cluster.status();
+  for (const ClusterState::Member& member : cluster->members) {
+    if (member.role != "learner" || member.stays_learner) continue;
+    return absl::UnavailableError(base::concat(node.address(), ": the switch waits, as node ",
+                                               member.id, " is not yet a voter"));
+  }
+  return absl::OkStatus();
+}
+
 // Only the leader knows why it would refuse REPLICAOF NO ONE.
 absl::Status check_may_stop_following(const Options& options, NodeClient& node) {
   const auto addresses = read_member_addresses(node);
@@ -251,6 +264,8 @@ class MoveIn {
     if (status.ok()) status = check_create_would_succeed();
     if (status.ok()) status = check_links();
     if (!status.ok() || !options_.switches) return status;
+    status = for_each([&](size_t i) { return check_learners_caught_up(shards_[i].node); });
+    if (!status.ok()) return status;
     const auto nodes = find_nodes_to_pause(options_, masters_);
     if (nodes.ok()) nodes_to_pause_ = *nodes;
     return nodes.status();

@@ -19,8 +19,13 @@ constexpr std::chrono::seconds kReplyTimeout{7};
 using client::field;
 
 ClusterState::Member member_of(const resp::Reply& map) {
-  return {field(map, "id").integer, field(map, "role").text, field(map, "state").text,
-          field(map, "address").text, field(map, "witness").text == "yes"};
+  return {.id = field(map, "id").integer,
+          .role = field(map, "role").text,
+          .state = field(map, "state").text,
+          .address = field(map, "address").text,
+          .witness = field(map, "witness").text == "yes",
+          .stays_learner =
+              field(map, "role").text == "learner" && field(map, "promotion").text == "none"};
 }
 
 ListedShard shard_of(const resp::Reply& map) {

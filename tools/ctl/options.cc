@@ -110,7 +110,7 @@ ready  asks the node on this machine whether it can serve clients, at its metric
          PORT it asks at 9121, and if that is closed, whether port 6379 answers PING.
 
 members  makes the members of the cluster equal to LIST. A node that it adds can be started later,
-         and votes when it has caught up. It removes nothing unless a majority of LIST are
+         and votes when it has caught up. It removes a voter only when the nodes of LIST are
          reachable voters, and LIST is long enough for write-quorum and min-replicas-to-write.
 
 check  waits until the nodes of LIST are the members, and each is a reachable voter, takes the

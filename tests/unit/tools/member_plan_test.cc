@@ -60,12 +60,54 @@ TEST(MemberPlanTest, AddsWhatIsMissingAndRemovesTheLeaderLast) {
 
 TEST(MemberPlanTest, ARefusalNamesItsCause) {
   EXPECT_EQ(
-      next_step("Ldcvv", 3),
+      next_step("Lddvv", 3),
       "no node is removed: of the 3 nodes that would remain, 2 must be reachable and have the "
-      "data; node 2 is not answering; node 3 is not yet a voter");
+      "data; node 2 is not answering; node 3 is not answering");
   EXPECT_THAT(next_step("Lvvvv", 3, 4), HasSubstr("need 4 voters, and 3 would remain"));
   EXPECT_THAT(next_step("Lvdvv", 3, 3), HasSubstr("3 must be reachable"));
   EXPECT_THAT(next_step("Lvv", 1), HasSubstr("cannot shrink to one node"));
+}
+
+TEST(MemberPlanTest, AVoterStaysUntilItsReplacementVotes) {
+  for (const char* letters : {"Lvcv", "Lvnv", "Lvdv", "Lvnw", "Lvnd", "Lnnvv"}) {
+    const absl::Status status = next_member_command(cluster_of(letters), first_nodes(3)).status();
+    EXPECT_TRUE(absl::IsUnavailable(status)) << letters << ": " << status;
+  }
+  EXPECT_EQ(next_step("Lvcv", 3),
+            "no node is removed until all listed nodes are reachable voters; node 3 is not yet a "
+            "voter");
+  EXPECT_EQ(next_step("Lvvv", 3), "REMOVE 4");
+  EXPECT_EQ(next_step("Lvvdd", 4), "REMOVE 5");
+}
+
+TEST(MemberPlanTest, ALearnerThatIsNotPromotedReplacesNoVoter) {
+  ClusterState cluster = cluster_of("Lvcv");
+  cluster.members[2].stays_learner = true;
+  const absl::Status status = next_member_command(cluster, first_nodes(3)).status();
+  EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
+}
+
+TEST(MemberPlanTest, ALearnerHoldsRemovalsBackButNoAddition) {
+  PeerList wanted = first_nodes(5);
+  wanted.erase(2);
+  wanted.erase(3);
+  const auto commands = plan_member_commands(cluster_of("Lvvn"), wanted);
+  ASSERT_TRUE(commands.ok()) << commands.status();
+  EXPECT_EQ(commands->front(), (Command{"MEMBER", "ADD", "5", "node5:6379"}));
+  EXPECT_TRUE(absl::IsUnavailable(plan_member_commands(cluster_of("Lvvnn"), wanted).status()));
+}
+
+TEST(MemberPlanTest, SlotsWaitForAReceiverThatLacksAVoterWhichTheSenderHas) {
+  for (const char* letters : {"L", "Lvv", "Lvw", "Lvvn"}) {
+    EXPECT_TRUE(check_receiver(cluster_of("Lvv"), cluster_of(letters)).ok()) << letters;
+  }
+  for (const char* letters : {"Lnn", "Lvc", "Lvd", "Lvx"}) {
+    EXPECT_FALSE(check_receiver(cluster_of("Lvv"), cluster_of(letters)).ok()) << letters;
+  }
+  EXPECT_TRUE(check_receiver(cluster_of("Lvd"), cluster_of("Lvd")).ok());
+  ClusterState with_reader = cluster_of("Lc");
+  with_reader.members[1].stays_learner = true;
+  EXPECT_TRUE(check_receiver(cluster_of("Lvv"), with_reader).ok());
 }
 
 TEST(MemberPlanTest, LearnersAreDroppedWhateverTheVotersLack) {
