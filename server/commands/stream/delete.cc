@@ -23,22 +23,22 @@ class EntryDeletion {
       : keys_(context.keys),
         stream_(stream),
         references_(references),
-        delivered_(references == References::kRespect ? delivered_to_all(stream) : StreamId()),
+        delivered_(references == References::kRespect ? stream.delivered_to_all() : StreamId()),
         edit_(context, context.arguments[1], &stream) {}
 
-  // `acknowledged_in`: a group in which the entry no longer counts as pending.
+  // `acknowledged_in`: a group in which the entry is pending, but no longer counts as that.
   DeletionResult remove(StreamId id, std::optional<std::string_view> acknowledged_in = {}) {
-    loop_.step(references_ == References::kKeep ? 1 : 1 + stream_.groups().size());
+    loop_.step(references_ == References::kKeep ? 1 : 4);
     if (deleted_.contains(id)) return DeletionResult::kNotFound;
-    bool referenced = id > delivered_;
-    if (references_ != References::kKeep) {
-      visit_pending(stream_, id, id, [&](const StreamPending& pending) {
-        if (pending.group == acknowledged_in) return;
-        referenced = true;
-        if (references_ == References::kDelete) take_pending(pending.group, id);
-      });
+    if (references_ == References::kRespect) {
+      const uint64_t acknowledged = acknowledged_in.has_value() ? 1 : 0;
+      if (id > delivered_ || stream_.pending_in_any_group(id, id).size() > acknowledged)
+        return DeletionResult::kStillReferenced;
+    } else if (references_ == References::kDelete) {
+      for (const auto& pending : stream_.pending_in_any_group(id, id)) {
+        if (pending.group != acknowledged_in) take_pending(pending.group, id);
+      }
     }
-    if (references_ == References::kRespect && referenced) return DeletionResult::kStillReferenced;
     if (!stream_.find_entry(id)) return DeletionResult::kNotFound;
     deleted_.insert(id);
     edit_.take(storage::stream_name::entry(id));

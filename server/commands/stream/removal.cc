@@ -15,19 +15,6 @@ std::optional<References> parse_references(std::string_view word) {
   return std::nullopt;
 }
 
-StreamId delivered_to_all(const Stream& stream) {
-  StreamId lowest = storage::kMaxStreamId;
-  for (const StreamGroup& group : stream.groups()) lowest = std::min(lowest, group.last_id);
-  return lowest;
-}
-
-void visit_pending(const Stream& stream, StreamId first, StreamId last,
-                   absl::FunctionRef<void(const StreamPending&)> visit) {
-  for (const StreamGroup& group : stream.groups()) {
-    for (const StreamPending& pending : stream.pending(group.name, first, last)) visit(pending);
-  }
-}
-
 void reopen_node(const Stream& stream, uint64_t left, storage::StreamHead& head, StreamEdit& edit) {
   head.open_node = left == 0 ? storage::StreamNode() : stream.nodes().at(left - 1);
   if (left > 0) edit.take(storage::stream_name::node(head.open_node.first));
@@ -70,15 +57,18 @@ void take_references(const CommandContext& context, const Stream& stream, Stream
   using storage::stream_name::pending;
   base::LongLoop loop;
   uint64_t count = 0;
-  for (const StreamGroup& group : stream.groups()) {
-    const auto all = stream.pending(group.name, {}, last);
+  absl::btree_set<std::string_view> groups;
+  for (const auto& each : stream.pending_in_any_group(stream.entries().front().id, last)) {
+    groups.insert(each.group);
+  }
+  for (const std::string_view group : groups) {
+    const auto all = stream.pending(group, {}, last);
     count += all.size();
-    const bool as_ranges = must_log_pending_as_range(context, group.name, count);
+    const bool as_ranges = must_log_pending_as_range(context, group, count);
     std::optional<StreamId> first;
     StreamId newest;
     const auto end_range = [&] {
-      if (first.has_value())
-        edit.take_range(pending(group.name, *first), pending(group.name, newest));
+      if (first.has_value()) edit.take_range(pending(group, *first), pending(group, newest));
       first.reset();
     };
     for (const StreamPending& each : all) {
@@ -89,7 +79,7 @@ void take_references(const CommandContext& context, const Stream& stream, Stream
         first = first.value_or(each.id);
         newest = each.id;
       } else {
-        edit.take(pending(group.name, each.id));
+        edit.take(pending(group, each.id));
       }
     }
     end_range();

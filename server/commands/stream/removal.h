@@ -6,7 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "server/commands/stream/access.h"
 
 namespace kvorum::server {
@@ -18,12 +17,6 @@ enum class References : uint8_t {
   kRespect,  // ACKED: the entry is kept
 };
 [[nodiscard]] std::optional<References> parse_references(std::string_view word);
-
-// The ID up to which entries were delivered to every group; kMaxStreamId if there is no group.
-[[nodiscard]] StreamId delivered_to_all(const Stream& stream);
-// Visits the pending entries of all groups with an ID from `first` to `last`.
-void visit_pending(const Stream& stream, StreamId first, StreamId last,
-                   absl::FunctionRef<void(const StreamPending&)> visit);
 
 // The open (newest) node has lost its last entry, and so have all behind the first `left` nodes.
 // The last of those becomes the open one.
@@ -37,6 +30,7 @@ void take_emptied_nodes(const Stream& stream, const std::vector<StreamId>& ids,
 [[nodiscard]] bool must_log_pending_as_range(const CommandContext& context, std::string_view group,
                                              uint64_t count);
 // Takes the pending entries of all groups whose entries are in the stream, up to `last`.
+// REQUIRES: the stream has an entry.
 void take_references(const CommandContext& context, const Stream& stream, StreamId last,
                      StreamEdit& edit);
 

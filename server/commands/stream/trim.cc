@@ -1,8 +1,8 @@
 #include "server/commands/stream/trim.h"
 
 #include <algorithm>
+#include <optional>
 
-#include "absl/container/btree_set.h"
 #include "server/commands/collections.h"
 #include "server/commands/stream/handlers.h"
 #include "server/engine/node.h"
@@ -107,7 +107,7 @@ class TrimByReferences {
       : stream_(stream),
         trim_(trim),
         limit_(trim_limit(context, trim)),
-        last_(trim.references == References::kRespect ? delivered_to_all(stream)
+        last_(trim.references == References::kRespect ? stream.delivered_to_all()
                                                       : storage::kMaxStreamId),
         context_(context),
         edit_(context, context.arguments[1], &stream) {}
@@ -134,7 +134,7 @@ class TrimByReferences {
         entries =
             entries.first(entries.size() - std::min(entries.size(), stream_.entries(next).size()));
       }
-      loop_.step(4 + entries.size() + stream_.groups().size());
+      loop_.step(4 + entries.size());
       const uint64_t removed_before = removed_;
       const bool goes_on = trim_node(i < nodes.size() ? nodes.at(i) : open, entries);
       if (!edit_.fits()) return 0;
@@ -162,16 +162,30 @@ class TrimByReferences {
   // A trim with a limit must not look at a long backlog of pending entries in each XADD.
   static constexpr uint64_t kKeptBeforeSkipping = 100;
   static constexpr uint64_t kLeastLimitOfKept = 10'000;
+  // Nor must it ask every group whether the backlog is all its own.
+  static constexpr uint64_t kMostCandidates = 16;
 
   // Whether one group has all entries from `first` to `last` pending. It only counts, so a deleted
   // entry that is still pending can hide an acknowledged one, which `~` may leave.
   bool are_all_pending(StreamId first, StreamId last) {
-    const uint64_t entries = stream_.entries(first, last).size();
-    for (const StreamGroup& group : stream_.groups()) {
+    const auto entries = stream_.entries(first, last);
+    if (entries.empty()) return true;
+    // Such a group has both ends pending, so the end with fewer groups names the candidates.
+    const auto at_front = stream_.pending_in_any_group(entries.front().id, entries.front().id);
+    const auto at_back = stream_.pending_in_any_group(entries.back().id, entries.back().id);
+    const auto& fewer = at_front.size() < at_back.size() ? at_front : at_back;
+    for (const auto& candidate : fewer.first(kMostCandidates)) {
       loop_.step(4);
-      if (stream_.pending(group.name, first, last).size() == entries) return true;
+      if (stream_.pending(candidate.group, first, last).size() == entries.size()) return true;
     }
     return false;
+  }
+
+  // The lowest pending ID of any group from `first` to `last`.
+  std::optional<StreamId> first_pending(StreamId first, StreamId last) const {
+    const auto pending = stream_.pending_in_any_group(first, last);
+    if (pending.empty()) return std::nullopt;
+    return pending.front().id;
   }
 
   // The first node from `at` on of which an entry may go, found in steps that grow and shrink.
@@ -211,14 +225,13 @@ class TrimByReferences {
       return id > last_ || (by_id ? id >= trim_.min_id : excess() == 0);
     };
     if (ends_at(entries.front().id)) return false;
-    absl::btree_set<StreamId> stay;
-    if (trim_.references == References::kRespect) {
-      visit_pending(stream_, entries.front().id, entries.back().id,
-                    [&](const StreamPending& each) { stay.insert(each.id); });
-    }
+    const StreamId back = entries.back().id;
+    std::optional<StreamId> stays;
+    if (trim_.references == References::kRespect) stays = first_pending(entries.front().id, back);
     for (const StreamEntry& entry : entries) {
       if (ends_at(entry.id)) return false;
-      if (stay.contains(entry.id)) {
+      if (stays.has_value() && *stays < entry.id) stays = first_pending(entry.id, back);
+      if (stays == entry.id) {
         end_run();
         ++kept_;
         continue;

@@ -160,6 +160,20 @@ StreamRange<StreamPending> Stream::pending_of(std::string_view group, std::strin
                                 stream_name::owned(group, consumer, last));
 }
 
+StreamRange<StreamReference> Stream::pending_in_any_group(StreamId first, StreamId last) const {
+  constexpr StreamPart kIndex = StreamPart::kPendingById;
+  const Tree& rows = tree(kIndex);
+  const std::string end = name_after_prefix(stream_name::reference(kIndex, {.id = last}));
+  return {rows, rows.lower_bound(stream_name::reference(kIndex, {.id = first})),
+          rows.rank_of(rows.lower_bound(end))};
+}
+
+StreamId Stream::delivered_to_all() const {
+  const auto by_last_id =
+      with_prefix<StreamReference>(stream_name::reference(StreamPart::kGroupByLastId, {}), 1);
+  return by_last_id.empty() ? kMaxStreamId : by_last_id.front().id;
+}
+
 StreamRange<StreamPending> Stream::pending_by_age(std::string_view group) const {
   return between<StreamPending>(
       stream_name::by_age(StreamPending{.group = group, .released = 1}),

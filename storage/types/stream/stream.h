@@ -61,6 +61,10 @@ class Stream final : public CompoundValue {
                                                       std::string_view consumer,
                                                       StreamId first = {},
                                                       StreamId last = kMaxStreamId) const;
+  [[nodiscard]] StreamRange<StreamReference> pending_in_any_group(StreamId first,
+                                                                  StreamId last) const;
+  // The ID up to which entries were delivered to every group; kMaxStreamId if there is no group.
+  [[nodiscard]] StreamId delivered_to_all() const;
   // In the order in which XREADGROUP claims them: released ones first, then the oldest delivery.
   [[nodiscard]] StreamRange<StreamPending> pending_by_age(std::string_view group) const;
   [[nodiscard]] StreamRange<StreamPending> released(std::string_view group) const;

@@ -234,6 +234,12 @@ std::string stream_name::by_age(const StreamToken& token) {
   return name.append(token.token);
 }
 
+std::string stream_name::reference(StreamPart index, const StreamReference& reference) {
+  std::string name = part_name(index, {}, reference.id);
+  name += reference.group;
+  return name;
+}
+
 // --- Writing.
 
 void append_stream_row(const StreamHead& head, std::string& out) {
@@ -301,9 +307,15 @@ void visit_index_rows(const Row& row, absl::FunctionRef<void(const Row&)> visit)
     StreamPending pending;
     parse_stream_row(row, pending);
     visit({.name = stream_name::by_age(pending), .value = row.value});
+    visit({.name = stream_name::reference(StreamPart::kPendingById, {pending.id, pending.group})});
     if (pending.released != 0) return;
     visit({.name = stream_name::owned(pending.group, pending.consumer, pending.id),
            .value = row.value.substr(0, row.value.size() - pending.consumer.size())});
+  } else if (part_of(row.name) == StreamPart::kGroup) {
+    StreamGroup group;
+    parse_stream_row(row, group);
+    visit(
+        {.name = stream_name::reference(StreamPart::kGroupByLastId, {group.last_id, group.name})});
   } else if (part_of(row.name) == StreamPart::kToken) {
     StreamToken token;
     parse_stream_row(row, token);
@@ -406,6 +418,11 @@ bool parse_stream_row(const Row& row, StreamToken& token) {
       return take_sized(rest, token.producer) &&
              are_varints(row.value, token.id.ms, token.id.sequence);
   }
+}
+
+bool parse_stream_row(const Row& row, StreamReference& reference) {
+  reference.group = row.name.substr(1);
+  return take_ordered_id(reference.group, reference.id);
 }
 
 bool is_stream_row(const Row& row) {

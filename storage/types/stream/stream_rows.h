@@ -106,6 +106,13 @@ struct StreamPending {
 };
 inline constexpr uint64_t kMaxStreamTimeMs = INT64_MAX;  // also the highest place of a released one
 
+// A group and an ID that it refers to: of a pending entry, or the last one delivered. Only indexes
+// have this part, so that finding who still needs an entry does not visit every group.
+struct StreamReference {
+  StreamId id = {};
+  std::string_view group = {};
+};
+
 // How the stream recognises a repeated XADD. Only a stream that was asked to has this part.
 // The defaults are those of Redis.
 struct StreamIdempotence {
@@ -140,6 +147,8 @@ enum class StreamPart : uint8_t {
   kPendingByAge = 9,      // released entries first, then by time of delivery
   kTokenOfProducer = 10,  // by producer, then by ID
   kTokenByAge = 11,       // by ID
+  kPendingById = 12,      // of all groups
+  kGroupByLastId = 13,
 };
 // REQUIRES: the name is not empty.
 [[nodiscard]] inline StreamPart part_of(std::string_view name) {
@@ -161,6 +170,8 @@ namespace stream_name {
 [[nodiscard]] std::string by_age(const StreamPending& pending);
 [[nodiscard]] std::string of_producer(const StreamToken& token);
 [[nodiscard]] std::string by_age(const StreamToken& token);
+// `index`: kPendingById or kGroupByLastId. By ID, then by group.
+[[nodiscard]] std::string reference(StreamPart index, const StreamReference& reference);
 }  // namespace stream_name
 
 void append_stream_row(const StreamHead& head, std::string& out);
@@ -184,6 +195,7 @@ bool parse_stream_row(const Row& row, StreamConsumer& consumer);
 bool parse_stream_row(const Row& row, StreamPending& pending);  // also of an index
 bool parse_stream_row(const Row& row, StreamIdempotence& idempotence);
 bool parse_stream_row(const Row& row, StreamToken& token);  // also of an index
+bool parse_stream_row(const Row& row, StreamReference& reference);
 // The same of a name alone.
 [[nodiscard]] bool parse_entry_name(std::string_view name, StreamId& id);
 [[nodiscard]] bool parse_consumer_name(std::string_view name, StreamConsumer& consumer);

@@ -61,6 +61,24 @@ void expect_token_indexes(const Stream& stream) {
   EXPECT_EQ(of_producers, stream.tokens().size());
 }
 
+void expect_indexes_of_all_groups(const Stream& stream) {
+  StreamId lowest = kMaxStreamId;
+  for (const StreamGroup& group : stream.groups()) lowest = std::min(lowest, group.last_id);
+  EXPECT_EQ(stream.delivered_to_all(), lowest);
+  std::vector<std::tuple<StreamId, std::string_view>> sorted, indexed;
+  for (const std::string_view group : {"", "\xff", "\xff\xff"}) {
+    for (const StreamPending& each : stream.pending(group)) sorted.emplace_back(each.id, group);
+  }
+  std::sort(sorted.begin(), sorted.end());
+  for (const StreamReference& each : stream.pending_in_any_group({}, kMaxStreamId)) {
+    indexed.emplace_back(each.id, each.group);
+    uint64_t groups = 0;
+    for (const auto& other : sorted) groups += std::get<StreamId>(other) == each.id ? 1u : 0u;
+    EXPECT_EQ(stream.pending_in_any_group(each.id, each.id).size(), groups);
+  }
+  EXPECT_EQ(indexed, sorted);
+}
+
 // Everything that is kept up to date is as if computed afresh from the rows.
 void expect_stream_of(const Stream& stream, const std::string& rows) {
   ASSERT_EQ(stream_bytes(stream), rows);
@@ -88,6 +106,7 @@ void expect_stream_of(const Stream& stream, const std::string& rows) {
   parts += stream.tokens().size() + (stream.idempotence().has_value() ? 1 : 0);
   EXPECT_EQ(parts, afresh.rows);
   expect_token_indexes(stream);
+  expect_indexes_of_all_groups(stream);
 }
 
 TEST(StreamValue, ChangesAsTheModelDoesAndIsUndoneWhileClonesAreHeld) {
