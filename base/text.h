@@ -87,6 +87,10 @@ template <typename... Parts>
   }
   return true;
 }
+[[nodiscard]] constexpr bool ends_with_ignoring_case(std::string_view text, std::string_view end) {
+  return text.size() >= end.size() &&
+         equal_ignoring_case(text.substr(text.size() - end.size()), end);
+}
 
 // What is between any of these characters, empty parts left out.
 [[nodiscard]] inline std::vector<std::string_view> split(std::string_view text,

@@ -58,7 +58,7 @@ std::string json_error(const absl::Status& status) {
   return JsonObject().text("error", base::view(status.message())).str();
 }
 
-bool is_snapshot(const std::string& path) { return path.ends_with(".kvs"); }
+bool is_snapshot(const std::string& path) { return base::ends_with_ignoring_case(path, ".kvs"); }
 
 bool is_directory(const std::string& path) {
   std::error_code error;

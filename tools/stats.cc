@@ -42,7 +42,7 @@ JsonObject json(const std::map<std::string_view, uint64_t>& counts) {
 absl::Status Stats::add(storage::FileSystem& files, const std::string& path, bool directory,
                         base::Progress& progress) {
   if (directory) return add_directory(files, path, progress);
-  if (path.ends_with(".kvs")) return add_snapshot(files, path);
+  if (base::ends_with_ignoring_case(path, ".kvs")) return add_snapshot(files, path);
   return add_log_file(files, path, is_orphan_path(path) ? orphaned_ : segments_, progress);
 }
 

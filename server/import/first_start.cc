@@ -232,7 +232,8 @@ void FirstStart::warn_of_other_names() {
   if (!names.ok()) return;
   for (const std::string& name : *names) {
     const std::string path = storage::join_path(directory_, name);
-    const bool of_redis = name.ends_with(".rdb") || name.ends_with(".aof") ||
+    const bool of_redis = base::ends_with_ignoring_case(name, ".rdb") ||
+                          base::ends_with_ignoring_case(name, ".aof") ||
                           name == options_.appenddirname || name == RedisFileNames().aof_directory;
     if (!of_redis) continue;
     warn_unread(path,

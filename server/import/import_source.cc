@@ -62,7 +62,7 @@ absl::StatusOr<ImportSource> source_in(storage::FileSystem& files, const std::st
                                        const std::vector<std::string>& names) {
   std::vector<std::string> found;
   for (const std::string& name : names) {
-    if (name.ends_with(kManifestSuffix) && !name.starts_with("temp-")) {
+    if (base::ends_with_ignoring_case(name, kManifestSuffix) && !name.starts_with("temp-")) {
       found.push_back(storage::join_path(directory, name));
     }
   }
@@ -100,7 +100,7 @@ absl::StatusOr<RedisFiles> find_redis_files(storage::FileSystem& files,
 
 absl::StatusOr<ImportSource> append_only_source(storage::FileSystem& files,
                                                 const std::string& path) {
-  if (path.ends_with(kManifestSuffix)) return read_manifest(files, path);
+  if (base::ends_with_ignoring_case(path, kManifestSuffix)) return read_manifest(files, path);
   return ImportSource{ImportSource::Kind::kAppendOnly, {path}};
 }
 
@@ -111,7 +111,9 @@ absl::StatusOr<ImportSource> source_at(storage::FileSystem& files, const std::st
       return source_in(files, directory, *names);
     }
   }
-  if (path.ends_with(kManifestSuffix) || path.ends_with(".aof") || path.ends_with(".aof.gz")) {
+  if (base::ends_with_ignoring_case(path, kManifestSuffix) ||
+      base::ends_with_ignoring_case(path, ".aof") ||
+      base::ends_with_ignoring_case(path, ".aof.gz")) {
     return append_only_source(files, path);
   }
   return ImportSource{ImportSource::Kind::kUnknown, {path}};

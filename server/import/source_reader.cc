@@ -102,7 +102,8 @@ absl::Status SourceReader::read_part(const Part& part) {
     return status.ok() ? read_behind_dump(part) : status;
   }
   // Read as commands, a base that has lost its contents would pass for one without keys.
-  if (source_.kind == ImportSource::Kind::kManifest && part.name.ends_with(".rdb")) {
+  if (source_.kind == ImportSource::Kind::kManifest &&
+      base::ends_with_ignoring_case(part.name, ".rdb")) {
     return absl::DataLossError(base::concat(part.name, ": the manifest's base file is ",
                                             beginning.empty() ? "empty" : "no dump"));
   }

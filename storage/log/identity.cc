@@ -147,7 +147,8 @@ absl::Status check_empty(const std::string& path, const std::vector<std::string>
   }
   for (const std::string& name : names) {
     if (is_ignored_file(name) || (shared && !is_data_file(name))) continue;
-    const bool of_redis = name.ends_with(".rdb") || name.ends_with(".aof");
+    const bool of_redis =
+        base::ends_with_ignoring_case(name, ".rdb") || base::ends_with_ignoring_case(name, ".aof");
     return absl::FailedPreconditionError(base::concat(
         path, ": not a kvorum data directory: it has no identity file and is not empty (",
         absl::CHexEscape(name), "); give an empty or a new directory",

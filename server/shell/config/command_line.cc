@@ -42,7 +42,8 @@ absl::Status choose_file(const SplitArguments& split, CommandLine& result) {
                                                    ": give only one"));
   }
   result.config_file = names[0];
-  if (split.file && !names[0].ends_with(".toml")) result.syntax = ConfigSyntax::kRedis;
+  if (split.file && !base::ends_with_ignoring_case(names[0], ".toml"))
+    result.syntax = ConfigSyntax::kRedis;
   return absl::OkStatus();
 }
 
@@ -57,7 +58,7 @@ absl::Status read_chosen_file(const CommandLine& chosen, const ConfigFiles& file
   }
   if (chosen.syntax == ConfigSyntax::kRedis) return reader.read_text(*text, name);
   absl::Status status = read_config(*text, name, options);
-  if (status.ok() || !name.ends_with(".conf")) return status;
+  if (status.ok() || !base::ends_with_ignoring_case(name, ".conf")) return status;
   return absl::InvalidArgumentError(base::concat(
       status.message(), "; a file in Redis's syntax is the first argument, without --config"));
 }

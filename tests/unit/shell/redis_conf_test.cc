@@ -109,6 +109,14 @@ TEST_F(RedisConf, AFileInTheOtherSyntaxIsToldHowItIsGiven) {
   EXPECT_EQ(value("port"), "1");
 }
 
+TEST_F(RedisConf, TheEndingOfAFileCountsInAnyCase) {
+  put("n.TOML", "[node]\nport = 1\n");
+  EXPECT_EQ(start({"n.TOML"}), "");
+  EXPECT_EQ(value("port"), "1");
+  put("r.Conf", "port 1\n");
+  EXPECT_THAT(start({"--config", "r.Conf"}), HasSubstr("without --config"));
+}
+
 TEST_F(RedisConf, SaveAndPeersAddUpAndTheLastBindCounts) {
   put("r.conf",
       "save 1 1\nsave \"\"\nsave 900 1\nsave 300 10 60 10000\nbind 10.0.0.1\nbind 127.0.0.1 -::1\n"
