@@ -21,6 +21,18 @@ bool is_flush(const Command& command) {
   return command.name == "flushall" || command.name == "flushdb";
 }
 
+// Several shards have no indexes. Listing and dropping them is how an operator prepares for that.
+bool needs_index(const Command& command) {
+  return command.group == "search" && command.name != "ft._list" &&
+         !command.name.contains("drop") && !command.name.contains("aliasdel");
+}
+
+bool needs_index(const Session& session, const Command& command) {
+  if (!(command.flags & command_flag::kExec)) return needs_index(command);
+  return std::ranges::any_of(session.multi.queued,
+                             [](const QueuedCommand& each) { return needs_index(*each.command); });
+}
+
 // A flush waits too: it must not delete arriving keys, and skipping them would let them survive it.
 bool meets_arrival(const storage::ShardMap& map, const Session& session, const Command& command,
                    std::optional<size_t> slot) {
@@ -123,7 +135,8 @@ Refusal Shards::guard(const Session& session, const Command& command, resp::Argu
   if (const std::string_view error = state_.key_refusal(); !error.empty())
     return other_refusal(is_about_data(session, command) ? error : "");
   if (state_.map() != nullptr && !has_one_plain_key(session, command) &&
-      slot_of_call(context_.commands, session, {command, arguments}).refusal) {
+      (needs_index(session, command) ||
+       slot_of_call(context_.commands, session, {command, arguments}).refusal)) {
     ++counters_.would_refuse;
   }
   return {};

@@ -99,6 +99,17 @@ TEST(ShardCreationTest, AClusterWithAnIndexCannotShareItsSlots) {
   EXPECT_THAT(story.ask(kA, ShardScenario::kCreate), HasSubstr("it has search indexes"));
 }
 
+TEST(ShardCreationTest, TheOnlyShardCountsCommandsThatNeedAnIndex) {
+  ShardScenario story({1}, without_secret);
+  EXPECT_EQ(story.ask(kA, "FT.CREATE i SCHEMA t TAG"), "OK");
+  EXPECT_EQ(story.ask(kA, "SHARD CREATE"), "OK");
+  for (const char* command : {"FT.SEARCH i *", "FT.AGGREGATE i *", "FT.TAGVALS i t",
+                              "FT.CREATE j SCHEMA t TAG", "FT._LIST", "FT.DROPINDEX i"}) {
+    EXPECT_THAT(story.ask(kA, command), testing::Not(testing::StartsWith("-"))) << command;
+  }
+  EXPECT_THAT(story.at_leader(kA).ask("INFO shards"), HasSubstr("shard_would_refuse:4\r"));
+}
+
 TEST(ShardCreationTest, AShardGetsNoIndex) {
   ShardScenario story({1, 1});
   story.create();
