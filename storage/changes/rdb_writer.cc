@@ -22,12 +22,17 @@ bool holds_functions(int database, const EntryRanges& entry) {
   return database == kSystemDatabase && entry.key.view(kFunctionsKey.size() + 1) == kFunctionsKey;
 }
 
+// Redis does not say its version, and would refuse the whole file for one type that is too new.
+RdbTarget rdb_target_of(RdbReaderKind reader) {
+  return reader == RdbReaderKind::kRedis ? RdbTarget::kOldRedis : RdbTarget::kValkey;
+}
+
 }  // namespace
 
 // A replica that lacks expiring fields needs none: they are deleted by commands of their own.
 RdbType RdbWriter::type_of(const EntryRanges& entry) const {
   if (!is_built_in(entry.type)) {
-    return methods_of(entry.type).rdb_type(entry.value, reader_ != RdbReaderKind::kRedis);
+    return methods_of(entry.type).rdb_type(entry.value, rdb_target_of(reader_));
   }
   if (entry.type == ValueType::kHash && reader_ != RdbReaderKind::kOldValkey) {
     RowRanges field;
@@ -71,6 +76,10 @@ base::Steps RdbWriter::add(int database, uint64_t keys, EntryRanges entry) {
     append_rdb_length(keys, out_);
     append_rdb_length(0, out_);  // of those that expire: only a hint
   }
+  if (reader_ == RdbReaderKind::kRedis && !is_built_in(entry.type)) {
+    const auto write_note = methods_of(entry.type).write_rdb_note;
+    if (write_note != nullptr) co_await write_note(entry.value, out_);
+  }
   if (entry.expiry_ms != 0) {
     out_ += static_cast<char>(RdbMark::kExpiryMs);
     append_rdb_number(static_cast<uint64_t>(entry.expiry_ms), out_);
@@ -81,7 +90,7 @@ base::Steps RdbWriter::add(int database, uint64_t keys, EntryRanges entry) {
   if (entry.type == ValueType::kString) {
     co_await write_rdb_string(entry.value, out_);
   } else if (!is_built_in(entry.type)) {
-    co_await methods_of(entry.type).write_rdb(entry.value, reader_ != RdbReaderKind::kRedis, out_);
+    co_await methods_of(entry.type).write_rdb(entry.value, rdb_target_of(reader_), out_);
   } else {
     co_await add_collection(type, entry);
   }

@@ -56,14 +56,13 @@ std::string dump_collection(ValueType type, const Elements& elements) {
   return payload;
 }
 
-std::string dump_value(ValueType type, std::string_view value) {
+std::string dump_value(ValueType type, std::string_view value, RdbTarget target) {
   const TypeMethods& methods = methods_of(type);
   ByteSource source(value);
   const ByteRange all(source, 0, value.size());
-  std::string payload(1, static_cast<char>(methods.rdb_type(all, /*for_valkey=*/false)));
+  std::string payload(1, static_cast<char>(methods.rdb_type(all, target)));
   std::string part;
-  for (base::Steps steps = methods.write_rdb(all, /*for_valkey=*/false, part); steps.advance();
-       part.clear())
+  for (base::Steps steps = methods.write_rdb(all, target, part); steps.advance(); part.clear())
     base::append_long(payload, part);
   base::append_long(payload, part);
   CHECK(source.status().ok());
@@ -71,11 +70,11 @@ std::string dump_value(ValueType type, std::string_view value) {
   return payload;
 }
 
-std::string dump_value(ValueType type, const LargeValue& value) {
+std::string dump_value(ValueType type, const LargeValue& value, RdbTarget target) {
   std::string rows;
   base::reserve_long(rows, value.encoded_bytes());
   value.visit_encoded([&rows](std::string_view piece) { base::append_long(rows, piece); });
-  return dump_value(type, rows);
+  return dump_value(type, rows, target);
 }
 
 absl::Status load_dump(std::string_view payload, uint64_t max_bytes, RdbValue& value) {

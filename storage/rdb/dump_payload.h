@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "storage/rdb/rdb_format.h"
 #include "storage/rdb/rdb_value.h"
 #include "storage/values/elements.h"
 #include "storage/values/large_value.h"
@@ -24,8 +25,10 @@ namespace kvorum::storage {
 // REQUIRES: as append_collection_value.
 [[nodiscard]] std::string dump_collection(ValueType type, const Elements& elements);
 // For a type that is not built in. `value` is as in a snapshot.
-[[nodiscard]] std::string dump_value(ValueType type, std::string_view value);
-[[nodiscard]] std::string dump_value(ValueType type, const LargeValue& value);
+[[nodiscard]] std::string dump_value(ValueType type, std::string_view value,
+                                     RdbTarget target = RdbTarget::kRedis);
+[[nodiscard]] std::string dump_value(ValueType type, const LargeValue& value,
+                                     RdbTarget target = RdbTarget::kRedis);
 // Whichever of these fits a key's Entry, which this layer cannot name.
 template <typename KeyEntry>
 [[nodiscard]] std::string dump_entry(const KeyEntry& entry, uint64_t hash_seed) {

@@ -63,8 +63,19 @@ enum class RdbType : uint8_t {
   if (type == RdbType::kStream5) return 14;         // Redis 8.8
   if (type == RdbType::kStream4) return 13;         // Redis 8.6
   if (type == RdbType::kHashWithExpiry) return 12;  // Redis 7.4
+  if (type == RdbType::kStream3) return 11;         // Redis 7.2
   return type == RdbType::kStream2 ? 10 : 9;        // Redis 7.0, 5.0
 }
+
+// The server that a value is written for.
+enum class RdbTarget : uint8_t {
+  kRedis,
+  kOldRedis,  // may be older than 7.2: consumers' active times alone do not choose a newer type
+  kValkey,
+};
+
+// A RdbMark::kFact of kvorum's own, before a key: TypeMethods::write_rdb_note. Others skip it.
+inline constexpr const char* kRdbNoteFact = "kvorum-note";
 
 enum class RdbMark : uint8_t {
   kFieldNames = 242,     // that many hashes share. In Valkey: a command, on its way to a replica

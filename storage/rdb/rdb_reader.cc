@@ -66,6 +66,7 @@ absl::Status RdbReader::read_version() {
 
 absl::StatusOr<bool> RdbReader::next(uint64_t max_value_bytes, RdbKey& key) {
   key.expiry_ms = 0;
+  note_.clear();
   uint8_t type = 0;
   while (input_.take_number(type)) {
     const auto mark = static_cast<RdbMark>(type);
@@ -87,8 +88,8 @@ absl::StatusOr<bool> RdbReader::next(uint64_t max_value_bytes, RdbKey& key) {
     }
     key.name = name;
     key.database = database_;
-    if (take_value(input_, type, facts_.version.dialect, max_value_bytes, key.value,
-                   field_names_)) {
+    if (take_value(input_, type, facts_.version.dialect, max_value_bytes, key.value, field_names_,
+                   note_)) {
       key.flaw = input_.take_flaw();
       return true;
     }
@@ -159,6 +160,7 @@ bool RdbReader::take_fact() {
   const std::string name(text.substr(0, 64));
   if (!input_.take_string(text)) return false;
   if (name == "lua" && keeps_scripts_) scripts_.emplace_back(text);
+  if (name == kRdbNoteFact) note_ = text;
   text = text.substr(0, 64);
   // Valkey says both, and as redis-ver the one that it has come from.
   if (name == "valkey-ver") {

@@ -74,6 +74,7 @@ class RdbReader {
   std::vector<std::string> libraries_, scripts_;
   bool keeps_scripts_ = false;
   RdbFieldNames field_names_;
+  std::string note_;  // on the next key
   uint64_t database_ = 0;
 };
 

@@ -314,7 +314,7 @@ bool take_field_names(RdbInput& input, RdbFieldNames& names) {
 }
 
 bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_bytes,
-                RdbValue& value, const RdbFieldNames& names) {
+                RdbValue& value, const RdbFieldNames& names, std::string_view note) {
   value = RdbValue();
   input.expect_value_of(max_bytes);
   const auto read = [&](ValueType of) { return CollectionReader(input, of, max_bytes, value); };
@@ -364,7 +364,7 @@ bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_
     case RdbType::kHashOfValues:
       return read(ValueType::kHash).read_values_for_shared_names(names, /*packed=*/false);
     default:
-      return take_by_methods(input, {rdb_type}, max_bytes, value);
+      return take_by_methods(input, {.type = rdb_type, .note = note}, max_bytes, value);
   }
 }
 

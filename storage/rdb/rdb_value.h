@@ -39,9 +39,10 @@ using RdbFieldNames = std::map<uint64_t, std::string>;
 
 // Takes the value that is behind a type. False: damaged, or larger than `max_bytes`, or of a type
 // that nobody knew when this was written and that therefore cannot even be skipped; the input's
-// status says which.
+// status says which. `note`: the kRdbNoteFact before the key, if any.
 [[nodiscard]] bool take_value(RdbInput& input, uint8_t type, RdbDialect dialect, uint64_t max_bytes,
-                              RdbValue& value, const RdbFieldNames& names = {});
+                              RdbValue& value, const RdbFieldNames& names = {},
+                              std::string_view note = {});
 
 // The oldest type that holds such a value, element by element. REQUIRES: is_built_in(type).
 [[nodiscard]] RdbType plain_type(ValueType type);

@@ -20,6 +20,7 @@ namespace kvorum::storage {
 class CommandBuilder;
 class DroppedTrees;
 class RdbInput;
+enum class RdbTarget : uint8_t;
 enum class RdbType : uint8_t;
 struct Effect;
 struct RdbValue;
@@ -50,7 +51,8 @@ struct CompoundMethods {
 // What stands before a value in Redis's format.
 struct RdbTag {
   RdbType type;
-  uint64_t module_id = 0;  // only with RdbType::kModule
+  uint64_t module_id = 0;      // only with RdbType::kModule
+  std::string_view note = {};  // see TypeMethods::write_rdb_note
 };
 
 struct TypeMethods {
@@ -65,8 +67,11 @@ struct TypeMethods {
   // As take_value() in rdb_value.h.
   bool (*take_rdb)(RdbInput& input, RdbTag tag, uint64_t max_bytes, RdbValue& value);
   // `value` is as in a snapshot. The second writes what follows the type's byte, with pauses.
-  RdbType (*rdb_type)(ByteRange value, bool for_valkey);
-  base::Steps (*write_rdb)(ByteRange value, bool for_valkey, std::string& out);
+  RdbType (*rdb_type)(ByteRange value, RdbTarget target);
+  base::Steps (*write_rdb)(ByteRange value, RdbTarget target, std::string& out);
+  // For files: writes a kRdbNoteFact with what the form for RdbTarget::kOldRedis lacks, if it lacks
+  // anything. Null if it never does.
+  base::Steps (*write_rdb_note)(ByteRange value, std::string& out);
 
   // Redis commands that make the value at a key that does not exist, with pauses; or the change.
   base::Steps (*add_value_commands)(std::string_view key, ByteRange value, CommandBuilder& out);

@@ -39,7 +39,7 @@ bool take(std::string_view bytes, storage::RdbDialect dialect, storage::RdbValue
 }
 
 // All of a stream but the numbers of its nodes, which count deleted entries too.
-std::string contents_of(const storage::Stream& stream, bool with_active_times) {
+std::string contents_of(const storage::Stream& stream) {
   storage::StreamHead head = stream.head();
   head.open_node = {};
   std::string text = std::to_string(stream.nodes().size());
@@ -48,14 +48,7 @@ std::string contents_of(const storage::Stream& stream, bool with_active_times) {
     for (storage::Row row; take_row(rows, storage::RowTail::kValue, row);) {
       const storage::StreamPart part = storage::part_of(row.name);
       if (part == storage::StreamPart::kHead || part == storage::StreamPart::kNode) continue;
-      if (part == storage::StreamPart::kConsumer && !with_active_times) {
-        storage::StreamConsumer consumer;
-        parse_stream_row(row, consumer);
-        consumer.active_ms = consumer.seen_ms;
-        append_stream_row(consumer, text);
-      } else {
-        append_row(row, storage::RowTail::kValue, text);
-      }
+      append_row(row, storage::RowTail::kValue, text);
     }
   });
   return text;
@@ -68,9 +61,7 @@ void check_stream(std::string_view rows) {
   const std::string written = dump_value(storage::ValueType::kStream, *stream);
   storage::RdbValue again;
   CHECK(take(written, storage::RdbDialect::kRedis, again, 2 * kMaxValueBytes));
-  const bool times = static_cast<storage::RdbType>(written.front()) >= storage::RdbType::kStream3;
-  CHECK(contents_of(*storage::Stream::create(/*seed=*/1, again.bytes), times) ==
-        contents_of(*stream, times));
+  CHECK(contents_of(*storage::Stream::create(/*seed=*/1, again.bytes)) == contents_of(*stream));
 }
 
 void check_value(std::string_view bytes, storage::RdbDialect dialect) {

@@ -14,6 +14,7 @@
 #include "server/migration/commands/handlers.h"
 #include "server/migration/core/migration.h"
 #include "storage/rdb/dump_payload.h"
+#include "storage/values/type_methods.h"
 
 namespace kvorum::server {
 
@@ -64,6 +65,16 @@ bool has_room_to_migrate(CommandContext& context, const MigrateOptions& options)
   return context.keys.has_room(2 * bytes);
 }
 
+void append_restore_request(Node& node, const storage::Entry& entry, std::string_view payload,
+                            bool replace, std::string& out) {
+  const int64_t left_ms = entry.expiry_ms() - node.clock().now_ms();
+  const std::string lifetime =
+      std::to_string(entry.expiry_ms() == 0 ? 0 : std::max<int64_t>(1, left_ms));
+  std::vector<std::string_view> words = {"RESTORE", entry.key(), lifetime, payload};
+  if (replace) words.emplace_back("REPLACE");
+  resp::append_request(out, words);
+}
+
 void add_restores(CommandContext& context, const MigrateOptions& options,
                   KeyTransfer::Order& order) {
   base::LongLoop loop;
@@ -71,15 +82,23 @@ void add_restores(CommandContext& context, const MigrateOptions& options,
     loop.step();
     const storage::Entry* const entry = context.keys.lookup_whole(key, Lookup::kRead);
     if (entry == nullptr) continue;
-    const int64_t left_ms = entry->expiry_ms() - context.node.clock().now_ms();
-    const std::string lifetime =
-        std::to_string(entry->expiry_ms() == 0 ? 0 : std::max<int64_t>(1, left_ms));
     const std::string payload = storage::dump_entry(*entry, context.keys.keyspace().hash_seed());
-    std::vector<std::string_view> words = {"RESTORE", key, lifetime, payload};
-    if (options.replace) words.emplace_back("REPLACE");
-    resp::append_request(order.restores, words);
+    append_restore_request(context.node, *entry, payload, options.replace, order.restores);
     order.keys.emplace_back(key);
   }
+  // Writes wait during the transfer, so the stream is still the one that was refused.
+  order.restore_for_old_redis = [&node = context.node, database = context.session.database,
+                                 replace = options.replace](const std::string& key) {
+    std::string request;
+    const storage::Entry* const entry = node.keyspace().find(database, key);
+    const bool has_older_form = entry != nullptr && !storage::is_built_in(entry->type()) &&
+                                storage::methods_of(entry->type()).write_rdb_note != nullptr;
+    if (!has_older_form) return request;
+    const std::string payload = storage::dump_value(entry->type(), entry->as<storage::LargeValue>(),
+                                                    storage::RdbTarget::kOldRedis);
+    append_restore_request(node, *entry, payload, replace, request);
+    return request;
+  };
 }
 
 }  // namespace

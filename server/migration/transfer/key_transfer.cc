@@ -20,6 +20,7 @@ KeyTransfer::KeyTransfer(TaskContext& task, WaitingSessions& waits, Order order)
       waits_(waits),
       channel_(task.host, LinkKind::kMigration, kTransferSlot, *this),
       order_(std::move(order)),
+      first_attempts_(order_.keys.size()),
       fence_(task.log),
       heard_us_(task.clock.patience_us()) {
   CHECK(task.log.leading() && !task.features.migration.holds_writes);
@@ -40,7 +41,7 @@ void KeyTransfer::received(std::string_view bytes) {
 
 void KeyTransfer::take(const resp::Reply& reply) {
   const bool ok = reply.type == resp::Reply::Type::kSimpleString && reply.text == "OK";
-  if (!ok && error_.empty()) {
+  if (!ok && !send_in_older_format(reply) && error_.empty()) {
     error_ = base::concat("ERR Target instance replied with error: ", shown_text(reply.text));
   }
   if (step_ == Step::kRestoring) {
@@ -52,6 +53,19 @@ void KeyTransfer::take(const resp::Reply& reply) {
     step_ = Step::kRestoring;
     channel_.send(std::move(order_.restores));
   }
+}
+
+bool KeyTransfer::send_in_older_format(const resp::Reply& refusal) {
+  if (step_ != Step::kRestoring || answered_ >= first_attempts_ ||
+      !refusal.text.contains("DUMP payload version")) {
+    return false;
+  }
+  std::string key = order_.keys[answered_];
+  std::string request = order_.restore_for_old_redis(key);
+  if (request.empty()) return false;
+  order_.keys.push_back(std::move(key));
+  channel_.send(std::move(request));
+  return true;
 }
 
 void KeyTransfer::closed(std::string_view /*reason*/) {

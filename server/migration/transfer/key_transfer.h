@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +33,8 @@ class KeyTransfer final : public ChannelListener {
     size_t preparing_commands = 0;
     std::string restores;  // a RESTORE command for each key
     std::vector<std::string> keys;
+    // Another RESTORE for a key whose format the target does not know; empty if there is none.
+    std::function<std::string(const std::string& key)> restore_for_old_redis;
     int database = 0;  // the local database
     bool keeps_keys = false;
   };
@@ -67,6 +70,7 @@ class KeyTransfer final : public ChannelListener {
   // True once the transfer no longer holds other writes back.
   [[nodiscard]] bool released() const { return step_ >= Step::kCommitting; }
   void take(const resp::Reply& reply);
+  bool send_in_older_format(const resp::Reply& refusal);
   void stop_sending(std::string_view error);
   void delete_taken();
   void release(Step step);
@@ -75,6 +79,7 @@ class KeyTransfer final : public ChannelListener {
   WaitingSessions& waits_;
   Channel channel_;
   Order order_;
+  const size_t first_attempts_;  // a key that is sent again is appended to the order's keys
   const LogFence fence_;
   std::optional<storage::Position> deletion_;
   Step step_ = Step::kSettling;

@@ -69,7 +69,7 @@ bool take_rdb_document(RdbInput& input, RdbTag tag, uint64_t max_bytes, RdbValue
   return rdb_module::expect(input, rdb_module::kEnd);
 }
 
-base::Steps write_rdb_document(ByteRange text, bool /*for_valkey*/, std::string& out) {
+base::Steps write_rdb_document(ByteRange text, RdbTarget /*target*/, std::string& out) {
   append_rdb_length(kDocumentTextId, out);
   append_rdb_length(rdb_module::kString, out);
   co_await write_rdb_string(text, out);
@@ -153,8 +153,9 @@ constexpr TypeMethods kDocumentMethods = {
     .compound = nullptr,
     .reads_rdb = is_rdb_document,
     .take_rdb = take_rdb_document,
-    .rdb_type = [](ByteRange, bool) { return RdbType::kModule; },
+    .rdb_type = [](ByteRange, RdbTarget) { return RdbType::kModule; },
     .write_rdb = write_rdb_document,
+    .write_rdb_note = nullptr,
     .add_value_commands = add_whole_document,
     .add_change_commands = add_document_edit,
     .describe = describe_document,

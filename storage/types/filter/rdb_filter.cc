@@ -59,7 +59,7 @@ bool take_rdb_filter(RdbInput& input, RdbTag /*tag*/, uint64_t max_bytes, RdbVal
 }
 
 // A snapshot has all blocks, in order.
-base::Steps write_rdb_filter(ByteRange rows, bool /*for_valkey*/, std::string& out) {
+base::Steps write_rdb_filter(ByteRange rows, RdbTarget /*target*/, std::string& out) {
   using rdb_module::append_double, rdb_module::append_unsigned;
   RowRanges row;
   std::optional<FilterHeader> header;

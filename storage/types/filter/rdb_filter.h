@@ -13,6 +13,6 @@ namespace kvorum::storage {
 [[nodiscard]] bool is_rdb_filter(RdbTag tag);
 [[nodiscard]] bool take_rdb_filter(RdbInput& input, RdbTag tag, uint64_t max_bytes,
                                    RdbValue& value);
-base::Steps write_rdb_filter(ByteRange rows, bool for_valkey, std::string& out);
+base::Steps write_rdb_filter(ByteRange rows, RdbTarget target, std::string& out);
 
 }  // namespace kvorum::storage

@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/steps.h"
 #include "storage/disk/byte_range.h"
@@ -31,15 +32,19 @@ inline constexpr uint64_t kRdbEntryHasNamesOfNode = 2;
 
 // Makes the rows (stream_rows.h) of the stream behind `type`. False, with the reason in the input's
 // status, if they would have more than `max_bytes` or would not agree with each other.
-[[nodiscard]] bool take_stream(RdbInput& input, RdbType type, uint64_t max_bytes,
-                               std::string& rows);
+// `active_times`: what write_active_times() has written for it, or empty.
+[[nodiscard]] bool take_stream(RdbInput& input, RdbType type, std::string_view active_times,
+                               uint64_t max_bytes, std::string& rows);
 
-// The oldest type from which Redis gets the whole state, except for the active times of consumers.
-// Valkey gets no tokens either, and released entries go to a consumer with an empty name. `rows`
+// The oldest type from which Redis gets the whole state; for an old one, active times do not count.
+// Valkey gets no tokens, and released entries go to a consumer with an empty name. `rows`
 // are in the order of their names, as in a snapshot; otherwise their source fails.
-[[nodiscard]] RdbType rdb_type_of_stream(ByteRange rows, bool for_valkey);
+[[nodiscard]] RdbType rdb_type_of_stream(ByteRange rows, RdbTarget target);
 // Writes the stream as a value of that type, with pauses (rdb_output.h).
-base::Steps write_rdb_stream(ByteRange rows, bool for_valkey, std::string& out);
+base::Steps write_rdb_stream(ByteRange rows, RdbTarget target, std::string& out);
+// If the type for RdbTarget::kOldRedis loses active times, writes a kRdbNoteFact with 8 bytes for
+// each consumer, in the order in which the value has them.
+base::Steps write_active_times(ByteRange rows, std::string& out);
 
 // Type 15 does not say how many entries a group has read. This is what Redis assumes.
 [[nodiscard]] inline uint64_t assumed_entries_read(StreamId delivered, uint64_t length,

@@ -103,8 +103,8 @@ class RdbNodeReader {
 
 class RdbStreamReader {
  public:
-  RdbStreamReader(RdbInput& input, RdbType type, uint64_t max_bytes)
-      : input_(input), type_(type), max_bytes_(max_bytes) {}
+  RdbStreamReader(RdbInput& input, RdbType type, std::string_view active_times, uint64_t max_bytes)
+      : input_(input), type_(type), active_times_(active_times), max_bytes_(max_bytes) {}
 
   bool read(std::string& rows);
 
@@ -155,6 +155,7 @@ class RdbStreamReader {
 
   RdbInput& input_;
   const RdbType type_;
+  std::string_view active_times_;  // of the consumers that are still to come
   const uint64_t max_bytes_;
   StreamHead head_;
   std::string rows_;  // all but the head
@@ -269,6 +270,10 @@ bool RdbStreamReader::read_consumer(Group& group) {
     return false;
   }
   consumer.active_ms = consumer.seen_ms;
+  if (active_times_.size() >= sizeof(uint64_t)) {
+    consumer.active_ms = load_little_endian<uint64_t>(active_times_.data());
+    active_times_.remove_prefix(sizeof(uint64_t));
+  }
   return (type_ < RdbType::kStream3 || input_.take_number(consumer.active_ms)) && add(consumer) &&
          input_.take_counted([&] { return read_owned(group, consumer.name, 0); });
 }
@@ -323,8 +328,9 @@ bool RdbStreamReader::read_producer(std::set<std::string>& producers, uint64_t& 
 
 }  // namespace
 
-bool take_stream(RdbInput& input, RdbType type, uint64_t max_bytes, std::string& rows) {
-  return RdbStreamReader(input, type, max_bytes).read(rows);
+bool take_stream(RdbInput& input, RdbType type, std::string_view active_times, uint64_t max_bytes,
+                 std::string& rows) {
+  return RdbStreamReader(input, type, active_times, max_bytes).read(rows);
 }
 
 }  // namespace kvorum::storage

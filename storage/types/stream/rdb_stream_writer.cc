@@ -253,7 +253,7 @@ Steps write_rdb_node(CountedRows entries, StreamId first, std::string& out) {
 
 class RdbStream {
  public:
-  RdbStream(ByteRange rows, bool for_valkey) : for_valkey_(for_valkey) {
+  RdbStream(ByteRange rows, RdbTarget target) : for_valkey_(target == RdbTarget::kValkey) {
     for (size_t part = 0; part < parts_.size(); ++part) {
       parts_[part] = take_rows_while(rows, [part](std::string_view name) {
         return !name.empty() && part_of(name) == static_cast<StreamPart>(part);
@@ -263,6 +263,7 @@ class RdbStream {
     if (!rows.empty() || !take_stream_part(head, head_)) rows.malformed();
     take_stream_entry(entries, first_entry_, words);
     type_ = oldest_type();
+    if (target == RdbTarget::kRedis && loses_active_times()) type_ = RdbType::kStream3;
   }
 
   RdbType type() const { return type_; }
@@ -297,6 +298,27 @@ class RdbStream {
     if (type_ >= RdbType::kStream4) co_await write_idempotence(out);
   }
 
+  Steps write_note(std::string& out) const {
+    if (!loses_active_times()) co_return;
+    uint64_t count = 0;
+    StreamGroup group;
+    RowsByGroup counted(rows_of(StreamPart::kConsumer)), consumers(rows_of(StreamPart::kConsumer));
+    for (ByteRange rest = rows_of(StreamPart::kGroup); take_stream_part(rest, group);) {
+      count += counted.take(std::string(group.name)).count;
+    }
+    out += static_cast<char>(RdbMark::kFact);
+    append_rdb_string(kRdbNoteFact, out);
+    append_rdb_length(count * sizeof(uint64_t), out);
+    StreamConsumer consumer;
+    for (ByteRange rest = rows_of(StreamPart::kGroup); take_stream_part(rest, group);) {
+      ByteRange own = consumers.take(std::string(group.name)).rows;
+      while (take_stream_part(own, consumer)) {
+        append_rdb_number(consumer.active_ms, out);
+        co_await pause_if_full(out);
+      }
+    }
+  }
+
  private:
   struct NodeCursor {
     ByteRange entries, nodes;
@@ -322,8 +344,17 @@ class RdbStream {
     return true;
   }
 
-  // Active times do not count for Redis: nearly every stream with a consumer has some, and Redis
-  // before 7.2 could load none of these streams.
+  // The reader of a type without active times takes the time when the consumer was last seen.
+  bool loses_active_times() const {
+    if (type_ >= RdbType::kStream3) return false;
+    StreamConsumer consumer;
+    for (ByteRange rest = rows_of(StreamPart::kConsumer); take_stream_part(rest, consumer);) {
+      if (consumer.active_ms != consumer.seen_ms) return true;
+    }
+    return false;
+  }
+
+  // Active times do not count here.
   RdbType oldest_type() const {
     if (!for_valkey_) {
       StreamPending pending;
@@ -379,9 +410,7 @@ class RdbStream {
     while (std::exchange(adds_nameless, false) || take_stream_part(consumers.rows, consumer)) {
       append_rdb_string(consumer.name, out);
       append_rdb_number(consumer.seen_ms, out);
-      if (type_ >= RdbType::kStream3) {
-        append_rdb_number(for_valkey_ ? consumer.seen_ms : consumer.active_ms, out);
-      }
+      if (type_ >= RdbType::kStream3) append_rdb_number(consumer.active_ms, out);
       first.consumer = last.consumer = consumer.name;
       co_await order.write(first, last, out);
       co_await pause_if_full(out);
@@ -442,12 +471,17 @@ Steps write_and_keep(RdbStream stream, std::string& out) { co_await stream.write
 
 }  // namespace
 
-RdbType rdb_type_of_stream(ByteRange rows, bool for_valkey) {
-  return RdbStream(rows, for_valkey).type();
+RdbType rdb_type_of_stream(ByteRange rows, RdbTarget target) {
+  return RdbStream(rows, target).type();
 }
 
-Steps write_rdb_stream(ByteRange rows, bool for_valkey, std::string& out) {
-  return write_and_keep(RdbStream(rows, for_valkey), out);
+Steps write_rdb_stream(ByteRange rows, RdbTarget target, std::string& out) {
+  return write_and_keep(RdbStream(rows, target), out);
+}
+
+Steps write_active_times(ByteRange rows, std::string& out) {
+  const RdbStream stream(rows, RdbTarget::kOldRedis);
+  co_await stream.write_note(out);
 }
 
 }  // namespace kvorum::storage

@@ -46,7 +46,7 @@ bool is_rdb_stream(RdbTag tag) {
 }
 
 bool take_rdb_stream(RdbInput& input, RdbTag tag, uint64_t max_bytes, RdbValue& value) {
-  return take_stream(input, tag.type, max_bytes, value.bytes);
+  return take_stream(input, tag.type, tag.note, max_bytes, value.bytes);
 }
 
 constexpr CompoundMethods kStreamCompound = {
@@ -67,6 +67,7 @@ constexpr TypeMethods kStreamMethods = {
     .take_rdb = take_rdb_stream,
     .rdb_type = rdb_type_of_stream,
     .write_rdb = write_rdb_stream,
+    .write_rdb_note = write_active_times,
     .add_value_commands = add_whole_stream,
     .add_change_commands = add_stream_change,
     .describe = describe_stream,

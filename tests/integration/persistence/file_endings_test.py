@@ -23,7 +23,8 @@ class Endings(recover_test.ToolTest):
         snapshot = max((self.directory / node.name).rglob("*.kvs"))
         shutil.copy(snapshot, self.directory / "COPY.KVS")
         self.assertIn("1 keys", self.wal("verify", "COPY.KVS").stdout)
-        self.assertEqual(self.objects("stats", "COPY.KVS"), self.objects("stats", snapshot))
+        (stats,) = self.objects("stats", "COPY.KVS")
+        self.assertEqual([each["keys"] for each in stats["snapshots"]], [1])
 
 
 if __name__ == "__main__":

@@ -135,13 +135,16 @@ TEST_F(RdbStreamTest, LaterTypesKeepActiveTimesTokensAndReleasedEntries) {
   }
 }
 
-TEST_F(RdbStreamTest, ActiveTimesAreReadButAloneNeedNoLaterType) {
+TEST_F(RdbStreamTest, ActiveTimesNeedType21UnlessAnOldRedisIsToReadThem) {
   const std::string active = lengths({1}) + "asometimeanytime!" + counted({id(5)});
-  const auto stream =
-      stream_of(payload_of({.groups = counted({group({pending(5)}, {active})}), .type = 21}));
+  const std::string payload =
+      payload_of({.groups = counted({group({pending(5)}, {active})}), .type = 21});
+  EXPECT_EQ(payload[payload.size() - 10], 11);
+  const auto stream = stream_of(payload);
   const StreamConsumer loaded = stream->consumers("g").front();
   EXPECT_NE(loaded.active_ms, loaded.seen_ms);
-  EXPECT_EQ(dump_value(ValueType::kStream, *stream),
+  EXPECT_EQ(dump_value(ValueType::kStream, *stream), payload);
+  EXPECT_EQ(dump_value(ValueType::kStream, *stream, RdbTarget::kOldRedis),
             payload_of({.groups = counted({group({pending(5)}, {consumer('a', {id(5)})})})}));
 }
 
