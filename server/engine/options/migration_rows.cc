@@ -75,6 +75,10 @@ std::vector<OptionRow> migration_rows() {
                         "Follow a source's failover even if the new master lacks writes; kvorum "
                         "then drops them too."),
        &Options::source_accept_loss},
+      {migration_option("source-skip-unsupported", "", kBoolean,
+                        "Leave out the source's keys of types that kvorum lacks, and log them, "
+                        "instead of stopping."),
+       &Options::source_skip_unsupported},
       {migration_option(
            "replica-announce-ip", "slave-announce-ip", kString,
            "Host that this node reports to the source; empty: the connection's address."),

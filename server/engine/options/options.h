@@ -162,6 +162,7 @@ struct Options {
   int64_t replica_announce_port = 0;  // 0: the port that clients use
   std::string source_tls = "auto";    // yes, no; auto: as tls-replication
   bool source_accept_loss = false;
+  bool source_skip_unsupported = false;
   // [wal]
   storage::FsyncPolicy fsync = storage::FsyncPolicy::kAlways;
   uint64_t segment_size = 64 << 20;

@@ -56,6 +56,7 @@ void write_source(Node& node, Source& source, InfoLines& lines) {
   }
   if (leads_behind_source(node)) {
     const SwitchCheck& check = source.switch_check();
+    lines.add("source_skipped_keys", source.skipped_keys().size());
     lines.add("source_sentinels", check.sentinels());
     if (const auto ahead_ms = check.clock_ahead_ms())
       lines.add("source_clock_behind_ms", *ahead_ms);

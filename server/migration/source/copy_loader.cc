@@ -21,6 +21,7 @@ struct CopyLoader::Rest {
   bool module_data = false;
   std::string server;
   std::string_view script_numbers;  // a constant
+  std::vector<SkippedKey> skipped;
 };
 
 namespace {
@@ -32,11 +33,12 @@ constexpr size_t kSourcePartBytes = size_t{256} << 10;
 class CopyEffects final : public PartMaker {
  public:
   CopyEffects(std::unique_ptr<storage::SequentialFile> file, uint64_t databases,
-              std::string limit_text, std::shared_ptr<CopyLoader::Rest> rest)
+              std::string limit_text, bool skips, std::shared_ptr<CopyLoader::Rest> rest)
       : file_(std::move(file)),
         input_(*file_),
         databases_(databases),
         limit_text_(std::move(limit_text)),
+        skips_(skips),
         rest_(std::move(rest)) {}
 
   absl::StatusOr<bool> step(std::vector<std::string>& parts) override {
@@ -68,8 +70,12 @@ class CopyEffects final : public PartMaker {
 
   // Why key_ cannot be taken. Empty: it can.
   std::string obstacle() const {
-    if (!key_.value.unsupported.empty()) return "it is " + shown_text(key_.value.unsupported);
-    return key_.database >= databases_ ? limit_text_ : std::string();
+    if (key_.database >= databases_) return limit_text_;
+    const storage::RdbValue& value = key_.value;
+    if (value.unsupported.empty() || (skips_ && is_of_lacking_type(value))) return {};
+    return base::concat(
+        "it is ", shown_text(value.unsupported),
+        is_of_lacking_type(value) ? "; source-skip-unsupported leaves such keys out" : "");
   }
 
   absl::StatusOr<bool> next_key() {
@@ -83,6 +89,13 @@ class CopyEffects final : public PartMaker {
       return absl::FailedPreconditionError(base::concat("the key \"", shown_text(key_.name),
                                                         "\" of database ", key_.database,
                                                         " cannot be taken: ", why));
+    }
+    if (!value.unsupported.empty()) {
+      if (skipped_.size() < SkippedKeys::kMostListed) {
+        skipped_.push_back(
+            {static_cast<int>(key_.database), key_.name, "it is " + shown_text(value.unsupported)});
+      }
+      return true;
     }
     const ValueType type = value.type;
     if (type != ValueType::kString && value.bytes.empty()) return true;  // Redis skips it, too
@@ -105,7 +118,8 @@ class CopyEffects final : public PartMaker {
           base::concat("it writes database ", facts.stream_database, ", and ", limit_text_));
     }
     *rest_ = {reader_->libraries(),   reader_->scripts(), static_cast<int>(facts.stream_database),
-              facts.module_parts > 0, facts.server,       script_numbers_of(facts)};
+              facts.module_parts > 0, facts.server,       script_numbers_of(facts),
+              std::move(skipped_)};
     return false;
   }
 
@@ -113,6 +127,8 @@ class CopyEffects final : public PartMaker {
   storage::RdbInput input_;
   const uint64_t databases_;
   const std::string limit_text_;
+  const bool skips_;  // source-skip-unsupported
+  std::vector<SkippedKey> skipped_;
   const std::shared_ptr<CopyLoader::Rest> rest_;
   std::unique_ptr<storage::RdbReader> reader_;
   storage::RdbKey key_;
@@ -127,12 +143,14 @@ CopyLoader::CopyLoader(TaskContext& task, const std::string& path)
       parts_(
           task.host,
           [&files = task.host.file_system(), path, rest = rest_, databases = usable_databases(task),
-           limit_text = database_limit_text(task)]() -> absl::StatusOr<std::unique_ptr<PartMaker>> {
+           limit_text = database_limit_text(task), skips = task.options.source_skip_unsupported]()
+              -> absl::StatusOr<std::unique_ptr<PartMaker>> {
             auto opened = files.open(path, storage::OpenMode::kRead);
             if (!opened.ok()) return opened.status();
             auto file = storage::SequentialFile::open(*std::move(opened));
             if (!file.ok()) return file.status();
-            return std::make_unique<CopyEffects>(*std::move(file), databases, limit_text, rest);
+            return std::make_unique<CopyEffects>(*std::move(file), databases, limit_text, skips,
+                                                 rest);
           }) {}
 
 bool CopyLoader::load_some() {
@@ -183,6 +201,8 @@ std::string CopyLoader::finish(SourceSession& session) {
 }
 
 bool CopyLoader::has_module_data() const { return rest_->module_data; }
+
+const std::vector<SkippedKey>& CopyLoader::skipped_keys() const { return rest_->skipped; }
 
 int CopyLoader::database() const { return rest_->database; }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "server/engine/host/background_parts.h"
 #include "server/engine/keys/task_context.h"
@@ -22,6 +23,8 @@ class CopyLoader {
   [[nodiscard]] bool has_all_keys() const { return parts_.finished(); }
   // Outside its keys, as search indexes are. REQUIRES: has_all_keys().
   [[nodiscard]] bool has_module_data() const;
+  // The first keys that source-skip-unsupported has left out. REQUIRES: has_all_keys().
+  [[nodiscard]] const std::vector<SkippedKey>& skipped_keys() const;
   // Logs the next script that the source's commands may name by its SHA-1. False: none is left.
   // REQUIRES: has_all_keys(); no record is open.
   bool load_script(SourceSession& session);

@@ -293,7 +293,7 @@ void Source::dial() {
     return;
   if (room_.has_value() && !room_->found()) return;
   room_.reset();
-  link_.emplace(node_, *state_, descendant_, check_);
+  link_.emplace(node_, *state_, descendant_, check_, skipped_);
   told_following_ = false;
   reported_us_ = node_.clock().monotonic_us();
 }

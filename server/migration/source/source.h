@@ -9,6 +9,7 @@
 
 #include "server/migration/source/role_watch.h"
 #include "server/migration/source/room_search.h"
+#include "server/migration/source/skipped_keys.h"
 #include "server/migration/source/source_history.h"
 #include "server/migration/source/source_link.h"
 #include "server/migration/source/switch_check.h"
@@ -23,7 +24,12 @@ inline constexpr std::string_view kSourceIsMember =
 class Source {
  public:
   explicit Source(Node& node)
-      : node_(node), check_(node.tasks()), visitors_(node), role_(node), way_back_(node) {}
+      : node_(node),
+        check_(node.tasks()),
+        visitors_(node),
+        role_(node),
+        way_back_(node),
+        skipped_(node.tasks()) {}
 
   // nullopt: the cluster has never had a source.
   [[nodiscard]] const std::optional<SourceState>& state() const { return state_; }
@@ -33,6 +39,7 @@ class Source {
   SwitchCheck& switch_check() { return check_; }
   VisitingSentinels& visitors() { return visitors_; }
   WayBack& way_back() { return way_back_; }
+  [[nodiscard]] const SkippedKeys& skipped_keys() const { return skipped_; }
   // Why the migration is stopped or delayed; empty: all is well.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
 
@@ -84,6 +91,7 @@ class Source {
   VisitingSentinels visitors_;
   RoleWatch role_;
   WayBack way_back_;
+  SkippedKeys skipped_;
   // Asks the server that a Sentinel has named.
   std::optional<SourceProbe> new_master_probe_;
   std::string new_master_address_;

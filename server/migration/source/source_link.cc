@@ -20,9 +20,11 @@ constexpr int64_t kLinkGivenUpUs = 5'000'000;
 
 }  // namespace
 
-SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, SwitchCheck& check)
+SourceLink::SourceLink(Node& node, SourceState state, std::string descendant, SwitchCheck& check,
+                       SkippedKeys& skipped)
     : node_(node),
       check_(check),
+      skipped_(skipped),
       fence_(node.log()),
       state_(std::move(state)),
       first_offset_(state_.offset),
@@ -208,7 +210,7 @@ bool SourceLink::work() {
   if (!input_.status().ok() && (connection_ || redial_us_)) lose_connection(no_room(input_));
   if (failure_.has_value()) return false;
   if (begun_ && !copies_ && !commands_.has_value()) {
-    session_.emplace(node_, state_.address, state_.database);
+    session_.emplace(node_, state_.address, state_.database, skipped_);
     commands_.emplace(node_.tasks(), *session_, input_, check_, state_.offset);
     commands_wait_ = id_ != state_.id;  // so that the new id is logged
   }
@@ -240,6 +242,7 @@ bool SourceLink::load_copy() {
     state_ = {.address = state_.address, .id_address = state_.id_address};
     save_source_state(node_, state_);
     node_.keys().changes().seal();
+    skipped_.clear();
     loader_.emplace(node_.tasks(), copy_->path());
   }
   if (loader_->load_some()) {
@@ -254,7 +257,7 @@ bool SourceLink::load_copy() {
     return false;
   }
   if (!loader_->has_all_keys()) return false;
-  if (!session_.has_value()) session_.emplace(node_, state_.address, loader_->database());
+  if (!session_.has_value()) session_.emplace(node_, state_.address, loader_->database(), skipped_);
   if (loader_->has_module_data()) {
     if (!indexes_.has_value()) indexes_.emplace(node_.tasks(), state_.address);
     if (!indexes_->poll_done()) return false;
@@ -268,6 +271,7 @@ void SourceLink::finish_copy() {
   if (std::string error = loader_->finish(*session_); !error.empty()) {
     return fail(std::move(error), SourceFailure::Kind::kFinal);
   }
+  for (const SkippedKey& key : loader_->skipped_keys()) skipped_.add(key);
   loader_.reset();
   copy_.reset();
   commands_.emplace(node_.tasks(), *session_, input_, check_, first_offset_);

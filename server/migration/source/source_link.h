@@ -37,9 +37,10 @@ class SourceLink final : public ChannelListener {
     bool out_of_memory = false;
   };
 
-  // Dials. `descendant`: see SourcePosition. `check` outlives this. REQUIRES: this node leads, and
-  // `state` is the keyspace's.
-  SourceLink(Node& node, SourceState state, std::string descendant, SwitchCheck& check);
+  // Dials. `descendant`: see SourcePosition. The references outlive this. REQUIRES: this node
+  // leads, and `state` is the keyspace's.
+  SourceLink(Node& node, SourceState state, std::string descendant, SwitchCheck& check,
+             SkippedKeys& skipped);
 
   // False after a change of leader, or after records were undone.
   [[nodiscard]] bool is_current() const { return fence_.holds(); }
@@ -81,6 +82,7 @@ class SourceLink final : public ChannelListener {
 
   Node& node_;
   SwitchCheck& check_;
+  SkippedKeys& skipped_;
   const LogFence fence_;
   SourceState state_;
   std::optional<SourceConnection> connection_;

@@ -1,6 +1,7 @@
 #include "server/migration/source/source_session.h"
 
 #include <array>
+#include <utility>
 
 #include "base/text.h"
 #include "server/engine/arguments.h"
@@ -15,8 +16,9 @@
 
 namespace kvorum::server {
 
-SourceSession::SourceSession(Node& node, const std::string& address, int database)
-    : node_(node), session_(/*session_id=*/0, *this) {
+SourceSession::SourceSession(Node& node, const std::string& address, int database,
+                             SkippedKeys& skipped)
+    : node_(node), skipped_(skipped), session_(/*session_id=*/0, *this) {
   session_.connection.address = address;
   session_.database = database;
   session_.authenticated = true;
@@ -34,7 +36,21 @@ std::string SourceSession::run(resp::Arguments arguments) {
     const std::array<std::string_view, 3> load = {"SCRIPT", "LOAD", arguments[1]};
     if (std::string error = run_one(load); !error.empty()) return error;
   }
+  if (node_.options().values().source_skip_unsupported) {
+    if (const auto key = key_skipped_by(node_.tasks(), database(), arguments)) return skip(*key);
+  }
   return run_one(arguments);
+}
+
+// The value that is left out may have replaced one that kvorum has.
+std::string SourceSession::skip(const SkippedKey& key) {
+  skipped_.add(key);
+  if (node_.keyspace().find(key.database, key.name) == nullptr) return {};
+  const int selected = std::exchange(session_.database, key.database);
+  const std::array<std::string_view, 2> remove = {"DEL", key.name};
+  std::string error = run_one(remove);
+  session_.database = selected;
+  return error;
 }
 
 std::string SourceSession::run_one(resp::Arguments arguments) {

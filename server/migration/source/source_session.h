@@ -4,12 +4,13 @@
 #include <string>
 
 #include "server/engine/node.h"
+#include "server/migration/source/skipped_keys.h"
 
 namespace kvorum::server {
 
 class SourceSession final : private SessionOwner {
  public:
-  SourceSession(Node& node, const std::string& address, int database);
+  SourceSession(Node& node, const std::string& address, int database, SkippedKeys& skipped);
   SourceSession(const SourceSession&) = delete;
   SourceSession& operator=(const SourceSession&) = delete;
   ~SourceSession();
@@ -26,8 +27,10 @@ class SourceSession final : private SessionOwner {
  private:
   void session_ready(Session& /*session*/) override {}
   [[nodiscard]] std::string run_one(resp::Arguments arguments);
+  [[nodiscard]] std::string skip(const SkippedKey& key);
 
   Node& node_;
+  SkippedKeys& skipped_;
   Session session_;
 };
 
