@@ -4,6 +4,8 @@
 
 #include "base/text.h"
 #include "server/engine/options/glob.h"
+#include "storage/keyspace/indexes_key.h"
+#include "tools/index_definitions.h"
 #include "tools/print.h"
 
 namespace kvorum::tools {
@@ -33,6 +35,8 @@ bool KeyFilter::matches(int number, std::string_view key) const {
 bool ChangeFilter::matches(const storage::Effect& effect) const {
   using Kind = storage::EffectKind;
   if (!kinds.empty() && std::ranges::count(kinds, effect_name(effect)) == 0) return false;
+  if (changes_indexes(effect))
+    return keys.patterns.empty() && keys.matches_database(storage::kIndexedDatabase);
   const auto either = [&](int to_database, std::string_view to_key) {
     return keys.matches(effect.database, effect.key) || keys.matches(to_database, to_key);
   };

@@ -46,7 +46,7 @@ struct ChangeFilter {
     return window.is_everything() && keys.is_everything() && kinds.empty();
   }
   // By `keys` and `kinds`. A flush or a swap matches every pattern, as it changes keys that it does
-  // not name.
+  // not name. A change of search indexes matches if there is no pattern.
   [[nodiscard]] bool matches(const storage::Effect& effect) const;
 };
 

@@ -75,6 +75,7 @@ constexpr std::array<CommandHelp, 8> kCommands = {{
      "that have expired since are left out; --keep-expired recovers them\n"
      "without an expiry. --dry-run only lists what would happen. It waits\n"
      "for a cluster that does not answer for --timeout SECONDS (30).\n"
+     "The search indexes of these keys come back too, with their aliases.\n"
      "To log in: --user NAME, and --password-file FILE or KVORUM_PASSWORD.\n"
      "TLS: --tls, --cacert FILE, --cert FILE, --key FILE, --tls-name NAME."},
 }};

@@ -10,6 +10,7 @@
 #include "storage/log/record_output.h"
 #include "storage/types/quoted_bytes.h"
 #include "storage/values/type_methods.h"
+#include "tools/index_definitions.h"
 #include "tools/json.h"
 #include "tools/print_regions.h"
 
@@ -184,6 +185,8 @@ std::string describe_string_event(const Effect& effect) {
 std::string describe(const Effect& effect) {
   const std::string from = place(effect.database, effect.key);
   if (const auto state = describe_region_state(effect)) return "set " + from + ": " + *state;
+  if (const auto change = describe_index_change(effect))
+    return base::concat(name_of(effect.kind), " ", from, ": ", *change);
   if (!is_built_in(effect.type) && effect.kind != EffectKind::kCopy) {
     const std::string_view event = event_name(effect);
     return base::concat(name_of(effect.kind), " ", from, event.empty() ? "" : " by ", event,
@@ -309,6 +312,7 @@ void add_effect_fields(const Effect& effect, JsonObject& object) {
   if (kind == EffectKind::kSet || kind == EffectKind::kSplice)
     object.text("value", shown_change(effect));
   if (const auto state = describe_region_state(effect)) object.text("state", *state);
+  if (const auto indexes = describe_index_change(effect)) object.text("indexes", *indexes);
   if (kind == EffectKind::kSplice) {
     object.number("offset", effect.offset).number("length", effect.length);
   }

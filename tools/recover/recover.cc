@@ -4,14 +4,17 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/text.h"
 #include "storage/keyspace/hash_slot.h"
+#include "storage/keyspace/indexes_key.h"
 #include "storage/keyspace/source_key.h"
 #include "storage/shards/shard_map.h"
 #include "tools/recover/key_payload.h"
+#include "tools/recover/recover_indexes.h"
 
 namespace kvorum::tools {
 namespace {
@@ -160,6 +163,11 @@ absl::Status check_takes_writes(ClusterClient& cluster, const EntriesByDatabase&
   return absl::OkStatus();
 }
 
+absl::Status stopped_early(const absl::Status& cause) {
+  return absl::UnavailableError(
+      base::concat("stopped early, repeat the command to finish: ", cause.message()));
+}
+
 }  // namespace
 
 absl::Status recover_keys(const storage::RestoredData& data, const RecoverOptions& options,
@@ -173,7 +181,11 @@ absl::Status recover_keys(const storage::RestoredData& data, const RecoverOption
   }
   const auto moment_ms = static_cast<storage::ExpiryMs>(data.report.unix_ms);
   const EntriesByDatabase chosen = choose_keys(keyspace, options.keys, moment_ms, counts);
-  if (counts.matched == 0) {
+  std::span<const storage::Entry* const> indexed_keys;
+  if (const auto found = chosen.find(storage::kIndexedDatabase); found != chosen.end())
+    indexed_keys = found->second;
+  const std::vector<PastIndex> indexes = choose_indexes(keyspace, options.keys, indexed_keys);
+  if (counts.matched == 0 && indexes.empty()) {
     return absl::NotFoundError("no key matches: check the pattern, or give an earlier moment");
   }
   if (absl::Status status = check_takes_writes(cluster, chosen); !status.ok()) {
@@ -193,16 +205,19 @@ absl::Status recover_keys(const storage::RestoredData& data, const RecoverOption
       }
       absl::Status status = batch.send(cluster);
       status.Update(batch.tell_outcomes(show, counts));
-      if (!status.ok()) {
-        return absl::UnavailableError(
-            base::concat("stopped early, repeat the command to finish: ", status.message()));
-      }
+      if (!status.ok()) return stopped_early(status);
       progress.reach(done);
     }
   }
+  // After the keys, so that no search gets only some of them for an answer.
+  const absl::Status defined = recover_indexes(indexes, options.dry_run, cluster, show, counts);
+  if (!defined.ok()) return stopped_early(defined);
   const uint64_t failed = counts.of(KeyOutcome::kFailed);
-  if (failed == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(base::concat("the cluster has refused ", failed, " keys"));
+  if (failed == 0 && counts.failed_definitions == 0) return absl::OkStatus();
+  std::string text = base::concat("the cluster has refused ", failed, " keys");
+  if (counts.failed_definitions > 0)
+    text += base::concat(" and ", counts.failed_definitions, " indexes or aliases");
+  return absl::FailedPreconditionError(text);
 }
 
 }  // namespace kvorum::tools

@@ -31,10 +31,13 @@ inline constexpr size_t kKeyOutcomes = 5;
 }
 
 struct RecoveredKey {
+  enum class Kind : uint8_t { kKey, kIndex, kAlias };  // the last two have their name in `key`
+
   int database = 0;
   std::string_view key;
   KeyOutcome outcome = KeyOutcome::kCreated;
   std::string_view error;  // the server's, with kFailed
+  Kind kind = Kind::kKey;
 };
 
 struct RecoverCounts {
@@ -47,10 +50,13 @@ struct RecoverCounts {
   uint64_t kept_expired = 0;     // written keys that had expired
   uint64_t expired_fields = 0;   // in written hashes
   uint64_t of_other_shards = 0;  // not among `matched`
+  uint64_t created_indexes = 0, created_aliases = 0;
+  uint64_t failed_definitions = 0;  // of indexes and aliases
 };
 
 // Goes on after a key that is refused, and stops if the cluster takes no writes. Both are errors.
-// kNotFound: no key matches. `counts` is valid after an error too.
+// Then recovers the keys' search indexes. kNotFound: nothing matches. `counts` is valid after an
+// error too.
 [[nodiscard]] absl::Status recover_keys(const storage::RestoredData& data,
                                         const RecoverOptions& options, ClusterClient& cluster,
                                         absl::FunctionRef<void(const RecoveredKey&)> show,

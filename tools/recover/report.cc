@@ -1,6 +1,7 @@
 #include "tools/recover/report.h"
 
 #include <array>
+#include <string>
 #include <string_view>
 
 #include "base/text.h"
@@ -13,6 +14,8 @@ namespace {
 // In the order of KeyOutcome.
 constexpr std::array<std::string_view, kKeyOutcomes> kOutcomeNames = {
     "created", "replaced", "exists", "expired", "failed"};
+// In the order of RecoveredKey::Kind.
+constexpr std::array<std::string_view, 3> kRecoveredKindNames = {"key", "index", "alias"};
 
 void print_sums_as_text(const storage::RestoreReport& source, const RecoverOptions& options,
                         const RecoverCounts& counts) {
@@ -21,6 +24,10 @@ void print_sums_as_text(const storage::RestoreReport& source, const RecoverOptio
                           ", of ", storage::time_text(source.unix_ms), ": ",
                           counts.of(KeyOutcome::kCreated), would, " created, ",
                           counts.of(KeyOutcome::kReplaced), would, " replaced"));
+  if (counts.created_indexes + counts.created_aliases > 0) {
+    print_line(base::concat(counts.created_indexes, " indexes and ", counts.created_aliases,
+                            " aliases", would, " created"));
+  }
   const auto note = [](uint64_t count, std::string_view what, std::string_view consequence) {
     if (count > 0) print_line(base::concat(count, " ", what, ", and ", consequence));
   };
@@ -40,15 +47,17 @@ void print_sums_as_text(const storage::RestoreReport& source, const RecoverOptio
 
 void print_recovered_key(const RecoveredKey& key, bool dry_run, bool json) {
   const std::string_view outcome = kOutcomeNames[static_cast<size_t>(key.outcome)];
+  const std::string_view kind = kRecoveredKindNames[static_cast<size_t>(key.kind)];
   if (json) {
     JsonObject object;
-    object.text("outcome", outcome).number("db", key.database).text("key", key.key);
+    object.text("outcome", outcome).number("db", key.database).text(kind, key.key);
     if (!key.error.empty()) object.text("error", key.error);
     return print_line(object.str());
   }
-  print_line(base::concat(dry_run && is_written(key.outcome) ? "would be " : "", outcome, " db ",
-                          key.database, " ", quoted(key.key), key.error.empty() ? "" : ": ",
-                          key.error));
+  const std::string where =
+      key.kind == RecoveredKey::Kind::kKey ? base::concat("db ", key.database) : std::string(kind);
+  print_line(base::concat(dry_run && is_written(key.outcome) ? "would be " : "", outcome, " ",
+                          where, " ", quoted(key.key), key.error.empty() ? "" : ": ", key.error));
 }
 
 void print_recovery_sums(const storage::RestoreReport& source, const RecoverOptions& options,
@@ -62,6 +71,8 @@ void print_recovery_sums(const storage::RestoreReport& source, const RecoverOpti
   object.number("kept_expired", counts.kept_expired);
   object.number("expired_fields", counts.expired_fields);
   object.number("of_other_shards", counts.of_other_shards);
+  object.number("created_indexes", counts.created_indexes);
+  object.number("created_aliases", counts.created_aliases);
   if (!status.ok()) object.text("error", base::view(status.message()));
   print_line(object.str());
 }
