@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buffers.h"
+#include "base/erasing_copy.h"
 #include "base/text.h"
 #include "storage/log/segment.h"
 
@@ -24,7 +26,7 @@ void LogReader::extend(LogPlan plan) {
 }
 
 absl::StatusOr<bool> LogReader::read_some(size_t max_bytes, Slice& slice) {
-  slice.bytes.clear();
+  base::clear_for_reuse(slice.bytes, base::kLeastErasedBytes);
   bool full = false;
   while (!full && next_ <= plan_.last.lsn) {
     if (next_ >= limit_) {
@@ -43,7 +45,8 @@ absl::StatusOr<bool> LogReader::read_some(size_t max_bytes, Slice& slice) {
     }
     const auto more = take_records(max_bytes, slice);
     if (!more.ok()) return more.status();
-    full = !*more;
+    // After a long record, the next frame is not loaded yet: it may be long too.
+    full = !*more || slice.bytes.size() >= std::max(max_bytes, base::kLeastErasedBytes);
   }
   if (slice.bytes.empty()) return false;
   slice.last = at_;
@@ -156,7 +159,7 @@ absl::StatusOr<bool> LogReader::take_records(size_t max_bytes, Slice& slice) {
     if (!record.ok()) return record.status();
     const size_t bytes = slice.bytes.size() + record->bytes.size();
     if (bytes > max_bytes && !slice.bytes.empty()) return false;
-    slice.bytes.append(record->bytes);
+    base::append_and_erase(slice.bytes, record->bytes);  // no place in buffer_ is read twice
     payload_ = rest;
     at_ = Position{record->header.term, record->header.lsn};
     ++next_;

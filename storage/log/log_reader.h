@@ -38,12 +38,12 @@ class LogReader {
   // record.
   void extend(LogPlan plan);
 
-  // Replaces the slice (its memory is kept) with the next records: at least one, and no more than
-  // `max_bytes` unless the first alone is longer. False: there are none up to the plan's end, the
-  // slice is empty. After an error the reader is of no use:
-  // kNotFound: the log does not go back that far any more, or its segment was retired meanwhile;
-  // kAborted: the log was truncated below next() and has other records there now;
-  // kDataLoss: damage, with file, offset and reason; else what the file system said.
+  // Replaces the slice (its memory is kept, unless it is long) with the next records: at least one,
+  // and no more than `max_bytes` unless the first alone is longer. False: there are none up to the
+  // plan's end, the slice is empty. After an error the reader is of no use: kNotFound: the log does
+  // not go back that far any more, or its segment was retired meanwhile; kAborted: the log was
+  // truncated below next() and has other records there now; kDataLoss: damage, with file, offset
+  // and reason; else what the file system said.
   [[nodiscard]] absl::StatusOr<bool> read_some(size_t max_bytes, Slice& slice);
 
   // The first record of the next slice.

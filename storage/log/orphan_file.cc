@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "storage/disk/crc32c.h"
 #include "storage/disk/whole_file.h"
 #include "storage/log/frame.h"
 #include "storage/log/record.h"
@@ -83,6 +84,7 @@ class OrphanEncoder {
     header.batch = ++batch_;
     header.first_lsn = first_lsn;
     header.last = last_;
+    if (payload.size() > kFrameBytes) return put_uncopied(header, payload);
     frame_.assign(frame_bytes(payload.size()), '\0');
     if (!payload.empty()) {
       std::memcpy(frame_.data() + kFrameHeaderBytes, payload.data(), payload.size());
@@ -90,6 +92,21 @@ class OrphanEncoder {
     seal_frame(identity_.instance, header, frame_.data(), frame_.size());
     if (absl::Status status = sink_(offset_, frame_); !status.ok()) return status;
     offset_ += frame_.size();
+    return absl::OkStatus();
+  }
+
+  // A node may have room for a long record only once.
+  absl::Status put_uncopied(const FrameHeader& header, std::string_view payload) {
+    const std::string zeros(frame_bytes(payload.size()) - kFrameHeaderBytes - payload.size(), '\0');
+    frame_.assign(kFrameHeaderBytes, '\0');
+    seal_frame_header(identity_.instance, header, frame_.data(),
+                      [&](uint32_t before) { return crc32c(zeros, crc32c(payload, before)); });
+    for (const std::string_view piece :
+         {std::string_view(frame_), payload, std::string_view(zeros)}) {
+      if (piece.empty()) continue;
+      if (absl::Status status = sink_(offset_, piece); !status.ok()) return status;
+      offset_ += piece.size();
+    }
     return absl::OkStatus();
   }
 

@@ -11,7 +11,8 @@ absl::Status SnapshotChecker::damaged(uint64_t offset, std::string_view reason) 
 }
 
 absl::Status SnapshotChecker::check(const SnapshotBlock& block,
-                                    absl::FunctionRef<bool(const EncodedEntry&)> take) {
+                                    absl::FunctionRef<bool(const EncodedEntry&)> take,
+                                    bool only_hashes) {
   if (block.kind != SnapshotBlockKind::kEntries) return check_footer(block);
   // The entries that are left are in one of these two.
   std::string_view in_memory = block.payload;
@@ -20,11 +21,14 @@ absl::Status SnapshotChecker::check(const SnapshotBlock& block,
   if (block.left_in != nullptr) {
     in_file = {file.emplace(*block.left_in), block.offset, block.end_offset - block.offset};
   }
+  constexpr uint64_t kLongValueBytes = 8 << 20;
+  const uint64_t most_bytes = only_hashes ? kLongValueBytes : UINT64_MAX;
   uint32_t entries = 0;
   EncodedEntry entry;
   for (std::string buffer; !in_memory.empty() || !in_file.empty(); ++entries) {
     const uint64_t offset = block.end_offset - in_memory.size() - in_file.size();
-    const bool whole = file ? take_entry(in_file, entry, buffer) : take_entry(in_memory, entry);
+    const bool whole =
+        file ? take_entry(in_file, entry, buffer, most_bytes) : take_entry(in_memory, entry);
     if (whole && entry.fields.stamp.hlc > info_.hlc) {
       return damaged(offset, "an entry newer than the snapshot");
     }

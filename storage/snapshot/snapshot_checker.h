@@ -24,9 +24,11 @@ class SnapshotChecker {
   }
 
   // Calls `take` for each entry of the block; it returns false if the key was
-  // there before. kDataLoss names file, offset and reason.
+  // there before. kDataLoss names file, offset and reason. `only_hashes`: the caller keeps
+  // no value of this block, so a long one is not read into memory.
   [[nodiscard]] absl::Status check(const SnapshotBlock& block,
-                                   absl::FunctionRef<bool(const EncodedEntry&)> take);
+                                   absl::FunctionRef<bool(const EncodedEntry&)> take,
+                                   bool only_hashes = false);
 
   // Checks a block of tombstones. `marks` is what Tombstones::load returned for it.
   [[nodiscard]] absl::Status check_tombstones(const SnapshotBlock& block, uint32_t marks) const;

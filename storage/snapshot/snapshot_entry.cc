@@ -4,6 +4,7 @@
 #include "storage/disk/byte_order.h"
 #include "storage/disk/sized_bytes.h"
 #include "storage/values/collection.h"
+#include "storage/values/digest.h"
 #include "storage/values/row_runs.h"
 #include "storage/values/type_methods.h"
 
@@ -42,6 +43,14 @@ bool take_entry_head(std::string_view& bytes, EntryAccess::Fields& fields, uint3
 RowsHash hash_some_rows(ValueType type, uint64_t seed, std::string_view rows) {
   return is_built_in(type) ? hash_rows(type, seed, rows)
                            : methods_of(type).compound->hash_rows(seed, rows);
+}
+
+// Like hash_chunks() of the whole value.
+uint64_t hash_in_file(ByteRange value) {
+  uint64_t sum = 0;
+  for (uint64_t number = 1; !value.empty(); ++number)
+    sum += hash_long(value.take(kValueChunkBytes).view(), number);
+  return sum;
 }
 
 }  // namespace
@@ -110,7 +119,7 @@ bool take_entry(ByteRange& bytes, EntryRanges& entry) {
   return bytes.take_exactly(key_bytes, entry.key) && bytes.take_exactly(value_bytes, entry.value);
 }
 
-bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer) {
+bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer, uint64_t most_bytes) {
   std::string_view head = bytes.view(kMaxHeadBytes);
   uint32_t key_bytes = 0, value_bytes = 0;
   EntryRanges ranges;
@@ -118,7 +127,8 @@ bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer) {
     return bytes.malformed();
   }
   entry.more_rows = ranges.value;
-  const ByteRange value = !has_rows(ranges.type) ? entry.more_rows.take(value_bytes)
+  const bool is_left = !has_rows(ranges.type) && value_bytes > most_bytes;
+  const ByteRange value = !has_rows(ranges.type) ? entry.more_rows.take(is_left ? 0 : value_bytes)
                                                  : take_some_rows(entry.more_rows, ranges.type);
   buffer.clear();
   append_range(ranges.key, buffer);
@@ -127,7 +137,7 @@ bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer) {
   entry.key_value = buffer;
   entry.fields.key = entry.key_value.substr(0, key_bytes);
   entry.value = entry.key_value.substr(key_bytes);
-  return is_value(ranges.type, entry.value) || bytes.malformed();
+  return is_left || is_value(ranges.type, entry.value) || bytes.malformed();
 }
 
 void EncodedEntry::visit_more_rows(absl::FunctionRef<void(std::string_view)> visit) const {
@@ -145,6 +155,9 @@ uint64_t EncodedEntry::hash(uint64_t hash_seed) const {
     });
     return hash_large_entry(traits, fields.key, rows.hash, rows.rows, hash_seed);
   }
+  if (!more_rows.empty())
+    return hash_large_entry(traits, fields.key, hash_in_file(more_rows), more_rows.size(),
+                            hash_seed);
   if (value.size() <= kMaxInlineValueBytes) return hash_small_entry(traits, key_value, hash_seed);
   return hash_large_entry(traits, fields.key, hash_chunks(value, 0, value.size()), value.size(),
                           hash_seed);

@@ -27,7 +27,8 @@ struct EncodedEntry {
   EntryAccess::Fields fields;
   std::string_view value;
   std::string_view key_value;  // both, one after the other
-  // Of a long value with rows in a file, `value` has only the first rows, and these follow.
+  // Of a long value with rows in a file, `value` has only the first rows, and these follow. Of a
+  // value without rows that was left in the file, these are all its bytes.
   ByteRange more_rows = {};
 
   // Reads them in runs of whole rows. If they are malformed, their source fails.
@@ -47,7 +48,10 @@ struct EncodedEntry {
 // Takes one entry from the front of `bytes`. False if the bytes are not one; trusts no length.
 [[nodiscard]] bool take_entry(std::string_view& bytes, EncodedEntry& entry);
 // The same from a file. The strings point into `buffer`. After false, the source has failed.
-[[nodiscard]] bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer);
+// A value without rows that is longer than `most_bytes` is left in the file, and can only be
+// hashed.
+[[nodiscard]] bool take_entry(ByteRange& bytes, EncodedEntry& entry, std::string& buffer,
+                              uint64_t most_bytes = UINT64_MAX);
 
 // An encoded entry whose key and value have not been read.
 struct EntryRanges {

@@ -33,7 +33,7 @@ absl::Status SnapshotLoader::add(const SnapshotBlock& block) {
     keyspace_.reserve(block.database, std::min(checker_.info().keys_in(block.database),
                                                total_bytes_ / kMinEncodedEntryBytes));
   }
-  return checker_.check(block, [&](const EncodedEntry& encoded) {
+  const auto take = [&](const EncodedEntry& encoded) -> bool {
     if (for_witness_) {
       checker_.add_to_digest(block.database, encoded);
       if (!witness_keeps(block.database, encoded.fields.key)) return true;
@@ -48,7 +48,9 @@ absl::Status SnapshotLoader::add(const SnapshotBlock& block) {
       EntryAccess::restamp(*entry, encoded.fields.stamp, encoded.fields.raw);
     }
     return keyspace_.load(block.database, std::move(entry));
-  });
+  };
+  return checker_.check(block, take,
+                        /*only_hashes=*/for_witness_ && block.database != kSystemDatabase);
 }
 
 absl::Status SnapshotLoader::finish() const {

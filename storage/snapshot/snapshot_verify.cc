@@ -86,7 +86,7 @@ absl::StatusOr<SnapshotReport> verify_snapshot(FileSystem& files, const std::str
     const absl::Status status =
         marks ? checker.check_tombstones(block,
                                          Tombstones(Hlc{0}, SIZE_MAX).load(block.payload, info.hlc))
-              : checker.check(block, take);
+              : checker.check(block, take, /*only_hashes=*/true);
     if (!status.ok()) return status;
     ++report.blocks;
     report.bytes = block.end_offset;

@@ -50,14 +50,26 @@ void Witnesses::tick() {
 void Witnesses::store_list() {
   if (!cluster_.leads()) return;
   const std::string list = storage::encode(list_witnesses(cluster_, files_, node_.keyspace()));
-  if (list == system_string(node_.keyspace(), storage::kWitnessesKey) || !may_write_settings(node_))
-    return;
+  const bool has_changed = list != system_string(node_.keyspace(), storage::kWitnessesKey);
+  if (!(has_changed && may_write_settings(node_)) && !must_follow_long_record()) return;
   node_.keys().change(
       {.kind = list.empty() ? storage::EffectKind::kDelete : storage::EffectKind::kSet,
        .database = storage::kSystemDatabase,
        .key = storage::kWitnessesKey,
        .value = list});
   node_.keys().changes().seal();
+  list_stored_at_ = node_.log().last();
+}
+
+// A witness holds a record until a later one tells it the commit, on the link and in its log. It
+// has no room for two long records, so the list is stored again between them.
+bool Witnesses::must_follow_long_record() const {
+  const Options& options = node_.options().values();
+  const RecordLog& log = node_.log();
+  return options.smallest_witness_bytes != 0 &&
+         log.uncommitted_record_bytes() > options.smallest_witness_bytes / 4 &&
+         log.last() != list_stored_at_ && !log.record_open() &&
+         node_.tasks().may_write({.despite_uncommitted = true});
 }
 
 // With a margin, so that few changes have to be announced.

@@ -35,6 +35,7 @@ class Witnesses {
 
  private:
   void store_list();
+  bool must_follow_long_record() const;
   void announce_data_bytes();
   // Empty if it can.
   std::string why_this_node_cannot_be_one() const;
@@ -44,6 +45,7 @@ class Witnesses {
   ReplicaDriver& driver_;
   Standings& standings_;
   const PeerFiles& files_;
+  storage::Position list_stored_at_;
   bool warned_of_majority_ = false, stopped_ = false;
 };
 

@@ -101,9 +101,12 @@ void WritePath::ask_leader_and_publish() {
 // All queued records go to the disk as one batch. written() follows when it is synced.
 void WritePath::write() {
   RecordLog& log = node_.log();
-  log.recent().trim(node_.options().values().backlog_size + parts_.snapshots.wanted_record_bytes(),
-                    std::min({log.commit().lsn, log.applied().lsn, log.wal().written().lsn,
-                              parts_.snapshots.needs_records_after()}));
+  const size_t kept_bytes =
+      node_.options().values().backlog_size + parts_.snapshots.wanted_record_bytes();
+  const storage::Lsn done = std::min({log.commit().lsn, log.applied().lsn, log.wal().written().lsn,
+                                      parts_.snapshots.needs_records_after()});
+  log.recent().trim(kept_bytes, done);
+  if (!node_.role().holds_data) log.recent().trim_long(kept_bytes, done);
   log.disk().start_write();
 }
 

@@ -164,6 +164,7 @@ void ClusterMemory::follow_write_limits() {
   uint64_t of_witness = 0;
   for (const auto& [id, bytes] : list_witnesses(cluster_, files_, node_.keyspace()))
     of_witness = lower_limit(of_witness, bytes);
+  node_.options().set_smallest_witness(of_witness);
   const std::pair sizes(usable, of_witness);
   if (std::exchange(writes_sized_for_, sizes) == sizes) return;
   size_option("request-id-memory", usable);

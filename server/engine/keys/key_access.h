@@ -107,6 +107,20 @@ class KeyAccess {
   // The same for a change that only removes. With memory-limit, a record of nothing but such
   // changes may be as long as the members can hold.
   [[nodiscard]] uint64_t room_for_removal() const;
+  // These two only ask, and refuse nothing. Whether the open record may take so many more bytes of
+  // removals, and whether this node's heap has room for so many.
+  [[nodiscard]] bool record_fits_removal(uint64_t bytes) {
+    return bytes <= room_for_removal() &&
+           (!memory_.active() || memory_.fits_members(keyspace(), log_.open_bytes() + bytes));
+  }
+  [[nodiscard]] bool heap_fits_removal(uint64_t bytes) {
+    return !memory_.active() || memory_.has_room(bytes, /*to_remove=*/true);
+  }
+  // Seals the command's record so far, which can then no longer be taken back. See RemovalParts.
+  void seal_part() {
+    changes_.seal();
+    memory_.forget_changes();
+  }
   [[nodiscard]] bool guards_memory() const { return memory_.active(); }
   // Call it before taking much memory at once, and with 0 now and then while taking it in small
   // pieces. False: memory-limit leaves no room, and the command is refused.

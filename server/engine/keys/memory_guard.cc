@@ -55,7 +55,6 @@ bool MemoryGuard::has_room(uint64_t bytes, bool to_remove) {
 }
 
 bool MemoryGuard::may_go_on(uint64_t record_bytes) {
-  constexpr uint64_t kUndoStepBytes = 40;
   return has_room(std::max(record_bytes, changes() * kUndoStepBytes));
 }
 
@@ -85,6 +84,10 @@ void MemoryGuard::note_change(const Effect& effect, int64_t growth) {
 }
 
 bool MemoryGuard::measure_data(const storage::Keyspace& keyspace, uint64_t record_bytes) {
+  // A witness holds a record once, beside its clients' buffers and its recent log.
+  const uint64_t of_witness = options_.smallest_witness_bytes;
+  if (of_witness != 0 && record_bytes > std::max(of_witness / 4 * 3, options_.max_record_bytes))
+    return false;
   const uint64_t usable = usable_at_smallest(options_);
   if (usable == 0) return true;
   const HeapMarks marks = heap_marks(usable);
@@ -94,7 +97,7 @@ bool MemoryGuard::measure_data(const storage::Keyspace& keyspace, uint64_t recor
   allowed_growth_ = std::min(most - std::min(most, data), usable / 200);
   unchecked_growth_ = 0;
   if (data > most && running_.changes.any_grows) return false;
-  // A follower holds a record twice: as it has come, and for its log.
+  // A follower may hold a record twice: while the next one arrives, or as an earlier release does.
   return std::min(data, most) + 2 * record_bytes <= most + marks.full_bytes - marks.tight_bytes;
 }
 

@@ -17,6 +17,8 @@ namespace kvorum::server {
 
 class MemoryGuard {
  public:
+  static constexpr uint64_t kUndoStepBytes = 40;
+
   MemoryGuard(Host& host, const Options& options, HeapRoom& heap_room)
       : host_(host), options_(options), heap_room_(heap_room) {}
 
@@ -38,11 +40,11 @@ class MemoryGuard {
   // --- The record.
   // The effect has changed the memory of its table by `growth`.
   void note_change(const storage::Effect& effect, int64_t growth);
-  // The changes so far are undone, and the command goes on.
+  // The changes so far are undone or sealed, and the command goes on.
   void forget_changes() { running_.changes = {}; }
   [[nodiscard]] uint64_t changes() const { return running_.changes.count; }
   [[nodiscard]] bool only_removes() const { return !running_.changes.any_writes; }
-  // Whether the smallest member can hold the data as it is now, and the record.
+  // Whether the smallest member can hold the data as it is now, and every member the record.
   [[nodiscard]] bool fits_members(const storage::Keyspace& keyspace, uint64_t record_bytes) {
     // Even the smallest member can hold such a record.
     constexpr uint64_t kShortRecordBytes = 1 << 20;

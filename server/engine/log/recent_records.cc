@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <utility>
+#include <vector>
 
 #include "base/check.h"
+#include "base/erasing_copy.h"
+#include "base/long_work.h"
 #include "storage/keyspace/keyspace.h"
 
 namespace kvorum::server {
@@ -62,33 +65,54 @@ void RecentRecords::close_block() {
 
 std::string RecentRecords::truncate(Lsn lsn) {
   CHECK(lsn >= base_.lsn);
-  std::string forgotten;
+  const size_t bytes_before = bytes_;
+  std::vector<std::shared_ptr<std::string>> dropped;  // the newest first
   open_ = false;
   while (!blocks_.empty() && blocks_.back().first > lsn) {
-    forgotten.insert(0, *blocks_.back().bytes);
     last_ = blocks_.back().previous;
     bytes_ -= blocks_.back().bytes->size();
     unused_ -= blocks_.back().unused;
+    dropped.push_back(std::move(blocks_.back().bytes));
     blocks_.pop_back();
   }
-  if (blocks_.empty() || blocks_.back().last.lsn <= lsn) return forgotten;
-  OwnBlock& block = blocks_.back();
-  Position before;
-  const size_t end = offset_after(block, lsn, before);
-  forgotten.insert(0, block.bytes->substr(end));
-  bytes_ -= block.bytes->size() - end;
-  block.bytes = std::make_shared<std::string>(block.bytes->substr(0, end));
-  block.last = last_ = before;
+  std::string forgotten;
+  if (!blocks_.empty() && blocks_.back().last.lsn > lsn) {
+    OwnBlock& block = blocks_.back();
+    Position before;
+    const size_t end = offset_after(block, lsn, before);
+    forgotten = block.bytes->substr(end);
+    bytes_ -= block.bytes->size() - end;
+    block.bytes = std::make_shared<std::string>(block.bytes->substr(0, end));
+    block.last = last_ = before;
+  }
+  base::reserve_long(forgotten, bytes_before - bytes_ - forgotten.size());
+  for (; !dropped.empty(); dropped.pop_back()) {
+    // The WAL or a link may still be reading a block.
+    if (dropped.back().use_count() == 1) {
+      base::append_and_erase(forgotten, *dropped.back());
+    } else {
+      base::append_long(forgotten, *dropped.back());
+    }
+  }
   return forgotten;
 }
 
 void RecentRecords::trim(size_t max_bytes, Lsn needed) {
-  while (bytes_ + unused_ > max_bytes && blocks_.size() > 1 && blocks_.front().last.lsn < needed) {
-    base_ = blocks_.front().last;
-    bytes_ -= blocks_.front().bytes->size();
-    unused_ -= blocks_.front().unused;
-    blocks_.pop_front();
-  }
+  while (bytes_ + unused_ > max_bytes && blocks_.size() > 1 && blocks_.front().last.lsn < needed)
+    forget_oldest();
+}
+
+void RecentRecords::trim_long(size_t max_bytes, Lsn done) {
+  while (bytes_ > std::max(max_bytes, base::kLeastErasedBytes) && blocks_.front().last.lsn <= done)
+    forget_oldest();
+  if (blocks_.empty()) open_ = false;
+}
+
+void RecentRecords::forget_oldest() {
+  base_ = blocks_.front().last;
+  bytes_ -= blocks_.front().bytes->size();
+  unused_ -= blocks_.front().unused;
+  blocks_.pop_front();
 }
 
 size_t RecentRecords::block_with(Lsn lsn) const {

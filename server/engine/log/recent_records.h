@@ -38,6 +38,9 @@ class RecentRecords {
   std::string truncate(storage::Lsn lsn);
   // Forgets old blocks while more than `max_bytes` are held, but nothing from `needed` on.
   void trim(size_t max_bytes, storage::Lsn needed);
+  // For a witness, after trim(), which keeps the newest committed record however long it is.
+  // Forgets that one too, up to `done`, if it is long and more than `max_bytes` are held.
+  void trim_long(size_t max_bytes, storage::Lsn done);
 
   storage::Position base() const { return base_; }
   storage::Position last() const { return last_; }
@@ -67,6 +70,7 @@ class RecentRecords {
     std::shared_ptr<std::string> bytes;
     size_t unused = 0;  // capacity of a long record's buffer; trim() counts it too
   };
+  void forget_oldest();
   // Index of the block that holds the record; blocks_.size() if none does.
   size_t block_with(storage::Lsn lsn) const;
   // Offset in the block of the first record after `lsn`, and the position of the one before it.

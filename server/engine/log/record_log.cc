@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/erasing_copy.h"
 #include "server/engine/log/disk_writer.h"
 #include "server/engine/log/record_applier.h"
 #include "storage/log/wal.h"
@@ -247,7 +248,7 @@ void RecordLog::accept(std::span<const RecordView> records) {
   CHECK(!leading_);
   for (const RecordView& record : records) {
     if (record.bytes.size() >= kLongRecordBytes) {
-      queue_long(record.header, base::copy_of_long(record.bytes));
+      queue_long(record.header, base::copy_and_erase(record.bytes));
     } else {
       wal_->append(record.header, record.bytes);
       recent_.append(record.header, record.bytes);

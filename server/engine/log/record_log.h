@@ -119,7 +119,8 @@ class RecordLog {
   void keep_unlogged();
 
   // --- Following. REQUIRES: not leading.
-  // The records follow last(); each was verified.
+  // The records follow last(); each was verified. The bytes of a long one are erased
+  // (erasing_copy.h), so the caller must not read them again.
   void accept(std::span<const storage::RecordView> records);
   // For a caretaker, which does not lead(): appends its term's no-op as if a leader had sent it.
   void accept_own_noop(storage::Term term, uint64_t now_ms);

@@ -233,11 +233,12 @@ struct Options {
   int64_t latency_monitor_threshold_ms = 0;
   std::string enable_debug_command = "no";  // no, yes, local
   // Without a row in the table.
-  std::vector<UserLine> user_lines;  // `user` directives
-  CommandNames command_names;        // not shown by CONFIG GET: a new name may be a secret
-  bool data_dir_is_shared = false;   // given as Redis's `dir`, which may hold anybody's files
-  int64_t default_io_threads = 1;    // what suits this machine
-  MemberMemory smallest_member;      // of those that have told a memory-limit
+  std::vector<UserLine> user_lines;     // `user` directives
+  CommandNames command_names;           // not shown by CONFIG GET: a new name may be a secret
+  bool data_dir_is_shared = false;      // given as Redis's `dir`, which may hold anybody's files
+  int64_t default_io_threads = 1;       // what suits this machine
+  MemberMemory smallest_member;         // of those that have told a memory-limit
+  uint64_t smallest_witness_bytes = 0;  // its usable memory; 0: no witness has a limit
 
   int64_t io_threads_in_force() const { return io_threads != 0 ? io_threads : default_io_threads; }
 };
@@ -297,6 +298,9 @@ class OptionTable {
   void set_data_dir_shared(bool shared) { values_.data_dir_is_shared = shared; }
   void set_default_io_threads(int64_t threads) { values_.default_io_threads = threads; }
   void set_smallest_member(MemberMemory member) { values_.smallest_member = member; }
+  void set_smallest_witness(uint64_t usable_bytes) {
+    values_.smallest_witness_bytes = usable_bytes;
+  }
 
   // Gives this node another default, as memory-limit does. The value in force does not change.
   void set_own_default(const Option& option, std::string text);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/buffers.h"
+#include "base/erasing_copy.h"
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/persistence/earlier_terms.h"
@@ -236,11 +237,14 @@ void Loader::slice_read(Slot& slot) {
     if (holds_region(*keyspace_)) return read_earlier_terms();
     return finish(absl::OkStatus());
   }
-  read_slice();  // into the other slot, while this one is applied
+  // Reads into the other slot while this one is applied. A witness has room for only one long
+  // record, so it reads on afterwards.
+  if (!settings_.witness) read_slice();
   // Applying the earlier records first frees them before this slice is copied.
   apply_committed(slot.slice.commit());
   for (const storage::RecordView& record : slot.slice.records()) take_record(record);
   apply_committed(slot.slice.commit());
+  if (settings_.witness) read_slice();
   update_progress();
 }
 
@@ -278,7 +282,12 @@ void Loader::take_record(const storage::RecordView& record) {
     take_membership(position.lsn, record.payload);
   }
   result_.terms.append(position);
-  result_.recent.append(record.header, record.bytes);
+  if (record.bytes.size() < base::kLeastErasedBytes) {
+    result_.recent.append(record.header, record.bytes);
+  } else {
+    result_.recent.append(record.header,
+                          std::make_shared<std::string>(base::copy_and_erase(record.bytes)));
+  }
   result_.time_ms = record.header.unix_ms();
 }
 
@@ -292,6 +301,7 @@ void Loader::apply_committed(storage::Lsn commit) {
                                   return true;
                                 });
   result_.recent.trim(0, result_.applied.lsn);
+  if (settings_.witness) result_.recent.trim_long(0, result_.applied.lsn);
   // No client is served yet, and the log refills a flushed database faster than spare time frees
   // it.
   while (keyspace_->reclaim(1000)) base::keep_alive();
