@@ -62,6 +62,7 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
   document.failed_field = static_cast<uint16_t>(made.failed_field);
   document.state = made.error.ok() ? State::kIndexed : State::kFailed;
   total_length_ += made.length;
+  cell_bytes_ += document.size - document.key().size();
   if (made.error.ok()) return made.fits;
   for (Failures* failures : {&failures_, &columns_[made.failed_field].failures}) {
     ++failures->count;
@@ -73,7 +74,11 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
 
 void Index::uncount(const Document& document) {
   total_length_ -= document.length;
-  if (document.state == State::kListed) --listed_;
+  if (document.state == State::kListed) {
+    --listed_;
+  } else {
+    cell_bytes_ -= document.size - document.key().size();
+  }
   if (document.state != State::kFailed) return;
   --failures_.count;
   --columns_[document.failed_field].failures.count;
@@ -146,6 +151,21 @@ size_t Index::memory_bytes() const {
   for (const storage::Tree* tree : trees_) bytes += tree->memory_bytes();
   for (const VectorColumn* column : vector_columns_) bytes += column->memory_bytes();
   return bytes;
+}
+
+size_t Index::unread_bytes(size_t unlisted_keys) const {
+  const size_t read = documents_.size() - listed_, unread = listed_ + unlisted_keys;
+  if (read == 0) return 0;
+  size_t row_bytes = 0;
+  for (const storage::Tree* tree : std::span(trees_).subspan(1)) row_bytes += tree->memory_bytes();
+  // The first keys bring most of the terms, and nearly empty leaves. Going by their rows would
+  // refuse writes at a node that has room.
+  if (read < unread / 16) row_bytes = std::min(row_bytes, cell_bytes_);
+  size_t bytes = cell_bytes_ + row_bytes;
+  for (const VectorColumn* column : vector_columns_) bytes += column->bytes_of_vectors();
+  // A key's name is in its extract, and in the tree of the documents.
+  const size_t name_bytes = 2 * (documents_.memory_bytes() - cell_bytes_) / documents_.size();
+  return bytes / read * unread + (name_bytes - sizeof(Document)) * unlisted_keys;
 }
 
 bool Index::release() {

@@ -94,6 +94,8 @@ class Index {
     return column(field).failures;
   }
   [[nodiscard]] size_t memory_bytes() const;
+  // Estimates what the listed keys and so many further ones will add, by those that have been read.
+  [[nodiscard]] size_t unread_bytes(size_t unlisted_keys) const;
 
   // Frees a little. True: there is more. Nothing else may be done with the index afterwards.
   bool release();
@@ -123,6 +125,7 @@ class Index {
   std::vector<VectorColumn*> vector_columns_;
   std::vector<IndexReader*> readers_;
   size_t listed_ = 0;
+  size_t cell_bytes_ = 0;           // of the extracts that have been read, without their keys
   DocumentNumber next_listed_ = 0;  // none below it is listed
   uint64_t total_length_ = 0;
   Failures failures_;

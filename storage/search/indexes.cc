@@ -37,15 +37,20 @@ void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
   if (definitions != nullptr) load_definitions(keyspace, now_us);
   definitions_digest_ = digest;
   rebuild_lookup_tables();
-  keyspace.set_index_bytes(memory_.bytes());
+  report_bytes(keyspace);
 }
 
 void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
   const storage::Elements stored =
       storage::find_index_definitions(keyspace)->elements(keyspace.hash_seed());
+  std::map<std::string, size_t> replaced_bytes;
   for (auto each = all_.begin(); each != all_.end();) {
     const auto place = stored.find(each->first);
     const bool stays = !place.at_end() && place.row().value == each->second.stored;
+    if (!stays && each->second.index != nullptr) {
+      replaced_bytes[each->first] =
+          std::max(each->second.earlier_bytes, each->second.index->memory_bytes());
+    }
     if (!stays) drop_index(each->second);
     each = stays ? std::next(each) : all_.erase(each);
   }
@@ -60,6 +65,7 @@ void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
     NamedIndex& named = all_[std::string(row.name)];
     named.name = row.name;
     named.stored = row.value;
+    named.earlier_bytes = replaced_bytes[named.name];
     named.definition = decode_definition(row.name, row.value);
     named.stage = Stage::kGivenUp;
     begin_build(named, keyspace, now_us);
@@ -76,6 +82,7 @@ void Indexes::begin_build(NamedIndex& named, const Keyspace& keyspace, int64_t n
 
 void Indexes::drop_index(NamedIndex& named) {
   named.stage = Stage::kGivenUp;
+  named.earlier_bytes = 0;
   if (named.index == nullptr) return;
   if (std::ranges::count(named.index->vector_columns(), linking_) != 0) linking_ = nullptr;
   memory_.drop(std::move(named.index));
@@ -98,7 +105,35 @@ void Indexes::rebuild_lookup_tables() {
 void Indexes::end_changes(Keyspace& keyspace) {
   memory_.end_changes();
   if (gave_up_) rebuild_lookup_tables();
+  report_bytes(keyspace);
+}
+
+void Indexes::report_bytes(Keyspace& keyspace) const {
   keyspace.set_index_bytes(memory_.bytes());
+  if (builds_count_up_to_ == 0 || building_.empty()) return;
+  const size_t keys = keyspace.size(kIndexedDatabase);
+  const double unwalked_per_walked = static_cast<double>(keys - std::min(keys, walked_keys_)) /
+                                     static_cast<double>(std::max<size_t>(walked_keys_, 1));
+  size_t promised = 0;
+  for (const NamedIndex* named : building_) {
+    const Index& index = *named->index;
+    const double unlisted = named->stage == Stage::kListing
+                                ? static_cast<double>(index.listed()) * unwalked_per_walked
+                                : 0.0;
+    const size_t regained =
+        named->earlier_bytes - std::min(named->earlier_bytes, index.memory_bytes());
+    promised += std::max(regained, index.unread_bytes(static_cast<size_t>(unlisted)));
+  }
+  const size_t room = builds_count_up_to_ - std::min(builds_count_up_to_, keyspace.kept_bytes());
+  keyspace.set_index_bytes(memory_.bytes() + std::min(promised, room));
+}
+
+void Indexes::read_listed_key(NamedIndex& named, const Keyspace& keyspace) {
+  if (named.index == nullptr || named.index->listed() == 0) return;
+  change_index(named, [&](NamedIndex&, size_t room_bytes) {
+    const std::string_view key = named.index->next_listed_key();
+    return named.index->update(key, keyspace.find(kIndexedDatabase, key), maker_, room_bytes);
+  });
 }
 
 void Indexes::change_index(NamedIndex& named, Change change) {
@@ -144,12 +179,14 @@ void Indexes::build_some(Keyspace& keyspace) {
   memory_.begin_changes(keyspace);
   if (!std::ranges::all_of(building_, is_in(Stage::kReading))) {
     // One walk serves all indexes that are waiting when it begins.
-    if (std::ranges::none_of(building_, is_in(Stage::kListing))) cursor_ = 0;
+    if (std::ranges::none_of(building_, is_in(Stage::kListing))) cursor_ = walked_keys_ = 0;
     for (NamedIndex* named : building_) {
       if (cursor_ == 0 && named->stage == Stage::kWaiting) named->stage = Stage::kListing;
     }
     list_some(keyspace);
     for (NamedIndex* named : building_) {
+      // A sample, from which report_bytes() estimates the rest.
+      if (cursor_ != 0 && named->stage == Stage::kListing) read_listed_key(*named, keyspace);
       if (cursor_ == 0 && named->stage == Stage::kListing) named->stage = Stage::kReading;
     }
   } else {
@@ -157,16 +194,13 @@ void Indexes::build_some(Keyspace& keyspace) {
     constexpr int kKeys = 4;
     const auto listed = [](const NamedIndex* named) { return named->index->listed(); };
     NamedIndex& next = **std::ranges::min_element(building_, {}, listed);
-    for (int i = 0; i < kKeys && next.index != nullptr && next.index->listed() != 0; ++i) {
-      change_index(next, [&](NamedIndex& named, size_t room_bytes) {
-        const std::string_view key = named.index->next_listed_key();
-        return named.index->update(key, keyspace.find(kIndexedDatabase, key), maker_, room_bytes);
-      });
-    }
+    for (int i = 0; i < kKeys; ++i) read_listed_key(next, keyspace);
   }
   std::erase_if(building_, [](NamedIndex* named) {
-    if (named->stage == Stage::kReading && named->index->listed() == 0)
+    if (named->stage == Stage::kReading && named->index->listed() == 0) {
       named->stage = Stage::kReady;
+      named->earlier_bytes = 0;
+    }
     return !named->is_building();
   });
   end_changes(keyspace);
@@ -175,6 +209,7 @@ void Indexes::build_some(Keyspace& keyspace) {
 void Indexes::list_some(const Keyspace& keyspace) {
   constexpr size_t kKeys = 128;
   cursor_ = keyspace.scan(kIndexedDatabase, cursor_, kKeys, [&](const storage::Entry& entry) {
+    ++walked_keys_;
     change_indexes_of(entry.key(), [&](NamedIndex& named, size_t) {
       if (named.stage == Stage::kListing) named.index->list(entry);
       return true;
@@ -192,7 +227,7 @@ LinkJob Indexes::next_link_job(Keyspace& keyspace) {
     const auto& each = with_graphs_[++next_with_graph_ % with_graphs_.size()];
     if (each.first->stage != Stage::kReady) continue;
     change_index(*each.first, [&](NamedIndex&, size_t) {
-      job = each.second->begin_job();
+      job = each.second->begin_job(memory_.spare_bytes());
       if (job != nullptr) linking_ = each.second;
       return true;
     });

@@ -40,6 +40,7 @@ struct NamedIndex {
   absl::StatusOr<Definition> definition;
   std::unique_ptr<Index> index;  // null if kGivenUp
   Stage stage = Stage::kWaiting;
+  size_t earlier_bytes = 0;    // of the index that it replaces, as after FT.ALTER
   int64_t begun_us = 0;        // when its build began
   uint64_t uses = 0;           // by FT.SEARCH and FT.INFO, at this node
   unsigned used_dialects = 0;  // a bit for each
@@ -68,6 +69,9 @@ class Indexes {
   // Work for the linker's thread; null if there is none now. REQUIRES: the last job has run.
   [[nodiscard]] LinkJob next_link_job(storage::Keyspace& keyspace);
 
+  // What builds will still take counts in the keyspace's index_bytes(), as far as that takes its
+  // kept_bytes() up to this. 0: it does not count.
+  void count_builds_up_to(size_t bytes) { builds_count_up_to_ = bytes; }
   [[nodiscard]] IndexMemory& memory() { return memory_; }
   [[nodiscard]] const IndexMemory& memory() const { return memory_; }
   // True if an index was given up for lack of memory since the last call.
@@ -104,6 +108,8 @@ class Indexes {
   void change_index(NamedIndex& named, Change change);
   // Call it after some changes, and IndexMemory::begin_changes() before them.
   void end_changes(storage::Keyspace& keyspace);
+  void read_listed_key(NamedIndex& named, const storage::Keyspace& keyspace);
+  void report_bytes(storage::Keyspace& keyspace) const;
 
   ByName all_;
   Aliases aliases_;
@@ -115,6 +121,8 @@ class Indexes {
   size_t next_with_graph_ = 0;
   VectorColumn* linking_ = nullptr;  // has given the last job
   uint64_t cursor_ = 0;              // of the walk, while an index is kListing
+  size_t walked_keys_ = 0;           // up to cursor_
+  size_t builds_count_up_to_ = 0;
   ExtractMaker maker_;
   IndexMemory memory_;
   bool gave_up_ = false;

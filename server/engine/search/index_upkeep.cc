@@ -20,12 +20,17 @@ constexpr size_t kLongestBacklog = 512;
 
 }  // namespace
 
-// The limit is above what writes may fill, so that a full node can start again.
 void IndexUpkeep::options_changed() {
+  // A cache evicts as an index grows, and an estimate must cost no keys. Elsewhere it only has to
+  // take the data just past maxmemory, which stops the writes that would take the index's room.
+  const uint64_t maxmemory = task_.options.maxmemory;
+  const bool evicts = task_.options.maxmemory_policy != "noeviction";
+  indexes_.count_builds_up_to(evicts ? 0 : maxmemory + maxmemory / 64);
   if (task_.options.memory_limit == 0) return;
+  // The limit is above what writes may fill, so that a full node can start again.
   const HeapMarks marks = heap_marks(task_.options);
   const uint64_t margin = (marks.full_bytes - marks.tight_bytes) / 2;
-  indexes_.memory().set_data_limit(std::max(marks.tight_bytes, task_.options.maxmemory) + margin);
+  indexes_.memory().set_data_limit(std::max(marks.tight_bytes, maxmemory) + margin, margin);
 }
 
 bool IndexUpkeep::follow() {

@@ -6,6 +6,12 @@
 #include "base/check.h"
 
 namespace kvorum::search {
+namespace {
+
+// Growing copies the graph, so it leaves room for more nodes.
+size_t capacity_for(size_t nodes) { return nodes + nodes / 8; }
+
+}  // namespace
 
 void VectorColumn::replace(DocumentNumber document, std::string_view vectors) {
   if (store_.vectors_of(document) == vectors) return;
@@ -48,36 +54,44 @@ std::unique_ptr<VectorColumn::GraphState> VectorColumn::new_graph() const {
   return linked;
 }
 
-LinkJob VectorColumn::discard(std::unique_ptr<GraphState>& linked) {
+LinkJob VectorColumn::discard_current() {
   ++generation_;
-  return [gone = std::shared_ptr<GraphState>(std::move(linked))]() mutable { gone.reset(); };
+  std::shared_ptr<GraphState> old = std::exchange(current_, std::move(replacement_));
+  return [gone = std::move(old)]() mutable { gone.reset(); };
 }
 
-LinkJob VectorColumn::begin_job() {
+bool VectorColumn::wants_graph() const {
+  return store_.field().has_graph && store_.documents().size() >= kLeastForGraph && !is_released_;
+}
+
+LinkJob VectorColumn::begin_job(size_t spare_bytes) {
   CHECK(in_job_ == nullptr);
-  const size_t documents = store_.documents().size();
   if (current_ == nullptr) {
-    if (!store_.field().has_graph || documents < kLeastForGraph) return nullptr;
+    if (!wants_graph()) return nullptr;
     current_ = new_graph();
   }
-  const bool is_needless = documents < kLeastForGraph / 2;
-  if (is_needless ||
-      (replacement_ != nullptr && replacement_->unlinked.size() <= current_->unlinked.size())) {
-    std::swap(current_, replacement_);
-    return discard(replacement_);
-  }
+  const bool is_needless = store_.documents().size() < kLeastForGraph / 2;
+  const bool is_overtaken =
+      replacement_ != nullptr && replacement_->unlinked.size() <= current_->unlinked.size();
+  // Neither a second graph nor dead nodes count for maxmemory, so writes may have taken their room.
+  const bool must_shrink = spare_bytes == 0 && (replacement_ != nullptr ||
+                                                current_->dead_nodes > current_->extent.nodes / 32);
+  if (is_needless || is_overtaken || must_shrink) return discard_current();
   // Rebuild when a fifth of the nodes are dead. That bounds their memory to a quarter of that of
   // the living, and costs four further insertions for each removal.
-  if (replacement_ == nullptr && current_->dead_nodes > current_->extent.nodes / 5)
+  if (replacement_ == nullptr && current_->dead_nodes > current_->extent.nodes / 5) {
+    if (graph_bytes(capacity_for(store_.vector_count())) > spare_bytes) return discard_current();
     replacement_ = new_graph();
+  }
   // The second one gets more of the time, or it might never overtake the first.
   const bool current_has_work = current_->unlinked.size() != 0;
   if (replacement_ != nullptr && (!current_has_work || ++jobs_ % 3 != 0))
-    return begin_linking(*replacement_);
-  return current_has_work ? begin_linking(*current_) : nullptr;
+    return begin_linking(*replacement_, spare_bytes);
+  if (!current_has_work) return nullptr;
+  return begin_linking(*current_, spare_bytes);
 }
 
-LinkJob VectorColumn::begin_linking(GraphState& linked) {
+LinkJob VectorColumn::begin_linking(GraphState& linked, size_t spare_bytes) {
   constexpr size_t kNodesPerJob = 32;
   DocumentNumber from = linked.next_unlinked;
   if (!linked.unlinked.first_from(from).has_value()) from = 0;
@@ -89,9 +103,13 @@ LinkJob VectorColumn::begin_linking(GraphState& linked) {
       nodes.push_back({&vectors[at], *each});
     from = *each + 1;
   }
+  const size_t needed = linked.extent.nodes + nodes.size();
+  const bool grows = needed > linked.capacity;
+  if (grows && VectorGraph::node_bytes(store_.field(), linked.capacity) > spare_bytes)
+    return discard_current();
   in_job_ = &linked;
-  if (const size_t needed = linked.extent.nodes + nodes.size(); needed > linked.capacity) {
-    linked.capacity = needed + std::max(needed / 8, linked.unlinked.size());
+  if (grows) {
+    linked.capacity = std::max(needed, promised_capacity(linked));
     return [graph = linked.graph, capacity = linked.capacity] { graph->grow(capacity); };
   }
   linked.next_unlinked = from;
@@ -109,25 +127,37 @@ void VectorColumn::end_job() {
 }
 
 size_t VectorColumn::to_link() const {
-  const size_t documents = store_.documents().size();
-  if (current_ == nullptr)
-    return store_.field().has_graph && documents >= kLeastForGraph ? documents : 0;
+  if (current_ == nullptr) return wants_graph() ? store_.documents().size() : 0;
   return current_->unlinked.size() + (replacement_ == nullptr ? 0 : replacement_->unlinked.size());
+}
+
+size_t VectorColumn::promised_capacity(const GraphState& linked) const {
+  return std::max(linked.capacity, capacity_for(store_.vector_count() + linked.dead_nodes));
+}
+
+size_t VectorColumn::graph_bytes(size_t capacity) const {
+  return VectorGraph::kFixedBytes + VectorGraph::node_bytes(store_.field(), capacity);
 }
 
 size_t VectorColumn::memory_bytes() const {
   size_t bytes = store_.memory_bytes();
+  if (current_ == nullptr && wants_graph())
+    bytes += graph_bytes(capacity_for(store_.vector_count()));
   for (const GraphState* linked : {current_.get(), replacement_.get()}) {
-    if (linked != nullptr)
-      bytes += linked->graph->memory_bytes(linked->capacity) + linked->dead_bytes;
+    if (linked != nullptr) bytes += graph_bytes(promised_capacity(*linked)) + linked->dead_bytes;
   }
   return bytes;
 }
 
+size_t VectorColumn::bytes_of_vectors() const {
+  const size_t nodes = store_.field().has_graph ? capacity_for(store_.vector_count()) : 0;
+  return store_.memory_bytes() + VectorGraph::node_bytes(store_.field(), nodes);
+}
+
 size_t VectorColumn::reclaimable_bytes() const {
   if (current_ == nullptr) return 0;
-  const size_t living = current_->capacity - std::min(current_->capacity, current_->dead_nodes);
-  return memory_bytes() - store_.memory_bytes() - current_->graph->memory_bytes(living);
+  const size_t living = promised_capacity(*current_) - capacity_for(current_->dead_nodes);
+  return memory_bytes() - store_.memory_bytes() - graph_bytes(living);
 }
 
 void VectorColumn::abandon_graphs() {
@@ -137,6 +167,7 @@ void VectorColumn::abandon_graphs() {
 }
 
 bool VectorColumn::release(size_t max) {
+  is_released_ = true;
   abandon_graphs();
   for (std::unique_ptr<GraphState>* linked : {&current_, &replacement_}) {
     if (*linked == nullptr) continue;

@@ -3,6 +3,9 @@
 //
 // A node whose vector is replaced or removed is *dead*. It still leads the way to others, so its
 // vector is kept. When many are dead, a second graph is built as the current one's *replacement*.
+//
+// A graph counts as memory from the moment when its vectors are there, so linking adds nothing.
+// Where the room for a second graph or for a copy is lacking, the graph is freed and begun again.
 // Belongs to the node's loop.
 #pragma once
 
@@ -55,13 +58,17 @@ class VectorColumn {
   [[nodiscard]] bool is_alive(const VectorGraph::Node& node) const;
 
   // Null if there is nothing to do. REQUIRES: end_job() was called for the last one.
-  [[nodiscard]] LinkJob begin_job();
+  // `spare_bytes`: what it may take beyond memory_bytes() for a while.
+  [[nodiscard]] LinkJob begin_job(size_t spare_bytes = SIZE_MAX);
   // Call it when the job has run.
   void end_job();
   // The documents that the graphs still lack.
   [[nodiscard]] size_t to_link() const;
 
+  // With the room for all nodes that are still to be linked.
   [[nodiscard]] size_t memory_bytes() const;
+  // The part of it that grows with each vector, as it will be once there is a graph.
+  [[nodiscard]] size_t bytes_of_vectors() const;
   // Dead nodes and the second graph: freed when that graph replaces the first.
   [[nodiscard]] size_t reclaimable_bytes() const;
   // Frees up to `max` blocks. True: there are more. Nothing else may be done afterwards.
@@ -70,8 +77,13 @@ class VectorColumn {
  private:
   void abandon_graphs();
   std::unique_ptr<GraphState> new_graph() const;
-  LinkJob discard(std::unique_ptr<GraphState>& linked);
-  LinkJob begin_linking(GraphState& linked);
+  // The second graph, if there is one, takes its place.
+  LinkJob discard_current();
+  LinkJob begin_linking(GraphState& linked, size_t spare_bytes);
+  [[nodiscard]] bool wants_graph() const;
+  // The capacity that it has, or will get for the vectors that are there.
+  [[nodiscard]] size_t promised_capacity(const GraphState& linked) const;
+  [[nodiscard]] size_t graph_bytes(size_t capacity) const;
   [[nodiscard]] bool is_in_job(const GraphState& linked, const VectorBlock& block) const;
 
   VectorStore store_;
@@ -80,6 +92,7 @@ class VectorColumn {
   GraphState* in_job_ = nullptr;
   std::vector<VectorGraph::Node> job_nodes_;  // none: the job makes the graph grow
   uint64_t jobs_ = 0, generation_ = 0;
+  bool is_released_ = false;
 };
 
 }  // namespace kvorum::search

@@ -72,11 +72,11 @@ void VectorGraph::abandon() {
   abandoned_ = true;
 }
 
-size_t VectorGraph::memory_bytes(size_t capacity) const {
-  // hnswlib has 65,536 locks. A node has one more, its label, its level and its upper links.
-  constexpr size_t kFixedBytes = sizeof(std::mutex) << 16, kNodeBytes = sizeof(std::mutex) + 32;
-  const size_t links_bytes = (2 * field_.links + 1) * sizeof(NodeNumber);
-  return kFixedBytes + capacity * (links_bytes + sizeof(Node) + kNodeBytes);
+size_t VectorGraph::node_bytes(const VectorField& field, size_t capacity) {
+  // In hnswlib a node has a lock, its label, its level and its upper links.
+  constexpr size_t kNodeBytes = sizeof(std::mutex) + 32;
+  const size_t links_bytes = (2 * field.links + 1) * sizeof(NodeNumber);
+  return capacity * (links_bytes + sizeof(Node) + kNodeBytes);
 }
 
 VectorGraph::Reader::Reader(VectorGraph& graph) : graph_(graph) {

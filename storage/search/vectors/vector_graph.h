@@ -47,7 +47,10 @@ class VectorGraph {
   [[nodiscard]] Extent extent() const;
   // Afterwards the linker reads no vector, so they may be freed.
   void abandon();
-  [[nodiscard]] size_t memory_bytes(size_t capacity) const;
+
+  // A graph takes kFixedBytes, for hnswlib's 65,536 locks, and node_bytes() of its capacity.
+  static constexpr size_t kFixedBytes = sizeof(std::mutex) << 16;
+  [[nodiscard]] static size_t node_bytes(const VectorField& field, size_t capacity);
 
   // Keeps the linker waiting while it exists.
   class Reader {

@@ -49,6 +49,7 @@ class VectorStore {
   [[nodiscard]] size_t vector_bytes() const { return vector_bytes_; }
   // Those with a vector.
   [[nodiscard]] const DocumentSet& documents() const { return documents_; }
+  [[nodiscard]] size_t vector_count() const { return vector_count_; }
   [[nodiscard]] bool has_one_vector_each() const { return vector_count_ == documents_.size(); }
   [[nodiscard]] size_t memory_bytes() const {
     return block_bytes_ + blocks_.size() * sizeof(VectorBlock);
