@@ -108,6 +108,16 @@ ExtractMaker::Result ExtractMaker::make(const Definition& definition, const Inde
   return result;
 }
 
+bool ExtractMaker::accepts(const Definition& definition, const IndexedValue& stored) {
+  fits_ = false;
+  extract_.clear();
+  value_bytes_ = vector_fields_ = 0;
+  const bool is_valid = std::ranges::all_of(
+      definition.fields, [&](const Field& field) { return add_field(field, stored).ok(); });
+  std::ignore = missing_.take_cell();
+  return is_valid;
+}
+
 absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& stored) {
   numbers_.clear();
   sort_cell_.clear();

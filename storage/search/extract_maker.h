@@ -55,6 +55,8 @@ class ExtractMaker {
   // `old`: the key's extract so far, and its length. Text that is the same is not read again.
   Result make(const Definition& definition, const IndexedValue& stored, std::string_view old,
               uint32_t old_length, size_t room_bytes);
+  // False if make() would give an error. Collects no terms.
+  [[nodiscard]] bool accepts(const Definition& definition, const IndexedValue& stored);
   // Frees the buffers if a long value has made them large.
   void trim();
 

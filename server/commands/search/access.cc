@@ -80,13 +80,18 @@ bool check_index_rights(CommandContext& context,
                    "NOPERM User does not have the required permissions to query the index");
 }
 
-bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIndex::Stage needed) {
+bool check_index_definition(CommandContext& context, const NamedIndex& named) {
   // It was created while this cluster was becoming one of several shards.
   if (context.node.shard_status().checks_slots) return fail_with(context, kNoIndexesInShards);
   if (!named.definition.ok()) {
     return fail_with(context, base::concat("ERR this version of kvorum cannot use the index: ",
                                            base::view(named.definition.status().message())));
   }
+  return true;
+}
+
+bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIndex::Stage needed) {
+  if (!check_index_definition(context, named)) return false;
   if (named.stage == NamedIndex::Stage::kGivenUp)
     return fail_with(context, "OOM the index does not fit into this node's memory-limit");
   if (named.stage >= needed) return true;

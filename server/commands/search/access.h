@@ -22,7 +22,9 @@ inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no searc
 [[nodiscard]] bool check_index_rights(CommandContext& context,
                                       const absl::StatusOr<search::Definition>& definition,
                                       KeyUse use);
-// Fails if this node has not built the index as far as that.
+// Fails if this version of kvorum, or this cluster, cannot use the definition.
+[[nodiscard]] bool check_index_definition(CommandContext& context, const search::NamedIndex& named);
+// Fails then too, and if this node has not built the index as far as that.
 [[nodiscard]] bool check_index_stage(CommandContext& context, const search::NamedIndex& named,
                                      search::NamedIndex::Stage needed);
 

@@ -4,9 +4,10 @@
 #include <tuple>
 #include <vector>
 
-#include "base/long_work.h"
+#include "base/text.h"
 #include "server/commands/search/access.h"
 #include "server/commands/search/handlers.h"
+#include "server/commands/search/indexed_keys.h"
 #include "server/commands/system_keys.h"
 #include "server/engine/arguments.h"
 #include "server/engine/node.h"
@@ -25,18 +26,6 @@ std::string obstacle_to_indexes(CommandContext& context) {
   if (node.region_status().active) return "ERR regions have no search indexes";
   if (node.shard_status().checks_slots) return std::string(kNoIndexesInShards);
   return {};
-}
-
-void delete_indexed_keys(CommandContext& context, const search::Documents& documents) {
-  base::LongLoop loop;
-  for (search::DocumentNumber number = 0; number < documents.end(); ++number, loop.step()) {
-    if (context.keys.refused()) return;
-    if (documents[number].state != search::Document::State::kIndexed) continue;
-    const std::string_view key = documents[number].key();
-    context.keys.change(
-        {.kind = storage::EffectKind::kDelete, .database = storage::kIndexedDatabase, .key = key});
-    context.keys.notify('g', "del", key, storage::kIndexedDatabase);
-  }
 }
 
 }  // namespace
@@ -102,14 +91,9 @@ void ft_dropindex_command(CommandContext& context) {
   if (!check_index_rights(context, named->definition, with_keys ? kReadsAndWritesKey : kReadsKey))
     return;
   if (with_keys) {
-    // A command from a migration's source or from a file cannot be retried, so finish the build.
-    while (context.node.clock().replays() && named->is_building()) {
-      context.node.index_upkeep().build_slice();
-      base::keep_alive();
-    }
-    if (!check_index_stage(context, *named, search::NamedIndex::Stage::kReady)) return;
-    if (!leave_out_expired(context, *named)) return;
-    delete_indexed_keys(context, named->index->documents());
+    if (!check_index_definition(context, *named)) return;
+    delete_indexed_keys(context, *named);
+    if (context.keys.refused()) return context.reply.error(kNoRoomToWork);
   }
   std::vector<std::string> names = {named->name};
   for (const auto& [alias, index] : context.node.index_upkeep().indexes().aliases()) {

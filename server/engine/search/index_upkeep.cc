@@ -128,8 +128,8 @@ const NamedIndex* IndexUpkeep::unready_index_of(const Command& command,
                                                 const Arguments& arguments) {
   using Stage = NamedIndex::Stage;
   if (!(command.flags & command_flag::kUsesIndex)) return nullptr;
-  // FT.DROPINDEX reads the index only for its option DD.
-  if ((command.flags & command_flag::kWrite) && arguments.size() == 2) return nullptr;
+  // FT.DROPINDEX can find the keys without the index.
+  if (command.flags & command_flag::kWrite) return nullptr;
   const NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
   if (named == nullptr || named->stage == Stage::kReady) return nullptr;
   const bool counts = (command.flags & command_flag::kCountsIndex) != 0;
