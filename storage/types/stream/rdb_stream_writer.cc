@@ -466,8 +466,9 @@ class RdbStream {
   RdbType type_;
 };
 
-// The coroutine owns `stream`, which has to outlive the pauses.
+// These coroutines own `stream`, which has to outlive the pauses.
 Steps write_and_keep(RdbStream stream, std::string& out) { co_await stream.write(out); }
+Steps write_note_and_keep(RdbStream stream, std::string& out) { co_await stream.write_note(out); }
 
 }  // namespace
 
@@ -480,8 +481,7 @@ Steps write_rdb_stream(ByteRange rows, RdbTarget target, std::string& out) {
 }
 
 Steps write_active_times(ByteRange rows, std::string& out) {
-  const RdbStream stream(rows, RdbTarget::kOldRedis);
-  co_await stream.write_note(out);
+  return write_note_and_keep(RdbStream(rows, RdbTarget::kOldRedis), out);
 }
 
 }  // namespace kvorum::storage
