@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "server/engine/host/memory_budget.h"
@@ -100,42 +101,47 @@ void ClientEviction::free_spare_output() {
 
 // Returns what the remaining clients take.
 uint64_t ClientEviction::evict_down_to(uint64_t limit, BytesOf own_bytes_of) {
-  const auto bytes_of = [&](const Session* session) {
-    return own_bytes_of(*session) + session->output.shared_bytes();
-  };
-  uint64_t own = 0;
-  size_t largest = 0;
-  const auto measure = [&](Session& session) {
-    const size_t bytes = own_bytes_of(session);
-    own += bytes;
-    largest = std::max(largest, bytes + session.output.shared_bytes());
-  };
-  const auto total = [&] { return own + gates_.shared().bytes(); };
-  for_each_client(measure);
-  if (total() <= limit / 2 && largest <= limit) return total();
-
+  uint64_t total = gates_.shared().bytes();
+  bool all_fit_alone = true;
+  for_each_client([&](Session& session) {
+    const size_t own = own_bytes_of(session);
+    total += own;
+    all_fit_alone &= own + session.output.shared_bytes() <= limit;
+  });
+  // Spare room goes early: near the limit, each few replies would cause a look at all clients.
+  if (total <= limit / 2 && all_fit_alone) return total;
   free_spare_output();
-  own = 0;
-  std::vector<Session*> candidates;
+  return close_largest(limit, own_bytes_of);
+}
+
+uint64_t ClientEviction::close_largest(uint64_t limit, BytesOf own_bytes_of) {
+  uint64_t own = 0;
+  // A session whose reply is being written keeps what it shares until the next call.
+  uint64_t leaving = 0;
+  const auto total = [&] { return own + gates_.shared().bytes(); };
+  const auto close = [&](Session& session) {
+    own -= own_bytes_of(session);
+    session.close_now();
+    ++task_.statistics.evicted_clients;
+    if (!gates_.writes_to(session)) return session.output.discard();
+    leaving += session.output.part_of_shared_bytes();
+  };
+  std::vector<std::pair<size_t, Session*>> candidates;
   for_each_client([&](Session& session) {
     if (session.state() == SessionState::kClosed) return;
-    measure(session);
-    if (!session.settings.no_evict && bytes_of(&session) > 0) candidates.push_back(&session);
+    const size_t bytes = own_bytes_of(session);
+    own += bytes;
+    if (session.settings.no_evict) return;
+    if (bytes + session.output.shared_bytes() > limit) return close(session);
+    if (bytes > 0) candidates.emplace_back(bytes, &session);
   });
-  if (total() <= limit && largest <= limit) return total();
-  std::ranges::sort(candidates, std::greater(), bytes_of);
-  // What a session shares while its reply is being written goes with the next call.
-  uint64_t leaving = 0;
-  for (Session* session : candidates) {
-    if (total() <= limit + leaving && bytes_of(session) <= limit) break;
-    own -= own_bytes_of(*session);
-    session->close_now();
-    ++task_.statistics.evicted_clients;
-    if (gates_.writes_to(*session)) {
-      leaving += session->output.shared_bytes();
-    } else {
-      session->output.discard();
-    }
+  if (total() <= limit + leaving) return total();
+  // Closing one of many holders frees nothing, so each answers only for its part.
+  for (auto& [bytes, session] : candidates) bytes += session->output.part_of_shared_bytes();
+  std::ranges::stable_sort(candidates, std::greater(), [](const auto& each) { return each.first; });
+  for (const auto& [bytes, session] : candidates) {
+    if (total() <= limit + leaving) break;
+    close(*session);
   }
   return total();
 }

@@ -54,6 +54,7 @@ class ClientEviction {
 
   void for_each_client(absl::FunctionRef<void(Session&)> visit);
   uint64_t evict_down_to(uint64_t limit, BytesOf own_bytes_of);
+  uint64_t close_largest(uint64_t limit, BytesOf own_bytes_of);
 
   TaskContext& task_;
   const Sessions& sessions_;

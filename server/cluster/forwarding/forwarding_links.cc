@@ -1,6 +1,7 @@
 #include "server/cluster/forwarding/forwarding_links.h"
 
 #include <utility>
+#include <variant>
 
 #include "storage/disk/cluster_version.h"
 
@@ -25,8 +26,10 @@ bool ForwardingLinks::takes_commands(NodeId leader) const {
 }
 
 bool ForwardingLinks::takes_replies(NodeId follower) const {
+  constexpr size_t kMostOwnReplyBytes = 1 << 20;
   const PeerLink* link = cluster_.ready_link(follower);
-  return link == nullptr ? is_self(follower) : !link->replies_full();
+  if (link != nullptr) return !link->replies_full();
+  return is_self(follower) && own_reply_bytes_ < kMostOwnReplyBytes;
 }
 
 void ForwardingLinks::send_to_leader(NodeId leader, peer::Message message) {
@@ -35,7 +38,11 @@ void ForwardingLinks::send_to_leader(NodeId leader, peer::Message message) {
 }
 
 void ForwardingLinks::send_to_follower(NodeId follower, peer::Message message) {
-  if (is_self(follower)) return own_.push_back(std::move(message));
+  if (is_self(follower)) {
+    if (const auto* replies = std::get_if<peer::Replies>(&message))
+      own_reply_bytes_ += replies->bytes.size();
+    return own_.push_back(std::move(message));
+  }
   if (PeerLink* link = cluster_.ready_link(follower)) link->send_reply(message);
 }
 
@@ -43,6 +50,7 @@ std::optional<peer::Message> ForwardingLinks::take_own() {
   if (own_.empty()) return std::nullopt;
   peer::Message message = std::move(own_.front());
   own_.pop_front();
+  if (own_.empty()) own_reply_bytes_ = 0;
   return message;
 }
 

@@ -34,6 +34,7 @@ class ForwardingLinks {
  private:
   const ClusterView& cluster_;
   std::deque<peer::Message> own_;
+  size_t own_reply_bytes_ = 0;  // since own_ was last empty
 };
 
 }  // namespace kvorum::server

@@ -102,10 +102,10 @@ class PubSub {
     return use(kind == Subscription::kChannel ? self.channels_ : self.shard_channels_);
   }
   void remove(const Session& session, Subscription kind, std::string_view name);
-  // Pushes `parts` to listeners that subscribed by `subscribed_by_us`. The result counts the others
-  // too.
-  class Payload;
   static size_t close(const Listeners& listeners);
+  class Payload;
+  // Pushes to the listeners that subscribed by `subscribed_by_us`. The result counts the others
+  // too.
   size_t send(const Listeners& listeners, std::initializer_list<std::string_view> first_parts,
               Payload& payload, storage::Position gate, int64_t subscribed_by_us);
   size_t send_to_shard_channel(std::string_view channel, std::string_view message,

@@ -15,7 +15,7 @@ struct ConnectionFacts {
   bool unix_socket = false;
   bool loopback = true;
   bool tls = false;
-  bool gathers_writes = false;  // it can send several pieces at once, so values need no copy
+  bool gathers_writes = false;  // a socket, which takes pieces; the node's own sessions do not
   // With tls-auth-clients-user, the name in the client's verified certificate; else empty.
   std::string certificate_user;
   uintptr_t host_tag = 0;  // opaque to the node
@@ -25,7 +25,7 @@ struct ConnectionFacts {
   uint64_t inputs = 0;
   // For CLIENT LIST.
   size_t query_buffer_bytes = 0, query_buffer_free_bytes = 0, argument_bytes = 0;
-  size_t transport_bytes = 0;  // output that has left the queue, and is not in the socket yet
+  size_t transport_bytes = 0;  // held between the socket and the session's own buffers
   uint64_t received_bytes = 0, sent_bytes = 0;
 };
 

@@ -407,6 +407,14 @@ void OutputQueue::sent(size_t bytes) {
 
 // --- Memory.
 
+size_t OutputQueue::part_of_shared_bytes() const {
+  size_t bytes = 0;
+  for (size_t i = 0; i < shared_.size(); ++i) {
+    bytes += shared_[i].unsent.size() / static_cast<size_t>(shared_[i].owner.use_count());
+  }
+  return bytes;
+}
+
 size_t OutputQueue::own_memory() const {
   const auto memory_of = [](const std::string& text) {
     // The pages that a long text has not grown into yet take no memory.

@@ -194,6 +194,8 @@ class OutputQueue {
   // --- Memory.
   // The part of size() that SharedOutput counts.
   size_t shared_bytes() const { return shared_bytes_; }
+  // The same, with each piece divided among its holders. Looks at all pieces.
+  size_t part_of_shared_bytes() const;
   // What the queue takes itself, used or not.
   size_t own_memory() const;
   // Frees the room that is not in use. Offsets into buffer() stay valid, but views do not.

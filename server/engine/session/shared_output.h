@@ -21,7 +21,7 @@ struct SharedBytes {
 class SharedOutput {
  public:
   // Below these sizes a copy costs less. Few messages differ between clients, and most replies do.
-  static constexpr size_t kLeastMessageBytes = 512;
+  static constexpr size_t kLeastMessageBytes = 256;
   static constexpr size_t kLeastReplyBytes = size_t{16} << 10;
 
   SharedOutput();

@@ -128,7 +128,7 @@ class Transport {
   virtual void wait_for_room() = 0;
   // The next write has to begin with at least so many bytes, which are encrypted already.
   virtual size_t owed_bytes() const { return 0; }
-  // Copies of output that are not in the socket yet.
+  // Of its own copies of input and output.
   virtual size_t held_bytes() const = 0;
   // True if close() would lose none of the bytes that write_now() has accepted.
   virtual bool all_sent() const { return true; }

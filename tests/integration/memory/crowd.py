@@ -30,6 +30,7 @@ class Crowd:
             self.sockets.append(each)
             # As over a real network, the system takes only a small part of a long reply at once.
             each.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)
+            each.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 200_000)  # send() need not wait
             each.settimeout(SILENCE_S)
             each.connect(("127.0.0.1", port))
             if tls is not None:

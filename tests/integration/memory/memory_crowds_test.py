@@ -2,6 +2,7 @@
 the program. KVORUM_TEST_SEED draws other mixtures."""
 
 import contextlib
+import signal
 import ssl
 import subprocess
 import unittest
@@ -68,10 +69,11 @@ class CrowdTest(WitnessTest):
         self.leader.ask("PUBLISH", channel, TEXT)
         return CROWD - crowd.receive(array(bulk(b"pmessage"), pattern, bulk(channel), bulk(TEXT)))
 
-    def stream_entry(self, node):
+    def stream_entry(self, node, meanwhile=lambda: None):
         key, crowd = next(self.names), self.crowd(node)
         crowd.send("XREAD", "BLOCK", "0", "STREAMS", key, "0")
         wait_for(lambda: int(node.info("clients")["blocked_clients"]) >= CROWD, "they all wait")
+        meanwhile()
         self.leader.ask("XADD", key, "1-1", "field", TEXT)
         entry = array(bulk(b"1-1"), array(bulk(b"field"), bulk(TEXT)))
         return CROWD - crowd.receive(array(array(bulk(key), array(entry))))
@@ -153,6 +155,15 @@ class AllAreServed(CrowdTest):
         self.start()
         self.check(self.stream_entry, self.leader, self.follower, self.witness)
 
+    def test_stream_entries_at_a_follower_that_becomes_the_leader(self):
+        def hand_over():
+            self.leader.ask("FAILOVER", "TO", "127.0.0.1", self.follower.port)
+            wait_for(lambda: self.follower.info("quorum")["node_role"] == "leader", "it leads")
+
+        self.start()
+        self.assertEqual(self.stream_entry(self.follower, hand_over), 0)
+        self.check_peaks()
+
     def test_invalidations_and_values(self):
         self.start()
         self.check(self.invalidation, self.leader, self.follower)
@@ -172,6 +183,24 @@ class AllAreServedByOtherTransports(CrowdTest):
         self.start("--io-threads", "3")
         self.check_long_message()
         self.assertGreater(int(self.leader.info("stats")["io_threaded_writes_processed"]), CROWD)
+
+    def test_threads_leave_long_requests_in_the_sockets(self):
+        self.start("--io-threads", "3")
+        crowd = self.crowd(self.leader, 4 * CROWD)
+        crowd.ask(["PING"], b"+PONG\r\n")
+        with self.leader_stands_still():
+            crowd.send("EXISTS", TEXT[:100_000])
+        self.assertGreater(crowd.receive(b":0\r\n"), 0)
+        self.check_peaks()
+
+    @contextlib.contextmanager
+    def leader_stands_still(self):
+        """So that all requests arrive together."""
+        self.leader.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.leader.process.send_signal(signal.SIGCONT)
 
     def test_tls(self):
         files = self.directory / "tls"

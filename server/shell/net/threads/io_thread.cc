@@ -69,7 +69,7 @@ IoThread::~IoThread() {
 void IoThread::report(const Report& report) {
   outgoing_.letters.push_back(report);
   reported_in_turn_ = true;
-  if (outgoing_.is_full()) reports_.post(outgoing_);
+  if (outgoing_.is_full()) waiting_bytes_ = reports_.post(outgoing_);
 }
 
 // A wake-up costs the loop more than a few commands do. So the thread polls again without blocking,
@@ -80,10 +80,11 @@ void IoThread::end_turn() {
     return;
   }
   uv_idle_stop(&looking_again_);
-  reports_.post(outgoing_);
+  if (!outgoing_.empty()) waiting_bytes_ = reports_.post(outgoing_);
 }
 
 void IoThread::carry_out_orders() {
+  waiting_bytes_ = 0;
   orders_.take(incoming_);
   std::string_view bytes = incoming_.bytes;
   for (const Order& order : incoming_.letters) {

@@ -34,6 +34,8 @@ class IoThread {
   // Bytes and marks are appended here before their report().
   Mail<Report>& outgoing() { return outgoing_; }
   void report(const Report& report);
+  // The loop is so far behind that more input should stay in the sockets.
+  bool loop_is_behind() const { return waiting_bytes_ > (size_t{4} << 20); }
 
  private:
   explicit IoThread(Mailbox<Report>& reports) : reports_(reports) {}
@@ -50,6 +52,7 @@ class IoThread {
   uv_prepare_t before_poll_;
   uv_idle_t looking_again_;  // while it is active, the poll does not block
   bool reported_in_turn_ = false;
+  size_t waiting_bytes_ = 0;  // in reports_ at the last post, unless the loop has spoken since
   Mail<Order> incoming_;
   Mail<Report> outgoing_;
   std::array<char, size_t{64} * 1024> read_buffer_;

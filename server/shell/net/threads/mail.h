@@ -21,7 +21,7 @@ struct Order {
   enum class Kind : uint8_t {
     kAccept,        // `number` is the socket
     kWrite,         // the next `number` bytes of the mail
-    kReadMore,      // the loop has used `number` bytes of the input
+    kReadMore,      // the loop has used `number` bytes of the input, or has seen kPaused
     kTellIfSent,    // asks for Report::Kind::kSent
     kProbeIfIdle,   // after `number` seconds
     kEndIfSilent,   // see dead_peer.h
@@ -40,6 +40,7 @@ struct Order {
 struct Report {
   enum class Kind : uint8_t {
     kInput,        // the next `bytes` and `marks` of the mail
+    kPaused,       // too much input of all connections waits; asks for Order::Kind::kReadMore
     kInputEnded,   // ServedSocket::input_end() says how
     kSent,         // all that was to be written is in the socket
     kWriteFailed,  // nothing more is written
@@ -79,10 +80,11 @@ class Mailbox {
   // The bell rings when mail arrives in an empty box.
   Doorbell& bell() { return bell_; }
 
-  // Leaves `mail` empty.
-  void post(Mail<Letter>& mail) {
-    if (mail.empty()) return;
+  // Leaves `mail` empty. Returns how many bytes wait in the box; 0 if there was nothing to post.
+  size_t post(Mail<Letter>& mail) {
+    if (mail.empty()) return 0;
     bool first = false;
+    size_t waiting = 0;
     {
       const std::lock_guard lock(mutex_);
       first = mail_.empty();
@@ -93,9 +95,11 @@ class Mailbox {
         mail_.bytes.append(mail.bytes);
         mail_.marks.insert(mail_.marks.end(), mail.marks.begin(), mail.marks.end());
       }
+      waiting = mail_.bytes.size();
     }
     mail.clear();
     if (first) bell_.ring();
+    return waiting;
   }
   // Replaces `mail` by all that has been posted.
   void take(Mail<Letter>& mail) {

@@ -20,7 +20,8 @@ void ServedSocket::carry_out(const Order& order) {
     case Order::Kind::kAccept:
       return accept(static_cast<int>(order.number));
     case Order::Kind::kReadMore:
-      if (std::exchange(readable_bytes_, readable_bytes_ + order.number) == 0) start_reading();
+      readable_bytes_ += order.number;
+      if (!reading_ && readable_bytes_ != 0) start_reading();
       return;
     case Order::Kind::kTellIfSent:
       asked_if_sent_ = true;
@@ -57,20 +58,31 @@ void ServedSocket::report(Report::Kind kind) { thread_.report({&other_half_, kin
 // --- Reading.
 
 void ServedSocket::start_reading() {
+  reading_ = true;
   if (!input_end_.done() || transport_->start_reading().ok()) return;
   end_input({Transfer::Outcome::kFailed, 0, "the socket cannot be read"});
 }
 
+void ServedSocket::stop_reading() {
+  reading_ = false;
+  transport_->stop_reading();
+}
+
 std::span<char> ServedSocket::input_room() {
+  if (thread_.loop_is_behind()) return {};
   const std::span<char> buffer = thread_.read_buffer();
   return buffer.first(
       std::min(readable_bytes_, in_long_argument_ ? buffer.size() : kClientReadBytes));
 }
 
 void ServedSocket::received(Transfer transfer) {
+  if (transfer.outcome == Transfer::Outcome::kNoRoom) {
+    stop_reading();
+    return report(Report::Kind::kPaused);
+  }
   if (!transfer.done()) return end_input(transfer);
   readable_bytes_ -= transfer.bytes;
-  if (readable_bytes_ == 0) transport_->stop_reading();
+  if (readable_bytes_ == 0) stop_reading();
   const std::string_view input(thread_.read_buffer().data(), transfer.bytes);
   Mail<Report>& mail = thread_.outgoing();
   const size_t marks_before = mail.marks.size();
@@ -83,7 +95,7 @@ void ServedSocket::received(Transfer transfer) {
 }
 
 void ServedSocket::end_input(Transfer how) {
-  transport_->stop_reading();
+  stop_reading();
   input_end_ = how;
   report(Report::Kind::kInputEnded);
 }

@@ -49,6 +49,7 @@ class ServedSocket final : private TransportEvents {
 
   void accept(int socket);
   void start_reading();
+  void stop_reading();
   void end_input(Transfer how);
   void count_sent(size_t bytes);
   void fail_writing();
@@ -61,6 +62,7 @@ class ServedSocket final : private TransportEvents {
   std::shared_ptr<TlsStream> tls_;  // until the transport has it
   Transport* transport_ = nullptr;
   size_t readable_bytes_ = kMaxUnusedInputBytes;
+  bool reading_ = false;
   bool in_long_argument_ = false;  // no argument began in the last read, and that was full
   Transfer input_end_;             // kDone until the input ends
   size_t writing_bytes_ = 0;       // of the transport's write_later(); 0: none is under way

@@ -82,10 +82,11 @@ void ThreadTransport::take_input(std::string_view bytes, const resp::FoundComman
 
 void ThreadTransport::take_report(Report::Kind kind, bool at_once) {
   if (closing_) return;
+  if (kind == Report::Kind::kPaused) return order(Order::Kind::kReadMore);
   if (kind == Report::Kind::kInputEnded) input_end_ = served_->input_end();
   if (kind == Report::Kind::kSent) asked_if_sent_ = false;
   if (kind == Report::Kind::kWriteFailed) write_failed_ = true;
-  if (long_output_bytes_ != 0) count_long_output(held_bytes());
+  if (long_output_bytes_ != 0) count_long_output(unsent_bytes());
   at_once ? call_events() : call_events_later();
 }
 
@@ -206,13 +207,13 @@ void ThreadTransport::ask_if_sent() {
   if (!std::exchange(asked_if_sent_, true)) order(Order::Kind::kTellIfSent);
 }
 
-size_t ThreadTransport::held_bytes() const {
+size_t ThreadTransport::unsent_bytes() const {
   return write_failed_ ? 0 : handed_bytes_ - served_->sent_bytes();
 }
 
 size_t ThreadTransport::unconfirmed_bytes() const {
   // In this order: bytes that enter the socket in between must not be missed.
-  const size_t at_thread = held_bytes();
+  const size_t at_thread = unsent_bytes();
   return at_thread + unconfirmed_in_socket(descriptor_, kind_);
 }
 

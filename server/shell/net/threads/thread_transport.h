@@ -48,7 +48,7 @@ class ThreadTransport final : public Transport {
   bool write_later(std::string_view bytes) override;
   // has_room() follows when all_sent().
   void wait_for_room() override;
-  size_t held_bytes() const override;
+  size_t held_bytes() const override { return unsent_bytes() + unread_.size(); }
   size_t unconfirmed_bytes() const override;
 
   SocketAddresses addresses() const override { return addresses_; }
@@ -75,6 +75,7 @@ class ThreadTransport final : public Transport {
 
   void order(Order::Kind kind, size_t number = 0);
   size_t hand_over(std::span<const std::string_view> pieces, size_t most);
+  size_t unsent_bytes() const;
   void count_long_output(size_t bytes);
   void ask_if_sent();
   bool has_input() const { return !unread_.empty() || !input_end_.done(); }

@@ -67,6 +67,21 @@ TEST_F(SharedOutputTest, SubscribersThatDoNotReadAreClosedAndFreedAtOnce) {
   EXPECT_FALSE(publisher.closed());
 }
 
+TEST_F(SharedOutputTest, ClientsWithBytesOfTheirOwnGoBeforeThoseWhoShareMore) {
+  const std::string shared(800'000, 's');
+  say(*leads, {"SET", "k", std::string(500'000, 'v')});
+  const std::vector<TestClient*> subscribers = crowd(*leads, {"SUBSCRIBE", "c"});
+  send(*leads, {{"PUBLISH", "c", shared}});
+  for (int i = 0; i < 4; ++i) {
+    const std::string first = std::to_string(i);
+    const std::vector<std::string_view> words = {"GETRANGE", "k", first, "-1"};
+    EXPECT_EQ(leads->node->execute(connect(*leads).session(), words), Execution::kDone);
+  }
+  EXPECT_EQ(leads->node->statistics().evicted_clients, 2u);
+  run_ms(100);
+  for (TestClient* client : subscribers) EXPECT_TRUE(client->take() == message(shared));
+}
+
 TEST_F(SharedOutputTest, IdleBuffersCountAndGoBeforeClients) {
   say(*leads, {"SET", "k", std::string(15'000, 'v')});
   const auto counted = [&] {
