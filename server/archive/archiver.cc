@@ -312,9 +312,10 @@ void Archiver::take_survey(const ArchiveSurvey& found, Lsn oldest) {
     return archive().continue_at(*found.own, now_us());
   }
   // In a cluster a term and an lsn name one record. Copies of a standalone node may share both.
-  const auto is_own = [this](const auto& each) {
+  // The tip may be older than the snapshot by which this node has caught up.
+  const auto is_own = [this](const storage::Continuation& each) {
     return task_.cluster->storage().has_peers() &&
-           task_.cluster->quorum().term_at(each.tip.lsn) == each.tip.term;
+           task_.cluster->storage().log_ever_contained({each.tip.term, each.tip.lsn});
   };
   // During the listing, a former leader that is stopping has uploaded records of this term. The
   // next survey searches the log that far.

@@ -41,6 +41,9 @@ class Admission final : public ClusterStorage {
   void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) override {
     cluster_.standings().announce_archive_hold(first, archives_from);
   }
+  bool log_ever_contained(storage::Position record) const override {
+    return cluster_.replica().log().ever_contained(record);
+  }
   absl::StatusOr<std::string> borrow_log(storage::Lsn first, storage::Lsn last) override {
     return cluster_.log_borrower().borrow(first, last);
   }

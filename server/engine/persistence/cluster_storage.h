@@ -64,6 +64,8 @@ class ClusterStorage {
   // Tells the others the oldest record that this node could upload to its archive. A leader also
   // tells them the `first` that they should keep.
   virtual void announce_archive_hold(storage::Lsn first, storage::Lsn archives_from) = 0;
+  // True if the record is known to be in this node's log, or in a snapshot that has replaced it.
+  virtual bool log_ever_contained(storage::Position /*record*/) const { return false; }
   // Fetches committed records from other members: some megabytes from `first` on, as encoded, and
   // none after `last`. Empty: ask again at the next tick. kUnavailable: a member that may have
   // `first` does not answer. kNotFound: none can send it.

@@ -1,6 +1,7 @@
 """Servers that start from an archive by the option restore-from. KVORUM_SERVER names the
 program."""
 
+import os
 import shutil
 import signal
 import time
@@ -331,6 +332,81 @@ class Members(Archives):
         founder.command = usual
         founder.start()
         self.expect_keys(50)
+
+
+class BorrowedLog(Archives):
+    """The leader is lost while the store is down. Only the witness has the log that the archive
+    lacks, as the other data node has caught up by a snapshot."""
+
+    def begin_with_witness(self) -> tuple:
+        """Returns the leader and the other data node."""
+        self.archive = self.root / "archive"
+        first, second, witness = nodes = [self.node(name) for name in "abc"]
+        self.cluster = Region("archived", nodes)
+        self.cluster.add_flags("--archive", str(self.archive), "--archive-interval", "1",
+                               "--segment-size", "1mb", "--snapshot-wal-size", "2mb",
+                               "--memory-limit", "256mb")
+        witness.command += ["--witness", "yes"]
+        self.cluster.start()
+        self.keys(first)
+        leader = self.cluster.leader()
+        self.write(leader)
+        self.wait_until_archived()
+        return leader, second if leader is first else first
+
+    def write_while_the_store_is_down(self, leader) -> str:
+        """Returns the lsn at which key1 is 9."""
+        self.archive.rename(self.root / "away")
+        self.archive.touch()
+        lsns = []
+        for i in range(30):
+            leader.ask("SET", "big", os.urandom(1_000_000))
+            leader.ask("SET", "key1", i)
+            lsns.append(leader.info("quorum")["commit_lsn"])
+        return lsns[9]
+
+    def lose_leader_and_mend_store(self, leader) -> None:
+        self.destroy(leader)
+        self.archive.unlink()
+        (self.root / "away").rename(self.archive)
+
+    def expect_no_gap(self, successor, lsn: str) -> None:
+        wait_for(lambda: successor.ask("SET", "late", 1), "the other data node takes writes")
+        self.wait_until_archived()
+        self.assertNotIn("the archive has a gap", successor.log())
+        restored = self.node("restored")
+        result = wal_tool("restore", "--from", self.archive, "--to", self.root / restored.name,
+                          "--until", lsn)
+        self.assertEqual(result.returncode, 0, result.stdout)
+        restored.start()
+        self.keys(restored)
+        self.assertEqual(restored.ask("GET", "key1"), b"9")
+
+    def test_a_stopped_node_gets_the_snapshot_of_the_witness(self) -> None:
+        leader, follower = self.begin_with_witness()
+        follower.stop()
+        for _ in range(12):
+            leader.ask("SET", "big", os.urandom(1_000_000))
+        self.wait_until_archived()
+        leader.ask("SAVE")
+        lsn = self.write_while_the_store_is_down(leader)
+        self.lose_leader_and_mend_store(leader)
+        follower.start()
+        self.expect_no_gap(follower, lsn)
+
+    def test_a_wiped_node_gets_the_snapshot_of_the_leader(self) -> None:
+        leader, follower = self.begin_with_witness()
+        self.destroy(follower)
+        lsn = self.write_while_the_store_is_down(leader)
+        leader.ask("SAVE")
+        follower.start()
+        wait_for(lambda: follower.info("quorum").get("doubtful") == "no"
+                 and follower.info("quorum").get("node_role") == "follower"
+                 and follower.ask("GET", "key1") == b"29", "the wiped node votes again")
+        leader.ask("SET", "caught-up", 1)
+        wait_for(lambda: follower.ask("GET", "caught-up"), "it follows the log")
+        self.lose_leader_and_mend_store(leader)
+        self.expect_no_gap(follower, lsn)
 
 
 class LeftSet(Archives):
