@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/engine/persistence/dump_file.h"
 #include "server/import/directory_claim.h"
 #include "server/import/replay_node.h"
 #include "server/import/source_reader.h"
@@ -10,6 +11,7 @@
 #include "storage/log/directory_files.h"
 #include "storage/log/identity.h"
 #include "storage/log/import_directory.h"
+#include "storage/log/segment.h"
 #include "storage/snapshot/snapshot_output.h"
 #include "storage/values/placement.h"
 
@@ -46,6 +48,18 @@ storage::Identity imported_identity(const ImportOptions& options) {
   return identity;
 }
 
+// Without the note, a clean stop renames Redis's dump even if the data has not changed.
+void note_dump_in_directory(storage::FileSystem& files, const ImportSource& source,
+                            const ImportOptions& options, const storage::Keyspace& keyspace) {
+  if (storage::newest_version() < storage::kDumpDigestVersion) return;
+  if (source.kind != ImportSource::Kind::kUnknown || !lies_in(files, source, options.to)) return;
+  const DumpPlace place{files, storage::without_slashes(options.to),
+                        options.settings.values().dbfilename};
+  const auto dump = files.id_of(storage::join_path(place.directory, place.name));
+  if (dump.ok() && dump == files.id_of(source.paths.front()))
+    note_imported_dump(place, keyspace).IgnoreError();
+}
+
 }  // namespace
 
 absl::Status import_source(storage::FileSystem& files, const ImportSource& source,
@@ -60,7 +74,10 @@ absl::Status import_source(storage::FileSystem& files, const ImportSource& sourc
   if (status.ok()) status = write_imported_snapshot(files, options, node, progress, report);
   if (status.ok()) status = write_claim(files, options.settings.values());
   if (status.ok()) status = directory.finish(imported_identity(options));
-  if (status.ok()) return status;
+  if (status.ok()) {
+    note_dump_in_directory(files, source, options, node.keyspace());
+    return status;
+  }
   report.snapshot_bytes = 0;
   status.Update(directory.discard());
   return status;

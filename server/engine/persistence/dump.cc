@@ -21,6 +21,7 @@ void Dump::find_file() {
   remove_unfinished_dump(place());
   const DumpOwner owner = find_dump_owner(place());
   if (owner == DumpOwner::kThisServer) saved_digest_ = read_dump_digest(place());
+  if (owner == DumpOwner::kOther) imported_digest_ = read_imported_digest(place());
   if (owner != DumpOwner::kNoFile || was_dump_set_aside(place())) take_into_use();
 }
 
@@ -99,6 +100,7 @@ void Dump::finish(absl::Status status) {
     last_ok_ = true;
     saved_cut_ = cut_;
     saved_digest_ = cut_digest_;
+    imported_digest_.reset();
     saved_unix_s_ = task_.host.wall_us() / 1'000'000;
     task_.host.log(LogLevel::kInfo,
                    base::concat("the dump ", task_.options.dbfilename, " is written"));
@@ -121,7 +123,9 @@ bool Dump::due() const {
   const uint64_t changes =
       std::max(task_.log.applied().lsn, saved_cut_).value() - saved_cut_.value();
   return changes > 0 &&
-         save_rule_applies(task_.options, (task_.clock.monotonic_us() - begun_us_) / 1000, changes);
+         save_rule_applies(task_.options, (task_.clock.monotonic_us() - begun_us_) / 1000,
+                           changes) &&
+         !matches_import();
 }
 
 void Dump::show_in(SaveFigures& figures) const {
@@ -135,12 +139,17 @@ bool Dump::matches_keyspace() const {
   return saved_digest_.has_value() && *saved_digest_ == task_.keyspace().digest();
 }
 
+bool Dump::matches_import() const {
+  return imported_digest_.has_value() &&
+         *imported_digest_ == digest_of_dumped_data(task_.keyspace());
+}
+
 bool Dump::prepare_stop(int64_t stop_us, bool may_wait) {
   constexpr int64_t kLeaderAnswerUs = 500'000;
   cancel();
   has_writes_until_stop_ = false;
   if (cleanups_ > 0) return false;  // the writer may still rename its file into place
-  if (!matches_keyspace()) return true;
+  if (!matches_keyspace() && !matches_import()) return true;
   // A follower that lags, or is cut off, has an old keyspace.
   const absl::StatusOr<bool> current = persistence_.has_writes_until(stop_us);
   has_writes_until_stop_ = current.value_or(false);
@@ -153,6 +162,9 @@ void Dump::set_aside_unless_current() {
   const DumpOwner owner = find_dump_owner(place());
   if (owner == DumpOwner::kNoFile) return;
   if (owner == DumpOwner::kThisServer && has_writes_until_stop_ && matches_keyspace()) return;
+  // Somebody who has only tried kvorum can start Redis again. The file may have been replaced.
+  if (has_writes_until_stop_ && matches_import() && read_imported_digest(place()).has_value())
+    return;
   // Somebody wants to restore that dump. The next start says how: check_no_dump_was_added().
   if (task_.log.started() && task_.options.role().holds_data &&
       task_.keyspace().keys_of_clients() == 0 && was_dump_added_since(place(), task_.log.time_ms()))

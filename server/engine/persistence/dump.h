@@ -50,6 +50,7 @@ class Dump {
   }
   void take_into_use();
   [[nodiscard]] bool matches_keyspace() const;
+  [[nodiscard]] bool matches_import() const;
   void write_file();
   void finish(absl::Status status);
 
@@ -63,6 +64,8 @@ class Dump {
   // Of the keyspace in the dump that is being made, and in the file; nullopt: unknown. An lsn would
   // not do, as a leader's hand-over adds a record.
   std::optional<storage::Digest> cut_digest_, saved_digest_;
+  // See read_imported_digest(). nullopt once this server has written a dump.
+  std::optional<storage::Digest> imported_digest_;
   bool has_writes_until_stop_ = false;  // the keyspace has all that the cluster has acknowledged
   int cleanups_ = 0;                    // queued behind the last step of a writer that was ended
   bool last_ok_ = true;                 // cancelling leaves it as it is

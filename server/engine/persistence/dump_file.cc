@@ -10,6 +10,9 @@
 #include "storage/disk/byte_order.h"
 #include "storage/disk/sequential_file.h"
 #include "storage/disk/whole_file.h"
+#include "storage/keyspace/keyspace.h"
+#include "storage/keyspace/script_keys.h"
+#include "storage/keyspace/table.h"
 #include "storage/log/directory_files.h"
 #include "storage/log/segment.h"
 #include "storage/rdb/rdb_reader.h"
@@ -19,6 +22,8 @@ namespace kvorum::server {
 namespace {
 
 constexpr std::string_view kStaleDumpSuffix = ".stale", kForeignDumpSuffix = ".original";
+// Ends the note of an import, in the place of the checksum that would make a dump this server's.
+constexpr std::string_view kImportedDumpMark = "\377import\377";
 
 std::string path_beside_dump(const DumpPlace& place, std::string_view name) {
   return storage::join_path(place.directory, name);
@@ -149,6 +154,39 @@ std::optional<storage::Digest> read_dump_digest(const DumpPlace& place) {
       storage::read_whole_file(place.files, path_beside_dump(place, storage::kDumpChecksumName));
   if (!note.ok() || note->size() != sizeof(storage::Digest) + sizeof(uint64_t)) return std::nullopt;
   return storage::load_little_endian<storage::Digest>(note->data());
+}
+
+storage::Digest digest_of_dumped_data(const storage::Keyspace& keyspace) {
+  const storage::Entry* functions = keyspace.find(storage::kSystemDatabase, storage::kFunctionsKey);
+  storage::Digest digest = functions != nullptr ? keyspace.entry_digest(*functions) : 0;
+  for (const int database : keyspace.databases()) {
+    digest += storage::database_digest(static_cast<size_t>(database),
+                                       keyspace.table(database)->digest(), keyspace.size(database));
+  }
+  return digest;
+}
+
+absl::Status note_imported_dump(const DumpPlace& place, const storage::Keyspace& keyspace) {
+  const auto checksum = read_dump_checksum(place, place.name);
+  if (!checksum.ok()) return checksum.status();
+  std::string note;
+  storage::append_little_endian(digest_of_dumped_data(keyspace), note);
+  note += *checksum;
+  note += kImportedDumpMark;
+  return storage::replace_file(place.files, path_beside_dump(place, storage::kDumpChecksumName),
+                               note);
+}
+
+std::optional<storage::Digest> read_imported_digest(const DumpPlace& place) {
+  const auto note =
+      storage::read_whole_file(place.files, path_beside_dump(place, storage::kDumpChecksumName));
+  const auto checksum = read_dump_checksum(place, place.name);
+  if (!note.ok() || !checksum.ok()) return std::nullopt;
+  std::string_view rest = *note;
+  storage::Digest digest = 0;
+  if (!storage::take_little_endian(rest, digest)) return std::nullopt;
+  if (rest != base::concat(*checksum, kImportedDumpMark)) return std::nullopt;
+  return digest;
 }
 
 absl::StatusOr<std::string> set_dump_aside(const DumpPlace& place) {

@@ -13,6 +13,10 @@
 #include "storage/disk/file_system.h"
 #include "storage/values/digest.h"
 
+namespace kvorum::storage {
+class Keyspace;
+}
+
 namespace kvorum::server {
 
 struct DumpPlace {
@@ -28,6 +32,14 @@ enum class DumpOwner : uint8_t { kNoFile, kThisServer, kOther };
 [[nodiscard]] bool was_dump_added_since(const DumpPlace& place, uint64_t unix_ms);
 // That of the keyspace from which this server has last written a dump, if it was noted.
 [[nodiscard]] std::optional<storage::Digest> read_dump_digest(const DumpPlace& place);
+
+// Covers what a dump has: the clients' keys and the functions, but no users or settings.
+[[nodiscard]] storage::Digest digest_of_dumped_data(const storage::Keyspace& keyspace);
+// Notes that `keyspace` was imported from the dump, which stays a file of somebody else.
+[[nodiscard]] absl::Status note_imported_dump(const DumpPlace& place,
+                                              const storage::Keyspace& keyspace);
+// The digest_of_dumped_data() at the import; nullopt: the dump is not the file that was imported.
+[[nodiscard]] std::optional<storage::Digest> read_imported_digest(const DumpPlace& place);
 
 // Renames the dump to dump.rdb.stale, or to dump.rdb.original if it is not this server's. A number
 // is added rather than replace a file. Returns the new name. REQUIRES: there is a dump.

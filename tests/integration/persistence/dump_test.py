@@ -150,6 +150,34 @@ class Standalone(Dumps):
         self.assertFalse(dump.exists())
         self.assertEqual(dump.with_name("dump.rdb.stale").read_bytes(), saved)
 
+    def test_the_imported_dump_stays_until_the_data_changes(self) -> None:
+        node = self.node("moved")
+        dump = self.root / "moved/dump.rdb"
+        dump.parent.mkdir()
+        dump.write_bytes(DUMP_OF_REDIS)
+        for end in (node.stop, node.kill, node.stop):
+            node.start()
+            self.assertEqual(self.keys(node), 1)
+            wait_for(lambda: node.ask("ACL", "SETUSER", "app", "on"), "it has a user")
+            end()
+            self.assertEqual(dump.read_bytes(), DUMP_OF_REDIS)
+            self.assertEqual(self.kept_files(), [])
+        node.start()
+        self.keys(node)
+        node.ask("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() end)")
+        node.stop()
+        self.assertFalse(dump.exists())
+        self.assertEqual(self.kept_files(), [DUMP_OF_REDIS])
+
+    def test_save_does_not_overwrite_the_imported_dump_of_unchanged_data(self) -> None:
+        node = self.node("moved")
+        (self.root / "moved").mkdir()
+        (self.root / "moved/dump.rdb").write_bytes(DUMP_OF_REDIS)
+        node.start()
+        self.keys(node)
+        node.ask("SAVE")
+        self.assertEqual(self.kept_files(), [DUMP_OF_REDIS])
+
     def test_it_can_be_turned_off(self):
         node = self.after_redis("--write-dump", "no")
         self.assertEqual(self.run_script(node), 1)
