@@ -124,6 +124,9 @@ absl::StatusOr<bool> ArchiveJobs::check_and_prune(const storage::Incarnation& in
     const auto folder = read_own_folder(
         incarnation, origin, round == 0 ? ListedHours::kSinceSnapshot : ListedHours::kFewest);
     if (!folder.ok()) return folder.status();
+    // The notes go with the folder, if that is removed.
+    std::erase_if(noted_histories_,
+                  [&](const storage::Incarnation& other) { return !folder->ran_beside(other); });
     const auto own = std::ranges::find_if(folder->chains(), has_tip);
     const bool whole = own != folder->chains().end() && own->can_restore_tip();
     // Only this thread uploads this node's snapshots, so a newer one is that of a later leader. And
@@ -150,6 +153,13 @@ absl::StatusOr<size_t> ArchiveJobs::note_other_histories(const storage::Incarnat
                                                          const OwnOrigin& origin) {
   const auto names = store_->list_folders();
   if (!names.ok()) return names.status();
+  const bool has_folder = std::ranges::any_of(*names, [&](const std::string& name) {
+    return storage::parse_archive_folder_name(name) == incarnation;
+  });
+  if (!has_folder) {
+    noted_histories_.clear();
+    return size_t{0};
+  }
   size_t uploaded = 0;
   for (const std::string& name : *names) {
     const std::optional<storage::Incarnation> other = storage::parse_archive_folder_name(name);

@@ -71,7 +71,7 @@ class ArchiveJobs {
                                                      storage::PruneRequest request,
                                                      const OwnOrigin& origin);
   // Notes in this cluster's folder that it runs beside the other histories of the archive. Returns
-  // how many notes it has uploaded.
+  // how many notes it has uploaded: none if there is no such folder.
   [[nodiscard]] absl::StatusOr<size_t> note_other_histories(const storage::Incarnation& incarnation,
                                                             const OwnOrigin& origin);
   [[nodiscard]] absl::Status check_room(uint64_t needed, uint64_t room);

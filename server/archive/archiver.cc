@@ -77,6 +77,7 @@ bool Archiver::tick() {
     start_bulk_job();
     archived = advance_hold();
   }
+  look_without_leader();
   hold_.tick(archived);
   return false;
 }
@@ -180,7 +181,9 @@ void Archiver::start_bulk_job() {
   if (!is_free(bulk_) || !archive().takes_log()) return;
   if (std::exchange(lead_->needs_check, false)) lead_->check_us = 0;
   if (now_us() >= lead_->check_us) return check_and_prune();
-  if (now_us() >= lead_->look_us) look_for_other_histories();
+  if (now_us() < lead_->look_us) return;
+  lead_->look_us = now_us() + look_interval_us();
+  look_for_other_histories();
 }
 
 // Starts the last upload at once, as a leader hands over meanwhile so that writes do not wait.
@@ -558,16 +561,28 @@ void Archiver::check_and_prune(bool sets_outcome) {
       sets_outcome);
 }
 
+// A cluster that has lost its majority still runs, so each of its members says that.
+void Archiver::look_without_leader() {
+  const ClusterStorage& cluster = task_.cluster->storage();
+  if (lead_.has_value() || task_.log.leading() || cluster.leaders_archive_hold().has_value())
+    return leaderless_look_us_.reset();
+  if (!leaderless_look_us_.has_value()) leaderless_look_us_ = now_us() + look_interval_us();
+  if (now_us() < *leaderless_look_us_ || bulk_.busy || stopping()) return;
+  leaderless_look_us_.reset();
+  if (cluster.use_of_archive() == OutsideUse::kAllowed) look_for_other_histories();
+}
+
 // An idle cluster uploads nothing. To a later restore, a drill beside it would look like its
 // replacement.
 void Archiver::look_for_other_histories() {
-  lead_->look_us = now_us() + look_interval_us();
-  const storage::ArchiveWriter self = writer();
-  if (self.version < storage::kArchiveBesideVersion) return;
+  const storage::Identity& identity = task_.log.disk().identity();
+  if (std::max(identity.version, task_.cluster->storage().version()) <
+      storage::kArchiveBesideVersion)
+    return;
   run(
       bulk_,
-      [self, origin = own_origin()](ArchiveJobs& jobs) {
-        return jobs.note_other_histories(self.incarnation, origin);
+      [incarnation = identity.incarnation, origin = own_origin()](ArchiveJobs& jobs) {
+        return jobs.note_other_histories(incarnation, origin);
       },
       [](const absl::StatusOr<size_t>&) {}, /*sets_outcome=*/false);
 }

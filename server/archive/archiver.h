@@ -112,6 +112,7 @@ class Archiver final : public LoopParticipant {
   void seek_snapshot();
   void upload_snapshot();
   void check_and_prune(bool sets_outcome = true);
+  void look_without_leader();
   void look_for_other_histories();
   [[nodiscard]] int64_t look_interval_us() const;
   [[nodiscard]] storage::Position uploadable() const;
@@ -142,6 +143,7 @@ class Archiver final : public LoopParticipant {
   const int64_t started_us_;
   int64_t tick_us_ = 0;
   std::optional<int64_t> stopping_since_us_;
+  std::optional<int64_t> leaderless_look_us_;  // for other histories; nullopt: there is a leader
   ArchiveFigures::Counts counts_;
 };
 

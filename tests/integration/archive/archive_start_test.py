@@ -526,14 +526,7 @@ class Histories(Archives):
         node, = self.begin(1)
         production, = self.archive.iterdir()
         production_id = production.name.removeprefix("history-")
-        drill = self.node("drill")
-        drill.command += ["--archive", str(self.archive), "--archive-interval", "1",
-                          "--restore-from", str(self.archive)]
-        drill.start()
-        self.assertEqual(self.keys(drill), 50)
-        drill.ask("SET", "key1", "drill")
-        wait_for(lambda: drill.info("archive")["archive_state"] == "current", "the drill archives")
-        drill.stop()
+        self.run_drill()
         drill_id = self.wait_until_noted(production)
         self.destroy()
         refused = wal_tool("restore", "--from", self.archive, "--to", self.root / "by-tool")
@@ -545,6 +538,39 @@ class Histories(Archives):
         node.start()
         self.expect_keys(50)
         self.assertEqual(node.ask("GET", "key1"), b"1")
+
+    def run_drill(self) -> None:
+        drill = self.node("drill")
+        drill.command += ["--archive", str(self.archive), "--archive-interval", "1",
+                          "--restore-from", str(self.archive)]
+        drill.start()
+        self.assertEqual(self.keys(drill), 50)
+        drill.ask("SET", "key1", "drill")
+        wait_for(lambda: drill.info("archive")["archive_state"] == "current", "the drill archives")
+        drill.stop()
+
+    def test_a_member_without_a_leader_notes_a_drill(self) -> None:
+        nodes = self.begin(3)
+        production, = self.archive.iterdir()
+        leader = self.cluster.leader()
+        followers = [node for node in nodes if node is not leader]
+        followers[0].kill()
+        leader.kill()
+        self.run_drill()
+        self.wait_until_noted(production)
+        self.destroy()
+        refused = wal_tool("restore", "--from", self.archive, "--to", self.root / "by-tool")
+        self.assertIn("both went on after", refused.stdout)
+
+    def test_a_removed_folder_gets_its_note_again(self) -> None:
+        node, = self.begin(1)
+        production, = self.archive.iterdir()
+        self.run_drill()
+        self.wait_until_noted(production)
+        production.rename(self.root / "lost")
+        self.write(node, "new")
+        wait_for(lambda: list(production.glob("snap-*.kvs")), "it uploads a new snapshot")
+        self.wait_until_noted(production)
 
 
 if __name__ == "__main__":
