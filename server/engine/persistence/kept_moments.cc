@@ -56,16 +56,21 @@ absl::Status write_moments_of_kind(storage::FileSystem& files, const std::string
 
 }  // namespace
 
-// Each moment keeps a snapshot, so a test suite that flushes all day gets only two. The second one
-// stands for all later flushes, until the first is over.
+// Each moment keeps a snapshot, so a test suite that flushes all day gets only three. The oldest
+// takes no more flushes, so that it ends. The newest stays apart, so that a short disk can keep it
+// alone. The one between stands for all others.
 void KeptMoments::add_flush(KeptMoment before, storage::Lsn newest_snapshot) {
-  constexpr size_t kMostFlushMoments = 2;
-  if (flushes.empty() ||
-      (flushes.size() < kMostFlushMoments && flushes.back().lsn < newest_snapshot)) {
-    flushes.push_back(before);
-  } else {
+  constexpr size_t kMostFlushMoments = 3;
+  if (!flushes.empty() && flushes.back().lsn >= newest_snapshot) {  // both need the same files
     flushes.back() = {std::min(flushes.back().lsn, before.lsn), before.since_unix_ms};
+    return;
   }
+  if (flushes.size() >= kMostFlushMoments) {
+    const int64_t since_unix_ms = flushes.back().since_unix_ms;
+    flushes.pop_back();
+    flushes.back().since_unix_ms = since_unix_ms;
+  }
+  flushes.push_back(before);
 }
 
 void KeptMoments::erase_if(absl::FunctionRef<bool(const KeptMoment&)> is_over) {

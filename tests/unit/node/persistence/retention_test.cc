@@ -124,7 +124,7 @@ TEST_F(KeptMomentTest, EachOfTwoFlushesCanBeUndoneForADay) {
   EXPECT_EQ(snapshots().size(), 1u);
 }
 
-TEST_F(KeptMomentTest, FlushesWithoutEndKeepADayInTwoSnapshots) {
+TEST_F(KeptMomentTest, FlushesWithoutEndKeepADayInThreeSnapshots) {
   constexpr size_t kRounds = 12, kRoundsInADay = 4;
   std::vector<storage::Lsn> before_each;
   for (size_t round = 0; round < kRounds; ++round) {
@@ -133,7 +133,7 @@ TEST_F(KeptMomentTest, FlushesWithoutEndKeepADayInTwoSnapshots) {
     write_and_snapshot();
     before_ = before_each[round - std::min(round, kRoundsInADay)];
     EXPECT_TRUE(can_restore()) << round;
-    EXPECT_LE(snapshots().size(), 3u) << round;
+    EXPECT_LE(snapshots().size(), 4u) << round;
     advance_ms(21'000'000);
     tick();
     settle();
@@ -197,6 +197,18 @@ TEST_F(KeptMomentTest, AnAskedMomentOutlastsRestartsAndLaterFlushes) {
   advance_ms(80'000'000);
   write_and_snapshot();
   EXPECT_TRUE(can_restore());
+}
+
+TEST(KeptMomentsTest, TheNewestFlushStaysAMomentOfItsOwn) {
+  KeptMoments moments;
+  for (uint64_t flush = 1; flush <= 5; ++flush) {
+    const KeptMoment before{storage::Lsn{10 * flush}, static_cast<int64_t>(flush)};
+    moments.add_flush(before, /*newest_snapshot=*/before.lsn.previous());
+    EXPECT_EQ(moments.flushes.back(), before);
+  }
+  const std::vector<KeptMoment> expected = {
+      {storage::Lsn{10}, 1}, {storage::Lsn{20}, 4}, {storage::Lsn{50}, 5}};
+  EXPECT_EQ(moments.flushes, expected);
 }
 
 TEST(KeptMomentsTest, TheOldFileStaysIfTheNewOneCannotBeMade) {
