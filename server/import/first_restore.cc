@@ -40,6 +40,7 @@ absl::StatusOr<storage::ArchiveRestoreOptions> what_to_restore(Host& host, const
                                        const storage::ArchivePoint& point) {
     return check_not_repeated(host.file_system(), options, catalog, point);
   };
+  what.advise_on_choice = advice_on_discarding;
   if (options.restore_until.empty()) return what;
   const absl::StatusOr<storage::Point> until = storage::parse_point(options.restore_until);
   if (!until.ok()) return until.status();
@@ -106,13 +107,7 @@ std::string with_server_flags(std::string_view text) {
 }
 
 absl::Status cannot_restore(const absl::Status& status) {
-  std::string text = with_server_flags(base::view(status.message()));
-  // Without that, check_not_repeated() would refuse the choice at the next start.
-  if (text.contains(", restored from ")) {
-    text +=
-        "\nTo leave out histories that were restored from the chosen one, name them too: "
-        "CHOSEN:OTHER";
-  }
+  const std::string text = with_server_flags(base::view(status.message()));
   return {status.code(), base::concat("the archive cannot be restored: ", text)};
 }
 

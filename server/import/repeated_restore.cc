@@ -49,6 +49,23 @@ std::string history_to_restore(const Options& options) {
   return options.restore_history.substr(0, options.restore_history.find(':'));
 }
 
+std::string advice_on_discarding(const storage::ArchiveCatalog& catalog) {
+  std::string advice;
+  for (const ArchiveHistory& parent : catalog.histories) {
+    std::string discarded;
+    for (const ArchiveHistory& each : catalog.histories) {
+      const auto& origin = each.folder->origin();
+      if (origin.has_value() && origin->parent == parent.folder->incarnation())
+        discarded += base::concat(":", each.id);
+    }
+    if (discarded.empty()) continue;
+    advice += base::concat("\nTo take history ", parent.id,
+                           " and leave out what was restored from it, set restore-history to ",
+                           parent.id, discarded);
+  }
+  return advice;
+}
+
 absl::Status check_not_repeated(storage::FileSystem& files, const Options& options,
                                 const storage::ArchiveCatalog& catalog,
                                 const storage::ArchivePoint& point) {

@@ -15,6 +15,10 @@ namespace kvorum::server {
 // restore-history is ID[:DISCARDED...]. Returns the ID.
 [[nodiscard]] std::string history_to_restore(const Options& options);
 
+// A line for each history from which others were restored, with the value of restore-history that
+// check_not_repeated() accepts for it.
+[[nodiscard]] std::string advice_on_discarding(const storage::ArchiveCatalog& catalog);
+
 // kFailedPrecondition if a history that restore-history does not discard came of the same restore,
 // and has gone on. `catalog` is that of restore-from. Blocks while it lists the store of the option
 // `archive`, if that is another one.

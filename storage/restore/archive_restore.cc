@@ -47,6 +47,10 @@ absl::Status ArchiveRestore::load(const ArchiveRestoreOptions& options) {
   if (!catalog.ok()) return catalog.status();
   const auto point =
       find_archive_point(access_, *catalog, options.history, options.until, progress_);
+  if (absl::IsFailedPrecondition(point.status()) && options.advise_on_choice != nullptr) {
+    return absl::FailedPreconditionError(
+        base::concat(point.status().message(), options.advise_on_choice(*catalog)));
+  }
   if (!point.ok()) return point.status();
   if (options.check_point != nullptr) {
     if (absl::Status status = options.check_point(*catalog, *point); !status.ok()) return status;

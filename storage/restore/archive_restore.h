@@ -21,6 +21,8 @@ struct ArchiveRestoreOptions {
   uint64_t now_ms = 0;  // Unix time, for the origin of the new cluster
   // May refuse the point, before any data is loaded.
   std::function<absl::Status(const ArchiveCatalog&, const ArchivePoint&)> check_point = nullptr;
+  // Its text is added to the error that asks to choose a history.
+  std::function<std::string(const ArchiveCatalog&)> advise_on_choice = nullptr;
 };
 
 // `incarnation`: of the new cluster; random. Downloads pass through `to`, which is empty after an

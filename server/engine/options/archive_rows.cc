@@ -37,7 +37,8 @@ std::vector<OptionRow> archive_rows() {
         "Last lsn or time that restore-from restores; empty: the end of the archive."},
        &Options::restore_until},
       {{"archive", "restore-history", "", kString, false, false, 0, 0, "",
-        "Id of the history that restore-from restores, if the archive has several."},
+        "Id of the history that restore-from restores, if the archive has several. A:B restores A, "
+        "and leaves out B, which was restored from it."},
        &Options::restore_history},
       {{"archive", "restore-optional", "", kBoolean, false, false, 0, 0, "",
         "Start empty if the store of restore-from answers that it has no history."},

@@ -534,6 +534,7 @@ class Histories(Archives):
         for each in (production_id, drill_id):
             self.assertIn(f"--history {each}", refused.stdout)
             self.expect_refusal(node, f"--restore-history {each}")
+        self.expect_refusal(node, f"set restore-history to {production_id}:{drill_id}")
         self.cluster.add_flags("--restore-history", f"{production_id}:{drill_id}")
         node.start()
         self.expect_keys(50)
