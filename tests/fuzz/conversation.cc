@@ -120,6 +120,7 @@ constexpr std::pair<std::string_view, std::string_view> kMessages[] = {
     {"BUSY", "ii"},          {"COMMANDS", "iiiiC"},     {"REPLIES", "iipfKR"},
     {"MESSAGES", "iMiiiii"}, {"MESSAGES-ACK", "i"},     {"COUNTABLE", "ipii"},
     {"COUNT", "ii"},         {"COUNTED", "iii"},        {"REPLIES", "iipfKRp"},
+    {"LOG-WANTED", "ii"},    {"LOG-RECORDS", "ir"},
 };
 
 std::string number(Input& input, const Knowledge& knowledge) {
