@@ -7,7 +7,6 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/long_work.h"
-#include "server/commands/removal_parts.h"
 #include "server/commands/scan_options.h"
 #include "server/commands/shared_writes.h"
 #include "server/commands/sorted_set/rank_span.h"
@@ -290,26 +289,15 @@ void reply_size(CommandContext& context, ValueType type) {
 }
 
 void remove_named(CommandContext& context, ValueType type, storage::CollectionEvent event) {
-  resp::Arguments rest = context.arguments.subspan(2);
-  RemovalParts parts = RemovalParts::of_names(context, rest);
-  int64_t removed = 0;
-  do {
-    const Entry* entry = nullptr;
-    if (!find_collection(context, type, Lookup::kWrite, entry)) return;
-    const resp::Arguments names = parts.take_batch(rest);
-    const auto elements = elements_by_name(context, entry, type);
-    CollectionEdit edit(context, context.arguments[1], entry, type);
-    if (names.size() > 1) edit.expect_names(names);
-    uint64_t bytes = removal_bytes(context.arguments[1]);
-    const int64_t found =
-        for_each_named(elements, names, /*present=*/true, [&](std::string_view name) {
-          edit.take(name);
-          bytes += removal_bytes(name);
-        });
-    if (found != 0) parts.before_change(bytes);
-    edit.make_naming(event, names);
-    removed += found;
-  } while (!rest.empty() && !context.keys.refused());
+  const Entry* entry = nullptr;
+  if (!find_collection(context, type, Lookup::kWrite, entry)) return;
+  const resp::Arguments names = context.arguments.subspan(2);
+  const auto elements = elements_by_name(context, entry, type);
+  CollectionEdit edit(context, context.arguments[1], entry, type);
+  if (names.size() > 1) edit.expect_names(names);
+  const int64_t removed = for_each_named(elements, names, /*present=*/true,
+                                         [&edit](std::string_view name) { edit.take(name); });
+  edit.make_naming(event, names);
   context.reply.integer(removed);
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "storage/keyspace/indexes_key.h"
 #include "storage/search/definition.h"
 #include "tools/index_definitions.h"
@@ -63,8 +64,9 @@ absl::Status recover_indexes(const std::vector<PastIndex>& indexes, bool dry_run
                              ClusterClient& cluster,
                              absl::FunctionRef<void(const RecoveredKey&)> show,
                              RecoverCounts& counts) {
-  const auto define = [&](RecoveredKey::Kind kind,
-                          const std::vector<std::string_view>& words) -> absl::Status {
+  const auto define =
+      [&](RecoveredKey::Kind kind,
+          const std::vector<std::string_view>& words) -> absl::StatusOr<KeyOutcome> {
     const std::string_view name = words[1];
     KeyRequest request;
     request.words = dry_run ? std::vector<std::string_view>{"FT.INFO", name} : words;
@@ -82,18 +84,19 @@ absl::Status recover_indexes(const std::vector<PastIndex>& indexes, bool dry_run
       ++(kind == RecoveredKey::Kind::kIndex ? counts.created_indexes : counts.created_aliases);
     }
     show(shown);
-    return absl::OkStatus();
+    return shown.outcome;
   };
   for (const PastIndex& index : indexes) {
     std::vector<std::string_view> create = {"FT.CREATE", index.name};
     for (const std::string_view argument : arguments_of_definition(index.definition))
       create.push_back(argument);
-    absl::Status status = define(RecoveredKey::Kind::kIndex, create);
+    const absl::StatusOr<KeyOutcome> outcome = define(RecoveredKey::Kind::kIndex, create);
+    if (!outcome.ok()) return outcome.status();
+    if (*outcome == KeyOutcome::kExists) continue;  // it may be another index of the same name
     for (const std::string_view alias : index.aliases) {
-      if (status.ok())
-        status = define(RecoveredKey::Kind::kAlias, {"FT.ALIASADD", alias, index.name});
+      const auto added = define(RecoveredKey::Kind::kAlias, {"FT.ALIASADD", alias, index.name});
+      if (!added.ok()) return added.status();
     }
-    if (!status.ok()) return status;
   }
   return absl::OkStatus();
 }

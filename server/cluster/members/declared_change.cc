@@ -50,12 +50,17 @@ const Member* first_to_leave(const Membership& membership, DeclaredList list,
 absl::Status check_voter_may_leave(const Membership& membership, DeclaredList list,
                                    const DeclaredFacts& facts) {
   size_t voters = 0, reachable_voters = 0;
+  const Member* down = nullptr;
   for (const PeerAddress& declared : list) {
     const Member* member = membership.find(declared.id);
     if (member != nullptr && member->stays_learner) continue;
     ++voters;
     if (member == nullptr) continue;
-    if (member->voter && facts.connected.contains(member->id)) ++reachable_voters;
+    if (facts.connected.contains(member->id)) {
+      ++reachable_voters;
+    } else {
+      down = member;
+    }
     // Also a voter that is down stays until its replacement has the data: it may be restarting.
     if (!member->voter) {
       return absl::FailedPreconditionError(
@@ -66,10 +71,19 @@ absl::Status check_voter_may_leave(const Membership& membership, DeclaredList li
   const bool all = membership.write_quorum.setting() == replication::WriteQuorum::kAll;
   const size_t needed = std::max(
       {voters / 2 + 1, facts.min_voters, all ? 0 : membership.write_quorum.needed(voters)});
-  if (reachable_voters >= needed) return absl::OkStatus();
+  if (reachable_voters < needed) {
+    return absl::FailedPreconditionError(
+        base::concat("writes need ", needed,
+                     " of the listed nodes as reachable voters, and there are ", reachable_voters));
+  }
+  // A voter that is down may leave while another one is, or two of them could not be replaced.
+  const bool running_voter_leaves =
+      std::ranges::any_of(membership.members, [&](const Member& each) {
+        return each.voter && facts.connected.contains(each.id) && !find_declared(list, each.id);
+      });
+  if (down == nullptr || !running_voter_leaves) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      base::concat("writes need ", needed,
-                   " of the listed nodes as reachable voters, and there are ", reachable_voters));
+      base::concat("node ", down->id.value(), " is down, so no running voter is removed"));
 }
 
 }  // namespace

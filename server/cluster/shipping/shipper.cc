@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "server/engine/log/segment_reader.h"
 #include "server/engine/stats/statistics.h"
+#include "storage/log/wal.h"
 
 namespace kvorum::server {
 
@@ -48,6 +49,12 @@ void Shipper::ship_to(Replica& replica, NodeId follower, PeerLink& link) {
   while (!link.full()) {
     const std::optional<Shipment> shipment = replica.shipment(follower, window_bytes);
     if (!shipment.has_value()) return;
+    // A witness holds records until their commit, which may have to wait for this node's disk.
+    const uint64_t of_witness = options_.smallest_witness_bytes;
+    if (of_witness != 0 && log_.waiting_bytes() > of_witness / 4 &&
+        shipment->first > log_.wal().written().lsn) {
+      return;
+    }
     const bool in_memory = shipment->first > log_.recent().base().lsn;
     const bool sent = in_memory ? ship_recent(replica, follower, link, *shipment)
                                 : ship_from_disk(replica, follower, link, *shipment);

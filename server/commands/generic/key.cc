@@ -2,7 +2,6 @@
 #include "base/long_work.h"
 #include "server/commands/generic/handlers.h"
 #include "server/commands/observe.h"
-#include "server/commands/removal_parts.h"
 #include "server/commands/shared_writes.h"
 #include "server/commands/string_changes.h"
 #include "server/commands/value_names.h"
@@ -87,13 +86,11 @@ void count_found_keys(CommandContext& context, Found found) {
 // DEL key [key ...]
 // UNLINK key [key ...]
 void del_command(CommandContext& context) {
-  RemovalParts parts = RemovalParts::of_names(context, context.arguments.subspan(1));
-  count_found_keys(context, [&](std::string_view key) {
+  count_found_keys(context, [&context](std::string_view key) {
     if (context.keys.lookup(key, Lookup::kWrite) == nullptr) {
       share_delete_of_missing(context, key);
       return false;
     }
-    parts.before_change(removal_bytes(key));
     delete_key(context, key);
     return true;
   });

@@ -7,14 +7,58 @@
 
 #include "absl/functional/function_ref.h"
 #include "base/long_work.h"
-#include "server/commands/removal_parts.h"
 #include "server/commands/string_changes.h"
 #include "server/engine/node.h"
 #include "server/engine/search/index_upkeep.h"
+#include "server/engine/session/multi.h"
 #include "storage/keyspace/indexes_key.h"
 
 namespace kvorum::server {
 namespace {
+
+// At most what removing a key adds to a record.
+uint64_t removal_bytes(std::string_view key) { return key.size() + 8; }
+
+// Divides the removal into several records if one would not fit into a member's memory. A client
+// can send a DEL in batches, but not this command.
+class RemovalParts {
+ public:
+  RemovalParts(CommandContext& context, uint64_t keys, uint64_t bytes)
+      : context_(context), divides_(may_divide() && !fits_whole(keys, bytes)) {}
+
+  // Call it only right before a certain change, as the reply waits for the command's last record.
+  bool seal_if_full() {
+    const uint64_t open_bytes = context_.node.log().open_bytes();
+    if (!divides_ || open_bytes < kPartBytes || context_.keys.refused()) return false;
+    context_.keys.seal_part();
+    // The parts go to the disk as one batch, whose length is limited.
+    sealed_bytes_ += open_bytes;
+    if (sealed_bytes_ >= kMaxTransactionBytes) context_.keys.refuse(kNoRoomToWork);
+    return true;
+  }
+
+ private:
+  static constexpr uint64_t kPartBytes = 512 << 10;  // half of the smallest max-record-bytes
+
+  // Transactions, scripts and ONCE promise all or nothing.
+  [[nodiscard]] bool may_divide() const {
+    Node& node = context_.node;
+    const bool has_limit =
+        context_.keys.guards_memory() || node.options().values().smallest_witness_bytes != 0;
+    return has_limit && !context_.session.inside.any() && !context_.session.has_request_id &&
+           !node.clock().replays();
+  }
+  // A record and its undo are copied when they grow, so in one piece they need twice their size.
+  [[nodiscard]] bool fits_whole(uint64_t keys, uint64_t bytes) const {
+    return bytes <= kPartBytes ||
+           (context_.keys.record_fits_removal(bytes) &&
+            context_.keys.heap_fits_removal(2 * (bytes + keys * MemoryGuard::kUndoStepBytes)));
+  }
+
+  CommandContext& context_;
+  const bool divides_;
+  uint64_t sealed_bytes_ = 0;
+};
 
 // `is_indexed`: the index has accepted its value.
 using KeyVisitor = absl::FunctionRef<void(std::string_view key, bool is_indexed)>;
@@ -66,7 +110,7 @@ void delete_indexed_keys(CommandContext& context, const search::NamedIndex& name
     ++count;
     bytes += removal_bytes(key);
   });
-  RemovalParts parts = RemovalParts::of_found(context, count, bytes);
+  RemovalParts parts(context, count, bytes);
   search::ExtractMaker maker;
   const uint64_t seed = context.keys.keyspace().hash_seed();
   base::LongLoop loop;
@@ -78,7 +122,7 @@ void delete_indexed_keys(CommandContext& context, const search::NamedIndex& name
       if (!maker.accepts(*named.definition, {*entry, seed})) return;
     }
     // The index has each name twice. Freeing those makes room for the next part.
-    if (parts.before_change(removal_bytes(key))) context.node.index_upkeep().refresh();
+    if (parts.seal_if_full()) context.node.index_upkeep().refresh();
     delete_key(context, key);
   });
 }

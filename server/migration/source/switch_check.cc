@@ -108,6 +108,13 @@ std::string SwitchCheck::sentinel_obstacle() const {
 std::string SwitchCheck::way_back_obstacle() const {
   constexpr std::string_view kByHand =
       ", or switch by hand, without a way back (docs/migrate/migrating.md)";
+  // The option stands for the skipped keys, as only the leader that met them has their list.
+  if (task_.options.source_skip_unsupported) {
+    return base::concat(
+        "as a replica, the source would lose the keys that were skipped: move them "
+        "elsewhere and set source-skip-unsupported to no",
+        kByHand);
+  }
   if (!answers_.missing_commands.empty()) {
     std::string names;
     for (const std::string_view name : answers_.missing_commands) names += base::concat(" ", name);

@@ -44,6 +44,14 @@ class Skipping(MigrationTest):
         for key in ("m", "series", "vectors", "a", "b", "c"):
             node.wait_for_line(f'is skipped: "{key}" of database 0')
 
+    def test_the_source_does_not_become_a_replica_and_lose_its_skipped_keys(self) -> None:
+        node = self.node("--source-skip-unsupported", "yes")
+        self.follow(node, self.peer())
+        wait_for(lambda: "skipped" in replication(node).get("source_switch_obstacle", ""),
+                 "the switch would be refused")
+        node.ask("CONFIG", "SET", "source-skip-unsupported", "no")
+        self.assertNotIn("source_switch_obstacle", replication(node))
+
     def test_a_command_that_may_change_other_data_still_stops_the_move(self) -> None:
         for line in ("MODULE.WRITE a 1", "NEWCOMMAND x y", "FT.SYNUPDATE index 1 word"):
             with self.subTest(line):

@@ -47,6 +47,10 @@ class Indexes(recover_test.ToolTest):
                          {"exists": 2, "created_indexes": 1})
         self.assertEqual(self.server.ask("FT.SEARCH", "shelf", "*"), [0])
 
+    def test_another_index_of_the_same_name_gets_no_alias(self) -> None:
+        self.server.ask_all(["FLUSHALL"], "FT.CREATE books PREFIX 1 other: SCHEMA z TAG".split())
+        self.assertNotIn("created_aliases", self.recover(self.before, self.server))
+
     def test_a_refused_index_fails_the_command(self) -> None:
         self.server.ask_all(["FLUSHALL"], ["ACL", "SETUSER", "default", "-ft.create"])
         self.assertIn("0 keys and 3 indexes or aliases",

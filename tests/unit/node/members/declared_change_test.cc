@@ -88,6 +88,11 @@ TEST_F(DeclaredChangeTest, NoVoterLeavesIfTheListCouldNotWrite) {
             "writes need 4 of the listed nodes as reachable voters, and there are 3");
 }
 
+TEST_F(DeclaredChangeTest, NoRunningVoterLeavesWhileAListedOneIsDown) {
+  EXPECT_EQ(step("Lvdvv", three), "node 3 is down, so no running voter is removed");
+  EXPECT_EQ(step("Lvdd", three), "remove 4");
+}
+
 TEST_F(DeclaredChangeTest, NoTwoMembersGetOneAddress) {
   EXPECT_EQ(step("Lvd", {"1=n1:1", "2=n2:1", "4=n3:1"}), "remove 3");
   EXPECT_EQ(step("Lvvd", {"1=n1:1", "2=n2:1", "3=n4:1"}), "remove 4");

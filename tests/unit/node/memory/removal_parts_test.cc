@@ -1,4 +1,4 @@
-// A removal is one record if every member can hold that, and otherwise several.
+// A removal is one record that every member can hold. Only FT.DROPINDEX DD may take several.
 #include <gmock/gmock.h>
 
 #include "tests/unit/node/scripted_fixture.h"
@@ -36,41 +36,26 @@ TEST_F(RemovalPartsTest, WhatFitsStaysAtomic) {
   EXPECT_EQ(records_of(with_names({"DEL"}, 2500), ":2500\r\n"), 1u);
 }
 
-TEST_F(RemovalPartsTest, NamesThatDoNotExistCauseNoParts) {
-  make_keys(900);
-  EXPECT_EQ(records_of(with_names({"DEL"}, 5000), ":900\r\n"), 1u);
-}
-
-TEST_F(RemovalPartsTest, KeysGoInPartsAlsoIfOnlyTheWitnessHasALimit) {
+TEST_F(RemovalPartsTest, TheKeysOfAnIndexGoInPartsAlsoIfOnlyTheWitnessHasALimit) {
   for (const char* limit : {"96mb", "0"}) {
     set_option("memory-limit", limit);
+    check("FT.CREATE i SCHEMA f TAG -> +OK");
     make_keys(5000);
-    EXPECT_GT(records_of(with_names({"UNLINK"}, 5000), ":5000\r\n"), 2u);
-    check("DBSIZE -> :0");
+    EXPECT_GT(records_of({"FT.DROPINDEX", "i", "DD"}, kOk), 2u);
+    check("DBSIZE -> :0\nFT._LIST -> *0");
   }
   restart();
   check("DBSIZE -> :0");
 }
 
-TEST_F(RemovalPartsTest, FieldsGoInParts) {
-  for (const std::string& field : with_names({"stays"}, 5000)) run({"HSET", "h", field, "v"});
-  EXPECT_GT(records_of(with_names({"HDEL", "h"}, 6000), ":5000\r\n"), 2u);
-  check("HKEYS h -> *1 stays");
-}
-
-TEST_F(RemovalPartsTest, TheKeysOfAnIndexGoInParts) {
+TEST_F(RemovalPartsTest, NothingElseIsDivided) {
   check("FT.CREATE i SCHEMA f TAG -> +OK");
   make_keys(5000);
-  EXPECT_GT(records_of({"FT.DROPINDEX", "i", "DD"}, kOk), 2u);
-  check("DBSIZE -> :0\nFT._LIST -> *0");
-}
-
-TEST_F(RemovalPartsTest, TransactionsAndRequestsAreNeverDivided) {
-  make_keys(5000);
+  EXPECT_THAT(run(with_names({"DEL"}, 5000)), testing::StartsWith("-OOM"));
   run({"MULTI"});
-  run(with_names({"DEL"}, 5000));
+  run({"FT.DROPINDEX", "i", "DD"});
   EXPECT_THAT(run({"EXEC"}), testing::HasSubstr("OOM"));
-  EXPECT_THAT(run(with_names({"ONCE", "id", "DEL"}, 5000)), testing::StartsWith("-OOM"));
+  EXPECT_THAT(run({"ONCE", "id", "FT.DROPINDEX", "i", "DD"}), testing::StartsWith("-OOM"));
   check("DBSIZE -> :5000");
   EXPECT_EQ(records_of(with_names({"ONCE", "id", "DEL"}, 2500), ":2500\r\n"), 1u);
 }
