@@ -43,7 +43,7 @@ class Members(ContainerTest):
 class Shards(ShardsTest):
     def test_no_slot_moves_to_a_shard_whose_new_node_is_missing(self) -> None:
         whole, partial = shards = [self.candidate(3), self.candidate(2)]
-        self.ctl("check", [whole])
+        wait_for(lambda: whole.leader().info("quorum")["voters"] == "3", "all nodes vote")
         self.ctl("join", shards)
         wait_for(lambda: partial.leader().ask("MEMBER", "ADD", 3, f"127.0.0.1:{free_port()}"),
                  "it has a learner")
