@@ -226,8 +226,11 @@ TEST_F(ClusterMessagesTest, LateOnesOfAFormerLeaderReachNoNewSubscriber) {
   TestClient& again = subscriber(*third);
   held.clear();
   run_ms(20);
+  EXPECT_EQ(again.take(), "");
+  EXPECT_TRUE(again.closed()) << "its node cannot tell when the message was published";
+  TestClient& last = subscriber(*third);
   say(*asked, {"PUBLISH", "c", "2"});
-  EXPECT_EQ(again.take(), message("2"));
+  EXPECT_EQ(last.take(), message("2"));
 }
 
 TEST_F(ClusterMessagesTest, AClientOfAFormerLeaderDoesNotOvertakeItself) {
@@ -357,7 +360,7 @@ TEST_F(ClusterMessagesTest, AnAnsweredMessageBehindAWaitingOneReachesNoLaterSubs
   ASSERT_EQ(say(*leads, {"GET", "k"}), "$1\r\n1\r\n");
   run_ms(100);
   EXPECT_EQ(listener.take(), "");
-  EXPECT_TRUE(listener.closed());
+  EXPECT_FALSE(listener.closed()) << "the sender tells how long it has waited";
 }
 
 TEST_F(ClusterMessagesTest, ANewLeaderPublishesAfterTheMessagesOfEarlierRecords) {
