@@ -484,9 +484,16 @@ class Histories(Archives):
         self.destroy()
         result = wal_tool("restore", "--from", self.root / "backup", "--to", self.root / node.name)
         self.assertEqual(result.returncode, 0, result.stdout)
+        # With an archive, the node soon notes its new incarnation, which changes the digest.
+        usual = node.command
+        node.command = usual[:usual.index("--archive")]
         node.start()
         self.expect_keys(50)
         self.assertEqual(node.info("quorum")["digest"], digest)
+        node.stop()
+        node.command = usual
+        node.start()
+        self.expect_keys(50)
         self.write(node, "new")
         self.wait_until_archived()
         self.destroy()
