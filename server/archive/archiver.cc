@@ -254,6 +254,8 @@ void Archiver::run(Worker& worker, Work work, Done done, bool sets_outcome) {
 
 void Archiver::note_outcome(Worker& worker, const absl::Status& status) {
   if (status.ok() || absl::IsOutOfRange(status)) {  // a gap is no fault of the store
+    // The store is back, so the longer pause of the bulk lane need not run out.
+    if (&worker == &log_ && !worker.outcome.ok() && archive().takes_log()) bulk_.next_us = 0;
     worker.outcome = absl::OkStatus();
     worker.pause_us = 0;
     return;

@@ -31,7 +31,7 @@ class RemovalParts {
     const uint64_t open_bytes = context_.node.log().open_bytes();
     if (!divides_ || open_bytes < kPartBytes || context_.keys.refused()) return false;
     context_.keys.seal_part();
-    // The parts go to the disk as one batch, whose length is limited.
+    // All parts wait in this node's memory until the command has ended.
     sealed_bytes_ += open_bytes;
     if (sealed_bytes_ >= kMaxTransactionBytes) context_.keys.refuse(kNoRoomToWork);
     return true;

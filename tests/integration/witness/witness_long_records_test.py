@@ -1,5 +1,6 @@
 """A witness stays within its memory-limit, whatever makes a long record or a long value."""
 
+import contextlib
 import unittest
 
 from integration.memory.memory_limit_test import SANITIZED, peak_mb
@@ -66,6 +67,22 @@ class OtherWays(SmallWitnessTest):
         self.make_index(300)
         self.group.leader().ask(*DROP)
         self.check_peaks()
+
+    def test_parts_that_wait_for_the_disk_of_the_only_data_node(self):
+        self.make_index(300)
+        self.check_peak()
+        for node in self.data_nodes:
+            node.stop()
+        slow, other = self.data_nodes
+        slow.environment["KVORUM_FAIL_POINTS"] = "wal.sync:times:always=delay-200"
+        slow.command += ["--election-timeout-ms", "5000"]
+        slow.start()
+        wait_for(lambda: slow.ask("FT.SEARCH", "i", "*", "LIMIT", 0, 0), "it serves", 120)
+        with contextlib.closing(slow.endpoint.connect()) as connection:
+            connection.send(*(word.encode() for word in DROP))
+            wait_for(lambda: slow.ask("DBSIZE") == 1, "all parts are committed", 120)
+        other.start()
+        self.check_peak()
 
     def test_a_script_while_the_witness_is_away(self):
         self.make_index(150)
