@@ -166,7 +166,7 @@ absl::StatusOr<size_t> ArchiveJobs::note_other_histories(const storage::Incarnat
     if (!other.has_value() || *other == incarnation || noted_histories_.contains(*other)) continue;
     if (origin.has_value() && origin->parent == *other) continue;  // it cannot replace its child
     const std::string note = storage::beside_name(*other);
-    const absl::Status status = store_->put(storage::archive_folder_name(incarnation), note, note);
+    absl::Status status = store_->put(storage::archive_folder_name(incarnation), note, note);
     if (!status.ok()) return status;
     noted_histories_.insert(*other);
     ++uploaded;

@@ -39,7 +39,8 @@ def wait_for_rest(nodes: Sequence[Node]) -> None:
 
 
 def wait_for_archives(nodes: Sequence[Node]) -> None:
-    wait_until(lambda: all(node.info("archive")["archive_lsn"] == node.info()["last_lsn"]
+    # A node shows archive_lsn only once it has taken up the archive.
+    wait_until(lambda: all(node.info("archive").get("archive_lsn") == node.info()["last_lsn"]
                            for node in nodes), "the archives have the whole logs")
 
 

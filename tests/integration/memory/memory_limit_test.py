@@ -77,8 +77,9 @@ class Bursts(ContainerTest):
                        for _ in range(30)]
             node.process.send_signal(signal.SIGSTOP)  # so that all commands arrive together
             for index, client in enumerate(clients):
-                for _ in range(3):
-                    client.send(b"MGET", *(b"%d" % key for key in range(85 - index // 3)))
+                keys = [b"%d" % key for key in range(85 - index // 3)]
+                for _ in range(3):  # equal replies of different clients would be shared
+                    client.send(b"MGET", *keys, *[b"missing"] * index)
             node.process.send_signal(signal.SIGCONT)
             wait_for(lambda: int(node.info("stats")["evicted_clients"]) >= 25, "evictions")
         if not SANITIZED:
