@@ -249,7 +249,7 @@ class Reshaping(ShardsTest):
 
     def wait_until_archived(self, node):
         lsn = int(node.info("quorum")["commit_lsn"])
-        wait_for(lambda: int(node.info("archive")["archive_lsn"]) >= lsn, "all is archived")
+        wait_for(lambda: int(node.info("archive").get("archive_lsn", 0)) >= lsn, "all is archived")
 
     def restore(self, shard, source, *flags):
         (node,) = shard.nodes
