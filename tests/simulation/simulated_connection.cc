@@ -129,7 +129,9 @@ void SimulatedConnection::show_replies(std::string_view bytes) {
   while (leaving_.next(reply) == resp::ReplyReader::Result::kReply) {
     if (reply.type == resp::Reply::Type::kPush) continue;
     if (facts_.empty()) {
-      world_.fail("node ", machine_.id(), " sends more replies than it has had commands");
+      // A subscriber whose HELLO 3 was refused gets its messages as arrays.
+      if (session_->protocol == resp::Protocol::kResp2 && session_->subscriptions.any()) continue;
+      world_.fail("node ", machine_.id(), " sends more replies than it has had commands: ", bytes);
       return;
     }
     world_.observer->reply_leaves(id_, reply, facts_.front());
