@@ -24,6 +24,19 @@ constexpr size_t kShippedSliceBytes = 512 << 10;
 // A follower holds what is in flight in memory until its disk has it.
 constexpr uint64_t kMostInflightBytes = 16 << 20;
 
+// A witness holds records until their commit, which needs the disk of a data node. So while much
+// is uncommitted, it gets only what one of them has written.
+bool must_wait_for_data_node(const Replica& replica, NodeId follower, Lsn record,
+                             const Options& options, RecordLog& log) {
+  const uint64_t usable_bytes = options.smallest_witness_bytes;
+  if (usable_bytes == 0 || log.waiting_bytes() <= usable_bytes / 4) return false;
+  if (!replica.is_witness(follower) || record <= log.wal().written().lsn) return false;
+  for (const auto& [node, progress] : replica.progress()) {
+    if (progress.counts && !replica.is_witness(node) && record <= progress.match.lsn) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 Shipper::Shipper(Host& host, const Options& options, RecordLog& log, Statistics& statistics,
@@ -49,12 +62,7 @@ void Shipper::ship_to(Replica& replica, NodeId follower, PeerLink& link) {
   while (!link.full()) {
     const std::optional<Shipment> shipment = replica.shipment(follower, window_bytes);
     if (!shipment.has_value()) return;
-    // A witness holds records until their commit, which may have to wait for this node's disk.
-    const uint64_t of_witness = options_.smallest_witness_bytes;
-    if (of_witness != 0 && log_.waiting_bytes() > of_witness / 4 &&
-        shipment->first > log_.wal().written().lsn) {
-      return;
-    }
+    if (must_wait_for_data_node(replica, follower, shipment->first, options_, log_)) return;
     const bool in_memory = shipment->first > log_.recent().base().lsn;
     const bool sent = in_memory ? ship_recent(replica, follower, link, *shipment)
                                 : ship_from_disk(replica, follower, link, *shipment);

@@ -84,6 +84,21 @@ class OtherWays(SmallWitnessTest):
         other.start()
         self.check_peak()
 
+    def test_parts_are_committed_while_the_disk_of_the_leader_hangs(self):
+        self.make_index(200)
+        stuck, other = self.data_nodes
+        stuck.stop()
+        stuck.environment["KVORUM_FAIL_POINTS"] = "wal.sync:after:20=delay-3600000"
+        stuck.start()
+        self.wait_until_complete(self.group)
+        if self.group.leader() is other:
+            other.ask("FAILOVER", "TO", "127.0.0.1", stuck.port)
+        wait_for(lambda: stuck.info("quorum")["node_role"] == "leader", "it leads")
+        with contextlib.closing(other.endpoint.connect()) as connection:
+            connection.send(*(word.encode() for word in DROP))
+            wait_for(lambda: other.info("quorum")["node_role"] == "leader", "it takes over")
+        wait_for(lambda: other.ask("DBSIZE") == 0, "all parts are committed")
+
     def test_a_script_while_the_witness_is_away(self):
         self.make_index(150)
         self.witness.stop()
