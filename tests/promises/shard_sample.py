@@ -39,7 +39,7 @@ def wait_for_rest(nodes: Sequence[Node]) -> None:
 
 
 def wait_for_archives(nodes: Sequence[Node]) -> None:
-    # A node shows archive_lsn only once it has taken up the archive.
+    # A node shows archive_lsn only once its archiver has seen that it leads.
     wait_until(lambda: all(node.info("archive").get("archive_lsn") == node.info()["last_lsn"]
                            for node in nodes), "the archives have the whole logs")
 

@@ -130,7 +130,9 @@ void SimulatedConnection::show_replies(std::string_view bytes) {
     if (reply.type == resp::Reply::Type::kPush) continue;
     if (facts_.empty()) {
       // A subscriber whose HELLO 3 was refused gets its messages as arrays.
-      if (session_->protocol == resp::Protocol::kResp2 && session_->subscriptions.any()) continue;
+      const bool listens =
+          session_->protocol == resp::Protocol::kResp2 && session_->subscriptions.any();
+      if (listens && reply.type == resp::Reply::Type::kArray) continue;
       world_.fail("node ", machine_.id(), " sends more replies than it has had commands: ", bytes);
       return;
     }
