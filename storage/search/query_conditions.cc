@@ -125,17 +125,13 @@ std::optional<TermPattern> take_tag(TokenReader& in) {
 }
 
 // The two ends, or in dialect 2 also one number. REQUIRES: the bracket is open.
-Interval take_interval(TokenReader& in, const Token& field) {
+Interval take_interval(TokenReader& in) {
   const bool without_low = in.accept("(");
   const double low = in.take_number();
   if (!without_low && !in.is_first_dialect() && in.peek().is("]")) return {low, low};
   const bool without_high = in.accept("(");
   const double high = in.take_number();
-  if (low > high && in.peek().is("]")) {
-    in.fail(base::concat("Invalid numeric range (min > max): ", excerpt(field.text), ":[",
-                         std::to_string(low), " ", std::to_string(high), "]"));
-  }
-  if ((without_low || without_high) && low == high) return {1, 0};
+  if (low > high || ((without_low || without_high) && low == high)) return {1, 0};
   return {without_low ? exclusive_bound(low, true) : low,
           without_high ? exclusive_bound(high, false) : high};
 }
@@ -242,7 +238,7 @@ QueryPart read_brackets(TokenReader& in, const Token& name) {
     query.circle = take_circle(in);
   } else {
     query = {.kind = Query::Kind::kNumber, .field = in.field_of(name, FieldType::kNumeric)};
-    query.interval = take_interval(in, name);
+    query.interval = take_interval(in);
   }
   in.expect("]");
   return query.field == nullptr ? QueryPart() : std::move(query);

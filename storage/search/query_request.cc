@@ -124,11 +124,9 @@ Limit QueryRequestReader::take_limit(uint64_t most) {
   const auto count = base::parse_integer<uint64_t>(in_.take("LIMIT"));
   if (!offset.has_value() || !count.has_value()) in_.fail("LIMIT needs two numeric arguments");
   const Limit limit{offset.value_or(0), count.value_or(0)};
-  if (limit.count == 0 && limit.offset != 0)
-    in_.fail("The `offset` of the LIMIT must be 0 when `num` is 0");
   if (limit.count > most) in_.fail(base::concat("LIMIT exceeds maximum of ", most));
   if (limit.offset > most) in_.fail(base::concat("OFFSET exceeds maximum of ", most));
-  return limit;
+  return limit.count == 0 ? Limit() : limit;
 }
 
 std::vector<NamedField> QueryRequestReader::take_fields(std::string_view option) {

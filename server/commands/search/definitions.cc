@@ -75,7 +75,7 @@ void ft_alter_command(CommandContext& context) {
   context.reply.ok();
 }
 
-// FT.DROPINDEX index [DD]
+// FT.DROPINDEX index [DD], FT.DROP index [KEEPDOCS]
 void ft_dropindex_command(CommandContext& context) {
   if (context.arguments.size() > 3) return reply_wrong_arity(context);
   const search::NamedIndex* const named = find_index(context);
@@ -83,11 +83,16 @@ void ft_dropindex_command(CommandContext& context) {
     if (context.command.name == "ft._dropindexifx") return context.reply.ok();
     return context.reply.error("Unknown Index name");  // Redis OM compares the whole text
   }
-  // Redis sends _FORCEKEEPDOCS to its replicas, as it replicates the deletions separately.
-  const bool with_keys =
-      context.arguments.size() == 3 && !is_word(context.arguments[2], "_FORCEKEEPDOCS");
-  if (with_keys && !is_word(context.arguments[2], "DD"))
-    return context.reply.error("Unknown argument");
+  bool with_keys = context.command.name == "ft.drop";
+  // redis-py up to 5.3 sends an empty argument where it means none.
+  const std::string_view option = context.arguments.size() == 3 ? context.arguments[2] : "";
+  if (is_word(option, with_keys ? "KEEPDOCS" : "DD")) {
+    with_keys = !with_keys;
+  } else if (is_word(option, "_FORCEKEEPDOCS")) {  // Redis replicates the deletions separately
+    with_keys = false;
+  } else if (!option.empty()) {
+    return context.reply.error(base::concat("Unknown argument `", search::excerpt(option), "`"));
+  }
   if (!check_index_rights(context, named->definition, with_keys ? kReadsAndWritesKey : kReadsKey))
     return;
   if (with_keys) {

@@ -52,6 +52,8 @@ constexpr Command kSearchTable[] = {
      "Create an index of hashes or documents"},
     container("ft.cursor", "search", "8.0.0", "Read the rows of FT.AGGREGATE in parts",
               kCursorTable),
+    {"ft.drop", -2, kDropsIndex, kNoKeys, ft_dropindex_command, "search", "8.0.0", "index KEEPDOCS?",
+     "Delete an index, and without KEEPDOCS its keys", "", "search dangerous"},
     {"ft.dropindex", -2, kDropsIndex, kNoKeys, ft_dropindex_command, "search", "8.0.0", "index DD?",
      "Delete an index, and with DD its keys", "", "search dangerous"},
     {"ft.info", 2, kShowsIndex | kCountsIndex, kNoKeys, ft_info_command, "search", "8.0.0", "index",

@@ -30,6 +30,8 @@ TEST_F(SearchCommands, RepliesOfHashes) {
     FT.SEARCH i @tag:{x} -> *5 :2 a *4 t x n 2.50 b *6 t x n 1 more y
     FT.SEARCH i * LIMIT 0 0 -> *1 :2
     FT.SEARCH i * LIMIT 5 1 -> *1 :2
+    FT.SEARCH i * LIMIT 10 0 -> *1 :2
+    FT.AGGREGATE i * LIMIT 10 0 -> *1 :2
     FT.SEARCH i * LIMIT 1 1 NOCONTENT -> *2 :2 b
     FT.SEARCH i * RETURN 0 -> *3 :2 a b
     FT.SEARCH i * RETURN 1 __key LIMIT 0 1 -> *3 :2 a *2 __key a
@@ -69,7 +71,7 @@ TEST_F(SearchCommands, InfoHasRedissFieldsInTheirPlaces) {
 TEST_F(SearchCommands, ErrorsThatLibrariesCompare) {
   check(R"(
     FT.SEARCH i * -> -i: no such index
-    FT.INFO i -> -Unknown index name
+    FT.INFO i -> -Unknown index name: index not found (no such index)
     FT.DROPINDEX i -> -Unknown Index name
     FT._DROPINDEXIFX i -> +OK
     FT.CREATE i SCHEMA t TAG -> +OK
@@ -165,6 +167,8 @@ TEST_F(SearchCommands, TagsNumbersAndPlaces) {
   EXPECT_EQ(find_set("@n:[(1 +inf]"), "b2");
   EXPECT_EQ(find_set("@n:[-inf (2.5]"), "b1 b3");
   EXPECT_EQ(find_set("@n:[-3]"), "b3");
+  EXPECT_EQ(find_set("@n:[9 1]"), "");
+  EXPECT_EQ(find_set("-@n:[9 1]"), "b1 b2 b3");
   EXPECT_EQ(find_set("@n!=1"), "b2 b3");
   EXPECT_EQ(find_set("@n >= -$x", "DIALECT 2 PARAMS 2 x 2"), "b1 b2");
   EXPECT_EQ(find_set("*", "FILTER n (1 3"), "b2");
@@ -308,6 +312,22 @@ TEST_F(SearchCommands, DropindexDeletesKeysOnlyWithDd) {
   EXPECT_EQ(index_bytes(), 0u);
 }
 
+TEST_F(SearchCommands, EachFormOfDroppingThatClientsSend) {
+  const std::pair<Words, bool> keeps_keys[] = {{{"FT.DROPINDEX", "i", ""}, true},
+                                               {{"FT.DROP", "i", "keepdocs"}, true},
+                                               {{"FT.DROP", "i", ""}, false},
+                                               {{"FT.DROP", "i"}, false}};
+  for (const auto& [command, keeps] : keeps_keys) {
+    run({"HSET", "k", "t", "x"});
+    check(R"(
+      FT.CREATE i SCHEMA t TAG -> +OK
+      FT.DROP i KEEPDOC -> -Unknown argument `KEEPDOC`
+      FT.DROP i DD -> -Unknown argument `DD`)");
+    EXPECT_EQ(run(command), kOk);
+    check(base::concat("FT._LIST -> *0\nEXISTS k -> :", keeps ? 1 : 0));
+  }
+}
+
 TEST_F(SearchCommands, AUserNeedsTheRightsForAllPrefixes) {
   check(R"(
     FT.CREATE i PREFIX 2 app:a app:b SCHEMA t TAG -> +OK
@@ -326,6 +346,7 @@ TEST_F(SearchCommands, AUserNeedsTheRightsForAllPrefixes) {
     AUTH reader x -> +OK
     FT.SEARCH i * -> *1 :0
     FT.DROPINDEX i DD -> -NOPERM User does not have the required permissions to query the index
+    FT.DROP i -> -NOPERM User does not have the required permissions to query the index
     FT.DROPINDEX i -> +OK)");
 }
 
