@@ -262,9 +262,9 @@ class Node {
   const std::unique_ptr<TaskContext> tasks_;
   const std::unique_ptr<SpareTime> spare_time_;
   const std::unique_ptr<ActiveExpiry> active_expiry_;
-  const std::unique_ptr<ExpiryPiles> expiry_piles_;
   const std::unique_ptr<Reclaimer> reclaimer_;
   const std::unique_ptr<IndexUpkeep> indexes_;
+  const std::unique_ptr<ExpiryPiles> expiry_piles_;
   const std::unique_ptr<Defragmenter> defragmenter_;
   CommandLookup commands_;
   Dispatch dispatch_;

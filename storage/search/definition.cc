@@ -237,22 +237,35 @@ absl::StatusOr<Definition> decode_definition(std::string_view index, std::string
   return parse_definition(index, arguments);
 }
 
-absl::StatusOr<std::string> with_more_fields(std::string_view index, std::string_view bytes,
-                                             Arguments fields) {
+namespace {
+
+absl::StatusOr<std::string> with_encoded_fields(std::string_view index, std::string_view bytes,
+                                                std::string_view added) {
   const absl::StatusOr<Definition> before = decode_definition(index, bytes);
   if (!before.ok()) return before.status();
   // They must be whole fields by themselves, and not options of the last one before them.
   const std::array<std::string_view, 3> head = {"ON", before->is_on_json() ? "JSON" : "HASH",
                                                 "SCHEMA"};
-  const std::string added = encode_definition(fields);
   const absl::StatusOr<Definition> alone =
-      decode_definition(index, encode_definition(head) + added);
+      decode_definition(index, base::concat(encode_definition(head), added));
   if (!alone.ok()) return alone.status();
   std::string all = base::concat(bytes, added);
   const absl::StatusOr<Definition> after = decode_definition(index, all);
   if (!after.ok()) return after.status();
   if (after->fields.size() == before->fields.size() + alone->fields.size()) return all;
   return absl::InvalidArgumentError("ERR the first new field has the name of an option");
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> with_more_fields(std::string_view index, std::string_view bytes,
+                                             Arguments fields) {
+  return with_encoded_fields(index, bytes, encode_definition(fields));
+}
+
+bool only_adds_fields(std::string_view index, std::string_view before, std::string_view after) {
+  return after.starts_with(before) &&
+         with_encoded_fields(index, before, after.substr(before.size())).ok();
 }
 
 std::string encode_alias(std::string_view index) {

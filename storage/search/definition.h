@@ -84,6 +84,9 @@ struct Definition {
 [[nodiscard]] absl::StatusOr<std::string> with_more_fields(std::string_view index,
                                                            std::string_view bytes,
                                                            Arguments fields);
+// True if FT.ALTER can make `after` of `before`.
+[[nodiscard]] bool only_adds_fields(std::string_view index, std::string_view before,
+                                    std::string_view after);
 
 // An alias stands there like an index, with the arguments ALIAS and the index's name.
 [[nodiscard]] std::string encode_alias(std::string_view index);

@@ -29,7 +29,7 @@ DocumentNumber Documents::add(std::string_view key) {
     CHECK(number != kNone);
     all_.emplace_back();
   } else {
-    first_free_ = all_[number].length;
+    first_free_ = all_[number].next_free;
   }
   all_[number] = {.state = Document::State::kListed};
   std::string row;
@@ -44,7 +44,7 @@ DocumentNumber Documents::add(std::string_view key) {
 void Documents::remove(DocumentNumber number) {
   numbers_.erase(numbers_.find(all_[number].key()));
   set_extract(number, {});
-  all_[number] = {.length = std::exchange(first_free_, number)};
+  all_[number] = {.next_free = std::exchange(first_free_, number)};
   if (size() != 0) return;
   all_ = std::deque<Document>();
   first_free_ = kNone;

@@ -14,23 +14,36 @@
 
 namespace kvorum::search {
 
+// The words of a key, each counted by the weight of its field.
+struct WordCounts {
+  uint32_t all = 0;
+  uint32_t of_commonest = 0;
+};
+
 struct Document {
   enum class State : uint8_t {
     kFree,    // no key has this number
     kListed,  // its value has not been read yet
-    kFailed,  // a value does not fit its field, so no query finds the key
     kIndexed,
   };
 
   [[nodiscard]] std::string_view extract() const { return {bytes, size}; }
   [[nodiscard]] std::string_view key() const { return key_in(extract()); }
+  // At the cell with the hash of the text, which that of the words follows.
+  [[nodiscard]] Cells text_cells() const { return Cells(extract()).skip(3 + size_t{2} * fields); }
+  // False if the field has failed, or has not been read yet.
+  [[nodiscard]] bool has_taken(size_t field) const {
+    return field < fields && !(has_failures && has_failed_in(extract(), field));
+  }
 
   char* bytes = nullptr;  // owned by Documents
   storage::Hlc stamp{0};  // of the key's last change
   uint32_t size = 0;
-  uint32_t length = 0;  // see ExtractMaker::Result; if kFree, the next free number
+  WordCounts words = {};
+  DocumentNumber next_free = 0;  // if kFree
   float score = 1;
-  uint16_t failed_field = 0;
+  uint16_t fields = 0;  // in its extract. After FT.ALTER the definition has more.
+  bool has_failures = false;
   State state = State::kFree;
 };
 

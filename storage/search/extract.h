@@ -7,9 +7,11 @@
 // | first | the key |
 // | two for each field | its tags as *terms*, or its numbers; then what it is sorted by |
 // | next | the names of its missing fields, as terms |
+// | next | the time at which the key or its first field expires, as a number |
 // | next | a hash of its text |
 // | last | the words of all text fields, as terms |
 //
+// A field has *failed* if its value does not fit its type or a limit. It then counts as missing.
 // Terms are rows with a value, sorted and without repeats. Vectors are in their columns alone.
 // Extracts are only in memory. Pure.
 #pragma once
@@ -56,16 +58,15 @@ class Cells {
 [[nodiscard]] inline std::string_view values_in(std::string_view extract, size_t field) {
   return Cells(extract).skip(1 + 2 * field).next();
 }
-// The cell begins with '$', so that an empty text differs from a missing one.
+// The second cell of a field begins with '$', so that an empty text differs from a missing one.
+inline constexpr std::string_view kFailedCell = "!";
+[[nodiscard]] inline bool has_failed_in(std::string_view extract, size_t field) {
+  return Cells(extract).skip(2 + 2 * field).next() == kFailedCell;
+}
 [[nodiscard]] inline std::optional<std::string_view> sort_text_in(std::string_view extract,
                                                                   size_t field) {
   const std::string_view cell = Cells(extract).skip(2 + 2 * field).next();
-  return cell.empty() ? std::nullopt : std::optional(cell.substr(1));
-}
-
-// At the cell with the hash of the text, which that of the words follows.
-[[nodiscard]] inline Cells text_cells_in(std::string_view extract, size_t fields) {
-  return Cells(extract).skip(2 + 2 * fields);
+  return cell.starts_with('$') ? std::optional(cell.substr(1)) : std::nullopt;
 }
 
 // A cell of numbers has them in the key's order. A place on the earth is its score (earth.h).

@@ -1,6 +1,7 @@
 #include "storage/search/extract_maker.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstring>
 #include <tuple>
 
@@ -23,6 +24,22 @@ float score_of_key(const Definition& definition, const IndexedValue& stored) {
                                  [&](std::string_view value) { score = parse_real(value); });
   }
   return static_cast<float>(std::clamp(score.value_or(definition.score), -1e30, 1e30));
+}
+
+// Infinite if nothing of it expires.
+double first_expiry_ms(const storage::Entry& entry) {
+  const double of_key = entry.expiry_ms() == 0 ? HUGE_VAL : static_cast<double>(entry.expiry_ms());
+  if (!entry.fields_expire()) return of_key;
+  return std::min(of_key, static_cast<double>(entry.first_field_expiry_ms()));
+}
+
+template <class Number>
+std::string_view bytes_in(const Number& number) {
+  return {reinterpret_cast<const char*>(&number), sizeof(number)};
+}
+
+uint32_t saturated(uint64_t count) {
+  return static_cast<uint32_t>(std::min<uint64_t>(count, UINT32_MAX));
 }
 
 }  // namespace
@@ -62,7 +79,9 @@ std::string_view TermList::take_cell() {
   if (terms_.size() > 1) sort_and_join();
   cell_.clear();
   std::string value;
+  highest_frequency_ = 0;
   for (const Term& term : terms_) {
+    highest_frequency_ = std::max(highest_frequency_, term.occurrences.frequency);
     value.clear();
     if (term.occurrences.frequency != 0) append_occurrences(term.occurrences, value);
     storage::append_row({.name = text_of(term), .value = value}, storage::RowTail::kValue, cell_);
@@ -74,48 +93,37 @@ std::string_view TermList::take_cell() {
 }
 
 ExtractMaker::Result ExtractMaker::make(const Definition& definition, const IndexedValue& stored,
-                                        std::string_view old, uint32_t old_length,
-                                        size_t room_bytes) {
+                                        const Document& old, size_t room_bytes) {
   room_bytes_ = room_bytes;
   fits_ = true;
   extract_.clear();
+  failures_.clear();
   value_bytes_ = vector_fields_ = 0;
   text_hash_ = stored.hash_seed;
   add_cell(stored.entry.key());
-  const size_t key_bytes = extract_.size();
-  Result result;
   for (const Field& field : definition.fields) {
-    result.error = add_field(field, stored);
-    if (result.error.ok()) continue;
-    std::ignore = missing_.take_cell();
-    result.failed_field = definition.number_of(field);
-    result.extract = std::string_view(extract_).substr(0, key_bytes);
-    return result;
+    if (absl::Status status = add_field(field, stored); !status.ok())
+      failures_.push_back({definition.number_of(field), std::move(status)});
   }
   add_cell(missing_.take_cell());
+  const double expiry_ms = first_expiry_ms(stored.entry);
+  add_cell(std::isinf(expiry_ms) ? std::string_view() : bytes_in(expiry_ms));
+  Result result;
   if (text_hash_ != stored.hash_seed) {
-    const std::string_view hash(reinterpret_cast<const char*>(&text_hash_), sizeof(text_hash_));
-    add_cell(hash);
-    Cells old_cells = text_cells_in(old, definition.fields.size());
-    const bool same_text = old_cells.next() == hash;
-    result.length = same_text ? old_length : add_words(definition, stored);
-    add_cell(same_text ? old_cells.next() : terms_.take_cell());
+    add_cell(bytes_in(text_hash_));
+    if (Cells old_cells = old.text_cells(); old_cells.next() == bytes_in(text_hash_)) {
+      add_cell(old_cells.next());
+      result.words = old.words;
+    } else {
+      result.words = add_words(definition, stored);
+    }
   }
   result.score = score_of_key(definition, stored);
   result.extract = extract_;
+  result.failures = failures_;
   result.vectors = std::span(vectors_).first(vector_fields_);
   result.fits = fits_;
   return result;
-}
-
-bool ExtractMaker::accepts(const Definition& definition, const IndexedValue& stored) {
-  fits_ = false;
-  extract_.clear();
-  value_bytes_ = vector_fields_ = 0;
-  const bool is_valid = std::ranges::all_of(
-      definition.fields, [&](const Field& field) { return add_field(field, stored).ok(); });
-  std::ignore = missing_.take_cell();
-  return is_valid;
 }
 
 absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& stored) {
@@ -126,16 +134,21 @@ absl::Status ExtractMaker::add_field(const Field& field, const IndexedValue& sto
     vectors_.resize(std::max(vectors_.size(), ++vector_fields_));
     vectors_[vector_fields_ - 1].clear();
   }
+  const auto before = std::pair(value_bytes_, text_hash_);
   absl::Status status;
   const absl::StatusOr<bool> present = for_each_value(stored, field, [&](std::string_view value) {
     if (status.ok()) status = add_value(field, value);
     if (status.ok() && is_vector)
       status = add_vector(field, value, stored.entry.type() != storage::ValueType::kHash);
   });
-  add_cell(field.type == FieldType::kTag ? terms_.take_cell() : numbers_);
-  add_cell(sort_cell_);
-  if (!present.ok()) return present.status();
-  if (!*present && field.index_missing) missing_.add(field.name);
+  if (!present.ok()) status = present.status();
+  const std::string_view values = field.type == FieldType::kTag ? terms_.take_cell() : numbers_;
+  add_cell(status.ok() ? values : std::string_view());
+  add_cell(status.ok() ? sort_cell_ : kFailedCell);
+  if (field.index_missing && !(status.ok() && *present)) missing_.add(field.name);
+  if (status.ok()) return status;
+  std::tie(value_bytes_, text_hash_) = before;
+  if (is_vector) vectors_[vector_fields_ - 1].clear();
   return status;
 }
 
@@ -167,7 +180,7 @@ absl::Status ExtractMaker::add_value(const Field& field, std::string_view value)
       add_term(tag_);
     });
   }
-  if (number.has_value()) numbers_.append(reinterpret_cast<const char*>(&*number), sizeof(double));
+  if (number.has_value()) numbers_ += bytes_in(*number);
   return absl::OkStatus();
 }
 
@@ -180,11 +193,12 @@ absl::Status ExtractMaker::add_vector(const Field& field, std::string_view value
   return append_vector(field.vector, value, is_json, vectors);
 }
 
-// Returns the length.
-uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValue& stored) {
+WordCounts ExtractMaker::add_words(const Definition& definition, const IndexedValue& stored) {
   uint64_t length = 0;
   for (const Field& field : definition.fields) {
-    if (field.bit == 0) continue;
+    if (field.bit == 0 ||
+        std::ranges::contains(failures_, definition.number_of(field), &Failure::field))
+      continue;
     const Occurrences once{static_cast<uint64_t>(std::clamp(field.weight, 1.0, 1e6)), field.bit};
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       if (value.empty() && field.index_empty) add_term({}, once);
@@ -195,12 +209,13 @@ uint32_t ExtractMaker::add_words(const Definition& definition, const IndexedValu
       });
     });
   }
-  return static_cast<uint32_t>(std::min<uint64_t>(length, UINT32_MAX));
+  add_cell(terms_.take_cell());
+  return {saturated(length), saturated(terms_.highest_frequency())};
 }
 
 void ExtractMaker::trim() {
   constexpr size_t kKeptBytes = 64 << 10;
-  if (std::max(value_bytes_, extract_.size()) <= kKeptBytes) return;
+  if (failures_.empty() && std::max(value_bytes_, extract_.size()) <= kKeptBytes) return;
   ExtractMaker empty;
   std::swap(*this, empty);
 }

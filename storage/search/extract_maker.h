@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "storage/search/definition.h"
+#include "storage/search/documents.h"
 #include "storage/search/extract.h"
 #include "storage/search/field_values.h"
 
@@ -22,6 +23,8 @@ class TermList {
   void add(std::string_view term, Occurrences occurrences = {});
   // Returns the cell, and forgets the terms. Valid until the next call.
   std::string_view take_cell();
+  // Of a term in the cell that was taken last.
+  [[nodiscard]] uint64_t highest_frequency() const { return highest_frequency_; }
   // About what indexing the terms would take, with these buffers.
   [[nodiscard]] size_t needed_bytes() const { return 160 * terms_.size() + 4 * texts_.size(); }
 
@@ -38,25 +41,28 @@ class TermList {
   std::string texts_, cell_;
   std::vector<Term> terms_;
   size_t joined_ = 0;  // terms after the last sort_and_join()
+  uint64_t highest_frequency_ = 0;
 };
 
 class ExtractMaker {
  public:
+  struct Failure {
+    size_t field = 0;
+    absl::Status cause;
+  };
+  // Its views are valid until the next call.
   struct Result {
-    std::string_view extract;  // valid until the next call; only the key after an error
-    absl::Status error;
-    std::span<const std::string> vectors;  // of each vector field; none after an error
-    size_t failed_field = 0;
-    uint32_t length = 0;  // the frequencies of its words together
+    std::string_view extract;
+    std::span<const Failure> failures;
+    std::span<const std::string> vectors;  // of each vector field
+    WordCounts words;
     float score = 1;
     bool fits = true;  // false: it would need more than the room, and the rest means nothing
   };
 
-  // `old`: the key's extract so far, and its length. Text that is the same is not read again.
-  Result make(const Definition& definition, const IndexedValue& stored, std::string_view old,
-              uint32_t old_length, size_t room_bytes);
-  // False if make() would give an error. Collects no terms.
-  [[nodiscard]] bool accepts(const Definition& definition, const IndexedValue& stored);
+  // `old`: what the index has of the key so far. Text that is the same is not read again.
+  Result make(const Definition& definition, const IndexedValue& stored, const Document& old,
+              size_t room_bytes);
   // Frees the buffers if a long value has made them large.
   void trim();
 
@@ -64,13 +70,15 @@ class ExtractMaker {
   absl::Status add_field(const Field& field, const IndexedValue& stored);
   absl::Status add_value(const Field& field, std::string_view value);
   absl::Status add_vector(const Field& field, std::string_view value, bool is_json);
-  uint32_t add_words(const Definition& definition, const IndexedValue& stored);
+  // Adds their cell.
+  WordCounts add_words(const Definition& definition, const IndexedValue& stored);
   void add_cell(std::string_view cell);
   void add_term(std::string_view term, Occurrences occurrences = {});
 
   std::string extract_, numbers_, sort_cell_, tag_;
   TermList terms_, missing_;
   std::vector<std::string> vectors_;
+  std::vector<Failure> failures_;
   size_t vector_fields_ = 0;  // so far, of this key
   uint64_t text_hash_ = 0;
   size_t value_bytes_ = 0, room_bytes_ = 0;

@@ -1,6 +1,7 @@
 #include "storage/search/index.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "base/check.h"
@@ -15,17 +16,22 @@ Index::Index(const Definition& definition, uint64_t hash_seed)
       hash_seed_(hash_seed),
       stemmer_(std::make_unique<Stemmer>(definition.language)),
       documents_(hash_seed),
-      words_(definition.stemmed_fields == 0 ? nullptr : stemmer_.get()),
-      trees_{&documents_.tree()} {
-  const auto add_trees = [this](TermColumn& terms) {
-    std::ranges::copy(terms.trees(), std::back_inserter(trees_));
-  };
-  add_trees(words_);
-  add_trees(missing_fields_);
-  for (const Field& field : definition.fields) {
+      words_(stemmer_.get()),
+      trees_{&documents_.tree(), &expiries_.tree()} {
+  trees_.append_range(words_.trees());
+  trees_.append_range(missing_fields_.trees());
+  add_new_fields();
+}
+
+void Index::add_new_fields() {
+  CHECK(readers_.empty() && definition_.fields.size() > columns_.size());
+  sizes_before_build_ = sizes();
+  listed_ = documents_.size();
+  next_listed_ = 0;
+  for (const Field& field : std::span(definition_.fields).subspan(columns_.size())) {
     Column& column = columns_.emplace_back();
     if (field.type == FieldType::kTag) {
-      add_trees(*(column.tags = std::make_unique<TermColumn>()));
+      trees_.append_range((column.tags = std::make_unique<TermColumn>())->trees());
     } else if (field.type == FieldType::kVector) {
       column.vectors = std::make_unique<VectorColumn>(field.vector);
       vector_columns_.push_back(column.vectors.get());
@@ -49,67 +55,63 @@ bool Index::update(std::string_view key, const storage::Entry* entry, ExtractMak
     return true;
   }
   Document& document = documents_[number];
-  const ExtractMaker::Result made = maker.make(definition_, {*entry, hash_seed_},
-                                               document.extract(), document.length, room_bytes);
+  const ExtractMaker::Result made =
+      maker.make(definition_, {*entry, hash_seed_}, document, room_bytes);
   if (made.fits) {
     replace_rows(number, made);
     documents_.set_extract(number, made.extract);
   }
-  maker.trim();
   document.stamp = entry->stamp().hlc;
-  document.length = made.length;
+  document.words = made.words;
   document.score = made.score;
-  document.failed_field = static_cast<uint16_t>(made.failed_field);
-  document.state = made.error.ok() ? State::kIndexed : State::kFailed;
-  total_length_ += made.length;
+  document.fields = static_cast<uint16_t>(columns_.size());
+  document.has_failures = !made.failures.empty();
+  document.state = State::kIndexed;
+  total_length_ += made.words.all;
   cell_bytes_ += document.size - document.key().size();
-  if (made.error.ok()) return made.fits;
-  for (Failures* failures : {&failures_, &columns_[made.failed_field].failures}) {
-    ++failures->count;
-    failures->last_error = std::string(made.error.message());
-    failures->last_key = excerpt(entry->key());
+  failures_.count += document.has_failures ? 1 : 0;
+  for (const ExtractMaker::Failure& failure : made.failures) {
+    for (Failures* failures : {&failures_, &columns_[failure.field].failures}) {
+      failures->last_error = std::string(failure.cause.message());
+      failures->last_key = excerpt(entry->key());
+    }
   }
-  return true;
+  maker.trim();
+  return made.fits;
 }
 
 void Index::uncount(const Document& document) {
-  total_length_ -= document.length;
-  if (document.state == State::kListed) {
-    --listed_;
-  } else {
-    cell_bytes_ -= document.size - document.key().size();
-  }
-  if (document.state != State::kFailed) return;
-  --failures_.count;
-  --columns_[document.failed_field].failures.count;
+  total_length_ -= document.words.all;
+  listed_ -= is_listed(document) ? 1 : 0;
+  failures_.count -= document.has_failures ? 1 : 0;
+  if (document.state == State::kIndexed) cell_bytes_ -= document.size - document.key().size();
 }
 
 void Index::replace_rows(DocumentNumber number, const ExtractMaker::Result& made) {
   for (size_t i = 0; i < vector_columns_.size(); ++i)
     vector_columns_[i]->replace(number,
                                 made.vectors.empty() ? std::string_view() : made.vectors[i]);
-  Cells before(documents_[number].extract()), after(made.extract);
-  const auto replace_in = [&](auto& column) {
-    column.replace(number, before.next(), after.next());
-  };
-  const auto skip = [&] {
-    before.next();
-    after.next();
-  };
-  skip();  // the key
+  const Document& document = documents_[number];
+  Cells before = Cells(document.extract()).skip(1), after = Cells(made.extract).skip(1);
   for (size_t i = 0; i < columns_.size(); ++i) {
-    if (columns_[i].tags != nullptr) {
-      replace_in(*columns_[i].tags);
-    } else if (columns_[i].numbers != nullptr && !definition_.fields[i].no_index) {
-      replace_in(*columns_[i].numbers);
-    } else {
-      skip();
-    }
-    skip();  // the text to sort by
+    Column& column = columns_[i];
+    Cells none({});
+    Cells& old = i < document.fields ? before : none;
+    const std::string_view from = old.next(), to = after.next();
+    if (column.tags != nullptr) column.tags->replace(number, from, to);
+    if (column.numbers != nullptr && !definition_.fields[i].no_index)
+      column.numbers->replace(number, from, to);
+    column.failures.count -= old.next() == kFailedCell ? 1 : 0;
+    column.failures.count += after.next() == kFailedCell ? 1 : 0;
   }
-  replace_in(missing_fields_);
-  skip();  // the hash of the text
-  replace_in(words_);
+  missing_fields_.replace(number, before.next(), after.next());
+  expiries_.replace(number, before.next(), after.next());
+  words_.replace(number, before.skip(1).next(), after.skip(1).next());  // after the text's hash
+}
+
+void Index::visit_expiring_keys(absl::FunctionRef<bool(std::string_view key)> visit) const {
+  expiries_.visit({-HUGE_VAL, HUGE_VAL},
+                  [&](DocumentNumber number, double) { return visit(documents_[number].key()); });
 }
 
 void Index::value_changes(const storage::Entry& entry) {
@@ -130,7 +132,7 @@ void Index::list(const storage::Entry& entry) {
 }
 
 std::string_view Index::next_listed_key() {
-  for (; documents_[next_listed_].state != State::kListed; ++next_listed_)
+  for (; !is_listed(documents_[next_listed_]); ++next_listed_)
     CHECK(next_listed_ + 1 < documents_.end());
   return documents_[next_listed_].key();
 }
@@ -153,16 +155,27 @@ size_t Index::memory_bytes() const {
   return bytes;
 }
 
+Index::Sizes Index::sizes() const {
+  Sizes sizes{.cell_bytes = cell_bytes_};
+  for (const storage::Tree* tree : std::span(trees_).subspan(1))
+    sizes.row_bytes += tree->memory_bytes();
+  for (const VectorColumn* column : vector_columns_)
+    sizes.vector_bytes += column->bytes_of_vectors();
+  return sizes;
+}
+
 size_t Index::unread_bytes(size_t unlisted_keys) const {
   const size_t read = documents_.size() - listed_, unread = listed_ + unlisted_keys;
   if (read == 0) return 0;
-  size_t row_bytes = 0;
-  for (const storage::Tree* tree : std::span(trees_).subspan(1)) row_bytes += tree->memory_bytes();
+  const auto growth = [now = sizes(), this](size_t Sizes::*part) {
+    return now.*part - std::min(now.*part, sizes_before_build_.*part);
+  };
+  const size_t cell_bytes = growth(&Sizes::cell_bytes);
+  size_t row_bytes = growth(&Sizes::row_bytes);
   // The first keys bring most of the terms, and nearly empty leaves. Going by their rows would
   // refuse writes at a node that has room.
-  if (read < unread / 16) row_bytes = std::min(row_bytes, cell_bytes_);
-  size_t bytes = cell_bytes_ + row_bytes;
-  for (const VectorColumn* column : vector_columns_) bytes += column->bytes_of_vectors();
+  if (read < unread / 16) row_bytes = std::min(row_bytes, cell_bytes);
+  const size_t bytes = cell_bytes + row_bytes + growth(&Sizes::vector_bytes);
   // A key's name is in its extract, and in the tree of the documents.
   const size_t name_bytes = 2 * (documents_.memory_bytes() - cell_bytes_) / documents_.size();
   return bytes / read * unread + (name_bytes - sizeof(Document)) * unlisted_keys;

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "storage/keyspace/entry.h"
 #include "storage/search/definition.h"
 #include "storage/search/documents.h"
@@ -38,7 +39,7 @@ class IndexReader {
 
 class Index {
  public:
-  // Keys that were left out because of a value, at this moment.
+  // Keys with a failed field (extract.h), at this moment.
   struct Failures {
     size_t count = 0;
     std::string last_error, last_key;  // as this node has met them
@@ -57,6 +58,9 @@ class Index {
               size_t room_bytes = SIZE_MAX);
   // Counts the key at once, and leaves its value to a later update().
   void list(const storage::Entry& entry);
+  // Call it when fields were appended to the definition. All keys count as listed again, but their
+  // rows stay. REQUIRES: end_readers() was called before the definition changed.
+  void add_new_fields();
   // Valid until that key is updated. REQUIRES: listed() > 0.
   [[nodiscard]] std::string_view next_listed_key();
 
@@ -81,11 +85,14 @@ class Index {
   [[nodiscard]] const VectorColumn& vectors(const Field& field) const {
     return *column(field).vectors;
   }
+  // Visits the keys by the time at which they or their first field expire, until it gets false.
+  void visit_expiring_keys(absl::FunctionRef<bool(std::string_view key)> visit) const;
   [[nodiscard]] std::span<VectorColumn* const> vector_columns() const { return vector_columns_; }
   [[nodiscard]] Stemmer& stemmer() const { return *stemmer_; }
 
-  // The listed keys count, as most of them will be indexed.
-  [[nodiscard]] size_t size() const { return documents_.size() - failures_.count; }
+  // With the listed keys.
+  [[nodiscard]] size_t size() const { return documents_.size(); }
+  // The keys of which it has not read all fields yet.
   [[nodiscard]] size_t listed() const { return listed_; }
   [[nodiscard]] uint64_t total_length() const { return total_length_; }
   [[nodiscard]] uint64_t row_count() const;
@@ -110,6 +117,14 @@ class Index {
     Failures failures;
   };
 
+  struct Sizes {
+    size_t cell_bytes = 0, row_bytes = 0, vector_bytes = 0;
+  };
+
+  Sizes sizes() const;
+  bool is_listed(const Document& document) const {
+    return document.state != Document::State::kFree && document.fields < columns_.size();
+  }
   const Column& column(const Field& field) const { return columns_[definition_.number_of(field)]; }
   void replace_rows(DocumentNumber number, const ExtractMaker::Result& made);
   // Takes the document out of the sums.
@@ -121,12 +136,14 @@ class Index {
   Documents documents_;
   std::vector<Column> columns_;  // one for each field
   TermColumn words_, missing_fields_;
+  NumberColumn expiries_;
   std::vector<storage::Tree*> trees_;  // of all the above
   std::vector<VectorColumn*> vector_columns_;
   std::vector<IndexReader*> readers_;
   size_t listed_ = 0;
   size_t cell_bytes_ = 0;           // of the extracts that have been read, without their keys
   DocumentNumber next_listed_ = 0;  // none below it is listed
+  Sizes sizes_before_build_;
   uint64_t total_length_ = 0;
   Failures failures_;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <span>
+#include <tuple>
 #include <utility>
 
 #include "base/check.h"
@@ -43,14 +44,10 @@ void Indexes::follow(Keyspace& keyspace, int64_t now_us) {
 void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
   const storage::Elements stored =
       storage::find_index_definitions(keyspace)->elements(keyspace.hash_seed());
-  std::map<std::string, size_t> replaced_bytes;
   for (auto each = all_.begin(); each != all_.end();) {
     const auto place = stored.find(each->first);
-    const bool stays = !place.at_end() && place.row().value == each->second.stored;
-    if (!stays && each->second.index != nullptr) {
-      replaced_bytes[each->first] =
-          std::max(each->second.earlier_bytes, each->second.index->memory_bytes());
-    }
+    const bool stays = !place.at_end() && (place.row().value == each->second.stored ||
+                                           add_fields(each->second, place.row().value, now_us));
     if (!stays) drop_index(each->second);
     each = stays ? std::next(each) : all_.erase(each);
   }
@@ -65,7 +62,6 @@ void Indexes::load_definitions(const Keyspace& keyspace, int64_t now_us) {
     NamedIndex& named = all_[std::string(row.name)];
     named.name = row.name;
     named.stored = row.value;
-    named.earlier_bytes = replaced_bytes[named.name];
     named.definition = decode_definition(row.name, row.value);
     named.stage = Stage::kGivenUp;
     begin_build(named, keyspace, now_us);
@@ -80,9 +76,22 @@ void Indexes::begin_build(NamedIndex& named, const Keyspace& keyspace, int64_t n
   memory_.add(*named.index);
 }
 
+bool Indexes::add_fields(NamedIndex& named, std::string_view stored, int64_t now_us) {
+  if (named.ready_fields == 0 || !only_adds_fields(named.name, named.stored, stored)) return false;
+  named.index->end_readers();  // they point into the definition
+  named.stored = stored;
+  *named.definition = *decode_definition(named.name, stored);
+  const size_t before = named.index->memory_bytes();
+  named.index->add_new_fields();
+  std::ignore = memory_.resize(before, named.index->memory_bytes());
+  named.stage = Stage::kReading;
+  named.begun_us = now_us;
+  return true;
+}
+
 void Indexes::drop_index(NamedIndex& named) {
   named.stage = Stage::kGivenUp;
-  named.earlier_bytes = 0;
+  named.ready_fields = 0;
   if (named.index == nullptr) return;
   if (std::ranges::count(named.index->vector_columns(), linking_) != 0) linking_ = nullptr;
   memory_.drop(std::move(named.index));
@@ -120,9 +129,7 @@ void Indexes::report_bytes(Keyspace& keyspace) const {
     const double unlisted = named->stage == Stage::kListing
                                 ? static_cast<double>(index.listed()) * unwalked_per_walked
                                 : 0.0;
-    const size_t regained =
-        named->earlier_bytes - std::min(named->earlier_bytes, index.memory_bytes());
-    promised += std::max(regained, index.unread_bytes(static_cast<size_t>(unlisted)));
+    promised += index.unread_bytes(static_cast<size_t>(unlisted));
   }
   const size_t room = builds_count_up_to_ - std::min(builds_count_up_to_, keyspace.kept_bytes());
   keyspace.set_index_bytes(memory_.bytes() + std::min(promised, room));
@@ -199,7 +206,7 @@ void Indexes::build_some(Keyspace& keyspace) {
   std::erase_if(building_, [](NamedIndex* named) {
     if (named->stage == Stage::kReading && named->index->listed() == 0) {
       named->stage = Stage::kReady;
-      named->earlier_bytes = 0;
+      named->ready_fields = named->definition->fields.size();
     }
     return !named->is_building();
   });

@@ -40,7 +40,8 @@ struct NamedIndex {
   absl::StatusOr<Definition> definition;
   std::unique_ptr<Index> index;  // null if kGivenUp
   Stage stage = Stage::kWaiting;
-  size_t earlier_bytes = 0;    // of the index that it replaces, as after FT.ALTER
+  // It has read so many of the first fields of all keys. FT.ALTER goes back to kReading with these.
+  size_t ready_fields = 0;
   int64_t begun_us = 0;        // when its build began
   uint64_t uses = 0;           // by FT.SEARCH and FT.INFO, at this node
   unsigned used_dialects = 0;  // a bit for each
@@ -98,6 +99,8 @@ class Indexes {
  private:
   void load_definitions(const storage::Keyspace& keyspace, int64_t now_us);
   void begin_build(NamedIndex& named, const storage::Keyspace& keyspace, int64_t now_us);
+  // False, without a change, unless `stored` only adds fields to an index that has been ready.
+  bool add_fields(NamedIndex& named, std::string_view stored, int64_t now_us);
   void drop_index(NamedIndex& named);
   // After indexes have come or gone.
   void rebuild_lookup_tables();

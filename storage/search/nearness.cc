@@ -55,9 +55,10 @@ void find_positions(DocumentNumber document, const std::vector<const Matcher*>& 
                     QueryContext& context, std::vector<std::vector<Position>>& positions) {
   const Definition& definition = context.index.definition();
   const IndexedValue stored = context.values.value_of(document);
+  const Document& indexed = context.index.documents()[document];
   Position position = 0;
   for (const Field& field : definition.fields) {
-    if (field.bit == 0) continue;
+    if (field.bit == 0 || !indexed.has_taken(definition.number_of(field))) continue;
     bool is_first = true;
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {
       if (!std::exchange(is_first, false)) position += kGapBetweenValues - 1;

@@ -235,7 +235,7 @@ void Search::find_sort_key(const Field& field, Result& result) {
   std::optional<std::string>& text = result.more->sort_text;
   if (field.sortable) {
     text = sort_text_in(extract, at);
-  } else {
+  } else if (!has_failed_in(extract, at)) {
     const IndexedValue stored = values_.value_of(result.document);
     budget_.spend(32 + (index_->definition().is_on_json() ? stored.entry.value_bytes() / 16 : 0));
     std::ignore = for_each_value(stored, field, [&](std::string_view value) {

@@ -27,7 +27,7 @@ class Bm25 {
   // Is multiplied by the idf.
   [[nodiscard]] double score(DocumentNumber document, uint64_t frequency) const {
     constexpr double kK1 = 1.2, kB = 0.75;
-    const double length = mean_length_ == 0 ? 1 : documents_[document].length / mean_length_;
+    const double length = mean_length_ == 0 ? 1 : documents_[document].words.all / mean_length_;
     const auto times = static_cast<double>(frequency);
     return times * (kK1 + 1) / (times + kK1 * (1 - kB + kB * length));
   }

@@ -155,7 +155,7 @@ Route route_of_read(Node& node, Session& session, const Command& command,
   if (meets_due_key(node, session, command, arguments)) return route_of_due_key(node);
   if (!(command.flags & (kUsesIndex | kOfCursor | kExec)) || cluster.outage()) return Route::kHere;
   IndexUpkeep& upkeep = node.index_upkeep();
-  if (upkeep.needs_leader_for_cursor(session, command, arguments)) return Route::kLeader;
+  if (upkeep.needs_leader(session, command, arguments)) return Route::kLeader;
   // After a start, this node builds its search indexes anew. The leader mostly has them.
   const bool lacks_index = upkeep.needs_unready_index(session, command, arguments);
   return lacks_index && cluster.leader() != storage::NodeId{0} ? Route::kLeader : Route::kHere;
@@ -461,7 +461,7 @@ bool read_needs_leader(Node& node, int database, const Command& command,
   if (command.kind == Kind::kCount && !node.appears_as_redis_cluster())
     return !node.cluster_status().only_voter;
   return (waits_for_followers(command) || names_due_key(node, database, command, arguments) ||
-          node.index_upkeep().needs_leader_for_cursor(command, arguments)) &&
+          node.index_upkeep().needs_leader(command, arguments)) &&
          route_of_due_key(node) != Route::kHere;
 }
 

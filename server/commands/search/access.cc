@@ -9,9 +9,9 @@
 #include "server/engine/arguments.h"
 #include "server/engine/dispatch/rights.h"
 #include "server/engine/node.h"
+#include "server/engine/search/index_readiness.h"
 #include "server/engine/search/index_upkeep.h"
 #include "storage/keyspace/indexes_key.h"
-#include "storage/keyspace/table.h"
 #include "storage/search/errors.h"
 
 namespace kvorum::server {
@@ -20,20 +20,16 @@ using search::NamedIndex;
 
 namespace {
 
-std::vector<std::string> due_keys_of(CommandContext& context,
-                                     const search::Definition& definition) {
-  const auto table = context.keys.keyspace().table(storage::kIndexedDatabase);
+std::vector<std::string> due_keys_of(CommandContext& context, const search::Index& index) {
   std::vector<std::string> keys;
   base::LongLoop loop;
-  for (const storage::ExpiryIndex* index : {&table->expiries(), &table->field_expiries()}) {
-    index->visit_from({}, [&](storage::ExpiryPlace, const storage::Entry& entry) {
-      loop.step();
-      if (!context.keys.expiry().anything_due(entry)) return false;
-      if (entry.type() == definition.type && definition.has_prefix_of(entry.key()))
-        keys.emplace_back(entry.key());
-      return true;
-    });
-  }
+  index.visit_expiring_keys([&](std::string_view key) {
+    loop.step(4);
+    const storage::Entry* entry = context.keys.keyspace().find(storage::kIndexedDatabase, key);
+    if (entry == nullptr || !context.keys.expiry().anything_due(*entry)) return entry == nullptr;
+    keys.emplace_back(key);
+    return true;
+  });
   return keys;
 }
 
@@ -51,7 +47,7 @@ NamedIndex* open_for_query(CommandContext& context) {
     return nullptr;
   }
   if (!check_index_rights(context, named->definition, kReadsKey) ||
-      !check_index_stage(context, *named, NamedIndex::Stage::kReady)) {
+      !check_index_stage(context, *named)) {
     return nullptr;
   }
   ++named->uses;
@@ -90,11 +86,11 @@ bool check_index_definition(CommandContext& context, const NamedIndex& named) {
   return true;
 }
 
-bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIndex::Stage needed) {
+bool check_index_stage(CommandContext& context, const NamedIndex& named) {
   if (!check_index_definition(context, named)) return false;
   if (named.stage == NamedIndex::Stage::kGivenUp)
     return fail_with(context, "OOM the index does not fit into this node's memory-limit");
-  if (named.stage >= needed) return true;
+  if (can_answer(named, context.command, context.arguments)) return true;
   // Clients retry after -LOADING, but a script or transaction may have written already.
   const std::string_view code = context.session.inside.any() ? "ERR" : "LOADING";
   return fail_with(context, base::concat(code, " the index is being built: ",
@@ -102,7 +98,7 @@ bool check_index_stage(CommandContext& context, const NamedIndex& named, NamedIn
 }
 
 bool leave_out_expired(CommandContext& context, const NamedIndex& named, ShownValues* shown) {
-  const std::vector<std::string> keys = due_keys_of(context, *named.definition);
+  const std::vector<std::string> keys = due_keys_of(context, *named.index);
   if (keys.empty()) return true;
   base::LongLoop loop;
   std::vector<std::string_view> hidden;
@@ -121,7 +117,7 @@ bool leave_out_expired(CommandContext& context, const NamedIndex& named, ShownVa
     upkeep.indexes().override_until_refresh(key, visible);
     if (visible != nullptr && shown != nullptr) shown->push_back(visible);
   }
-  return check_index_stage(context, named, NamedIndex::Stage::kWaiting);
+  return check_index_stage(context, named);
 }
 
 void reply_index_text(resp::ReplyWriter& reply, std::string_view text) {
@@ -132,8 +128,9 @@ void reply_index_text(resp::ReplyWriter& reply, std::string_view text) {
 double progress_of(const NamedIndex& named) {
   if (named.stage == NamedIndex::Stage::kReady) return 1;
   if (named.stage != NamedIndex::Stage::kReading) return 0;
-  const size_t keys = std::max<size_t>(named.index->documents().size(), 1);
-  return 1 - static_cast<double>(named.index->listed()) / static_cast<double>(keys);
+  const size_t keys = named.index->size();
+  // Only a ready index gives 1.
+  return static_cast<double>(keys - named.index->listed()) / static_cast<double>(keys + 1);
 }
 
 }  // namespace kvorum::server

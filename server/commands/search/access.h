@@ -24,14 +24,13 @@ inline constexpr std::string_view kNoIndexesInShards = "ERR shards have no searc
                                       KeyUse use);
 // Fails if this version of kvorum, or this cluster, cannot use the definition.
 [[nodiscard]] bool check_index_definition(CommandContext& context, const search::NamedIndex& named);
-// Fails then too, and if this node has not built the index as far as that.
-[[nodiscard]] bool check_index_stage(CommandContext& context, const search::NamedIndex& named,
-                                     search::NamedIndex::Stage needed);
+// Fails then too, and if this node has not built the index as far as the command needs.
+[[nodiscard]] bool check_index_stage(CommandContext& context, const search::NamedIndex& named);
 
 // Hashes without their hidden fields. Valid until the command ends.
 using ShownValues = std::vector<const storage::Entry*>;
 // Removes or hides what has expired among the index's keys, as a lookup of each would.
-// Fails if that makes this node give the index up. REQUIRES: it has not done so yet.
+// Fails if that makes this node give the index up. REQUIRES: it is refreshed, and not given up.
 [[nodiscard]] bool leave_out_expired(CommandContext& context, const search::NamedIndex& named,
                                      ShownValues* shown = nullptr);
 

@@ -60,8 +60,7 @@ class RemovalParts {
   uint64_t sealed_bytes_ = 0;
 };
 
-// `is_indexed`: the index has accepted its value.
-using KeyVisitor = absl::FunctionRef<void(std::string_view key, bool is_indexed)>;
+using KeyVisitor = absl::FunctionRef<void(std::string_view key)>;
 
 // False: the index does not know all its keys, or was given up meanwhile.
 bool visit_keys_in_index(CommandContext& context, const search::NamedIndex& named,
@@ -76,7 +75,7 @@ bool visit_keys_in_index(CommandContext& context, const search::NamedIndex& name
     if (documents[number].state == State::kFree) continue;
     key = documents[number].key();
     loop.step_over(key.size());
-    visit(key, documents[number].state == State::kIndexed);
+    visit(key);
   }
   return false;
 }
@@ -98,7 +97,7 @@ void visit_keys_of_index(CommandContext& context, const search::NamedIndex& name
           if (entry.type() == definition.type && definition.has_prefix_of(entry.key()))
             keys.emplace_back(entry.key());
         });
-    for (const std::string& key : keys) visit(key, /*is_indexed=*/false);
+    for (const std::string& key : keys) visit(key);
   } while (cursor != 0 && !context.keys.refused());
 }
 
@@ -106,21 +105,13 @@ void visit_keys_of_index(CommandContext& context, const search::NamedIndex& name
 
 void delete_indexed_keys(CommandContext& context, const search::NamedIndex& named) {
   uint64_t count = 0, bytes = 0;
-  visit_keys_of_index(context, named, [&](std::string_view key, bool) {
+  visit_keys_of_index(context, named, [&](std::string_view key) {
     ++count;
     bytes += removal_bytes(key);
   });
   RemovalParts parts(context, count, bytes);
-  search::ExtractMaker maker;
-  const uint64_t seed = context.keys.keyspace().hash_seed();
-  base::LongLoop loop;
-  visit_keys_of_index(context, named, [&](std::string_view key, bool is_indexed) {
-    const storage::Entry* const entry = context.keys.lookup_whole(key, Lookup::kPeek);
-    if (entry == nullptr) return;
-    if (!is_indexed) {
-      loop.step(1 + entry->value_bytes() / 16);
-      if (!maker.accepts(*named.definition, {*entry, seed})) return;
-    }
+  visit_keys_of_index(context, named, [&](std::string_view key) {
+    if (context.keys.lookup_whole(key, Lookup::kPeek) == nullptr) return;
     // The index has each name twice. Freeing those makes room for the next part.
     if (parts.seal_if_full()) context.node.index_upkeep().refresh();
     delete_key(context, key);

@@ -195,9 +195,8 @@ void ft_info_command(CommandContext& context) {
   NamedIndex* const named = find_index(context);
   if (named == nullptr)  // each library looks for another part of this text
     return context.reply.error("Unknown index name: index not found (no such index)");
-  // Not before all keys are counted: some clients derive the names of new keys from num_docs.
   if (!check_index_rights(context, named->definition, kReadsKey) ||
-      !check_index_stage(context, *named, NamedIndex::Stage::kReading)) {
+      !check_index_stage(context, *named)) {
     return;
   }
   ++named->uses;

@@ -2,7 +2,8 @@
 
 #include "base/text.h"
 #include "server/engine/command/named_keys.h"
-#include "storage/keyspace/table.h"
+#include "storage/keyspace/indexes_key.h"
+#include "storage/search/indexes.h"
 
 namespace kvorum::server {
 
@@ -27,7 +28,7 @@ bool ExpiryPiles::meets_pile_in(int database, const Command& command, const Argu
     // No slice takes what only an unconfirmed clock calls expired.
     if (task_.features.regions.doubt.due_ms != INT64_MAX) return false;
     const bool draws = (command.flags & command_flag::kRandomKey) != 0;
-    if (!(draws ? mostly_expired(database) : many_are_due(database))) return false;
+    if (!(draws ? mostly_expired(database) : many_are_due(arguments[1]))) return false;
     if (take_slice()) expiry_.expire_some();
     return true;
   }
@@ -64,17 +65,18 @@ bool ExpiryPiles::mostly_expired(int database) {
 }
 
 // A search first removes all that is due among the keys of its index.
-bool ExpiryPiles::many_are_due(int database) const {
+bool ExpiryPiles::many_are_due(std::string_view index) const {
   constexpr size_t kMany = 2048;
-  const auto table = task_.keyspace().table(database);
+  const search::NamedIndex* const named = indexes_.find(index);
+  if (named == nullptr || named->index == nullptr) return false;
   size_t due = 0;
-  for (const storage::ExpiryIndex* index : {&table->expiries(), &table->field_expiries()}) {
-    index->visit_from({}, [&](storage::ExpiryPlace, const storage::Entry& entry) {
-      if (!expiry_.anything_due(entry)) return false;
-      due += expiry_.has_pile(entry) ? kMany : 1;
-      return due < kMany;
-    });
-  }
+  named->index->visit_expiring_keys([&](std::string_view key) {
+    const storage::Entry* const entry = task_.keyspace().find(storage::kIndexedDatabase, key);
+    if (entry == nullptr) return true;  // the index has yet to follow
+    if (!expiry_.anything_due(*entry)) return false;
+    due += expiry_.has_pile(*entry) ? kMany : 1;
+    return due < kMany;
+  });
   return due >= kMany;
 }
 

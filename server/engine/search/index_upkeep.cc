@@ -5,6 +5,7 @@
 #include "base/long_work.h"
 #include "base/text.h"
 #include "server/engine/options/memory_limit.h"
+#include "server/engine/search/index_readiness.h"
 #include "server/engine/session/session.h"
 
 namespace kvorum::server {
@@ -126,14 +127,13 @@ NamedIndex* IndexUpkeep::open(std::string_view name) {
 template <class Arguments>
 const NamedIndex* IndexUpkeep::unready_index_of(const Command& command,
                                                 const Arguments& arguments) {
-  using Stage = NamedIndex::Stage;
   if (!(command.flags & command_flag::kUsesIndex)) return nullptr;
   // FT.DROPINDEX can find the keys without the index.
   if (command.flags & command_flag::kWrite) return nullptr;
   const NamedIndex* const named = follow() ? indexes_.find(arguments[1]) : nullptr;
-  if (named == nullptr || named->stage == Stage::kReady) return nullptr;
-  const bool counts = (command.flags & command_flag::kCountsIndex) != 0;
-  return counts && named->stage == Stage::kReading ? nullptr : named;
+  if (named == nullptr || named->stage == NamedIndex::Stage::kReady) return nullptr;
+  const std::vector<std::string_view> views(arguments.begin(), arguments.end());
+  return can_answer(*named, command, views) ? nullptr : named;
 }
 
 const NamedIndex* IndexUpkeep::first_unready_index(const Session& session, const Command& command,
@@ -151,7 +151,8 @@ bool IndexUpkeep::needs_unready_index(const Session& session, const Command& com
 }
 
 template <class Arguments>
-bool IndexUpkeep::lacks_cursor(const Command& command, const Arguments& arguments) {
+bool IndexUpkeep::is_for_leader(const Command& command, const Arguments& arguments) {
+  if (command.flags & command_flag::kCountsIndex) return true;
   if (command.flags & command_flag::kOfCursor) {
     return !long_searches_.cursors().contains(
         base::parse_integer<uint64_t>(arguments[3]).value_or(0));
@@ -162,16 +163,16 @@ bool IndexUpkeep::lacks_cursor(const Command& command, const Arguments& argument
          });
 }
 
-bool IndexUpkeep::needs_leader_for_cursor(const Session& session, const Command& command,
+bool IndexUpkeep::needs_leader(const Session& session, const Command& command,
                                           resp::Arguments arguments) {
-  if (!(command.flags & command_flag::kExec)) return lacks_cursor(command, arguments);
+  if (!(command.flags & command_flag::kExec)) return is_for_leader(command, arguments);
   return std::ranges::any_of(session.multi.queued, [this](const QueuedCommand& queued) {
-    return lacks_cursor(*queued.command, queued.arguments);
+    return is_for_leader(*queued.command, queued.arguments);
   });
 }
 
-bool IndexUpkeep::needs_leader_for_cursor(const Command& command, resp::Arguments arguments) {
-  return lacks_cursor(command, arguments);
+bool IndexUpkeep::needs_leader(const Command& command, resp::Arguments arguments) {
+  return is_for_leader(command, arguments);
 }
 
 bool IndexUpkeep::must_wait_for_receipt(const Session& session, const Command& command,

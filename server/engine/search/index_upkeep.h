@@ -53,12 +53,13 @@ class IndexUpkeep {
   // The same, unless waiting is of no use, or the build has taken write-timeout-ms already.
   [[nodiscard]] bool must_wait_for_build(const Session& session, const Command& command,
                                          resp::Arguments arguments);
-  // True if it opens a cursor, or needs one that this node lacks. Cursors are kept at the leader,
-  // so that a client finds them through any node.
-  [[nodiscard]] bool needs_leader_for_cursor(const Session& session, const Command& command,
+  // True if it opens a cursor, or needs one that this node lacks: cursors are kept at the leader, so
+  // that a client finds them through any node. Also true for FT.INFO: the leader answers for nodes
+  // that are still building, so its progress says whether every node can answer.
+  [[nodiscard]] bool needs_leader(const Session& session, const Command& command,
                                              resp::Arguments arguments);
   // The same for one command, as inside a script.
-  [[nodiscard]] bool needs_leader_for_cursor(const Command& command, resp::Arguments arguments);
+  [[nodiscard]] bool needs_leader(const Command& command, resp::Arguments arguments);
   // True if the command, or one of its transaction, names a cursor whose last page another node has
   // yet to confirm. False once that page is older than write-timeout-ms.
   [[nodiscard]] bool must_wait_for_receipt(const Session& session, const Command& command,
@@ -78,7 +79,7 @@ class IndexUpkeep {
   void report_giving_up();
   void link_vectors();
   template <class Arguments>
-  bool lacks_cursor(const Command& command, const Arguments& arguments);
+  bool is_for_leader(const Command& command, const Arguments& arguments);
   // Null if there is none.
   const search::NamedIndex* first_unready_index(const Session& session, const Command& command,
                                                 resp::Arguments arguments);

@@ -10,7 +10,7 @@ class DropIndexTest : public SearchFixture {
  protected:
   using Stage = search::NamedIndex::Stage;
 
-  // Three keys are not the index's: by their value, their type and their name.
+  // Two keys are not the index's: by their type and by their name.
   void make_keys() {
     run({"FLUSHALL"});
     run({"EVAL", "for i = 1, 5000 do redis.call('HSET', 'k' .. i, 'n', i, 'x', 'a') end", "0"});
@@ -42,7 +42,7 @@ class DropIndexTest : public SearchFixture {
       std::string reply;
       for (const Words& command : way) reply = run(command);
       EXPECT_THAT(reply, testing::EndsWith("+OK\r\n"));
-      check("DBSIZE -> :3\nEXISTS kfailed kstring other -> :3\nFT._LIST -> *0");
+      check("DBSIZE -> :2\nEXISTS kstring other -> :2\nFT._LIST -> *0");
     }
   }
 };

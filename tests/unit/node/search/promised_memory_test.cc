@@ -79,15 +79,19 @@ TEST_F(PromisedMemoryTest, ABuildThatFitsStopsNoWrite) {
   EXPECT_EQ(node->keyspace().index_bytes(), index_bytes());
 }
 
-TEST_F(PromisedMemoryTest, AnAlteredIndexKeepsItsRoom) {
+TEST_F(PromisedMemoryTest, AnAlteredIndexKeepsItsRoomAndClaimsThatOfItsNewFields) {
   make_keys();
   check(base::concat("FT.CREATE i SCHEMA ", kVectorField, " -> +OK"));
   while (node->index_upkeep().indexes().building()) tick();
   const size_t before = index_bytes();
   leave_room(1 << 20);
   check("FT.ALTER i SCHEMA ADD t TAG -> +OK");
-  EXPECT_LT(index_bytes(), before / 2);
   EXPECT_GE(node->keyspace().index_bytes(), before);
+  for (; node->index_upkeep().indexes().building(); tick()) check("SET more v -> +OK");
+  leave_room(4 << 20);
+  check("FT.ALTER i SCHEMA ADD v AS w VECTOR FLAT 6 TYPE INT8 DIM 400 DISTANCE_METRIC IP -> +OK");
+  EXPECT_LT(index_bytes(), before + (2u << 20));
+  EXPECT_THAT(ask("SET more v"), testing::StartsWith("-OOM"));
 }
 
 TEST_F(PromisedMemoryTest, AnEstimateEvictsNoKey) {

@@ -127,6 +127,18 @@ TEST_F(SearchInCluster, AFollowerThatIsStillBuildingAsksTheLeader) {
   EXPECT_EQ(upkeep.indexes().find("i")->uses, 0u);
 }
 
+TEST_F(SearchInCluster, NoNodeCallsAnIndexCompleteWhileTheLeaderBuildsIt) {
+  say(*leads, {"EVAL", "for i=1,20000 do redis.call('HSET','k'..i,'t','x') end", "0"});
+  leads->host.us_per_look = 1000;
+  third->host.us_per_look = 0;  // so it builds in one slice
+  say(*leads, {"FT.ALTER", "i", "SCHEMA", "ADD", "n", "NUMERIC"});
+  const std::string found = say(*third, {"FT.SEARCH", "i", "-@n:[0 0]", "LIMIT", "0", "0"});
+  EXPECT_EQ(found, counted(20'000));
+  ASSERT_FALSE(third->node->index_upkeep().indexes().building());
+  EXPECT_THAT(say(*third, {"FT.INFO", "i"}),
+              testing::ContainsRegex("indexing\r\n:1\r\n.percent_indexed\r\n[^\n]*\n0"));
+}
+
 TEST_F(SearchInCluster, AUsersRightsHoldAtEveryNode) {
   say(*asked, {"ACL", "SETUSER", "u", "on", "nopass", "+@all", "~app:*"});
   // Behind a write the search is forwarded.

@@ -203,18 +203,38 @@ TEST_F(SearchCommands, MissingAndEmptyValues) {
   EXPECT_EQ(find("*", "SORTBY u DESC"), "b a");
 }
 
-TEST_F(SearchCommands, AValueOfTheWrongTypeLeavesItsKeyOutUntilItIsMended) {
+TEST_F(SearchCommands, AValueOfTheWrongTypeCountsAsMissingUntilItIsMended) {
   check(R"(
-    FT.CREATE i SCHEMA t TAG n NUMERIC -> +OK
+    FT.CREATE i SCHEMA t TAG n NUMERIC INDEXMISSING g GEO -> +OK
     HSET a t x n 1 -> :2
+    HSET b t x n 2 -> :2
     HSET a n one -> :0)");
-  EXPECT_EQ(find("@t:{x} | -@t:{x}"), "");
-  EXPECT_EQ(info("num_docs"), "0");
-  EXPECT_EQ(info("hash_indexing_failures"), "1");
+  EXPECT_EQ(find("@t:{x}", "SORTBY n"), "b a");
+  EXPECT_EQ(find("@n:[-inf +inf]"), "b");
+  EXPECT_EQ(find("ismissing(@n)"), "a");
+  EXPECT_EQ(info("num_docs"), "2");
   EXPECT_EQ(info("last indexing error"), "Invalid numeric value: 'one'");
-  check("HSET a n 1 -> :0");
-  EXPECT_EQ(find("@t:{x}"), "a");
+  check("HSET a g nowhere -> :1");
+  EXPECT_EQ(info("hash_indexing_failures"), "1");
+  EXPECT_THAT(ask("FT.INFO i"),
+              testing::ContainsRegex("attribute .t [^:]*:0 .*attribute .n [^:]*:1 .*attribute .g [^:]*:1 "));
+  check("HSET a n 1 g 1,1 -> :0");
+  EXPECT_EQ(find("@n:[1 1] @g:[1 1 1 km]"), "a");
   EXPECT_EQ(info("hash_indexing_failures"), "0");
+  EXPECT_THAT(ask("FT.INFO i"), testing::Not(HasSubstr("failures :1")));
+}
+
+TEST_F(SearchCommands, NoPartOfAFailedArrayIsFound) {
+  check(R"(
+    FT.CREATE i ON JSON SCHEMA $.x AS x TEXT $.y AS y TEXT $.t AS t TAG $.n AS n NUMERIC -> +OK
+    JSON.SET a $ {"x":["red,fox",1],"y":"fox,red","t":["u",{}],"n":[1,"2"]} -> +OK
+    JSON.SET b $ {"x":"zebra"} -> +OK)");
+  for (const char* query : {"@x:red", "\"red fox\"", "@t:{u}", "@n:[1 2]"})
+    EXPECT_EQ(find(query), "") << query;
+  EXPECT_EQ(find("\"fox red\""), "a");
+  EXPECT_EQ(find("*", "SORTBY x"), "b a");
+  check(R"(JSON.DEL a $.x[1] -> :1)");
+  EXPECT_EQ(find("\"red fox\""), "a");
 }
 
 TEST_F(SearchCommands, BadQueriesNameTheirPlace) {

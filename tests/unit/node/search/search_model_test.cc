@@ -13,7 +13,7 @@ struct ModelKey {
   std::vector<std::string> title, body, tags;
   std::optional<int64_t> number;
   std::optional<storage::GeoPoint> place;
-  bool broken = false;  // its number is none
+  bool broken = false;  // it has a text in place of its number
   int64_t written = 0;
 };
 
@@ -66,7 +66,7 @@ class SearchModel : public SearchFixture, public testing::WithParamInterface<uin
     for (uint64_t i = random_.below(4); i > 0; --i) key.tags.push_back(tag());
     if (!random_.one_in(5)) key.number = random_.between(-50, 50);
     if (random_.one_in(2)) key.place = point();
-    key.broken = random_.one_in(30);
+    key.broken = !key.number && random_.one_in(4);
     return key;
   }
 
@@ -74,7 +74,7 @@ class SearchModel : public SearchFixture, public testing::WithParamInterface<uin
     std::map<std::string, std::string> fields = {{"title", joined(key.title, " ")},
                                                  {"body", joined(key.body, ", the ")}};
     if (!key.tags.empty()) fields["t"] = joined(key.tags, " , ");
-    if (key.number || key.broken) fields["n"] = key.broken ? "x" : std::to_string(*key.number);
+    if (key.number || key.broken) fields["n"] = key.number ? std::to_string(*key.number) : "x";
     if (key.place) {
       fields["g"] = base::concat(std::to_string(key.place->longitude), ",",
                                  std::to_string(key.place->latitude));
@@ -82,7 +82,7 @@ class SearchModel : public SearchFixture, public testing::WithParamInterface<uin
     Words hash = {"HSET", name}, members;
     for (const auto& [field, value] : fields) {
       hash.insert(hash.end(), {field, value});
-      const std::string_view quote = field == "n" && !key.broken ? "" : "\"";
+      const std::string_view quote = field == "n" && key.number ? "" : "\"";
       members.push_back(base::concat("\"", field, "\":", quote, value, quote));
     }
     // Without a tick between these two, the index sees one change.
@@ -206,7 +206,7 @@ class SearchModel : public SearchFixture, public testing::WithParamInterface<uin
   void compare(const ModelQuery& query) {
     Words names;
     for (const auto& [name, key] : keys_) {
-      if (!key.broken && query.matches(key)) names.push_back(name);
+      if (query.matches(key)) names.push_back(name);
     }
     ASSERT_EQ(find_set(query.text), joined(names, " ")) << query.text;
     std::ranges::sort(names, {}, [&](const std::string& name) {
@@ -235,6 +235,38 @@ TEST_P(SearchModel, QueriesFindWhatAScanFinds) {
     }
     compare(draw_query(3));
   }
+}
+
+TEST_P(SearchModel, AnIndexThatWasAlteredAmidChangesIsEqualToANewOne) {
+  const std::string from = of_documents() ? "$." : "";
+  check(base::concat("FT.CREATE i ON ", of_documents() ? "JSON" : "HASH", " PREFIX 1 k SCHEMA ",
+                     from, "title AS title TEXT -> +OK"));
+  for (int i = 0; i < 600; ++i) change_a_key();
+  host.us_per_look = 1000;  // each slice of a build takes one step
+  for (const char* field : {"body AS body TEXT NOSTEM", "t AS t TAG SEPARATOR , INDEXMISSING",
+                            "n AS n NUMERIC", "g AS g GEO"}) {
+    check(base::concat("FT.ALTER i SCHEMA ADD ", from, field, " -> +OK"));
+    for (uint64_t i = 1 + random_.below(20); i > 0; --i, change_a_key()) {
+      Words names;
+      for (const auto& [name, key] : keys_) {
+        if (std::ranges::contains(key.title, "oak")) names.push_back(name);
+      }
+      ASSERT_EQ(find_set("@title:oak"), joined(names, " "));
+    }
+  }
+  std::map<std::string, std::string> replies;
+  EXPECT_NE(find("@g:[0 0 9000 km]"), "");
+  for (int i = 0; i < 30 && !HasFatalFailure(); ++i) {
+    const ModelQuery query = draw_query(3);
+    compare(query);
+    replies[query.text] = find(query.text, "DIALECT 2 WITHSCORES");
+  }
+  const std::string rows = info("num_records"), failures = info("hash_indexing_failures");
+  restart();
+  for (const auto& [query, reply] : replies)
+    ASSERT_EQ(find(query, "DIALECT 2 WITHSCORES"), reply) << query;
+  EXPECT_EQ(info("num_records"), rows);
+  EXPECT_EQ(info("hash_indexing_failures"), failures);
 }
 
 // So all nodes page alike, however each has come to its index.

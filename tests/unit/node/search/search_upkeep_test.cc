@@ -119,6 +119,54 @@ TEST_F(SearchUpkeep, ASearchWaitsWhileManyExpiredKeysAreRemovedInSlices) {
   EXPECT_EQ(count("*"), ":0\r\n");
 }
 
+TEST_F(SearchUpkeep, ASearchDoesNotWaitForExpiredKeysOfOthers) {
+  create();
+  check(R"(
+    HSET k1 t x -> :1
+    HSET k2 t x -> :1
+    PEXPIRE k1 15 -> :1
+    PEXPIRE k2 5 -> :1
+    PEXPIRE k2 1000 -> :1)");
+  run({"EVAL", "for i=1,5000 do redis.call('HSETEX','o'..i,'PX',10,'FIELDS',1,'t','x') end", "0"});
+  advance_ms(20);
+  EXPECT_EQ(execute(*client, {"FT.SEARCH", "i", "*", "NOCONTENT"}), Execution::kDone);
+  EXPECT_GT(node->keyspace().size(0), 5000u);
+  EXPECT_EQ(late_reply(*client), "*2\r\n:1\r\n$2\r\nk2\r\n");
+}
+
+TEST_F(SearchUpkeep, AfterAlterOnlyCommandsThatNeedANewFieldWait) {
+  fill(5000);
+  check("FT.CREATE i PREFIX 1 k SCHEMA t AS old TEXT -> +OK");
+  EXPECT_EQ(find("t7"), "k7");
+  check("FT.ALTER i SCHEMA ADD t TAG -> +OK");
+  advance_ms(5000);
+  EXPECT_EQ(find("t7"), "k7");
+  check("FT.ALTER i SCHEMA ADD x TEXT -> +OK");
+  advance_ms(5000);
+  check(R"(
+    FT.SEARCH i @old:t7 RETURN 1 x -> *3 :1 k7 *2 x a7,b7
+    FT.SEARCH i t7 INFIELDS 1 old NOCONTENT -> *2 :1 k7
+    FT.AGGREGATE i @old:t7 GROUPBY 1 @t -> *2 :1 *2 t all,t7
+    FT.SEARCH i @y:a -> -Unknown field at offset 0 near y)");
+  for (const char* command : {"FT.SEARCH i a7", "FT.SEARCH i -@t:{t7}", "FT.SEARCH i * SORTBY t",
+                              "FT.AGGREGATE i @x:a7", "FT.TAGVALS i t"})
+    EXPECT_THAT(ask(command), StartsWith("-LOADING the index is being built")) << command;
+  EXPECT_LT(std::stod(info("percent_indexed")), 1);
+  while (info("indexing") == "1") tick();
+  EXPECT_EQ(find("a7 @t:{t7}"), "k7");
+}
+
+TEST_F(SearchUpkeep, ADefinitionThatOnlyBeginsLikeTheLastOneIsBuiltAnew) {
+  check(R"(
+    HSET k1 t Red -> :1
+    FT.CREATE i SCHEMA t TAG -> +OK)");
+  run({"MULTI"});
+  run({"FT.DROPINDEX", "i"});
+  run({"FT.CREATE", "i", "SCHEMA", "t", "TAG", "CASESENSITIVE", "n", "NUMERIC"});
+  run({"EXEC"});
+  EXPECT_EQ(find("@t:{Red}"), "k1");
+}
+
 TEST_F(SearchUpkeep, ABuildTakesManyTicksAndNoResultIsPartial) {
   fill(5000);
   create();

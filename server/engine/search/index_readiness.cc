@@ -1,0 +1,54 @@
+#include "server/engine/search/index_readiness.h"
+
+#include <algorithm>
+#include <span>
+
+#include "storage/search/aggregate/plan.h"
+#include "storage/search/request.h"
+
+namespace kvorum::server {
+namespace {
+
+bool query_uses(const search::Query& query, const search::Field& field) {
+  return query.field == &field ||
+         (query.kind == search::Query::Kind::kWord && (query.text_fields & field.bit) != 0) ||
+         std::ranges::any_of(query.children,
+                             [&](const search::Query& child) { return query_uses(child, field); });
+}
+
+bool request_uses(const search::QueryRequest& request, std::span<const search::Field> fields) {
+  return std::ranges::any_of(fields, [&](const search::Field& field) {
+    return query_uses(request.query, field) ||
+           (request.nearest != nullptr && request.nearest->field == &field);
+  });
+}
+
+// RETURN and the steps of an aggregate read the keys themselves. A command with an error uses none.
+bool uses_unread_field(const search::NamedIndex& named, const Command& command,
+                       resp::Arguments arguments) {
+  const search::Definition& definition = *named.definition;
+  const auto unread = std::span(definition.fields).subspan(named.ready_fields);
+  const auto is_unread = [&](const search::Field* field) {
+    return field != nullptr && definition.number_of(*field) >= named.ready_fields;
+  };
+  if (command.name == "ft.tagvals") return is_unread(definition.find(arguments[2]));
+  if (command.name == "ft.aggregate") {
+    const auto plan = search::parse_aggregate(arguments.subspan(2), definition);
+    return plan.ok() && request_uses(plan->request, unread);
+  }
+  const auto request = search::parse_request(arguments.subspan(2), definition);
+  return request.ok() && (request_uses(*request, unread) || is_unread(request->page.sort_field));
+}
+
+}  // namespace
+
+bool can_answer(const search::NamedIndex& named, const Command& command,
+                resp::Arguments arguments) {
+  using Stage = search::NamedIndex::Stage;
+  if (named.stage != Stage::kReading) return named.stage == Stage::kReady;
+  // FT.INFO waits until all keys are counted: some clients derive new keys' names from num_docs.
+  if (command.flags & command_flag::kCountsIndex) return true;
+  return named.ready_fields != 0 && !uses_unread_field(named, command, arguments);
+}
+
+}  // namespace kvorum::server
